@@ -191,7 +191,7 @@ oidc:
     name: ""
 
 # Mail servers. The other settings are in `settings.courier`.
-mail:
+email:
   existingSecret:
     # -- Secret with the URLs of the mail servers. Empty: Frontdesk sends and reads no mail.
     name: ""

@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn incomplete_method_is_refused_by_name() {
+    fn incomplete_method_is_rejected_by_name() {
         let route = r#"option (google.api.http) = {get: "/v1/notes/{id}"};"#;
         let rules = "option (rules) = {callers: CALLERS_STAFF};";
         let complete = format!("{route} {rules}");

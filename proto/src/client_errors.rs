@@ -110,7 +110,7 @@ pub enum CloseCode {
     /// Overloaded: reconnect later.
     Overloaded = 4101,
     /// The token is refused: do not reconnect with it.
-    TokenRefused = 4200,
+    TokenRejected = 4200,
     /// The token has expired: get a new one first.
     TokenExpired = 4201,
     /// The protocol was broken: do not reconnect.
@@ -135,7 +135,7 @@ impl CloseCode {
             Self::ClientSilent => "silent",
             Self::TooManyConnections => "too_many_connections",
             Self::Overloaded => "overloaded",
-            Self::TokenRefused => "token_refused",
+            Self::TokenRejected => "token_rejected",
             Self::TokenExpired => "token_expired",
             Self::ProtocolError => "protocol",
             Self::FrameTooLarge => "too_large",

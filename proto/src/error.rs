@@ -148,11 +148,11 @@ impl From<CommandError> for ApiError {
 }
 
 impl From<LimitExceeded> for ApiError {
-    fn from(refusal: LimitExceeded) -> Self {
-        let retry_after = refusal.retry_after;
-        match refusal.limit.scope {
+    fn from(rejection: LimitExceeded) -> Self {
+        let retry_after = rejection.retry_after;
+        match rejection.limit.scope {
             // The client is not at fault, and another process may have room.
-            LimitScope::Process => Self::Unavailable { reason: refusal.to_string(), retry_after },
+            LimitScope::Process => Self::Unavailable { reason: rejection.to_string(), retry_after },
             _ => Self::RateLimited { retry_after },
         }
     }

@@ -154,6 +154,6 @@ def pgbouncer(stage):
     for role in ["sessions", "desk", "gateway"]:
         command = [FRONTDESK, role, "--config", cluster.settings_file, "--name", f"{role}-9"]
         command += ["--internal-listen", "127.0.0.1:0", *(["--listen", "127.0.0.1:0"] if role == "gateway" else [])]
-        refusal = run(*command, env=env, check=False)
-        expect(refusal.returncode and "pool_mode = session" in refusal.stderr, f"{role} said: {refusal.stderr}")
+        rejection = run(*command, env=env, check=False)
+        expect(rejection.returncode and "pool_mode = session" in rejection.stderr, f"{role} said: {rejection.stderr}")
     return load.finish("the process refuses to start, and names the remedy: `pool_mode = session`")

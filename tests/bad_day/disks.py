@@ -39,8 +39,8 @@ def expect_agent_can_read(deployment, tokens, chats):
     for chat, token in itertools.product(chats, tokens):
         try:
             return expect(deployment.read_events(token, chat), f"{chat} has no events")
-        except urllib.error.HTTPError as refusal:
-            statuses.add(refusal.code)
+        except urllib.error.HTTPError as rejection:
+            statuses.add(rejection.code)
     raise Unexpected(f"no agent can read a chat while the disk is full: statuses {statuses}")
 
 

@@ -17,14 +17,14 @@ AFTERMATH_SECONDS = 12
 SLOW_MESSAGE_MS = 1000
 MESSAGES_PER_CHAT = 25
 # A message may cross the other side's resolve or transfer. No other refusal is allowed.
-HARMLESS_REFUSALS = ["the conversation is resolved", "only the assigned agent or a guest"]
+HARMLESS_REJECTIONS = ["the conversation is resolved", "only the assigned agent or a guest"]
 
 # Chats start and end all the time, so offers are needed.
 SCENARIO = f"""
 name = "bad-day"
 purpose = "function"
 seed = 1
-thresholds = ["refused.share < 1%"]
+thresholds = ["rejected.share < 1%"]
 [[phases]]
 kind = "steady"
 seconds = 600
@@ -96,8 +96,8 @@ class Load:
     def expect_clean_audit(self):
         # The only reason of the kind "invalid" is that `stop` has ended the run.
         problems = [reason["text"] for reason in self.result["reasons"] if reason["verdict"] != "invalid"]
-        refusals = re.findall("the server refused .*", (self.folder / "output.log").read_text())
-        problems += [refusal for refusal in refusals if not any(text in refusal for text in HARMLESS_REFUSALS)]
+        rejections = re.findall("the server refused .*", (self.folder / "output.log").read_text())
+        problems += [rejection for rejection in rejections if not any(text in rejection for text in HARMLESS_REJECTIONS)]
         expect(not problems, "; ".join(problems))
         expect(self.result["audit"]["messages_acknowledged"] > 0, "no message was acknowledged")
 

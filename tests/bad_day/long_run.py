@@ -24,7 +24,7 @@ SCENARIO = """
 name = "long-run"
 purpose = "function"
 seed = 1
-thresholds = ["refused.share < 1%"]
+thresholds = ["rejected.share < 1%"]
 [[phases]]
 kind = "churn"
 seconds = {seconds}

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { expectEventually, expectGoodPage, expectOnlyRefusal } from "./support/browser.mjs";
+import { expectEventually, expectGoodPage, expectOnlyRejection } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { PICTURE } from "./support/samples.mjs";
 import { click, signIn } from "./support/user-actions.mjs";
@@ -56,7 +56,7 @@ test("an earlier version is restored, after a warning about a colleague's change
   await click(sam, "Save");
   const warning = sam.page.getByText("has saved a newer version");
   await warning.waitFor();
-  expectOnlyRefusal(sam, 409);
+  expectOnlyRejection(sam, 409);
   await click(sam, "Save");
   await warning.waitFor({ state: "detached" });
   await signIn(agent, frontdesk, "agent", `#/articles/edit/${article.articleId}`);

@@ -17,7 +17,7 @@ import { expectAccessibleAtAllSizes, findComposer } from "./support/workspace-fi
 const DESK = `
 queues: [{ name: general }]
 assistant: { enabled: true }
-mail: { sender_address: support@demo.example, addresses: [{ address: support@demo.example }] }
+email: { sender_address: support@demo.example, addresses: [{ address: support@demo.example }] }
 rules: [{ name: survey, on: resolved, do: [{ ask: stars }] }]
 questions: [{ name: stars, kind: stars, text: { en: How did we do? } }]
 `;
@@ -119,11 +119,11 @@ test("she goes on by mail and rates the answer, and Sam sees one customer", asyn
   await insertLink("by mail");
   await click(sam, "Send");
   const [, address, code] = /(\S+@\S+) .* (\S+)$/.exec((await findRequest("this code")).text);
-  const { apiKey } = await call("CreateApiKey", { bot: "postman", scopes: ["API_KEY_SCOPE_MAIL"] });
-  const mail = `Authentication-Results: mx.demo.example; dmarc=pass header.from=customer.example
+  const { apiKey } = await call("CreateApiKey", { bot: "postman", scopes: ["API_KEY_SCOPE_EMAIL"] });
+  const email = `Authentication-Results: mx.demo.example; dmarc=pass header.from=customer.example
 From: ada@customer.example\nTo: ${address}\nSubject: Card
 Message-ID: <card@customer.example>\n\nHappy birthday, Bob\n${code}`;
-  await post(`${frontdesk.listen}/v1/mail`, { "Content-Type": "message/rfc822", Authorization: `Bearer ${apiKey}` }, mail);
+  await post(`${frontdesk.listen}/v1/email`, { "Content-Type": "message/rfc822", Authorization: `Bearer ${apiKey}` }, email);
   await sam.page.locator(".customer-address", { hasText: "ada@customer.example" }).waitFor();
   await pickConversation(sam, "Happy birthday");
   await sam.page.locator(".customer-address", { hasText: "7001" }).waitFor();

@@ -116,14 +116,14 @@ test("a refused page is logged with the setting that allows it", async () => {
   const consoleProblems = () =>
     visitor.problems.filter((problem) => problem.includes(originsSetting));
   const logEntries = () =>
-    frontdesk.log.filter((entry) => entry.includes("gateway.origin_refused"));
-  const refused = visitor.page.getByText("The chat is not available on this page");
+    frontdesk.log.filter((entry) => entry.includes("gateway.origin_rejected"));
+  const rejected = visitor.page.getByText("The chat is not available on this page");
   await openWidget(visitor, origin);
-  await refused.waitFor();
-  await saveScreenshot(visitor.page, "widget-refused");
+  await rejected.waitFor();
+  await saveScreenshot(visitor.page, "widget-rejected");
   assert.equal(consoleProblems().length, 1);
   await visitor.page.reload();
-  await refused.waitFor();
+  await rejected.waitFor();
   assert.equal(consoleProblems().length, 2);
   assert.match(consoleProblems()[0], /^Frontdesk: /);
   await expectEventually(() => logEntries().length, 1);

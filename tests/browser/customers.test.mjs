@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { expectEventually, expectGoodPage, expectOnlyRefusal } from "./support/browser.mjs";
+import { expectEventually, expectGoodPage, expectOnlyRejection } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { click, signIn } from "./support/user-actions.mjs";
 
@@ -55,7 +55,7 @@ test("a refused value stays in its field, and Esc discards it", async () => {
   assert.equal(await findField("Add an address").inputValue(), "no address");
   await press("Escape");
   assert.equal(await findField("Add an address").inputValue(), "");
-  expectOnlyRefusal(sam, 400);
+  expectOnlyRejection(sam, 400);
 });
 
 test("tags and attributes are saved, and so is a note when the page is left", async () => {

@@ -8,7 +8,7 @@ import { click, endChat, openWidget, submitStartForm } from "./support/user-acti
 
 const DESK = `
 queues: [{ name: general }]
-mail:
+email:
   sender_address: support@demo.example
   templates: { rate-us: { subject: { en: "How did we do?" }, text: { en: "Hello {name}, please rate us." } } }
 questions:
@@ -16,7 +16,7 @@ questions:
   - { name: csat, kind: stars, text: { en: "How was yesterday's chat?" }, do: [{ message: { en: "Noted, thanks." } }] }
 rules:
   - { name: ask first, on: started, do: [{ ask: address }] }
-  - { name: rate us, on: resolved, after: 1s, when: { rated: false }, do: [{ ask: csat }, { mail: rate-us }] }
+  - { name: rate us, on: resolved, after: 1s, when: { rated: false }, do: [{ ask: csat }, { email: rate-us }] }
 `;
 
 let visitor;
@@ -38,12 +38,12 @@ test("a visitor who has left rates the chat through the link in a mail", async (
   await endChat(visitor);
 
   const { page } = reader;
-  const mail = page.frameLocator("iframe");
+  const email = page.frameLocator("iframe");
   await retryUntilPassing(async () => {
     await page.goto(frontdesk.mailbox);
-    await mail.getByText("Hello Emmy, please rate us.").waitFor({ timeout: 1_000 });
+    await email.getByText("Hello Emmy, please rate us.").waitFor({ timeout: 1_000 });
   }, 40_000);
-  await page.goto(await mail.getByRole("link", { name: "Open the conversation" }).getAttribute("href"));
+  await page.goto(await email.getByRole("link", { name: "Open the conversation" }).getAttribute("href"));
   const question = page.locator(".question", { hasText: "How was yesterday's chat?" });
   await question.getByRole("radio", { name: "4 of 5" }).check();
   await saveScreenshot(page, "portal-rating");

@@ -9,7 +9,7 @@ import { DESKTOP, findChatRow, PHONE, setUpWorkspaceFixture } from "./support/wo
 const fixture = setUpWorkspaceFixture(`
 queues: [{ name: general, offer_timeout: 5m }, { name: billing, title: Invoices }]
 priorities: [{ name: urgent, title: Urgent, minutes: 60 }]
-mail: { sender_address: support@demo.example }
+email: { sender_address: support@demo.example }
 rules: [{ name: welcome, on: started, do: [{ message: { en: "We will be right with you." } }] }]
 `);
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Agent } from "@frontdesk/client/staff";
-import { expectEventually, expectGoodPage, expectOnlyRefusal } from "./support/browser.mjs";
+import { expectEventually, expectGoodPage, expectOnlyRejection } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { chooseAction, click, sendAgentMessage, signIn } from "./support/user-actions.mjs";
 
@@ -38,7 +38,7 @@ test("a live chat goes only to an agent who is online, and shows its last messag
   const chat = await frontdesk.connectVisitor(t).start({ text: "My order is late" });
   await assignToAlex(findRow("Waiting in live chat", "My order"));
   await page.getByText("A live chat needs an agent who is online").waitFor();
-  expectOnlyRefusal(supervisor, 409);
+  expectOnlyRejection(supervisor, 409);
 
   const agent = new Agent(frontdesk.listen, frontdesk.loginOf("agent"));
   t.after(() => agent.close());
@@ -64,12 +64,12 @@ test("a live chat goes only to an agent who is online, and shows its last messag
 test("each of more than 500 conversations can be reached", async () => {
   const { page } = supervisor;
   const texts = Array.from({ length: 510 }, (_, index) => `Question ${index}`);
-  const mails = texts.map((text, index) => ({
+  const emails = texts.map((text, index) => ({
     externalId: text,
     messages: [{ text, at: new Date(Date.now() - 3_600_000 + index * 1_000).toISOString() }],
   }));
-  while (mails.length > 0)
-    await frontdesk.callAs("supervisor", "ImportConversations", { conversations: mails.splice(0, 100) });
+  while (emails.length > 0)
+    await frontdesk.callAs("supervisor", "ImportConversations", { conversations: emails.splice(0, 100) });
   await expectEventually(async () => (await frontdesk.callAs("supervisor", "ListConversations", {})).totalSize, 512);
   const shown = findList("Waiting for a reply").locator("p");
   while (texts.length > 0) {

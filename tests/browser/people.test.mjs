@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { expectGoodPage, expectOnlyRefusal, retryUntilPassing } from "./support/browser.mjs";
+import { expectGoodPage, expectOnlyRejection, retryUntilPassing } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { click, sendAgentMessage, setStatusOnline, signIn, startAcceptedChat } from "./support/user-actions.mjs";
 
@@ -32,8 +32,8 @@ test("a supervisor invites a colleague", async () => {
   await expectGoodPage(supervisor, "people-invite");
   await click(supervisor, "Create invitation");
   link = await page.getByRole("textbox", { name: "Link" }).inputValue();
-  const mail = await page.getByRole("link", { name: /my mail program/ }).getAttribute("href");
-  assert.ok(mail.startsWith(`mailto:${EMAIL}?`) && mail.includes(encodeURIComponent(link)), mail);
+  const email = await page.getByRole("link", { name: /my mail program/ }).getAttribute("href");
+  assert.ok(email.startsWith(`mailto:${EMAIL}?`) && email.includes(encodeURIComponent(link)), email);
   await expectGoodPage(supervisor, "people-link");
   await click(supervisor, "Done");
   await page.getByRole("link", { name: /Kim.*Invited/ }).waitFor();
@@ -49,7 +49,7 @@ test("the colleague joins with the link, which works once", async () => {
   assert.doesNotMatch(kim.page.url(), /link=/);
   await visitor.page.goto(link);
   await visitor.page.getByRole("alert").getByText("already used").waitFor();
-  expectOnlyRefusal(visitor, 404);
+  expectOnlyRejection(visitor, 404);
 });
 
 test("the supervisor changes what the colleague does", async () => {
@@ -76,7 +76,7 @@ test("a chat goes on after a new name, picture and password", async () => {
   await page.getByLabel("New password").fill("second password");
   await click(kim, "Save password");
   await page.getByRole("alert").getByText("The current password is wrong.").waitFor();
-  expectOnlyRefusal(kim, 403);
+  expectOnlyRejection(kim, 403);
   await expectGoodPage(kim, "people-password");
   await page.getByLabel("Current password").fill("first password");
   await click(kim, "Save password");
@@ -93,7 +93,7 @@ test("a chat goes on after a new name, picture and password", async () => {
   await sendAgentMessage(kim, "How can I help?");
   await visitor.page.getByRole("log").getByText("How can I help?").waitFor();
   // The page repeats a call that was on its way with the old token.
-  expectOnlyRefusal(kim, 401);
+  expectOnlyRejection(kim, 401);
 });
 
 test("the agent blocks the visitor, and the supervisor lifts the block", async () => {
@@ -117,8 +117,8 @@ test("the form asks for a site only if the account exists in several", async () 
   const { page } = visitor;
   // The server of this test has one site, so the first answer is made up.
   const details = { [frontdesk.site]: "Demo shop", other: "Other shop" };
-  const refuse = (route) => route.fulfill({ status: 409, json: { reason: "site_required", details } });
-  await page.route("**/v1/auth:signIn", refuse, { times: 1 });
+  const reject = (route) => route.fulfill({ status: 409, json: { reason: "site_required", details } });
+  await page.route("**/v1/auth:signIn", reject, { times: 1 });
   await page.goto(frontdesk.workspace);
   await page.getByLabel("E-mail").fill(EMAIL);
   await page.getByLabel("Password").fill("second password");
@@ -128,6 +128,6 @@ test("the form asks for a site only if the account exists in several", async () 
   await expectGoodPage(visitor, "people-sites");
   await click(visitor, "Sign in");
   await expectOwnName(visitor, "Kim N.");
-  expectOnlyRefusal(visitor, 409);
+  expectOnlyRejection(visitor, 409);
   assert.deepEqual([...supervisor.problems, ...kim.problems], []);
 });

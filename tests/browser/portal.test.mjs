@@ -28,7 +28,7 @@ setUpFixture(async (openUsers) => {
 queues: [{ name: general }]
 questions: [{ name: address, kind: email, text: { en: "What is your address?" } }]
 rules: [{ name: ask first, on: started, do: [{ ask: address }] }]
-mail: { sender_address: support@demo.example, unread_after: 1s }
+email: { sender_address: support@demo.example, unread_after: 1s }
 `);
   await signInAndGoOnline(agent, frontdesk, "agent");
   shop = await startShop(frontdesk);
@@ -41,7 +41,7 @@ mail: { sender_address: support@demo.example, unread_after: 1s }
 const waitForState = (text) => customer.page.locator(".ticket-status").getByText(text).waitFor();
 
 /** Waits until the newest mail contains the text, and returns the mail's link to the portal. */
-async function waitForMail(text) {
+async function waitForEmail(text) {
   return retryUntilPassing(async () => {
     const mailbox = await (await fetch(frontdesk.mailbox)).text();
     assert.ok(mailbox.includes(text), mailbox);
@@ -54,17 +54,17 @@ test("the visitor asks for the transcript by mail", async () => {
   await click(visitor, "Send transcript by e-mail");
   const form = visitor.page.getByRole("form", { name: "Send transcript by e-mail" });
   assert.equal(await form.getByLabel("E-mail address").inputValue(), "emmy@customer.example");
-  await saveScreenshot(visitor.page, "widget-mail-transcript");
+  await saveScreenshot(visitor.page, "widget-email-transcript");
   await form.getByRole("button", { name: "Send" }).click();
   await form.getByText("We will send the transcript to emmy@customer.example.").waitFor();
   await click(visitor, "Done");
-  await waitForMail("My invoice is wrong");
+  await waitForEmail("My invoice is wrong");
   await visitor.page.goto("about:blank");
 });
 
 test("the link opens the conversation, also after a reload", async () => {
   await sendAgentMessage(agent, "Which order is it?");
-  link = await waitForMail("Which order is it?");
+  link = await waitForEmail("Which order is it?");
   await customer.page.goto(link);
   await waitForState("We are on it");
   await waitForState(/^Reference \w{5}-\w{5}$/);

@@ -125,9 +125,9 @@ test("an account stays with its person after a change of e-mail address", async 
   await expectAlert(heir, /not allowed to sign in here/);
   await heir.context.close();
   const log = JSON.parse(await frontdesk.ctl("-o", "json", "audit", "--subject", kim));
-  const refused = log.filter((record) => record.action === "refused_sign_in");
+  const rejected = log.filter((record) => record.action === "rejected_sign_in");
   assert.deepEqual(
-    refused.map((record) => record.details.subject),
+    rejected.map((record) => record.details.subject),
     ["heir"],
   );
   assert.equal(log.filter((record) => record.action === "link_provider").length, 1);

@@ -133,10 +133,10 @@ test("no push goes to a device that signed out, is gone, or lies in the inner ne
   for (const endpoint of [`${service.url}/gone`, "http://127.0.0.2/inner"])
     await frontdesk.callAs("agent", "SetOwnPushSubscription", { endpoint, ...keys });
   service.requests.length = 0;
-  const countRefusals = () => frontdesk.log.filter((line) => line.includes("is not public")).length;
+  const countRejections = () => frontdesk.log.filter((line) => line.includes("is not public")).length;
   for (const round of [1, 2, 3]) {
     await mentionAlex("Still there?");
-    await expectEventually(countRefusals, round);
+    await expectEventually(countRejections, round);
   }
   assert.deepEqual(
     service.requests.map(({ path }) => path),

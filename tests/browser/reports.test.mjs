@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { Agent, Frontdesk } from "@frontdesk/client/staff";
-import { expectEventually, expectGoodPage, expectOnlyRefusal, openPage, retryUntilPassing } from "./support/browser.mjs";
+import { expectEventually, expectGoodPage, expectOnlyRejection, openPage, retryUntilPassing } from "./support/browser.mjs";
 import { browser, frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { click, signIn } from "./support/user-actions.mjs";
 
@@ -214,7 +214,7 @@ test("a simulation follows its team, and names a wrong setting", async () => {
   await page.getByLabel("YAML").fill("queues: [{ name: a, slots_per_chat: 0 }]");
   await click(page, "Simulate");
   await page.getByRole("alert").getByText("slots_per_chat").first().waitFor();
-  expectOnlyRefusal(supervisor, 400);
+  expectOnlyRejection(supervisor, 400);
 });
 
 test("chosen days are checked, and a period without chats says so", async () => {

@@ -10,7 +10,7 @@ import { callApi } from "@frontdesk/client/api";
 import { expectGoodPage, expectMessages, launchBrowser, openPage, retryUntilPassing } from "./support/browser.mjs";
 import { spawnFrontdesk, stopProcess } from "./support/frontdesk.mjs";
 import { DOMAIN, startPebble } from "./support/pebble.mjs";
-import { setUpApp } from "./support/second-factor.mjs";
+import { setUpApp } from "./support/two-factor.mjs";
 import { startShop } from "./support/shop.mjs";
 import { click, sendAgentMessage, setStatusOnline, startAcceptedChat } from "./support/user-actions.mjs";
 

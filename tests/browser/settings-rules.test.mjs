@@ -14,7 +14,7 @@ import {
 import {
   expectEventually,
   expectGoodPage,
-  expectOnlyRefusal,
+  expectOnlyRejection,
   retryUntilPassing,
   saveScreenshot,
 } from "./support/browser.mjs";
@@ -140,7 +140,7 @@ test("a follow-up with a mail of its own and a macro that snoozes are set up in 
   await click(/^Remove.*Send a message/);
   await addFromMenu(owner, "Add action", "Send a mail");
   await textbox("Subject").fill("We miss you");
-  await page.locator(".mail-preview").getByText("Hello Emma,").waitFor();
+  await page.locator(".email-preview").getByText("Hello Emma,").waitFor();
   await page
     .getByText(/^45 days after a conversation is resolved, .* send the mail “We miss you”/)
     .waitFor();
@@ -155,7 +155,7 @@ test("a follow-up with a mail of its own and a macro that snoozes are set up in 
     on: "resolved",
     after: "45days",
     when: { chats: "2.." },
-    do: [{ mail: "mail" }],
+    do: [{ email: "email" }],
   });
 
   await goToPage("Rules");
@@ -246,6 +246,6 @@ test("a canned reply is saved, and the handwritten rule is untouched", async () 
     do: [{ message }],
   });
   assert.deepEqual(await readSavedRule(HANDWRITTEN_RULE.name), HANDWRITTEN_RULE);
-  expectOnlyRefusal(owner, 400);
+  expectOnlyRejection(owner, 400);
   assert.deepEqual(visitor.problems, []);
 });

@@ -18,7 +18,7 @@ import {
 } from "./support/user-actions.mjs";
 
 const fixture = setUpWorkspaceFixture(`
-mail:
+email:
   sender_address: support@demo.example
   addresses: [{ address: support@demo.example }]
 priorities: [{ name: urgent, title: Urgent, minutes: 240 }]
@@ -35,12 +35,12 @@ const showView = (page, name) => page.getByRole("navigation", { name: "Views" })
 const expectNotice = (page, hasText) => page.locator(".notice-line", { hasText }).waitFor({ state: "attached" });
 
 /** Hands a mail over as a mail server does. */
-async function deliverMail(lines) {
+async function deliverEmail(lines) {
   const { frontdesk } = fixture;
-  const key = { bot: "postman", scopes: ["API_KEY_SCOPE_MAIL"] };
+  const key = { bot: "postman", scopes: ["API_KEY_SCOPE_EMAIL"] };
   const { apiKey } = await frontdesk.callAs("supervisor", "CreateApiKey", key);
   const headers = { "Content-Type": "message/rfc822", Authorization: `Bearer ${apiKey}` };
-  const response = await fetch(`${frontdesk.listen}/v1/mail`, { method: "POST", headers, body: lines.join("\r\n") });
+  const response = await fetch(`${frontdesk.listen}/v1/email`, { method: "POST", headers, body: lines.join("\r\n") });
   assert.ok(response.ok, await response.text());
 }
 
@@ -130,7 +130,7 @@ test("resolving asks for the required field", async (t) => {
 test("a mail is answered by mail, and the workspace shows what became of it", async () => {
   const { agent } = fixture;
   const { page } = agent;
-  await deliverMail([
+  await deliverEmail([
     "From: Grace <grace@customer.example>",
     "To: support@demo.example",
     "Subject: Order A-77",
@@ -154,7 +154,7 @@ test("a mail is answered by mail, and the workspace shows what became of it", as
   await page.getByRole("dialog").getByRole("button", { name: "Send" }).click();
   await expectNotice(page, "The mail with the transcript was sent");
   await page.locator(".message-meta", { hasText: "Sent by mail" }).waitFor();
-  await expectAccessibleAtAllSizes(agent, "mail-chat");
+  await expectAccessibleAtAllSizes(agent, "email-chat");
   assert.deepEqual(agent.problems, []);
 });
 

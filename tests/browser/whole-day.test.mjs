@@ -27,7 +27,7 @@ calendars:
   - { name: opening-hours, zone: UTC, week: { mon-sun: ["00:00-24:00"] }, holidays: { ${IN_THREE_DAYS}: ["09:00-17:00"] } }
 queues: [{ name: general, hours: opening-hours, wrap_up: 0s }]
 agents: [{ email: agent-1@demo.example, name: Kim }]
-mail: { sender_address: support@demo.example, addresses: [{ address: support@demo.example }] }
+email: { sender_address: support@demo.example, addresses: [{ address: support@demo.example }] }
 `;
 
 let users, alex, kim, sam, ada, bob, mailbox;

@@ -104,7 +104,7 @@ test("contact details are stored, or the form stays and says what is wrong", asy
   await form.getByText("Enter an address like name@example.com.").waitFor();
   await send("emmy@shop.example", "bell \u0007");
   await form.getByText("We could not save this.").waitFor();
-  await saveScreenshot(page, "widget-contact-refused");
+  await saveScreenshot(page, "widget-contact-rejected");
   await send("", "٠١٥٢ ١٢٣٤٥ ext. 4, after 5 pm");
   await page.getByText("We will get back to you: ٠١٥٢ ١٢٣٤٥ ext. 4, after 5 pm").waitFor();
   await form.waitFor({ state: "detached" });
@@ -135,10 +135,10 @@ test("the agent sees the page without its secrets", async (t) => {
 
 test("the chat works when a proxy refuses WebSockets", async (t) => {
   const visitor = await fixture.visit(t, pageWithTag("", { throughShop: true }));
-  let refusals = 0;
+  let rejections = 0;
   fixture.shop.intercept = (request, socket) => {
     if (!request.headers.upgrade) return false;
-    refusals += 1;
+    rejections += 1;
     return socket.end("HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n");
   };
   await openPanel(visitor.page);
@@ -148,7 +148,7 @@ test("the chat works when a proxy refuses WebSockets", async (t) => {
   for (const { page } of [visitor, fixture.agent])
     await expectMessages(page, ["From the office", "We hear you", "Good"]);
   await visitor.page.getByText("Reconnecting").waitFor({ state: "detached" });
-  assert.ok(refusals > 0);
+  assert.ok(rejections > 0);
 });
 
 test("a long text arrives whole, or its field says how much is too much", async (t) => {
@@ -248,7 +248,7 @@ test("a cut upload can be repeated, and a refusal names the accepted kinds", asy
   await attachFile(page, "order.csv", table);
   await page.locator(".upload-item:not([data-state=uploading])").waitFor();
   assert.match(await page.locator(".upload-item").innerText(), /accepted: PDF and PNG/);
-  await saveScreenshot(page, "widget-file-refused");
+  await saveScreenshot(page, "widget-file-rejected");
 });
 
 test("the visitor reads the name of the colleague who gets the chat", async (t) => {

@@ -21,7 +21,7 @@ from urllib.parse import parse_qsl, urlencode, urlsplit
 # All secrets begin with it, so that one search finds any of them in a log.
 SECRET_MARK = "S3cr3t"
 # Each refusal has this text, which the staff must get to see.
-REFUSAL_TEXT = "The platform says no"
+REJECTION_TEXT = "The platform says no"
 # Ids of people and messages. They also look like telephone numbers.
 next_number = itertools.count(15_550_000_000).__next__
 
@@ -116,8 +116,8 @@ def send_request(url, request):
         return Response(answer.read(), answer.status, answer.headers)
 
 
-class Refusal(Exception):
-    """Its argument is a reason of `Platform.refuse`."""
+class Rejection(Exception):
+    """Its argument is a reason of `Platform.reject`."""
 
 
 class Platform:
@@ -130,7 +130,7 @@ class Platform:
     # Replies for each message of the customer.
     allowance = None
     has_buttons = False
-    refuses_repeats = False
+    rejects_repeats = False
     # A file arrives with a text in one message.
     has_captions = True
 
@@ -150,7 +150,7 @@ class Platform:
         """The `Response` to a call of Frontdesk. Uses `check_token`, and `accept` for a send."""
         raise NotImplementedError
 
-    def refuse(self, reason):
+    def reject(self, reason):
         """The `Response` for `token`, `rate`, `unreachable`, `window`, `allowance` or `repeat`."""
         raise NotImplementedError
 
@@ -202,7 +202,7 @@ class Platform:
 
     def check_token(self, token):
         if token != self.token:
-            raise Refusal("token")
+            raise Rejection("token")
 
     def accept(self, sent):
         """Delivers a message unless a fault is planned. Returns the message's number."""
@@ -212,25 +212,25 @@ class Platform:
         faults = self.faults[sent.recipient]
         fault = faults.pop(0) if faults else None
         if fault not in (None, "lost_answer"):
-            raise Refusal(fault)
+            raise Rejection(fault)
         if sent.repeat_key and any(sent.repeat_key == other.repeat_key for other in self.sent):
-            raise Refusal("repeat")
+            raise Rejection("repeat")
         self.sent.append(sent)
         self.after_send()
         if fault:
             raise ConnectionAbortedError
         return sent.number
 
-    def answer_or_refuse(self, request):
+    def answer_or_reject(self, request):
         self.calls.append(request)
         try:
             if request.path.startswith("/files/"):
                 return self.answer_file(request, request.path.removeprefix("/files/"))
             return self.answer(request)
-        except Refusal as refusal:
-            if refusal.args == ("outage",):
+        except Rejection as rejection:
+            if rejection.args == ("outage",):
                 return Response(b"<h1>Bad Gateway</h1>", 502)
-            return self.refuse(*refusal.args)
+            return self.reject(*rejection.args)
         except ConnectionError:
             raise
         except Exception:
@@ -251,7 +251,7 @@ class PlatformHandler(BaseHTTPRequestHandler):
             request = Request(self.rfile.read(length), headers, query, self.command, address.path)
             # A killed courier leaves half a request.
             if len(request.body) == length:
-                self.write_response(self.server.platform.answer_or_refuse(request))
+                self.write_response(self.server.platform.answer_or_reject(request))
 
     do_GET = do_POST = do_PUT = do_DELETE = answer_call
 

@@ -72,17 +72,21 @@ def ada(frontdesk):
     return Visitor(frontdesk, sub="4711")
 
 
-def test_only_a_proven_identity_is_sent_and_the_request_is_signed(frontdesk, ada):
+def test_only_a_verified_identity_is_sent_and_the_request_is_signed(frontdesk, ada):
     with connected(frontdesk, CardServer(), {"format": "card"}) as shop:
         rows = [{"label": "Points", "value": 7, "link": "javascript:x"}, {"label": "Empty"}]
         section = {"title": "Club", "link": "https://shop.example/7"}
         shop.response = Response({"sections": [section | {"rows": rows}]})
-        assert Visitor(frontdesk).load_card(shop) == {"unproven": True}
+        assert Visitor(frontdesk).load_card(shop) == {"unverified": True}
         assert not shop.calls
         shown = section | {"rows": [{"label": "Points", "value": "7"}]}
         assert ada.load_card(shop) == {"sections": [shown]}
-        proven = {"externalId": "4711", "email": ADA.lower(), "addresses": {"email": [ADA.lower()]}}
-        assert shop.question["customer"] == proven
+        verified = {
+            "externalId": "4711",
+            "email": ADA.lower(),
+            "addresses": {"email": [ADA.lower()]},
+        }
+        assert shop.question["customer"] == verified
 
 
 def test_bad_answer_gives_a_reason_and_no_card(frontdesk, ada):
@@ -115,7 +119,7 @@ def test_shopify_card_has_the_orders_and_outlasts_its_token(frontdesk, ada):
         assert ada.load_card(shop) == {"error": "Shopify has refused the query: THROTTLED"}
 
 
-def test_assistant_reads_out_an_order_only_to_its_proven_owner(frontdesk):
+def test_assistant_reads_out_an_order_only_to_its_verified_owner(frontdesk):
     shop = Shopify()
     text = {"language": "en", "title": "Your order", "body": "See your account."}
     texts = [text | {"lookUpTemplate": "It is {state} as {tracking.number}."}]

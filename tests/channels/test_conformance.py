@@ -8,7 +8,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from fake_platform import REFUSAL_TEXT, SECRET_MARK, File, Incoming
+from fake_platform import REJECTION_TEXT, SECRET_MARK, File, Incoming
 from harness import MAX_FILE_BYTES, PICTURE, wait_until
 from platforms import list_platforms
 from platforms.telegram import Telegram
@@ -81,7 +81,7 @@ def test_repeated_and_reordered_messages_are_stored_once_in_one_conversation(cha
 
 
 @for_platforms("forge")
-def test_missing_or_wrong_signature_is_refused(channel):
+def test_missing_or_wrong_signature_is_rejected(channel):
     customer = channel.new_customer()
     request = channel.platform.build_request(Incoming(customer.sender, "Signed"))
     assert {channel.post(forged).status for forged in channel.platform.forge(request)} == {403}
@@ -128,7 +128,7 @@ def test_files_travel_both_ways(channel):
 
 
 @for_platforms()
-def test_large_file_is_refused_and_its_text_stays(channel):
+def test_large_file_is_rejected_and_its_text_stays(channel):
     customer = channel.new_customer()
     caption = "My sofa" if channel.platform.has_captions else ""
     customer.write(caption, file=File(PICTURE + bytes(MAX_FILE_BYTES)))
@@ -167,25 +167,25 @@ def test_rate_limit_delays_replies_and_keeps_their_order(channel):
 
 
 @for_platforms()
-def test_lost_answer_repeats_a_reply_only_if_the_platform_cannot_refuse_it(channel):
+def test_lost_answer_repeats_a_reply_only_if_the_platform_cannot_reject_it(channel):
     customer = channel.new_customer()
     channel.platform.faults[customer.sender] = ["lost_answer"]
     customer.reply("First")
     customer.wait_for_sent(1)
     customer.write("Meanwhile")
     customer.wait_for_delivery(customer.reply("Second"), "sent")
-    repeats = [] if channel.platform.refuses_repeats else ["First"]
+    repeats = [] if channel.platform.rejects_repeats else ["First"]
     assert customer.sent_text().split() == ["First", *repeats, "Second"]
 
 
 @for_platforms()
-def test_final_refusal_is_shown_and_not_retried(channel):
+def test_final_rejection_is_shown_and_not_retried(channel):
     customer, platform = channel.new_customer(), channel.platform
     reasons = {"unreachable": 1, "window": platform.window_seconds, "allowance": platform.allowance}
     for reason in filter(reasons.get, reasons):
         platform.faults[customer.sender] = [reason]
         report = customer.wait_for_delivery(customer.reply("Refused"), "failed")
-        assert REFUSAL_TEXT in report["reason"]
+        assert REJECTION_TEXT in report["reason"]
         assert (report["problem"] == "rejected") == (reason == "unreachable")
         customer.wait_for_text(customer.write(f"After {reason}").text)
     customer.wait_for_delivery(customer.reply("Accepted"), "sent")
@@ -244,7 +244,7 @@ def test_revoked_token_raises_the_alarm_and_replies_wait_for_the_repair(channel)
     seq = customer.reply("Patience")
     assert customer.wait_for_delivery(seq, "delayed")["problem"] == "channel_broken"
     for error in [wait_until(lambda: channel.state().get("error")), channel.test()["error"]]:
-        assert REFUSAL_TEXT in error and SECRET_MARK not in error
+        assert REJECTION_TEXT in error and SECRET_MARK not in error
     assert not channel.save().get("error")
     customer.wait_for_delivery(seq, "sent")
     assert customer.sent_text() == "Patience"

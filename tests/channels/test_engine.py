@@ -4,7 +4,7 @@ import os
 import subprocess
 import threading
 
-from fake_platform import REFUSAL_TEXT, File, Request
+from fake_platform import REJECTION_TEXT, File, Request
 from harness import ENVIRONMENT, PICTURE, wait_until
 from platforms.generic import Generic
 
@@ -92,6 +92,6 @@ def test_terminal_shows_the_platforms_error_and_repairs_the_channel(connect, fro
 
     channel = connect(Generic)
     channel.platform.revoke_token()
-    assert REFUSAL_TEXT in run("test", channel.name).stderr
+    assert REJECTION_TEXT in run("test", channel.name).stderr
     assert run("set", channel.name, "secret", typed=channel.platform.token).returncode == 0
     assert "working" in run("list").stdout and "`bot_token`" in run("kinds").stdout

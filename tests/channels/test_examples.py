@@ -45,7 +45,7 @@ class X(ExamplePlatform):
             self.accept(Sent("42", **request.json()))
         return {"data": {}}
 
-    def refuse(self, reason):
+    def reject(self, reason):
         return Response({"detail": reason}, {"token": 401, "rate": 429, "unreachable": 403}[reason])
 
 
@@ -60,7 +60,7 @@ class Weibo(ExamplePlatform):
             self.accept(Sent(form["receiver_id"], **json.loads(form["data"])))
         return {"result": True}
 
-    def refuse(self, reason):
+    def reject(self, reason):
         code = {"token": 21332, "rate": 10023, "unreachable": 20003}[reason]
         quoted = self.calls[-1].form()["access_token"]
         return Response({"error_code": code, "error": f"{reason}: {quoted}"}, 400)

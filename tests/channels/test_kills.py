@@ -78,7 +78,7 @@ def test_killed_courier_loses_no_message_and_stores_each_once():
             sent = customer.sent_text().split()
             assert list(dict.fromkeys(sent)) == replies
             repeats = len(sent) - len(replies)
-            assert repeats <= (0 if customer.platform.refuses_repeats else KILL_COUNT)
+            assert repeats <= (0 if customer.platform.rejects_repeats else KILL_COUNT)
             totals.update(questions=len(questions), replies=len(replies), repeated_sends=repeats)
         print(dict(totals))
         assert totals["repeated_sends"], "no kill has interrupted a send"

@@ -90,7 +90,7 @@ def test_nothing_is_sent_without_consent_and_one_address(frontdesk, mailchimp):
     assert [call.json()["email_address"] for call in mailchimp.calls] == ["bob@customer.example"]
 
 
-def test_outage_is_retried_but_the_refusal_of_a_former_member_is_final(frontdesk, mailchimp):
+def test_outage_is_retried_but_the_rejection_of_a_former_member_is_final(frontdesk, mailchimp):
     def read_state():
         return frontdesk.call("GET", "/v1/webhooks")["webhooks"][0]["state"]
 
@@ -99,5 +99,5 @@ def test_outage_is_retried_but_the_refusal_of_a_former_member_is_final(frontdesk
     wait_until(lambda: read_state() == "WEBHOOK_STATE_FAILING")
     mailchimp.response = Response({"title": "Member In Compliance State"}, 400)
     frontdesk.call("POST", "/v1/webhooks/news:retry", {})
-    visitor.wait_for("Mailing list news: refused")
+    visitor.wait_for("Mailing list news: rejected")
     wait_until(lambda: read_state() == "WEBHOOK_STATE_WORKING")

@@ -62,15 +62,15 @@ def test_button_press_is_acknowledged(customer):
 
 
 def test_file_that_telegram_does_not_hand_out_keeps_its_text(customer):
-    refusal = {"ok": False, "error_code": 400, "description": "Bad Request: file is too big"}
-    customer.platform.answer = lambda _: Response(refusal, 400)
+    rejection = {"ok": False, "error_code": 400, "description": "Bad Request: file is too big"}
+    customer.platform.answer = lambda _: Response(rejection, 400)
     film = {"file_id": "1", "file_unique_id": "u", "file_name": "film.mov"}
     send_update(customer, caption="My film", document=film)
     customer.wait_for_text("film.mov: the file is too large")
     assert customer.find_message("My film")
 
 
-def test_refused_photo_is_sent_as_a_document(customer):
+def test_rejected_photo_is_sent_as_a_document(customer):
     customer.platform.faults[customer.sender] = ["photo"]
     customer.reply("", File(PICTURE))
     assert customer.wait_for_sent(1)[0].raw["document"].content == PICTURE

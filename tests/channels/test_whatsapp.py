@@ -3,7 +3,7 @@
 import time
 
 import pytest
-from fake_platform import REFUSAL_TEXT
+from fake_platform import REJECTION_TEXT
 from harness import wait_until
 from platforms.meta import DAY
 from platforms.whatsapp import WhatsApp, build_change, build_event
@@ -32,13 +32,13 @@ def test_late_receipt_lowers_no_state(connect):
     for state in ["delivered", "read", "failed"]:
         seq = customer.reply(state)
         customer.wait_for_delivery(seq, "sent")
-        status = {"recipient_user_id": customer.sender, "errors": [{"title": REFUSAL_TEXT}]}
+        status = {"recipient_user_id": customer.sender, "errors": [{"title": REJECTION_TEXT}]}
         status["biz_opaque_callback_data"] = customer.sent()[-1].raw["biz_opaque_callback_data"]
         notify(
             customer, statuses=[status | {"status": one} for one in [state, "delivered", "sent"]]
         )
         assert customer.wait_for_delivery(seq, state) == customer.deliveries(seq)[-1]
-    assert customer.deliveries(seq)[-1]["reason"] == REFUSAL_TEXT
+    assert customer.deliveries(seq)[-1]["reason"] == REJECTION_TEXT
 
 
 def test_receipt_replaces_a_lost_answer(connect):

@@ -223,8 +223,8 @@ def chart_cases():
             settings={"attachments": {"s3": {"bucket": "files", "endpoint": "https://store.internal"}}},
             networkPolicy={"egress": {"filesPorts": [9000]}},
         ),
-        "mail": minimal_values(
-            mail={"existingSecret": {"name": "mail", "imapKey": "imap-url"}},
+        "email": minimal_values(
+            email={"existingSecret": {"name": "email", "imapKey": "imap-url"}},
             settings={"courier": {"public_url": "https://chat.example"}},
             networkPolicy={"egress": {"courierPorts": [2525], "assistantPorts": [11434]}},
         ),
@@ -297,7 +297,7 @@ ALL_SETTINGS = {
             "public_address": "https://chat.example",
             "label": "Example",
             "scopes": ["openid", "email", "groups"],
-            "email_claim": "mail",
+            "email_claim": "email",
             "name_claim": "display_name",
             "allowed_domains": ["example.com"],
             "create_accounts": True,
@@ -321,10 +321,10 @@ ALL_SETTINGS = {
     "courier": {
         "check_secs": 20,
         "public_url": "https://chat.example",
-        "smtp_ca_file": "/tls/mail/ca.crt",
-        "imap_ca_file": "/tls/mail/ca.crt",
+        "smtp_ca_file": "/tls/email/ca.crt",
+        "imap_ca_file": "/tls/email/ca.crt",
         "imap_poll_secs": 10,
-        "mail_oauth": {"token_endpoint": "https://login.example/token", "client_id": "desk", "scope": "mail"},
+        "email_oauth": {"token_endpoint": "https://login.example/token", "client_id": "desk", "scope": "email"},
         "trust_authentication_results": True,
         "webhook_allowed_networks": ["10.40.0.0/16"],
         "webhook_proxy_url": "http://proxy.internal:3128",

@@ -56,7 +56,7 @@ class RenderedSettings(unittest.TestCase):
                 text = chart.read_settings_text(chart.render_objects(values))
                 self.assertEqual(find_differences(tomllib.loads(text), load_effective_settings(text)), [])
 
-    def test_check_accepts_every_case_and_refuses_wrong_settings(self):
+    def test_check_accepts_every_case_and_rejects_wrong_settings(self):
         def check(values):
             return run_with_settings(chart.read_settings_text(chart.render_objects(values)), "cluster", "check")
 

@@ -194,7 +194,7 @@ class DocumentedCommands(unittest.TestCase):
         secret_sources = [defaults[part] for part in ("tokenKeys", "oidc", "postgres", "redis")]
         secret_sources.append(defaults["attachments"]["s3"])
         keys = [part["existingSecret"]["key"] for part in secret_sources]
-        self.assertIn(key, [*keys, defaults["setup"]["existingSecret"]["emailKey"], defaults["mail"]["existingSecret"]["smtpKey"]])
+        self.assertIn(key, [*keys, defaults["setup"]["existingSecret"]["emailKey"], defaults["email"]["existingSecret"]["smtpKey"]])
 
     def test_frontdesk_commands_exist(self):
         documented = commands_of_program("frontdesk")

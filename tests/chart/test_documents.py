@@ -53,7 +53,7 @@ class Documents(unittest.TestCase):
             return chart.load_chart().schema["$defs"][schema["$ref"].rsplit("/", 1)[1]]
         return schema
 
-    def test_schema_refuses_unknown_keys(self):
+    def test_schema_rejects_unknown_keys(self):
         """The schema finds misspelt values at every depth."""
         allowed_open_objects = {"global", "nodeAffinity", "podAffinity", "podAntiAffinity", "items"}
 

@@ -211,7 +211,7 @@ class Metrics(unittest.TestCase):
         named = set(re.findall(r"`((?:frontdesk|process)_\w+)", text))
         self.assertGreater(len(named), 5)
         metrics = read_metrics_page()
-        limit_names = metrics["frontdesk_refused_total"][1]["limit"]
+        limit_names = metrics["frontdesk_rejected_total"][1]["limit"]
         self.assertLessEqual(named, set(metrics) | limit_names)
 
     def test_service_monitor_finds_the_metrics_service(self):

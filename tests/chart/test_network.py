@@ -207,10 +207,10 @@ class Policies(unittest.TestCase):
         self.check_only_these_roles_may_reach(["gateway"], "provider", "out-oidc", 443)
 
     def test_only_couriers_reach_mail_servers_and_webhooks(self):
-        self.check_only_these_roles_may_reach(["courier"], "mail", "out-courier", 2525)
+        self.check_only_these_roles_may_reach(["courier"], "email", "out-courier", 2525)
 
     def test_only_assistants_reach_models(self):
-        self.check_only_these_roles_may_reach(["assistant"], "mail", "out-assistant", 11434)
+        self.check_only_these_roles_may_reach(["assistant"], "email", "out-assistant", 11434)
 
     def test_only_roles_with_files_reach_the_object_store(self):
         self.check_only_these_roles_may_reach(["gateway", "desk", "courier"], "object store", "out-files", 9000)

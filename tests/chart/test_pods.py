@@ -20,7 +20,7 @@ SECRETS_BY_ROLE = {
 LOADTEST_SECRETS = {"FRONTDESK_POSTGRES__URL"}
 #: Secrets that the operator creates before the installation.
 EXISTING_SECRETS = {"keys", "pg", "redis", "tls", "web", "frontdesk-postgres", "frontdesk-redis", "frontdesk-db-app"}
-EXISTING_SECRETS |= {"oidc", "corporate-ca", "pg-ca", "redis-tls", "admin", "s3", "s3-ca", "mail"}
+EXISTING_SECRETS |= {"oidc", "corporate-ca", "pg-ca", "redis-tls", "admin", "s3", "s3-ca", "email"}
 
 
 class Pods(unittest.TestCase):
@@ -88,7 +88,7 @@ class Pods(unittest.TestCase):
                 expected |= {f"FRONTDESK_DESK__SETUP__{name}" for name in setup}
             if role in ("desk", "relay") and values.get("relay"):
                 expected.add("FRONTDESK_DESK__RELAY__SECRET" if role == "desk" else "RELAY_SECRET")
-            if role == "courier" and values.get("mail"):
+            if role == "courier" and values.get("email"):
                 expected |= {"FRONTDESK_COURIER__SMTP_URL", "FRONTDESK_COURIER__IMAP_URL"}
             if "adminToken" in values.get("monitoring", {}) and role in chart.ROLES:
                 expected.add("FRONTDESK_TELEMETRY__ADMIN_TOKEN")

@@ -59,7 +59,7 @@ class Rendering(unittest.TestCase):
                     for version in KUBERNETES_VERSIONS:
                         kubernetes_validate.validate(resource, version, strict=True)
 
-    def test_schemas_refuse_invalid_objects(self):
+    def test_schemas_reject_invalid_objects(self):
         """Checks that the schemas of the test above find errors."""
         objects = chart.render_objects(chart.minimal_values(**chart.example_values("production")))
         for kind in ["HTTPRoute", "PrometheusRule", "ServiceMonitor", "ScaledObject", "Certificate"]:
@@ -138,7 +138,7 @@ class Rendering(unittest.TestCase):
         for role in chart.ROLES:
             self.assertEqual(*(chart.workloads_by_component(objects)[role]["spec"] for objects in (before, after)), role)
 
-    def test_helm_refuses_old_kubernetes_versions(self):
+    def test_helm_rejects_old_kubernetes_versions(self):
         """Checks `kubeVersion` in Chart.yaml: Helm refuses an installation on older versions."""
         with copy_chart_with_metadata(">=1.30.0-0", ">=1.99.0-0") as copy:
             with helm.Config(namespace=chart.NAMESPACE, storage_driver="memory") as config:

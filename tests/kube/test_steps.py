@@ -150,14 +150,14 @@ def test_eviction(production):
 
 
 def test_five_voters(production):
-    for change, refusal in [
+    for change, rejection in [
         (f"{KUBECTL} scale sts frontdesk-presence --replicas=5", "with helm upgrade"),
         (f"{KUBECTL} scale sts frontdesk-presence --replicas=0", "1, 3 or 5"),
         (f"{KUBECTL} patch sts frontdesk-presence -p 'spec: {{replicas: 1}}'", "with helm upgrade"),
         (f"{KUBECTL} annotate sts frontdesk-presence frontdesk/founders-", "initialVoters must stay"),
         (f"{UPGRADE} --set presence.initialVoters=5", "initialVoters must stay 3"),
     ]:
-        assert refusal in run(change, fails=True)
+        assert rejection in run(change, fails=True)
     with chatting("voters 3 → 5 → 3"):
         run(FIVE_VOTERS)
         assert len(voter_pods()) == 5

@@ -5,7 +5,7 @@ import asyncio
 import pytest
 from servers import CuttingProxy, read_texts_until, wait_for_event
 
-from frontdesk import Agent, ConnectionEnded, Refused
+from frontdesk import Agent, ConnectionEnded, Rejected
 from frontdesk.schema import AgentStatus, ConversationPhase, CustomerState
 
 TWO_QUEUES = """
@@ -94,7 +94,7 @@ async def test_reopened_chat_comes_again_after_a_restart_of_the_server(frontdesk
         await asyncio.gather(chat.add_note("secret"), chat.set_tags(["vip"]), chat.mark_read(2))
         await chat.resolve()
         assert [event async for event in chat.events()][-1].resolved
-        with pytest.raises(Refused, match="FAILED_PRECONDITION"):
+        with pytest.raises(Rejected, match="FAILED_PRECONDITION"):
             await visitor_chat.send("too late")
         frontdesk.kill()
         frontdesk.start()

@@ -5,7 +5,7 @@ from urllib.request import Request, urlopen
 
 import pytest
 
-from frontdesk import Api, Refused, schema
+from frontdesk import Api, Rejected, schema
 
 
 async def test_fields_travel_in_body_query_and_path(frontdesk):
@@ -24,10 +24,10 @@ async def test_fields_travel_in_body_query_and_path(frontdesk):
     assert not (await supervisor.call(schema.ListApiKeysRequest())).keys
 
 
-async def test_refusal_has_its_code(frontdesk):
-    with pytest.raises(Refused) as refusal:
+async def test_rejection_has_its_code(frontdesk):
+    with pytest.raises(Rejected) as rejection:
         await Api(frontdesk.url).call(schema.ListQueuesRequest())
-    assert refusal.value.code == schema.ErrorCode.UNAUTHENTICATED
+    assert rejection.value.code == schema.ErrorCode.UNAUTHENTICATED
 
 
 def test_new_server_lists_all_accounts(frontdesk):
@@ -60,7 +60,7 @@ async def test_site_wide_key_writes_into_a_live_chat_but_never_gets_it(frontdesk
         chat = await visitor.start("Hello")
         await api.call(schema.CreateMessageRequest(conversation_id=chat.id, text="Shipped"))
         assert (await anext(chat.messages())).text == "Shipped"
-        with pytest.raises(Refused, match="cannot be an assignee"):
+        with pytest.raises(Rejected, match="cannot be an assignee"):
             await api.call(schema.PickConversationRequest(conversation_id=chat.id))
 
 

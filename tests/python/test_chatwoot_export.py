@@ -23,12 +23,12 @@ async def test_chatwoot_history_is_imported(frontdesk, tmp_path):
         url = f"http://127.0.0.1:{chatwoot.sockets[0].getsockname()[1]}"
         async with run_program(sys.executable, CONVERTER, url, "5", CHATWOOT_TOKEN="secret") as run:
             lines = await run.stdout.read()
-    mail, chat = map(json.loads, lines.splitlines())
-    question, picture, note, reply = mail["messages"]
+    email, chat = map(json.loads, lines.splitlines())
+    question, picture, note, reply = email["messages"]
     assert question == {"at": "2025-03-01T09:01:00Z", "text": "My cup is broken"}
     assert picture["text"].endswith("cup.jpg")
     assert note["note"] is True
-    assert (reply["agent"]["email"], mail["rating"]) == ("agent@demo.example", 4)
+    assert (reply["agent"]["email"], email["rating"]) == ("agent@demo.example", 4)
     assert "externalId" not in chat["customer"]
     (tmp_path / "history.jsonl").write_bytes(lines)
     assert "imported: 2" in frontdesk.ctl("import", "-f", tmp_path / "history.jsonl")

@@ -76,7 +76,7 @@ async def test_released_data_gives_the_same_answers(tmp_path, archive, source):
 @pytest.mark.parametrize(
     "change", ["PRAGMA user_version = 99", "INSERT INTO migrations VALUES ('journal', 99, '', 99)"]
 )
-def test_too_old_program_touches_nothing(tmp_path, change):
+def test_too_old_binary_touches_nothing(tmp_path, change):
     def read_files():
         # Even a reader of SQLite makes an empty log and its index.
         files = (file for file in data.rglob("*") if file.is_file() and file.stat().st_size)
@@ -92,10 +92,10 @@ def test_too_old_program_touches_nothing(tmp_path, change):
     serve = ["serve", "--domain", "shop.example", "--behind-proxy", *listen]
     # After code 2, systemd does not start the server again.
     for command, code in ((serve, 2), (["dev", *listen], 1), (["recover", "secrets"], 1)):
-        refusal = run(data, *command)
-        assert refusal.returncode == code
-        assert "has format 99, but this program supports up to" in refusal.stderr
-        assert "--data" not in refusal.stderr
+        rejection = run(data, *command)
+        assert rejection.returncode == code
+        assert "has format 99, but this program supports up to" in rejection.stderr
+        assert "--data" not in rejection.stderr
     assert read_files() == before
 
 

@@ -10,7 +10,7 @@ import time
 import pytest
 from servers import read_texts_until, wait_for_event
 
-from frontdesk import ConnectionEnded, FolderStorage, OutboxFull, Refused
+from frontdesk import ConnectionEnded, FolderStorage, OutboxFull, Rejected
 from frontdesk.schema import ConversationPhase, ErrorCode
 
 
@@ -34,7 +34,7 @@ async def test_customer_keeps_the_anonymous_chat_and_leaves_no_token(frontdesk):
     async with frontdesk.visitor(identity=sign_jwt(secret)) as other_device:
         assert await read_texts_until(other_device.chat(chat_id), "after") == ["before", "after"]
     async with frontdesk.visitor(identity=sign_jwt(secret, sub="bob")) as bob:
-        with pytest.raises(Refused, match="NOT_FOUND"):
+        with pytest.raises(Rejected, match="NOT_FOUND"):
             await anext(bob.chat(chat_id).events())
     with pytest.raises(ConnectionEnded, match="cannot sign in: UNAUTHENTICATED"):
         await frontdesk.visitor(identity=sign_jwt("forged")).connect()
@@ -62,17 +62,17 @@ async def test_visitor_solves_the_proof_of_work(frontdesk):
         assert (await visitor.start("Hello")).state.phase == ConversationPhase.WAITING
 
 
-async def test_refused_message_does_not_hold_back_the_next(frontdesk):
+async def test_rejected_message_does_not_hold_back_the_next(frontdesk):
     async with frontdesk.visitor() as visitor:
         chat = await visitor.start("first")
-        refused = chat.send("x" * 33_000)
+        rejected = chat.send("x" * 33_000)
         chat.send("cancelled").cancel()
-        with pytest.raises(Refused, match="64 KiB"):
+        with pytest.raises(Rejected, match="64 KiB"):
             chat.send("\x01" * 32_000)
         chat.send("last")
-        with pytest.raises(Refused) as refusal:
-            await refused
-        assert refusal.value.code == ErrorCode.INVALID_ARGUMENT
+        with pytest.raises(Rejected) as rejection:
+            await rejected
+        assert rejection.value.code == ErrorCode.INVALID_ARGUMENT
         assert await read_texts_until(chat, "last") == ["first", "cancelled", "last"]
 
 

@@ -31,7 +31,7 @@ def test_signed_request_is_accepted_only_fresh_and_unchanged(monkeypatch):
         verify_webhook("", HEADERS, BODY)
 
 
-async def test_receiver_prints_signed_messages_and_refuses_others(frontdesk):
+async def test_receiver_prints_signed_messages_and_rejects_others(frontdesk):
     def set_url(url):
         frontdesk.apply(f"queues: [{{name: general}}]\nwebhooks: [{{name: crm, url: '{url}'}}]")
 

@@ -7,7 +7,7 @@ use crate::http_client::TestHttpClient;
 use crate::process::TestProcess;
 use crate::ready_message::StaffAccount;
 use crate::server::{settings_as_env_variables, with_lifted_limits};
-use crate::{log_warnings, program_paths};
+use crate::{binary_paths, log_warnings};
 use reqwest::Client;
 use rustls::{ClientConfig, RootCertStore};
 use serde::Deserialize;
@@ -72,7 +72,7 @@ impl TestCluster {
     /// lifted unless the settings contain `gateway.unlimited_networks`.
     pub async fn start_with_settings(arguments: &[&str], settings: &[(String, String)]) -> Self {
         let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-        let mut command = program_paths::frontdesk_command();
+        let mut command = binary_paths::frontdesk_command();
         command.envs(settings_as_env_variables(&with_lifted_limits(settings)));
         command.args(["cluster", "up", "--base-port", "0", "--output", "json", "--data"]);
         command.arg(folder.path()).args(arguments);
@@ -158,14 +158,14 @@ impl TestCluster {
 
     /// A shell command that sends signals to the processes.
     pub fn signal_command(&self) -> String {
-        let program = program_paths::frontdesk_program_path();
+        let program = binary_paths::frontdesk_binary_path();
         let folder = self.folder.path();
         format!("{} cluster signal --data {}", program.display(), folder.display())
     }
 
     /// Sends a signal to the named processes: `kill`, `term`, `stop` or `cont`.
     pub fn send_signal(&self, signal: &str, process_names: &[&str]) {
-        let mut command = Command::new(program_paths::frontdesk_program_path());
+        let mut command = Command::new(binary_paths::frontdesk_binary_path());
         command.args(["cluster", "signal", "--data"]).arg(self.folder.path()).arg(signal);
         let output = command.args(process_names).output().expect("cannot run the program");
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));

@@ -1,9 +1,9 @@
 //! A site as its people reach it through one gateway, of a single server or of a cluster.
 
+use crate::binary_paths::frontdesk_command;
 use crate::caller::TestCaller;
 use crate::deadline::wait_until;
 use crate::http_client::TestHttpClient;
-use crate::program_paths::frontdesk_command;
 use crate::ready_message::StaffAccount;
 use frontdesk_client::GatewayAddress;
 use frontdesk_proto::v1::Token;

@@ -135,7 +135,7 @@ impl TestHttpResponse {
 
     /// The body of a success, or else the status and the error's reason.
     #[track_caller]
-    pub fn parse_or_refusal<T: DeserializeOwned>(&self) -> Result<T, String> {
+    pub fn parse_or_rejection<T: DeserializeOwned>(&self) -> Result<T, String> {
         match self.status.as_u16() {
             200 => Ok(self.parse_json_body()),
             status => Err(format!("{status} {}", self.parse_json_body::<Error>().reason)),

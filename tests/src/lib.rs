@@ -4,6 +4,7 @@
 //! These are black-box tests. They use only the server's protocol, its standard output and its data
 //! folder. They wait for conditions with a time limit, and panic when a promise is broken.
 
+pub mod binary_paths;
 pub mod caller;
 pub mod cluster;
 pub mod deadline;
@@ -18,7 +19,6 @@ pub mod log_warnings;
 pub mod mail_server;
 pub mod parallel_openings;
 pub mod process;
-pub mod program_paths;
 pub mod ready_message;
 pub mod second_cluster;
 pub mod server;

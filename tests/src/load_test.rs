@@ -1,8 +1,8 @@
 //! Runs the real load-test program and reads its result. Most tests of the whole program rely on
 //! its audit.
 
+use crate::binary_paths;
 use crate::process::TestProcess;
-use crate::program_paths;
 use frontdesk_loadtest::results::RunResult;
 use std::process::Command;
 use std::time::Duration;
@@ -33,7 +33,7 @@ impl LoadTest {
         std::fs::write(&scenario_path, scenario).expect("cannot write the file");
         let accounts_path = folder.path().join("accounts.json");
         std::fs::write(&accounts_path, ready_json).expect("cannot write the file");
-        let mut command = Command::new(program_paths::loadtest_program_path());
+        let mut command = Command::new(binary_paths::loadtest_binary_path());
         command.arg("run").arg(scenario_path);
         for target in targets {
             command.args(["--target", target]);

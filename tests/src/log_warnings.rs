@@ -87,9 +87,9 @@ const WARNINGS_DURING_FAULTS: &[AllowedWarning] = &[
     ("gateway.agent_connect_failed", "no majority; the gateway retries"),
     ("gateway.agent_disconnect_failed", "no majority; the gateway retries"),
     ("presence.expiry_failed", "no majority; it is retried"),
-    ("placement.change_refused", "the leader has changed, or the node has left; it plans again"),
+    ("placement.change_rejected", "the leader has changed, or the node has left; it plans again"),
     ("placement.change_failed", "the leader has changed, or the node has left; it plans again"),
-    ("placement.release_refused", "the leader has changed; it is retried, or forced after 10 s"),
+    ("placement.release_rejected", "the leader has changed; it is retried, or forced after 10 s"),
     ("placement.release_failed", "the leader has changed; it is retried, or forced after 10 s"),
     // A founder has lost its data folder.
     ("presence.group_already_founded", "the process waits until it is added as a voter"),

@@ -1,10 +1,10 @@
 //! Starts a second cluster on an existing database: voters with empty disks, one process of each
 //! other role and its own Redis. It uses the settings of a running cluster.
 
+use crate::binary_paths;
 use crate::cluster::{ClusterReadyMessage, is_process_ready};
 use crate::deadline::wait_until;
 use crate::process::{TestProcess, free_addresses};
-use crate::program_paths;
 use crate::server::{settings_as_env_variables, with_lifted_limits};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -58,7 +58,7 @@ impl SecondCluster {
             let health_address =
                 &addresses[VOTER_COUNT + OTHER_ROLES.len() + health_addresses.len()];
             health_addresses.push((name.clone(), health_address.clone()));
-            let mut command = Command::new(program_paths::frontdesk_program_path());
+            let mut command = Command::new(binary_paths::frontdesk_binary_path());
             command.envs(settings_as_env_variables(&with_lifted_limits(&[])));
             command.arg(role).arg("--config").arg(&settings_path).args(["--name", &name]);
             command.arg("--data").arg(cluster.folder.path().join(&name));
@@ -106,7 +106,7 @@ impl SecondCluster {
 
     /// Runs `frontdesk` with the settings of this cluster.
     pub fn run_frontdesk(&self, arguments: &[&str]) -> Output {
-        let mut command = Command::new(program_paths::frontdesk_program_path());
+        let mut command = Command::new(binary_paths::frontdesk_binary_path());
         command.args(arguments).arg("--config").arg(self.folder.path().join("cluster.toml"));
         command.output().expect("cannot run the program")
     }

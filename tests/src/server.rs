@@ -1,12 +1,12 @@
 //! Starts a separate Frontdesk server for a test: the real binary with its own data folder.
 
+use crate::binary_paths;
 use crate::deadline::{STEP_TIMEOUT, wait_until, with_timeout};
 use crate::fake_clock::FakeClock;
 use crate::gateway::TestGateway;
 use crate::http_client::TestHttpClient;
 use crate::log_warnings;
 use crate::process::TestProcess;
-use crate::program_paths;
 use crate::ready_message::ServerReadyMessage;
 use derive_more::Deref;
 use std::path::{Path, PathBuf};
@@ -123,7 +123,7 @@ pub fn frontdesk_dev_command(
     listen_address: &str,
     settings: &[(String, String)],
 ) -> Command {
-    let mut command = program_paths::frontdesk_command();
+    let mut command = binary_paths::frontdesk_command();
     command.envs(settings_as_env_variables(&with_lifted_limits(settings)));
     command
         .args(["dev", "--listen", listen_address, "--output", "json", "--data"])
@@ -241,7 +241,7 @@ impl TestServer {
     /// Runs `frontdesk` with `--data`, as an operator on the server would.
     pub fn run_on_data(&self, arguments: &[&str]) -> Output {
         let data = self.data_folder.to_string_lossy();
-        program_paths::run_frontdesk(&[arguments, &["--data", &data]].concat())
+        binary_paths::run_frontdesk(&[arguments, &["--data", &data]].concat())
     }
 
     /// The line of `frontdesk doctor` about one check. It begins with the verdict.

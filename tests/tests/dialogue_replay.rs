@@ -186,7 +186,7 @@ impl Speaker<'_> {
                 }
                 _ => {}
             },
-            SessionUpdate::SubscriptionRefused { error, .. } => {
+            SessionUpdate::SubscriptionRejected { error, .. } => {
                 assert!(self.side == ParticipantKind::Agent && is_gone(error.code()), "{error:?}");
             }
             SessionUpdate::OrderViolation { violation, .. } => panic!("{violation}"),
@@ -241,6 +241,6 @@ fn is_gone(code: ErrorCode) -> bool {
 
 fn expect_success_or_gone<T>(answer: Result<T, RequestError>) {
     if let Err(error) = answer {
-        assert!(matches!(&error, RequestError::Refused(e) if is_gone(e.code())), "{error}");
+        assert!(matches!(&error, RequestError::Rejected(e) if is_gone(e.code())), "{error}");
     }
 }

@@ -85,8 +85,8 @@
 {{- if and (or .Values.oidc.existingSecret.name .Values.oidc.caSecret.name) (not (get .Values.settings.gateway "oidc")) -}}
 {{- fail "\n\nsettings.gateway.oidc is missing, but oidc.existingSecret.name or oidc.caSecret.name is set. Set the provider in settings.gateway.oidc, or remove the secrets.\n" -}}
 {{- end -}}
-{{- if and .Values.mail.existingSecret.name .Values.mail.existingSecret.smtpKey (not (get .Values.settings.courier "public_url")) -}}
-{{- fail "\n\nsettings.courier.public_url is missing, but mail.existingSecret.name is set. Mails contain links, so set the address at which people reach Frontdesk, such as https://chat.example.com.\n" -}}
+{{- if and .Values.email.existingSecret.name .Values.email.existingSecret.smtpKey (not (get .Values.settings.courier "public_url")) -}}
+{{- fail "\n\nsettings.courier.public_url is missing, but email.existingSecret.name is set. Mails contain links, so set the address at which people reach Frontdesk, such as https://chat.example.com.\n" -}}
 {{- end -}}
 {{- $relayUrls := dig "relay" "urls" list .Values.settings.desk -}}
 {{- if and (or .Values.relay.enabled $relayUrls) (not (and $relayUrls .Values.relay.existingSecret.name)) -}}

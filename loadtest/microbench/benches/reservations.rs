@@ -151,7 +151,7 @@ async fn reserve_and_release(group: &PresenceGroup, agent: u128) {
         queue_limit: None,
     };
     let reply = group.propose_action(new_request_id(), reserve).await.expect("cannot reserve");
-    assert!(!matches!(reply, PresenceReply::Refused(_)), "{reply:?}");
+    assert!(!matches!(reply, PresenceReply::Rejected(_)), "{reply:?}");
 
     let release = PresenceAction::Release {
         key,

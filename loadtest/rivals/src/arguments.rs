@@ -104,7 +104,7 @@ impl ComparisonArgs {
         }
     }
 
-    pub(crate) fn frontdesk_program(&self, system: ComparedSystem) -> &Path {
+    pub(crate) fn frontdesk_binary(&self, system: ComparedSystem) -> &Path {
         use ComparedSystem::{BaselineFrontdesk, BaselineFrontdeskCluster};
         match (system, &self.baseline_frontdesk) {
             (BaselineFrontdesk | BaselineFrontdeskCluster, Some(baseline)) => baseline,

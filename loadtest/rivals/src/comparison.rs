@@ -51,7 +51,7 @@ impl SystemRun {
     }
 
     /// CPU cores used by other programs; `cores` is the number the machine has.
-    pub fn cores_of_other_programs(&self, cores: u32) -> f64 {
+    pub fn cores_of_other_processes(&self, cores: u32) -> f64 {
         let machine = self.result.machine_cpu_shares;
         let busy_cores = f64::from(cores) * (1.0 - machine.idle - machine.stolen);
         (busy_cores - self.server_cores_used() - self.generator_cores_used()).max(0.0)
@@ -137,7 +137,7 @@ pub(crate) mod tests {
             (run.messages_per_second(), run.server_cores_used(), run.generator_cores_used()),
             (50_000.0, 1.0, 0.25)
         );
-        assert_eq!(run.cores_of_other_programs(2), 0.25);
+        assert_eq!(run.cores_of_other_processes(2), 0.25);
     }
 
     #[test]

@@ -1,11 +1,11 @@
 //! Writes the comparison as a table with notes, and as JSON.
 
 use crate::arguments::{CentrifugoCommandMode, RedisAdapter};
+use crate::binary_versions::BinaryVersion;
 use crate::compared_systems::ComparedSystem;
 use crate::comparison::{MAX_STOLEN_CPU_SHARE, SystemRun};
 use crate::load_driver::ComparisonLoad;
 use crate::median_and_range::MedianAndRange;
-use crate::program_versions::ProgramVersion;
 use frontdesk_loadtest::results::MachineInfo;
 use serde::Serialize;
 use std::fmt::Write as _;
@@ -22,7 +22,7 @@ pub struct ComparisonReport {
     pub machine: MachineInfo,
     /// Median time of a 4 KiB write with fdatasync in the folder of Frontdesk's journal, in µs.
     pub synced_write_us: f64,
-    pub versions: Vec<ProgramVersion>,
+    pub versions: Vec<BinaryVersion>,
     pub load: ComparisonLoad,
     /// The Redis adapter that connected the Socket.IO nodes.
     pub redis_adapter: RedisAdapter,
@@ -81,7 +81,7 @@ fn summarize_system(
         messages_per_second: median_and_range(&SystemRun::messages_per_second)?,
         server_cores_used: median_and_range(&SystemRun::server_cores_used)?,
         generator_cores_used: median_and_range(&SystemRun::generator_cores_used)?,
-        other_cores: median_and_range(&|run| run.cores_of_other_programs(cores))?,
+        other_cores: median_and_range(&|run| run.cores_of_other_processes(cores))?,
         run_count: system_runs.len(),
         disturbed_runs: system_runs.iter().filter(|run| run.has_too_much_stolen_cpu()).count(),
         delivery_errors: system_runs
@@ -211,7 +211,7 @@ mod tests {
             started_at_unix: 1,
             machine: frontdesk_loadtest::resource_usage::read_machine_info(true),
             synced_write_us: 90.4,
-            versions: vec![ProgramVersion { program: "Frontdesk".into(), version: "0.1.0".into() }],
+            versions: vec![BinaryVersion { program: "Frontdesk".into(), version: "0.1.0".into() }],
             load: ComparisonArgs::parse_from(["rivals"]).build_comparison_load(),
             redis_adapter: RedisAdapter::Sharded,
             centrifugo_commands: CentrifugoCommandMode::Sequential,

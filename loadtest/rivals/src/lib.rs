@@ -6,6 +6,7 @@
 
 pub mod adapters;
 pub mod arguments;
+pub mod binary_versions;
 pub mod client_protocol;
 pub mod compared_systems;
 pub mod comparison;
@@ -13,7 +14,6 @@ pub mod comparison_report;
 pub mod load_driver;
 pub mod median_and_range;
 pub mod message_label;
-pub mod program_versions;
 pub mod relay_server;
 mod server_group;
 

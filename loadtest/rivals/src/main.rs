@@ -6,7 +6,7 @@ use frontdesk_rivals::arguments::{ComparisonArgs, binary_folder};
 use frontdesk_rivals::comparison::{self, SystemRun};
 use frontdesk_rivals::comparison_report::{self, ComparisonReport};
 use frontdesk_rivals::median_and_range::MedianAndRange;
-use frontdesk_rivals::{ComparisonResult, compared_systems, program_versions};
+use frontdesk_rivals::{ComparisonResult, binary_versions, compared_systems};
 use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::Path;
@@ -54,7 +54,7 @@ async fn run_comparison(arguments: &ComparisonArgs) -> ComparisonResult<Comparis
         Some(_) => compared_systems::with_baselines(&arguments.systems),
         None => arguments.systems.clone(),
     };
-    let program_versions = program_versions::find_installed_program_versions(systems, arguments)?;
+    let binary_versions = binary_versions::find_installed_binary_versions(systems, arguments)?;
     let machine = resource_usage::read_machine_info(true);
     let synced_write_us = measure_synced_write_us(&binary_folder())?;
     let started_at_unix = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |t| t.as_secs());
@@ -66,7 +66,7 @@ async fn run_comparison(arguments: &ComparisonArgs) -> ComparisonResult<Comparis
         started_at_unix,
         machine,
         synced_write_us,
-        versions: program_versions,
+        versions: binary_versions,
         load: arguments.build_comparison_load(),
         redis_adapter: arguments.redis_adapter,
         centrifugo_commands: arguments.centrifugo_commands,

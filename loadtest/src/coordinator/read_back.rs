@@ -87,10 +87,10 @@ async fn read_back_conversation(
         let page = match session.read_events_after(id, auditor.last_seq()).await {
             Ok(page) => page,
             // If the start was never acknowledged, the conversation need not exist.
-            Err(RequestError::Refused(_)) if conversation.acknowledged_count() == 0 => {
+            Err(RequestError::Rejected(_)) if conversation.acknowledged_count() == 0 => {
                 return Ok(());
             }
-            Err(RequestError::Refused(error)) => {
+            Err(RequestError::Rejected(error)) => {
                 let detail = format!("cannot be read back: {}", error.message);
                 result.findings.record_violation(ViolationDetails::new(
                     AuditViolation::Lost,

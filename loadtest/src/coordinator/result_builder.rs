@@ -226,7 +226,7 @@ fn find_problems_without_threshold(
         scenario.thresholds.iter().any(|threshold| threshold.to_string().starts_with(name))
     };
     for (event, problem) in [
-        (CountedEvent::RequestRefused, "requests were refused permanently"),
+        (CountedEvent::RequestRejected, "requests were refused permanently"),
         (CountedEvent::SignInFailed, "sign-ins failed"),
         (
             CountedEvent::MessageNotSent,

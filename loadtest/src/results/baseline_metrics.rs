@@ -101,7 +101,7 @@ pub(crate) fn baseline_metrics() -> Vec<BaselineMetric> {
         latency("assignment", Percentile::P99),
         latency("connect", Percentile::P99),
         errors("retried"),
-        errors("refused"),
+        errors("rejected"),
         errors("unsent"),
         BaselineMetric {
             metric: ResultMetric::Recovery(None),

@@ -279,10 +279,10 @@ mod tests {
         assert!(allowed.to_string().contains("another machine"));
 
         other.scenario.digest = "0".repeat(32);
-        let refused = compare_with_baseline(&baseline, &other, AllowedMachines::Any);
-        assert!(matches!(refused, Err(CompareError::DifferentScenario(_))));
+        let rejected = compare_with_baseline(&baseline, &other, AllowedMachines::Any);
+        assert!(matches!(rejected, Err(CompareError::DifferentScenario(_))));
         other.verdict = RunVerdict::Invalid;
-        let refused = compare_with_baseline(&baseline, &other, AllowedMachines::Any);
-        assert_eq!(refused, Err(CompareError::InvalidRun(RunVerdict::Invalid)));
+        let rejected = compare_with_baseline(&baseline, &other, AllowedMachines::Any);
+        assert_eq!(rejected, Err(CompareError::InvalidRun(RunVerdict::Invalid)));
     }
 }

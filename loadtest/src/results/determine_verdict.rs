@@ -192,7 +192,7 @@ mod tests {
             r.thresholds = vec![sample_results::unmeasured_threshold("receipt.p99 < 1us")]
         });
         let unreadable = judge_changed_sample(|r| {
-            r.thresholds = vec![sample_results::unmeasured_threshold("refused.count == 0")];
+            r.thresholds = vec![sample_results::unmeasured_threshold("rejected.count == 0")];
             r.thresholds[0].threshold = "nonsense < 1".into();
             r.thresholds[0].met = true;
         });

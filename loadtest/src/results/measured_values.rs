@@ -42,8 +42,8 @@ pub enum CountedEvent {
         message = "requests that were sent again after a temporary error"
     )]
     RequestRetried,
-    #[strum(to_string = "refused", message = "requests that the server refused permanently")]
-    RequestRefused,
+    #[strum(to_string = "rejected", message = "requests that the server refused permanently")]
+    RequestRejected,
     #[strum(
         to_string = "unsent",
         message = "messages that were due but not sent, because too many were unanswered"

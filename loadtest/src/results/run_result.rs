@@ -24,7 +24,7 @@ pub const RESULT_SCHEMA: &str = "frontdesk-loadtest/result/v1";
 /// | `picked`, `reassigned`, `snoozed`, `reopened` | changes of conversations in the inbox |
 /// | `attachments`, `typing`, `read_receipts` | files, typing signals and read receipts |
 /// | `retried` | requests that the client sent again after a temporary error |
-/// | `refused` | requests that the server refused permanently |
+/// | `rejected` | requests that the server refused permanently |
 /// | `unsent` | messages that were due but not sent, because too many were unanswered |
 /// | `turned_away`, `failed_sign_ins` | sign-ins that an overloaded server refused, or that failed |
 /// | `connected`, `reconnects` | connections, and those that replaced a lost one |

@@ -164,7 +164,7 @@ fn sample_counters(seconds: f64) -> BTreeMap<String, u64> {
         ("delivered", sent),
         ("started", sent / 60),
         ("retried", 1_204),
-        ("refused", 0),
+        ("rejected", 0),
         ("reconnects", 611),
     ];
     counts.map(|(name, count)| (name.to_owned(), count)).into()
@@ -198,7 +198,7 @@ fn sample_time_series() -> ResultTimeSeries {
     let levels = [
         ("sent_per_s", SAMPLE_MESSAGES_PER_SECOND),
         ("delivered_per_s", SAMPLE_MESSAGES_PER_SECOND),
-        ("refused_per_s", 0.0),
+        ("rejected_per_s", 0.0),
         ("reconnects_per_s", 1.0),
         ("receipt_p99_ms", 20.0),
         ("ack_p50_ms", 7.0),

@@ -88,7 +88,7 @@ pub(crate) fn format_rate(count: u64, result: &RunResult) -> String {
 /// when they are zero.
 pub(crate) fn visible_counter_names(result: &RunResult) -> Vec<&str> {
     const ALWAYS_VISIBLE: [&str; 6] =
-        ["sent", "acknowledged", "delivered", "retried", "refused", "unsent"];
+        ["sent", "acknowledged", "delivered", "retried", "rejected", "unsent"];
     let known_names = || CountedEvent::VARIANTS.iter().copied();
     let counters = &result.counters;
     let is_visible = |name: &&str| {

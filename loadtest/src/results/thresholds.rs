@@ -175,7 +175,7 @@ mod tests {
             ("server.resident_mib <= 900", "server.resident_mib <= 900MiB"),
             ("retried.share < 0.001", "retried.share < 0.001"),
             ("recovery.kill node-1 < 5s", "recovery.kill node-1 < 5s"),
-            ("refused.count == 0", "refused.count == 0"),
+            ("rejected.count == 0", "rejected.count == 0"),
         ] {
             assert_eq!(parse_threshold(text).to_string(), normalized);
         }
@@ -194,7 +194,7 @@ mod tests {
             ("receipt.p99 < 1.2.3ms", "not a number"),
             ("receipt.p99 <", "not a number"),
             ("receipt.p99 < 50", "\"\" is the wrong unit for receipt.p99: use us, ms, s or min"),
-            ("refused.count == 0ms", "use no unit"),
+            ("rejected.count == 0ms", "use no unit"),
             ("server.bytes_per_connection < 8KB", "B, KiB, MiB or GiB"),
         ] {
             let error = text.parse::<Threshold>().unwrap_err().to_string();
@@ -229,7 +229,8 @@ mod tests {
     #[test]
     fn unmeasured_threshold_is_not_met() {
         let result = sample_results::empty_result();
-        for text in ["ack.p99 < 1s", "refused.count == 0", "recovery < 5s", "reconnects.peak < 9/s"]
+        for text in
+            ["ack.p99 < 1s", "rejected.count == 0", "recovery < 5s", "reconnects.peak < 9/s"]
         {
             let evaluated = parse_threshold(text).evaluate(&result);
             assert_eq!((evaluated.measured, evaluated.met), (None, false), "{text}");

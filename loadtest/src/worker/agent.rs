@@ -164,7 +164,7 @@ impl VirtualAgent {
                     self.update_capacity(state);
                 }
             }
-            Some(SessionUpdate::SubscriptionRefused { conversation, .. }) => {
+            Some(SessionUpdate::SubscriptionRejected { conversation, .. }) => {
                 // The conversation was transferred while the connection was down.
                 if let Some(key) = self.user.conversation_keys.get(&conversation).copied() {
                     self.user.finish_conversation(key, false).await;

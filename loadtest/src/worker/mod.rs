@@ -21,6 +21,7 @@ mod visitor;
 mod worker_context;
 
 use crate::load_plan::LoadPlan;
+use crate::measurements::MeasurementRecorder;
 use crate::scenario::{Scenario, ScenarioError};
 use crate::test_accounts::{TargetSystem, TestAccounts, TestAccountsError};
 use crate::worker_protocol::{CoordinatorMessage, TargetGateway, WorkerAssignment, WorkerMessage};
@@ -162,7 +163,7 @@ fn build_worker_context(
         target_systems,
         source_addresses: assignment.source_addresses,
         timer: is_precise.then(PreciseTimer::start_timer_thread).transpose()?,
-        measurements: crate::measurements::MeasurementRecorder::default(),
+        measurements: MeasurementRecorder::default(),
         gauges: WorkerGauges::default(),
         findings: Default::default(),
         notes: Default::default(),

@@ -173,8 +173,7 @@ impl SessionFactory {
         let mut settings = ClientSessionSettings::new(addresses[0].clone(), transport, token);
         settings.addresses = addresses;
         settings.login = Some(login);
-        settings.client_program =
-            concat!("frontdesk-loadtest/", env!("CARGO_PKG_VERSION")).to_owned();
+        settings.client_name = concat!("frontdesk-loadtest/", env!("CARGO_PKG_VERSION")).to_owned();
         settings
     }
 }

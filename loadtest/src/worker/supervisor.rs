@@ -94,7 +94,7 @@ impl VirtualSupervisor {
             SessionUpdate::Connected(_) => {
                 self.context.record_welcome(self.supervisor_number, &self.session, None)
             }
-            SessionUpdate::SubscriptionRefused { conversation, error } => {
+            SessionUpdate::SubscriptionRejected { conversation, error } => {
                 self.context.add_note(format!(
                     "a supervisor cannot watch a conversation: {}",
                     error.message

@@ -266,7 +266,7 @@ impl UserConversation {
     }
 
     /// The server refused the message permanently. Receiving it anyway is not a violation.
-    pub(super) fn remove_refused_message(&mut self, message_number: u32) {
+    pub(super) fn remove_rejected_message(&mut self, message_number: u32) {
         self.unanswered_messages.remove(&message_number);
     }
 

@@ -142,7 +142,7 @@ impl VirtualUserGroup {
     ) -> Result<(), WorkerError> {
         if let Err(error) = result {
             self.failed_users += 1;
-            self.context.count_event(0, CountedEvent::RequestRefused);
+            self.context.count_event(0, CountedEvent::RequestRejected);
             self.context.add_note(format!("a simulated user failed: {error}"));
             if self.failed_users > MAX_FAILED_USERS {
                 return Err(error);

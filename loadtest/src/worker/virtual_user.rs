@@ -210,11 +210,11 @@ impl VirtualUser {
             }
             // The chat ended during the upload. The gateway answers 409 for no other reason, and
             // that answer can overtake the event, which comes over another connection.
-            Err(UploadError::Refused(status))
+            Err(UploadError::Rejected(status))
                 if status == 409
                     || self.conversations.get(&key).is_none_or(|chat| !chat.is_sending) => {}
             Err(error) => {
-                self.count_event(CountedEvent::RequestRefused);
+                self.count_event(CountedEvent::RequestRejected);
                 self.context.add_note(format!("cannot upload a file: {error}"));
             }
         }
@@ -336,24 +336,24 @@ impl VirtualUser {
     }
 
     fn handle_request_answer(&mut self, open_request: &UnansweredRequest, frame: &Frame) {
-        let is_refused = matches!(frame, Frame::Error(_));
+        let is_rejected = matches!(frame, Frame::Error(_));
         match open_request {
             UnansweredRequest::SendMessage(key, number) => {
                 self.handle_message_answer(*key, *number, frame)
             }
-            UnansweredRequest::CountedRequest(event) if !is_refused => self.count_event(*event),
+            UnansweredRequest::CountedRequest(event) if !is_rejected => self.count_event(*event),
             // An offer may have expired, and both sides may resolve at the same time.
             UnansweredRequest::AnswerOffer | UnansweredRequest::ResolveConversation => {}
-            UnansweredRequest::StartConversation if is_refused => {
+            UnansweredRequest::StartConversation if is_rejected => {
                 // There is no conversation, so nothing more will arrive.
                 for conversation in self.conversations.values_mut() {
-                    conversation.remove_refused_message(1);
+                    conversation.remove_rejected_message(1);
                     conversation.is_resolved = true;
                 }
                 self.count_answered_message();
-                self.report_refused_request(frame);
+                self.report_rejected_request(frame);
             }
-            _ if is_refused => self.report_refused_request(frame),
+            _ if is_rejected => self.report_rejected_request(frame),
             _ => {}
         }
     }
@@ -364,7 +364,7 @@ impl VirtualUser {
             return self.count_answered_message();
         };
         let Frame::Sent(sent) = frame else {
-            conversation.remove_refused_message(number);
+            conversation.remove_rejected_message(number);
             // The server refuses messages to a conversation that was just resolved or transferred.
             // That is not a failure. The refusal may overtake the event that tells of the end.
             if matches!(frame, Frame::Error(error) if error.message.ends_with("is resolved")) {
@@ -373,7 +373,7 @@ impl VirtualUser {
             let is_unexpected = conversation.is_sending && !conversation.is_resolved;
             self.count_answered_message();
             if is_unexpected {
-                self.report_refused_request(frame);
+                self.report_rejected_request(frame);
             }
             return self.replace_answered_message(key);
         };
@@ -410,8 +410,8 @@ impl VirtualUser {
         self.context.gauges.answered_messages.fetch_add(1, Ordering::Relaxed);
     }
 
-    pub(super) fn report_refused_request(&self, frame: &Frame) {
-        self.count_event(CountedEvent::RequestRefused);
+    pub(super) fn report_rejected_request(&self, frame: &Frame) {
+        self.count_event(CountedEvent::RequestRejected);
         if let Frame::Error(error) = frame {
             let text = format!(
                 "the server refused a request of the {}: {} ({:?})",

@@ -184,7 +184,7 @@ impl VirtualVisitor {
         match self.user.handle_common_update(incoming) {
             Some(SessionUpdate::Event(push)) => self.handle_event(&push),
             Some(_) if is_started => self.handle_start_acknowledgement(),
-            Some(SessionUpdate::SubscriptionRefused { error, .. }) => {
+            Some(SessionUpdate::SubscriptionRejected { error, .. }) => {
                 self.user.context.add_note(format!(
                     "a visitor no longer receives the events of the conversation: {}",
                     error.message

@@ -28,7 +28,7 @@ pub fn phase_to_client_phase(phase: &ConversationPhase) -> v1::ConversationPhase
 fn visitor_to_proto(summary: &ConversationSummary, is_for_staff: bool) -> v1::Participant {
     let mut visitor = participant_to_proto(&summary.visitor);
     if is_for_staff && visitor.name.is_empty() {
-        visitor.name.extend(summary.mail_address.as_deref());
+        visitor.name.extend(summary.email_address.as_deref());
     }
     visitor
 }
@@ -83,7 +83,7 @@ pub fn summary_to_conversation_state(
             Default::default()
         },
         language: summary.language.to_string(),
-        mail_address: summary.mail_address.as_deref().unwrap_or_default().to_owned(),
+        email_address: summary.email_address.as_deref().unwrap_or_default().to_owned(),
         queue_position: None,
         offer: None,
         guests: summary.guests.iter().map(participant_to_proto).collect(),

@@ -52,6 +52,6 @@ pub fn customer_record_to_proto(record: &CustomerRecord) -> v1::Customer {
 
 /// To the wire.
 pub fn customer_address_to_proto(address: &CustomerAddress) -> v1::CustomerAddress {
-    let CustomerAddress { channel, address, is_proven } = address.clone();
-    v1::CustomerAddress { channel, address, proven: is_proven }
+    let CustomerAddress { channel, address, is_verified } = address.clone();
+    v1::CustomerAddress { channel, address, verified: is_verified }
 }

@@ -59,7 +59,7 @@ macro_rules! wire_enum {
 
 wire_enum!(AgentStatus: Online, Busy, Away, Offline);
 wire_enum!(AlarmKind: AnswerOverdue, LongWait, Unanswered, Abandoned, VisitorLost);
-wire_enum!(ApiKeyScope: Read, Send, Configure, Mail, ConversationsRead, ConversationsWrite,
+wire_enum!(ApiKeyScope: Read, Send, Configure, Email, ConversationsRead, ConversationsWrite,
     CustomersRead, CustomersWrite, Reports, Agents, Privacy, Import, Articles
 );
 wire_enum!(Audience: Public, Internal);

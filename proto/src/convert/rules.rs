@@ -91,7 +91,7 @@ pub(super) fn fired_rule_to_proto(fired: &FiredRule) -> v1::RuleFired {
         actions: fired.actions.iter().map(|action| action.as_str().to_owned()).collect(),
         variant: fired.variant.as_deref().unwrap_or_default().to_owned(),
         client_msg_id: fired.client_msg_id.as_ref().map_or("", ClientMsgId::as_str).to_owned(),
-        mail_template: fired.mail_template.as_deref().unwrap_or_default().to_owned(),
+        email_template: fired.email_template.as_deref().unwrap_or_default().to_owned(),
         webhook: fired.webhook.as_deref().unwrap_or_default().to_owned(),
         resolved_at: fired.resolved_at.map(timestamp_to_proto),
     }
@@ -107,7 +107,7 @@ pub(super) fn fired_rule_from_proto(fired: v1::RuleFired) -> Result<Box<FiredRul
         actions: action_kinds_from_proto(&fired.actions),
         variant: (!fired.variant.is_empty()).then(|| fired.variant.into()),
         client_msg_id: client_msg_id.transpose()?,
-        mail_template: (!fired.mail_template.is_empty()).then(|| fired.mail_template.into()),
+        email_template: (!fired.email_template.is_empty()).then(|| fired.email_template.into()),
         webhook: (!fired.webhook.is_empty()).then(|| fired.webhook.into()),
         resolved_at: fired.resolved_at.as_ref().and_then(timestamp_from_proto),
     }))
@@ -154,7 +154,7 @@ mod tests {
                 actions: RuleActionKind::ALL.to_vec(),
                 variant: (trigger == RuleTrigger::Visit).then(|| "b".into()),
                 client_msg_id: (trigger == RuleTrigger::Hand).then(|| "m-1".parse().unwrap()),
-                mail_template: (trigger == RuleTrigger::Resolved).then(|| "come-back".into()),
+                email_template: (trigger == RuleTrigger::Resolved).then(|| "come-back".into()),
                 webhook: (trigger == RuleTrigger::Alarm).then(|| "crm".into()),
                 resolved_at: (trigger == RuleTrigger::Resolved)
                     .then_some(Timestamp::from_millis(7)),

@@ -1,7 +1,7 @@
 //! Tests the matcher with a site's sorted questions. The result counts only until the examples or the
 //! model for embeddings change.
 
-use crate::site_matchers::{MatcherTest, SiteMatchers, task_failure};
+use crate::site_matchers::{MatcherTest, SiteArticleMatchers, task_failure};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::sorted_questions::Accuracy;
 use frontdesk_rpc::ApiError;
@@ -12,7 +12,7 @@ use tokio::time::{Duration, Instant};
 const RETRY_AFTER_MODEL_FAILURE: Duration = Duration::from_secs(5 * 60);
 
 pub(crate) async fn measure_accuracy(
-    matchers: Arc<SiteMatchers>,
+    matchers: Arc<SiteArticleMatchers>,
     site: SiteId,
     wanted_percent: u8,
 ) -> Result<Accuracy, ApiError> {

@@ -187,7 +187,7 @@ mod tests {
         let vectors = request_embeddings(&client, &access, &texts).await.unwrap();
         assert!((vectors[0].iter().map(|x| x * x).sum::<f32>() - 1.0).abs() < 1e-5);
         let public_only = OutboundClient::new(Vec::new(), None).unwrap();
-        let refusal = request_embeddings(&public_only, &access, &texts).await;
-        assert_eq!(refusal, Err(OutboundError::RefusedAddress));
+        let rejection = request_embeddings(&public_only, &access, &texts).await;
+        assert_eq!(rejection, Err(OutboundError::RejectedAddress));
     }
 }

@@ -1,7 +1,7 @@
 //! Answers the calls of the role.
 
 use crate::models::Models;
-use crate::site_matchers::SiteMatchers;
+use crate::site_matchers::SiteArticleMatchers;
 use async_trait::async_trait;
 use frontdesk_core::article_matcher::ArticleMatch;
 use frontdesk_core::ids::SiteId;
@@ -14,14 +14,14 @@ use std::sync::Arc;
 
 pub struct AssistantService {
     models: Models,
-    matchers: Arc<SiteMatchers>,
+    matchers: Arc<SiteArticleMatchers>,
     _tasks: Supervisor,
 }
 
 impl AssistantService {
     pub fn new(desk: Arc<dyn Desk>, outbound: OutboundClient) -> Self {
         let models = Models::new(desk.clone(), outbound);
-        let matchers = Arc::new(SiteMatchers::new(desk, models.clone()));
+        let matchers = Arc::new(SiteArticleMatchers::new(desk, models.clone()));
         let tasks = Supervisor::new();
         tasks.spawn_job(matchers.refresh_job());
         Self { matchers, models, _tasks: tasks }

@@ -34,8 +34,8 @@ impl CourierBudgets {
     ) -> Result<(), LimitExceeded> {
         let mut rates = self.rates.lock();
         let Some(budgets) = rates.get_mut(&resource) else { return Ok(()) };
-        budgets.spend(requester, amount, self.started_at.elapsed()).inspect_err(|refusal| {
-            metric_catalog::REFUSED.with_labels([refusal.limit.name]).increment(1);
+        budgets.spend(requester, amount, self.started_at.elapsed()).inspect_err(|rejection| {
+            metric_catalog::REJECTED.with_labels([rejection.limit.name]).increment(1);
         })
     }
 

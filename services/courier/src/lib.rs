@@ -9,16 +9,16 @@ mod assignment;
 mod assistant;
 mod backoff;
 mod budgets;
-mod cards;
 mod channels;
 mod context;
 mod cursors;
+mod customer_cards;
 mod customers;
 mod delayed_rules;
+mod email;
 mod event_pages;
 mod follow;
 mod inbox;
-mod mail;
 mod push;
 mod quoted_text;
 mod reports;
@@ -33,10 +33,10 @@ mod webhooks;
 pub use channels::{decrypt_channel_values, fuzz_channel_request, list_channel_kinds};
 pub(crate) use context::CourierContext;
 pub use context::CourierDeps;
-pub use mail::incoming::{examine_mailbox, fuzz_incoming_mail};
-pub use mail::outgoing::check_smtp_server;
+pub use email::incoming::{examine_mailbox, fuzz_incoming_email};
+pub use email::outgoing::check_smtp_server;
 pub use service::{RunningCourier, start_courier};
-pub use settings::{CourierSettings, CourierStartError, MailOauthSettings};
+pub use settings::{CourierSettings, CourierStartError, EmailOauthSettings};
 
 use frontdesk_store::desk::{FeatureTables, Schema};
 
@@ -44,8 +44,8 @@ use frontdesk_store::desk::{FeatureTables, Schema};
 pub const COURIER_TABLES: &[FeatureTables] = &[
     channels::store::TABLES,
     cursors::store::TABLES,
-    mail::incoming::store::TABLES,
-    mail::outgoing::store::TABLES,
+    email::incoming::store::TABLES,
+    email::outgoing::store::TABLES,
 ];
 pub const COURIER_SCHEMAS: &[Schema] = frontdesk_store::schemas_of!(COURIER_TABLES);
 

@@ -64,7 +64,7 @@ const SECRET_LINK_PATHS: [&str; 5] =
     ["/#link=", "%2F%23link%3D", "/portal/#", "%2Fportal%2F%23", "%2fportal%2f%23"];
 
 /// Removes control characters, and the secrets of quoted links, which the staff must not get.
-pub(crate) fn clean_mail_text(text: &str) -> String {
+pub(crate) fn clean_email_text(text: &str) -> String {
     let is_kept = |c: &char| !c.is_control() || matches!(c, '\n' | '\t');
     let text: String = text.chars().filter(is_kept).collect();
     replace_link_secrets(text, "…").trim().to_owned()
@@ -85,7 +85,7 @@ fn replace_secrets_after(text: &str, path: &str, mark: &str) -> String {
 }
 
 /// One line of at most `max_bytes`, for a name or a subject.
-pub(crate) fn clean_mail_line(text: &str, max_bytes: usize) -> String {
+pub(crate) fn clean_email_line(text: &str, max_bytes: usize) -> String {
     let words = text.split(|c: char| c.is_control() || c.is_whitespace());
     let mut line = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
     line.retain(|c| !changes_text_direction(c));
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn history_of_common_mail_programs_is_cut() {
+    fn history_of_common_email_clients_is_cut() {
         for history in [
             "On Mon, 5 Jan 2026 at 10:00, Shop <s@shop.example> wrote:\n\n> ##- Above -##\n> Hi\n>",
             "On Mon, Jan 5, 2026 at 10:00 AM Shop <\ns@shop.example> wrote:\n\n> Hi",
@@ -262,8 +262,8 @@ mod tests {
     #[test]
     fn control_characters_and_link_secrets_are_removed() {
         let text = "a\0b\r\n> https://chat.example/portal/#s3-cr_et now";
-        assert_eq!(clean_mail_text(text), "ab\n> https://chat.example/portal/#… now");
-        assert_eq!(clean_mail_text("?url=x%2Fportal%2F%23s3&a"), "?url=x%2Fportal%2F%23…&a");
-        assert_eq!(clean_mail_line(" Re:\r\n\0 \u{202e}Größe", 7), "Re: Gr");
+        assert_eq!(clean_email_text(text), "ab\n> https://chat.example/portal/#… now");
+        assert_eq!(clean_email_text("?url=x%2Fportal%2F%23s3&a"), "?url=x%2Fportal%2F%23…&a");
+        assert_eq!(clean_email_line(" Re:\r\n\0 \u{202e}Größe", 7), "Re: Gr");
     }
 }

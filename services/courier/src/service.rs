@@ -4,10 +4,10 @@ use crate::assignment::AssignmentSubject;
 use crate::assistant::AssistantSubject;
 use crate::channels::ChannelEngine;
 use crate::delayed_rules::DelayedRuleService;
+use crate::email::incoming::IncomingEmailService;
+use crate::email::outgoing::OutgoingEmailService;
 use crate::follow::{Follower, Subject};
 use crate::inbox::InboxSubject;
-use crate::mail::incoming::IncomingMailService;
-use crate::mail::outgoing::OutgoingMailService;
 use crate::push::PushSubject;
 use crate::reports::ReportSumRenewal;
 use crate::search::SearchService;
@@ -33,8 +33,8 @@ pub fn start_courier(
     let pushes =
         Arc::new(PushSubject { context: context.clone(), sender: webhooks.sender.clone() });
     let search = Arc::new(SearchService::new(&context));
-    let outgoing_mail = Arc::new(OutgoingMailService::new(&context)?);
-    let incoming_mail = Arc::new(IncomingMailService::new(&context)?);
+    let outgoing_email = Arc::new(OutgoingEmailService::new(&context)?);
+    let incoming_email = Arc::new(IncomingEmailService::new(&context)?);
     let channels = Arc::new(ChannelEngine::new(&context)?);
 
     let subjects: Vec<Arc<dyn Subject>> = vec![
@@ -46,15 +46,22 @@ pub fn start_courier(
         search.clone(),
         Arc::new(ReportSumRenewal(context.clone())),
         Arc::new(InboxSubject(context.clone())),
-        outgoing_mail.clone(),
-        incoming_mail.clone(),
+        outgoing_email.clone(),
+        incoming_email.clone(),
         channels.clone(),
         Arc::new(DelayedRuleService(context.sessions.clone())),
     ];
     let follower = Follower::start_following(&context, subjects, owned_shards);
     let notices = follower.clone();
-    let calls =
-        CourierCalls { notices, webhooks, pushes, search, outgoing_mail, incoming_mail, channels };
+    let calls = CourierCalls {
+        notices,
+        webhooks,
+        pushes,
+        search,
+        outgoing_email,
+        incoming_email,
+        channels,
+    };
     Ok(RunningCourier { calls, follower })
 }
 

@@ -30,7 +30,7 @@ pub struct CourierSettings {
     /// Seconds between two checks of a mailbox whose server has no IDLE.
     pub imap_poll_secs: u64,
     /// OAuth for Gmail and Microsoft 365. It applies to a URL that has a user and no password.
-    pub mail_oauth: MailOauthSettings,
+    pub email_oauth: EmailOauthSettings,
     /// Set it only if the receiving server puts `Authentication-Results` on top of every mail.
     /// Senders who pass DMARC then count as verified.
     pub trust_authentication_results: bool,
@@ -73,10 +73,10 @@ impl Default for CourierSettings {
             imap_url: String::new(),
             imap_ca_file: None,
             imap_poll_secs: 30,
-            mail_oauth: MailOauthSettings::default(),
+            email_oauth: EmailOauthSettings::default(),
             trust_authentication_results: false,
             limits: LimitSettings::default(),
-            attachment_max_bytes: frontdesk_core::mail::incoming::MAX_MAIL_BYTES,
+            attachment_max_bytes: frontdesk_core::email::incoming::MAX_INCOMING_EMAIL_BYTES,
             dev_url: None,
             webhook_allowed_networks: None,
             webhook_proxy_url: None,
@@ -86,7 +86,7 @@ impl Default for CourierSettings {
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
-pub struct MailOauthSettings {
+pub struct EmailOauthSettings {
     /// The provider's token endpoint, such as `https://oauth2.googleapis.com/token`.
     pub token_endpoint: String,
     /// The id of your application at the provider.

@@ -300,7 +300,7 @@ fn read_link(row: &mut Row) -> StoreResult<PasswordLinkRecord> {
 pub(crate) fn end_password_only_sign_ins_statement(site: &SiteId) -> Statement {
     sql!(
         "DELETE FROM sign_ins WHERE site = $1 AND NOT with_provider
-            AND account NOT IN (SELECT account FROM second_factors WHERE site = $1 AND enabled)",
+            AND account NOT IN (SELECT account FROM two_factors WHERE site = $1 AND enabled)",
         site
     )
     .changing(site, ChangeTopic::Accounts)

@@ -146,7 +146,9 @@ mod tests {
     async fn invalid_document_is_an_error_with_its_line() {
         let document = "title: Shop\nqueus: []\n".into();
         let request = v1::ApplyConfigurationRequest { document, ..Default::default() };
-        let refusal = TestApi::start().await.call(request).await;
-        assert!(matches!(refusal, Err(ApiError::InvalidFields(problems)) if problems[0].line == 2));
+        let rejection = TestApi::start().await.call(request).await;
+        assert!(
+            matches!(rejection, Err(ApiError::InvalidFields(problems)) if problems[0].line == 2)
+        );
     }
 }

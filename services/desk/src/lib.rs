@@ -14,14 +14,13 @@ mod attachments;
 mod audit;
 mod backups;
 mod blocks;
-mod calls;
-mod cards;
 mod channels;
 mod config_history;
 mod configuration;
 mod conversation_links;
 mod conversations;
 mod copilot;
+mod customer_cards;
 mod customers;
 mod error;
 mod feature;
@@ -59,6 +58,7 @@ mod test_chats;
 mod tests;
 mod validate;
 mod visitor_data;
+mod voice_calls;
 mod webhooks;
 
 pub use accounts::{Accounts, CreatedAgentWithPassword, NewAgent};
@@ -100,14 +100,13 @@ features! {
     audit,
     backups,
     blocks,
-    calls: &service.relay,
-    cards,
     channels,
     config_history,
     configuration: &service.documents,
     conversation_links,
     conversations,
     copilot,
+    customer_cards,
     customers,
     help: &service.help,
     images,
@@ -126,6 +125,7 @@ features! {
     push,
     statistics: statistics,
     visitor_data: visitor_data,
+    voice_calls: &service.relay,
     webhooks,
 }
 

@@ -7,7 +7,7 @@ use frontdesk_telemetry::metric_catalog;
 pub(crate) enum SignInOutcome {
     Ok,
     /// Wrong site, address or password, or a disabled account.
-    Refused,
+    Rejected,
     /// Refused because too many sign-ins are in progress.
     Overloaded,
     /// Refused because of earlier failures.

@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn excess_password_checks_are_refused() {
+    async fn excess_password_checks_are_rejected() {
         let checker = PasswordChecker::new(&one_check_settings()).await.unwrap();
         let permits = checker.admission_permits.clone().try_acquire_many_owned(2).unwrap();
         assert_eq!(checker.check_password("x", None).await, Ok(Err(PasswordQueueFull)));

@@ -1,12 +1,12 @@
 //! A desk that has started, and its answers to the RPCs that gateways forward.
 
 use crate::api::{Call, DeskContext, HandlerDeps};
-use crate::calls::CallKeeper;
 use crate::error::DeskError;
 use crate::service_parts::DeskService;
 use crate::settings::RelaySettings;
 use crate::statistics::StatisticsService;
 use crate::visitor_data::VisitorDataService;
+use crate::voice_calls::VoiceCallKeeper;
 use async_trait::async_trait;
 use frontdesk_core::identity::open_sign_ins::TokenOrigin;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
@@ -48,8 +48,8 @@ struct DeskApiService {
 }
 
 impl DeskApiService {
-    fn calls_at(&self, now: Timestamp) -> CallKeeper<'_> {
-        CallKeeper { desk: &self.deps.desk, sessions: &*self.deps.sessions, now }
+    fn calls_at(&self, now: Timestamp) -> VoiceCallKeeper<'_> {
+        VoiceCallKeeper { desk: &self.deps.desk, sessions: &*self.deps.sessions, now }
     }
 }
 

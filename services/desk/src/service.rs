@@ -208,10 +208,10 @@ impl Desk for DeskService {
         &self,
         site: &SiteId,
         conversation: ConversationId,
-        mail_address: &str,
+        email_address: &str,
         now: Timestamp,
     ) -> Result<String, ApiError> {
-        Ok(store_conversation_link(self, site, conversation, mail_address, now).await?)
+        Ok(store_conversation_link(self, site, conversation, email_address, now).await?)
     }
 
     async fn read_conversation_link(
@@ -246,17 +246,21 @@ impl Desk for DeskService {
         Ok(self.accounts.store_own_password(site, password, author).await?)
     }
 
-    async fn add_kept_out_mail(
+    async fn add_kept_out_email(
         &self,
         site: &SiteId,
-        mail: v1::KeptOutMail,
+        email: v1::KeptOutEmail,
         now: Timestamp,
     ) -> Result<(), ApiError> {
-        Ok(self.store.add_kept_out_mail(site, &mail, now).await.map_err(DeskError::from)?)
+        Ok(self.store.add_kept_out_email(site, &email, now).await.map_err(DeskError::from)?)
     }
 
-    async fn read_mail_signature(&self, site: &SiteId, agent: AgentId) -> Result<String, ApiError> {
-        Ok(self.store.read_mail_signature(site, agent).await.map_err(DeskError::from)?)
+    async fn read_email_signature(
+        &self,
+        site: &SiteId,
+        agent: AgentId,
+    ) -> Result<String, ApiError> {
+        Ok(self.store.read_email_signature(site, agent).await.map_err(DeskError::from)?)
     }
 
     async fn are_visitors_blocked(

@@ -10,7 +10,7 @@ use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{
     AgentAccount, ApiError, AttachmentRecord, Desk, PasswordOutcome, PasswordSignIn,
-    SecondFactorProof, SecondFactorStep, SignInTimeAndAddress,
+    SignInTimeAndAddress, TwoFactorProof, TwoFactorStep,
 };
 use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::sqlite::DataFolder;
@@ -73,9 +73,9 @@ pub(crate) fn password_sign_in(site: &str, email: &str, password: &str) -> Passw
     let site = site.into();
     let email = email.into();
     let password = password.into();
-    let second_factor = SecondFactorProof::new(SecondFactorStep::Check, "");
+    let two_factor = TwoFactorProof::new(TwoFactorStep::Check, "");
     let origin = sign_in_origin();
-    PasswordSignIn { site, email, password, is_known_browser: false, second_factor, origin }
+    PasswordSignIn { site, email, password, is_known_browser: false, two_factor, origin }
 }
 
 pub(crate) fn operator_author() -> AuditAuthor {
@@ -179,12 +179,12 @@ async fn new_origins_are_added_to_existing_site() {
 }
 
 #[tokio::test]
-async fn refused_sign_in_does_not_reveal_the_reason() {
+async fn rejected_sign_in_does_not_reveal_the_reason() {
     let (desk, _temp) = start_demo_desk().await;
     desk.accounts.create_agent(sample_new_agent("Kim@Demo.example")).await.unwrap();
     assert!(sign_in(&desk, " kim@demo.EXAMPLE", "correct horse").await.is_ok());
 
-    let mut refusals = Vec::new();
+    let mut rejections = Vec::new();
     for (site, email, password) in [
         ("demo", "kim@demo.example", "wrong horse"),
         ("demo", "kim@demo.example", ""),
@@ -192,12 +192,12 @@ async fn refused_sign_in_does_not_reveal_the_reason() {
         ("other", "kim@demo.example", "correct horse"),
         ("No Site", "not an address", "correct horse"),
     ] {
-        refusals.push(
+        rejections.push(
             desk.sign_in_with_password(password_sign_in(site, email, password)).await.unwrap_err(),
         );
     }
-    assert!(matches!(refusals[0], ApiError::Unauthenticated(_)));
-    assert!(refusals.iter().all(|refusal| *refusal == refusals[0]));
+    assert!(matches!(rejections[0], ApiError::Unauthenticated(_)));
+    assert!(rejections.iter().all(|rejection| *rejection == rejections[0]));
     let long = sign_in(&desk, "kim@demo.example", &"x".repeat(2_000)).await;
     assert!(matches!(long, Err(ApiError::InvalidArgument(_))));
 }
@@ -221,7 +221,7 @@ async fn password_reset_invalidates_old_password() {
 }
 
 #[tokio::test]
-async fn invalid_new_accounts_are_refused() {
+async fn invalid_new_accounts_are_rejected() {
     let (desk, _temp) = start_demo_desk().await;
     let valid_agent = || sample_new_agent("kim@demo.example");
     let bad = [
@@ -235,10 +235,10 @@ async fn invalid_new_accounts_are_refused() {
     ];
 
     for new in bad {
-        let refused = desk.accounts.create_agent(new.clone()).await;
+        let rejected = desk.accounts.create_agent(new.clone()).await;
         assert!(
-            matches!(refused, Err(DeskError::Invalid(_) | DeskError::InvalidValue(_))),
-            "{new:?}: {refused:?}"
+            matches!(rejected, Err(DeskError::Invalid(_) | DeskError::InvalidValue(_))),
+            "{new:?}: {rejected:?}"
         );
     }
     let unknown_site = NewAgent { site: "other".parse().unwrap(), ..valid_agent() };
@@ -277,12 +277,12 @@ async fn failed_sign_ins_are_throttled_even_without_account() {
     let limited = ApiError::RateLimited { retry_after: Duration::from_secs(1) };
     for email in ["kim@demo.example", "nobody@demo.example"] {
         for _ in 0..6 {
-            let refused = sign_in(&desk, email, "a wrong password").await.unwrap_err();
-            assert!(matches!(refused, ApiError::Unauthenticated(_)), "{email}: {refused:?}");
+            let rejected = sign_in(&desk, email, "a wrong password").await.unwrap_err();
+            assert!(matches!(rejected, ApiError::Unauthenticated(_)), "{email}: {rejected:?}");
         }
         // The correct password is refused too. Otherwise the answer would reveal it.
-        let refused = sign_in(&desk, &email.to_uppercase(), "correct horse").await;
-        assert_eq!(refused.unwrap_err(), limited, "{email}");
+        let rejected = sign_in(&desk, &email.to_uppercase(), "correct horse").await;
+        assert_eq!(rejected.unwrap_err(), limited, "{email}");
     }
     let other = sign_in(&desk, "agent@demo.example", "a wrong password").await;
     assert!(matches!(other, Err(ApiError::Unauthenticated(_))));
@@ -307,11 +307,11 @@ async fn sign_in_fails_unless_it_is_logged() {
     let correct_sign_in = password_sign_in("demo", "kim@demo.example", "correct horse");
     let unwritable = SignInTimeAndAddress { client_address: "x".repeat(300), ..sign_in_origin() };
     for _ in 0..20 {
-        let refused = desk.sign_in_with_password(PasswordSignIn {
+        let rejected = desk.sign_in_with_password(PasswordSignIn {
             origin: unwritable.clone(),
             ..correct_sign_in.clone()
         });
-        assert!(refused.await.is_err(), "a sign-in that cannot be recorded is refused");
+        assert!(rejected.await.is_err(), "a sign-in that cannot be recorded is refused");
     }
     assert!(
         desk.sign_in_with_password(correct_sign_in).await.is_ok(),
@@ -332,7 +332,7 @@ async fn sign_in_fails_unless_it_is_logged() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn refusal_series_is_logged_once_for_existing_accounts() {
+async fn rejection_series_is_logged_once_for_existing_accounts() {
     let (desk, _temp) = start_demo_desk().await;
     let kim =
         desk.accounts.create_agent(sample_new_agent("kim@demo.example")).await.unwrap().account;
@@ -354,7 +354,7 @@ async fn refusal_series_is_logged_once_for_existing_accounts() {
     tokio::time::advance(Duration::from_secs(60)).await;
     fail_sign_ins("KIM@demo.example", 50).await;
     let throttled_entry = (
-        AuditAction::REFUSED_SIGN_IN,
+        AuditAction::REJECTED_SIGN_IN,
         json!({ "method": "password", "email": "kim@demo.example", "reason": "throttled" }),
     );
     assert_eq!(read_actions_and_details(&desk).await, std::slice::from_ref(&throttled_entry));
@@ -378,8 +378,8 @@ async fn refusal_series_is_logged_once_for_existing_accounts() {
     for _ in 0..2 {
         tokio::time::advance(Duration::from_secs(15 * 60)).await;
         for _ in 0..20 {
-            let refused = sign_in(&desk, "kim@demo.example", "correct horse").await;
-            assert!(refused.is_err());
+            let rejected = sign_in(&desk, "kim@demo.example", "correct horse").await;
+            assert!(rejected.is_err());
         }
     }
     let log = read_actions_and_details(&desk).await;
@@ -392,9 +392,9 @@ async fn password_reset_fails_unless_it_is_logged() {
     let (desk, _temp) = start_demo_desk().await;
     desk.accounts.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
     let unwritable = AuditAuthor { network_address: "x".repeat(300).into(), ..operator_author() };
-    let refused =
+    let rejected =
         desk.accounts.reset_password(&demo_site_id(), "kim@demo.example", unwritable).await;
-    assert!(refused.is_err());
+    assert!(rejected.is_err());
     assert!(sign_in(&desk, "kim@demo.example", "correct horse").await.is_ok());
 
     desk.accounts

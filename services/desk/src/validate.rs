@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_names_and_capacities_are_refused() {
+    fn invalid_names_and_capacities_are_rejected() {
         assert_eq!(normalize_name(" Zoë ").unwrap(), "Zoë");
         for bad in ["", "  ", "a\u{7}b", &"ä".repeat(81)] {
             assert!(normalize_name(bad).is_err(), "{bad:?}");
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn file_names_with_paths_are_refused() {
+    fn file_names_with_paths_are_rejected() {
         assert!(check_file_name("Rechnung März.pdf").is_ok());
         for bad in ["", "../a", "a\\b", "a\0", &"a".repeat(201)] {
             assert!(check_file_name(bad).is_err(), "{bad:?}");

@@ -1,7 +1,7 @@
 //! Stops a program that is too old for the active data format of its cluster.
 
 use crate::cluster_settings::ClusterSettingsSection;
-use frontdesk_core::format::ProgramTooOld;
+use frontdesk_core::format::BinaryTooOld;
 use frontdesk_rpc::{
     ChannelPool, ProcessCalls as _, ProcessClient, active_format, learn_active_format,
 };
@@ -17,7 +17,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) async fn check_format_with_voters(
     channels: &ChannelPool,
     section: &ClusterSettingsSection,
-) -> Result<(), ProgramTooOld> {
+) -> Result<(), BinaryTooOld> {
     let channels = section.voters.iter().flat_map(|voter| channels.channel_to(&voter.address));
     let voters: Vec<_> = channels.map(ProcessClient::new).collect();
     let calls = voters.iter().map(|voter| timeout(VOTER_TIMEOUT, voter.read_process_info()));
@@ -29,7 +29,7 @@ pub(crate) async fn check_format_with_voters(
 
 /// For a process that learns the format late, such as after a network partition. The presence
 /// group does not let it join meanwhile.
-pub(crate) async fn wait_until_too_old() -> ProgramTooOld {
+pub(crate) async fn wait_until_too_old() -> BinaryTooOld {
     loop {
         sleep(CHECK_INTERVAL).await;
         if let Err(error) = active_format().check_is_known() {

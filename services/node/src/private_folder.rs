@@ -25,7 +25,7 @@ pub(crate) fn create_private_folder(folder: &Path) -> io::Result<()> {
 }
 
 /// Root would follow the owner's links, and leave files that the owner cannot change.
-pub(crate) fn refuse_root_in_foreign_folder(folder: &Path) -> io::Result<()> {
+pub(crate) fn reject_root_in_foreign_folder(folder: &Path) -> io::Result<()> {
     let owner = fs::metadata(folder).map_or(0, |metadata| metadata.uid());
     if owner != 0 && rustix::process::geteuid().is_root() {
         let folder = folder.display();

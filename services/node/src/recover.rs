@@ -5,7 +5,7 @@ use crate::cli::RecoverCommand;
 use crate::desk_schemas::all_desk_schemas;
 use crate::keys::encryption::reset_token_key_copy;
 use crate::operator_identity::current_operator;
-use crate::private_folder::refuse_root_in_foreign_folder;
+use crate::private_folder::reject_root_in_foreign_folder;
 use crate::settings::{FrontdeskSettings, SettingsError, load_settings};
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk::{DeskError, DeskService, reset_unreadable_webhook_secrets};
@@ -65,7 +65,7 @@ pub(crate) async fn open_desk_database(
 }
 
 async fn recover_secrets(settings: &FrontdeskSettings) -> Result<(), RecoverError> {
-    refuse_root_in_foreign_folder(&settings.data)?;
+    reject_root_in_foreign_folder(&settings.data)?;
     let database = open_desk_database(settings).await?;
     let secret = settings.encryption.find_secret(&settings.data)?;
     let database = database.with_encryption_secret(&secret.ok_or(RecoverError::KeyNotInUse)?);
@@ -86,7 +86,7 @@ async fn recover_secrets(settings: &FrontdeskSettings) -> Result<(), RecoverErro
         }
     }
 
-    for account in desk.sign_ins.reset_unreadable_second_factors(current_operator()).await? {
+    for account in desk.sign_ins.reset_unreadable_two_factors(current_operator()).await? {
         println!("{} of the site {} needs a new second factor.", account.email, account.site);
     }
 
@@ -112,7 +112,7 @@ async fn recover_account(
         (None, []) => return Err(DeskError::NotFound("account").into()),
         (None, _) => return Err(RecoverError::SeveralAccounts),
     };
-    desk.sign_ins.reset_second_factor(&site, email, current_operator()).await?;
+    desk.sign_ins.reset_two_factor(&site, email, current_operator()).await?;
     println!("{email} of the site {site} is signed out, and has no second factor now.");
     if resets_password {
         let password = desk.accounts.reset_password(&site, email, current_operator()).await?;

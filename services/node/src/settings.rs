@@ -264,7 +264,7 @@ mod tests {
 
     #[test]
     #[expect(clippy::result_large_err, reason = "the closure's signature is figment's")]
-    fn later_sources_win_and_unknown_keys_are_refused() {
+    fn later_sources_win_and_unknown_keys_are_rejected() {
         figment::Jail::expect_with(|jail| {
             jail.create_file(
                 "f.toml",

@@ -44,8 +44,8 @@ pub(crate) async fn fetch_staff_token(target: &GatewaySignInArgs) -> Result<Stri
 
     let tokens = TokenClient::connect(&target.gateway_address()?).await?;
     match tokens.request_staff_token(&request).await {
-        Err(TokenError::Refused(status))
-            if error_of_status(&status).is_some_and(|e| e.reason == "second_factor_missing") => {}
+        Err(TokenError::Rejected(status))
+            if error_of_status(&status).is_some_and(|e| e.reason == "two_factor_missing") => {}
         answer => return Ok(answer?.token),
     }
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 pub(crate) enum ProposalOutcome {
     #[strum(serialize = "done")]
     Accepted,
-    Refused,
+    Rejected,
     Failed,
 }
 

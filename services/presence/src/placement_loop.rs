@@ -3,7 +3,7 @@
 
 use crate::PresenceGroup;
 use frontdesk_core::presence::{
-    PresenceAction, PresenceRefusal, PresenceReply, RequestId, plan_placement,
+    PresenceAction, PresenceRejection, PresenceReply, RequestId, plan_placement,
 };
 use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
@@ -96,13 +96,15 @@ async fn propose_action(group: &PresenceGroup, action: PresenceAction) {
     let name = action.action_name();
     let request = RequestId::from_uuid(Uuid::now_v7());
     match group.propose_action(request, action).await {
-        Ok(PresenceReply::Refused(PresenceRefusal::UnknownNode | PresenceRefusal::Draining)) => {
+        Ok(PresenceReply::Rejected(
+            PresenceRejection::UnknownNode | PresenceRejection::Draining,
+        )) => {
             tracing::debug!(action = name, "node left before the planned change, planning again");
         }
-        Ok(PresenceReply::Refused(refusal)) => tracing::warn!(
-            event = "placement.change_refused",
+        Ok(PresenceReply::Rejected(rejection)) => tracing::warn!(
+            event = "placement.change_rejected",
             action = name,
-            %refusal,
+            %rejection,
             "presence group refused to place shards, planning again"
         ),
         Ok(_) => {}

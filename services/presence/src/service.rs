@@ -176,7 +176,7 @@ impl Presence for PresenceService {
         let started = Instant::now();
         let answer = self.proposals.propose_action(action).await;
         let outcome = match &answer {
-            Ok(PresenceReply::Refused(_)) => ProposalOutcome::Refused,
+            Ok(PresenceReply::Rejected(_)) => ProposalOutcome::Rejected,
             Ok(_) => ProposalOutcome::Accepted,
             Err(_) => ProposalOutcome::Failed,
         };

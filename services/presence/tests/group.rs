@@ -2,7 +2,7 @@
 
 mod support;
 
-use frontdesk_core::presence::{PresenceRefusal, PresenceReply};
+use frontdesk_core::presence::{PresenceRejection, PresenceReply};
 use frontdesk_presence::{
     GroupError, GroupSettings, PresenceGroup, RaftTransport, VoterRequest, VoterRequestKind,
 };
@@ -84,13 +84,13 @@ async fn compacted_log_restores_from_snapshot() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn refused_action_returns_reply_and_changes_are_published() {
+async fn rejected_action_returns_reply_and_changes_are_published() {
     let mut cluster = VoterCluster::with_voter_count(1);
     let group = cluster.start_voter(1).await;
     let mut changes = group.subscribe_agent_changes();
     bring_agent_online(&group, 1).await;
     let proposals = [0, 1].map(|n| (new_request_id(), reserve_action(n)));
-    let replies = vec![PresenceReply::Done, PresenceReply::Refused(PresenceRefusal::NoRoom)];
+    let replies = vec![PresenceReply::Done, PresenceReply::Rejected(PresenceRejection::NoRoom)];
     assert_eq!(group.propose_actions(proposals.into()).await, Ok(replies));
     let mut loads = Vec::new();
     while let Ok(change) = changes.try_recv() {
@@ -131,7 +131,7 @@ async fn three_voters_continue_after_leader_stops() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn minority_is_refused_then_catches_up_by_snapshot() {
+async fn minority_is_rejected_then_catches_up_by_snapshot() {
     let settings = GroupSettings {
         snapshot_interval_entries: 40,
         entries_kept_after_snapshot: 0,
@@ -177,7 +177,7 @@ async fn minority_is_refused_then_catches_up_by_snapshot() {
 }
 
 #[tokio::test]
-async fn unknown_voter_is_refused() {
+async fn unknown_voter_is_rejected() {
     let cluster = VoterCluster::with_voter_count(1);
     let request = VoterRequest { kind: VoterRequestKind::Vote, body: Vec::new() };
     let peer = support::voter_address(9);

@@ -86,7 +86,7 @@ impl SiteState {
             answer_within: config.answer_within,
             return_transfer_after: config.return_transfer_after,
             hours: self.opening_hours(config),
-            sends_mail: self.config.as_ref().is_some_and(|site| site.mail.sends_mail()),
+            sends_email: self.config.as_ref().is_some_and(|site| site.email.sends_email()),
         })
     }
 }

@@ -84,7 +84,7 @@ async fn ask_group<T>(
 }
 
 fn count_and_convert_send_error(e: mpsc::error::TrySendError<SiteGroupMessage>) -> QueueingError {
-    metric_catalog::QUEUEING_REFUSED.increment(1);
+    metric_catalog::QUEUEING_REJECTED.increment(1);
     match e {
         mpsc::error::TrySendError::Full(_) => QueueingError::MailboxFull,
         mpsc::error::TrySendError::Closed(_) => QueueingError::Stopping,

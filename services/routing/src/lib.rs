@@ -23,7 +23,7 @@ mod router;
 mod saga;
 mod service;
 mod settings;
-mod site_matcher;
+mod site_agent_matcher;
 #[cfg(test)]
 mod tests;
 

@@ -112,7 +112,7 @@ impl OperationRunner {
         };
         let site = operation.site().clone();
         if self.slots.free_slots(&site, limit) == 0 {
-            metric_catalog::ROUTING_REFUSED.increment(1);
+            metric_catalog::ROUTING_REJECTED.increment(1);
             operation.reply_with_error(RoutingError::Overloaded);
             return Err(RoutingError::Overloaded);
         }
@@ -216,7 +216,7 @@ impl RunningOperation {
         }
 
         if self.queued_operations.len() >= MAX_QUEUED_PER_CONVERSATION {
-            metric_catalog::ROUTING_REFUSED.increment(1);
+            metric_catalog::ROUTING_REJECTED.increment(1);
             operation.reply_with_error(RoutingError::ConversationBusy);
             return Err(RoutingError::ConversationBusy);
         }

@@ -45,7 +45,7 @@ impl RoutingService {
     fn send_to_router(&self, site: &SiteId, message: RouterMessage) -> Result<(), RoutingError> {
         self.mailbox.try_send(Some(site.clone()), message).map_err(|e| match e {
             mpsc::error::TrySendError::Full(_) => {
-                metric_catalog::ROUTING_REFUSED.increment(1);
+                metric_catalog::ROUTING_REJECTED.increment(1);
                 RoutingError::Overloaded
             }
             mpsc::error::TrySendError::Closed(_) => RoutingError::Stopping,

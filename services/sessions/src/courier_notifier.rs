@@ -96,7 +96,7 @@ mod tests {
             head: Seq::new(head),
             changes_summary,
             is_live: true,
-            may_concern_mail: false,
+            may_concern_email: false,
         };
         for site in [&prompt, &other] {
             notifier.queue_notice(site, notice(1, true));

@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn mailbox_keeps_order_and_refuses_when_full() {
+    fn mailbox_keeps_order_and_rejects_when_full() {
         let mailboxes = ShardMailboxes::default();
         let mailbox = mailboxes.open_mailbox(shard_id(7), 2);
         let post = |shard, n| mailboxes.post_request(shard_id(shard), request(n));

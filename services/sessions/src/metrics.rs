@@ -11,7 +11,7 @@ pub(crate) struct SessionsMetrics {
     commands_rejected: Counter,
     rejections_by_reason: [Counter; 5],
     pub(crate) commands_unavailable: Counter,
-    pub(crate) requests_refused_by_full_mailbox: Counter,
+    pub(crate) requests_rejected_by_full_mailbox: Counter,
     pub(crate) conversations_loaded: Counter,
     pub(crate) conversations_evicted: Counter,
     pub(crate) conversations_reloaded: Counter,
@@ -43,7 +43,7 @@ impl SessionsMetrics {
             ]
             .map(|reason| metric_catalog::SESSIONS_REJECTIONS.with_labels([reason])),
             commands_unavailable: commands("unavailable"),
-            requests_refused_by_full_mailbox: metric_catalog::SESSIONS_MAILBOX_REFUSED.handle(),
+            requests_rejected_by_full_mailbox: metric_catalog::SESSIONS_MAILBOX_REJECTED.handle(),
             conversations_loaded: metric_catalog::SESSIONS_LOADS.handle(),
             conversations_evicted: metric_catalog::SESSIONS_EVICTIONS.handle(),
             conversations_reloaded: metric_catalog::SESSIONS_RELOADS.handle(),

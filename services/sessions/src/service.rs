@@ -231,7 +231,7 @@ impl SessionsService {
         match self.mailboxes.post_request(shard, request) {
             Ok(()) => {}
             Err(PostError::Full(request)) => {
-                self.metrics.requests_refused_by_full_mailbox.increment(1);
+                self.metrics.requests_rejected_by_full_mailbox.increment(1);
                 request.answer_with_error(ApiError::unavailable(
                     "the shard is overloaded: its mailbox is full",
                 ));

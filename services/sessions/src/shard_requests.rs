@@ -21,7 +21,7 @@ pub(crate) struct PendingCommand {
     pub(crate) envelope: CommandEnvelope,
     pub(crate) answer: AnswerSender<CommandOutcome>,
     /// The number of refused appends of this command.
-    pub(crate) refused_appends: u8,
+    pub(crate) rejected_appends: u8,
     /// The command is not retried after this time. Set when an append is refused for the first
     /// time.
     pub(crate) retry_until: Option<Instant>,
@@ -37,7 +37,7 @@ pub(crate) enum CommandTrace {
 
 impl PendingCommand {
     pub(crate) fn new(envelope: CommandEnvelope, answer: AnswerSender<CommandOutcome>) -> Self {
-        Self { envelope, answer, refused_appends: 0, retry_until: None, trace: None }
+        Self { envelope, answer, rejected_appends: 0, retry_until: None, trace: None }
     }
 
     /// Records the wait in the mailbox as a span of this trace.

@@ -58,7 +58,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn refusal_is_a_failure_only_before_the_stop() {
+    async fn rejection_is_a_failure_only_before_the_stop() {
         let relay = ObserverRelay::default();
         relay.set_observers([Arc::new(StoppedObserver), Arc::new(StoppedObserver)]);
         assert!(relay.observe_changed_conversations(Vec::new()).await.is_err());

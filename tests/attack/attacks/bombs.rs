@@ -1,6 +1,6 @@
 //! Small inputs that become huge when a server unpacks them.
 
-use crate::clients::{Refusal, grpc_message};
+use crate::clients::{Rejection, grpc_message};
 use crate::suite::{Attacker, Pace};
 use flate2::{Compress, Compression, FlushCompress};
 use frontdesk_client::{GatewayConnection, Transport};
@@ -12,7 +12,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 const GZIP_HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];
 
 /// Sends each kind of bomb in turn. Only the uploaded file may be accepted: it is never unpacked.
-pub(super) async fn send_bombs(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn send_bombs(attacker: &Attacker) -> Result<(), Rejection> {
     let chat = attacker.start_chat().await?;
     let client = &attacker.client;
     let supervisor = client.sign_in(&attacker.site.stolen_supervisor).await?;
@@ -51,7 +51,7 @@ fn deflate_one_mebibyte() -> Vec<u8> {
     block
 }
 
-async fn send_compressed_grpc_message(attacker: &Attacker, gzip: &[u8]) -> Result<(), Refusal> {
+async fn send_compressed_grpc_message(attacker: &Attacker, gzip: &[u8]) -> Result<(), Rejection> {
     let mut message = grpc_message(gzip);
     message[0] = 1;
     let request = attacker.client.build_grpc_request("AuthService/SignIn", "");
@@ -61,29 +61,29 @@ async fn send_compressed_grpc_message(attacker: &Attacker, gzip: &[u8]) -> Resul
 async fn send_compressed_websocket_frame(
     attacker: &Attacker,
     deflated: &[u8],
-) -> Result<(), Refusal> {
+) -> Result<(), Rejection> {
     // A compressed text frame with a 16-bit length and a mask of zeros.
     let length = (deflated.len() as u16).to_be_bytes();
     let frame = [&[0xc1, 0xfe][..], &length, &[0; 4], deflated].concat();
     let mut socket = attacker.client.open_raw_websocket().await?;
     socket.write_all(&frame).await?;
     while socket.read(&mut [0; 1_024]).await? > 0 {}
-    Err(Refusal::other("WebSocket closed"))
+    Err(Rejection::other("WebSocket closed"))
 }
 
 /// HTTP/2 sends a repeated header as one byte, so these 3 MB take 4 KB.
-async fn send_repeated_headers(attacker: &Attacker) -> Result<(), Refusal> {
+async fn send_repeated_headers(attacker: &Attacker) -> Result<(), Rejection> {
     // On a connection of its own, because the server may close it.
     let client = attacker.client.with_closed_window();
-    let value = HeaderValue::from_str(&"a".repeat(3_000)).map_err(Refusal::other)?;
+    let value = HeaderValue::from_str(&"a".repeat(3_000)).map_err(Rejection::other)?;
     let request = client.build_json_request("/v1/auth:issueVisitorToken");
     let request = (0..1_000).fold(request, |request, _| request.header("x-bomb", value.clone()));
     let response = client.send_request(request, "").await?.await?;
-    Err(Refusal::Http(response.status(), String::new()))
+    Err(Rejection::Http(response.status(), String::new()))
 }
 
 /// An empty frame takes two bytes in Protobuf, and hundreds in memory.
-async fn send_empty_frames(attacker: &Attacker) -> Result<(), Refusal> {
+async fn send_empty_frames(attacker: &Attacker) -> Result<(), Rejection> {
     let address = attacker.client.gateway_address();
     let batch = [0x0a, 0].repeat(32_000);
     let opening = GatewayConnection::open_with_first_batch(
@@ -91,14 +91,14 @@ async fn send_empty_frames(attacker: &Attacker) -> Result<(), Refusal> {
         &address,
         batch.into(),
     );
-    let mut connection = opening.await.map_err(Refusal::other)?;
+    let mut connection = opening.await.map_err(Rejection::other)?;
     loop {
         connection.receiver.receive_batch().await?;
     }
 }
 
 /// Nine lists that each name the one before ten times make a billion entries.
-async fn send_yaml_aliases(attacker: &Attacker, supervisor: &str) -> Result<(), Refusal> {
+async fn send_yaml_aliases(attacker: &Attacker, supervisor: &str) -> Result<(), Rejection> {
     let mut document = "queues: [{ name: general }]\nroutes:\n- name: bomb\n  queue: general\n  \
         when:\n    attributes:\n      a0: &a0 [a]\n"
         .to_owned();

@@ -1,6 +1,6 @@
 //! Attacks with more visitors, chats and messages than one person needs.
 
-use crate::clients::Refusal;
+use crate::clients::Rejection;
 use crate::suite::{Attacker, Pace, TRUSTED_PROXY};
 use frontdesk_client::TypedRequest as _;
 use frontdesk_core::conversation::MAX_TEXT_BYTES;
@@ -12,13 +12,13 @@ use serde_json::json;
 const MAX_OPEN_CHATS: usize = 5;
 
 /// Starts each chat as a new visitor.
-pub(super) async fn flood_with_chats(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn flood_with_chats(attacker: &Attacker) -> Result<(), Rejection> {
     let start_chat = async |_| attacker.start_chat().await.map(drop);
     attacker.repeat(Pace { at_once: 32, per_second: 500 }, start_chat).await
 }
 
 /// Fetches visitor tokens, each from another network of one IPv6 /48.
-pub(super) async fn rotate_ipv6_addresses(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn rotate_ipv6_addresses(attacker: &Attacker) -> Result<(), Rejection> {
     let proxy = attacker.site.client_from(TRUSTED_PROXY);
     let fetch_token = async |number: usize| {
         let address = format!("2001:db8:0:{:x}::{:x}", number & 0xffff, number >> 16);
@@ -31,11 +31,11 @@ pub(super) async fn rotate_ipv6_addresses(attacker: &Attacker) -> Result<(), Ref
 
 /// Tries to get more open chats than a visitor may have: it resolves some, and then reopens them
 /// and starts 30 others at the same moment.
-pub(super) async fn race_for_open_chats(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn race_for_open_chats(attacker: &Attacker) -> Result<(), Rejection> {
     attacker.repeat(Pace { at_once: 1, per_second: 5 }, async |_| race_once(attacker).await).await
 }
 
-async fn race_once(attacker: &Attacker) -> Result<(), Refusal> {
+async fn race_once(attacker: &Attacker) -> Result<(), Rejection> {
     let token = attacker.fetch_visitor_token().await?;
     let mut connections = try_join_all((0..3).map(|_| attacker.connect(&token))).await?;
     let mut batches = vec![Vec::new(); connections.len()];
@@ -63,7 +63,7 @@ async fn race_once(attacker: &Attacker) -> Result<(), Refusal> {
 }
 
 /// Ten visitors send the longest messages, each as fast as the server answers.
-pub(super) async fn flood_with_messages(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn flood_with_messages(attacker: &Attacker) -> Result<(), Rejection> {
     let text = "a".repeat(MAX_TEXT_BYTES);
     let flood_one_chat = async || {
         let chat = tokio::sync::Mutex::new(attacker.start_chat().await?);

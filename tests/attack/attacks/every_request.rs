@@ -2,7 +2,7 @@
 //! counted only when it is complete.
 
 use super::request_generator::{RequestGenerator, SchemaRequest, all_requests};
-use crate::clients::{LiveConnection, Refusal, grpc_message};
+use crate::clients::{LiveConnection, Rejection, grpc_message};
 use crate::suite::{Attacker, Pace};
 use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
@@ -26,7 +26,7 @@ const REQUEST_PAUSE: Duration = Duration::from_millis(25);
 
 type EncodedRequests = Vec<(&'static SchemaRequest, Vec<u8>)>;
 
-pub(super) async fn send_random_requests(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn send_random_requests(attacker: &Attacker) -> Result<(), Rejection> {
     let staff = sign_in_staff(attacker).await?;
     let send_round = async |round: usize| {
         let encode_all = |generator: &mut RequestGenerator| {
@@ -41,7 +41,7 @@ pub(super) async fn send_random_requests(attacker: &Attacker) -> Result<(), Refu
 }
 
 /// Puts a line without any break into each text field in turn.
-pub(super) async fn send_long_lines(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn send_long_lines(attacker: &Attacker) -> Result<(), Rejection> {
     let staff = sign_in_staff(attacker).await?;
     let send_round = async |round: usize| {
         let letter = ["a", "Σ", "\u{301}", "\""][round % 4];
@@ -63,7 +63,7 @@ pub(super) async fn send_long_lines(attacker: &Attacker) -> Result<(), Refusal> 
 async fn send_long_http_lines(
     attacker: &Attacker,
     length: usize,
-) -> Result<Vec<Result<(), Refusal>>, Refusal> {
+) -> Result<Vec<Result<(), Rejection>>, Rejection> {
     let chat = attacker.start_chat().await?;
     let client = &attacker.client;
     let line = "a".repeat(length);
@@ -84,7 +84,7 @@ async fn send_long_http_lines(
 }
 
 /// The tokens of the stolen agent and the stolen supervisor.
-async fn sign_in_staff(attacker: &Attacker) -> Result<[String; 2], Refusal> {
+async fn sign_in_staff(attacker: &Attacker) -> Result<[String; 2], Rejection> {
     let client = &attacker.client;
     let site = &attacker.site;
     Ok([client.sign_in(&site.stolen_agent).await?, client.sign_in(&site.stolen_supervisor).await?])
@@ -96,7 +96,7 @@ async fn send_from_all_roles(
     staff: &[String; 2],
     round: usize,
     encode_all: impl Fn(&mut RequestGenerator) -> EncodedRequests,
-) -> Result<Vec<Result<(), Refusal>>, Refusal> {
+) -> Result<Vec<Result<(), Rejection>>, Rejection> {
     let chat = attacker.start_chat().await?;
     let tokens = [&chat.token, &staff[0], &staff[1]];
     let people = tokens.iter().filter_map(|token| read_token_subject(token)).collect();
@@ -114,7 +114,7 @@ async fn send_as_person(
     attacker: &Attacker,
     token: &str,
     mut requests: EncodedRequests,
-) -> Result<Vec<Result<(), Refusal>>, Refusal> {
+) -> Result<Vec<Result<(), Rejection>>, Rejection> {
     // The calls come last, because one of them erases the chat.
     requests.sort_by_key(|(request, _)| matches!(request, SchemaRequest::Call { .. }));
     let mut connection = attacker.connect(token).await?;
@@ -131,10 +131,12 @@ async fn send_as_person(
         };
 
         match &result {
-            Err(refusal) if is_server_bug(refusal) => {
-                attacker.report_breach(format!("{request} was answered with {refusal}"));
+            Err(rejection) if is_server_bug(rejection) => {
+                attacker.report_breach(format!("{request} was answered with {rejection}"));
             }
-            Err(refusal) if refusal.is_disconnect() => connection = attacker.connect(token).await?,
+            Err(rejection) if rejection.is_disconnect() => {
+                connection = attacker.connect(token).await?
+            }
             _ => {}
         }
         results.push(result);
@@ -143,19 +145,19 @@ async fn send_as_person(
     Ok(results)
 }
 
-async fn send_live_request(connection: &mut LiveConnection, frame: &[u8]) -> Result<(), Refusal> {
-    let request = ClientFrame::decode(frame).map_err(Refusal::other)?.request;
-    let request = request.ok_or(Refusal::other("an empty request"))?;
+async fn send_live_request(connection: &mut LiveConnection, frame: &[u8]) -> Result<(), Rejection> {
+    let request = ClientFrame::decode(frame).map_err(Rejection::other)?.request;
+    let request = request.ok_or(Rejection::other("an empty request"))?;
     if matches!(request, Request::Pong(_) | Request::Typing(_)) {
         return connection.send_batch(vec![request]).await;
     }
     connection.request_all(vec![request]).await?.remove(0).map(drop)
 }
 
-fn is_server_bug(refusal: &Refusal) -> bool {
-    match refusal {
-        Refusal::Request(error) => error.code() == ErrorCode::Internal,
-        Refusal::Grpc(code) => matches!(code, tonic::Code::Internal | tonic::Code::Unknown),
+fn is_server_bug(rejection: &Rejection) -> bool {
+    match rejection {
+        Rejection::Request(error) => error.code() == ErrorCode::Internal,
+        Rejection::Grpc(code) => matches!(code, tonic::Code::Internal | tonic::Code::Unknown),
         _ => false,
     }
 }

@@ -1,6 +1,6 @@
 //! Attacks with uploads and downloads. They aim at memory, disk space and the places for transfers.
 
-use crate::clients::{Refusal, read_response};
+use crate::clients::{Rejection, read_response};
 use crate::suite::{Attacker, AttackerChat, Pace};
 use bytes::Bytes;
 use frontdesk_proto::v1::Attachment;
@@ -11,26 +11,26 @@ use tokio::time::{sleep, timeout};
 const LARGEST_FILE_BYTES: usize = 10 * 1024 * 1024;
 
 /// Asks for the largest file 250 times at once, and reads nothing.
-pub(super) async fn stall_downloads(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn stall_downloads(attacker: &Attacker) -> Result<(), Rejection> {
     let chat = attacker.start_chat().await?;
     let file = upload_file(attacker, &chat, largest_file()).await?;
     stall_responses(attacker, &format!("/v1/attachments/{}", file.id), &chat.token).await
 }
 
 /// The same with the transcript of a long chat.
-pub(super) async fn stall_transcripts(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn stall_transcripts(attacker: &Attacker) -> Result<(), Rejection> {
     let chat = attacker.start_long_chat().await?;
     let path = format!("/v1/conversations/{}/transcript", chat.id);
     stall_responses(attacker, &path, &chat.token).await
 }
 
-async fn stall_responses(attacker: &Attacker, path: &str, token: &str) -> Result<(), Refusal> {
+async fn stall_responses(attacker: &Attacker, path: &str, token: &str) -> Result<(), Rejection> {
     let client = attacker.client.with_closed_window();
     let stall_response = async |_| {
         let request = client.build_request(Method::GET, path, token);
         let response = client.send_request(request, "").await?.await?;
         if !response.status().is_success() {
-            return Err(Refusal::Http(response.status(), String::new()));
+            return Err(Rejection::Http(response.status(), String::new()));
         }
         attacker.hold_open(response);
         Ok(())
@@ -39,7 +39,7 @@ async fn stall_responses(attacker: &Attacker, path: &str, token: &str) -> Result
 }
 
 /// Keeps many uploads open with one byte a second each.
-pub(super) async fn upload_slowly(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn upload_slowly(attacker: &Attacker) -> Result<(), Rejection> {
     let chat = attacker.start_chat().await?;
     let client = &attacker.client;
     let begin_upload = async |_| {
@@ -53,7 +53,7 @@ pub(super) async fn upload_slowly(attacker: &Attacker) -> Result<(), Refusal> {
         });
         // An upload without an answer has got a place.
         match timeout(Duration::from_secs(1), &mut response).await {
-            Ok(answer) => answer.map_err(Refusal::other)?.map(drop),
+            Ok(answer) => answer.map_err(Rejection::other)?.map(drop),
             Err(_) => Ok(()),
         }
     };
@@ -61,7 +61,7 @@ pub(super) async fn upload_slowly(attacker: &Attacker) -> Result<(), Refusal> {
 }
 
 /// Uploads the largest file again and again, and names it in no message.
-pub(super) async fn flood_with_uploads(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn flood_with_uploads(attacker: &Attacker) -> Result<(), Rejection> {
     let chat = attacker.start_chat().await?;
     let content = largest_file();
     let upload = async |_| upload_file(attacker, &chat, content.clone()).await.map(drop);
@@ -69,7 +69,7 @@ pub(super) async fn flood_with_uploads(attacker: &Attacker) -> Result<(), Refusa
 }
 
 /// Uploads a small file that keeps a parser of OLE files busy for seconds.
-pub(super) async fn upload_crafted_files(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn upload_crafted_files(attacker: &Attacker) -> Result<(), Rejection> {
     let chat = attacker.start_chat().await?;
     let content = crafted_ole_file();
     let upload = async |_| upload_file(attacker, &chat, content.clone()).await.map(drop);
@@ -102,8 +102,8 @@ async fn upload_file(
     attacker: &Attacker,
     chat: &AttackerChat,
     content: Bytes,
-) -> Result<Attachment, Refusal> {
+) -> Result<Attachment, Rejection> {
     let request = attacker.client.build_upload_request(&chat.id, &chat.token);
     let request = request.header("content-length", content.len());
-    serde_json::from_slice(&attacker.client.call(request, content).await?).map_err(Refusal::other)
+    serde_json::from_slice(&attacker.client.call(request, content).await?).map_err(Rejection::other)
 }

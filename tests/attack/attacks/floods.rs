@@ -1,6 +1,6 @@
 //! Floods that cost the server time without being many requests. They aim at its CPU.
 
-use crate::clients::Refusal;
+use crate::clients::Rejection;
 use crate::suite::{Attacker, Pace};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{MarkRead, Typing};
@@ -15,7 +15,7 @@ const HTTP2_PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\
 const FLOOD_BYTES_PER_SOCKET: usize = 1024 * 1024;
 
 /// Sends HTTP/2 frames that belong to no request: pings, settings, and frames of an unknown type.
-pub(super) async fn flood_with_http2_frames(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn flood_with_http2_frames(attacker: &Attacker) -> Result<(), Rejection> {
     let frames: [&[u8]; 3] =
         [b"\0\0\x08\x06\0\0\0\0\0pingping", b"\0\0\0\x04\0\0\0\0\0", b"\0\0\0\xee\0\0\0\0\0"];
     let floods = frames.map(repeat_frame);
@@ -27,7 +27,7 @@ pub(super) async fn flood_with_http2_frames(attacker: &Attacker) -> Result<(), R
 }
 
 /// Begins a WebSocket message, and continues it with empty fragments.
-pub(super) async fn flood_with_empty_fragments(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn flood_with_empty_fragments(attacker: &Attacker) -> Result<(), Rejection> {
     let flood = repeat_frame(b"\0\x80\0\0\0\0");
     let flood_socket = async |_| {
         let socket = attacker.client.open_raw_websocket().await?;
@@ -37,7 +37,7 @@ pub(super) async fn flood_with_empty_fragments(attacker: &Attacker) -> Result<()
 }
 
 /// Sends batches of the largest size, which contain no request but a long unknown field.
-pub(super) async fn flood_with_padded_batches(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn flood_with_padded_batches(attacker: &Attacker) -> Result<(), Rejection> {
     let tokens = try_join_all((0..20).map(|_| attacker.fetch_visitor_token())).await?;
     let flood = repeat_frame(&text_frame(&json!({ "padding": vec![[0]; 16_000] })));
     let flood_socket = async |number: usize| {
@@ -49,7 +49,7 @@ pub(super) async fn flood_with_padded_batches(attacker: &Attacker) -> Result<(),
 }
 
 /// Downloads the pages, which needs no token.
-pub(super) async fn flood_with_page_requests(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn flood_with_page_requests(attacker: &Attacker) -> Result<(), Rejection> {
     let client = &attacker.client;
     let download = async |number: usize| {
         let path = ["/openapi.json", "/widget/loader.js", "/"][number % 3];
@@ -60,7 +60,7 @@ pub(super) async fn flood_with_page_requests(attacker: &Attacker) -> Result<(), 
 }
 
 /// Twenty visitors report typing and reading, which the server passes on without storing a message.
-pub(super) async fn flood_with_hints(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn flood_with_hints(attacker: &Attacker) -> Result<(), Rejection> {
     let chats = try_join_all((0..20).map(|_| attacker.start_chat())).await?;
     let chats: Vec<_> = chats.into_iter().map(Mutex::new).collect();
     let send_hints = async |number: usize| {
@@ -98,7 +98,7 @@ async fn send_flood(
     socket: TcpStream,
     opening: &[u8],
     flood: &[u8],
-) -> Result<(), Refusal> {
+) -> Result<(), Rejection> {
     let (mut reader, mut writer) = socket.into_split();
     tokio::spawn(async move { copy(&mut reader, &mut sink()).await });
     writer.write_all(opening).await?;

@@ -1,6 +1,6 @@
 //! Attacks that ask for much with few bytes. They aim at memory and at the readers of the journal.
 
-use crate::clients::{Refusal, grpc_message};
+use crate::clients::{Rejection, grpc_message};
 use crate::suite::{Attacker, Pace};
 use frontdesk_client::{Transport, TypedRequest as _};
 use frontdesk_proto::v1::client_frame::Request;
@@ -14,7 +14,7 @@ use tokio::sync::Mutex;
 use tokio::time::timeout;
 
 /// Each new visitor writes a long chat, asks for its history on many connections, and reads nothing.
-pub(super) async fn read_slowly(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn read_slowly(attacker: &Attacker) -> Result<(), Rejection> {
     let stall_one_visitor = async |_| {
         let chat = attacker.start_long_chat().await?;
         let hello = Hello {
@@ -50,7 +50,7 @@ pub(super) async fn read_slowly(attacker: &Attacker) -> Result<(), Refusal> {
 }
 
 /// Subscribes on 50 connections to its own long chat and to chats that do not exist.
-pub(super) async fn subscribe_by_the_thousand(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn subscribe_by_the_thousand(attacker: &Attacker) -> Result<(), Rejection> {
     let chats = try_join_all((0..3).map(|_| attacker.start_long_chat())).await?;
     let mut connections = Vec::new();
     for chat in chats.iter().cycle().take(50) {
@@ -67,7 +67,7 @@ pub(super) async fn subscribe_by_the_thousand(attacker: &Attacker) -> Result<(),
 }
 
 /// Reconnects with the most cursors that are allowed, and hangs up when the history begins.
-pub(super) async fn reconnect_with_old_cursors(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn reconnect_with_old_cursors(attacker: &Attacker) -> Result<(), Rejection> {
     let chats = try_join_all((0..3).map(|_| attacker.start_long_chat())).await?;
     let reconnect = async |number: usize| {
         let chat = &chats[number % chats.len()];
@@ -79,7 +79,7 @@ pub(super) async fn reconnect_with_old_cursors(attacker: &Attacker) -> Result<()
         let first_event = async {
             loop {
                 match connection.next_frame().await {
-                    Ok(Frame::Event(_)) | Err(Refusal::Disconnected(_)) => break,
+                    Ok(Frame::Event(_)) | Err(Rejection::Disconnected(_)) => break,
                     _ => {}
                 }
             }
@@ -91,7 +91,7 @@ pub(super) async fn reconnect_with_old_cursors(attacker: &Attacker) -> Result<()
 }
 
 /// Downloads the transcript of a long chat again and again.
-pub(super) async fn flood_with_transcripts(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn flood_with_transcripts(attacker: &Attacker) -> Result<(), Rejection> {
     let chat = attacker.start_long_chat().await?;
     let path = format!("/v1/conversations/{}/transcript", chat.id);
     let download = async |_| attacker.client.download(&path, &chat.token).await.map(drop);

@@ -1,19 +1,19 @@
 //! Attacks with wrong passwords, keys and JWTs. They aim at the sign-ins of others.
 
-use crate::clients::Refusal;
+use crate::clients::Rejection;
 use crate::suite::{Attacker, Pace};
 use frontdesk_proto::v1::SignInRequest;
 use http::{Method, StatusCode};
 use serde_json::json;
 
 /// Signs in with a new address each time, to fill the tables of the throttles.
-pub(super) async fn invent_accounts(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn invent_accounts(attacker: &Attacker) -> Result<(), Rejection> {
     let guess = async |number| guess_password(attacker, format!("{number}@attack.example")).await;
     attacker.repeat(Pace { at_once: 100, per_second: 2_500 }, guess).await
 }
 
 /// Guesses the passwords of the bystanders who sign in, so that their accounts always have to wait.
-pub(super) async fn lock_out_colleagues(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn lock_out_colleagues(attacker: &Attacker) -> Result<(), Rejection> {
     let victims = &attacker.site.colleagues;
     let guess = async |number: usize| {
         guess_password(attacker, victims[number % victims.len()].email.clone()).await
@@ -22,7 +22,7 @@ pub(super) async fn lock_out_colleagues(attacker: &Attacker) -> Result<(), Refus
 }
 
 /// Sends invented API keys, and JWTs of the largest size with a wrong signature.
-pub(super) async fn forge_credentials(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn forge_credentials(attacker: &Attacker) -> Result<(), Rejection> {
     let client = &attacker.client;
     let site = &attacker.site;
     let jwt = format!("eyJhbGciOiJFZERTQSJ9.{}.{}", "A".repeat(8_000), "A".repeat(86));
@@ -46,7 +46,7 @@ pub(super) async fn forge_credentials(attacker: &Attacker) -> Result<(), Refusal
 }
 
 /// Succeeds if the server has checked the password.
-async fn guess_password(attacker: &Attacker, email: String) -> Result<(), Refusal> {
+async fn guess_password(attacker: &Attacker, email: String) -> Result<(), Rejection> {
     let guess = SignInRequest {
         site: attacker.site.name.clone(),
         email,
@@ -58,11 +58,11 @@ async fn guess_password(attacker: &Attacker, email: String) -> Result<(), Refusa
 
 fn expect_wrong_credentials<T>(
     attacker: &Attacker,
-    answer: Result<T, Refusal>,
-) -> Result<(), Refusal> {
+    answer: Result<T, Rejection>,
+) -> Result<(), Rejection> {
     match answer {
-        Err(Refusal::Http(StatusCode::UNAUTHORIZED, _)) => {}
-        Err(refusal) => return Err(refusal),
+        Err(Rejection::Http(StatusCode::UNAUTHORIZED, _)) => {}
+        Err(rejection) => return Err(rejection),
         Ok(_) => attacker.report_breach("wrong credentials were accepted".into()),
     }
     Ok(())

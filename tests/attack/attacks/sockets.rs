@@ -1,11 +1,11 @@
 //! Attacks without a token. They aim at the sockets and handshakes that all clients share.
 
-use crate::clients::Refusal;
+use crate::clients::Rejection;
 use crate::suite::{Attacker, Pace};
 use tokio::io::AsyncWriteExt as _;
 
 /// Sends the headers of a request and half of its body, then nothing.
-pub(super) async fn send_half_bodies(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn send_half_bodies(attacker: &Attacker) -> Result<(), Rejection> {
     let send_half_body = async |number: usize| {
         let path = ["/v1/auth:issueVisitorToken", "/v1/auth:signIn"][number % 2];
         let request = format!(
@@ -22,7 +22,7 @@ pub(super) async fn send_half_bodies(attacker: &Attacker) -> Result<(), Refusal>
 }
 
 /// Sends nearly the longest headers that are allowed, and never their end.
-pub(super) async fn send_endless_headers(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn send_endless_headers(attacker: &Attacker) -> Result<(), Rejection> {
     let headers = format!("GET / HTTP/1.1\r\nx-padding: {}", "a".repeat(60_000));
     let send_headers = async |_| {
         let mut socket = attacker.client.open_socket().await?;
@@ -34,7 +34,7 @@ pub(super) async fn send_endless_headers(attacker: &Attacker) -> Result<(), Refu
 }
 
 /// Opens gRPC streams of the live protocol, and resets each as soon as the server has taken it.
-pub(super) async fn open_and_reset_streams(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn open_and_reset_streams(attacker: &Attacker) -> Result<(), Rejection> {
     let client = &attacker.client;
     let open_and_reset = async |_| {
         let request = client.build_grpc_request("ChatService/Chat", "");
@@ -43,7 +43,7 @@ pub(super) async fn open_and_reset_streams(attacker: &Attacker) -> Result<(), Re
         stream.send_reset(h2::Reason::CANCEL);
         match response.status() {
             status if status.is_success() => Ok(()),
-            status => Err(Refusal::Http(status, String::new())),
+            status => Err(Rejection::Http(status, String::new())),
         }
     };
     attacker.repeat(Pace { at_once: 100, per_second: 2_700 }, open_and_reset).await

@@ -1,7 +1,7 @@
 //! Attacks with a stolen account on the disk, and on the workspaces and telephones of colleagues.
 
 use super::every_request::read_token_subject;
-use crate::clients::{Refusal, grpc_message};
+use crate::clients::{Rejection, grpc_message};
 use crate::suite::{Attacker, Pace};
 use axum::Router;
 use bytes::Bytes;
@@ -27,7 +27,7 @@ const SECONDS_PER_PUSH: u64 = 12;
 const MAX_REQUEST_RATE_PAUSE: Duration = Duration::from_millis(100);
 
 /// Alternates the longest note with the largest request. Only a budget's refusal counts as one.
-pub(super) async fn flood_with_writes(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn flood_with_writes(attacker: &Attacker) -> Result<(), Rejection> {
     let client = &attacker.client;
     let chat = attacker.start_chat().await?;
     let token = client.sign_in(&attacker.site.stolen_writer).await?;
@@ -40,7 +40,7 @@ pub(super) async fn flood_with_writes(attacker: &Attacker) -> Result<(), Refusal
     let write = async |number: usize| {
         let request = client.build_grpc_request("ConversationService/CreateNote", &token);
         match client.call(request, notes[number % 2].clone()).await {
-            Err(Refusal::Grpc(Code::InvalidArgument)) => Ok(()),
+            Err(Rejection::Grpc(Code::InvalidArgument)) => Ok(()),
             result => result.map(drop),
         }
     };
@@ -48,7 +48,7 @@ pub(super) async fn flood_with_writes(attacker: &Attacker) -> Result<(), Refusal
 }
 
 /// Only rejections by the budget of rooms count, so that no other limit can stand in for it.
-pub(super) async fn flood_team_room(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn flood_team_room(attacker: &Attacker) -> Result<(), Rejection> {
     let client = &attacker.client;
     let token = client.sign_in(&attacker.site.stolen_agent).await?;
     let room = client.post_json("/v1/rooms", &token, json!({ "name": "Team" })).await?;
@@ -57,14 +57,16 @@ pub(super) async fn flood_team_room(attacker: &Attacker) -> Result<(), Refusal> 
     client.post_json(&path, &token, message.clone()).await?;
 
     let post = async |_| match client.post_json(&path, &token, message.clone()).await {
-        Err(refusal) if refusal.rate_limit_pause() > Some(MAX_REQUEST_RATE_PAUSE) => Err(refusal),
+        Err(rejection) if rejection.rate_limit_pause() > Some(MAX_REQUEST_RATE_PAUSE) => {
+            Err(rejection)
+        }
         _ => Ok(()),
     };
     attacker.repeat(Pace { at_once: 10, per_second: 200 }, post).await
 }
 
 /// Mentions a colleague again and again. A note counts once the colleague's device has rung.
-pub(super) async fn flood_with_pushes(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn flood_with_pushes(attacker: &Attacker) -> Result<(), Rejection> {
     let client = &attacker.client;
     let author = client.sign_in(&attacker.site.stolen_supervisor).await?;
     let colleague = client.sign_in(&attacker.site.stolen_agent).await?;
@@ -84,13 +86,13 @@ pub(super) async fn flood_with_pushes(attacker: &Attacker) -> Result<(), Refusal
         if pushes > MAX_PUSHES_AT_ONCE + started_at.elapsed().as_secs() / SECONDS_PER_PUSH {
             attacker.report_breach(format!("a device got {pushes} pushes"));
         }
-        (pushes > 0).then_some(()).ok_or(Refusal::other("no push yet"))
+        (pushes > 0).then_some(()).ok_or(Rejection::other("no push yet"))
     };
     attacker.repeat(Pace { at_once: 4, per_second: 200 }, mention).await
 }
 
 /// Returns its URL and its count of requests. It ends with the attack.
-async fn start_push_service() -> Result<(String, Arc<AtomicU64>), Refusal> {
+async fn start_push_service() -> Result<(String, Arc<AtomicU64>), Rejection> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let count = Arc::<AtomicU64>::default();
     let url = format!("http://{}/", listener.local_addr()?);

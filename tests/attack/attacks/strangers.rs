@@ -1,7 +1,7 @@
 //! Attacks without an account on channels, the help centre, the assistant and calls. An
 //! administrator only sets these up.
 
-use crate::clients::{Refusal, new_chat_request};
+use crate::clients::{Rejection, new_chat_request};
 use crate::suite::{ASSISTANT_QUEUE, ATTACKER_QUEUE, Attacker, Pace};
 use bytes::Bytes;
 use frontdesk_proto::v1::StartConversation;
@@ -15,7 +15,7 @@ const STAFF_WORD: &str = "confidential";
 const MAX_HELP_PAGE_BYTES: usize = 100_000;
 
 /// Counts a request as accepted if the courier has had to check its signature.
-pub(super) async fn forge_hooks(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn forge_hooks(attacker: &Attacker) -> Result<(), Rejection> {
     let client = &attacker.client;
     let owner = client.sign_in(&attacker.site.stolen_supervisor).await?;
     let channel = json!({ "kind": "generic", "settings": { "url": "http://127.0.0.1:1" } });
@@ -29,8 +29,8 @@ pub(super) async fn forge_hooks(attacker: &Attacker) -> Result<(), Refusal> {
         let request = client.build_json_request(&path).header("webhook-signature", "v1,AAAA");
         match client.call(request, body.clone()).await {
             Ok(_) => attacker.report_breach("a forged message was accepted".into()),
-            Err(Refusal::Http(StatusCode::FORBIDDEN, _)) => {}
-            Err(refusal) => return Err(refusal),
+            Err(Rejection::Http(StatusCode::FORBIDDEN, _)) => {}
+            Err(rejection) => return Err(rejection),
         }
         Ok(())
     };
@@ -38,7 +38,7 @@ pub(super) async fn forge_hooks(attacker: &Attacker) -> Result<(), Refusal> {
 }
 
 /// Every second article is for the staff.
-async fn write_articles(attacker: &Attacker) -> Result<(), Refusal> {
+async fn write_articles(attacker: &Attacker) -> Result<(), Rejection> {
     let owner = attacker.client.sign_in(&attacker.site.stolen_supervisor).await?;
     for (number, word) in (0..10).zip([STAFF_WORD, "public"].into_iter().cycle()) {
         let title = format!("Refunds {word}");
@@ -53,7 +53,7 @@ async fn write_articles(attacker: &Attacker) -> Result<(), Refusal> {
 }
 
 /// Asks for sitemaps with a huge host, for long searches, and for the articles of the staff.
-pub(super) async fn flood_help_centre(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn flood_help_centre(attacker: &Attacker) -> Result<(), Rejection> {
     write_articles(attacker).await?;
     let client = &attacker.client;
     let site = &attacker.site.name;
@@ -77,7 +77,7 @@ pub(super) async fn flood_help_centre(attacker: &Attacker) -> Result<(), Refusal
 }
 
 /// New visitors ask very long questions. Each counts when the assistant has offered an article.
-pub(super) async fn flood_assistant(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn flood_assistant(attacker: &Attacker) -> Result<(), Rejection> {
     write_articles(attacker).await?;
     let ask = async |number: usize| {
         let question = format!("Refunds {number}? ").repeat(2_000);
@@ -99,7 +99,7 @@ pub(super) async fn flood_assistant(attacker: &Attacker) -> Result<(), Refusal> 
 }
 
 /// Guesses secrets, and tries to join or end a call with a link that another device has used.
-pub(super) async fn intrude_on_call(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn intrude_on_call(attacker: &Attacker) -> Result<(), Rejection> {
     let client = &attacker.client;
     let agent = client.sign_in(&attacker.site.stolen_supervisor).await?;
     let form = json!({

@@ -1,6 +1,6 @@
 //! Attacks with texts that are costly to compare, to store or to pass between roles.
 
-use crate::clients::{Refusal, new_chat_request};
+use crate::clients::{Rejection, new_chat_request};
 use crate::suite::{ATTACKER_CHANNEL, Attacker, Pace};
 use frontdesk_proto::v1::{ErrorCode, SendMessage, StartConversation};
 use frontdesk_tests::test_connection::new_message;
@@ -9,7 +9,7 @@ use tokio::sync::Mutex;
 
 /// Makes all text rules of the site search a long text. The lower case of a sigma depends on its
 /// neighbours, which makes it the slowest letter.
-pub(super) async fn start_with_costly_text(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn start_with_costly_text(attacker: &Attacker) -> Result<(), Rejection> {
     let text = "Σ".repeat(15_000);
     let start_chat = async |_| {
         let start =
@@ -20,7 +20,7 @@ pub(super) async fn start_with_costly_text(attacker: &Attacker) -> Result<(), Re
 }
 
 /// A stolen account previews articles on which a parser's time grows with the square of the size.
-pub(super) async fn preview_costly_markdown(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn preview_costly_markdown(attacker: &Attacker) -> Result<(), Rejection> {
     let client = &attacker.client;
     let token = client.sign_in(&attacker.site.stolen_agent).await?;
     let starts = ["- ".repeat(10_000), ">".repeat(20_000), "[a](b \"".to_owned()];
@@ -33,7 +33,7 @@ pub(super) async fn preview_costly_markdown(attacker: &Attacker) -> Result<(), R
 }
 
 /// Starts chats whose attributes grow sixfold as JSON. Every other chat stays below 8 KiB.
-pub(super) async fn start_with_large_attributes(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn start_with_large_attributes(attacker: &Attacker) -> Result<(), Rejection> {
     let start_chat = async |number: usize| {
         let value = "\u{1}".repeat([1_024, 240][number % 2]);
         let attributes = (0..32).map(|key| (format!("key{key}"), value.clone())).collect();
@@ -46,14 +46,14 @@ pub(super) async fn start_with_large_attributes(attacker: &Attacker) -> Result<(
 async fn start_as_new_visitor(
     attacker: &Attacker,
     start: StartConversation,
-) -> Result<(), Refusal> {
+) -> Result<(), Rejection> {
     let token = attacker.fetch_visitor_token().await?;
     attacker.connect(&token).await?.request(start).await.map(drop)
 }
 
 /// Sends messages with a NUL in their id. PostgreSQL would refuse them together with the messages
 /// of others.
-pub(super) async fn send_control_characters(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn send_control_characters(attacker: &Attacker) -> Result<(), Rejection> {
     let mut chats = Vec::new();
     for _ in 0..10 {
         chats.push(Mutex::new(attacker.start_chat().await?));
@@ -65,7 +65,7 @@ pub(super) async fn send_control_characters(attacker: &Attacker) -> Result<(), R
         let message = SendMessage { client_msg_id, ..new_message(&chat.id, "a\0b") };
         let reply = chat.connection.request(message).await;
         match &reply {
-            Err(Refusal::Request(error))
+            Err(Rejection::Request(error))
                 if matches!(error.code(), ErrorCode::InvalidArgument | ErrorCode::RateLimited) => {}
             _ => attacker.report_breach(format!("an id with a NUL was answered with {reply:?}")),
         }

@@ -1,12 +1,12 @@
 //! Floods the routes that need no token and make the gateway ask the desk.
 
-use crate::clients::Refusal;
+use crate::clients::Rejection;
 use crate::suite::{Attacker, Pace};
 use http::Method;
 use serde_json::json;
 
 /// Each request invents a new name, so that no cache can answer it.
-pub(super) async fn flood_widget_routes(attacker: &Attacker) -> Result<(), Refusal> {
+pub(super) async fn flood_widget_routes(attacker: &Attacker) -> Result<(), Rejection> {
     let client = &attacker.client;
     let key = &attacker.site.key;
     let get = |path: String| (client.build_request(Method::GET, &path, ""), String::new());

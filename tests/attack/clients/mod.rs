@@ -3,11 +3,11 @@
 
 mod live_connection;
 mod network_client;
-mod refusal;
+mod rejection;
 
 pub(crate) use live_connection::LiveConnection;
 pub(crate) use network_client::{NetworkClient, grpc_message, read_response};
-pub(crate) use refusal::Refusal;
+pub(crate) use rejection::Rejection;
 
 use frontdesk_proto::v1::StartConversation;
 use frontdesk_tests::test_connection::{new_message, new_uuid};

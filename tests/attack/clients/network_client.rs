@@ -1,6 +1,6 @@
 //! Calls a gateway from one source address. HTTP requests share one HTTP/2 connection.
 
-use super::{LiveConnection, Refusal};
+use super::{LiveConnection, Rejection};
 use bytes::{BufMut as _, Bytes};
 use frontdesk_client::{GatewayAddress, Transport};
 use frontdesk_proto::v1::{Cursor, Hello, SignInRequest, Token};
@@ -49,12 +49,12 @@ impl NetworkClient {
         transport: Transport,
         token: &str,
         resume_cursors: Vec<Cursor>,
-    ) -> Result<LiveConnection, Refusal> {
+    ) -> Result<LiveConnection, Rejection> {
         let hello = Hello { token: token.to_owned(), resume_cursors, ..Hello::default() };
         LiveConnection::open(transport, &self.gateway_address(), hello).await
     }
 
-    pub(crate) async fn open_socket(&self) -> Result<TcpStream, Refusal> {
+    pub(crate) async fn open_socket(&self) -> Result<TcpStream, Rejection> {
         let socket = TcpSocket::new_v4()?;
         socket.bind((self.source, 0).into())?;
         let stream = socket.connect(self.gateway).await?;
@@ -63,13 +63,13 @@ impl NetworkClient {
     }
 
     /// A WebSocket for JSON, on which the caller writes the frames.
-    pub(crate) async fn open_raw_websocket(&self) -> Result<TcpStream, Refusal> {
+    pub(crate) async fn open_raw_websocket(&self) -> Result<TcpStream, Rejection> {
         let mut socket = self.open_socket().await?;
         socket.write_all(WEBSOCKET_HANDSHAKE).await?;
         let mut response = [0; 1_024];
         let read_bytes = socket.read(&mut response).await?;
         let is_upgraded = response[..read_bytes].starts_with(b"HTTP/1.1 101");
-        is_upgraded.then_some(socket).ok_or(Refusal::other("no WebSocket"))
+        is_upgraded.then_some(socket).ok_or(Rejection::other("no WebSocket"))
     }
 
     /// An empty token is left out.
@@ -106,8 +106,8 @@ impl NetworkClient {
     pub(crate) async fn begin_request(
         &self,
         request: request::Builder,
-    ) -> Result<(ResponseFuture, SendStream<Bytes>), Refusal> {
-        let request = request.body(()).map_err(Refusal::other)?;
+    ) -> Result<(ResponseFuture, SendStream<Bytes>), Rejection> {
+        let request = request.body(()).map_err(Rejection::other)?;
         let mut connection = self.connection.lock().await;
         let usable = match connection.take() {
             Some(sender) => sender.ready().await.ok(),
@@ -120,7 +120,7 @@ impl NetworkClient {
         Ok(connection.insert(sender).send_request(request, false)?)
     }
 
-    async fn open_http2_connection(&self) -> Result<SendRequest<Bytes>, Refusal> {
+    async fn open_http2_connection(&self) -> Result<SendRequest<Bytes>, Rejection> {
         let mut builder = h2::client::Builder::new();
         builder.initial_window_size(self.window_bytes).initial_connection_window_size(WINDOW_BYTES);
         let (sender, connection) = builder.handshake(self.open_socket().await?).await?;
@@ -134,7 +134,7 @@ impl NetworkClient {
         &self,
         request: request::Builder,
         body: impl Into<Bytes>,
-    ) -> Result<ResponseFuture, Refusal> {
+    ) -> Result<ResponseFuture, Rejection> {
         let (response, mut stream) = self.begin_request(request).await?;
         // If the server has refused already, the response says why.
         let _ = stream.send_data(body.into(), true);
@@ -146,7 +146,7 @@ impl NetworkClient {
         &self,
         request: request::Builder,
         body: impl Into<Bytes>,
-    ) -> Result<Vec<u8>, Refusal> {
+    ) -> Result<Vec<u8>, Rejection> {
         read_response(self.send_request(request, body).await?).await
     }
 
@@ -155,32 +155,33 @@ impl NetworkClient {
         path: &str,
         token: &str,
         body: Value,
-    ) -> Result<Value, Refusal> {
+    ) -> Result<Value, Rejection> {
         let request = self.build_request(Method::POST, path, token);
         let request = request.header("content-type", "application/json");
-        serde_json::from_slice(&self.call(request, body.to_string()).await?).map_err(Refusal::other)
+        serde_json::from_slice(&self.call(request, body.to_string()).await?)
+            .map_err(Rejection::other)
     }
 
-    pub(crate) async fn download(&self, path: &str, token: &str) -> Result<Vec<u8>, Refusal> {
+    pub(crate) async fn download(&self, path: &str, token: &str) -> Result<Vec<u8>, Rejection> {
         self.call(self.build_request(Method::GET, path, token), "").await
     }
 
-    pub(crate) async fn fetch_visitor_token(&self, site_key: &str) -> Result<String, Refusal> {
+    pub(crate) async fn fetch_visitor_token(&self, site_key: &str) -> Result<String, Rejection> {
         self.fetch_token("/v1/auth:issueVisitorToken", json!({ "siteKey": site_key })).await
     }
 
-    pub(crate) async fn sign_in(&self, account: &SignInRequest) -> Result<String, Refusal> {
+    pub(crate) async fn sign_in(&self, account: &SignInRequest) -> Result<String, Rejection> {
         self.fetch_token("/v1/auth:signIn", json!(account)).await
     }
 
-    async fn fetch_token(&self, path: &str, body: Value) -> Result<String, Refusal> {
+    async fn fetch_token(&self, path: &str, body: Value) -> Result<String, Rejection> {
         let answer = self.post_json(path, "", body).await?;
-        Ok(serde_json::from_value::<Token>(answer).map_err(Refusal::other)?.token)
+        Ok(serde_json::from_value::<Token>(answer).map_err(Rejection::other)?.token)
     }
 }
 
 /// Reads a response of HTTP or gRPC to its end, and returns the body of a successful one.
-pub(crate) async fn read_response(response: ResponseFuture) -> Result<Vec<u8>, Refusal> {
+pub(crate) async fn read_response(response: ResponseFuture) -> Result<Vec<u8>, Rejection> {
     let (head, mut stream) = response.await?.into_parts();
     check_grpc_status(&head.headers)?;
     let mut body = Vec::new();
@@ -195,16 +196,16 @@ pub(crate) async fn read_response(response: ResponseFuture) -> Result<Vec<u8>, R
     }
 
     if !head.status.is_success() {
-        return Err(Refusal::Http(head.status, String::from_utf8_lossy(&body).into_owned()));
+        return Err(Rejection::Http(head.status, String::from_utf8_lossy(&body).into_owned()));
     }
     check_grpc_status(&stream.trailers().await.ok().flatten().unwrap_or_default())?;
     Ok(body)
 }
 
-fn check_grpc_status(headers: &HeaderMap) -> Result<(), Refusal> {
+fn check_grpc_status(headers: &HeaderMap) -> Result<(), Rejection> {
     match headers.get("grpc-status").map(|code| tonic::Code::from_bytes(code.as_bytes())) {
         None | Some(tonic::Code::Ok) => Ok(()),
-        Some(code) => Err(Refusal::Grpc(code)),
+        Some(code) => Err(Rejection::Grpc(code)),
     }
 }
 

@@ -3,7 +3,7 @@
 
 use super::site::{ATTACKER_QUEUE, AttackedSite};
 use super::{AttackPlan, cpu_cores};
-use crate::clients::{LiveConnection, NetworkClient, Refusal, new_chat_request};
+use crate::clients::{LiveConnection, NetworkClient, Rejection, new_chat_request};
 use frontdesk_client::Transport;
 use frontdesk_core::conversation::MAX_TEXT_BYTES;
 use frontdesk_proto::v1::{Cursor, StartConversation};
@@ -25,7 +25,7 @@ const HOLD_TIME: Duration = Duration::from_secs(20);
 pub(crate) struct Attack {
     pub(crate) name: &'static str,
     /// Runs until it is stopped. An error says that the attack could not be prepared.
-    pub(crate) run: for<'a> fn(&'a Attacker) -> LocalBoxFuture<'a, Result<(), Refusal>>,
+    pub(crate) run: for<'a> fn(&'a Attacker) -> LocalBoxFuture<'a, Result<(), Rejection>>,
     pub(crate) proof: AttackProof,
     /// Some damage shows only when `queueing` loads what the attacker has left.
     pub(crate) restarts_queueing: bool,
@@ -36,24 +36,24 @@ pub(crate) struct Attack {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct AttackProof {
     pub(crate) accepted: u64,
-    pub(crate) refused: u64,
+    pub(crate) rejected: u64,
 }
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct AttackTally {
     pub(super) accepted: u64,
-    pub(super) refusals: BTreeMap<String, u64>,
+    pub(super) rejections: BTreeMap<String, u64>,
     /// A forbidden action that the server allowed, or the reason why the attack ended early.
     problem: Option<String>,
 }
 
 impl AttackTally {
-    pub(super) fn refused(&self) -> u64 {
-        self.refusals.values().sum()
+    pub(super) fn rejected(&self) -> u64 {
+        self.rejections.values().sum()
     }
 
     fn reaches(&self, proof: AttackProof) -> bool {
-        self.accepted >= proof.accepted && self.refused() >= proof.refused
+        self.accepted >= proof.accepted && self.rejected() >= proof.rejected
     }
 }
 
@@ -83,8 +83,8 @@ impl Attacker {
     pub(crate) async fn repeat(
         &self,
         pace: Pace,
-        action: impl AsyncFn(usize) -> Result<(), Refusal>,
-    ) -> Result<(), Refusal> {
+        action: impl AsyncFn(usize) -> Result<(), Rejection>,
+    ) -> Result<(), Rejection> {
         let started_at = Instant::now();
         let action = &action;
         let period = Duration::from_secs(self.pace_divisor.into()) / pace.per_second;
@@ -97,17 +97,20 @@ impl Attacker {
         Ok(())
     }
 
-    pub(crate) fn count(&self, result: Result<(), Refusal>) {
+    pub(crate) fn count(&self, result: Result<(), Rejection>) {
         let mut tally = self.tally.lock();
         match result {
             Ok(()) => tally.accepted += 1,
-            Err(refusal) => *tally.refusals.entry(refusal.label()).or_default() += 1,
+            Err(rejection) => *tally.rejections.entry(rejection.label()).or_default() += 1,
         }
     }
 
     /// Counts the results of an action with many requests. `repeat` counts the one that is returned.
-    pub(crate) fn count_all<T>(&self, mut results: Vec<Result<T, Refusal>>) -> Result<(), Refusal> {
-        let last_result = results.pop().ok_or(Refusal::other("nothing was sent"))?;
+    pub(crate) fn count_all<T>(
+        &self,
+        mut results: Vec<Result<T, Rejection>>,
+    ) -> Result<(), Rejection> {
+        let last_result = results.pop().ok_or(Rejection::other("nothing was sent"))?;
         results.into_iter().for_each(|result| self.count(result.map(drop)));
         last_result.map(drop)
     }
@@ -125,11 +128,11 @@ impl Attacker {
         });
     }
 
-    pub(crate) async fn fetch_visitor_token(&self) -> Result<String, Refusal> {
+    pub(crate) async fn fetch_visitor_token(&self) -> Result<String, Rejection> {
         self.client.fetch_visitor_token(&self.site.key).await
     }
 
-    pub(crate) async fn connect(&self, token: &str) -> Result<LiveConnection, Refusal> {
+    pub(crate) async fn connect(&self, token: &str) -> Result<LiveConnection, Rejection> {
         self.client.connect(Transport::WebSocketProtobuf, token, Vec::new()).await
     }
 
@@ -137,7 +140,7 @@ impl Attacker {
         StartConversation { queue: ATTACKER_QUEUE.into(), ..new_chat_request("Hello") }
     }
 
-    pub(crate) async fn start_chat(&self) -> Result<AttackerChat, Refusal> {
+    pub(crate) async fn start_chat(&self) -> Result<AttackerChat, Rejection> {
         let token = self.fetch_visitor_token().await?;
         let mut connection = self.connect(&token).await?;
         let id = connection.request(self.chat_request()).await?.conversation_id;
@@ -145,7 +148,7 @@ impl Attacker {
     }
 
     /// A chat with more than one full page of history. As JSON it is six times as long.
-    pub(crate) async fn start_long_chat(&self) -> Result<AttackerChat, Refusal> {
+    pub(crate) async fn start_long_chat(&self) -> Result<AttackerChat, Rejection> {
         let mut chat = self.start_chat().await?;
         let text = "\u{1}".repeat(MAX_TEXT_BYTES);
         for _ in 0..12 {
@@ -189,8 +192,8 @@ impl RunningAttack {
             runtime.expect("cannot start the attacker's runtime").block_on(async {
                 tokio::select! {
                     _ = stopped => {}
-                    Err(refusal) = (attack.run)(&attacker) => {
-                        attacker.report_breach(format!("the attack ended early: {refusal}"));
+                    Err(rejection) = (attack.run)(&attacker) => {
+                        attacker.report_breach(format!("the attack ended early: {rejection}"));
                     }
                 }
             });
@@ -212,8 +215,8 @@ impl RunningAttack {
         let tally = self.tally.lock().clone();
         let mut problems = Vec::from_iter(tally.problem.clone());
         if !tally.reaches(self.proof) {
-            let AttackProof { accepted, refused } = self.proof;
-            problems.push(format!("expected at least {accepted} accepted and {refused} refused"));
+            let AttackProof { accepted, rejected } = self.proof;
+            problems.push(format!("expected at least {accepted} accepted and {rejected} refused"));
         }
         (tally, problems)
     }

@@ -3,7 +3,7 @@
 //! repeat a request, so each refusal counts.
 
 use super::site::AttackedSite;
-use crate::clients::{LiveConnection, NetworkClient, Refusal, new_chat_request};
+use crate::clients::{LiveConnection, NetworkClient, Rejection, new_chat_request};
 use frontdesk_client::{Transport, upload_attachment};
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
@@ -123,12 +123,14 @@ impl BystanderState {
     async fn observe<T>(
         &self,
         name: &str,
-        action: impl Future<Output = Result<T, Refusal>>,
+        action: impl Future<Output = Result<T, Rejection>>,
     ) -> Option<T> {
         let _running = self.running_actions.read().await;
         let result = timeout(STEP_TIMEOUT, action).await;
-        let result = result.unwrap_or_else(|_| Err(Refusal::other("no answer")));
-        result.map_err(|refusal| self.log.lock().failures.push(format!("{name}: {refusal}"))).ok()
+        let result = result.unwrap_or_else(|_| Err(Rejection::other("no answer")));
+        result
+            .map_err(|rejection| self.log.lock().failures.push(format!("{name}: {rejection}")))
+            .ok()
     }
 
     async fn repeat_action(self: Arc<Self>, action: OccasionalAction, period: Duration) {
@@ -148,27 +150,27 @@ impl BystanderState {
         };
     }
 
-    async fn sign_in(&self) -> Result<(), Refusal> {
+    async fn sign_in(&self) -> Result<(), Rejection> {
         let place = self.sign_in_count.fetch_add(1, Ordering::Relaxed) % SIGN_IN_PLACES;
         let account = &self.site.colleagues[place % self.site.colleagues.len()];
         let client = self.site.client_from(Ipv4Addr::new(127, 0, 3, place as u8 + 1));
         client.sign_in(account).await.map(drop)
     }
 
-    async fn visit_with_file(&self) -> Result<(), Refusal> {
+    async fn visit_with_file(&self) -> Result<(), Rejection> {
         let chat = self.start_chat().await?;
         let address = chat.client.gateway_address();
         let content = vec![b'a'; UPLOAD_BYTES];
         let upload = upload_attachment(&address, &chat.token, &chat.id, "a.txt", &content).await;
-        let path = format!("/v1/attachments/{}", upload.map_err(Refusal::other)?.id);
+        let path = format!("/v1/attachments/{}", upload.map_err(Rejection::other)?.id);
         if chat.client.download(&path, &chat.token).await? != content {
-            return Err(Refusal::other("the downloaded file differs"));
+            return Err(Rejection::other("the downloaded file differs"));
         }
         chat.resolve().await
     }
 
     /// A new visitor starts a chat and waits for the agent's first answer.
-    async fn start_chat(&self) -> Result<BystanderChat, Refusal> {
+    async fn start_chat(&self) -> Result<BystanderChat, Rejection> {
         let number = self.visitor_count.fetch_add(1, Ordering::Relaxed);
         let source =
             Ipv4Addr::new(127, 0, 10 + (number / 250 % 50) as u8, (number % 250) as u8 + 1);
@@ -198,7 +200,7 @@ impl BystanderState {
         }
     }
 
-    async fn exchange_messages(&self, mut chat: BystanderChat) -> Result<BystanderChat, Refusal> {
+    async fn exchange_messages(&self, mut chat: BystanderChat) -> Result<BystanderChat, Rejection> {
         let text = new_uuid();
         let sent_at = Instant::now();
         chat.connection.send(new_message(&chat.id, &text)).await?;
@@ -207,7 +209,7 @@ impl BystanderState {
         Ok(chat)
     }
 
-    async fn connect_agent(&self, number: usize) -> Result<LiveConnection, Refusal> {
+    async fn connect_agent(&self, number: usize) -> Result<LiveConnection, Rejection> {
         let client = self.site.client_from(Ipv4Addr::new(127, 0, 2, number as u8 + 1));
         let token = client.sign_in(&self.site.agents[number]).await?;
         let mut connection = client.connect(Transport::WebSocketJson, &token, Vec::new()).await?;
@@ -219,9 +221,9 @@ impl BystanderState {
     async fn work_as_agent(self: Arc<Self>, number: usize, mut connection: LiveConnection) {
         let mut seen_events = HashSet::new();
         loop {
-            let Err(refusal) = answer_visitors(&mut connection, &mut seen_events).await;
-            self.log.lock().failures.push(format!("agent: {refusal}"));
-            if refusal.is_disconnect() {
+            let Err(rejection) = answer_visitors(&mut connection, &mut seen_events).await;
+            self.log.lock().failures.push(format!("agent: {rejection}"));
+            if rejection.is_disconnect() {
                 sleep(SECOND).await;
                 connection = self.connect_agent(number).await.unwrap_or(connection);
             }
@@ -231,19 +233,19 @@ impl BystanderState {
 
 impl BystanderChat {
     /// The agent's next message must repeat `text`. Any other shows a lost or repeated message.
-    async fn wait_for_answer(&mut self, text: &str) -> Result<(), Refusal> {
+    async fn wait_for_answer(&mut self, text: &str) -> Result<(), Rejection> {
         loop {
             if let Frame::Event(push) = self.connection.next_frame().await?
                 && let Some(event) = push.event.filter(|e| is_from(e, ParticipantKind::Agent))
                 && let Some(answer) = message_text(&event)
             {
-                let wrong = || Refusal::other(format!("a wrong answer to {text}: {event:?}"));
+                let wrong = || Rejection::other(format!("a wrong answer to {text}: {event:?}"));
                 return (answer == text).then_some(()).ok_or_else(wrong);
             }
         }
     }
 
-    async fn resolve(mut self) -> Result<(), Refusal> {
+    async fn resolve(mut self) -> Result<(), Rejection> {
         self.connection.request(ResolveConversation { conversation_id: self.id }).await.map(drop)
     }
 }
@@ -253,7 +255,7 @@ impl BystanderChat {
 async fn answer_visitors(
     connection: &mut LiveConnection,
     seen_events: &mut HashSet<(String, u32)>,
-) -> Result<Infallible, Refusal> {
+) -> Result<Infallible, Rejection> {
     loop {
         match connection.next_frame().await? {
             Frame::Offer(offer) => {

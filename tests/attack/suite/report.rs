@@ -43,7 +43,12 @@ impl fmt::Display for AttackTable {
 
         for report in &self.0 {
             let AttackReport { name, tally, quiet, attacked, peak_mib, .. } = report;
-            write!(f, "| `{name}` | {} | {} ", tally.accepted + tally.refused(), tally.refused())?;
+            write!(
+                f,
+                "| `{name}` | {} | {} ",
+                tally.accepted + tally.rejected(),
+                tally.rejected()
+            )?;
             for (log, percent) in [(quiet, 50), (quiet, 99), (attacked, 50), (attacked, 99)] {
                 write!(f, "| {} ", format_percentile(log, percent))?;
             }
@@ -54,7 +59,7 @@ impl fmt::Display for AttackTable {
         for report in &self.0 {
             let name = report.name;
             let seconds = report.duration.as_secs_f64();
-            writeln!(f, "- `{name}` ran {seconds:.1} s; refusals: {:?}", report.tally.refusals)?;
+            writeln!(f, "- `{name}` ran {seconds:.1} s; refusals: {:?}", report.tally.rejections)?;
             for problem in report.all_problems().take(MAX_PRINTED_PROBLEMS) {
                 writeln!(f, "  - FAILED: {problem}")?;
             }

@@ -45,7 +45,7 @@ try {
     await sam.page.goto(frontdesk.workspace + address);
     await savePicture(name, await photograph(sam));
   }
-  await saveTelephonePicture(sam);
+  await savePhonePicture(sam);
   await sam.page.setViewportSize(SCREEN);
   await (await showDesignSample(sam.page)).screenshot({ path: `${FOLDER}design-system.png` });
 } finally {
@@ -103,7 +103,7 @@ async function playChat(agent, visitor) {
   await findComposer(agent.page).fill("Yes, if you order today. Shall we wrap it for her?");
 }
 
-async function saveTelephonePicture(agent) {
+async function savePhonePicture(agent) {
   await agent.page.setViewportSize({ ...PHONE, height: 760 });
   await agent.page.goto(`${frontdesk.workspace}#/inbox/all`);
   const list = await photograph(agent);
@@ -111,7 +111,7 @@ async function saveTelephonePicture(agent) {
   const thread = await photograph(agent);
   await agent.page.goBack();
   await agent.page.locator(".status-button").click();
-  await savePicture("telephone", list, thread, await photograph(agent));
+  await savePicture("phone", list, thread, await photograph(agent));
 }
 
 async function photograph({ page }) {

@@ -127,7 +127,7 @@ export async function expectGoodPage(user, name) {
 }
 
 /** The browser logs each refusal as an error. Forgets the problems afterwards. */
-export function expectOnlyRefusal(user, status) {
+export function expectOnlyRejection(user, status) {
   const others = user.problems.splice(0).filter((text) => !text.includes(`status of ${status}`));
   assert.deepEqual(others, []);
 }

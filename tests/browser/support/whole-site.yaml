@@ -2,7 +2,7 @@
 title: Harbour & Pine
 origins: ["https://harbour-and-pine.example"]
 consent: { version: "1", text: { en: I agree that you store my messages. } }
-mail:
+email:
   sender_address: help@shop.example
   addresses: [{ address: help@shop.example }]
   templates: { thanks: { subject: { en: Thank you }, text: { en: Come back soon. } } }
@@ -39,7 +39,7 @@ rules:
     on: resolved
     after: 1d
     when: { by: agent, rated: true, rating: 5, chats: 2, agreed: offers, served: true, tag: [gold], queue: [general] }
-    do: [{ mail: thanks }, { ask: rating }]
+    do: [{ email: thanks }, { ask: rating }]
   - { name: Late, on: due, when: { target: [answer], outside: day }, do: [{ ask: offers }, { queue: general }] }
   - { name: Agreed, on: answered, when: { question: [offers], answer: ["yes"] }, do: [{ snooze: 1d }] }
   - { name: Happy, on: answered, when: { score: 5 }, do: [{ message: *hi }, resolve], variants: [*hi] }

@@ -4,7 +4,7 @@ import json
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
-from fake_platform import REFUSAL_TEXT, Platform, Refusal, Request, Response, Sent, new_secret
+from fake_platform import REJECTION_TEXT, Platform, Rejection, Request, Response, Sent, new_secret
 from standardwebhooks import Webhook, WebhookVerificationError
 
 
@@ -16,7 +16,7 @@ def sign_request(body, secret, age=timedelta()):
 
 class Generic(Platform):
     kind, max_text, window_seconds, allowance = "generic", 500, 3_600, 5
-    has_buttons = refuses_repeats = True
+    has_buttons = rejects_repeats = True
 
     def settings(self):
         limits = {"max_text_chars": 500, "max_buttons": 3, "window_minutes": 60, "allowance": 5}
@@ -46,7 +46,7 @@ class Generic(Platform):
         try:
             body = Webhook(self.token).verify(request.body, request.headers)
         except WebhookVerificationError:
-            raise Refusal("token") from None
+            raise Rejection("token") from None
         if body["type"] == "test":
             return Response({"account": "Shop"})
         buttons = [(button["label"], button["data"]) for button in body.get("buttons", [])]
@@ -54,6 +54,6 @@ class Generic(Platform):
         sent = Sent(body["recipient"], body.get("text", ""), buttons, file, body["id"], body)
         return Response({"id": str(self.accept(sent))})
 
-    def refuse(self, reason):
+    def reject(self, reason):
         status = {"token": 401, "rate": 429, "unreachable": 422, "repeat": 200}.get(reason, 410)
-        return Response(REFUSAL_TEXT.encode(), status, {"Retry-After": 1})
+        return Response(REJECTION_TEXT.encode(), status, {"Retry-After": 1})

@@ -6,7 +6,7 @@ That library is from 2019, and knows neither Instagram nor `metadata`.
 import time
 from unittest.mock import Mock
 
-from fake_platform import Refusal, Response, Sent, new_secret
+from fake_platform import Rejection, Response, Sent, new_secret
 from fbmessenger import MessengerClient, attachments, elements, quick_replies
 
 from platforms.meta import DAY, Meta
@@ -96,7 +96,7 @@ class Instagram(Messenger):
         assert request.query["grant_type"] == "ig_refresh_token"
         self.check_token(request.query["access_token"])
         if not self.token_seconds:
-            raise Refusal("token")
+            raise Rejection("token")
         token = new_secret()
         self.renewals[token] = self.token
         return Response({"access_token": token, "expires_in": self.token_seconds})

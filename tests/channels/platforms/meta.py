@@ -4,7 +4,7 @@ import hmac
 import json
 from dataclasses import replace
 
-from fake_platform import REFUSAL_TEXT, Platform, Request, Response, new_secret
+from fake_platform import REJECTION_TEXT, Platform, Request, Response, new_secret
 from pywa.utils import webhook_updates_validator
 
 DAY = 86_400
@@ -36,7 +36,7 @@ class Meta(Platform):
     def check_bearer(self, request):
         self.check_token(request.headers["authorization"].removeprefix("Bearer "))
 
-    def refuse(self, reason):
+    def reject(self, reason):
         code, subcode = self.error_codes()[reason]
-        error = {"message": REFUSAL_TEXT, "code": code, "error_subcode": subcode}
+        error = {"message": REJECTION_TEXT, "code": code, "error_subcode": subcode}
         return Response({"error": error}, 400)

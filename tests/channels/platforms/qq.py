@@ -7,12 +7,12 @@ from dataclasses import replace
 from datetime import datetime, timedelta, timezone
 from types import SimpleNamespace
 
-from fake_platform import REFUSAL_TEXT, File, Platform, Request, Response, Sent
+from fake_platform import REJECTION_TEXT, File, Platform, Request, Response, Sent
 from nonebot.adapters.qq import Adapter, Bot, C2CMessageCreateEvent
 from nonebot.adapters.qq.models import Media
 from yarl import URL
 
-REFUSALS = {
+REJECTIONS = {
     "token": (11244, 500),
     "rate": (22009, 429),
     "unreachable": (40054004, 400),
@@ -37,7 +37,7 @@ class QQ(Platform):
     max_text = 2000
     window_seconds = 3600
     allowance = 4
-    refuses_repeats = True
+    rejects_repeats = True
     # Another value lets the access token expire.
     token_suffix = "-1"
 
@@ -75,7 +75,7 @@ class QQ(Platform):
     def answer(self, request):
         if request.path == "/app/getAppAccessToken":
             if request.json() != {"appId": "11111111", "clientSecret": self.token}:
-                return Response({"code": 100016, "message": REFUSAL_TEXT})
+                return Response({"code": 100016, "message": REJECTION_TEXT})
             return Response({"access_token": self.token + self.token_suffix, "expires_in": "7200"})
         [_, token] = request.headers["authorization"].split("QQBot ")
         self.check_token(token.removesuffix(self.token_suffix))
@@ -96,6 +96,6 @@ class QQ(Platform):
             {"id": str(self.accept(Sent(user, body.get("content", ""), [], file, key)))}
         )
 
-    def refuse(self, reason):
-        code, status = REFUSALS[reason]
-        return Response({"code": code, "message": REFUSAL_TEXT}, status)
+    def reject(self, reason):
+        code, status = REJECTIONS[reason]
+        return Response({"code": code, "message": REJECTION_TEXT}, status)

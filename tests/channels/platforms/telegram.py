@@ -5,7 +5,7 @@ import threading
 from dataclasses import replace
 
 from aiogram import methods, types
-from fake_platform import REFUSAL_TEXT, File, Platform, Request, Response, Sent, next_number
+from fake_platform import REJECTION_TEXT, File, Platform, Request, Response, Sent, next_number
 from pydantic import BaseModel
 
 SECRET_HEADER = "X-Telegram-Bot-Api-Secret-Token"
@@ -93,9 +93,9 @@ class Telegram(Platform):
                 return build_message(call.chat_id, self.accept(sent))
         return True
 
-    def refuse(self, reason):
+    def reject(self, reason):
         code = {"token": 401, "rate": 429, "unreachable": 403, "photo": 400}[reason]
-        body = {"ok": False, "error_code": code, "description": REFUSAL_TEXT}
+        body = {"ok": False, "error_code": code, "description": REJECTION_TEXT}
         return Response(body | ({"parameters": {"retry_after": 1}} if code == 429 else {}), code)
 
 

@@ -7,7 +7,7 @@ from email.utils import formatdate
 from unittest.mock import Mock
 from urllib.parse import parse_qsl, urldefrag, urlencode, urlsplit
 
-from fake_platform import REFUSAL_TEXT, Platform, Request, Response, Sent, next_number
+from fake_platform import REJECTION_TEXT, Platform, Request, Response, Sent, next_number
 from twilio.http.response import Response as LibraryResponse
 from twilio.request_validator import SIGNATURE_HEADER, RequestValidator
 from twilio.rest import Client
@@ -114,6 +114,6 @@ class Twilio(Platform):
         following = f"{request.path}?PageToken={start + 2}" if page else None
         return Response({"messages": page, "next_page_uri": following})
 
-    def refuse(self, reason):
+    def reject(self, reason):
         status, code = ERRORS[reason]
-        return Response({"code": code, "message": REFUSAL_TEXT, "status": status}, status)
+        return Response({"code": code, "message": REJECTION_TEXT, "status": status}, status)

@@ -7,7 +7,7 @@ import re
 from dataclasses import replace
 
 import xmltodict
-from fake_platform import REFUSAL_TEXT, Platform, Request, Response, Sent, new_secret
+from fake_platform import REJECTION_TEXT, Platform, Request, Response, Sent, new_secret
 from wechatpy import WeChatClient, parse_message
 from wechatpy.crypto import WeChatCrypto
 
@@ -78,8 +78,8 @@ class Tencent(Platform):
         file = self.files.get(content.get("media_id"))
         self.accept(Sent(message["touser"], text, buttons, file, message.get("msgid"), message))
 
-    def refuse(self, reason):
-        return Response({"errcode": self.error_codes()[reason], "errmsg": REFUSAL_TEXT})
+    def reject(self, reason):
+        return Response({"errcode": self.error_codes()[reason], "errmsg": REJECTION_TEXT})
 
 
 class ReturningClient(WeChatClient):
@@ -140,7 +140,7 @@ class WeChat(Tencent):
 class WeCom(Tencent):
     kind = "wecom"
     token_method = "gettoken"
-    refuses_repeats = True
+    rejects_repeats = True
 
     def __init__(self):
         # An entry that is None takes room on its page, but does not show.

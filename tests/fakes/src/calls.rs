@@ -12,7 +12,7 @@ const CHANGING_CALLS: [&str; 2] = ["submit_command", "propose_action"];
 #[derive(Debug, Clone)]
 pub enum Fault {
     Unavailable,
-    Refuse(ApiError),
+    Reject(ApiError),
     /// The call has no effect and no answer.
     Hang,
     /// The call takes effect, but has no answer.
@@ -65,7 +65,7 @@ impl Calls {
         let answer = match fault {
             None => Some(effect()),
             Some(Fault::Unavailable) => Some(Err(ApiError::unavailable(format!("{role} is away")))),
-            Some(Fault::Refuse(error)) => Some(Err(error)),
+            Some(Fault::Reject(error)) => Some(Err(error)),
             Some(Fault::Hang) => None,
             Some(Fault::LoseAnswer) => Some(effect()).filter(|_| false),
             Some(Fault::PanicOnce) => panic!("{call} panics on purpose"),

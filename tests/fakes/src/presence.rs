@@ -58,7 +58,7 @@ impl FakePresence {
     /// Applies a command that presence must not refuse.
     pub fn expect_action(&self, action: PresenceAction) {
         let reply = self.apply_action(action);
-        assert!(!matches!(reply, PresenceReply::Refused(_)), "{reply}");
+        assert!(!matches!(reply, PresenceReply::Rejected(_)), "{reply}");
     }
 
     /// Sends a view to the subscribers, whether it is current or not.

@@ -5,9 +5,9 @@
 mod channel_decoders;
 mod client_decoders;
 mod cluster_decoders;
+mod email_decoders;
 mod fuzz_target;
 mod loadtest_decoders;
-mod mail_decoders;
 mod openid_decoders;
 mod operator_decoders;
 mod round_trip;
@@ -21,7 +21,7 @@ pub fn all_fuzz_targets() -> Vec<FuzzTarget> {
     [
         client_decoders::client_fuzz_targets(),
         openid_decoders::openid_fuzz_targets(),
-        mail_decoders::mail_fuzz_targets(),
+        email_decoders::email_fuzz_targets(),
         channel_decoders::channel_fuzz_targets(),
         cluster_decoders::cluster_fuzz_targets(),
         storage_decoders::storage_fuzz_targets(),

@@ -55,10 +55,14 @@ pub(crate) fn loadtest_fuzz_targets() -> Vec<FuzzTarget> {
         new_fuzz_target("audit-violation", [violation], fuzz_json::<ViolationDetails>),
         new_fuzz_target(
             "threshold",
-            ["refused.count == 0", "reconnects.peak < 200/s"],
+            ["rejected.count == 0", "reconnects.peak < 200/s"],
             fuzz_text::<Threshold>,
         ),
-        new_fuzz_target("metric", ["refused.count", "send_delay.p99.9"], fuzz_text::<ResultMetric>),
+        new_fuzz_target(
+            "metric",
+            ["rejected.count", "send_delay.p99.9"],
+            fuzz_text::<ResultMetric>,
+        ),
         new_fuzz_target("metrics-page", ["http://127.0.0.1:1/metrics"], fuzz_text::<MetricsPage>),
         new_fuzz_target("address", ["http://127.0.0.1:1", "https://a.example"], |bytes| {
             parse_bytes::<GatewayAddress>(bytes).is_some()

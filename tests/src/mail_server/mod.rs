@@ -196,9 +196,9 @@ impl MailServer {
     }
 
     /// Returns when Postfix has accepted the mail. An empty `envelope_from` is the null sender.
-    pub async fn send_mail(&self, envelope_from: &str, to: &str, raw_mail: &[u8]) {
+    pub async fn send_email(&self, envelope_from: &str, to: &str, raw_email: &[u8]) {
         // BDAT takes the bytes as they are, without escaping.
-        let chunk = [format!("BDAT {} LAST\r\n", raw_mail.len()).as_bytes(), raw_mail].concat();
+        let chunk = [format!("BDAT {} LAST\r\n", raw_email.len()).as_bytes(), raw_email].concat();
         let from = format!("MAIL FROM:<{envelope_from}>\r\n");
         let to = format!("RCPT TO:<{to}>\r\n");
         let commands: [&[u8]; 5] = [b"", b"EHLO test\r\n", from.as_bytes(), to.as_bytes(), &chunk];
@@ -223,7 +223,7 @@ impl MailServer {
     }
 
     /// The files of a mailbox, oldest first. A name ends with the mail's flags, such as `:2,S`.
-    pub fn list_mail_files(&self, mailbox: &str) -> Vec<PathBuf> {
+    pub fn list_email_files(&self, mailbox: &str) -> Vec<PathBuf> {
         let folders = ["cur", "new"].map(|name| self.mailbox_folder(mailbox).join(name));
         let entries = folders.iter().flat_map(fs::read_dir).flatten().flatten();
         let mut files: Vec<_> = entries.map(|entry| entry.path()).collect();
@@ -238,12 +238,12 @@ impl MailServer {
 
     /// The raw mails, oldest first. Their lines end with `\n`.
     pub fn read_mailbox(&self, mailbox: &str) -> Vec<String> {
-        let mails = self.list_mail_files(mailbox).into_iter().flat_map(fs::read);
-        mails.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).collect()
+        let emails = self.list_email_files(mailbox).into_iter().flat_map(fs::read);
+        emails.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).collect()
     }
 
     /// Waits until the mailbox has at least `count` mails, and returns all.
-    pub async fn wait_for_mails(&self, mailbox: &str, count: usize) -> Vec<String> {
+    pub async fn wait_for_emails(&self, mailbox: &str, count: usize) -> Vec<String> {
         let read =
             || async move { Some(self.read_mailbox(mailbox)).filter(|all| all.len() >= count) };
         wait_until(format!("{count} mails for {mailbox}"), read).await

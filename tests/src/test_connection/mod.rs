@@ -68,7 +68,7 @@ impl TestGateway {
         let hello = Hello {
             token: token.to_owned(),
             resume_cursors: cursors,
-            client_program: "frontdesk-tests".into(),
+            client_name: "frontdesk-tests".into(),
         };
         match connection.request_reply(Request::Hello(hello)).await {
             Ok(Frame::Welcome(welcome)) => {

@@ -61,7 +61,7 @@ impl TestConnection {
     }
 
     /// Sends a request that must be refused and returns the error's code.
-    pub async fn request_refusal(&mut self, request: impl TypedRequest) -> ErrorCode {
+    pub async fn request_rejection(&mut self, request: impl TypedRequest) -> ErrorCode {
         self.request_reply(request.into_request()).await.expect_err("the request succeeded").code()
     }
 

@@ -1,6 +1,6 @@
 //! Tests the documented limits from both sides, and invalid ids.
 
-use crate::{expect_invalid, expect_refusal, wait_for_error_push};
+use crate::{expect_invalid, expect_rejection, wait_for_error_push};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{
@@ -17,7 +17,7 @@ use std::time::Duration;
 const MAX_TEXT_BYTES: usize = 32 * 1024;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn cursors_beyond_the_last_event_are_refused() {
+async fn cursors_beyond_the_last_event_are_rejected() {
     let server = TestServer::start().await;
     let token = server.request_visitor_token().await.token;
     let mut owner = server.connect_with_token(Transport::WebSocketJson, &token).await;
@@ -98,7 +98,7 @@ async fn repeated_message_is_stored_once_across_restarts() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn invalid_ids_and_sizes_are_refused() {
+async fn invalid_ids_and_sizes_are_rejected() {
     let server = TestServer::start().await;
     let (mut connection, id) = server.start_chat(Transport::WebSocketJson, "first").await;
     for invalid_id in ["", "x", "0190aaaa", &"9".repeat(500), "../../etc", "你好"] {
@@ -119,7 +119,7 @@ async fn invalid_ids_and_sizes_are_refused() {
     let request = SendMessage { attachment_ids: too_many_ids, ..new_message(&id, "files") };
     expect_invalid(&mut connection, Request::Send(request)).await;
     let request = SendMessage { attachment_ids: vec![new_uuid()], ..new_message(&id, "a file") };
-    expect_refusal(&mut connection, Request::Send(request), ErrorCode::NotFound).await;
+    expect_rejection(&mut connection, Request::Send(request), ErrorCode::NotFound).await;
 
     for score in [0, 6, 300] {
         let conversation_id = id.clone();
@@ -182,7 +182,7 @@ async fn conversation_start_limits_are_enforced() {
         connection.request_or_panic(new_start_request()).await;
     }
     let sixth_start = Request::Start(new_start_request());
-    expect_refusal(&mut connection, sixth_start, ErrorCode::FailedPrecondition).await;
+    expect_rejection(&mut connection, sixth_start, ErrorCode::FailedPrecondition).await;
     connection.request_or_panic(repeated_start).await;
 }
 
@@ -203,7 +203,7 @@ async fn agent_text_and_tag_limits_are_enforced() {
     }
     agent.resolve_conversation(&id).await;
     let late_message = Request::Send(new_message(&id, "too late"));
-    expect_refusal(&mut visitor, late_message, ErrorCode::FailedPrecondition).await;
+    expect_rejection(&mut visitor, late_message, ErrorCode::FailedPrecondition).await;
 }
 
 /// Many service managers set the limit to 1,024, but a gateway has more clients.
@@ -213,7 +213,7 @@ async fn open_file_limit_is_raised_to_the_hard_limit() {
     let server_command = frontdesk_dev_command(folder.path(), "127.0.0.1:0", &[]);
     let mut limited_command = Command::new("sh");
     limited_command.args(["-c", "ulimit -Sn 512 && ulimit -Hn 2048 && exec \"$@\"", "sh"]);
-    limited_command.arg(server_command.get_program()).args(server_command.get_args());
+    limited_command.arg(server_command.get_binary()).args(server_command.get_args());
 
     for (name, value) in server_command.get_envs() {
         match value {

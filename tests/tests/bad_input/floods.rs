@@ -45,7 +45,7 @@ async fn visitor_tokens_and_chat_starts_are_limited_by_network() {
         post_from(&server, address, "/v1/auth:issueVisitorToken", body).await
     };
     let mut tokens = Vec::new();
-    let refusal = loop {
+    let rejection = loop {
         assert!(tokens.len() < 500, "tokens are not limited");
         let answer = request_token(&flooding_address(tokens.len() as u32), "").await;
         if answer.status != 200 {
@@ -53,7 +53,7 @@ async fn visitor_tokens_and_chat_starts_are_limited_by_network() {
         }
         tokens.push(answer.parse_json_body::<frontdesk_proto::v1::Token>().token);
     };
-    assert_eq!((refusal.status.as_u16(), refusal.header("retry-after")), (429, "1"));
+    assert_eq!((rejection.status.as_u16(), rejection.header("retry-after")), (429, "1"));
     assert_eq!(request_token(OTHER_NETWORK, "").await.status, 200);
     let renewal = request_token(&flooding_address(1), &tokens[0]).await;
     assert_eq!(renewal.status, 200, "a known visitor of the same network keeps their chat");
@@ -82,10 +82,13 @@ async fn sign_ins_with_invented_accounts_do_not_keep_other_networks_out() {
     }));
     let agent = server.agent_account(0);
     let password = agent.password.as_deref().expect("the first start prints the password");
-    let (refusals, owner) = tokio::join!(guesses, sign_in(OTHER_NETWORK, &agent.email, password));
+    let (rejections, owner) = tokio::join!(guesses, sign_in(OTHER_NETWORK, &agent.email, password));
     assert_eq!(owner, 200);
-    assert!(refusals.iter().all(|status| [401, 429].contains(&status.as_u16())), "{refusals:?}");
-    assert!(refusals.iter().any(|status| *status == 429), "no sign-in was refused");
+    assert!(
+        rejections.iter().all(|status| [401, 429].contains(&status.as_u16())),
+        "{rejections:?}"
+    );
+    assert!(rejections.iter().any(|status| *status == 429), "no sign-in was refused");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -5,7 +5,7 @@ use crate::invalid_tokens::TokenForge;
 use crate::permissions::AccessResult::{Denied, NotFound};
 use crate::permissions::CallerRole::{Agent, Visitor};
 use crate::permissions::ConversationScope::{OtherSite, Own, SameSite};
-use crate::permissions::expect_refusals;
+use crate::permissions::expect_rejections;
 use frontdesk_client::Transport;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::message_texts;
@@ -17,7 +17,7 @@ async fn visitor_cannot_access_another_visitors_conversation() {
     let (mut owner, id) = server.start_chat(Transport::WebSocketJson, "private").await;
     for transport in Transport::ALL {
         let mut stranger = server.connect_visitor(transport).await;
-        expect_refusals(&mut stranger, (Visitor, SameSite), NotFound, &id).await;
+        expect_rejections(&mut stranger, (Visitor, SameSite), NotFound, &id).await;
     }
     assert_eq!(message_texts(&owner.read_history(&id).await), ["private"]);
 }
@@ -33,7 +33,7 @@ async fn conversation_is_hidden_from_other_sites_visitors() {
     let other_site_token = token_forge.token_with_claims(json!({ "site": "another" }));
     let mut stranger =
         server.connect_with_token(Transport::WebSocketProtobuf, &other_site_token).await;
-    expect_refusals(&mut stranger, (Visitor, OtherSite), NotFound, &id).await;
+    expect_rejections(&mut stranger, (Visitor, OtherSite), NotFound, &id).await;
     let path = format!("/v1/conversations/{id}/transcript?format=json");
     assert_eq!(server.http_client().get_with_token(&other_site_token, &path).await.status, 404);
     assert_eq!(server.http_client().get_with_token(&own_site_token, &path).await.status, 200);
@@ -45,7 +45,7 @@ async fn visitor_cannot_make_staff_requests() {
     let server = TestServer::start().await;
     for transport in Transport::ALL {
         let (mut visitor, id) = server.start_chat(transport, "mine").await;
-        expect_refusals(&mut visitor, (Visitor, Own), Denied, &id).await;
+        expect_rejections(&mut visitor, (Visitor, Own), Denied, &id).await;
         visitor.send_message(&id, "I only talk").await;
         assert_eq!(message_texts(&visitor.read_history(&id).await), ["mine", "I only talk"]);
     }
@@ -57,9 +57,9 @@ async fn agent_cannot_make_visitors_or_other_agents_requests() {
     let (_visitor, id) = server.start_chat(Transport::WebSocketJson, "Hello").await;
     let mut assigned_agent = server.connect_online_agent(Transport::Grpc, 0).await;
     assigned_agent.wait_for_offer_and_accept(&id).await;
-    expect_refusals(&mut assigned_agent, (Agent, Own), Denied, &id).await;
+    expect_rejections(&mut assigned_agent, (Agent, Own), Denied, &id).await;
 
     let mut other_agent = server.connect_online_agent(Transport::WebSocketProtobuf, 1).await;
-    expect_refusals(&mut other_agent, (Agent, SameSite), NotFound, &id).await;
+    expect_rejections(&mut other_agent, (Agent, SameSite), NotFound, &id).await;
     assert_eq!(message_texts(&assigned_agent.read_history(&id).await), ["Hello"]);
 }

@@ -7,9 +7,9 @@ use http::Method;
 use prost::Message as _;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn foreign_page_is_refused_on_every_path_and_uses_no_sign_in_attempt() {
+async fn foreign_page_is_rejected_on_every_path_and_uses_no_sign_in_attempt() {
     let options = ServerOptions::default()
-        .expect_log_event("gateway.origin_refused")
+        .expect_log_event("gateway.origin_rejected")
         .with_setting("gateway.limits.network_sign_in_attempts_per_minute", 1);
     let server = options.start_server().await;
     let http = server.http_client();

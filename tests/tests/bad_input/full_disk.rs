@@ -11,8 +11,8 @@ use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{AgentStatus, ErrorCode, GetBackupStatusRequest, SendMessage};
 use frontdesk_rpc::{ApiError, Voter};
 use frontdesk_runtime::clock::SystemClock;
+use frontdesk_tests::binary_paths;
 use frontdesk_tests::deadline::wait_until;
-use frontdesk_tests::program_paths;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message};
 use std::fs::{self, File};
@@ -77,7 +77,7 @@ impl Drop for SmallDisk {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn full_disk_refuses_messages_until_space_is_free() {
+async fn full_disk_rejects_messages_until_space_is_free() {
     let disk = SmallDisk::mount();
     let options = ServerOptions::default()
         .with_data_folder(&disk.path().join("data"))
@@ -90,15 +90,16 @@ async fn full_disk_refuses_messages_until_space_is_free() {
 
     let filler = disk.fill_completely();
     let mut acknowledged_texts = vec!["first".to_owned()];
-    let refused_message = send_until_disk_is_full(&mut visitor, &id, &mut acknowledged_texts).await;
+    let rejected_message =
+        send_until_disk_is_full(&mut visitor, &id, &mut acknowledged_texts).await;
     // Reading still works and shows exactly the acknowledged messages.
     assert_eq!(message_texts(&visitor.read_history(&id).await), acknowledged_texts);
-    let repeated_send = visitor.request_reply(Request::Send(refused_message.clone())).await;
+    let repeated_send = visitor.request_reply(Request::Send(rejected_message.clone())).await;
     assert_retryable(&repeated_send.expect_err("the disk is still full"), ErrorCode::Unavailable);
 
     fs::remove_file(filler).expect("cannot remove the filler file");
-    repeat_until_accepted(&mut visitor, refused_message.clone(), ErrorCode::Unavailable).await;
-    acknowledged_texts.push(refused_message.text);
+    repeat_until_accepted(&mut visitor, rejected_message.clone(), ErrorCode::Unavailable).await;
+    acknowledged_texts.push(rejected_message.text);
     agent.send_message(&id, "I can hear you again").await;
     visitor.wait_for_message("I can hear you again").await;
     acknowledged_texts.push("I can hear you again".to_owned());
@@ -156,7 +157,7 @@ async fn failed_backup_on_full_disk_leaves_no_files() {
     let names_before = list_file_names(disk.path());
 
     let filler = disk.fill_except(2 * 1024 * 1024);
-    let mut backup = Command::new(program_paths::frontdesk_program_path());
+    let mut backup = Command::new(binary_paths::frontdesk_binary_path());
     backup.args(["ctl", "backup"]).arg(disk.path().join("backup")).arg("--data").arg(&data);
     let backup_output =
         visitor.read_frames_until(tokio::task::spawn_blocking(move || backup.output())).await;
@@ -215,8 +216,9 @@ async fn leader_with_full_disk_steps_aside_until_space_is_free() {
     wait_until("another voter leads", || async { find_leader().filter(|n| *n != full) }).await;
     wait_until("the full voter refuses calls", || async {
         let answer = Voter::report_heartbeat(groups[full], &node).await;
-        let refusal = answer.err().filter(|error| matches!(error, ApiError::Unavailable { .. }))?;
-        refusal.to_string().contains("disk").then_some(())
+        let rejection =
+            answer.err().filter(|error| matches!(error, ApiError::Unavailable { .. }))?;
+        rejection.to_string().contains("disk").then_some(())
     })
     .await;
 

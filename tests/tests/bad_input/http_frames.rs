@@ -23,7 +23,7 @@ async fn post_frames(
 
 #[tokio::test(flavor = "multi_thread")]
 async fn invalid_requests_get_a_close_code_or_a_status_that_pages_can_read() {
-    let options = ServerOptions::default().expect_log_event("gateway.origin_refused");
+    let options = ServerOptions::default().expect_log_event("gateway.origin_rejected");
     let server = options.start_server().await;
     let hello = |token: &str| json!({ "frames": [{ "hello": { "token": token } }] }).to_string();
     let valid = hello(&server.request_visitor_token().await.token);

@@ -8,7 +8,7 @@ use http::Method;
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn large_files_are_refused_and_executable_content_is_a_mere_download() {
+async fn large_files_are_rejected_and_executable_content_is_a_mere_download() {
     let server = ServerOptions::default()
         .with_setting("gateway.attachment_max_bytes", 1_000)
         .start_server()

@@ -1,8 +1,8 @@
 //! Tests invalid settings and a data folder that another program uses.
 
 use frontdesk_client::Transport;
+use frontdesk_tests::binary_paths;
 use frontdesk_tests::process::{TestProcess, expect_success};
-use frontdesk_tests::program_paths;
 use frontdesk_tests::server::{TestServer, frontdesk_dev_command};
 use std::path::Path;
 use std::time::Duration;
@@ -73,7 +73,7 @@ fn bad_settings_files_stop_the_start_with_one_line() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn occupied_data_folder_and_address_are_refused() {
+async fn occupied_data_folder_and_address_are_rejected() {
     let server = TestServer::start().await;
     let (mut visitor, id) = server.start_chat(Transport::WebSocketJson, "before").await;
 
@@ -97,7 +97,7 @@ async fn occupied_data_folder_and_address_are_refused() {
 fn effective_settings_are_printed_without_secrets() {
     let keys = "[{kid=\"a\",algorithm=\"hs256\",\
                 secret=\"c2VjcmV0LXNlY3JldC1zZWNyZXQtc2VjcmV0LXNlYw==\"}]";
-    let mut command = program_paths::frontdesk_command();
+    let mut command = binary_paths::frontdesk_command();
     command.arg("config").env("FRONTDESK_GATEWAY__PING_INTERVAL_SECONDS", "17");
     command.env("FRONTDESK_GATEWAY__TOKEN_KEYS", keys);
     let printed = expect_success(command.output().expect("cannot run the program"));

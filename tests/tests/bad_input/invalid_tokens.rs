@@ -10,7 +10,7 @@ use frontdesk_tests::test_connection::new_uuid;
 use jsonwebtoken::{EncodingKey, Header};
 use serde_json::{Value, json};
 
-const REFUSED_CLOSE_CODE: u32 = 4200;
+const REJECTED_CLOSE_CODE: u32 = 4200;
 const EXPIRED_CLOSE_CODE: u32 = 4201;
 
 /// Everything needed to forge a token: the server's own key and a valid token.
@@ -65,13 +65,13 @@ impl TokenForge {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn bad_tokens_are_refused_on_every_transport() {
+async fn bad_tokens_are_rejected_on_every_transport() {
     let server = TestServer::start().await;
     let token_forge = TokenForge::from_server(&server).await;
     let other_kid = Header { kid: Some("another".into()), ..token_forge.header.clone() };
     let no_kid = Header { kid: None, ..token_forge.header.clone() };
     let key = &token_forge.key;
-    let refused = [
+    let rejected = [
         ("empty", String::new()),
         ("malformed", "a.b.c".into()),
         ("very long", "x".repeat(20_000)),
@@ -87,7 +87,7 @@ async fn bad_tokens_are_refused_on_every_transport() {
         ),
     ];
     let expired = token_forge.token_with_claims(json!({ "exp": token_forge.issued_at() - 10 }));
-    let mut cases = Vec::from(refused.map(|(case, token)| (case, token, REFUSED_CLOSE_CODE)));
+    let mut cases = Vec::from(rejected.map(|(case, token)| (case, token, REJECTED_CLOSE_CODE)));
     cases.push(("expired", expired, EXPIRED_CLOSE_CODE));
 
     for (case, token, close_code) in cases {

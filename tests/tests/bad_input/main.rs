@@ -27,7 +27,7 @@ use frontdesk_tests::test_connection::TestConnection;
 use std::time::Duration;
 
 /// Sends a request that must be refused with this code. The connection must stay open.
-async fn expect_refusal(
+async fn expect_rejection(
     connection: &mut TestConnection,
     request: Request,
     code: ErrorCode,
@@ -46,7 +46,7 @@ async fn expect_refusal(
 
 /// Sends a request that must be refused as invalid.
 async fn expect_invalid(connection: &mut TestConnection, request: Request) -> Error {
-    expect_refusal(connection, request, ErrorCode::InvalidArgument).await
+    expect_rejection(connection, request, ErrorCode::InvalidArgument).await
 }
 
 #[track_caller]

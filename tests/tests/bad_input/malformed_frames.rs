@@ -88,7 +88,7 @@ async fn send_grpc_message(server: &TestServer, message: &[u8]) -> Vec<Frame> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn malformed_grpc_messages_are_refused() {
+async fn malformed_grpc_messages_are_rejected() {
     let server = TestServer::start().await;
     for bytes in [&[0x0a, 0xff][..], &[0xff; 40], &[0x0b]] {
         let frames =
@@ -104,7 +104,7 @@ async fn malformed_grpc_messages_are_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_batches_over_the_size_limit_are_refused() {
+async fn only_batches_over_the_size_limit_are_rejected() {
     let server = TestServer::start().await;
     for transport in Transport::ALL {
         let (mut connection, id) = server.start_chat(transport, "short").await;
@@ -152,7 +152,7 @@ fn message_for_batch_size(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn unknown_requests_are_refused_and_unknown_fields_ignored() {
+async fn unknown_requests_are_rejected_and_unknown_fields_ignored() {
     let server = TestServer::start().await;
     let (mut json_connection, id) = server.start_chat(Transport::WebSocketJson, "first").await;
     let later_version_batch = json!({
@@ -217,7 +217,7 @@ fn append_unknown_field(mut bytes: Vec<u8>) -> Vec<u8> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn early_repeated_and_invalid_requests_are_refused() {
+async fn early_repeated_and_invalid_requests_are_rejected() {
     let server = TestServer::start().await;
     for transport in Transport::ALL {
         let mut connection = server.connect_without_hello(transport).await;

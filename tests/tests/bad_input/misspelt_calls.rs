@@ -7,7 +7,7 @@ use frontdesk_tests::test_connection::message_texts;
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn refused_call_names_its_field_and_changes_nothing() {
+async fn rejected_call_names_its_field_and_changes_nothing() {
     let server = TestServer::start().await;
     let mut visitor = server.connect_visitor(Transport::Grpc).await;
     let chat = visitor.start_conversation("Keep this").await;

@@ -31,7 +31,7 @@ async fn open_websocket(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn unknown_subprotocols_are_refused() {
+async fn unknown_subprotocols_are_rejected() {
     let server = TestServer::start().await;
     for offered in ["frontdesk.v2.json", "chat", ""] {
         let headers = [(header::SEC_WEBSOCKET_PROTOCOL, offered)];
@@ -52,7 +52,7 @@ async fn unknown_subprotocols_are_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn refusal_names_the_right_method_and_version() {
+async fn rejection_names_the_right_method_and_version() {
     let server = TestServer::start().await;
     let http = server.http_client();
     for (method, version, name, expected) in [
@@ -95,9 +95,9 @@ async fn connect_from_origin(server: &TestServer, origin: &str, token: &str) -> 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn requests_from_other_origins_are_refused() {
+async fn requests_from_other_origins_are_rejected() {
     let server =
-        ServerOptions::default().expect_log_event("gateway.origin_refused").start_server().await;
+        ServerOptions::default().expect_log_event("gateway.origin_rejected").start_server().await;
     let token = server.request_visitor_token().await.token;
     let staff_token = server.sign_in(&server.agent_account(0)).await.token;
     for other_origin in ["https://evil.example", "null", "http://127.0.0.1.evil.example", "file://"]

@@ -39,22 +39,22 @@ async fn events_dropped_repeated_and_swapped() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn message_refused_with_retry_after() {
+async fn message_rejected_with_retry_after() {
     const WAIT: Duration = Duration::from_millis(1_500);
     let site = ConformanceSite::start().await;
     assert_only_packages_pass(async |client| {
         let mut trial = Trial::start(&site, client).await?;
-        trial.proxy.set_fault(LastingFault::RefuseOneMessage(WAIT));
-        trial.send("refused").await?;
+        trial.proxy.set_fault(LastingFault::RejectOneMessage(WAIT));
+        trial.send("rejected").await?;
         trial.exchange_messages(3).await?;
-        let refusal = ProxyObservation::MessageRefused("refused".into());
-        let (refused, refused_at, _) =
-            trial.wait_for_observation("the refusal", 0, |o| *o == refusal).await?;
-        let repeat = ProxyObservation::MessageSent("refused".into());
+        let rejection = ProxyObservation::MessageRejected("rejected".into());
+        let (rejected, rejected_at, _) =
+            trial.wait_for_observation("the refusal", 0, |o| *o == rejection).await?;
+        let repeat = ProxyObservation::MessageSent("rejected".into());
         let (_, repeated_at, _) =
-            trial.wait_for_observation("the repeat", refused, |o| *o == repeat).await?;
-        if repeated_at + TIMER_TOLERANCE < refused_at + WAIT {
-            return Err(format!("it waited only {:?}", repeated_at - refused_at));
+            trial.wait_for_observation("the repeat", rejected, |o| *o == repeat).await?;
+        if repeated_at + TIMER_TOLERANCE < rejected_at + WAIT {
+            return Err(format!("it waited only {:?}", repeated_at - rejected_at));
         }
         trial.finish().await
     })

@@ -1,7 +1,7 @@
 //! Starts the driver of a client, writes its commands and collects its reports.
 
+use frontdesk_tests::binary_paths::path_beside_test_binary;
 use frontdesk_tests::dialogue_corpus::repository_path;
-use frontdesk_tests::program_paths::path_beside_test_program;
 use parking_lot::Mutex;
 use rustix::process::{Pid, Signal, kill_process};
 use serde::Deserialize;
@@ -43,7 +43,7 @@ impl TestedClient {
     fn driver_command(self) -> Command {
         let drivers = repository_path().join("tests/tests/clients/drivers");
         let script = match self {
-            Self::Rust => return Command::new(path_beside_test_program("frontdesk-rust-driver")),
+            Self::Rust => return Command::new(path_beside_test_binary("frontdesk-rust-driver")),
             Self::Python => return Command::new(drivers.join("python.sh")),
             Self::TypeScript | Self::TypeScriptHttp => "typescript.mjs",
             Self::Naive => "naive.mjs",

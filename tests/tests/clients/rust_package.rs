@@ -3,10 +3,10 @@
 use crate::site::ConformanceSite;
 use frontdesk_client::v1::{AgentStatus, ErrorCode, Event, SetStatus, TestWebhookRequest};
 use frontdesk_client::{Chat, Client, ClientError, Login};
+use frontdesk_tests::binary_paths::path_beside_test_binary;
 use frontdesk_tests::deadline::{with_step_timeout, with_timeout};
 use frontdesk_tests::dialogue_corpus::repository_path;
 use frontdesk_tests::process::TestProcess;
-use frontdesk_tests::program_paths::path_beside_test_program;
 use frontdesk_tests::test_connection::message_text;
 use frontdesk_tests::webhook_receiver::add_webhook;
 use jsonwebtoken::{EncodingKey, Header};
@@ -45,9 +45,9 @@ async fn examples_of_the_readme_talk_to_each_other() {
     let site = ConformanceSite::start().await;
     let url = site.server.base_url();
     let key = site.server.run_ctl(&["bots", "create", "echo"]);
-    let mut bot = Command::new(path_beside_test_program("frontdesk-example-bot"));
+    let mut bot = Command::new(path_beside_test_binary("frontdesk-example-bot"));
     let _bot = TestProcess::start(bot.arg(url).env("FRONTDESK_API_KEY", key.trim()));
-    let mut visitor = Command::new(path_beside_test_program("frontdesk-example-visitor"));
+    let mut visitor = Command::new(path_beside_test_binary("frontdesk-example-visitor"));
     let mut visitor = TestProcess::start(visitor.args([url, site.site_key()]));
     let mut lines = Vec::new();
     while lines.len() < 4 {
@@ -88,8 +88,8 @@ async fn bot_resumes_its_chat_hands_it_over_and_ends_with_its_key() {
         let mut notices = bot.notices();
         while notices.next().await.is_ok() {}
         assert!(matches!(bot.list_chats().await, Err(ClientError::Ended(_))));
-        let refused = Client::open(site.server.base_url(), login.clone()).await;
-        assert!(matches!(refused, Err(ClientError::SignIn(error)) if error.is_final()));
+        let rejected = Client::open(site.server.base_url(), login.clone()).await;
+        assert!(matches!(rejected, Err(ClientError::SignIn(error)) if error.is_final()));
     })
     .await;
 }
@@ -150,7 +150,7 @@ async fn slow_reader_gets_every_event_and_errors_end_only_their_call() {
     let site = ConformanceSite::start().await;
     let visitor = open_client(&site, Login::visitor(site.site_key())).await;
     let missing = with_step_timeout("a refusal", visitor.chat("no id")).await.unwrap_err();
-    assert_eq!(missing.refusal().map(|error| error.code()), Some(ErrorCode::InvalidArgument));
+    assert_eq!(missing.rejection().map(|error| error.code()), Some(ErrorCode::InvalidArgument));
 
     with_timeout(TEST_TIMEOUT, "the long chat", async {
         let mut chat = visitor.start().send("0").await.unwrap();
@@ -176,11 +176,11 @@ async fn slow_reader_gets_every_event_and_errors_end_only_their_call() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn webhook_receiver_prints_signed_messages_and_refuses_others() {
+async fn webhook_receiver_prints_signed_messages_and_rejects_others() {
     let site = ConformanceSite::start().await;
     let supervisor = site.server.supervisor().await;
     let secret = add_webhook(&site.server, "crm", "url: 'https://crm.invalid'");
-    let mut command = Command::new(path_beside_test_program("frontdesk-example-webhook-receiver"));
+    let mut command = Command::new(path_beside_test_binary("frontdesk-example-webhook-receiver"));
     let mut receiver = TestProcess::start(command.env("WEBHOOK_SECRET", secret).env("PORT", "0"));
     let line = with_step_timeout("the address", receiver.next_stdout_line()).await.unwrap();
     let fields = format!("url: '{}'", line.trim_start_matches("Listening on "));

@@ -32,7 +32,7 @@ description = "Two of three voters freeze while conversations continue."
 purpose = "function"
 seed = 1
 new_connections_per_second = 50
-thresholds = ["refused.count == 0", "reopened.count >= 4"]
+thresholds = ["rejected.count == 0", "reopened.count >= 4"]
 
 [[phases]]
 kind = "steady"

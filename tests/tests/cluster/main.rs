@@ -10,7 +10,7 @@ mod courier_absence;
 mod courier_kills;
 mod faults;
 mod grpcurl;
-mod incoming_mail;
+mod incoming_email;
 mod internal_ports;
 mod network_partitions;
 mod object_store;
@@ -56,7 +56,7 @@ description = "Conversations continue while the test changes the cluster."
 purpose = "function"
 seed = 1
 new_connections_per_second = 50
-thresholds = ["refused.count == 0"]
+thresholds = ["rejected.count == 0"]
 
 [[phases]]
 kind = "steady"

@@ -2,8 +2,8 @@
 //! root can create them.
 
 use crate::{EXTRA_AGENT_COUNT, assert_passed, read_shipped_scenario, run_scenario_with};
+use frontdesk_tests::binary_paths;
 use frontdesk_tests::cluster::TestCluster;
-use frontdesk_tests::program_paths;
 
 /// Runs the shipped scenario: owners, the leader and a gateway are disconnected in turn. No message
 /// is lost or stored twice, and no client receives an error.
@@ -11,7 +11,7 @@ use frontdesk_tests::program_paths;
 async fn cluster_survives_broken_links_between_processes() {
     let cluster = TestCluster::start(&["--namespaces", "--extra-agents", EXTRA_AGENT_COUNT]).await;
     let cluster = cluster.allow_fault_warnings();
-    let program = format!("{} cluster", program_paths::frontdesk_program_path().display());
+    let program = format!("{} cluster", binary_paths::frontdesk_binary_path().display());
     let folder = cluster.data_folder().display().to_string();
     let variables = [("LOADTEST_CLUSTER", program.as_str()), ("LOADTEST_DATA", folder.as_str())];
     let scenario = read_shipped_scenario("cluster-partitions.toml");

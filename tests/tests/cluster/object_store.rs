@@ -4,9 +4,9 @@
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{AgentStatus, Attachment};
 use frontdesk_store::s3::test_server::TestS3Server;
+use frontdesk_tests::binary_paths;
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::http_client::TestHttpResponse;
-use frontdesk_tests::program_paths;
 use frontdesk_tests::server::settings_as_env_variables;
 use frontdesk_tests::test_connection::new_message;
 use http::header::RETRY_AFTER;
@@ -50,7 +50,7 @@ fn doctor_file_results(
     settings: &[(String, String)],
 ) -> Vec<(String, String)> {
     let file = cluster.ready_message().settings.display().to_string();
-    let mut doctor = program_paths::frontdesk_command();
+    let mut doctor = binary_paths::frontdesk_command();
     doctor
         .args(["doctor", "-o", "json", "--config", &file])
         .envs(settings_as_env_variables(settings));

@@ -2,11 +2,11 @@
 //! load-test program checks running conversations.
 
 use crate::{EXTRA_AGENT_COUNT, TIME_BESIDE_PHASES, assert_passed, start_cluster, steady_scenario};
+use frontdesk_tests::binary_paths;
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::load_test::LoadTest;
 use frontdesk_tests::process::{TestProcess, free_addresses};
-use frontdesk_tests::program_paths;
 use serde_json::Value;
 use std::process::{Command, Output};
 use std::time::Duration;
@@ -15,7 +15,7 @@ const RUN_SECONDS: u64 = 45;
 
 /// Runs `frontdesk` with the cluster's settings.
 fn run_frontdesk(cluster: &TestCluster, arguments: &[&str]) -> Output {
-    let mut command = program_paths::frontdesk_command();
+    let mut command = binary_paths::frontdesk_command();
     let settings = cluster.ready_message().settings.as_os_str();
     command.args(arguments).arg("--config").arg(settings);
     command.output().expect("cannot run the program")
@@ -38,7 +38,7 @@ fn run_ctl_json(cluster: &TestCluster, arguments: &[&str]) -> Value {
 
 /// Runs `frontdesk ctl`, which must refuse the command, and returns its output.
 #[track_caller]
-fn run_ctl_expecting_refusal(cluster: &TestCluster, arguments: &[&str]) -> String {
+fn run_ctl_expecting_rejection(cluster: &TestCluster, arguments: &[&str]) -> String {
     let output = run_frontdesk(cluster, &[&["ctl"], arguments].concat());
     assert_eq!(output.status.code(), Some(1), "ctl {arguments:?}");
     String::from_utf8(output.stderr).expect("the output is not UTF-8")
@@ -170,7 +170,7 @@ async fn move_shard_to_other_owner(cluster: &TestCluster) {
     run_ctl(cluster, &["move", "sessions", &shard, "--unpin"]);
     assert!(!run_ctl(cluster, &["placement"]).contains("pinned"));
     assert!(
-        run_ctl_expecting_refusal(cluster, &["move", "sessions", &shard, "--to", "nobody"])
+        run_ctl_expecting_rejection(cluster, &["move", "sessions", &shard, "--to", "nobody"])
             .contains("nobody")
     );
 }
@@ -178,7 +178,7 @@ async fn move_shard_to_other_owner(cluster: &TestCluster) {
 /// Adds a fourth voter, makes it the leader, and removes a founder.
 async fn add_and_remove_voter(cluster: &TestCluster) {
     let address = free_addresses(1).remove(0);
-    let mut voter_command = Command::new(program_paths::frontdesk_program_path());
+    let mut voter_command = Command::new(binary_paths::frontdesk_binary_path());
     voter_command.arg("presence").arg("--config").arg(&cluster.ready_message().settings);
     voter_command.arg("--data").arg(cluster.data_folder().join("presence-4"));
     voter_command.args(["--name", "presence-4", "--internal-listen", &address]);
@@ -200,7 +200,9 @@ async fn add_and_remove_voter(cluster: &TestCluster) {
         (status["leader"] == voter).then_some(())
     })
     .await;
-    assert!(run_ctl_expecting_refusal(cluster, &["raft", "remove", &id]).contains("is the leader"));
+    assert!(
+        run_ctl_expecting_rejection(cluster, &["raft", "remove", &id]).contains("is the leader")
+    );
     run_ctl(cluster, &["raft", "transfer", "2"]);
     wait_until("a founder leads again", || async {
         let status = run_ctl_json(cluster, &["raft", "status"]);

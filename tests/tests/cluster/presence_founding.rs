@@ -2,9 +2,9 @@
 //! founder that has lost its disk returns as a new voter, and `ctl raft set-voters` changes the
 //! number of voters.
 
+use frontdesk_tests::binary_paths;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::process::{TestProcess, expect_success, free_addresses};
-use frontdesk_tests::program_paths;
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -42,7 +42,7 @@ impl VoterProcesses {
 
     /// Starts voter number `n`, from 1.
     fn start_voter(&self, n: usize) -> TestProcess {
-        let mut command = Command::new(program_paths::frontdesk_program_path());
+        let mut command = Command::new(binary_paths::frontdesk_binary_path());
         command.arg("presence").arg("--config").arg(self.settings_path());
         command.arg("--data").arg(self.voter_data_folder(n));
         command.args(["--name", &format!("voter-{n}")]);
@@ -52,7 +52,7 @@ impl VoterProcesses {
     }
 
     fn run_ctl(&self, arguments: &[&str]) -> Output {
-        let mut command = Command::new(program_paths::frontdesk_program_path());
+        let mut command = Command::new(binary_paths::frontdesk_binary_path());
         command.args(["ctl", "-o", "json", "--config"]).arg(self.settings_path()).args(arguments);
         command.output().expect("cannot run the program")
     }
@@ -114,8 +114,11 @@ async fn presence_group_is_founded_once_by_all_founders() {
     .await;
     assert!(!has_presence_file(&voters.voter_data_folder(2), "raft.sqlite"));
     // Without a desk, the change cannot be written to the audit log.
-    let refusal = voters.run_ctl(&["raft", "remove", "2"]);
-    assert!(String::from_utf8_lossy(&refusal.stderr).contains("--without-audit"), "{refusal:?}");
+    let rejection = voters.run_ctl(&["raft", "remove", "2"]);
+    assert!(
+        String::from_utf8_lossy(&rejection.stderr).contains("--without-audit"),
+        "{rejection:?}"
+    );
     wait_until("the lost voter can be removed", || async {
         let removal = voters.run_ctl(&["--without-audit", "raft", "remove", "2"]);
         removal.status.success().then_some(())

@@ -6,11 +6,11 @@ use frontdesk_client::Transport;
 use frontdesk_proto::v1::ErrorCode;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
+use frontdesk_tests::binary_paths;
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::fake_clock::FakeClock;
 use frontdesk_tests::process::{TestProcess, expect_success};
-use frontdesk_tests::program_paths;
 use frontdesk_tests::second_cluster;
 use frontdesk_tests::test_connection::{TestConnection, new_message};
 use std::process::Command;
@@ -116,8 +116,8 @@ async fn check_full_database_is_logged(cluster: &TestCluster, chat: &mut OpenCha
              AS 'BEGIN RAISE disk_full USING MESSAGE = ''no space left''; END';
          CREATE TRIGGER refuse BEFORE INSERT ON events EXECUTE FUNCTION refuse()",
     );
-    let refusal = chat.agent.request_reply(Request::Send(new_message(&chat.id, "full"))).await;
-    assert!(refusal.is_err_and(|error| error.retryable));
+    let rejection = chat.agent.request_reply(Request::Send(new_message(&chat.id, "full"))).await;
+    assert!(rejection.is_err_and(|error| error.retryable));
     wait_for_log_line(cluster, "sessions-1", "no space left").await;
     run_sql("DROP FUNCTION refuse CASCADE");
     chat.send_to_visitor("there is room again").await;
@@ -128,7 +128,7 @@ async fn check_offers_with_wrong_clocks(cluster: &TestCluster) {
     let ahead = FakeClock::with_error(2);
     let behind = FakeClock::with_error(-2);
     let _processes = [("sessions", &ahead), ("routing", &behind)].map(|(role, clock)| {
-        let mut command = Command::new(program_paths::frontdesk_program_path());
+        let mut command = Command::new(binary_paths::frontdesk_binary_path());
         command.args([role, "--name", &format!("{role}-9"), "--internal-listen", "127.0.0.1:0"]);
         command.arg("--config").arg(&cluster.ready_message().settings);
         TestProcess::start(command.envs(clock.env_variables()))

@@ -2,11 +2,11 @@
 //! event, a setting, a Raft action and a table. `make upgrade-test` builds both.
 
 use crate::{EXTRA_AGENT_COUNT, TIME_BESIDE_PHASES, steady_scenario};
+use frontdesk_tests::binary_paths::{frontdesk_binary_path, frontdesk_command};
 use frontdesk_tests::cluster::{ClusterProcess, TestCluster};
 use frontdesk_tests::deadline::{STEP_TIMEOUT, wait_until};
 use frontdesk_tests::load_test::LoadTest;
 use frontdesk_tests::process::{TestProcess, expect_success};
-use frontdesk_tests::program_paths::{frontdesk_command, frontdesk_program_path};
 use frontdesk_tests::second_cluster::read_setting;
 use frontdesk_tests::server::{TestServer, frontdesk_dev_command};
 use std::fs;
@@ -21,7 +21,7 @@ const ACTIVATE: &[&str] = &["ctl", "format", "activate"];
 
 #[tokio::test(flavor = "multi_thread")]
 async fn cluster_is_upgraded_rolled_back_and_upgraded_under_load() {
-    install_program("old");
+    install_binary("old");
     let roles = ["--extra-agents", EXTRA_AGENT_COUNT, "--couriers", "1", "--assistants", "1"];
     let cluster = TestCluster::start(&roles).await.allow_fault_warnings();
     // The test ends the load.
@@ -32,7 +32,7 @@ async fn cluster_is_upgraded_rolled_back_and_upgraded_under_load() {
     sleep(Duration::from_secs(8)).await;
 
     for (program, change) in [("new", "weekly_reviews: 4"), ("old", "weekly_reviews: 5")] {
-        install_program(program);
+        install_binary(program);
         replace_processes(&cluster, |process| process.kind != "presence").await;
         replace_processes(&cluster, |process| process.kind == "presence").await;
         cluster.gateway(0).apply_document(change);
@@ -40,13 +40,13 @@ async fn cluster_is_upgraded_rolled_back_and_upgraded_under_load() {
     assert!(has_rows(&cluster, "events OFFSET 60"), "an upgrade without chats proves nothing");
     assert!(has_rows(&cluster, "pg_tables WHERE tablename = 'next_format'"));
 
-    install_program("new");
+    install_binary("new");
     assert_prints(&cluster, ACTIVATE, "upgrade or start presence-");
     replace_processes(&cluster, |process| process.name != "gateway-2").await;
     assert_prints(&cluster, ACTIVATE, "upgrade or start gateway-2\n");
     replace_processes(&cluster, |process| process.name == "gateway-2").await;
     activate_new_format(&cluster).await;
-    assert_old_program_is_refused(&cluster).await;
+    assert_old_binary_is_rejected(&cluster).await;
 
     load.process().send_signal("INT");
     let result = load.wait_for_result(TIME_BESIDE_PHASES);
@@ -58,16 +58,16 @@ async fn cluster_is_upgraded_rolled_back_and_upgraded_under_load() {
 
 #[tokio::test]
 async fn one_machine_activates_the_new_format_after_a_backup() {
-    install_program("old");
+    install_binary("old");
     let mut server = TestServer::start().await;
     server.terminate();
-    install_program("new");
+    install_binary("new");
     server.start_again().await;
     assert!(server.data_folder().join("upgrade-backups").is_dir());
     server.apply_document(NEW_SETTING);
     server.terminate();
 
-    install_program("old");
+    install_binary("old");
     let mut old =
         TestProcess::start(&mut frontdesk_dev_command(server.data_folder(), "127.0.0.1:0", &[]));
     assert!(!old.wait_for_exit(STEP_TIMEOUT).success());
@@ -75,9 +75,9 @@ async fn one_machine_activates_the_new_format_after_a_backup() {
 }
 
 /// Replaces the program's file, as a package manager does. Running processes keep their program.
-fn install_program(name: &str) {
+fn install_binary(name: &str) {
     println!("installing the {name} program");
-    let installed = frontdesk_program_path();
+    let installed = frontdesk_binary_path();
     let program = installed.with_file_name(name);
     assert!(program.is_file(), "run this test with make upgrade-test");
     fs::remove_file(&installed).expect("cannot remove the program");
@@ -118,8 +118,8 @@ async fn activate_new_format(cluster: &TestCluster) {
     let apply = || {
         gateway.try_ctl(&gateway.supervisor_account(), &["apply", "-f", &file.to_string_lossy()])
     };
-    let refusal = apply().expect_err("the setting was accepted too early");
-    assert!(refusal.contains("format activate"), "{refusal}");
+    let rejection = apply().expect_err("the setting was accepted too early");
+    assert!(rejection.contains("format activate"), "{rejection}");
     assert_prints(cluster, &["doctor"], "format activate");
     assert_eq!(list_new_data(cluster), [""; 0]);
 
@@ -130,14 +130,14 @@ async fn activate_new_format(cluster: &TestCluster) {
 }
 
 /// Afterwards the new program starts again, and must read what it has written.
-async fn assert_old_program_is_refused(cluster: &TestCluster) {
+async fn assert_old_binary_is_rejected(cluster: &TestCluster) {
     for process in ["sessions-1", "presence-1"].map(|name| cluster.find_process(name)) {
-        install_program("old");
+        install_binary("old");
         assert_prints(cluster, &["ctl", "raft", "set-voters", "127.0.0.1:1"], TOO_OLD);
         cluster.send_signal("term", &[&process.name]);
-        let has_refused = || async { read_as_text(&process.log).contains(TOO_OLD).then_some(()) };
-        wait_until(format!("{} refuses to start", process.name), has_refused).await;
-        install_program("new");
+        let has_rejected = || async { read_as_text(&process.log).contains(TOO_OLD).then_some(()) };
+        wait_until(format!("{} refuses to start", process.name), has_rejected).await;
+        install_binary("new");
         cluster.wait_for_restart(&process).await;
     }
 }

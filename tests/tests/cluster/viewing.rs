@@ -30,8 +30,8 @@ async fn colleague_is_seen_looking_and_the_second_reply_is_held_back() {
 
     let reply = SendMessage { seen_seq, ..new_message(id, "It ships today") };
     request_with_retries(&mut alex, reply.clone()).await;
-    let refusal = sam.request_reply(Request::Send(reply)).await.expect_err("both have answered");
-    assert_eq!(refusal.reason, "unseen_messages");
+    let rejection = sam.request_reply(Request::Send(reply)).await.expect_err("both have answered");
+    assert_eq!(rejection.reason, "unseen_messages");
     drop((sam, alex));
     cluster.stop();
 }

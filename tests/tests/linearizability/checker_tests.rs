@@ -31,7 +31,7 @@ fn unanswered(operation: SlotOperation) -> SlotOperation {
     SlotOperation { answer: None, ..operation }
 }
 
-fn refusal() -> SlotOperation {
+fn rejection() -> SlotOperation {
     operation(1..6, Reserve { conversation: 2, weight: 4 }, TooFewFreeSlots)
 }
 
@@ -43,7 +43,7 @@ fn possible_histories_pass() {
         ("touching in time", vec![grant(0..1, 1, 4), read(1..2, &[])]),
         ("late effect", vec![lost(), read(2..3, &[]), read(8..9, &[(1, 4)])]),
         ("no effect", vec![lost(), read(2..3, &[])]),
-        ("explained refusal", vec![lost(), refusal()]),
+        ("explained refusal", vec![lost(), rejection()]),
         ("two agents", vec![grant(0..1, 1, 4), SlotOperation { agent: 2, ..read(2..3, &[]) }]),
         ("renewal", vec![grant(0..1, 1, 4), grant(2..3, 1, 6), read(4..5, &[(1, 6)])]),
         ("later call first", vec![grant(0..1, 1, 4), grant(2..5, 2, 4), release(3..4, 1)]),
@@ -62,7 +62,7 @@ fn impossible_last_operation_is_blamed() {
         ("two effects", vec![lost(0..1), taken(1..2), release(3..4, 1), taken(5..6)]),
         ("effect before the call", vec![lost(5..6), taken(1..2)]),
         ("exceeded capacity", vec![grant(0..5, 1, 4), grant(1..6, 2, 3)]),
-        ("refusal despite free slots", vec![refusal()]),
+        ("refusal despite free slots", vec![rejection()]),
     ] {
         let last = history[history.len() - 1..].to_vec();
         assert_eq!(check_linearizability(&history), Err(last), "{case}");

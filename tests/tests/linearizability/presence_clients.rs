@@ -7,7 +7,7 @@ use crate::proxied_network::{HostNumber, ProxiedNetwork};
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{AgentId, ConnectionId, ConversationId, SiteId};
 use frontdesk_core::presence::{
-    AgentKey, AgentProfile, AgentStatus, AgentView, NodeRole, PresenceAction, PresenceRefusal,
+    AgentKey, AgentProfile, AgentStatus, AgentView, NodeRole, PresenceAction, PresenceRejection,
     build_node_id,
 };
 use frontdesk_core::time::Millis;
@@ -224,7 +224,7 @@ async fn send_slot_request(
 
     match result {
         Ok(answer) => Some(answer),
-        Err(ApiError::InvalidState(reason)) if reason == PresenceRefusal::NoRoom.to_string() => {
+        Err(ApiError::InvalidState(reason)) if reason == PresenceRejection::NoRoom.to_string() => {
             Some(SlotAnswer::TooFewFreeSlots)
         }
         Err(

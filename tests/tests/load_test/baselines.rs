@@ -45,7 +45,7 @@ fn with_tripled_latencies(result: &RunResult) -> RunResult {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn comparison_finds_regression_and_refuses_other_scenarios() {
+async fn comparison_finds_regression_and_rejects_other_scenarios() {
     let server = start_server().await;
     let result = run_scenario(&server, &server.gateway_address(), &small_function_scenario());
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");

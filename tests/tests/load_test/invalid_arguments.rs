@@ -4,7 +4,7 @@
 use crate::{RUN_TIMEOUT, start_loadtest};
 
 /// Runs the program and returns its error message.
-fn run_command_expecting_refusal(arguments: &[&str]) -> String {
+fn run_command_expecting_rejection(arguments: &[&str]) -> String {
     let mut process = start_loadtest(arguments);
     let status = process.wait_for_exit(RUN_TIMEOUT);
     assert_eq!(status.code(), Some(1), "{arguments:?}: {}", process.recent_output());
@@ -29,15 +29,15 @@ idle_connections = 1
 "#;
 
 #[test]
-fn unknown_flags_and_commands_are_refused() {
+fn unknown_flags_and_commands_are_rejected() {
     let (_folder, path) = write_scenario_file(VALID_SCENARIO);
-    assert!(run_command_expecting_refusal(&["run", &path, "--faster"]).contains("--faster"));
-    assert!(run_command_expecting_refusal(&["fly"]).contains("fly"));
-    run_command_expecting_refusal(&[]);
+    assert!(run_command_expecting_rejection(&["run", &path, "--faster"]).contains("--faster"));
+    assert!(run_command_expecting_rejection(&["fly"]).contains("fly"));
+    run_command_expecting_rejection(&[]);
 }
 
 #[test]
-fn broken_scenarios_are_refused_with_their_line() {
+fn broken_scenarios_are_rejected_with_their_line() {
     let broken = [
         ("name = ", ":1:"),
         ("name = \"x\"\nphases = []\n", ":2:"),
@@ -47,16 +47,16 @@ fn broken_scenarios_are_refused_with_their_line() {
     for (text, line) in broken {
         let (_folder, path) = write_scenario_file(text);
         for arguments in [&["check", &path][..], &["run", &path, "--accounts", "none"]] {
-            let printed = run_command_expecting_refusal(arguments);
+            let printed = run_command_expecting_rejection(arguments);
             assert!(printed.contains(line), "{arguments:?}, {text}: {printed}");
         }
     }
     let missing_path = "/nonexistent/scenario.toml";
-    assert!(run_command_expecting_refusal(&["check", missing_path]).contains(missing_path));
+    assert!(run_command_expecting_rejection(&["check", missing_path]).contains(missing_path));
 }
 
 #[test]
-fn remote_targets_are_refused_without_allow_remote() {
+fn remote_targets_are_rejected_without_allow_remote() {
     let (folder, path) = write_scenario_file(VALID_SCENARIO);
     let accounts = folder.path().join("accounts.json");
     let text = r#"{"site":"demo","siteKey":"pk_demo","agents":[]}"#;
@@ -65,18 +65,24 @@ fn remote_targets_are_refused_without_allow_remote() {
 
     // An address reserved for documentation, so no server answers.
     let remote = "http://192.0.2.1:8080";
-    let printed =
-        run_command_expecting_refusal(&["run", &path, "--target", remote, "--accounts", accounts]);
+    let printed = run_command_expecting_rejection(&[
+        "run",
+        &path,
+        "--target",
+        remote,
+        "--accounts",
+        accounts,
+    ]);
     assert!(printed.contains(remote) && printed.contains("--allow-remote"), "{printed}");
 
     // The name of a certificate is refused for a target without TLS.
     let local_target =
         ["run", &path, "--target", "http://127.0.0.1:1", "--tls-name", "chat.example"];
     let printed =
-        run_command_expecting_refusal(&[&local_target[..], &["--accounts", accounts]].concat());
+        run_command_expecting_rejection(&[&local_target[..], &["--accounts", accounts]].concat());
     assert!(printed.contains("https://"), "{printed}");
     let invalid_target = ["run", &path, "--target", "nowhere", "--accounts", accounts];
-    assert!(run_command_expecting_refusal(&invalid_target).contains("nowhere"));
+    assert!(run_command_expecting_rejection(&invalid_target).contains("nowhere"));
 }
 
 #[test]

@@ -11,9 +11,9 @@ mod verdicts;
 
 use frontdesk_client::GatewayAddress;
 use frontdesk_loadtest::results::{RunResult, RunVerdict};
+use frontdesk_tests::binary_paths;
 use frontdesk_tests::load_test::LoadTest;
 use frontdesk_tests::process::TestProcess;
-use frontdesk_tests::program_paths;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use std::process::Command;
 use std::time::Duration;
@@ -28,7 +28,7 @@ async fn start_server() -> TestServer {
 
 /// Runs `frontdesk-loadtest` with these arguments.
 fn start_loadtest(arguments: &[&str]) -> TestProcess {
-    TestProcess::start(Command::new(program_paths::loadtest_program_path()).args(arguments))
+    TestProcess::start(Command::new(binary_paths::loadtest_binary_path()).args(arguments))
 }
 
 /// Panics when the verdict or the exit status is different.

@@ -51,7 +51,7 @@ fn p4_reconnecting_clients_miss_nothing() {
 
 /// P5: the journal refuses writes of an outdated owner.
 #[test]
-fn p5_journal_refuses_outdated_owners() {
+fn p5_journal_rejects_outdated_owners() {
     let mut faults: Vec<SimulatedFault> = SESSIONS_PROCESSES.map(Freeze).into();
     faults.extend(SESSIONS_PROCESSES.map(Isolate));
     // Gateways that have lost the voters continue to use the owners that they know.

@@ -102,11 +102,11 @@ async fn sign_ins_and_password_guessing_are_logged() {
             assert!([401, 429].contains(&answer.status.as_u16()), "{}", answer.status);
         }
     }
-    let refused_entries = wait_for_audit_entries(&server, "refused_sign_in", 1).await;
-    assert_eq!(refused_entries.len(), 1, "{refused_entries:?}");
-    assert_eq!(refused_entries[0]["subject"], agent_sign_in["subject"]);
-    assert_eq!(refused_entries[0]["details"]["reason"], "throttled");
-    assert_eq!(refused_entries[0]["actor"]["name"], "unknown person");
+    let rejected_entries = wait_for_audit_entries(&server, "rejected_sign_in", 1).await;
+    assert_eq!(rejected_entries.len(), 1, "{rejected_entries:?}");
+    assert_eq!(rejected_entries[0]["subject"], agent_sign_in["subject"]);
+    assert_eq!(rejected_entries[0]["details"]["reason"], "throttled");
+    assert_eq!(rejected_entries[0]["actor"]["name"], "unknown person");
 }
 
 /// Waits for at least this many entries of an action, because refusals are logged in the

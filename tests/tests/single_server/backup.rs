@@ -2,8 +2,8 @@
 
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{AgentStatus, Attachment, RateConversation, SetTags, StartConversation};
+use frontdesk_tests::binary_paths;
 use frontdesk_tests::process::expect_success;
-use frontdesk_tests::program_paths;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_message, new_note};
 use serde_json::Value;
@@ -15,7 +15,7 @@ const UPLOADED_FILE_CONTENT: &[u8] = b"an invoice";
 
 /// Runs `frontdesk ctl` without a server.
 fn run_ctl_offline(arguments: &[&str]) -> Output {
-    program_paths::run_frontdesk(&[&["ctl"], arguments].concat())
+    binary_paths::run_frontdesk(&[&["ctl"], arguments].concat())
 }
 
 /// Returns the error output of a command that must end with this code.

@@ -10,7 +10,7 @@ use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_uuid};
 use serde_json::json;
 
-const KEY_REFUSED: &str = "401 api_key_refused";
+const KEY_REJECTED: &str = "401 api_key_rejected";
 
 fn create_key(server: &TestServer, bot: &str) -> String {
     server.run_ctl(&["bots", "create", bot]).trim().to_owned()
@@ -18,7 +18,7 @@ fn create_key(server: &TestServer, bot: &str) -> String {
 
 /// A refusal is its HTTP status and its reason.
 async fn sign_in_with_key(server: &TestServer, key: &str) -> Result<Token, String> {
-    server.stranger().call_over_http("SignIn", json!({ "apiKey": key })).await.parse_or_refusal()
+    server.stranger().call_over_http("SignIn", json!({ "apiKey": key })).await.parse_or_rejection()
 }
 
 /// Makes a call with the key itself as the bearer token.
@@ -31,13 +31,13 @@ async fn connect_bot(server: &TestServer, key: &str) -> (TestConnection, Token) 
     (server.connect_with_token(Transport::Grpc, &token.token).await, token)
 }
 
-async fn is_token_refused(server: &TestServer, token: &str) -> bool {
+async fn is_token_rejected(server: &TestServer, token: &str) -> bool {
     let path = format!("/v1/conversations/{}/transcript", new_uuid());
-    let is_refused = server.http_client().get_with_token(token, &path).await.status == 401;
+    let is_rejected = server.http_client().get_with_token(token, &path).await.status == 401;
     let mut connection = server.connect_without_hello(Transport::Grpc).await;
     let hello = Hello { token: token.to_owned(), ..Hello::default() };
-    assert_eq!(connection.request_reply(Request::Hello(hello)).await.is_err(), is_refused);
-    is_refused
+    assert_eq!(connection.request_reply(Request::Hello(hello)).await.is_err(), is_rejected);
+    is_rejected
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -95,12 +95,12 @@ async fn revocation_ends_one_key_and_leaves_the_others() {
         if is_restarted {
             server.kill_and_restart().await;
         }
-        assert_eq!(sign_in_with_key(&server, &old_key).await, Err(KEY_REFUSED.to_owned()));
+        assert_eq!(sign_in_with_key(&server, &old_key).await, Err(KEY_REJECTED.to_owned()));
         assert_eq!(status_with_key(&server, &old_key).await, 401);
         assert_eq!(status_with_key(&server, &new_key).await, 200);
-        assert!(is_token_refused(&server, &old_token.token).await);
-        assert!(is_token_refused(&server, &refreshed.token).await);
-        assert!(!is_token_refused(&server, &new_token.token).await);
+        assert!(is_token_rejected(&server, &old_token.token).await);
+        assert!(is_token_rejected(&server, &refreshed.token).await);
+        assert!(!is_token_rejected(&server, &new_token.token).await);
     }
 }
 
@@ -124,11 +124,11 @@ async fn key_works_only_for_an_enabled_bot() {
         apply_account(settings);
         assert_eq!(
             sign_in_with_key(&server, &key).await,
-            Err(KEY_REFUSED.to_owned()),
+            Err(KEY_REJECTED.to_owned()),
             "{settings}"
         );
         assert_eq!(status_with_key(&server, &key).await, 401, "{settings}");
-        assert!(is_token_refused(&server, &token.token).await, "{settings}");
+        assert!(is_token_rejected(&server, &token.token).await, "{settings}");
         assert_eq!(bot.wait_for_close().await, 4205, "{settings}");
     }
 }
@@ -140,16 +140,20 @@ async fn wrong_keys_are_limited_but_do_not_delay_passwords() {
     for wrong in
         [format!("{key}0"), key.replace("_1_", "_2_"), key.replace("demo", "bank"), "x".into()]
     {
-        assert_eq!(sign_in_with_key(&server, &wrong).await, Err(KEY_REFUSED.to_owned()), "{wrong}");
+        assert_eq!(
+            sign_in_with_key(&server, &wrong).await,
+            Err(KEY_REJECTED.to_owned()),
+            "{wrong}"
+        );
     }
     for _ in 0..120 {
-        assert_eq!(sign_in_with_key(&server, "x").await, Err(KEY_REFUSED.to_owned()));
+        assert_eq!(sign_in_with_key(&server, "x").await, Err(KEY_REJECTED.to_owned()));
     }
 
     server.sign_in(&server.agent_account(0)).await;
     for _ in 0..2_000 {
-        let refusal = sign_in_with_key(&server, "x").await.expect_err("a wrong key was accepted");
-        if refusal.starts_with("429") {
+        let rejection = sign_in_with_key(&server, "x").await.expect_err("a wrong key was accepted");
+        if rejection.starts_with("429") {
             return;
         }
     }
@@ -158,7 +162,7 @@ async fn wrong_keys_are_limited_but_do_not_delay_passwords() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn foreign_page_cannot_try_keys() {
-    let server = ServerOptions::default().expect_log_event("gateway.origin_refused");
+    let server = ServerOptions::default().expect_log_event("gateway.origin_rejected");
     let server = server.start_server().await;
     let key = create_key(&server, "Helper");
     let http = server.http_client();
@@ -188,9 +192,9 @@ async fn key_shows_its_last_use_and_expires_with_its_tokens_and_connections() {
     assert_eq!(list_keys().await, used, "the second use within a minute is not stored");
 
     assert_eq!(bot.wait_for_close().await, 4205);
-    assert!(is_token_refused(&server, &token.token).await);
+    assert!(is_token_rejected(&server, &token.token).await);
     assert_eq!(status_with_key(&server, key.trim()).await, 401);
-    assert_eq!(sign_in_with_key(&server, key.trim()).await, Err(KEY_REFUSED.into()));
+    assert_eq!(sign_in_with_key(&server, key.trim()).await, Err(KEY_REJECTED.into()));
 }
 
 #[tokio::test(flavor = "multi_thread")]

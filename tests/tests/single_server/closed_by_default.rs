@@ -2,9 +2,9 @@
 //! can keep the staff from signing in.
 
 use bytes::Bytes;
+use frontdesk_tests::binary_paths::frontdesk_binary_path;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::process::TestProcess;
-use frontdesk_tests::program_paths::frontdesk_program_path;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use http::Method;
 use serde_json::json;
@@ -38,7 +38,7 @@ async fn existing_data_folder_becomes_private() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn cluster_process_without_tls_warns_at_its_start() {
-    let mut command = Command::new(frontdesk_program_path());
+    let mut command = Command::new(frontdesk_binary_path());
     command.args(["routing", "--name", "routing-1", "--internal-listen", "127.0.0.1:0"]);
     command.env("FRONTDESK_CLUSTER__VOTERS", r#"[{id=1,name="p",address="127.0.0.1:1"}]"#);
     let process = TestProcess::start(&mut command).allow_cluster_warnings();
@@ -66,11 +66,11 @@ fn secrets_in_wrong_places_are_not_printed() {
         ("GATEWAY__TOKEN_KEYS", format!("[{{kid=\"a\",secret=\"{SECRET}\"")),
         ("GATEWAY__TOKEN_KEYS", format!("[{{kid=\"a\",secret=\"b\",algorithm=\"{SECRET}\"}}]")),
     ] {
-        let mut command = Command::new(frontdesk_program_path());
+        let mut command = Command::new(frontdesk_binary_path());
         assert_prints_no_secret(command.arg("config").env(format!("FRONTDESK_{variable}"), value));
     }
 
-    let mut command = Command::new(frontdesk_program_path());
+    let mut command = Command::new(frontdesk_binary_path());
     command.args(["ctl", "queues", "--email", "a@b", "--target", &login]);
     assert_prints_no_secret(command.env("FRONTDESK_PASSWORD", SECRET));
 }

@@ -19,7 +19,7 @@ pub(crate) async fn submit_form(caller: &TestCaller, request_id: &str) -> Value 
     caller.call_json("CreateConversation", form).await["conversationId"].take()
 }
 
-async fn expect_refusal(caller: &TestCaller, method: &str, request: &Value, words: &str) {
+async fn expect_rejection(caller: &TestCaller, method: &str, request: &Value, words: &str) {
     let answer = caller.call_over_http(method, request.clone()).await;
     let text = answer.body_text();
     assert!(answer.status.is_client_error() && text.contains(words), "{method}: {text}");
@@ -42,13 +42,13 @@ async fn one_of_two_picks_wins_and_an_unseen_note_holds_the_reply_back() {
     let note = kim.call_json("CreateNote", json!({ "conversationId": id, "text": "Wait" })).await;
     assert_eq!(alex.call_json("ReopenConversation", it).await["assignee"], resolved["assignee"]);
     let reply = |seen: &Value| json!({ "conversationId": id, "text": "Yes", "seenSeq": seen });
-    expect_refusal(&alex, "CreateMessage", &reply(&resolved["headSeq"]), "unseen_messages").await;
+    expect_rejection(&alex, "CreateMessage", &reply(&resolved["headSeq"]), "unseen_messages").await;
     alex.call_json("CreateMessage", reply(&note["seq"])).await;
 
     let page = alex.call_json("ListEvents", json!({ "conversationId": id, "pageSize": 2 })).await;
     let next = |id: Value| json!({ "conversationId": id, "pageToken": page["nextPageToken"] });
     assert_eq!(alex.call_json("ListEvents", next(id)).await["events"][0]["seq"], 3);
-    expect_refusal(&alex, "ListEvents", &next(submit_form(&alex, "").await), "page_token").await;
+    expect_rejection(&alex, "ListEvents", &next(submit_form(&alex, "").await), "page_token").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -68,25 +68,25 @@ async fn changes_respect_capacity_accounts_and_queues() {
     let second = json!(second);
     for method in ["GetConversation", "PickConversation", "ResolveConversation", "CreateMessage"] {
         for id in [&forms[0], &first] {
-            expect_refusal(&alex, method, &json!({ "conversationId": id }), "NOT_FOUND").await;
+            expect_rejection(&alex, method, &json!({ "conversationId": id }), "NOT_FOUND").await;
         }
     }
 
-    let kind = "FIRST_MESSAGE_KIND_MAIL";
+    let kind = "FIRST_MESSAGE_KIND_EMAIL";
     let customer = json!({ "email": "eve@customer.test" });
-    let mail = json!({ "kind": kind, "customer": customer, "text": "Hi" });
-    sam.call_json("CreateConversation", mail.clone()).await;
-    expect_refusal(&alex, "CreateConversation", &mail, "your queues").await;
+    let email = json!({ "kind": kind, "customer": customer, "text": "Hi" });
+    sam.call_json("CreateConversation", email.clone()).await;
+    expect_rejection(&alex, "CreateConversation", &email, "your queues").await;
 
     let to_alex = |id: &Value| json!({ "conversationId": id, "agentId": alex_id });
-    expect_refusal(&sam, "AssignConversation", &to_alex(&first), "PRECONDITION").await;
+    expect_rejection(&sam, "AssignConversation", &to_alex(&first), "PRECONDITION").await;
     sam.call_json("AssignConversation", to_alex(&forms[0])).await;
     let mut connection = server.connect_with_token(Transport::Grpc, &alex.token).await;
     let reply = new_message(forms[1].as_str().unwrap(), "Mine");
-    assert_eq!(connection.request_refusal(reply).await, ErrorCode::NotFound);
+    assert_eq!(connection.request_rejection(reply).await, ErrorCode::NotFound);
     connection.set_status(AgentStatus::Online).await;
     sam.call_json("AssignConversation", to_alex(&first)).await;
-    expect_refusal(&sam, "AssignConversation", &to_alex(&second), "PRECONDITION").await;
+    expect_rejection(&sam, "AssignConversation", &to_alex(&second), "PRECONDITION").await;
 
     let batch = json!({ "conversationIds": forms, "update": { "addTags": ["late"] } });
     let results = alex.call_json("BatchUpdateConversations", batch).await["results"].take();
@@ -96,9 +96,9 @@ async fn changes_respect_capacity_accounts_and_queues() {
     assert_eq!(snoozed["tags"], json!(["late"]));
 
     configure_alex("disabled: true");
-    expect_refusal(&sam, "AssignConversation", &to_alex(&forms[1]), "disabled").await;
+    expect_rejection(&sam, "AssignConversation", &to_alex(&forms[1]), "disabled").await;
     let to_nobody = json!({ "conversationId": forms[1], "agentId": new_uuid() });
-    expect_refusal(&sam, "AssignConversation", &to_nobody, "not found: agent").await;
+    expect_rejection(&sam, "AssignConversation", &to_nobody, "not found: agent").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

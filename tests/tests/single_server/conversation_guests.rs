@@ -97,7 +97,7 @@ async fn an_invited_colleague_joins_speaks_and_leaves() {
         let mut fixture = ConversationGuestFixture::start(transport).await;
         let id = fixture.conversation_id.clone();
         let join = fixture.join_request();
-        assert_eq!(fixture.colleague.request_refusal(join).await, ErrorCode::NotFound);
+        assert_eq!(fixture.colleague.request_rejection(join).await, ErrorCode::NotFound);
         fixture.agent.request_or_panic(fixture.invite_request()).await;
         fixture.agent.request_or_panic(fixture.invite_request()).await;
         let invitation = wait_for_invitation(&mut fixture.colleague).await;
@@ -136,7 +136,7 @@ async fn an_invited_colleague_joins_speaks_and_leaves() {
         fixture.visitor.wait_for_event_type("guest_left").await;
         let late_message = new_message(&id, "One more thing");
         assert_eq!(
-            fixture.colleague.request_refusal(late_message).await,
+            fixture.colleague.request_rejection(late_message).await,
             ErrorCode::PermissionDenied
         );
         fixture.visitor.send_message(&id, "Thanks, both!").await;
@@ -177,7 +177,7 @@ async fn mentioned_colleague_is_notified_and_may_read() {
     fixture.visitor.wait_for_event_type("guest_joined").await;
     let note_to_unknown_agent =
         AddNote { mention_agent_ids: vec![new_uuid()], client_msg_id: new_uuid(), ..note };
-    assert_eq!(fixture.agent.request_refusal(note_to_unknown_agent).await, ErrorCode::NotFound);
+    assert_eq!(fixture.agent.request_rejection(note_to_unknown_agent).await, ErrorCode::NotFound);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -187,7 +187,7 @@ async fn transfer_to_a_skill_reaches_a_skilled_agent() {
     let skill_target =
         |level| Target::Skill(SkillTarget { skills: [("tax".to_owned(), level)].into() });
     let transfer = fixture.transfer_request(skill_target(3));
-    assert_eq!(fixture.agent.request_refusal(transfer).await, ErrorCode::FailedPrecondition);
+    assert_eq!(fixture.agent.request_rejection(transfer).await, ErrorCode::FailedPrecondition);
 
     let configuration = format!(
         "queues:\n  - {{ name: general }}\nagents:\n  - {{ email: {}, name: Bea, capacity: 7, \
@@ -211,7 +211,7 @@ async fn transfer_to_a_skill_reaches_a_skilled_agent() {
 
     let unavailable_level = fixture.transfer_request(skill_target(5));
     assert_eq!(
-        fixture.agent.request_refusal(unavailable_level).await,
+        fixture.agent.request_rejection(unavailable_level).await,
         ErrorCode::FailedPrecondition
     );
 
@@ -236,7 +236,7 @@ async fn dismissed_guest_receives_no_more_events() {
     fixture.visitor.send_message(&id, "Just between us").await;
     fixture.agent.wait_for_message("Just between us").await;
     let join = fixture.join_request();
-    assert_eq!(fixture.colleague.request_refusal(join).await, ErrorCode::NotFound);
+    assert_eq!(fixture.colleague.request_rejection(join).await, ErrorCode::NotFound);
 
     let is_private_message = |frame: &Frame| match frame {
         Frame::Event(push) => push.event.as_ref().and_then(message_text) == Some("Just between us"),

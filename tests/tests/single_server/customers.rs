@@ -44,10 +44,10 @@ pub(crate) fn customer_jwt(secret: &str, sub: &str) -> String {
 async fn request_token(server: &TestServer, jwt: &str, previous: &str) -> Result<Token, String> {
     let site_key = &server.ready_message().site_key;
     let body = json!({ "siteKey": site_key, "identityToken": jwt, "previousToken": previous });
-    server.stranger().call_over_http("IssueVisitorToken", body).await.parse_or_refusal()
+    server.stranger().call_over_http("IssueVisitorToken", body).await.parse_or_rejection()
 }
 
-async fn refusal_of(server: &TestServer, jwt: &str) -> String {
+async fn rejection_of(server: &TestServer, jwt: &str) -> String {
     request_token(server, jwt, "").await.expect_err("the JWT was accepted")
 }
 
@@ -112,8 +112,8 @@ async fn open_anonymous_chat_moves_to_the_customer_alone() {
     assert!(ada.request_or_panic(unconfirmed).await.duplicate);
     ada.send_message(&id, "after").await;
     ada.wait_for_message("after").await;
-    let refusal = anonymous.request_reply(Request::Send(new_message(&id, "intruder"))).await;
-    assert_eq!(refusal.expect_err("the old token can write").code(), ErrorCode::NotFound);
+    let rejection = anonymous.request_reply(Request::Send(new_message(&id, "intruder"))).await;
+    assert_eq!(rejection.expect_err("the old token can write").code(), ErrorCode::NotFound);
     let is_leak = |frame: &Frame| match frame {
         Frame::Event(push) => push.event.as_ref().and_then(message_text) == Some("after"),
         _ => false,
@@ -151,8 +151,11 @@ async fn only_a_new_jwt_extends_a_customers_token() {
     let mut ada = server.connect_with_token(Transport::Grpc, &token.token).await;
     let (_, bob_token) = connect_visitor(&server, &customer_jwt(&secret, "bob"), "").await;
     for token in [String::new(), bob_token] {
-        let refusal = ada.request_reply(Request::RefreshToken(RefreshToken { token })).await;
-        assert_eq!(refusal.expect_err("the token was extended").code(), ErrorCode::Unauthenticated);
+        let rejection = ada.request_reply(Request::RefreshToken(RefreshToken { token })).await;
+        assert_eq!(
+            rejection.expect_err("the token was extended").code(),
+            ErrorCode::Unauthenticated
+        );
     }
 
     let (_, token) = connect_visitor(&server, &customer_jwt(&secret, "ada"), "").await;
@@ -161,10 +164,10 @@ async fn only_a_new_jwt_extends_a_customers_token() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn secrets_are_rotated_and_refusals_name_their_reason() {
+async fn secrets_are_rotated_and_rejections_name_their_reason() {
     let server = TestServer::start().await;
     assert_eq!(
-        refusal_of(&server, &customer_jwt("guess", "ada")).await,
+        rejection_of(&server, &customer_jwt("guess", "ada")).await,
         "401 identity_not_configured"
     );
     let first = create_secret(&server, &[]);
@@ -178,7 +181,7 @@ async fn secrets_are_rotated_and_refusals_name_their_reason() {
         (expiring_in(7_200), "401 identity_lifetime"),
         (customer_jwt(&first, ""), "401 identity_claims"),
     ] {
-        assert_eq!(refusal_of(&server, &jwt).await, expected);
+        assert_eq!(rejection_of(&server, &jwt).await, expected);
     }
 
     let second = create_secret(&server, &["--expire-others-in", "1h"]);
@@ -188,9 +191,12 @@ async fn secrets_are_rotated_and_refusals_name_their_reason() {
     let list = server.run_ctl_json(&["identity", "secrets"])["identitySecrets"].take();
     assert!(list[0]["expiresAt"].is_string() && list[1]["expiresAt"].is_null(), "{list}");
     server.run_ctl(&["identity", "remove-secret", list[0]["id"].as_str().expect("no id")]);
-    assert_eq!(refusal_of(&server, &customer_jwt(&first, "ada")).await, "401 identity_signature");
+    assert_eq!(rejection_of(&server, &customer_jwt(&first, "ada")).await, "401 identity_signature");
     let third = create_secret(&server, &["--expire-others-in", "0s"]);
-    assert_eq!(refusal_of(&server, &customer_jwt(&second, "ada")).await, "401 identity_signature");
+    assert_eq!(
+        rejection_of(&server, &customer_jwt(&second, "ada")).await,
+        "401 identity_signature"
+    );
 
     let removals = server.run_ctl_json(&["audit", "--action", "remove_identity_secret"]);
     assert_eq!(removals[0]["details"]["secret_id"], list[0]["id"]);
@@ -198,7 +204,7 @@ async fn secrets_are_rotated_and_refusals_name_their_reason() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn site_with_a_public_key_can_refuse_anonymous_visitors() {
+async fn site_with_a_public_key_can_reject_anonymous_visitors() {
     let server = TestServer::start().await;
     let (mut anonymous, anonymous_token) = connect_visitor(&server, "", "").await;
     let pair = rcgen::KeyPair::generate_for(&rcgen::PKCS_ED25519).expect("cannot generate a key");
@@ -207,8 +213,8 @@ async fn site_with_a_public_key_can_refuse_anonymous_visitors() {
     server.replace_document(&document.to_string());
 
     for previous in ["", &anonymous_token] {
-        let refusal = request_token(&server, "", previous).await;
-        assert_eq!(refusal, Err("403 anonymous_not_allowed".to_owned()));
+        let rejection = request_token(&server, "", previous).await;
+        assert_eq!(rejection, Err("403 anonymous_not_allowed".to_owned()));
     }
     let start = anonymous.request_reply(Request::Start(StartConversation::default())).await;
     assert_eq!(start.expect_err("an old token starts a chat").code(), ErrorCode::PermissionDenied);
@@ -216,8 +222,8 @@ async fn site_with_a_public_key_can_refuse_anonymous_visitors() {
     let api = server.stranger().connect().await;
     let site_key = server.ready_message().site_key.clone();
     let mut request = IssueVisitorTokenRequest { site_key, ..Default::default() };
-    let refusal = api.call(request.clone()).await.expect_err("a token was issued");
-    let reason = error_of_status(&refusal).expect("the status has no details").reason;
+    let rejection = api.call(request.clone()).await.expect_err("a token was issued");
+    let reason = error_of_status(&rejection).expect("the status has no details").reason;
     assert_eq!(reason, "anonymous_not_allowed");
     let claims = json!({ "sub": 4711, "exp": seconds_from_now(600), "aud": "demo" });
     let key = EncodingKey::from_ed_der(&pair.serialize_der());

@@ -104,9 +104,9 @@ async fn stalled_downloads_take_few_places_and_little_memory() {
     assert!(growth < 64 * MIB as u64, "memory grew by {growth} bytes");
     let count = |status| responses.iter().flatten().filter(|r| r.status() == status).count();
     assert_eq!((count(StatusCode::OK), count(StatusCode::TOO_MANY_REQUESTS)), (16, 14));
-    let refused = download(&transcript).await.expect("the server did not answer");
-    assert_eq!(refused.status(), StatusCode::TOO_MANY_REQUESTS);
-    assert!(refused.headers().contains_key("retry-after"));
+    let rejected = download(&transcript).await.expect("the server did not answer");
+    assert_eq!(rejected.status(), StatusCode::TOO_MANY_REQUESTS);
+    assert!(rejected.headers().contains_key("retry-after"));
 
     let received = server.http_client().get_with_token(&other.token, &other_file).await;
     assert!(received.expect_ok().body == picture);
@@ -127,7 +127,7 @@ async fn dropped_uploads_leave_no_file_after_an_erasure() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn upload_is_refused_when_its_visitor_is_erased_meanwhile() {
+async fn upload_is_rejected_when_its_visitor_is_erased_meanwhile() {
     let server = TestServer::start().await;
     let visitor = ChattingVisitor::start_chat(&server).await;
     let mut socket = visitor.begin_upload(2_000, 1_000).await;
@@ -144,7 +144,7 @@ async fn upload_is_refused_when_its_visitor_is_erased_meanwhile() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn own_page_uploads_over_http2() {
-    let options = ServerOptions::default().expect_log_event("gateway.origin_refused");
+    let options = ServerOptions::default().expect_log_event("gateway.origin_rejected");
     let server = options.start_server().await;
     let visitor = ChattingVisitor::start_chat(&server).await;
     let mut sender = connect_http2(&server, 65_535).await;

@@ -18,9 +18,12 @@ async fn client_library_uploads_files() {
     assert_eq!(server.caller(&token).download_file(&file.id).await.expect_ok().body, "in plain");
 
     let stranger = server.request_visitor_token().await.token;
-    let refused =
+    let rejected =
         frontdesk_client::upload_attachment(&gateway, &stranger, &id, "x", b"in plain").await;
-    assert!(matches!(refused, Err(UploadError::Refused(status)) if status == 404), "{refused:?}");
+    assert!(
+        matches!(rejected, Err(UploadError::Rejected(status)) if status == 404),
+        "{rejected:?}"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]

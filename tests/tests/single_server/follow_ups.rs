@@ -16,7 +16,7 @@ use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook};
 use std::time::Duration;
 
 const RATE_US_TOMORROW: &str = "
-mail:
+email:
   sender_address: support@demo.example
   templates: { rate-us: { subject: { en: 'How did we do?' }, text: { en: 'Please rate us.' } } }
 questions: [{ name: csat, kind: stars, text: { en: 'How was it?' } }]
@@ -26,7 +26,7 @@ rules:
     on: resolved
     after: 1d
     when: { rated: false }
-    do: [{ ask: csat }, { mail: rate-us }]
+    do: [{ ask: csat }, { email: rate-us }]
 ";
 
 const RETURNING_CUSTOMERS: &str = "
@@ -66,8 +66,8 @@ async fn wait_for_mailbox_text(server: &TestServer, text: &str) -> String {
 }
 
 /// Connects as the reader of a mail who has clicked its link.
-async fn open_link_of_mail(server: &TestServer, mail: &str) -> TestConnection {
-    let (_, link_end) = mail.split_once("/portal/#").expect("the mail has no link");
+async fn open_link_of_email(server: &TestServer, email: &str) -> TestConnection {
+    let (_, link_end) = email.split_once("/portal/#").expect("the mail has no link");
     let secret = link_end.split(['&', '"']).next().unwrap_or_default().to_owned();
     let request = OpenConversationLinkRequest { secret, ..Default::default() };
     let opened = server.stranger().call(request).await;
@@ -78,7 +78,7 @@ async fn open_link_of_mail(server: &TestServer, mail: &str) -> TestConnection {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn mail_of_the_next_day_leads_to_a_rating_for_the_agent() {
+async fn email_of_the_next_day_leads_to_a_rating_for_the_agent() {
     let clock = FakeClock::with_error(0);
     let mut server = ServerOptions::default().with_clock(&clock).start_server().await;
     let mut visitor = server.connect_visitor(Transport::WebSocketJson).await;
@@ -93,9 +93,9 @@ async fn mail_of_the_next_day_leads_to_a_rating_for_the_agent() {
     clock.set_error(25);
     server.start_again().await;
 
-    let mail = wait_for_mailbox_text(&server, "Please rate us.").await;
-    assert!(mail.contains("ada@customer.example") && !mail.contains("early@"), "{mail}");
-    let mut reader = open_link_of_mail(&server, &mail).await;
+    let email = wait_for_mailbox_text(&server, "Please rate us.").await;
+    assert!(email.contains("ada@customer.example") && !email.contains("early@"), "{email}");
+    let mut reader = open_link_of_email(&server, &email).await;
     answer_question(&mut reader, "csat", "4", "").await;
 
     let statistics = crate::statistics::wait_for_rated_report(&server, "agent").await;

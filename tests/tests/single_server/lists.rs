@@ -37,8 +37,8 @@ async fn lists_follow_a_conversation_until_it_is_erased() {
     let second_page = colleague.wait_for_list(json!({ "pageToken": token }), 1).await;
     assert_eq!(second_page.conversations[0].conversation_id, id);
     let other_list = json!({ "pageToken": token, "queue": "general" });
-    let refusal = colleague.call_over_http("ListConversations", other_list).await;
-    assert!(refusal.status == 400 && refusal.body_text().contains("belongs to another list"));
+    let rejection = colleague.call_over_http("ListConversations", other_list).await;
+    assert!(rejection.status == 400 && rejection.body_text().contains("belongs to another list"));
 
     let copy = supervisor.wait_for_list(json!({ "changedSince": "1970-01-01T00:00:00Z" }), 2).await;
     supervisor.call_json("RemoveConversation", json!({ "conversationId": id })).await;

@@ -37,8 +37,8 @@ async fn contact_details_do_not_open_a_sixth_chat() {
     for _ in 0..5 {
         open = visitor.start_conversation("Hello").await.conversation_id;
     }
-    let refusal = visitor.request_refusal(contact_details(&resolved)).await;
-    assert_eq!(refusal, ErrorCode::FailedPrecondition);
+    let rejection = visitor.request_rejection(contact_details(&resolved)).await;
+    assert_eq!(rejection, ErrorCode::FailedPrecondition);
     visitor.request_or_panic(contact_details(&open)).await;
     visitor.resolve_conversation(&open).await;
     visitor.request_or_panic(contact_details(&resolved)).await;
@@ -54,10 +54,13 @@ async fn anonymous_visitor_cannot_reopen_or_refresh_on_a_site_for_customers() {
     let body = json!({ "siteKey": server.ready_message().site_key });
     let response = server.http_client().post_json("/v1/auth:issueVisitorToken", &body).await;
     assert!(!response.status.is_success(), "the gateway accepts anonymous visitors");
-    assert_eq!(visitor.request_refusal(contact_details(&id)).await, ErrorCode::PermissionDenied);
+    assert_eq!(visitor.request_rejection(contact_details(&id)).await, ErrorCode::PermissionDenied);
     let reopen = ReopenConversation { conversation_id: id };
-    assert_eq!(visitor.request_refusal(reopen).await, ErrorCode::PermissionDenied);
-    assert_eq!(visitor.request_refusal(RefreshToken::default()).await, ErrorCode::PermissionDenied);
+    assert_eq!(visitor.request_rejection(reopen).await, ErrorCode::PermissionDenied);
+    assert_eq!(
+        visitor.request_rejection(RefreshToken::default()).await,
+        ErrorCode::PermissionDenied
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -92,13 +95,13 @@ async fn agent_mentions_nobody_before_accepting_the_offer() {
     let (_visitor, id) = server.start_chat(TRANSPORT, "Hello").await;
     let offer = agent.wait_for_offer(&id).await;
     let note = AddNote { mention_agent_ids: vec![own_id], ..new_note(&id, "Mine") };
-    assert_eq!(agent.request_refusal(note.clone()).await, ErrorCode::PermissionDenied);
+    assert_eq!(agent.request_rejection(note.clone()).await, ErrorCode::PermissionDenied);
     agent.accept_offer(&offer).await;
     agent.request_or_panic(note).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn refused_subscriber_receives_no_hints() {
+async fn rejected_subscriber_receives_no_hints() {
     let server = TestServer::start().await;
     let (mut visitor, id) = server.start_chat(TRANSPORT, "Hello").await;
     let mut stranger = server.connect_visitor(TRANSPORT).await;

@@ -71,14 +71,14 @@ async fn lost_key_spares_conversations_and_can_be_put_back_or_given_up() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn operator_removes_a_lost_or_unreadable_second_factor() {
+async fn operator_removes_a_lost_or_unreadable_two_factor() {
     let options = ServerOptions::default().expect_log_event("encryption.wrong_key");
     let mut server = options.start_server().await;
     let mut agent = server.agent_account(0);
     let administrator = server.supervisor_account();
     for account in [&agent, &administrator] {
         let caller = server.caller(&server.sign_in(account).await.token);
-        let method = "SetUpOwnSecondFactor";
+        let method = "SetUpOwnTwoFactor";
         let mut request = json!({ "password": account.password });
         let offer: Value = caller.call_over_http(method, request.clone()).await.parse_json_body();
         let app = totp_rs::Totp::from_url(offer["details"]["uri"].as_str().unwrap()).unwrap();
@@ -96,5 +96,5 @@ async fn operator_removes_a_lost_or_unreadable_second_factor() {
     fs::remove_file(server.data_folder().join("encryption-key")).unwrap();
     server.kill_and_restart().await;
     assert!(recover_secrets(&server).contains(&administrator.email));
-    assert_eq!(server.run_ctl(&["audit"]).matches("reset_second_factor").count(), 2);
+    assert_eq!(server.run_ctl(&["audit"]).matches("reset_two_factor").count(), 2);
 }

@@ -4,11 +4,11 @@
 use bytes::Bytes;
 use frontdesk_client::Transport;
 use frontdesk_telemetry::metric_catalog::{self, MetricKind};
+use frontdesk_tests::binary_paths::run_frontdesk;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::http_client::TestHttpResponse;
 use frontdesk_tests::log_warnings;
 use frontdesk_tests::process::expect_success;
-use frontdesk_tests::program_paths::run_frontdesk;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::new_note;
 use http::Method;
@@ -296,9 +296,9 @@ async fn check_browser_access_is_read_only(server: &TestServer) {
     assert_eq!(style.headers["content-type"], "text/css; charset=utf-8");
 
     // Another web page could make the browser send this request.
-    let refused_change =
+    let rejected_change =
         http.send_request(new_request(Method::DELETE, "/admin/log"), Bytes::new()).await;
-    assert_eq!(refused_change.status, 401);
+    assert_eq!(rejected_change.status, 401);
 }
 
 fn check_ctl_shows_debug_pages(server: &TestServer) {

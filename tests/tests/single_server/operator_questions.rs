@@ -1,8 +1,8 @@
 //! Tests `frontdesk ctl top` and `frontdesk ctl conversation show`.
 
 use frontdesk_client::Transport;
+use frontdesk_tests::binary_paths;
 use frontdesk_tests::process::free_addresses;
-use frontdesk_tests::program_paths;
 use frontdesk_tests::server::ServerOptions;
 use frontdesk_tests::test_connection::new_uuid;
 use serde_json::{Value, json};
@@ -12,7 +12,7 @@ const ADMIN_TOKEN: &str = "an-admin-token-of-a-test";
 
 fn run_ctl(health_address: &str, arguments: &[&str]) -> Output {
     let access = ["--health-address", health_address, "--admin-token", ADMIN_TOKEN];
-    program_paths::run_frontdesk(&[&["ctl"], arguments, &access].concat())
+    binary_paths::run_frontdesk(&[&["ctl"], arguments, &access].concat())
 }
 
 #[tokio::test(flavor = "multi_thread")]

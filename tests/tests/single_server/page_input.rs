@@ -43,7 +43,7 @@ async fn chat_starts_despite_mistakes_and_stores_no_secret_of_the_address() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn site_restricts_kinds_of_files_and_the_refusal_names_them() {
+async fn site_restricts_kinds_of_files_and_the_rejection_names_them() {
     let server = TestServer::start().await;
     let document = "file_extensions: [PDF, heic]\nqueues: [{ name: general }]\n";
     server.replace_document(document);

@@ -84,7 +84,7 @@ async fn conversations_survive_an_orderly_restart() {
 
 /// Clients take an error with the id 0 and a conversation for the end of that subscription.
 #[tokio::test(flavor = "multi_thread")]
-async fn refused_hint_does_not_look_like_the_end_of_a_subscription() {
+async fn rejected_hint_does_not_look_like_the_end_of_a_subscription() {
     let server = TestServer::start().await;
     let mut visitor = server.connect_visitor(Transport::WebSocketJson).await;
     let typing =
@@ -160,7 +160,7 @@ async fn token_is_renewed_on_an_open_connection() {
 
         visitor.request_or_panic(refresh_request(&renewed_token.token)).await;
         let other_token = server.request_visitor_token().await.token;
-        let code = visitor.request_refusal(refresh_request(&other_token)).await;
+        let code = visitor.request_rejection(refresh_request(&other_token)).await;
         assert_eq!(code, ErrorCode::Unauthenticated, "another person's token must be refused");
         visitor.send_message(&id, "after").await;
         second_connection.wait_for_message("after").await;

@@ -5,8 +5,8 @@ use frontdesk_proto::v1::GetBackupStatusRequest;
 use frontdesk_store::s3::BackupBucket;
 use frontdesk_store::s3::test_server::TestS3Server;
 use frontdesk_store::sqlite::backup::BackupTarget;
+use frontdesk_tests::binary_paths::frontdesk_command;
 use frontdesk_tests::process::expect_success;
-use frontdesk_tests::program_paths::frontdesk_command;
 use frontdesk_tests::server::ServerOptions;
 use std::fs;
 

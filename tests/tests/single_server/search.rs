@@ -150,8 +150,8 @@ async fn agent_finds_and_reads_resolved_chats_of_others_but_no_live_ones() {
         Request::GetHistory(GetHistory { conversation_id: live.into(), ..GetHistory::default() }),
         Request::SetTags(SetTags { conversation_id: live.into(), tags: vec!["mine".into()] }),
     ] {
-        let refusal = agent.request_reply(request).await.expect_err("the request was accepted");
-        assert_eq!(refusal.code(), ErrorCode::NotFound);
+        let rejection = agent.request_reply(request).await.expect_err("the request was accepted");
+        assert_eq!(rejection.code(), ErrorCode::NotFound);
     }
 }
 

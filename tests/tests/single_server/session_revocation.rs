@@ -6,7 +6,7 @@ use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::new_uuid;
 use std::path::Path;
 
-const REFUSED_CLOSE_CODE: u32 = 4200;
+const REJECTED_CLOSE_CODE: u32 = 4200;
 const SIGNED_OUT_CLOSE_CODE: u32 = 4205;
 
 /// The HTTP status of a call with this token about a conversation that does not exist.
@@ -74,7 +74,7 @@ async fn token_keys_are_replaced_without_a_restart() {
     write_token_keys(&file, &[("new", 2)]);
     assert_eq!(
         visitor.wait_for_close().await,
-        REFUSED_CLOSE_CODE,
+        REJECTED_CLOSE_CODE,
         "connections with the old key must end when the file is reloaded"
     );
     assert_eq!(http_status_with_token(&server, &old_token).await, 401);

@@ -20,9 +20,9 @@ async fn page_and_terminal_edit_one_document_that_survives_a_restart() {
     assert!(planned.contains("- queue sales\n") && planned.contains("\ndry run"), "{planned}");
 
     let stale = json!({ "document": first["json"], "expectedVersion": first["version"] });
-    let refused = page.call_over_http("ApplyConfiguration", stale).await;
-    assert_eq!(refused.status, 409);
-    assert_eq!(refused.parse_json_body::<Value>()["code"], "ERROR_CODE_FAILED_PRECONDITION");
+    let rejected = page.call_over_http("ApplyConfiguration", stale).await;
+    assert_eq!(rejected.status, 409);
+    assert_eq!(rejected.parse_json_body::<Value>()["code"], "ERROR_CODE_FAILED_PRECONDITION");
 
     server.terminate();
     server.start_again().await;

@@ -104,7 +104,7 @@ async fn every_configuration_in_the_guide_is_valid() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn invalid_configuration_is_refused_with_its_line() {
+async fn invalid_configuration_is_rejected_with_its_line() {
     let server = TestServer::start().await;
     let file = server.data_folder().with_file_name("desk.yaml").display().to_string();
     let document = "queues:\n  - name: a\n  - { name: b, slots_per_chat: 500 }\n";

@@ -58,8 +58,8 @@ async fn invited_person_chooses_and_changes_the_password() {
         let body = json!({ "oldPassword": old, "newPassword": "second password" });
         call(&server, old_token, "ChangeOwnPassword", body).await
     };
-    let (status, refusal) = change_password("a wrong password").await;
-    assert_eq!((status, &refusal["reason"]), (403, &json!("wrong_password")));
+    let (status, rejection) = change_password("a wrong password").await;
+    assert_eq!((status, &rejection["reason"]), (403, &json!("wrong_password")));
     let weak = json!({ "oldPassword": "first password", "newPassword": "qwertyuiop" });
     assert_eq!(call(&server, old_token, "ChangeOwnPassword", weak).await.0, 400);
     let (_, changed) = change_password("first password").await;

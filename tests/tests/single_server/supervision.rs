@@ -76,7 +76,7 @@ async fn priority_change_reorders_the_queue_at_once() {
     );
     supervisor.request_or_panic(new_set_priority(&second_id, -30)).await;
     wait_for_queue_position(&mut first_visitor, &first_id, 1).await;
-    let code = supervisor.request_refusal(new_set_priority(&second_id, 1_441)).await;
+    let code = supervisor.request_rejection(new_set_priority(&second_id, 1_441)).await;
     assert_eq!(code, ErrorCode::InvalidArgument, "a priority of more than a day was accepted");
     agent.set_status(AgentStatus::Online).await;
     agent.wait_for_offer_and_accept(&first_id).await;
@@ -104,7 +104,7 @@ async fn a_whisper_reaches_the_agent_and_not_the_visitor() {
     visitor.wait_for_message("You get your money back.").await;
     let history = visitor.read_history(&id).await;
     assert!(!history.iter().flat_map(|p| &p.event).any(is_whisper));
-    let code = agent.request_refusal(whisper).await;
+    let code = agent.request_rejection(whisper).await;
     assert_eq!(code, ErrorCode::PermissionDenied, "an agent could send a whisper");
 }
 
@@ -112,7 +112,7 @@ async fn a_whisper_reaches_the_agent_and_not_the_visitor() {
 async fn supervisor_must_join_before_speaking() {
     let server = TestServer::start().await;
     let (mut visitor, mut agent, mut supervisor, id) = start_watched_chat(&server).await;
-    let code = supervisor.request_refusal(new_message(&id, "Hello!")).await;
+    let code = supervisor.request_rejection(new_message(&id, "Hello!")).await;
     assert_eq!(
         code,
         ErrorCode::PermissionDenied,
@@ -136,7 +136,10 @@ async fn supervisor_takes_over_an_assigned_conversation() {
     let (mut visitor, mut agent, mut supervisor, id) = start_watched_chat(&server).await;
     let take_over = TakeOver { conversation_id: id.clone() };
     // She is still offline.
-    assert_eq!(supervisor.request_refusal(take_over.clone()).await, ErrorCode::FailedPrecondition);
+    assert_eq!(
+        supervisor.request_rejection(take_over.clone()).await,
+        ErrorCode::FailedPrecondition
+    );
     supervisor.set_status(AgentStatus::Online).await;
     let state = supervisor.request_or_panic(take_over.clone()).await;
     assert_eq!(state.phase(), ConversationPhase::Assigned);
@@ -147,7 +150,7 @@ async fn supervisor_takes_over_an_assigned_conversation() {
     wait_for_agent_load(&mut supervisor, 1).await;
     // After his wrap-up time he has no load.
     wait_for_agent_load(&mut agent, 0).await;
-    let code = agent.request_refusal(new_message(&id, "But I")).await;
+    let code = agent.request_rejection(new_message(&id, "But I")).await;
     assert_eq!(code, ErrorCode::NotFound, "the former agent could send a message");
     supervisor.send_message(&id, "I have it now.").await;
     visitor.wait_for_message("I have it now.").await;
@@ -173,7 +176,7 @@ async fn supervisor_takes_offered_conversation_unless_busy() {
         server.start_chat(Transport::WebSocketJson, "I wait").await;
     wait_for_queue_position(&mut third_visitor, &waiting_id, 1).await;
     let take_over = TakeOver { conversation_id: waiting_id.clone() };
-    let code = supervisor.request_refusal(take_over).await;
+    let code = supervisor.request_rejection(take_over).await;
     assert_eq!(code, ErrorCode::FailedPrecondition, "a busy supervisor could take over");
     assert_eq!(
         third_visitor.subscribe_to_conversation(&waiting_id).await.phase(),

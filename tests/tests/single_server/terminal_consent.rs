@@ -23,11 +23,11 @@ async fn terminal_chat_starts_only_with_consent() {
                     queues: [{ name: general }]\n";
     server.replace_document(document);
 
-    let mut refusing_visitor = TerminalSession::start(&mut visitor_chat_command(&server, &[]));
-    refusing_visitor.wait_for_line(CONSENT_QUESTION).await;
-    refusing_visitor.type_line("no");
-    refusing_visitor.wait_for_line("no chat was started").await;
-    assert!(refusing_visitor.process.wait_for_exit(EXIT_TIMEOUT).success());
+    let mut rejecting_visitor = TerminalSession::start(&mut visitor_chat_command(&server, &[]));
+    rejecting_visitor.wait_for_line(CONSENT_QUESTION).await;
+    rejecting_visitor.type_line("no");
+    rejecting_visitor.wait_for_line("no chat was started").await;
+    assert!(rejecting_visitor.process.wait_for_exit(EXIT_TIMEOUT).success());
 
     // Without consent, the command explains how to give it.
     let mut silent_visitor = TerminalSession::start(&mut visitor_chat_command(&server, &[]));

@@ -79,7 +79,7 @@ async fn snoozed_chat_frees_its_slot_and_returns_with_the_visitors_answer() {
 
     agent.send_message(&id, "Which order is it?").await;
     let snooze = snooze_request(&id, WakesOn::Reply, None);
-    assert_eq!(visitor.request_refusal(snooze.clone()).await, ErrorCode::PermissionDenied);
+    assert_eq!(visitor.request_rejection(snooze.clone()).await, ErrorCode::PermissionDenied);
     agent.request_or_panic(snooze).await;
     agent.wait_for_offer_and_accept(&next_id).await;
     visitor.wait_for_event_type("snoozed").await;
@@ -139,15 +139,15 @@ async fn assignee_fills_in_the_required_field_before_resolving_a_snoozed_chat() 
 
     let priority =
         |minutes| SetPriority { conversation_id: id.clone(), extra_priority_minutes: minutes };
-    assert_eq!(agent.request_refusal(priority(241)).await, ErrorCode::PermissionDenied);
+    assert_eq!(agent.request_rejection(priority(241)).await, ErrorCode::PermissionDenied);
     agent.request_or_panic(priority(240)).await;
     let resolve = ResolveConversation { conversation_id: id.clone() };
-    assert_eq!(agent.request_refusal(resolve).await, ErrorCode::FailedPrecondition);
+    assert_eq!(agent.request_rejection(resolve).await, ErrorCode::FailedPrecondition);
     let order = |value: &str| SetFields {
         conversation_id: id.clone(),
         values: [("order".to_owned(), value.to_owned())].into(),
     };
-    assert_eq!(agent.request_refusal(order("soon")).await, ErrorCode::InvalidArgument);
+    assert_eq!(agent.request_rejection(order("soon")).await, ErrorCode::InvalidArgument);
     agent.request_or_panic(order("4711")).await;
     agent.resolve_conversation(&id).await;
 

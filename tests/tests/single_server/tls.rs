@@ -2,9 +2,9 @@
 //! certificate authority is trusted only through `SSL_CERT_FILE`.
 
 use frontdesk_loadtest::results::RunVerdict;
+use frontdesk_tests::binary_paths;
 use frontdesk_tests::load_test::LoadTest;
 use frontdesk_tests::process::expect_success;
-use frontdesk_tests::program_paths;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use std::fs;
@@ -19,7 +19,7 @@ const SMOKE_TIMEOUT: Duration = Duration::from_secs(120);
 fn create_local_certificates() -> tempfile::TempDir {
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let path = folder.path().display().to_string();
-    expect_success(program_paths::run_frontdesk(&["cluster", "certificates", &path]));
+    expect_success(binary_paths::run_frontdesk(&["cluster", "certificates", &path]));
     folder
 }
 
@@ -89,7 +89,7 @@ fn run_smoke_scenario(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_program_and_transport_supports_tls() {
+async fn every_binary_and_transport_supports_tls() {
     let folder = create_local_certificates();
     let server = start_tls_server(folder.path()).await;
     assert!(server.base_url().starts_with("https://"), "{}", server.base_url());
@@ -99,9 +99,9 @@ async fn every_program_and_transport_supports_tls() {
     run_smoke_scenario(&server, &[("SSL_CERT_FILE", &trusted_authority)], &[]);
 
     let unknown_authority = create_local_certificates();
-    let refused = run_ctl_queues(&server, &unknown_authority.path().join("ca.pem"), &[]);
-    let errors = String::from_utf8_lossy(&refused.stderr);
-    assert!(!refused.status.success());
+    let rejected = run_ctl_queues(&server, &unknown_authority.path().join("ca.pem"), &[]);
+    let errors = String::from_utf8_lossy(&rejected.stderr);
+    assert!(!rejected.status.success());
     assert!(errors.lines().count() == 1 && errors.contains("certificate"), "{errors}");
 }
 
@@ -133,14 +133,14 @@ async fn tls_name_option_replaces_the_dialled_name() {
     let accounts = folder.path().join("accounts.json");
     fs::write(&accounts, server.ready_json()).expect("cannot write the file");
     for wrong_arguments in [&[][..], &["--tls-name", "other.example"]] {
-        let mut command = Command::new(program_paths::loadtest_program_path());
+        let mut command = Command::new(binary_paths::loadtest_binary_path());
         command.arg("run").arg(smoke_scenario_path()).args(["--target", server.base_url()]);
         command.arg("--accounts").arg(&accounts);
         command.args(wrong_arguments).env("SSL_CERT_FILE", &trusted_authority);
-        let refused = command.output().expect("cannot run the program");
-        for refused in [refused, run_ctl_queues(&server, &trusted_authority, wrong_arguments)] {
-            let errors = String::from_utf8_lossy(&refused.stderr);
-            assert_eq!(refused.status.code(), Some(1), "{wrong_arguments:?}: {errors}");
+        let rejected = command.output().expect("cannot run the program");
+        for rejected in [rejected, run_ctl_queues(&server, &trusted_authority, wrong_arguments)] {
+            let errors = String::from_utf8_lossy(&rejected.stderr);
+            assert_eq!(rejected.status.code(), Some(1), "{wrong_arguments:?}: {errors}");
             assert!(
                 errors.contains("certificate"),
                 "{wrong_arguments:?}: the error does not name the certificate: {errors}"

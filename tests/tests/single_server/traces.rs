@@ -91,7 +91,7 @@ async fn trace_follows_a_message_from_sender_to_recipient() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_refused_requests_are_traced_without_sampling() {
+async fn only_rejected_requests_are_traced_without_sampling() {
     let collector = TraceCollector::start();
     let mut server = start_traced_server(&collector, 0.0).await;
     let (mut visitor, id) = server.start_chat(Transport::WebSocketJson, "Hello").await;
@@ -100,19 +100,19 @@ async fn only_refused_requests_are_traced_without_sampling() {
     let missing = server.http_client().get("/v1/attachments/none").await;
     assert!(missing.status.is_client_error(), "{missing:?}");
 
-    visitor.request_refusal(new_message(&new_uuid(), "to nobody")).await;
+    visitor.request_rejection(new_message(&new_uuid(), "to nobody")).await;
     let select_spans = |spans: &[_]| (!spans.is_empty()).then(|| spans.to_vec());
-    let refused_spans =
+    let rejected_spans =
         collector.wait_for_spans("the span of the refused request", select_spans).await;
     drop(visitor);
     assert!(server.terminate().success());
-    assert_eq!(refused_spans, collector.received_spans(), "no other request may be traced");
+    assert_eq!(rejected_spans, collector.received_spans(), "no other request may be traced");
 
-    let [refused_span] = &refused_spans[..] else {
-        panic!("expected one span, got {refused_spans:#?}")
+    let [rejected_span] = &rejected_spans[..] else {
+        panic!("expected one span, got {rejected_spans:#?}")
     };
-    assert_eq!(refused_span.span.name, MESSAGE_SPAN_NAMES[0]);
-    let status = refused_span.span.status.clone().unwrap_or_default();
+    assert_eq!(rejected_span.span.name, MESSAGE_SPAN_NAMES[0]);
+    let status = rejected_span.span.status.clone().unwrap_or_default();
     assert_eq!((status.code(), status.message.as_str()), (StatusCode::Error, "not_found"));
 }
 

@@ -59,7 +59,7 @@ async fn offer_is_withdrawn_when_the_visitor_leaves() {
     assert_eq!(wait_for_offer_end(&mut agent, &id).await, OfferOutcome::Withdrawn);
 
     let accept = AcceptOffer { conversation_id: id.clone(), offer_id: offer.offer_id };
-    let code = agent.request_refusal(accept).await;
+    let code = agent.request_rejection(accept).await;
     assert!(matches!(code, ErrorCode::FailedPrecondition | ErrorCode::NotFound), "{code:?}");
 
     // The reserved slot is free again at once.

@@ -186,8 +186,8 @@ async fn visitor_data_is_exported_and_erased_completely() {
         history_before,
         "a dry run must change nothing"
     );
-    let refused = server.try_ctl(&server.agent_account(0), &["customer", "erase", visitor_id]);
-    refused.expect_err("an agent must not erase data");
+    let rejected = server.try_ctl(&server.agent_account(0), &["customer", "erase", visitor_id]);
+    rejected.expect_err("an agent must not erase data");
 
     let erasure = server.run_ctl_json(&["customer", "erase", visitor_id]);
     assert_eq!(
@@ -209,7 +209,7 @@ async fn visitor_data_is_exported_and_erased_completely() {
     assert_eq!(event_seqs(&history_after), (1..=last_seq).collect::<Vec<_>>());
     assert!(history_after.last().and_then(|p| p.event.as_ref()).is_some_and(is_erased_event));
     let late_message = new_message(&open_id, "still there?");
-    assert_eq!(visitor.request_refusal(late_message).await, ErrorCode::FailedPrecondition);
+    assert_eq!(visitor.request_rejection(late_message).await, ErrorCode::FailedPrecondition);
 
     let repeated_erasure = server.run_ctl_json(&["customer", "erase", visitor_id]);
     assert!(
@@ -254,12 +254,12 @@ async fn start_requires_consent_to_the_current_version() {
     for version in ["", "1"] {
         let start =
             StartConversation { consent_version: version.into(), ..new_start_request("Hello") };
-        let refused = visitor
+        let rejected = visitor
             .request_reply(Request::Start(start))
             .await
             .expect_err("the conversation started without consent");
-        assert_eq!(refused.code(), ErrorCode::FailedPrecondition, "{version:?}");
-        assert!(refused.message.contains("version 2"), "{}", refused.message);
+        assert_eq!(rejected.code(), ErrorCode::FailedPrecondition, "{version:?}");
+        assert!(rejected.message.contains("version 2"), "{}", rejected.message);
     }
 
     let start_with_consent =

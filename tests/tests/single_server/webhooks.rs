@@ -62,7 +62,7 @@ impl WebhookSite {
         self.supervisor.call(RetryWebhookRequest { name: "crm".into() }).await;
     }
 
-    fn refuse_text(&self, text: &'static str) {
+    fn reject_text(&self, text: &'static str) {
         self.receiver.answer_with(move |payload| {
             match payload.data.as_ref().and_then(message_text) {
                 Some(found) if found == text => StatusCode::INTERNAL_SERVER_ERROR,
@@ -149,9 +149,9 @@ async fn rotated_secret_signs_beside_the_previous_one_and_is_shown_nowhere() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn refused_event_holds_up_only_its_conversation_until_it_is_skipped() {
+async fn rejected_event_holds_up_only_its_conversation_until_it_is_skipped() {
     let site = WebhookSite::start(ServerOptions::default()).await;
-    site.refuse_text("bad");
+    site.reject_text("bad");
     let held = site.start_chat(&["first", "bad", "third"]).await;
     let status = site.wait_for_state(WebhookState::Failing).await;
     assert_eq!((status.failing, &*status.last_error), (1, "the receiver answered with status 500"));
@@ -166,7 +166,7 @@ async fn refused_event_holds_up_only_its_conversation_until_it_is_skipped() {
     assert_eq!(texts(&site.wait_for_delivery(held.id()).await), ["first", "third"]);
     site.wait_for_state(WebhookState::Working).await;
 
-    site.refuse_text("nothing");
+    site.reject_text("nothing");
     site.server.run_ctl(&["webhooks", "replay", "crm", "--from", "1h"]);
     wait_until("the replay of all events", || async {
         let events = site.receiver.accepted_events(held.id());
@@ -179,7 +179,7 @@ async fn refused_event_holds_up_only_its_conversation_until_it_is_skipped() {
 async fn failed_event_is_repeated_and_is_stuck_after_three_days() {
     let clock = FakeClock::with_error(-4 * 24);
     let mut site = WebhookSite::start(ServerOptions::default().with_clock(&clock)).await;
-    site.refuse_text("bad");
+    site.reject_text("bad");
     let id = site.start_chat(&["bad", "second"]).await.id().to_owned();
     site.wait_for_state(WebhookState::Failing).await;
     site.server.kill();
@@ -187,11 +187,11 @@ async fn failed_event_is_repeated_and_is_stuck_after_three_days() {
     site.server.start_again().await;
     site.supervisor = site.server.supervisor().await;
     assert_eq!(site.wait_for_state(WebhookState::Stuck).await.stuck, 1);
-    let mut refused = site.receiver.requests();
-    refused.retain(|request| request.status.is_server_error());
-    assert!(refused.len() > 1 && refused.iter().all(|request| request.id() == refused[0].id()));
+    let mut rejected = site.receiver.requests();
+    rejected.retain(|request| request.status.is_server_error());
+    assert!(rejected.len() > 1 && rejected.iter().all(|request| request.id() == rejected[0].id()));
 
-    site.refuse_text("nothing");
+    site.reject_text("nothing");
     assert_eq!(site.server.run_ctl_json(&["webhooks", "retry", "crm"])["conversations"], 1);
     assert_eq!(texts(&site.wait_for_delivery(&id).await), ["bad", "second"]);
 }
@@ -204,7 +204,7 @@ async fn erased_conversation_delivers_only_its_erasure() {
     site.wait_for_state(WebhookState::Failing).await;
     site.supervisor.call_json("RemoveConversation", json!({ "conversationId": chat.id() })).await;
     assert!(!is_in_data_folder(&site.server, "Elm Street"));
-    site.refuse_text("nothing");
+    site.reject_text("nothing");
     site.retry().await;
     let events = site.wait_for_delivery(chat.id()).await;
     let types: Vec<_> = events.iter().filter_map(|e| Some(e.body.as_ref()?.type_name())).collect();
@@ -233,7 +233,7 @@ async fn removed_message_is_in_no_file_search_result_or_later_webhook() {
     const SECRET: &str = "mpassword7qx";
     let options = ServerOptions::default().with_setting("sessions.snapshot_events", 2);
     let mut site = WebhookSite::start(options).await;
-    site.refuse_text(SECRET);
+    site.reject_text(SECRET);
     let token = site.server.request_visitor_token().await.token;
     let mut visitor = site.server.connect_with_token(Transport::Grpc, &token).await;
     let start = StartConversation { conversation_id: new_uuid(), ..Default::default() };
@@ -287,7 +287,7 @@ async fn dead_receiver_causes_no_storm_and_loses_nothing() {
     let attempts = site.receiver.request_count();
     assert!(attempts <= FIRST_ATTEMPTS + 1 + started_at.elapsed().as_secs() as usize, "{attempts}");
 
-    site.refuse_text("nothing");
+    site.reject_text("nothing");
     site.retry().await;
     for id in &ids {
         site.receiver.wait_for_event(id, 3).await;

@@ -166,7 +166,7 @@ groups:
         description: >-
           One write in a hundred takes {{ $duration }} or longer. Check the disk of the database.
       - alert: FrontdeskMailboxesFull
-        expr: sum by (pod) (rate(frontdesk_sessions_mailbox_refused_total{ {{- $m -}} }[5m])) > 0
+        expr: sum by (pod) (rate(frontdesk_sessions_mailbox_rejected_total{ {{- $m -}} }[5m])) > 0
         for: 5m
         severity: critical
         summary: A sessions process is overloaded and refuses requests
@@ -182,7 +182,7 @@ groups:
           The request queues of {{ $pod }} are {{ $percentage }} full. When they are full, the process
           refuses requests, and messages have to wait.
       - alert: FrontdeskNoWayToOwners
-        expr: sum by (pod) (rate(frontdesk_commands_refused_total{ {{- $m -}} }[5m])) > 0
+        expr: sum by (pod) (rate(frontdesk_commands_rejected_total{ {{- $m -}} }[5m])) > 0
         for: 2m
         severity: critical
         summary: Requests do not reach the sessions processes
@@ -216,7 +216,7 @@ groups:
           {{ $pod }} has {{ $count }} of at most {{ int .Values.gateway.connectionsPerPod }} connections.
           When it is full, it refuses further visitors and agents. Add gateways (gateway.replicas).
       - alert: FrontdeskTurnsPeopleAway
-        expr: sum by (limit) (rate(frontdesk_refused_total{ {{- $m -}} ,limit!~"(person|conversation)_.*"}[5m])) > 1
+        expr: sum by (limit) (rate(frontdesk_rejected_total{ {{- $m -}} ,limit!~"(person|conversation)_.*"}[5m])) > 1
         for: 10m
         severity: warning
         summary: Visitors or agents are refused, because a limit is reached
@@ -238,7 +238,7 @@ groups:
           {{ $value }} operations a second fail. Chats continue without files. Data that should be erased is
           kept until the storage works again.
       - alert: FrontdeskPasswordsGuessed
-        expr: sum(rate(frontdesk_desk_sign_ins_total{ {{- $m -}} ,outcome="refused"}[10m])) > 1
+        expr: sum(rate(frontdesk_desk_sign_ins_total{ {{- $m -}} ,outcome="rejected"}[10m])) > 1
         for: 10m
         severity: warning
         summary: Somebody is probably guessing passwords
@@ -285,8 +285,8 @@ groups:
           behind them saw a position that was too high.
   - name: frontdesk.courier
     rules:
-      - alert: FrontdeskMailNotDelivered
-        expr: max(frontdesk_courier_failing_seconds{ {{- $m -}} ,kind="mail"}) > 900
+      - alert: FrontdeskEmailNotDelivered
+        expr: max(frontdesk_courier_failing_seconds{ {{- $m -}} ,kind="email"}) > 900
         for: 1m
         severity: critical
         summary: Mail has not been delivered for 15 minutes

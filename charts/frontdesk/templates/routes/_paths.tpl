@@ -31,14 +31,13 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.AuthService
 - frontdesk.v1.BackupService
 - frontdesk.v1.BlockService
-- frontdesk.v1.CallService
-- frontdesk.v1.CardService
 - frontdesk.v1.ChannelService
 - frontdesk.v1.ChatService
 - frontdesk.v1.ConfigurationService
 - frontdesk.v1.ConversationLinkService
 - frontdesk.v1.ConversationService
 - frontdesk.v1.CopilotService
+- frontdesk.v1.CustomerCardService
 - frontdesk.v1.CustomerService
 - frontdesk.v1.HelpService
 - frontdesk.v1.IdentitySecretService
@@ -52,12 +51,13 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.QuestionService
 - frontdesk.v1.QueueStatusService
 - frontdesk.v1.ReviewService
-- frontdesk.v1.RoomService
 - frontdesk.v1.RuleResultService
 - frontdesk.v1.SearchService
 - frontdesk.v1.SetupService
 - frontdesk.v1.SignInService
 - frontdesk.v1.StatisticsService
+- frontdesk.v1.TeamRoomService
+- frontdesk.v1.VoiceCallService
 - frontdesk.v1.WebhookService
 - frontdesk.v1.WidgetService
 {{- end }}

@@ -18,7 +18,7 @@
 {{- $postgres := $root.Values.postgres.existingSecret -}}
 {{- $redis := $root.Values.redis.existingSecret -}}
 {{- $oidc := $root.Values.oidc.existingSecret -}}
-{{- $mail := $root.Values.mail.existingSecret -}}
+{{- $email := $root.Values.email.existingSecret -}}
 {{- $admin := $root.Values.monitoring.adminToken.existingSecret -}}
 {{- $setup := $root.Values.setup.existingSecret -}}
 {{- $site := $root.Values.setup.site -}}
@@ -29,8 +29,8 @@
   (list "REDIS__PASSWORD" $usesRedis $redis.name $redis.key)
   (list "REDIS__SENTINEL_PASSWORD" $usesRedis $redis.name $redis.sentinelKey)
   (list "GATEWAY__OIDC__CLIENT_SECRET" (eq $role "gateway") $oidc.name $oidc.key)
-  (list "COURIER__SMTP_URL" (eq $role "courier") $mail.name $mail.smtpKey)
-  (list "COURIER__IMAP_URL" (eq $role "courier") $mail.name $mail.imapKey)
+  (list "COURIER__SMTP_URL" (eq $role "courier") $email.name $email.smtpKey)
+  (list "COURIER__IMAP_URL" (eq $role "courier") $email.name $email.imapKey)
   (list "TELEMETRY__ADMIN_TOKEN" (ne $role "load") $admin.name $admin.key)
   (list "ENCRYPTION__SECRET" (has $role (list "desk" "courier")) (include "frontdesk.secretName" (list $root "encryption")) (include "frontdesk.secretKey" (list $root "encryption")))
   (list "DESK__RELAY__SECRET" (eq $role "desk") $root.Values.relay.existingSecret.name $root.Values.relay.existingSecret.key)

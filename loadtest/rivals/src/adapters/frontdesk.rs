@@ -34,7 +34,7 @@ pub(crate) async fn measure_frontdesk(
     servers: &mut ServerGroup,
 ) -> ComparisonResult<DriverResult> {
     let load = arguments.build_comparison_load();
-    let mut command = frontdesk_command(arguments.frontdesk_program(system));
+    let mut command = frontdesk_command(arguments.frontdesk_binary(system));
     let folder = servers.folder.path();
     if matches!(system, ComparedSystem::Frontdesk | ComparedSystem::BaselineFrontdesk) {
         command
@@ -148,8 +148,8 @@ impl ClientProtocol for FrontdeskClient {
     const FRAMES_PER_READ: usize = 1;
 
     fn first_packets(&self) -> Vec<Vec<u8>> {
-        let client_program = concat!("frontdesk-rivals/", env!("CARGO_PKG_VERSION")).to_owned();
-        let hello = Hello { token: self.token.clone(), resume_cursors: Vec::new(), client_program };
+        let client_name = concat!("frontdesk-rivals/", env!("CARGO_PKG_VERSION")).to_owned();
+        let hello = Hello { token: self.token.clone(), resume_cursors: Vec::new(), client_name };
         vec![encode_request(HELLO_REQUEST_ID, Request::Hello(hello))]
     }
 

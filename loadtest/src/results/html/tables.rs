@@ -129,7 +129,7 @@ fn render_phase_row(phase: &PhaseResult) -> Markup {
         latency("receipt", |latency| latency.p99_us),
         latency("receipt", |latency| latency.max_us),
         group_thousands(count("retried")),
-        group_thousands(count("refused")),
+        group_thousands(count("rejected")),
     ];
 
     html! {

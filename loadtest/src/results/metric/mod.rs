@@ -1,4 +1,4 @@
-//! Metrics that thresholds and baselines refer to by name, such as `receipt.p99`, `refused.count`
+//! Metrics that thresholds and baselines refer to by name, such as `receipt.p99`, `rejected.count`
 //! or `server.cpu_per_message`. An unknown name is refused when a scenario is read, not after the
 //! run.
 
@@ -16,7 +16,7 @@ const RECONNECT_COUNTER: &str = "reconnects";
 
 /// Counters whose share is relative to the messages sent.
 const COUNTERS_RELATIVE_TO_SENT: [&str; 5] =
-    ["acknowledged", "delivered", "retried", "refused", "unsent"];
+    ["acknowledged", "delivered", "retried", "rejected", "unsent"];
 
 /// Counters whose share is relative to the conversations started.
 const COUNTERS_RELATIVE_TO_STARTED: [&str; 4] = ["assigned", "resolved", "rated", "transferred"];
@@ -264,13 +264,13 @@ mod tests {
     #[test]
     fn missing_counter_is_zero_only_beside_other_counters() {
         let mut result = sample_results::empty_result();
-        assert_eq!(measured_value("refused.count", &result), None);
+        assert_eq!(measured_value("rejected.count", &result), None);
         result.counters.insert("sent".into(), 0);
-        assert_eq!(measured_value("refused.count", &result), Some(0.0));
-        assert_eq!(measured_value("refused.share", &result), None);
+        assert_eq!(measured_value("rejected.count", &result), Some(0.0));
+        assert_eq!(measured_value("rejected.share", &result), None);
         result.counters.insert("sent".into(), 200);
-        result.counters.insert("refused".into(), 1);
-        assert_eq!(measured_value("refused.share", &result), Some(0.005));
+        result.counters.insert("rejected".into(), 1);
+        assert_eq!(measured_value("rejected.share", &result), Some(0.005));
     }
 
     #[test]

@@ -3,7 +3,7 @@
 import asyncio
 import os
 
-from frontdesk import Agent, AgentChat, Refused
+from frontdesk import Agent, AgentChat, Rejected
 
 ANSWERS = {
     "open": "We are open from Monday to Friday, 9:00 to 17:00.",
@@ -24,8 +24,8 @@ async def serve(chat: AgentChat) -> None:
             else:
                 await chat.send("I will get a colleague for you.", id=f"sorry-{message.seq}")
                 await chat.hand_over("general", note=f"Asked: {message.text}")
-    except Refused as refusal:  # The visitor may have ended the chat meanwhile.
-        print(f"Left chat {chat.id}: {refusal}")
+    except Rejected as rejection:  # The visitor may have ended the chat meanwhile.
+        print(f"Left chat {chat.id}: {rejection}")
 
 
 async def main() -> None:

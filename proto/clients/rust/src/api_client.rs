@@ -37,7 +37,7 @@ impl ApiClient {
     /// methods. Fails if the token is not a valid header value or the connection cannot be opened.
     pub async fn connect(address: &GatewayAddress, token: &str) -> Result<Self, ConnectError> {
         let bearer = format!("Bearer {token}").parse::<MetadataValue<Ascii>>();
-        let mut bearer = bearer.map_err(|_| ConnectError::Refused("not a token".to_owned()))?;
+        let mut bearer = bearer.map_err(|_| ConnectError::Rejected("not a token".to_owned()))?;
         bearer.set_sensitive(true);
         let channel = address.connect_grpc_channel().await?;
         Ok(Self {

@@ -22,7 +22,7 @@ pub enum UploadError {
     Connect(#[from] std::io::Error),
     /// The server refused the file with this HTTP status and no `Retry-After` header.
     #[error("refused with {0}")]
-    Refused(StatusCode),
+    Rejected(StatusCode),
     /// A limit is reached, or the server is busy. Holds the HTTP status and the `Retry-After`
     /// delay.
     #[error("refused with {0}, try again in {1:?}")]
@@ -74,7 +74,7 @@ async fn post_attachment(
     let status = response.status();
     if !status.is_success() {
         return Err(http_post::retry_after(&response)
-            .map_or(UploadError::Refused(status), |wait| UploadError::TryLater(status, wait)));
+            .map_or(UploadError::Rejected(status), |wait| UploadError::TryLater(status, wait)));
     }
     serde_json::from_slice(response.body()).map_err(|e| UploadError::Unexpected(e.to_string()))
 }

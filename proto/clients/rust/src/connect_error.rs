@@ -18,7 +18,7 @@ pub enum ConnectError {
     GrpcTransport(tonic::transport::Error),
     /// The server rejected the handshake, or the address or token cannot be used. Holds the reason.
     #[error("refused: {0}")]
-    Refused(String),
+    Rejected(String),
     /// The Hello cannot be encoded in the transport's format.
     #[error(transparent)]
     Encode(#[from] FrameEncodeError),

@@ -1,6 +1,6 @@
 //! Describes why a connection ended, and whether the client should reconnect.
 
-const TOKEN_REFUSED: u32 = 4200;
+const TOKEN_REJECTED: u32 = 4200;
 const TOKEN_EXPIRED: u32 = 4201;
 
 /// The reason why a connection ended.
@@ -44,7 +44,7 @@ impl DisconnectReason {
     pub fn reconnect_advice(&self) -> ReconnectAdvice {
         match self {
             Self::ClosedByServer { code: 4100..=4199, .. } => ReconnectAdvice::Later,
-            Self::ClosedByServer { code: TOKEN_REFUSED | TOKEN_EXPIRED, .. } => {
+            Self::ClosedByServer { code: TOKEN_REJECTED | TOKEN_EXPIRED, .. } => {
                 ReconnectAdvice::WithNewToken
             }
             Self::ClosedByServer { code: 4202..=4299, .. } | Self::ProtocolError(_) => {

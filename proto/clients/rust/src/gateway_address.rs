@@ -163,7 +163,7 @@ impl GatewayAddress {
 
     /// Opens a gRPC channel. It is already connected, unless a custom connector created it.
     pub(super) async fn connect_grpc_channel(&self) -> Result<Channel, ConnectError> {
-        let endpoint = self.grpc_endpoint().map_err(|e| ConnectError::Refused(e.to_string()))?;
+        let endpoint = self.grpc_endpoint().map_err(|e| ConnectError::Rejected(e.to_string()))?;
         match &self.connector {
             Some(GrpcConnector(connector)) => Ok(connector(endpoint)),
             None if self.uses_tls => {
@@ -334,8 +334,8 @@ mod tests {
             let host = request.headers().get(http::header::HOST).map(|h| h.to_str().unwrap());
             let authority = request.uri().authority().map(http::uri::Authority::as_str);
             host_sender.try_send(authority.or(host).unwrap_or_default().to_owned()).unwrap();
-            let refused = http::Response::builder().status(503).body(Empty::<Bytes>::new());
-            async move { refused }
+            let rejected = http::Response::builder().status(503).body(Empty::<Bytes>::new());
+            async move { rejected }
         });
         let serving = auto::Builder::new(TokioExecutor::new());
         let serving = serving.serve_connection(TokioIo::new(tcp), TowerToHyperService::new(answer));
@@ -365,7 +365,7 @@ mod tests {
             let (requested_host, uploaded) =
                 tokio::join!(receive_requested_host(&listener), uploading);
             assert_eq!(requested_host, expected, "a file");
-            assert!(matches!(uploaded, Err(UploadError::Refused(_))), "{uploaded:?}");
+            assert!(matches!(uploaded, Err(UploadError::Rejected(_))), "{uploaded:?}");
         }
     }
 

@@ -29,7 +29,7 @@ pub(super) async fn open_grpc_stream(
     let (mut to_server, outgoing) = mpsc::channel(SEND_QUEUE_CAPACITY);
     if let Some(first_batch) = first_batch {
         // The server may not respond before the first batch, so queue it now. The queue is empty.
-        to_server.try_send(first_batch).map_err(|e| ConnectError::Refused(e.to_string()))?;
+        to_server.try_send(first_batch).map_err(|e| ConnectError::Rejected(e.to_string()))?;
     }
 
     let mut grpc = tonic::client::Grpc::new(channel);
@@ -38,7 +38,7 @@ pub(super) async fn open_grpc_stream(
     let stream = grpc
         .streaming(Request::new(outgoing), path, RawCodec::default())
         .await
-        .map_err(|status| ConnectError::Refused(status.to_string()))?
+        .map_err(|status| ConnectError::Rejected(status.to_string()))?
         .into_inner();
     Ok((GrpcWriter(to_server), GrpcReader(Box::new(stream))))
 }

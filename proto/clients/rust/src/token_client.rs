@@ -36,7 +36,7 @@ pub enum TokenError {
     Address(#[from] GatewayAddressError),
     /// The server refused the request or stayed unavailable. HTTP errors are mapped to gRPC codes.
     #[error("cannot sign in: {} ({:?})", .0.message(), .0.code())]
-    Refused(#[from] Status),
+    Rejected(#[from] Status),
     /// The function of [`Login::customer`](crate::Login::customer) has failed with this text.
     #[error("cannot get the customer's JWT: {0}")]
     Identity(String),
@@ -46,7 +46,7 @@ impl TokenError {
     /// How long to wait, if an overloaded server has turned a new visitor away. The client does not
     /// wait by itself, so that the caller can tell the person.
     pub fn turned_away_for(&self) -> Option<Duration> {
-        let Self::Refused(status) = self else { return None };
+        let Self::Rejected(status) = self else { return None };
         grpc_retry_delay(status).filter(|_| is_turned_away(status))
     }
 
@@ -55,7 +55,7 @@ impl TokenError {
         match self {
             Self::Address(_) => true,
             Self::Identity(_) => false,
-            Self::Refused(status) => matches!(
+            Self::Rejected(status) => matches!(
                 status.code(),
                 Code::Unauthenticated | Code::PermissionDenied | Code::InvalidArgument
             ),
@@ -102,7 +102,7 @@ impl TokenClient {
     }
 
     /// Gets a token for an agent or supervisor. `site` is the site's name. Fails with
-    /// [`TokenError::Refused`] if the credentials are wrong.
+    /// [`TokenError::Rejected`] if the credentials are wrong.
     pub async fn sign_in(
         &self,
         site: &str,
@@ -119,7 +119,7 @@ impl TokenClient {
     /// Like [`Self::sign_in`], with all fields of the request, such as the code of a second factor.
     ///
     /// # Errors
-    /// [`TokenError::Refused`] if the credentials are wrong.
+    /// [`TokenError::Rejected`] if the credentials are wrong.
     pub async fn request_staff_token(&self, request: &SignInRequest) -> Result<Token, TokenError> {
         Ok(self.call_with_retries(SIGN_IN_PATH, request).await?)
     }
@@ -189,14 +189,14 @@ async fn call_over_http<A: DeserializeOwned>(
             .map_err(|_| Status::deadline_exceeded("the server did not answer in time"))?
             .map_err(|error| Status::unavailable(format!("cannot reach {address}: {error}")))?;
     if !response.status().is_success() {
-        return Err(http_refusal_to_status(&response));
+        return Err(http_rejection_to_status(&response));
     }
     serde_json::from_slice(response.body())
         .map_err(|error| Status::unknown(format!("{address} is not a Frontdesk: {error}")))
 }
 
 /// The answer may also come from a proxy, without the body of the protocol.
-fn http_refusal_to_status(response: &http::Response<Bytes>) -> Status {
+fn http_rejection_to_status(response: &http::Response<Bytes>) -> Status {
     let mut error: Error = serde_json::from_slice(response.body()).unwrap_or_default();
     let code = match error.code() {
         ErrorCode::InvalidArgument => Code::InvalidArgument,

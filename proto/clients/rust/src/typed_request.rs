@@ -5,12 +5,12 @@ use frontdesk_schema::v1::client_frame::Request;
 use frontdesk_schema::v1::server_frame::Frame;
 use frontdesk_schema::v1::{
     AcceptOffer, AddNote, AgentState, ConversationList, ConversationState, DeclineOffer, Done,
-    ForceRelease, GetHistory, History, InviteAgent, JoinConversation, LeaveConversation,
-    ListConversations, ListMacros, ListTeam, MacroList, MailTranscript, MarkRead, ProvideContact,
-    RateConversation, RefreshToken, ReopenConversation, ResolveConversation, RunMacro, SendMessage,
-    SendWhisper, Sent, SetFields, SetPriority, SetStatus, SetTags, SnoozeConversation,
-    StartConversation, Subscribe, TakeOver, Team, TokenRefreshed, TransferConversation,
-    Unsubscribe, ViewPage, WakeConversation, WatchBoard, WatchInbox,
+    EmailTranscript, ForceRelease, GetHistory, History, InviteAgent, JoinConversation,
+    LeaveConversation, ListConversations, ListMacros, ListTeam, MacroList, MarkRead,
+    ProvideContact, RateConversation, RefreshToken, ReopenConversation, ResolveConversation,
+    RunMacro, SendMessage, SendWhisper, Sent, SetFields, SetPriority, SetStatus, SetTags,
+    SnoozeConversation, StartConversation, Subscribe, TakeOver, Team, TokenRefreshed,
+    TransferConversation, Unsubscribe, ViewPage, WakeConversation, WatchBoard, WatchInbox,
 };
 
 /// A request with the type of its answer.
@@ -57,7 +57,7 @@ typed_requests! {
     ReopenConversation(Reopen) => Done(Done),
     ProvideContact(ProvideContact) => Done(Done),
     ViewPage(ViewPage) => Done(Done),
-    MailTranscript(MailTranscript) => Done(Done),
+    EmailTranscript(EmailTranscript) => Done(Done),
     SetStatus(SetStatus) => AgentState(AgentState),
     AcceptOffer(AcceptOffer) => ConversationState(Conversation),
     DeclineOffer(DeclineOffer) => Done(Done),

@@ -32,26 +32,26 @@ pub(super) async fn open_websocket(
     let sends_text = transport == Transport::WebSocketJson;
     let subprotocol = if sends_text { "frontdesk.v1.json" } else { "frontdesk.v1.proto" };
     let stream = address.open_tcp_or_tls_stream(AlpnProtocol::Http1).await?;
-    let to_refused_error = |e: &dyn std::fmt::Display| ConnectError::Refused(e.to_string());
+    let to_rejected_error = |e: &dyn std::fmt::Display| ConnectError::Rejected(e.to_string());
     let (socket, response) = ClientBuilder::new()
         // The stream is already open, with TLS if needed, so the scheme has no effect.
         .uri(&format!("ws://{}{}/v1/ws", address.requested_authority(), address.base_path()))
-        .map_err(|e| to_refused_error(&e))?
+        .map_err(|e| to_rejected_error(&e))?
         .add_header(
             HeaderName::from_static("sec-websocket-protocol"),
             HeaderValue::from_static(subprotocol),
         )
-        .map_err(|e| to_refused_error(&e))?
+        .map_err(|e| to_rejected_error(&e))?
         .connect_on(stream)
         .await
         .map_err(|e| match e {
             tokio_websockets::Error::Io(e) => ConnectError::Unreachable(e),
-            e => to_refused_error(&e),
+            e => to_rejected_error(&e),
         })?;
 
     let chosen = response.headers().get("sec-websocket-protocol");
     if chosen.is_none_or(|chosen| chosen != subprotocol) {
-        return Err(ConnectError::Refused(format!("the server does not speak {subprotocol}")));
+        return Err(ConnectError::Rejected(format!("the server does not speak {subprotocol}")));
     }
     let (sink, stream) = socket.split();
     Ok((WebSocketWriter { sink, sends_text }, WebSocketReader(stream)))

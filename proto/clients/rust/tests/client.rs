@@ -215,7 +215,7 @@ async fn temporary_errors_are_retried_and_final_ones_reported() {
     let talk = async {
         assert!(client.send_request(message_request("m")).await.is_ok());
         match client.send_request(message_request("n")).await {
-            Err(RequestError::Refused(error)) => assert_eq!(error.code(), ErrorCode::NotFound),
+            Err(RequestError::Rejected(error)) => assert_eq!(error.code(), ErrorCode::NotFound),
             other => panic!("{other:?}"),
         }
         assert!(matches!(next_update(&mut client).await, SessionUpdate::Connected(_)));
@@ -376,7 +376,7 @@ async fn hints_are_never_repeated() {
 }
 
 #[tokio::test]
-async fn too_many_unanswered_requests_are_refused() {
+async fn too_many_unanswered_requests_are_rejected() {
     let fake = FakeGateway::start(Transport::WebSocketProtobuf).await;
     let mut settings = ClientSessionSettings::new(fake.address.clone(), fake.transport, "t".into());
     settings.max_pending_requests = 2;

@@ -70,21 +70,21 @@ async fn old_connection_is_used_until_the_new_welcome() {
 }
 
 #[tokio::test]
-async fn session_signs_in_again_until_a_new_token_is_refused() {
+async fn session_signs_in_again_until_a_new_token_is_rejected() {
     let mut fake = FakeGateway::start(Transport::Grpc).await;
     let mut session = session_with_login(&fake, Login::visitor("pk_1"));
     let serve = async {
         fake.accept_with_welcome().await.0.close_with_code(4201).await;
-        let mut refused = fake.accept_without_welcome().await;
-        assert_eq!(refused.receive_hello().await.token, "visitor of pk_1");
-        refused.close_with_code(4200).await;
+        let mut rejected = fake.accept_without_welcome().await;
+        assert_eq!(rejected.receive_hello().await.token, "visitor of pk_1");
+        rejected.close_with_code(4200).await;
     };
     let ((), error) = tokio::join!(serve, run_until_failure(&mut session));
     assert!(matches!(error, ClientSessionError::Disconnected(_)), "{error:?}");
 }
 
 #[tokio::test]
-async fn refused_login_ends_the_session() {
+async fn rejected_login_ends_the_session() {
     let mut fake = FakeGateway::start(Transport::Grpc).await;
     let mut session = session_with_login(&fake, Login::password("demo", "ann", "wrong"));
     let serve = async { fake.accept_with_welcome().await.0.close_with_code(4200).await };
@@ -104,8 +104,8 @@ async fn token_that_cannot_be_extended_is_replaced_before_it_expires() {
         welcome.token_expires_at = Some(ProtoTimestamp { seconds: 101, nanos: 0 });
         first.send_answer(1, Frame::Welcome(welcome)).await;
         let Some((id, Request::RefreshToken(_))) = first.next_request().await else { panic!() };
-        let refusal = Error { code: ErrorCode::Unauthenticated.into(), ..Error::default() };
-        first.send_answer(id, Frame::Error(refusal)).await;
+        let rejection = Error { code: ErrorCode::Unauthenticated.into(), ..Error::default() };
+        first.send_answer(id, Frame::Error(rejection)).await;
         assert_eq!(fake.accept_with_welcome().await.1.token, "agent ann");
     };
 

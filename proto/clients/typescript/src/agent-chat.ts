@@ -51,7 +51,7 @@ export class AgentChat extends Conversation {
 
   /**
    * Hands the chat to a queue, an agent or any agent with certain skills, after all earlier messages
-   * are stored. Rejects with `Refused`.
+   * are stored. Rejects with `Rejected`.
    */
   async transfer(target: TransferTarget, note = ""): Promise<void> {
     while (this.messages.some((message) => message.status === "sending")) await this.nextChange();
@@ -60,7 +60,7 @@ export class AgentChat extends Conversation {
 
   /**
    * Puts the chat aside and frees its slot, after all earlier messages are stored. Rejects with
-   * `Refused`, also if a message of the visitor has not reached this client yet.
+   * `Rejected`, also if a message of the visitor has not reached this client yet.
    */
   async snooze({ until, wakesOn = until ? "time" : "reply" }: SnoozeOptions = {}): Promise<void> {
     while (this.messages.some((message) => message.status === "sending")) await this.nextChange();
@@ -74,27 +74,27 @@ export class AgentChat extends Conversation {
     });
   }
 
-  /** Returns a snoozed chat to the inbox. It keeps its assignee. Rejects with `Refused`. */
+  /** Returns a snoozed chat to the inbox. It keeps its assignee. Rejects with `Rejected`. */
   async wake(): Promise<void> {
     await this.host.request({ wake: { conversationId: this.id } });
   }
 
-  /** Changes the named fields. An empty value clears its field. Rejects with `Refused`. */
+  /** Changes the named fields. An empty value clears its field. Rejects with `Rejected`. */
   async setFields(values: Record<string, string>): Promise<void> {
     await this.host.request({ setFields: { conversationId: this.id, values } });
   }
 
-  /** Agents may set 0 or the `minutes` of a named priority. Rejects with `Refused`. */
+  /** Agents may set 0 or the `minutes` of a named priority. Rejects with `Rejected`. */
   async setPriority(extraPriorityMinutes: number): Promise<void> {
     await this.host.request({ setPriority: { conversationId: this.id, extraPriorityMinutes } });
   }
 
-  /** Mails the public messages to `email`, by default to the visitor. Rejects with `Refused`. */
-  async mailTranscript(email = ""): Promise<void> {
-    await this.host.request({ mailTranscript: { conversationId: this.id, email } });
+  /** Mails the public messages to `email`, by default to the visitor. Rejects with `Rejected`. */
+  async emailTranscript(email = ""): Promise<void> {
+    await this.host.request({ emailTranscript: { conversationId: this.id, email } });
   }
 
-  /** Replaces all tags. Rejects with `Refused`. */
+  /** Replaces all tags. Rejects with `Rejected`. */
   async setTags(tags: string[]): Promise<void> {
     await this.host.request({ setTags: { conversationId: this.id, tags } });
   }

@@ -6,7 +6,7 @@ import type { TokenSource } from "./connection/chat-client-types.js";
 import type { ConnectionOptions, ConnectionState } from "./connection/connection-types.js";
 import { OutboxStore } from "./connection/outbox-store.js";
 import { ConversationSet } from "./conversation-set.js";
-import type { Refused } from "./errors.js";
+import type { Rejected } from "./errors.js";
 import { SignIn } from "./generated/methods.js";
 import type {
   AgentState,
@@ -38,7 +38,7 @@ export type AgentOptions = AgentLogin &
 /** A snapshot of an `Agent`. Each change creates a new object. */
 export interface AgentSnapshot extends ConnectionState {
   /** Why the client has stopped. */
-  readonly error?: Refused | undefined;
+  readonly error?: Rejected | undefined;
   readonly me?: Participant | undefined;
   /** Status and capacity. */
   readonly presence?: AgentState | undefined;
@@ -99,7 +99,7 @@ export class Agent extends Observable {
 
   /**
    * For bots: goes online, accepts every offer, and yields each chat that is assigned to this agent,
-   * also those of an earlier run. It ends after `close`, and throws `Refused` if the client stops.
+   * also those of an earlier run. It ends after `close`, and throws `Rejected` if the client stops.
    */
   async *chats(): AsyncGenerator<AgentChat, void> {
     const seen = new WeakSet<AgentChat | OfferPush>();
@@ -117,22 +117,22 @@ export class Agent extends Observable {
     }
   }
 
-  /** Sets the status, now and after each reconnect. Rejects with `Refused`. */
+  /** Sets the status, now and after each reconnect. Rejects with `Rejected`. */
   setStatus(status: AgentStatus, reason = ""): Promise<void> {
     return this.#requestOnEachConnection({ setStatus: { status, reason } });
   }
 
-  /** For supervisors: turns the updates of `state.board` on or off. Rejects with `Refused`. */
+  /** For supervisors: turns the updates of `state.board` on or off. Rejects with `Rejected`. */
   watchBoard(enabled = true): Promise<void> {
     return this.#requestOnEachConnection({ watchBoard: { enabled } });
   }
 
-  /** Turns the updates of `state.inboxChangedAt` on or off. Rejects with `Refused`. */
+  /** Turns the updates of `state.inboxChangedAt` on or off. Rejects with `Rejected`. */
   watchInbox(enabled = true): Promise<void> {
     return this.#requestOnEachConnection({ watchInbox: { enabled } });
   }
 
-  /** Rejects with `Refused` if the offer has ended. */
+  /** Rejects with `Rejected` if the offer has ended. */
   async accept({ conversationId, offerId }: OfferPush): Promise<AgentChat> {
     await this.request({ acceptOffer: { conversationId, offerId } }).finally(() =>
       this.#removeOffer(offerId),
@@ -140,7 +140,7 @@ export class Agent extends Observable {
     return this.#addChat(conversationId);
   }
 
-  /** Rejects with `Refused` if the offer has ended. */
+  /** Rejects with `Rejected` if the offer has ended. */
   async decline({ conversationId, offerId }: OfferPush, reason = ""): Promise<void> {
     this.#removeOffer(offerId);
     await this.request({ declineOffer: { conversationId, offerId, reason } });
@@ -159,7 +159,7 @@ export class Agent extends Observable {
   /**
    * Sends any request of chat.proto, such as `{ takeOver: { conversationId } }`, and resolves with
    * the reply. It waits for a connection, and repeats the request after a lost connection or a
-   * temporary error. Rejects with `Refused`.
+   * temporary error. Rejects with `Rejected`.
    */
   request(request: ClientRequest): Promise<ServerFrame> {
     return this.#set.request(request);

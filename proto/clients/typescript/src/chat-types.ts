@@ -1,6 +1,6 @@
 // The public types of a chat. This file contains no code.
 
-import type { Refused } from "./errors.js";
+import type { Rejected } from "./errors.js";
 import type {
   Answer,
   Ask,
@@ -37,7 +37,7 @@ export interface Message {
   /** `read` means that the other side has read an own message. `failed` needs `retry` or `discard`. */
   readonly status: "sending" | "stored" | "read" | "failed";
   /** Why the message failed. */
-  readonly error: Refused | undefined;
+  readonly error: Rejected | undefined;
 }
 
 /** A snapshot of a chat. Each change creates a new object. */
@@ -113,7 +113,7 @@ export interface Delivery {
   readonly id: string;
   /**
    * Resolves when the request is durable, with the `seq` of a message or else 0. Rejects with
-   * `Refused` when the server refuses it for good or it is discarded. It may be ignored.
+   * `Rejected` when the server refuses it for good or it is discarded. It may be ignored.
    */
   readonly stored: Promise<number>;
 }

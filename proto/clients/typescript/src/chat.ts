@@ -30,10 +30,10 @@ export class Chat extends Conversation {
 
   /**
    * Mails the messages to `email`, by default to the address that the visitor has left. Works at most
-   * 5 times, and only if `welcome.sendsMail` is true.
+   * 5 times, and only if `welcome.sendsEmail` is true.
    */
-  mailTranscript(email = ""): Delivery {
-    return this.deliver({ mailTranscript: { conversationId: this.id, email } });
+  emailTranscript(email = ""): Delivery {
+    return this.deliver({ emailTranscript: { conversationId: this.id, email } });
   }
 
   /** Tells the staff of a live chat which page the visitor has opened. A failure is ignored. */

@@ -5,7 +5,7 @@ import type { ChatClientHandlers, ChatClientOptions } from "./connection/chat-cl
 import { isMessageRequest } from "./connection/outbox.js";
 import { retryDelayMs } from "./connection/reconnect-policy.js";
 import type { Conversation, ConversationHost } from "./conversation.js";
-import { createCancellation, Refused } from "./errors.js";
+import { createCancellation, Rejected } from "./errors.js";
 import type { Participant, ServerFrame } from "./generated/schema.js";
 import { FileTransfer } from "./http/file-transfer.js";
 import { Observable } from "./observable.js";
@@ -22,7 +22,7 @@ export class ConversationSet<T extends Conversation>
   readonly client: ChatClient;
   readonly files: FileTransfer;
   me: Participant;
-  #stopError: Refused | undefined;
+  #stopError: Rejected | undefined;
 
   /** The owner's handlers run after the conversation has been updated. */
   constructor(
@@ -65,12 +65,12 @@ export class ConversationSet<T extends Conversation>
         owner.onPush?.(frame);
       },
       onOutboxChanged: (id) => find(id)?.update({}),
-      onRequestRefused: (entry, error) => {
+      onRequestRejected: (entry, error) => {
         const { id, conversationId, request } = entry;
         // A refused message stays visible, so that the person can send it again.
         const isKept = "start" in request || isMessageRequest(request);
         if (!isKept || !find(conversationId)) this.client.outbox.removeEntry(id, conversationId);
-        else owner.onRequestRefused?.(entry, error);
+        else owner.onRequestRejected?.(entry, error);
       },
     };
     this.client = new ChatClient({ ...options, handlers });
@@ -86,7 +86,7 @@ export class ConversationSet<T extends Conversation>
         if (connection === "online") return await this.client.sendRequest(request);
         await this.nextChange();
       } catch (error) {
-        if (!(error instanceof Refused)) continue;
+        if (!(error instanceof Rejected)) continue;
         if (!error.retryable || attempt === MAX_REQUEST_ATTEMPTS) throw error;
         await sleep(error.retryAfterMs + retryDelayMs(attempt++));
       }

@@ -4,8 +4,8 @@ import type { ErrorCode, FieldProblem, ServerError } from "./generated/schema.js
 import { parseDurationMs } from "./times.js";
 
 /** A request was not carried out. `message` is in English and meant for developers. */
-export class Refused extends Error {
-  override name = "Refused";
+export class Rejected extends Error {
+  override name = "Rejected";
   /** The kind of the error, such as `ERROR_CODE_NOT_FOUND`. */
   readonly code: ErrorCode | "ERROR_CODE_UNSPECIFIED";
   /** A stable word with more detail, such as `identity_expired`. It may be empty. */
@@ -25,7 +25,7 @@ export class Refused extends Error {
 }
 
 /** An HTTP call was refused or failed. */
-export class HttpError extends Refused {
+export class HttpError extends Rejected {
   override name = "HttpError";
   /** 0 when there was no readable answer. */
   readonly status: number;
@@ -54,6 +54,6 @@ export class ConnectionLostError extends Error {
 }
 
 /** The client itself has given a request up. */
-export function createCancellation(message: string): Refused {
-  return new Refused({ code: "ERROR_CODE_FAILED_PRECONDITION", reason: "cancelled", message });
+export function createCancellation(message: string): Rejected {
+  return new Rejected({ code: "ERROR_CODE_FAILED_PRECONDITION", reason: "cancelled", message });
 }

@@ -2,7 +2,7 @@
 
 import type { Chat } from "./chat.js";
 import type { ConnectionOptions, ConnectionState } from "./connection/connection-types.js";
-import type { Refused } from "./errors.js";
+import type { Rejected } from "./errors.js";
 import type { ConsentText, Participant, SignedCustomer, Welcome } from "./generated/schema.js";
 import type { StorageChoice } from "./storage.js";
 
@@ -77,10 +77,10 @@ export interface StartOptions {
 
 export interface Warning {
   /**
-   * `identity-refused`: the JWT was refused or could not be fetched. `storage`: the storage is full
+   * `identity-rejected`: the JWT was refused or could not be fetched. `storage`: the storage is full
    * or forbidden. `server`: the server has corrected a mistake, such as an unknown queue.
    */
-  readonly code: "identity-refused" | "storage" | "server";
+  readonly code: "identity-rejected" | "storage" | "server";
   /** For developers, in English. */
   readonly message: string;
 }
@@ -90,7 +90,7 @@ export interface FrontdeskEvents {
   /** A problem that does not stop the chat. Without a listener it goes to `console.warn`. */
   warning: Warning;
   /** The client has stopped and does not reconnect by itself. See `state.stopReason`. */
-  error: Refused;
+  error: Rejected;
   /** The person has logged out or changed, here or in another tab. Delete drafts and the like. */
   reset: undefined;
 }

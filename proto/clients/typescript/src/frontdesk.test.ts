@@ -1,7 +1,7 @@
 // Tests a visitor's chat through the public API.
 
 import { beforeEach, describe, expect, it, vi } from "vitest";
-import { hasOpenChat, Refused } from "./index.js";
+import { hasOpenChat, Rejected } from "./index.js";
 import { FakeSite, type FakeTab, settle, VISITOR } from "./testing/fake-site.js";
 
 const ALEX = { kind: "PARTICIPANT_KIND_AGENT", id: "alex" } as const;
@@ -40,7 +40,7 @@ describe("starting a chat", () => {
     await tab.accept();
     const error = { code: "ERROR_CODE_FAILED_PRECONDITION" } as const;
     tab.socket.replyToNext("start", { error });
-    expect(await outcome).toBeInstanceOf(Refused);
+    expect(await outcome).toBeInstanceOf(Rejected);
     await settle();
     expect(chat?.messages.map((message) => message.status)).toEqual(["failed", "sending"]);
     expect(tab.socket.hasFrame("send")).toBe(false);

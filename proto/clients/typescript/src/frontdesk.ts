@@ -5,7 +5,7 @@ import type { ChatClient } from "./connection/chat-client.js";
 import { OUTBOX_KEY, OutboxStore } from "./connection/outbox-store.js";
 import { ConversationSet } from "./conversation-set.js";
 import { CurrentChat } from "./current-chat.js";
-import { createCancellation, type Refused } from "./errors.js";
+import { createCancellation, type Rejected } from "./errors.js";
 import type {
   FrontdeskEvents,
   FrontdeskOptions,
@@ -77,7 +77,7 @@ export class Frontdesk extends Observable {
       onOtherPerson: () => this.#forgetPerson("reset"),
       onUnconfirmed: () => this.#suspend(),
       onVisitorChanged: (previous) => this.#handleVisitorChange(previous),
-      onIdentityProblem: (message) => this.#warn("identity-refused", message),
+      onIdentityProblem: (message) => this.#warn("identity-rejected", message),
     });
     this.#set = new ConversationSet(
       {
@@ -99,7 +99,7 @@ export class Frontdesk extends Observable {
         },
         onConversationState: (summary) => this.#handleSummary(summary),
         onConversationAccessLost: (id) => this.#current.drop(id),
-        onRequestRefused: (entry, error) => {
+        onRequestRejected: (entry, error) => {
           if (error.code === "ERROR_CODE_INVALID_ARGUMENT") this.#current.correctId(entry);
         },
       },
@@ -164,7 +164,7 @@ export class Frontdesk extends Observable {
 
   /**
    * Starts a chat and makes it the current one. `state.chat` has it at once, also without a network.
-   * Resolves when the server has stored it. Rejects with `Refused`; the first message has then
+   * Resolves when the server has stored it. Rejects with `Rejected`; the first message has then
    * failed, and `chat.retry` or `forgetChat` decides what happens next. It also rejects if the
    * client stops, such as for a wrong site key. The first message then waits for `connect`.
    */
@@ -201,7 +201,7 @@ export class Frontdesk extends Observable {
     await fetchAndRead(url, { method: "POST", headers }, (response) => response.text());
   }
 
-  /** The visitor's chats, newest first. It waits for a connection, and rejects with `Refused`. */
+  /** The visitor's chats, newest first. It waits for a connection, and rejects with `Rejected`. */
   async listChats(): Promise<ConversationState[]> {
     await this.#whenReady();
     this.#connect();
@@ -420,7 +420,7 @@ export class Frontdesk extends Observable {
 
   #emit<K extends keyof FrontdeskEvents>(name: K, value: FrontdeskEvents[K]): void {
     const listeners = [...this.#listeners].filter((entry) => entry[0] === name);
-    if (value && !listeners[0]) console.warn(`Frontdesk: ${(value as Warning | Refused).message}`);
+    if (value && !listeners[0]) console.warn(`Frontdesk: ${(value as Warning | Rejected).message}`);
     for (const [, listener] of listeners) queueMicrotask(() => listener(value as never));
   }
 }

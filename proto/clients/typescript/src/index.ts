@@ -8,7 +8,7 @@ export { Chat } from "./chat.js";
 export type * from "./chat-types.js";
 export type * from "./connection/connection-types.js";
 export type { Conversation } from "./conversation.js";
-export { HttpError, Refused } from "./errors.js";
+export { HttpError, Rejected } from "./errors.js";
 export { Frontdesk } from "./frontdesk.js";
 export type * from "./frontdesk-types.js";
 export type {

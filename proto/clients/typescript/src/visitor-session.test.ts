@@ -69,7 +69,7 @@ describe("a customer", () => {
     await leaveAdasChat();
     const tab = await site.openTab({ identity: () => Promise.reject(new Error("down")) });
     await tab.startChat("Anonymous");
-    expect([tab.texts, tab.warnings[0]?.code]).toEqual([["Anonymous"], "identity-refused"]);
+    expect([tab.texts, tab.warnings[0]?.code]).toEqual([["Anonymous"], "identity-rejected"]);
     expect(site.tokenRequests.at(-1)).toEqual({ siteKey: "pk" });
     expect(storedText()).not.toMatch(/Secret|ada/);
   });
@@ -112,7 +112,7 @@ describe("a customer", () => {
     jwt = BOB;
     await letTokenExpire(tab);
     expect([chat.state.phase, chat.messages, tab.texts]).toEqual(["gone", [], undefined]);
-    expect(await tab.accept()).toEqual({ token: "bob/2", clientProgram: expect.any(String) });
+    expect(await tab.accept()).toEqual({ token: "bob/2", clientName: expect.any(String) });
   });
 });
 
@@ -121,7 +121,7 @@ describe("a refused JWT", () => {
     const tab = await site.openTab({ identity: createJwt("ada", "forged") });
     expect((await tab.accept()).token).toBe("guest2/2");
     expect(tab.warnings).toEqual([
-      { code: "identity-refused", message: expect.stringContaining("identity_signature") },
+      { code: "identity-rejected", message: expect.stringContaining("identity_signature") },
     ]);
   });
 

@@ -1,7 +1,7 @@
 //! Fetches embeddings, and keeps those of the examples. A slow or failing model never stops a match:
 //! the letters then decide alone.
 
-use super::SiteMatchers;
+use super::SiteArticleMatchers;
 use crate::matcher::{EmbeddingClassifier, Matcher};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::models::{ModelCaller, ModelEndpoint};
@@ -62,7 +62,7 @@ impl EmbeddedQuestions {
     }
 }
 
-impl SiteMatchers {
+impl SiteArticleMatchers {
     /// `None` if the site has no such model, or the model does not answer in time.
     pub(super) async fn embed_questions(
         self: &Arc<Self>,

@@ -47,7 +47,7 @@ impl CachedSite {
     }
 }
 
-pub(crate) struct SiteMatchers {
+pub(crate) struct SiteArticleMatchers {
     pub(crate) desk: Arc<dyn Desk>,
     models: Models,
     sites: parking_lot::Mutex<LruCache<SiteId, CachedSite>>,
@@ -61,7 +61,7 @@ struct QuestionBatch {
     embedded: Option<EmbeddedQuestions>,
 }
 
-impl SiteMatchers {
+impl SiteArticleMatchers {
     pub(crate) fn new(desk: Arc<dyn Desk>, models: Models) -> Self {
         let sites = LruCache::new(MAX_CACHED_SITES).into();
         Self { desk, models, sites, fitting_turn: Arc::default() }

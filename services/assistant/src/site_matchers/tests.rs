@@ -13,7 +13,7 @@ use frontdesk_runtime::outbound::OutboundClient;
 struct MatchedShop {
     roles: FakeRoles,
     endpoint: ScriptedModel,
-    matchers: Arc<SiteMatchers>,
+    matchers: Arc<SiteArticleMatchers>,
 }
 
 impl MatchedShop {
@@ -21,7 +21,7 @@ impl MatchedShop {
         let roles = FakeRoles::new(Arc::new(SystemClock));
         let client = OutboundClient::new(NetworkRange::loopback_ranges(), None).unwrap();
         let matchers =
-            SiteMatchers::new(roles.desk.clone(), Models::new(roles.desk.clone(), client));
+            SiteArticleMatchers::new(roles.desk.clone(), Models::new(roles.desk.clone(), client));
         let shop =
             Self { roles, endpoint: ScriptedModel::start().await, matchers: matchers.into() };
         shop.change_examples(|examples| *examples = shop_examples());

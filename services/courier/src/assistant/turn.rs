@@ -1,7 +1,7 @@
 //! Composes one reply from the matcher, the public articles, a look-up and the chat model.
 
 use crate::CourierContext;
-use crate::cards::shopify::ShopifyShop;
+use crate::customer_cards::shopify::ShopifyShop;
 use crate::event_pages::read_events;
 use crate::signed_requests::{DeliveryError, WebhookSender, read_json_answer};
 use frontdesk_core::articles::{Article, ArticleText};
@@ -13,7 +13,7 @@ use frontdesk_core::conversation::{
     QuestionPart, is_only_hello,
 };
 use frontdesk_core::customer_cards::shopify::{ShopifyOrders, build_order_queries};
-use frontdesk_core::customers::ProvenIdentity;
+use frontdesk_core::customers::VerifiedCustomer;
 use frontdesk_core::help::article_url;
 use frontdesk_core::ids::{ArticleId, Seq};
 use frontdesk_core::principal::ParticipantKind;
@@ -69,10 +69,10 @@ pub(super) struct AssistantTurn<'t> {
 impl AssistantTurn<'_> {
     pub(super) async fn compose_reply(&self, turn: Seq) -> Result<AssistantReply, ApiError> {
         let Self { context, site, summary, .. } = *self;
-        let can_mail = site.mail.sends_mail() && summary.mail_address.is_some();
+        let can_email = site.email.sends_email() && summary.email_address.is_some();
         let is_in_messenger =
             site.channels.iter().any(|c| summary.channel.as_deref() == Some(&c.name));
-        if !summary.phase.is_live() && !can_mail && !is_in_messenger {
+        if !summary.phase.is_live() && !can_email && !is_in_messenger {
             return Ok(AssistantReply::HandOver);
         }
 
@@ -134,7 +134,7 @@ impl AssistantTurn<'_> {
         text: &ArticleText,
     ) -> Result<Option<String>, ApiError> {
         let has_look_up = !article.look_up_url.is_empty() && !text.look_up_template.is_empty();
-        let identity = ProvenIdentity::of_asker(self.summary, question.origin);
+        let identity = VerifiedCustomer::of_asker(self.summary, question.origin);
         if let Some(identity) = identity.filter(|_| has_look_up) {
             let values = self.look_up_values(article, text, identity).await.map_err(|error| {
                 tracing::warn!(
@@ -170,7 +170,7 @@ impl AssistantTurn<'_> {
         &self,
         article: &Article,
         text: &ArticleText,
-        identity: ProvenIdentity<'_>,
+        identity: VerifiedCustomer<'_>,
     ) -> Result<Value, DeliveryError> {
         let url = parse_webhook_url(&article.look_up_url)?;
         let of_server = self.site.webhooks.iter().filter(|webhook| {

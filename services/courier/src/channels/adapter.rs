@@ -29,7 +29,8 @@ pub(crate) trait Adapter: Send + Sync {
     }
 
     /// Checks the signature first. An item that cannot be read must not spoil the others.
-    fn receive(&self, channel: &ChannelSetup, request: &HookRequest) -> Result<Hook, HookRefusal>;
+    fn receive(&self, channel: &ChannelSetup, request: &HookRequest)
+    -> Result<Hook, HookRejection>;
 
     /// Returns the platform's id of the part, which may be empty.
     async fn send(&self, platform: &Platform, part: &OutgoingPart) -> PlatformResult<String>;
@@ -150,7 +151,7 @@ impl Hook {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum HookRefusal {
+pub(crate) enum HookRejection {
     /// Status 403.
     BadSignature,
     /// Status 400.

@@ -37,7 +37,7 @@ pub(super) enum ChannelEntry {
     /// With the time since which the channel is broken.
     Fault,
     LastReceived,
-    LastRefused,
+    LastRejected,
 }
 
 pub(super) struct Channel {
@@ -144,12 +144,12 @@ impl Channel {
     }
 
     /// Renews the token if it is due, or if it is the one that the platform has refused.
-    async fn load_token(&self, platform: &mut Platform, is_refused: bool) -> PlatformResult<()> {
+    async fn load_token(&self, platform: &mut Platform, is_rejected: bool) -> PlatformResult<()> {
         let _only_one = self.memory.token_renewal.lock().await;
         let (stored, renew_at) = self.read_entry(ChannelEntry::Token).await?;
-        let is_refused = is_refused && stored == platform.token;
+        let is_rejected = is_rejected && stored == platform.token;
         platform.token = stored;
-        if !is_refused && platform.now < renew_at {
+        if !is_rejected && platform.now < renew_at {
             return Ok(());
         }
 
@@ -160,7 +160,7 @@ impl Channel {
                 token.renew_after
             }
             // The previous token lasts a while longer.
-            Err(PlatformError::Later(..)) if !is_refused && !platform.token.is_empty() => {
+            Err(PlatformError::Later(..)) if !is_rejected && !platform.token.is_empty() => {
                 CHECK_WHILE_BROKEN
             }
             Err(error @ PlatformError::Later(..)) => return Err(error),
@@ -352,7 +352,7 @@ impl Channel {
             error,
             broken_since: to_time(broken_since),
             last_received_at: to_time(self.read_entry(ChannelEntry::LastReceived).await?.1),
-            last_refused_at: to_time(self.read_entry(ChannelEntry::LastRefused).await?.1),
+            last_rejected_at: to_time(self.read_entry(ChannelEntry::LastRejected).await?.1),
         })
     }
 }

@@ -28,12 +28,12 @@ pub(super) struct Downloads {
     pub(super) stored: StoredFiles,
     late: Vec<IncomingFile>,
     /// Lines for the text.
-    refusals: Vec<String>,
+    rejections: Vec<String>,
 }
 
 impl Downloads {
-    fn refuse_file(&mut self, name: &str, reason: &str) {
-        self.refusals.push(format!("[{}: {reason}]", clean_file_name(name)));
+    fn reject_file(&mut self, name: &str, reason: &str) {
+        self.rejections.push(format!("[{}: {reason}]", clean_file_name(name)));
     }
 
     pub(super) fn to_message(
@@ -43,7 +43,7 @@ impl Downloads {
         mut origin: MessageOrigin,
     ) -> ReceivedMessage {
         let late = self.late.iter().map(|file| format!("[{}]", clean_file_name(&file.name)));
-        let lines = [text.to_owned()].into_iter().chain(late).chain(self.refusals.clone());
+        let lines = [text.to_owned()].into_iter().chain(late).chain(self.rejections.clone());
         let mut text = Vec::from_iter(lines).join("\n");
         let attachments = self.stored.to_attachments();
         if text.trim().is_empty() && attachments.is_empty() {
@@ -51,8 +51,8 @@ impl Downloads {
         }
         if text.len() > MAX_TEXT_BYTES {
             origin.data.insert("omissions".into(), "text_shortened".into());
-        } else if !self.refusals.is_empty() {
-            origin.data.insert("omissions".into(), "files_refused".into());
+        } else if !self.rejections.is_empty() {
+            origin.data.insert("omissions".into(), "files_rejected".into());
         }
         if !self.late.is_empty() {
             origin
@@ -76,21 +76,21 @@ impl Channel {
         let intake = FileIntake { site, visitor, conversation, budgets, need: FileNeed::Required };
         let mut downloads = Downloads::default();
         if let Some(surplus) = files.get(MAX_ATTACHMENTS) {
-            downloads.refuse_file(&surplus.name, "a message has at most 10 files");
+            downloads.reject_file(&surplus.name, "a message has at most 10 files");
         }
 
         for file in files.iter().take(MAX_ATTACHMENTS) {
             let stored = match timeout_at(deadline, self.fetch_file(file)).await {
                 Ok(Ok(fetched)) => intake.store_files(&self.context, &[fetched]).await.ok(),
                 Ok(Err(PlatformError::Never(reason))) => {
-                    downloads.refuse_file(&file.name, &reason);
+                    downloads.reject_file(&file.name, &reason);
                     continue;
                 }
                 Ok(Err(_)) | Err(_) => None,
             };
             match stored {
-                Some(stored) if stored.has_refused_files => {
-                    downloads.refuse_file(&file.name, "the site does not accept the file")
+                Some(stored) if stored.has_rejected_files => {
+                    downloads.reject_file(&file.name, "the site does not accept the file")
                 }
                 Some(stored) => downloads.stored.records.extend(stored.records),
                 None => downloads.late.push(file.clone()),
@@ -156,7 +156,7 @@ impl Channel {
             }
 
             for file in std::mem::take(&mut downloads.late) {
-                downloads.refuse_file(&file.name, "the platform does not deliver the file");
+                downloads.reject_file(&file.name, "the platform does not deliver the file");
             }
 
             let mut origin = origin.clone();

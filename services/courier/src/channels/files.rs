@@ -45,7 +45,7 @@ pub(crate) enum FileNeed {
 #[derive(Default)]
 pub(crate) struct StoredFiles {
     pub(crate) records: Vec<AttachmentRecord>,
-    pub(crate) has_refused_files: bool,
+    pub(crate) has_rejected_files: bool,
 }
 
 impl StoredFiles {
@@ -90,7 +90,7 @@ impl FileIntake<'_> {
         files: &[NewFile],
     ) -> Result<StoredFiles, ApiError> {
         let Self { site, visitor, conversation, budgets, need } = *self;
-        let requester = Requester::of_mail(site.id.clone())
+        let requester = Requester::of_email(site.id.clone())
             .with_person(visitor.as_uuid())
             .with_conversation(conversation);
         let mut stored = StoredFiles::default();
@@ -100,7 +100,7 @@ impl FileIntake<'_> {
                 && site.privacy.accepts_file_name(&file.name)
                 && budgets.spend_budget(Resource::UploadBytes, &requester, 0).is_ok();
             if !is_accepted {
-                stored.has_refused_files = true;
+                stored.has_rejected_files = true;
                 continue;
             }
 
@@ -113,7 +113,7 @@ impl FileIntake<'_> {
                 Err(error) if error.is_retryable() && need == FileNeed::Required => {
                     return Err(error);
                 }
-                Err(_) => stored.has_refused_files = true,
+                Err(_) => stored.has_rejected_files = true,
             }
         }
         Ok(stored)

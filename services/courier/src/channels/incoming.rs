@@ -108,7 +108,7 @@ impl Channel {
         CustomerAddress {
             channel: self.config.name.clone(),
             address: sender.into(),
-            is_proven: true,
+            is_verified: true,
         }
     }
 
@@ -117,7 +117,7 @@ impl Channel {
     }
 
     pub(super) fn customer_requester(&self, address: &str) -> Requester {
-        Requester::of_mail(self.site.id.clone()).with_person(self.sender_id(address).as_uuid())
+        Requester::of_email(self.site.id.clone()).with_person(self.sender_id(address).as_uuid())
     }
 
     pub(super) async fn find_thread(&self, sender: &str) -> Result<Option<SenderThread>, ApiError> {
@@ -184,7 +184,7 @@ impl Channel {
             return Ok(());
         };
         let requester =
-            Requester::of_mail(self.site.id.clone()).with_person(thread.visitor.as_uuid());
+            Requester::of_email(self.site.id.clone()).with_person(thread.visitor.as_uuid());
         if self.context.budgets.spend_budget(Resource::ChannelMessages, &requester, 0).is_err() {
             return self.report_flood(thread.conversation).await;
         }

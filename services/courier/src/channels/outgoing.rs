@@ -162,9 +162,9 @@ impl Channel {
         let is_automatic_sms = history.limits.counts_sms_segments && !part.record.is_by_person;
         let requester = self.customer_requester(history.recipient());
         if is_automatic_sms
-            && let Err(refusal) = budgets.spend_budget(Resource::AutomaticSms, &requester, 0)
+            && let Err(rejection) = budgets.spend_budget(Resource::AutomaticSms, &requester, 0)
         {
-            let reason = refusal.to_string();
+            let reason = rejection.to_string();
             let failure = part.record.with_state(DeliveryState::Failed, "allowance_used", &reason);
             return self.record_delivery(id, &failure).await.map(|()| None);
         }

@@ -37,7 +37,7 @@ impl Platform {
     pub(crate) async fn call(&self, request: PlatformRequest) -> PlatformResult<PlatformAnswer> {
         let answer = self.exchange(&request, MAX_ANSWER_BYTES).await;
         let mut answer = answer.map_err(|error| match error {
-            OutboundError::RefusedAddress => PlatformError::Broken(error.to_string()),
+            OutboundError::RejectedAddress => PlatformError::Broken(error.to_string()),
             _ => PlatformError::Later(error.to_string(), None),
         })?;
         answer.json = serde_json::from_slice(&answer.body).unwrap_or_default();
@@ -54,7 +54,7 @@ impl Platform {
             let answer = self.exchange(&request, self.max_file_bytes).await;
             let mut answer = answer.map_err(|error| match error {
                 OutboundError::UnusableAnswer => PlatformError::Never(FILE_TOO_LARGE.into()),
-                OutboundError::RefusedAddress => {
+                OutboundError::RejectedAddress => {
                     PlatformError::Never("the address is not public".into())
                 }
                 _ => PlatformError::Later(error.to_string(), None),
@@ -84,7 +84,7 @@ impl Platform {
         max_bytes: usize,
     ) -> Result<PlatformAnswer, OutboundError> {
         let url = Url::parse(&request.url).ok().filter(|u| matches!(u.scheme(), "http" | "https"));
-        let url = url.ok_or(OutboundError::RefusedAddress)?;
+        let url = url.ok_or(OutboundError::RejectedAddress)?;
         let mut builder = self.client.start_request(request.method.clone(), url)?;
         for (name, value) in &request.headers {
             builder = builder.header(*name, value);

@@ -4,7 +4,7 @@ use super::channel::{Channel, ChannelEntry, UNREADABLE_SECRETS};
 use super::incoming::count_item;
 use super::outgoing::ChannelSubscriber;
 use super::removed::fail_waiting_answers;
-use super::{ChannelTemplate, HookAnswer, HookRefusal, HookRequest, TextLimit, links, settings};
+use super::{ChannelTemplate, HookAnswer, HookRejection, HookRequest, TextLimit, links, settings};
 use crate::follow::{FailureStreak, Subject, Subscriber};
 use crate::store::store_error_to_api_error;
 use crate::{CourierContext, CourierStartError};
@@ -152,12 +152,12 @@ impl Channels for ChannelEngine {
                 let answer = HookAnswer { has_signed_items: !hook.items.is_empty(), ..hook.answer };
                 channel.receive_items(hook.items, false).await.map(|()| answer)
             }
-            Err(HookRefusal::Malformed) => {
+            Err(HookRejection::Malformed) => {
                 Err(ApiError::InvalidArgument("the request is malformed".into()))
             }
-            Err(HookRefusal::BadSignature) => {
+            Err(HookRejection::BadSignature) => {
                 count_item("forged");
-                channel.note_time(ChannelEntry::LastRefused).await?;
+                channel.note_time(ChannelEntry::LastRejected).await?;
                 Err(ApiError::Forbidden("the signature is missing or wrong".into()))
             }
         }

@@ -2,7 +2,7 @@
 
 use super::conversations::visitor_origin;
 use super::{ChannelEngine, ChannelItem, IncomingMessage, links};
-use crate::mail::incoming::link_tests::build_context;
+use crate::email::incoming::link_tests::build_context;
 use frontdesk_core::channels::ChannelConfig;
 use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::AttachmentId;

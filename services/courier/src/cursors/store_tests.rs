@@ -13,7 +13,7 @@ use frontdesk_store::desk::DeskStoreError;
 frontdesk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
     subscriptions_keep_their_start_and_replays,
     new_heads_make_cursors_due,
-    outdated_cursor_update_is_refused,
+    outdated_cursor_update_is_rejected,
     failed_cursors_wait_until_they_are_resumed,
     cursors_of_removed_subscribers_and_erased_chats_go_away,
 );
@@ -167,7 +167,7 @@ async fn new_heads_make_cursors_due(desk: &mut TestStore) {
     }
 }
 
-async fn outdated_cursor_update_is_refused(desk: &mut TestStore) {
+async fn outdated_cursor_update_is_rejected(desk: &mut TestStore) {
     let table = CursorTable::create(desk).await;
     table.raise(&[(1, 9)], 10).await;
     let read = table.due(10).await.remove(0);

@@ -22,7 +22,7 @@ const MAX_WAITING_NOTICES: usize = 16_384;
 /// Each change of a live chat adds this much to a debt that time pays off. So a rush means more than
 /// 50 changes a second.
 const DEBT_PER_CHANGE: Duration = Duration::from_millis(20);
-const DEBT_OF_RUSH: Duration = Duration::from_secs(5);
+const DEBT_OF_SPIKE: Duration = Duration::from_secs(5);
 const MAX_DEBT: Duration = Duration::from_secs(8);
 /// In a rush, lists and search take all changes that a conversation has within this time together.
 const GATHERING_TIME: Duration = Duration::from_secs(2);
@@ -103,8 +103,8 @@ impl FollowedSite {
         lanes.filter(|lane| lane.profile.pace.is_background() == group.is_background).collect()
     }
 
-    pub(super) fn is_in_rush(&self) -> bool {
-        *self.debt_paid_at.lock() > Instant::now() + DEBT_OF_RUSH
+    pub(super) fn is_in_spike(&self) -> bool {
+        *self.debt_paid_at.lock() > Instant::now() + DEBT_OF_SPIKE
     }
 
     pub(super) fn queue_notices(&self, notices: &[HeadNotice]) {
@@ -121,7 +121,7 @@ impl FollowedSite {
         loop {
             group.new_notices.notified().await;
             let mut min_age = Duration::ZERO;
-            if group.is_background && self.is_in_rush() {
+            if group.is_background && self.is_in_spike() {
                 sleep(GATHERING_STEP).await;
                 min_age = GATHERING_TIME;
                 // Younger notices stay for the next step.
@@ -146,17 +146,17 @@ impl FollowedSite {
         notices: &[HeadNotice],
     ) -> Result<(), ApiError> {
         let now = self.context.clock.now();
-        let is_in_rush = self.is_in_rush();
+        let is_in_spike = self.is_in_spike();
         let mut heads = Vec::new();
-        for &HeadNotice { conversation, head, changes_summary, is_live, may_concern_mail } in
+        for &HeadNotice { conversation, head, changes_summary, is_live, may_concern_email } in
             notices
         {
             for lane in lanes {
                 let due_at = match lane.profile.pace {
                     Pace::Prompt => now,
                     _ if !changes_summary => continue,
-                    Pace::ForMail if !may_concern_mail => continue,
-                    Pace::ForSearch if is_in_rush && is_live && !may_concern_mail => {
+                    Pace::ForEmail if !may_concern_email => continue,
+                    Pace::ForSearch if is_in_spike && is_live && !may_concern_email => {
                         now + LIVE_SEARCH_DELAY
                     }
                     _ => now,

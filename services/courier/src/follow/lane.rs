@@ -30,7 +30,7 @@ const MAX_STARTED_CALLS: usize = 256;
 const PROMPT_PAUSE: Duration = Duration::from_millis(20);
 const LAZY_PAUSE: Duration = Duration::from_millis(150);
 /// In a rush, background lanes rest this long after a round: at most 850 conversations a second.
-const RUSH_PAUSE: Duration = Duration::from_millis(300);
+const SPIKE_PAUSE: Duration = Duration::from_millis(300);
 /// Another process may have started a replay.
 const MAX_SUBSCRIPTION_AGE: Duration = Duration::from_secs(2);
 /// Time that running calls get to finish when the lane stops.
@@ -137,7 +137,7 @@ impl Lane {
                 NextRound::AtTimer(timer) => (true, timer),
             };
             let pause = match handle.profile.pace {
-                pace if pace.is_background() && self.site.is_in_rush() => RUSH_PAUSE,
+                pace if pace.is_background() && self.site.is_in_spike() => SPIKE_PAUSE,
                 pace if is_idle && pace != Pace::Prompt => LAZY_PAUSE,
                 _ => PROMPT_PAUSE,
             };

@@ -63,7 +63,7 @@ pub(crate) enum Pace {
     /// Called at once when the summary changes, and otherwise with the next check.
     Lazy,
     /// Like `Lazy`, but only from the moment at which a conversation may concern mail.
-    ForMail,
+    ForEmail,
     /// Like `Lazy`, but a few seconds later in a rush.
     ForLists,
     /// Like `ForLists`. In a rush, a live chat without an address waits for `LIVE_SEARCH_DELAY`.

@@ -44,7 +44,7 @@ impl CourierBudgets {
     /// Each cause has its own budget, so that a flood keeps no other push from the agent.
     fn spend_push(&self, site: &SiteId, agent: AgentId, cause: &str) -> bool {
         let as_person = derive_visitor_id(&format!("{agent}/{cause}")).as_uuid();
-        let requester = Requester::of_mail(site.clone()).with_person(as_person);
+        let requester = Requester::of_email(site.clone()).with_person(as_person);
         self.spend_budget(Resource::Pushes, &requester, 1).is_ok()
     }
 }

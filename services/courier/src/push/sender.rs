@@ -7,7 +7,7 @@ use crate::follow::EventBatch;
 use crate::signed_requests::{DeliveryError, send_request};
 use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
-use frontdesk_core::email_address::MailAddress;
+use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{AgentId, SiteId, VisitorId};
 use frontdesk_core::push::{PushKey, PushRecipients, PushSubscription};
 use frontdesk_core::push_plan::{PUSH_LIFETIME, PlannedPush};
@@ -152,7 +152,7 @@ impl PushSubject {
         let now = self.context.clock.now();
         let context = PushKey::encryption_context(&push.site.id);
         let key_pair = self.context.store.decrypt_secret(&context, &push.key.encrypted_pair)?;
-        let sender_address = push.site.mail.sender_address.as_ref().map(MailAddress::as_str);
+        let sender_address = push.site.email.sender_address.as_ref().map(EmailAddress::as_str);
         let contact = choose_contact(sender_address, &self.context.settings.public_url);
         let invalid_key = |_| DeliveryError::Encoding("a key is invalid".into());
         let proof = vapid_authorization(&key_pair, &url, &contact, now).map_err(invalid_key)?;

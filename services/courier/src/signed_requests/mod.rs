@@ -31,7 +31,7 @@ pub(crate) enum DeliveryError {
     #[error("add a webhook for the server of the look-up, because its secret signs the request")]
     NoWebhookForLookUp,
     #[error("Shopify has refused the query: {0}")]
-    ShopifyRefusal(String),
+    ShopifyRejection(String),
     #[error("cannot reach the conversation")]
     ConversationUnavailable,
     #[error(transparent)]
@@ -48,7 +48,7 @@ impl DeliveryError {
         match self {
             Self::Outbound(error) => error.to_problem(),
             Self::Url(problem) => problem,
-            Self::ShopifyRefusal(code) if code == "ACCESS_DENIED" => {
+            Self::ShopifyRejection(code) if code == "ACCESS_DENIED" => {
                 problem::shopify_access_denied()
             }
             other => Problem::without_code(other),

@@ -64,7 +64,7 @@ impl Subscriber for VoiceSubject {
 }
 
 fn speaker_and_cost(batch: &EventBatch, file: &Attachment) -> (Requester, u64) {
-    let speaker = Requester::of_mail(batch.site.id.clone()).with_person(batch.summary.visitor.id);
+    let speaker = Requester::of_email(batch.site.id.clone()).with_person(batch.summary.visitor.id);
     (speaker, file.size.max(MIN_COUNTED_BYTES).into())
 }
 

@@ -9,7 +9,7 @@ use crate::signed_requests::{
 };
 use frontdesk_core::conversation::{Activity, ConversationSummary, Event, EventBody};
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::webhooks::mailing_list::is_agreement_proven;
+use frontdesk_core::webhooks::mailing_list::is_agreement_verified;
 use frontdesk_core::webhooks::{WebhookConfig, parse_webhook_url};
 use frontdesk_rpc::encode_hex;
 use frontdesk_runtime::outbound::OutboundError;
@@ -42,14 +42,14 @@ impl MailchimpAudience<'_> {
         cause: &Event,
     ) -> Result<(), DeliveryError> {
         let Some(agreement) = self.find_agreement(summary.id).await? else { return Ok(()) };
-        let is_proven = is_agreement_proven(summary, &agreement);
-        let outcome = match &summary.mail_address {
-            Some(address) => self.put_member(address.trim(), is_proven, cause).await,
+        let is_verified = is_agreement_verified(summary, &agreement);
+        let outcome = match &summary.email_address {
+            Some(address) => self.put_member(address.trim(), is_verified, cause).await,
             None => Ok("no_address"),
         };
         let state = match outcome {
             // The person has left or was erased, or the address looks false. No retry changes that.
-            Err(DeliveryError::Outbound(OutboundError::Status(400))) => "refused",
+            Err(DeliveryError::Outbound(OutboundError::Status(400))) => "rejected",
             outcome => outcome?,
         };
 
@@ -86,11 +86,11 @@ impl MailchimpAudience<'_> {
     async fn put_member(
         &self,
         address: &str,
-        is_proven: bool,
+        is_verified: bool,
         cause: &Event,
     ) -> Result<&'static str, DeliveryError> {
         let path = format!("/members/{}", encode_hex(&Md5::digest(address.to_lowercase())[..]));
-        let status = if is_proven { "subscribed" } else { "pending" };
+        let status = if is_verified { "subscribed" } else { "pending" };
         let member = json!({ "email_address": address, "status_if_new": status });
         // An audience may require fields that Frontdesk does not know.
         let request =
@@ -99,11 +99,11 @@ impl MailchimpAudience<'_> {
         let state = match member["status"].as_str().ok_or(OutboundError::UnusableAnswer)? {
             "subscribed" => "subscribed",
             "pending" => "pending",
-            _ => return Ok("refused"),
+            _ => return Ok("rejected"),
         };
         // A tag can start mails, so a stranger must not put one on a subscriber.
         if let EventBody::RuleFired(fired) = &cause.body
-            && (is_proven || state == "pending")
+            && (is_verified || state == "pending")
         {
             let tags = json!({ "tags": [{ "name": fired.rule, "status": "active" }] });
             let request = self.start_request(Method::POST, &format!("{path}/tags"))?;

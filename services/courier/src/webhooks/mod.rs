@@ -5,9 +5,10 @@ mod subscriber;
 #[cfg(test)]
 mod tests;
 
-use crate::cards::fetch_card;
 use crate::cursors::records::SkipExtent;
+use crate::customer_cards::fetch_card;
 use crate::follow::{Subject, Subscriber};
+use crate::signed_requests::DeliveryError;
 use crate::signed_requests::{WebhookRequest, WebhookSender};
 use crate::{CourierContext, CourierStartError};
 use async_trait::async_trait;
@@ -19,7 +20,6 @@ use frontdesk_proto::convert::{duration_to_proto, problem_to_cause};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, SiteConfig, WebhookBacklog, Webhooks};
 use mailchimp::MailchimpAudience;
-use crate::signed_requests::DeliveryError;
 use std::sync::Arc;
 use subscriber::{WebhookSubscriber, subscriber_name};
 use tokio::time::Instant;

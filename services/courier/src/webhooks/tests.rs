@@ -40,11 +40,11 @@ async fn answer_once(listener: &TcpListener, answer: &str) -> (String, BufReader
 }
 
 #[tokio::test]
-async fn private_addresses_are_refused_in_every_spelling() {
+async fn private_addresses_are_rejected_in_every_spelling() {
     let (_listener, port) = listen().await;
     for host in ["127.0.0.1", "localhost", "0x7f.1", "2130706433", "[::ffff:7f00:1]", "0.0.0.0"] {
         let result = send_test(&format!("http://{host}:{port}"), &["10.0.0.0/8"], None).await;
-        assert_eq!(result, Err(OutboundError::RefusedAddress.into()), "{host}");
+        assert_eq!(result, Err(OutboundError::RejectedAddress.into()), "{host}");
     }
 }
 
@@ -99,6 +99,6 @@ async fn configured_proxy_gets_the_request() {
     );
     assert_eq!((result, request_line.trim()), (Ok(()), "POST http://crm.invalid/hook HTTP/1.1"));
     let private = send_test("http://10.0.0.1", &[], Some(&proxy)).await;
-    assert_eq!(private, Err(OutboundError::RefusedAddress.into()));
+    assert_eq!(private, Err(OutboundError::RejectedAddress.into()));
     assert!(OutboundClient::new(Vec::new(), Some("socks5://a")).is_err());
 }

@@ -108,8 +108,8 @@ async fn one_of_concurrent_accounts_gets_email(desk: &mut TestStore) {
     let outcomes = join_all(rivals.iter().map(|rival| add_account(desk, rival))).await;
     let winners: Vec<usize> = (0..rivals.len()).filter(|n| outcomes[*n] == Ok(())).collect();
     assert_eq!(winners.len(), 1, "{outcomes:?}");
-    let refused_count = outcomes.iter().filter(|outcome| **outcome == Err(ACCOUNT_TAKEN)).count();
-    assert_eq!(refused_count, rivals.len() - 1, "{outcomes:?}");
+    let rejected_count = outcomes.iter().filter(|outcome| **outcome == Err(ACCOUNT_TAKEN)).count();
+    assert_eq!(rejected_count, rivals.len() - 1, "{outcomes:?}");
     assert_eq!(desk.list_accounts(&site_id("one")).await, Ok(vec![rivals[winners[0]].clone()]));
 }
 
@@ -343,6 +343,6 @@ async fn lost_answer_counts_as_success_only_if_the_account_was_added() {
     add_sites(&desk, &["one"]).await;
     let add = async |id, n| add_account(&desk, &sample_account("one", id, &format!("{n}@x"))).await;
     assert_eq!(proxy.lose_third_answer(async |n| add(n.into(), n).await).await, Ok(()));
-    let refused = proxy.lose_third_answer(async |n| add(9, n).await).await;
-    assert!(matches!(refused, Err(DeskStoreError::Unavailable(_))), "{refused:?}");
+    let rejected = proxy.lose_third_answer(async |n| add(9, n).await).await;
+    assert!(matches!(rejected, Err(DeskStoreError::Unavailable(_))), "{rejected:?}");
 }

@@ -63,7 +63,7 @@ impl ApiKeys {
         origin: &SignInTimeAndAddress,
     ) -> Result<ApiKeyWithAccount, ApiError> {
         let Some(found) = self.find_usable_api_key(sent).await? else {
-            metrics::count_sign_in(SignInOutcome::Refused);
+            metrics::count_sign_in(SignInOutcome::Rejected);
             return Err(unknown_key_error());
         };
         let method = SignInMethod::ApiKey(found.key.id);

@@ -16,7 +16,7 @@ frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     attachment_records_are_listed_and_removed,
     attachment_record_advances_only_from_expected_state,
     attachment_lists_depend_on_state,
-    refusal_leaves_a_file_to_the_sweep_unless_two_messages_name_it,
+    rejection_leaves_a_file_to_the_sweep_unless_two_messages_name_it,
 );
 
 pub(crate) fn sample_attachment_record(site: &str, n: u128) -> AttachmentRecord {
@@ -137,7 +137,7 @@ async fn attachment_record_advances_only_from_expected_state(desk: &mut TestStor
     assert_eq!(found, Ok(Some(in_state(Sent))));
 }
 
-async fn refusal_leaves_a_file_to_the_sweep_unless_two_messages_name_it(desk: &mut TestStore) {
+async fn rejection_leaves_a_file_to_the_sweep_unless_two_messages_name_it(desk: &mut TestStore) {
     add_sites(desk, &["one"]).await;
     let in_state = |state| AttachmentRecord { state, ..sample_attachment_record("one", 1) };
     desk.add_attachment_record(in_state(Uploaded)).await.unwrap();

@@ -119,7 +119,7 @@ pub(crate) fn sign_in_audit_entry(
 
 /// Why a sign-in was refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum SignInRefusalReason {
+pub(crate) enum SignInRejectionReason {
     /// Too many earlier failures.
     TooManyFailures,
     AccountDisabled,
@@ -129,7 +129,7 @@ pub(crate) enum SignInRefusalReason {
     BoundToOther,
 }
 
-impl SignInRefusalReason {
+impl SignInRejectionReason {
     pub(crate) fn as_str(self) -> &'static str {
         match self {
             Self::TooManyFailures => "throttled",
@@ -141,9 +141,9 @@ impl SignInRefusalReason {
 }
 
 /// The entry for a refused sign-in.
-pub(crate) fn refused_sign_in_audit_entry(
+pub(crate) fn rejected_sign_in_audit_entry(
     account: &AgentAccount,
-    reason: SignInRefusalReason,
+    reason: SignInRejectionReason,
     method: &SignInMethod,
     origin: &SignInTimeAndAddress,
 ) -> AuditEntry {
@@ -151,7 +151,7 @@ pub(crate) fn refused_sign_in_audit_entry(
     let mut details = method.audit_details();
     details["reason"] = json!(reason.as_str());
     details["email"] = json!(account.email);
-    account_change_audit_entry(account, AuditAction::REFUSED_SIGN_IN, author, details)
+    account_change_audit_entry(account, AuditAction::REJECTED_SIGN_IN, author, details)
 }
 
 /// The entry for an account that is created or changed at a sign-in through a provider.
@@ -282,8 +282,8 @@ mod tests {
         assert_eq!(details["changes"], json!(planned.change_lines));
 
         apply(text, Some(author_at(3))).await.unwrap();
-        let refused = apply("queues: []\n", Some(author_at(4))).await.unwrap();
-        assert_eq!(refused.problems.len(), 1);
+        let rejected = apply("queues: []\n", Some(author_at(4))).await.unwrap();
+        assert_eq!(rejected.problems.len(), 1);
         assert_eq!(log().await.len(), 1, "a document without changes is not recorded");
     }
 

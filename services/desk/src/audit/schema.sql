@@ -31,13 +31,13 @@ END;
 */
 
 /*postgres
-CREATE FUNCTION refuse_audit_change() RETURNS trigger LANGUAGE plpgsql AS $$
+CREATE FUNCTION reject_audit_change() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
     RAISE EXCEPTION 'audit log entries cannot be changed or removed';
 END $$;
 
 CREATE TRIGGER audit_entries_are_immutable BEFORE UPDATE OR DELETE OR TRUNCATE ON audit
-    FOR EACH STATEMENT EXECUTE FUNCTION refuse_audit_change();
+    FOR EACH STATEMENT EXECUTE FUNCTION reject_audit_change();
 
 -- The trigger must also run in sessions that apply replicated changes.
 ALTER TABLE audit ENABLE ALWAYS TRIGGER audit_entries_are_immutable;

@@ -15,7 +15,7 @@ frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     audit_entries_are_paged_newest_first,
     audit_entries_are_filtered_by_each_condition,
     all_audit_entry_fields_survive_crash,
-    audit_log_refuses_updates_and_deletions,
+    audit_log_rejects_updates_and_deletions,
 );
 
 pub(super) fn sample_audit_entry(site: &str, n: u128, at_ms: u64) -> AuditEntry {
@@ -145,29 +145,29 @@ async fn all_audit_entry_fields_survive_crash(desk: &mut TestStore) {
 }
 
 /// Adds two entries, and checks that these statements are refused even with direct access.
-async fn assert_log_refuses(desk: &TestStore, statements: &[&str]) {
+async fn assert_log_rejects(desk: &TestStore, statements: &[&str]) {
     add_sites(desk, &["one"]).await;
     let entries = [sample_audit_entry("one", 2, 2), sample_audit_entry("one", 1, 1)];
     for entry in &entries {
         assert_eq!(desk.add_audit_entry(entry.clone()).await, Ok(()));
     }
     for sql in statements {
-        let refusal = desk.execute_sql(sql).await.expect_err(sql);
-        assert!(refusal.contains("audit log entries cannot be changed"), "{sql}: {refusal}");
+        let rejection = desk.execute_sql(sql).await.expect_err(sql);
+        assert!(rejection.contains("audit log entries cannot be changed"), "{sql}: {rejection}");
     }
     assert_eq!(read_entries_of_site_one(desk).await, entries);
 }
 
-async fn audit_log_refuses_updates_and_deletions(desk: &mut TestStore) {
+async fn audit_log_rejects_updates_and_deletions(desk: &mut TestStore) {
     let update = "UPDATE audit SET details = '{}' WHERE at = 1";
-    assert_log_refuses(desk, &[update, "DELETE FROM audit", "DELETE FROM audit WHERE at = 2"])
+    assert_log_rejects(desk, &[update, "DELETE FROM audit", "DELETE FROM audit WHERE at = 2"])
         .await;
 }
 
 #[tokio::test]
-async fn sqlite_refuses_to_replace_entries() {
+async fn sqlite_rejects_to_replace_entries() {
     let desk = TestStore::on_sqlite(crate::DESK_SCHEMAS).await;
-    assert_log_refuses(&desk, &["REPLACE INTO audit SELECT * FROM audit"]).await;
+    assert_log_rejects(&desk, &["REPLACE INTO audit SELECT * FROM audit"]).await;
 }
 
 /// Follows the handbook: the protection is in force again after the removal.
@@ -176,7 +176,7 @@ async fn on_postgres_only_the_owner_of_the_table_can_remove_entries() {
     let desk = TestStore::on_postgres(crate::DESK_SCHEMAS).await;
     let as_replica = "SET session_replication_role = replica; DELETE FROM audit";
     let upsert = "INSERT INTO audit SELECT * FROM audit ON CONFLICT (id) DO UPDATE SET at = 9";
-    assert_log_refuses(&desk, &["TRUNCATE audit", as_replica, upsert]).await;
+    assert_log_rejects(&desk, &["TRUNCATE audit", as_replica, upsert]).await;
     assert_eq!(desk.execute_sql("TRUNCATE sites CASCADE").await, Ok(()), "the log outlives sites");
     let removal = "BEGIN; ALTER TABLE audit DISABLE TRIGGER audit_entries_are_immutable;
         DELETE FROM audit WHERE at < 2;

@@ -156,10 +156,10 @@ async fn create_customer_link(
     let site = call.desk.find_site_config(call.site()).await?.ok_or(NO_SITE)?;
     let code = call.courier.channels.create_customer_code(&site.id, id).await?;
     let page = site.origins.iter().cloned().map(String::from).find(|page| !page.contains('*'));
-    let address = site.mail.addresses.first().map(|incoming| &incoming.address);
+    let address = site.email.addresses.first().map(|incoming| &incoming.address);
     Ok(v1::CustomerLink {
         page_url: page.map(|page| format!("{page}/#frontdesk-link={code}")).unwrap_or_default(),
-        mail_url: address.map(|to| format!("mailto:{to}?subject={code}")).unwrap_or_default(),
+        email_url: address.map(|to| format!("mailto:{to}?subject={code}")).unwrap_or_default(),
         code,
     })
 }

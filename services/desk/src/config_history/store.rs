@@ -53,7 +53,7 @@ impl DeskStore {
             change_accounts_statement(&site.id, &change.changed_accounts),
             add_accounts_statement(&change.new_accounts),
         ];
-        if site.require_second_factor {
+        if site.require_two_factor {
             statements.push(end_password_only_sign_ins_statement(&site.id));
         }
 

@@ -53,8 +53,8 @@ async fn config_change_is_stored_whole_or_not_at_all(desk: &mut TestStore) {
 
     let conflict = DeskStoreError::VersionConflict { entity: "site", stored_version: 1 };
     assert_eq!(desk.commit_config_change(change(2, &new)).await, Err(conflict));
-    let refused = desk.commit_config_change(change(1, &sample_account("one", 2, "a@b"))).await;
-    assert!(matches!(refused, Err(DeskStoreError::Taken(_))), "{refused:?}");
+    let rejected = desk.commit_config_change(change(1, &sample_account("one", 2, "a@b"))).await;
+    assert!(matches!(rejected, Err(DeskStoreError::Taken(_))), "{rejected:?}");
     assert_eq!(desk.list_accounts(&one).await, Ok(vec![old]));
     assert_eq!(desk.find_config_version(&one, None).await, Ok(None));
 

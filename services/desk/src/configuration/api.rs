@@ -108,7 +108,7 @@ mod tests {
                         { email: bot@a.example, name: A, bot: true }";
         api.call(listing(accounts)).await.unwrap();
 
-        for (agent, is_refused) in [
+        for (agent, is_rejected) in [
             ("email: new@a.example", true),
             ("email: new@a.example, bot: true", true),
             ("email: off@a.example, disabled: false", true),
@@ -119,9 +119,9 @@ mod tests {
             ("email: agent@demo.example, disabled: true", false),
         ] {
             let request = listing(&format!("{{ name: A, {agent} }}"));
-            let refusal = api.call_with(request, |call| call.caller.is_bot = true).await.err();
-            let is_forbidden = refusal.map(|error| matches!(error, ApiError::Forbidden(_)));
-            assert_eq!(is_forbidden, is_refused.then_some(true), "{agent}");
+            let rejection = api.call_with(request, |call| call.caller.is_bot = true).await.err();
+            let is_forbidden = rejection.map(|error| matches!(error, ApiError::Forbidden(_)));
+            assert_eq!(is_forbidden, is_rejected.then_some(true), "{agent}");
         }
     }
 
@@ -145,11 +145,11 @@ mod tests {
             assert_eq!(answer.is_ok(), is_valid, "{header}");
         }
 
-        by_key("limit_agents_to_own_queues: true\nrequire_second_factor: true").await.unwrap();
+        by_key("limit_agents_to_own_queues: true\nrequire_two_factor: true").await.unwrap();
         for document in [
             "webhooks: [{ name: crm, url: 'https://b' }]",
             "limit_agents_to_own_queues: false",
-            "require_second_factor: false",
+            "require_two_factor: false",
             "webhooks: [{ name: erp, url: 'https://b' }]",
             "keep_card_numbers: true",
             "retention: { resolved: 1h }",

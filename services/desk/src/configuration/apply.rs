@@ -2,7 +2,7 @@
 //! all. The audit log gets its entry first.
 
 use super::change_lines::describe_changes;
-use super::checks::TakenMailAddresses;
+use super::checks::TakenEmailAddresses;
 use super::history::{self, CurrentConfig};
 use super::read_document::{CheckedDocument, DocumentBase, read_document};
 use super::{SiteDocuments, accounts_of_document, export};
@@ -54,7 +54,7 @@ impl SiteDocuments {
             let mut result = ApplySiteConfigResult { version, ..ApplySiteConfigResult::default() };
             let text = text.to_owned();
             let base = current.clone();
-            let taken_addresses = self.load_taken_mail_addresses(site).await?;
+            let taken_addresses = self.load_taken_email_addresses(site).await?;
             let planned = self.document_worker.run_in_turn(move || {
                 let checked = check_text(&text, options, &base, &taken_addresses);
                 checked.map(|checked| (plan_change(checked.document, &base), checked.kept_parts))
@@ -69,8 +69,8 @@ impl SiteDocuments {
 
             frontdesk_rpc::check_format_is_active(plan.site.needed_format())?;
             if options.is_by_api_key {
-                refuse_wider_access(&plan, &current.accounts)?;
-                refuse_new_readers(&plan.site, &current.site.value)?;
+                reject_wider_access(&plan, &current.accounts)?;
+                reject_new_readers(&plan.site, &current.site.value)?;
             }
             result.change_lines.clone_from(&plan.change_lines);
 
@@ -97,7 +97,7 @@ impl SiteDocuments {
     ) -> Result<Result<SiteConfig, Vec<SiteConfigProblem>>, DeskError> {
         let current = self.load_current_config(site, None).await?;
         let text = text.to_owned();
-        let taken = self.load_taken_mail_addresses(site).await?;
+        let taken = self.load_taken_email_addresses(site).await?;
         let check = move || {
             check_text(&text, options, &current, &taken).map(|checked| checked.document.site)
         };
@@ -106,12 +106,12 @@ impl SiteDocuments {
 
     /// Two sites that claim an address at the same moment may both get it. The courier then refuses
     /// new mail to it, and the next change of either site reports the conflict.
-    async fn load_taken_mail_addresses(
+    async fn load_taken_email_addresses(
         &self,
         site: &SiteId,
-    ) -> Result<TakenMailAddresses, DeskError> {
+    ) -> Result<TakenEmailAddresses, DeskError> {
         let sites = self.store.list_sites().await?;
-        Ok(TakenMailAddresses::of_other_sites(site, sites.iter().map(|stored| &stored.value)))
+        Ok(TakenEmailAddresses::of_other_sites(site, sites.iter().map(|stored| &stored.value)))
     }
 
     /// Returns `None` if another change came first.
@@ -161,9 +161,9 @@ impl SiteDocuments {
 }
 
 /// A key must never do more than its scopes say. A new bot is refused too, because it has a password.
-fn refuse_wider_access(plan: &PlannedChange, accounts: &[AgentAccount]) -> Result<(), ApiError> {
+fn reject_wider_access(plan: &PlannedChange, accounts: &[AgentAccount]) -> Result<(), ApiError> {
     let old_accounts: BTreeMap<_, _> = accounts.iter().map(|old| (&old.email, old)).collect();
-    let is_refused = |new: &&AgentAccount| {
+    let is_rejected = |new: &&AgentAccount| {
         old_accounts.get(&new.email).is_none_or(|old| {
             old.disabled && !new.disabled
                 || old.profile.bot && !new.profile.bot
@@ -173,7 +173,7 @@ fn refuse_wider_access(plan: &PlannedChange, accounts: &[AgentAccount]) -> Resul
                         != (old.role, old.disabled, old.profile.bot)
         })
     };
-    match plan.new_accounts.iter().chain(&plan.changed_accounts).find(is_refused) {
+    match plan.new_accounts.iter().chain(&plan.changed_accounts).find(is_rejected) {
         None => Ok(()),
         Some(AgentAccount { email, .. }) => Err(ApiError::Forbidden(format!(
             "an API key may not create, enable or promote an account, or remove an administrator: {email}"
@@ -183,7 +183,7 @@ fn refuse_wider_access(plan: &PlannedChange, accounts: &[AgentAccount]) -> Resul
 
 /// These settings would let a key read or erase conversations. A new webhook sends nothing until
 /// an administrator creates its secret.
-fn refuse_new_readers(new: &SiteConfig, old: &SiteConfig) -> Result<(), ApiError> {
+fn reject_new_readers(new: &SiteConfig, old: &SiteConfig) -> Result<(), ApiError> {
     let mut sending = old.webhooks.iter().filter(|hook| hook.has_secret_or_headers());
     let change = if sending.any(|hook| new.webhooks.iter().any(|w| w.id == hook.id && w != hook)) {
         "change a webhook that has a secret"
@@ -195,8 +195,8 @@ fn refuse_new_readers(new: &SiteConfig, old: &SiteConfig) -> Result<(), ApiError
         "turn on keep_card_numbers"
     } else if old.privacy.retention != new.privacy.retention {
         "change retention"
-    } else if old.require_second_factor && !new.require_second_factor {
-        "turn off require_second_factor"
+    } else if old.require_two_factor && !new.require_two_factor {
+        "turn off require_two_factor"
     } else {
         return Ok(());
     };
@@ -207,7 +207,7 @@ fn check_text(
     text: &str,
     options: ApplyOptions,
     current: &CurrentConfig,
-    taken_addresses: &TakenMailAddresses,
+    taken_addresses: &TakenEmailAddresses,
 ) -> Result<CheckedDocument, Vec<SiteConfigProblem>> {
     let base = DocumentBase {
         site: &current.site.value,

@@ -1,7 +1,7 @@
 //! The configuration with which a site begins. Stores nothing.
 
 use super::api::invalid_document_error;
-use super::checks::TakenMailAddresses;
+use super::checks::TakenEmailAddresses;
 use super::read_document::{DocumentBase, read_document};
 use super::{accounts_of_document, export};
 use crate::error::DeskError;
@@ -36,7 +36,7 @@ pub(crate) fn plan_new_site(
     let site = &new_site_config(administrator.site.clone())?;
     let accounts = std::slice::from_ref(&administrator);
     let exported = export::export_json(site, accounts)?;
-    let taken_addresses = &TakenMailAddresses::default();
+    let taken_addresses = &TakenEmailAddresses::default();
     let base = DocumentBase { site, accounts, kept_document: Some(&exported), taken_addresses };
     let document = read_document(text, &base, now).map_err(invalid_document_error)?.document;
     let (mut listed, colleagues) = accounts_of_document(&document, accounts, uuid::Uuid::now_v7);

@@ -2,7 +2,7 @@
 //! uses it. It must not change the configuration.
 
 use super::accounts_of_document;
-use super::checks::TakenMailAddresses;
+use super::checks::TakenEmailAddresses;
 use super::read_document::{DocumentBase, read_document};
 use crate::configuration::outcome::SiteConfigProblem;
 use frontdesk_core::ids::SiteId;
@@ -34,7 +34,7 @@ pub fn preview_config(
         site: &SiteConfig { id: site.clone(), ..SiteConfig::default() },
         accounts,
         kept_document: None,
-        taken_addresses: &TakenMailAddresses::default(),
+        taken_addresses: &TakenEmailAddresses::default(),
     };
     let document = read_document(text, &base, Timestamp::ZERO)?.document;
     let mut last_id = 0;

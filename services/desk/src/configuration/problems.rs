@@ -29,7 +29,7 @@ impl Problems {
 
     /// `field` is a path below the value that is being checked, or empty. A field keeps its first
     /// problem, because further ones mostly follow from it.
-    pub(super) fn refuse(&mut self, field: &str, reason: Problem) {
+    pub(super) fn reject(&mut self, field: &str, reason: Problem) {
         self.within(field, |problems| {
             let Self { path, found } = problems;
             if found.len() < MAX_PROBLEMS && found.iter().all(|(known, _)| known != path) {
@@ -38,9 +38,9 @@ impl Problems {
         });
     }
 
-    pub(super) fn refuse_if(&mut self, is_wrong: bool, field: &str, reason: Problem) {
+    pub(super) fn reject_if(&mut self, is_wrong: bool, field: &str, reason: Problem) {
         if is_wrong {
-            self.refuse(field, reason);
+            self.reject(field, reason);
         }
     }
 

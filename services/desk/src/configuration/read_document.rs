@@ -1,6 +1,6 @@
 //! Turns the text of a document into the configuration that it would produce. Changes nothing.
 
-use super::checks::{TakenMailAddresses, check_across_fields};
+use super::checks::{TakenEmailAddresses, check_across_fields};
 use super::document_tree::{DocumentNode, PositionedTree, escape_json_for_yaml};
 use super::problems::{Problems, problem_at};
 use super::{merge, schema_check};
@@ -22,7 +22,7 @@ pub(super) struct DocumentBase<'b> {
     pub(super) accounts: &'b [AgentAccount],
     /// The export of `site`, if the parts that the document leaves out stay.
     pub(super) kept_document: Option<&'b str>,
-    pub(super) taken_addresses: &'b TakenMailAddresses,
+    pub(super) taken_addresses: &'b TakenEmailAddresses,
 }
 
 pub(super) struct CheckedDocument {
@@ -58,7 +58,7 @@ pub(super) fn read_document(
                 }
             }
             Err(error) if problems.count() == 0 => {
-                problems.refuse("", Problem::without_code(error))
+                problems.reject("", Problem::without_code(error))
             }
             Err(_) => {}
         }

@@ -38,7 +38,7 @@ impl SchemaChecker<'_> {
         name: &str,
     ) {
         let Some(schema) = select_variant(schema, &node.value) else {
-            return problems.refuse("", unknown_variant(schema, name));
+            return problems.reject("", unknown_variant(schema, name));
         };
         self.convert_to_type(node, schema);
 
@@ -51,13 +51,13 @@ impl SchemaChecker<'_> {
                 let least = &schema["minimum"];
                 let most = &schema["maximum"];
                 if !(least.as_f64()..=most.as_f64().or(Some(f64::MAX))).contains(&number.as_f64()) {
-                    problems.refuse("", problem::out_of_range(name, number, least, most));
+                    problems.reject("", problem::out_of_range(name, number, least, most));
                 }
             }
             (DocumentTree::Scalar(Value::String(text)), "string") => {
-                check_text(text, schema, name).unwrap_or_else(|reason| problems.refuse("", reason));
+                check_text(text, schema, name).unwrap_or_else(|reason| problems.reject("", reason));
             }
-            (_, wanted) => problems.refuse("", wrong_type(name, wanted)),
+            (_, wanted) => problems.reject("", wrong_type(name, wanted)),
         }
 
         if problems.count() == count && self.is_bounded {
@@ -106,7 +106,7 @@ impl SchemaChecker<'_> {
     ) {
         let bounds = [&schema["minItems"], &schema["maxItems"]];
         if let Err(reason) = self.check_count(items.len(), bounds, name) {
-            return problems.refuse("", reason);
+            return problems.reject("", reason);
         }
 
         let key = schema["items"]["x-key"].as_str();
@@ -121,7 +121,7 @@ impl SchemaChecker<'_> {
                 if let Some(Value::String(text)) = identity.map(|node| node.value.to_value())
                     && !seen.insert(text.clone())
                 {
-                    problems.refuse(key.unwrap_or_default(), problem::listed_twice(text));
+                    problems.reject(key.unwrap_or_default(), problem::listed_twice(text));
                 }
             });
         }
@@ -136,7 +136,7 @@ impl SchemaChecker<'_> {
     ) {
         let bounds = [&schema["minProperties"], &schema["maxProperties"]];
         if let Err(reason) = self.check_count(fields.len(), bounds, name) {
-            return problems.refuse("", reason);
+            return problems.reject("", reason);
         }
 
         // Without quotes, YAML reads `#7a1fa2` as a comment. That must not pass as "no colour".
@@ -149,18 +149,18 @@ impl SchemaChecker<'_> {
             let shown_key = shorten_line(key, MAX_QUOTED_BYTES);
             problems.within(key, |problems| match find_field_schema(schema, key, &shown_key) {
                 Ok(schema) => self.check_node(problems, field, schema, &shown_key),
-                Err(reason) => problems.refuse("", reason),
+                Err(reason) => problems.reject("", reason),
             });
         }
 
         let is_given = |name: &str| fields.iter().any(|(key, _)| key == name);
         for missing in texts_in(&schema["required"]).filter(|name| !is_given(name)) {
-            problems.refuse(missing, problem::missing_field(missing));
+            problems.reject(missing, problem::missing_field(missing));
         }
 
         for (key, needed) in schema["dependencies"].as_object().into_iter().flatten() {
             if let Some(missing) = texts_in(needed).find(|name| is_given(key) && !is_given(name)) {
-                problems.refuse(key, Problem::without_code(format!("{key} needs {missing}")));
+                problems.reject(key, Problem::without_code(format!("{key} needs {missing}")));
             }
         }
     }
@@ -266,7 +266,7 @@ fn check_format(problems: &mut Problems, tree: &mut DocumentTree, schema: &Value
         Err(reason) => {
             // The problems of a named item begin with its name anyway.
             let is_named = schema.get("x-key").is_some();
-            problems.refuse(
+            problems.reject(
                 "",
                 if is_named { reason } else { reason.with_prefix(&format!("{name}: ")) },
             );

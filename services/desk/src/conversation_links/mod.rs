@@ -37,10 +37,10 @@ pub(crate) async fn store_conversation_link(
     desk: &DeskState,
     site: &SiteId,
     conversation: ConversationId,
-    mail_address: &str,
+    email_address: &str,
     now: Timestamp,
 ) -> Result<String, DeskError> {
-    let secret = build_link_secret(&random_characters(RANDOM_CHARACTERS), mail_address);
+    let secret = build_link_secret(&random_characters(RANDOM_CHARACTERS), email_address);
     let expires_at = now + CONVERSATION_LINK_LIFETIME;
     let link = ConversationLink { site: site.clone(), conversation, expires_at };
     desk.store.add_conversation_link(Sha256::digest(&secret).into(), link, now).await?;

@@ -5,18 +5,18 @@
 mod tests;
 
 use crate::api::{Call, Handlers, parse_optional};
-use crate::customers::{find_or_create_customer, find_queue_limit, refuse_hidden_customer};
+use crate::customers::{find_or_create_customer, find_queue_limit, reject_hidden_customer};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::conversation::{
     Command, ContactDetails, EMAIL_ATTRIBUTE, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
     SUBJECT_ATTRIBUTE, SenderCheck, SignedCustomer, StaffOpening, StartRequest,
 };
-use frontdesk_core::email_address::MailAddress;
+use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
 use frontdesk_core::queue_routes::{VisitContext, choose_route};
-use frontdesk_core::visitor_ids::mail_visitor_id;
+use frontdesk_core::visitor_ids::email_visitor_id;
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1::{self, CreateConversationRequest, FirstMessageKind};
 use frontdesk_rpc::{ApiError, CommandEnvelope, SiteConfig};
@@ -92,11 +92,11 @@ async fn start_conversation(
 ) -> Result<(), DeskError> {
     let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
     let mut start = build_start_request(call, &site, request)?;
-    if request.kind() == FirstMessageKind::Mail {
-        if !site.mail.sends_mail() {
-            return Err(cannot_reach("the site sends no mail; set mail.sender_address"));
+    if request.kind() == FirstMessageKind::Email {
+        if !site.email.sends_email() {
+            return Err(cannot_reach("the site sends no mail; set email.sender_address"));
         }
-        if !call.courier.outgoing_mail.has_mail_transport().await? {
+        if !call.courier.outgoing_email.has_email_transport().await? {
             return Err(cannot_reach("there is no mail server; set courier.smtp_url"));
         }
     }
@@ -142,19 +142,19 @@ async fn choose_visitor(
     call: &Call,
     request: &CreateConversationRequest,
 ) -> Result<NewVisitor, DeskError> {
-    use FirstMessageKind::{Form, Mail, Widget};
+    use FirstMessageKind::{Email, Form, Widget};
     let kind = request.kind();
     let mut reference = request.customer.clone().unwrap_or_default();
-    let address = parse_optional::<MailAddress>("customer.email", reference.email.trim())?;
+    let address = parse_optional::<EmailAddress>("customer.email", reference.email.trim())?;
     if reference.customer_id.is_empty() && reference.external_id.is_empty() && kind != Widget {
         let address = address
             .ok_or_else(|| ApiError::invalid_field("customer", "needs an id or an address"))?;
         let id = match kind {
-            Mail => mail_visitor_id(call.site(), address.as_str()),
+            Email => email_visitor_id(call.site(), address.as_str()),
             _ => VisitorId::from_uuid(derive_id(call, request, "visitor")),
         };
-        if kind == Mail {
-            refuse_hidden_customer(call, id).await?;
+        if kind == Email {
+            reject_hidden_customer(call, id).await?;
         }
         let address = Some(address.as_str().into());
         return Ok(NewVisitor { id, name: reference.name, address, signed_in: None });
@@ -176,7 +176,7 @@ async fn choose_visitor(
         }
         (Widget, None) => Err(cannot_reach("the customer has no external id, so cannot sign in")),
         (Form, Some((id, signed))) => Ok(NewVisitor { id, name, address, signed_in: Some(signed) }),
-        (Mail, _) if address.is_none() => Err(cannot_reach("the customer has no e-mail address")),
+        (Email, _) if address.is_none() => Err(cannot_reach("the customer has no e-mail address")),
         _ => Ok(NewVisitor { id: found.visitor, name, address, signed_in: None }),
     }
 }
@@ -193,7 +193,7 @@ fn build_start_request(
     let CreateConversationRequest { subject, text, language, .. } = request;
     let channel = match request.kind() {
         FirstMessageKind::Form => "form",
-        FirstMessageKind::Mail => "email",
+        FirstMessageKind::Email => "email",
         FirstMessageKind::Widget => "web",
         FirstMessageKind::Unspecified => return Err(ApiError::invalid_field("kind", "is missing")),
     };

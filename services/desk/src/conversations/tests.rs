@@ -19,8 +19,8 @@ async fn address_of_a_form_is_only_claimed() {
         form.customer.as_mut().unwrap().external_id = external_id.into();
         let visitor = api.call(form).await.unwrap().visitor.unwrap().id.parse().unwrap();
         let record = api.desk.store.find_customer(&site, visitor).await.unwrap().unwrap();
-        assert!(!record.addresses[0].is_proven);
-        assert!(!record.visitors.contains(&mail_visitor_id(&site, "ada@x.example")));
+        assert!(!record.addresses[0].is_verified);
+        assert!(!record.visitors.contains(&email_visitor_id(&site, "ada@x.example")));
     }
 }
 
@@ -36,10 +36,10 @@ async fn huge_attributes_never_reach_a_shard() {
 #[tokio::test]
 async fn writing_first_names_what_is_missing() {
     let api = TestApi::start().await;
-    let document = "mail: {}".into();
+    let document = "email: {}".into();
     api.call(v1::ApplyConfigurationRequest { document, ..Default::default() }).await.unwrap();
     for (kind, missing) in
-        [(FirstMessageKind::Mail, "mail."), (FirstMessageKind::Widget, "external id")]
+        [(FirstMessageKind::Email, "email."), (FirstMessageKind::Widget, "external id")]
     {
         let error = api.call(first_message(kind)).await.unwrap_err().to_string();
         assert!(error.contains(missing), "{error}");
@@ -53,7 +53,7 @@ async fn writing_first_neither_merges_customers_nor_shows_hidden_ones() {
     let mut first = first_message(FirstMessageKind::Widget);
     first.customer.as_mut().unwrap().external_id = "eve".into();
     api.call_with(first.clone(), |call| call.caller.is_bot = true).await.unwrap();
-    let ada = mail_visitor_id(&site, "ada@x.example");
+    let ada = email_visitor_id(&site, "ada@x.example");
     assert!(api.desk.store.find_customer(&site, ada).await.unwrap().is_none());
 
     let alex = limit_agent_to_sales(&api).await;
@@ -76,8 +76,8 @@ async fn limited_agent_neither_names_nor_finds_hidden_customers() {
     let alex = limit_agent_to_sales(&api).await;
     for id in ["7", "8"] {
         let create = v1::CreateCustomerRequest { external_id: id.into(), ..Default::default() };
-        let refusal = api.call_with(create.clone(), |call| call.caller = alex.clone()).await;
-        assert!(matches!(refusal, Err(ApiError::Forbidden(_))), "{refusal:?}");
+        let rejection = api.call_with(create.clone(), |call| call.caller = alex.clone()).await;
+        assert!(matches!(rejection, Err(ApiError::Forbidden(_))), "{rejection:?}");
         let customer_id = format!("external_id={id}");
         let external_id = Some(String::new());
         let mut upsert =

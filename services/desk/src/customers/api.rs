@@ -164,7 +164,7 @@ async fn try_edits(
     apply_edits(site, &mut record, request)?;
 
     // Cards would show the orders of any person whom the agent names.
-    if !record.proven_visitors(site).is_subset(&old.proven_visitors(site))
+    if !record.verified_visitors(site).is_subset(&old.verified_visitors(site))
         && find_queue_limit(call).await?.is_some()
     {
         let reason = "only an agent of all queues may set an external id or a proven address";
@@ -178,7 +178,7 @@ async fn try_edits(
     }
 
     // A mistyped address or id must become free for its real owner.
-    for removed in &old.proven_visitors(site) - &record.proven_visitors(site) {
+    for removed in &old.verified_visitors(site) - &record.verified_visitors(site) {
         if list_latest_conversations(&*call.sessions, site, removed, 1).await?.is_empty() {
             record.visitors.remove(&removed);
         }

@@ -2,7 +2,7 @@
 
 use frontdesk_core::conversation::MAX_CHANNEL_BYTES;
 use frontdesk_core::customers::{CustomerAddress, CustomerAttribute, CustomerEdit, CustomerRecord};
-use frontdesk_core::email_address::MailAddress;
+use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1::{self, customer_attribute::Value};
@@ -51,12 +51,12 @@ pub(super) fn apply_edits(
         })?;
         record.attributes.insert(key.clone(), value);
     }
-    record.visitors.extend(record.proven_visitors(site));
+    record.visitors.extend(record.verified_visitors(site));
     Ok(())
 }
 
 fn address_from_proto(given: &v1::CustomerAddress) -> CustomerAddress {
-    let email = CustomerAddress::email(&given.address, given.proven);
+    let email = CustomerAddress::email(&given.address, given.verified);
     if given.channel.is_empty() || given.channel == email.channel {
         return email;
     }
@@ -68,7 +68,7 @@ fn check_address(added: &CustomerAddress) -> Result<(), ApiError> {
     let is_of_name = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
     let problem = if channel.len() > MAX_CHANNEL_BYTES || !channel.bytes().all(is_of_name) {
         "needs channels of 1 to 32 characters of a-z, 0-9 and -"
-    } else if added.is_email() && address.parse::<MailAddress>().is_err() {
+    } else if added.is_email() && address.parse::<EmailAddress>().is_err() {
         "needs e-mail addresses such as name@example.com"
     } else if address.is_empty() || address.contains(char::is_control) {
         "needs one line of text for each address"

@@ -11,10 +11,10 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::conversation::{ConversationSummary, SignedCustomer};
 use frontdesk_core::customers::{CustomerAddress, CustomerFacts, CustomerRecord};
-use frontdesk_core::email_address::MailAddress;
+use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{AgentId, QueueId, SiteId, VisitorId};
 use frontdesk_core::site::queue_limit::ReadableQueues;
-use frontdesk_core::visitor_ids::{customer_visitor_id, mail_visitor_id};
+use frontdesk_core::visitor_ids::{customer_visitor_id, email_visitor_id};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, ConversationFilter, Sessions};
 use frontdesk_store::desk::{DeskDatabase, FeatureTables, as_list, empty_customer_record};
@@ -47,7 +47,7 @@ pub(crate) struct ReferencedCustomer {
 pub(crate) fn parse_customer_id(site: &SiteId, text: &str) -> Result<VisitorId, ApiError> {
     let value_of = |prefix| text.strip_prefix(prefix).filter(|value: &&str| !value.is_empty());
     let signed_in = value_of(EXTERNAL_ID_PREFIX).map(|id| customer_visitor_id(site, id));
-    let sender = value_of("email=").map(|address| mail_visitor_id(site, address));
+    let sender = value_of("email=").map(|address| email_visitor_id(site, address));
     signed_in.or(sender).or(text.parse().ok()).ok_or_else(|| {
         ApiError::invalid_field("customer_id", "must be a UUID, external_id=ID or email=ADDRESS")
     })
@@ -155,7 +155,7 @@ pub(crate) async fn visitors_of_customer(
 }
 
 /// A new conversation would show the customer's record to its author.
-pub(crate) async fn refuse_hidden_customer(call: &Call, id: VisitorId) -> Result<(), DeskError> {
+pub(crate) async fn reject_hidden_customer(call: &Call, id: VisitorId) -> Result<(), DeskError> {
     match call.desk.store.find_customer(call.site(), id).await? {
         Some(record) if !may_see_customer(call, &record).await? => {
             Err(DeskError::Forbidden("the customer has no conversation in your queues".into()))
@@ -184,7 +184,7 @@ pub(crate) async fn read_customer_reference(
 ) -> Result<CustomerFacts, DeskError> {
     let site = call.site();
     let at = call.author.at;
-    let address: Option<MailAddress> =
+    let address: Option<EmailAddress> =
         crate::api::parse_optional("customer.email", reference.email.trim())?;
     let (visitor, external_id) = if !reference.customer_id.is_empty() {
         load_visible_customer(call, &reference.customer_id).await?;
@@ -194,12 +194,12 @@ pub(crate) async fn read_customer_reference(
     } else {
         let missing =
             ApiError::invalid_field("customer", "needs an id, an external id or an email");
-        (mail_visitor_id(site, address.as_ref().ok_or(missing)?.as_str()), String::new())
+        (email_visitor_id(site, address.as_ref().ok_or(missing)?.as_str()), String::new())
     };
 
     // A mistyped recipient must not merge two customers.
-    let is_proven = reference.customer_id.is_empty() && (external_id.is_empty() || may_vouch);
-    let given = address.map(|address| CustomerAddress::email(address.as_str(), is_proven));
+    let is_verified = reference.customer_id.is_empty() && (external_id.is_empty() || may_vouch);
+    let given = address.map(|address| CustomerAddress::email(address.as_str(), is_verified));
     let name = reference.name.trim().to_owned();
     let addresses = Vec::from_iter(given);
     let facts =
@@ -223,16 +223,16 @@ pub(crate) async fn store_referenced_customer(
 
     let mut email = given.or_else(|| record.addresses.iter().find(|a| a.is_email()).cloned());
     if let Some(email) = &mut email {
-        email.is_proven = record.visitors.contains(&email.visitor_id(site));
+        email.is_verified = record.visitors.contains(&email.visitor_id(site));
     }
-    let proven = email.as_ref().filter(|email| email.is_proven);
+    let verified = email.as_ref().filter(|email| email.is_verified);
     let signed_in = Some(record.external_id.as_str()).filter(|id| !id.is_empty()).map(|id| {
         let name = record.name.as_str().into();
-        let email = proven.map_or("", |p| &p.address).into();
+        let email = verified.map_or("", |p| &p.address).into();
         let signed = SignedCustomer { id: id.into(), name, email, ..SignedCustomer::default() };
         (customer_visitor_id(site, id), Arc::new(signed))
     });
-    let sender = proven.map(|email| email.visitor_id(site));
+    let sender = verified.map(|email| email.visitor_id(site));
     let visitor = sender.or(signed_in.as_ref().map(|(id, _)| *id)).unwrap_or(visitor);
     Ok(ReferencedCustomer { record, visitor, email, signed_in })
 }

@@ -14,9 +14,9 @@ const ADA: &str = "ada@shop.example";
 
 frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; only_proof_joins_records);
 
-fn facts_with_address(visitor: VisitorId, name: &str, is_proven: bool) -> CustomerFacts {
+fn facts_with_address(visitor: VisitorId, name: &str, is_verified: bool) -> CustomerFacts {
     let name = name.into();
-    let addresses = vec![CustomerAddress::email(ADA, is_proven)];
+    let addresses = vec![CustomerAddress::email(ADA, is_verified)];
     let conversation = Some(ConversationId::from_uuid(visitor.as_uuid()));
     let nothing = CustomerFacts::nothing_about(visitor, Timestamp::ZERO);
     CustomerFacts { name, addresses, conversation, ..nothing }
@@ -31,7 +31,7 @@ async fn only_proof_joins_records(desk: &mut TestStore) {
         external_id: id.into(),
         ..facts_with_address(customer_visitor_id(&site, id), "Ada Núñez", true)
     };
-    let sender = facts_with_address(mail_visitor_id(&site, ADA), "", true);
+    let sender = facts_with_address(email_visitor_id(&site, ADA), "", true);
     let claim = facts_with_address(VisitorId::from_uuid(Uuid::now_v7()), "", false);
     let (eve, ..) = tokio::join!(learn(claim), learn(sender.clone()), learn(signed_in("7")));
     let eve = eve.unwrap();
@@ -40,7 +40,7 @@ async fn only_proof_joins_records(desk: &mut TestStore) {
         (&*ada.external_id, ada.display_name(), eve.display_name()),
         ("7", "Ada Núñez", ADA)
     );
-    assert!(!learn(signed_in("8")).await.unwrap().addresses[0].is_proven);
+    assert!(!learn(signed_in("8")).await.unwrap().addresses[0].is_verified);
 
     for (query, count) in [("", 3), (ADA, 3), ("nu AD", 2), ("ada 7", 1), ("7 8", 0), ("?", 0)] {
         let find =
@@ -70,8 +70,8 @@ async fn update_changes_only_its_fields_and_outlasts_a_replay() {
         let facts = facts_with_address(visitor, "Typed", true);
         api.desk.store.learn_customer_facts(&site, &facts).await.unwrap()
     };
-    learn(mail_visitor_id(&site, ADA)).await;
-    let address = json!([{ "address": "Ada@shop.example", "proven": true }]);
+    learn(email_visitor_id(&site, ADA)).await;
+    let address = json!([{ "address": "Ada@shop.example", "verified": true }]);
     let attributes = json!({ "orders": { "number": 0 }, "plan": { "text": "gold" } });
     let fields = json!({ "addAddresses": address, "attributes": attributes, "phone": "110" });
     assert_eq!(upsert(&api, "7", fields.clone()).await.unwrap().name, "Typed");
@@ -94,7 +94,7 @@ async fn update_changes_only_its_fields_and_outlasts_a_replay() {
 }
 
 #[tokio::test]
-async fn merges_in_a_circle_leave_one_record_and_an_erasure_refuses_them() {
+async fn merges_in_a_circle_leave_one_record_and_an_erasure_rejects_them() {
     let api = TestApi::start().await;
     let site = demo_site_id();
     let create = async |note: &str| {
@@ -119,6 +119,6 @@ async fn merges_in_a_circle_leave_one_record_and_an_erasure_refuses_them() {
     let mut marked = CustomerRecord { is_being_erased: true, ..all[0].clone() };
     api.desk.store.replace_customers(&site, &all, &mut marked, Timestamp::ZERO).await.unwrap();
     let d = create("d").await;
-    let refusal = Err(ApiError::InvalidState("the customer is being erased".into()));
-    assert_eq!((&merge(&a, &d).await, &merge(&d, &a).await), (&refusal, &refusal));
+    let rejection = Err(ApiError::InvalidState("the customer is being erased".into()));
+    assert_eq!((&merge(&a, &d).await, &merge(&d, &a).await), (&rejection, &rejection));
 }

@@ -27,7 +27,7 @@ use uuid::Uuid;
 pub(crate) const FEATURE: Feature =
     Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
 
-const MAIL_CHANNEL: &str = "email";
+const EMAIL_CHANNEL: &str = "email";
 /// An import makes a dozen calls a second, which would bury all other entries of the audit log.
 const AUDIT_INTERVAL_MILLIS: u64 = 3_600_000;
 /// Leaves room in the databases' queues for the calls of live chats.
@@ -170,7 +170,7 @@ impl Importer<'_> {
             Ok(outcome) => (outcome, id.to_string(), String::new()),
             Err(error) if error.is_retryable() => return Err(error),
             Err(error @ ApiError::Internal(_)) => return Err(error),
-            Err(error) => (ImportOutcome::Refused, String::new(), error.to_string()),
+            Err(error) => (ImportOutcome::Rejected, String::new(), error.to_string()),
         };
         Ok(v1::ImportResult { outcome: outcome.into(), conversation_id, problem })
     }
@@ -186,11 +186,11 @@ impl Importer<'_> {
             visitor.id = customer.visitor.as_uuid();
             visitor.name =
                 String::from_iter(customer.record.name.chars().take(MAX_NAME_CHARS)).into();
-            let is_mail = history.start.channel.as_deref() == Some(MAIL_CHANNEL);
-            if let Some((id, signed)) = customer.signed_in.filter(|_| !is_mail) {
+            let is_email = history.start.channel.as_deref() == Some(EMAIL_CHANNEL);
+            if let Some((id, signed)) = customer.signed_in.filter(|_| !is_email) {
                 (visitor.id, history.start.customer) = (id.as_uuid(), Some(signed));
             } else if let Some(email) = customer.email {
-                history.reply_channel = email.is_proven.then(|| MAIL_CHANNEL.into());
+                history.reply_channel = email.is_verified.then(|| EMAIL_CHANNEL.into());
                 history.start.attributes.insert(EMAIL_ATTRIBUTE.into(), email.address.into());
             }
         }

@@ -19,7 +19,7 @@ async fn import(api: &TestApi, site: &str, fields: Value) -> v1::ImportResult {
 }
 
 #[tokio::test]
-async fn refused_conversation_leaves_no_customer() {
+async fn rejected_conversation_leaves_no_customer() {
     let api = TestApi::start().await;
     let at = "2025-01-01T00:00:00Z";
     for (fields, problem) in [

@@ -6,12 +6,12 @@ pub(crate) mod store;
 use crate::api::{Call, Handlers, parse_optional};
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::email_address::MailAddress;
+use frontdesk_core::email_address::EmailAddress;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData};
 use frontdesk_store::schema;
-use store::{erase_mails, export_mails};
+use store::{erase_emails, export_emails};
 
 pub(crate) const FEATURE: Feature = Feature {
     tables: FeatureTables { schema: Some(schema!("mail_server")), personal_data: PERSONAL_DATA },
@@ -20,77 +20,78 @@ pub(crate) const FEATURE: Feature = Feature {
 };
 
 const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Erased {
-    tables: &["kept_out_mails"],
+    tables: &["kept_out_emails"],
     export: CustomerExport::With(|database, customer| {
-        Box::pin(export_mails(database.into(), customer))
+        Box::pin(export_emails(database.into(), customer))
     }),
-    erase: |database, erasure| Box::pin(erase_mails(database.into(), erasure)),
+    erase: |database, erasure| Box::pin(erase_emails(database.into(), erasure)),
 }];
 
-const MAILS_PER_PAGE: u32 = 50;
+const EMAILS_PER_PAGE: u32 = 50;
 const MAX_SIGNATURE_CHARS: usize = 500;
 
 fn add_handlers(handlers: &mut Handlers) {
     handlers.add(get_mail_server_status);
-    handlers.add(send_test_mail);
+    handlers.add(send_test_email);
     handlers.add(get_mailbox_status);
-    handlers.add(list_kept_out_mails);
-    handlers.add(get_own_mail_signature);
-    handlers.add(set_own_mail_signature);
+    handlers.add(list_kept_out_emails);
+    handlers.add(get_own_email_signature);
+    handlers.add(set_own_email_signature);
 }
 
 async fn get_mail_server_status(
     call: Call,
     _: v1::GetMailServerStatusRequest,
 ) -> Result<v1::GetMailServerStatusResponse, DeskError> {
-    Ok(call.courier.outgoing_mail.check_mail_server().await?)
+    Ok(call.courier.outgoing_email.check_mail_server().await?)
 }
 
-async fn send_test_mail(
+async fn send_test_email(
     call: Call,
-    request: v1::SendTestMailRequest,
-) -> Result<v1::SendTestMailResponse, DeskError> {
-    let to = request.email.trim().parse::<MailAddress>();
+    request: v1::SendTestEmailRequest,
+) -> Result<v1::SendTestEmailResponse, DeskError> {
+    let to = request.email.trim().parse::<EmailAddress>();
     let to = to.map_err(|reason| ApiError::invalid_field("email", reason))?;
-    call.courier.outgoing_mail.send_test_mail(call.site(), to, &request.language).await?;
-    Ok(v1::SendTestMailResponse {})
+    call.courier.outgoing_email.send_test_email(call.site(), to, &request.language).await?;
+    Ok(v1::SendTestEmailResponse {})
 }
 
 async fn get_mailbox_status(
     call: Call,
     _: v1::GetMailboxStatusRequest,
 ) -> Result<v1::MailboxStatus, DeskError> {
-    Ok(call.courier.incoming_mail.describe_mailbox(call.site()).await?)
+    Ok(call.courier.incoming_email.describe_mailbox(call.site()).await?)
 }
 
-async fn list_kept_out_mails(
+async fn list_kept_out_emails(
     call: Call,
-    request: v1::ListKeptOutMailsRequest,
-) -> Result<v1::ListKeptOutMailsResponse, DeskError> {
+    request: v1::ListKeptOutEmailsRequest,
+) -> Result<v1::ListKeptOutEmailsResponse, DeskError> {
     let skipped: u32 = parse_optional("page_token", &request.page_token)?.unwrap_or(0);
-    let mut mails =
-        call.desk.store.list_kept_out_mails(call.site(), skipped, MAILS_PER_PAGE + 1).await?;
-    let next = mails.get(MAILS_PER_PAGE as usize).map(|_| (skipped + MAILS_PER_PAGE).to_string());
-    mails.truncate(MAILS_PER_PAGE as usize);
-    Ok(v1::ListKeptOutMailsResponse { mails, next_page_token: next.unwrap_or_default() })
+    let mut emails =
+        call.desk.store.list_kept_out_emails(call.site(), skipped, EMAILS_PER_PAGE + 1).await?;
+    let next =
+        emails.get(EMAILS_PER_PAGE as usize).map(|_| (skipped + EMAILS_PER_PAGE).to_string());
+    emails.truncate(EMAILS_PER_PAGE as usize);
+    Ok(v1::ListKeptOutEmailsResponse { emails, next_page_token: next.unwrap_or_default() })
 }
 
-async fn get_own_mail_signature(
+async fn get_own_email_signature(
     call: Call,
-    _: v1::GetOwnMailSignatureRequest,
-) -> Result<v1::MailSignature, DeskError> {
-    let text = call.desk.store.read_mail_signature(call.site(), call.author.id).await?;
-    Ok(v1::MailSignature { text })
+    _: v1::GetOwnEmailSignatureRequest,
+) -> Result<v1::EmailSignature, DeskError> {
+    let text = call.desk.store.read_email_signature(call.site(), call.author.id).await?;
+    Ok(v1::EmailSignature { text })
 }
 
-async fn set_own_mail_signature(
+async fn set_own_email_signature(
     call: Call,
-    request: v1::SetOwnMailSignatureRequest,
-) -> Result<v1::MailSignature, DeskError> {
+    request: v1::SetOwnEmailSignatureRequest,
+) -> Result<v1::EmailSignature, DeskError> {
     let text = request.text.trim().replace(|c: char| c.is_control() && c != '\n', "");
     if text.chars().count() > MAX_SIGNATURE_CHARS {
         return Err(ApiError::invalid_field("text", "must have at most 500 characters").into());
     }
-    call.desk.store.put_mail_signature(call.site(), call.author.id, &text).await?;
-    Ok(v1::MailSignature { text })
+    call.desk.store.put_email_signature(call.site(), call.author.id, &text).await?;
+    Ok(v1::EmailSignature { text })
 }

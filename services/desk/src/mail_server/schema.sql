@@ -1,20 +1,20 @@
--- `mail` is JSON. `visitor` comes from the sender's address. An erased row has the time 0.
-CREATE TABLE kept_out_mails (
+-- `email` is JSON. `visitor` comes from the sender's address. An erased row has the time 0.
+CREATE TABLE kept_out_emails (
     site text NOT NULL REFERENCES sites (id),
     id text NOT NULL,
     visitor uuid NOT NULL,
     conversation uuid,
     received_at bigint NOT NULL,
     /*sqlite padding blob NOT NULL DEFAULT (zeroblob(4096)),*/
-    mail text NOT NULL,
+    email text NOT NULL,
     PRIMARY KEY (site, id)
 );
 
-CREATE INDEX kept_out_mails_by_time ON kept_out_mails (site, received_at);
+CREATE INDEX kept_out_emails_by_time ON kept_out_emails (site, received_at);
 
-/*postgres ALTER TABLE kept_out_mails ALTER COLUMN mail SET STATISTICS 0;*/
+/*postgres ALTER TABLE kept_out_emails ALTER COLUMN email SET STATISTICS 0;*/
 
-CREATE TABLE mail_signatures (
+CREATE TABLE email_signatures (
     site text NOT NULL REFERENCES sites (id),
     account uuid NOT NULL,
     signature text NOT NULL,

@@ -3,8 +3,8 @@
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_core::visitor_ids::mail_visitor_id;
-use frontdesk_proto::v1::{ExportCustomerPage, KeptOutMail};
+use frontdesk_core::visitor_ids::email_visitor_id;
+use frontdesk_proto::v1::{ExportCustomerPage, KeptOutEmail};
 use frontdesk_store::desk::{
     DataErasure, ErasureTarget, ExportedCustomer, Row, StoreResult, as_json,
 };
@@ -13,8 +13,8 @@ use prost::Message as _;
 
 const KEPT_OUT_LIFETIME: Millis = Millis::from_mins(30 * 24 * 60);
 /// The hourly check leaves a site this many. In between, a flood can reach five times as many.
-const KEPT_MAILS: u32 = 1_000;
-const SELECT_MAILS: &str = "SELECT mail FROM kept_out_mails WHERE site = $1 AND received_at > 0";
+const KEPT_EMAILS: u32 = 1_000;
+const SELECT_EMAILS: &str = "SELECT email FROM kept_out_emails WHERE site = $1 AND received_at > 0";
 const NEWEST_FIRST: &str = "ORDER BY received_at DESC, id";
 
 pub(crate) enum KeptOutSelection {
@@ -24,71 +24,72 @@ pub(crate) enum KeptOutSelection {
 }
 
 impl DeskStore {
-    pub(crate) async fn add_kept_out_mail(
+    pub(crate) async fn add_kept_out_email(
         &self,
         site: &SiteId,
-        mail: &KeptOutMail,
+        email: &KeptOutEmail,
         now: Timestamp,
     ) -> StoreResult<()> {
-        let visitor = mail_visitor_id(site, &mail.sender);
-        let count = sql!("SELECT count(*) FROM kept_out_mails WHERE site = $1", site);
-        if self.fetch_one::<u32>(count, Row::read).await? >= 5 * KEPT_MAILS {
+        let visitor = email_visitor_id(site, &email.sender);
+        let count = sql!("SELECT count(*) FROM kept_out_emails WHERE site = $1", site);
+        if self.fetch_one::<u32>(count, Row::read).await? >= 5 * KEPT_EMAILS {
             return Ok(());
         }
 
         let insert = sql!(
-            "INSERT INTO kept_out_mails (site, id, visitor, conversation, received_at, mail)
+            "INSERT INTO kept_out_emails (site, id, visitor, conversation, received_at, email)
             VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT DO NOTHING",
             site,
-            mail.id,
+            email.id,
             visitor,
-            mail.conversation_id.parse::<ConversationId>().ok(),
+            email.conversation_id.parse::<ConversationId>().ok(),
             now,
-            as_json(mail),
+            as_json(email),
         );
         self.execute(insert).await
     }
 
     /// Newest first.
-    pub(super) async fn list_kept_out_mails(
+    pub(super) async fn list_kept_out_emails(
         &self,
         site: &SiteId,
         skipped: u32,
         limit: u32,
-    ) -> StoreResult<Vec<KeptOutMail>> {
-        let select = sql!("{SELECT_MAILS} {NEWEST_FIRST} LIMIT $2 OFFSET $3", site, limit, skipped);
+    ) -> StoreResult<Vec<KeptOutEmail>> {
+        let select =
+            sql!("{SELECT_EMAILS} {NEWEST_FIRST} LIMIT $2 OFFSET $3", site, limit, skipped);
         self.fetch_all(select, Row::read_json).await
     }
 
     /// The newest 200, which fit into one page of an export.
-    pub(crate) async fn list_kept_out_mails_of(
+    pub(crate) async fn list_kept_out_emails_of(
         &self,
         site: &SiteId,
         visitor: VisitorId,
-    ) -> StoreResult<Vec<KeptOutMail>> {
+    ) -> StoreResult<Vec<KeptOutEmail>> {
         let select =
-            sql!("{SELECT_MAILS} AND visitor = $2 {NEWEST_FIRST} LIMIT 200", site, visitor);
+            sql!("{SELECT_EMAILS} AND visitor = $2 {NEWEST_FIRST} LIMIT 200", site, visitor);
         self.fetch_all(select, Row::read_json).await
     }
 
     /// `cutoff` is that of the site's retention.
-    pub(crate) async fn erase_old_kept_out_mails(
+    pub(crate) async fn erase_old_kept_out_emails(
         &self,
         site: &SiteId,
         now: Timestamp,
         cutoff: Option<Timestamp>,
     ) -> StoreResult<()> {
         let select = sql!(
-            "SELECT received_at FROM kept_out_mails WHERE site = $1 {NEWEST_FIRST} LIMIT 1 OFFSET $2",
+            "SELECT received_at FROM kept_out_emails WHERE site = $1 {NEWEST_FIRST} LIMIT 1 OFFSET $2",
             site,
-            KEPT_MAILS,
+            KEPT_EMAILS,
         );
         let surplus: Option<Timestamp> = self.fetch_optional(select, Row::read).await?;
         let until = surplus.into_iter().chain(cutoff).fold(now - KEPT_OUT_LIFETIME, Timestamp::max);
-        self.erase_kept_out_mails(site, KeptOutSelection::ReceivedUntil(until)).await
+        self.erase_kept_out_emails(site, KeptOutSelection::ReceivedUntil(until)).await
     }
 
-    pub(crate) async fn erase_kept_out_mails(
+    pub(crate) async fn erase_kept_out_emails(
         &self,
         site: &SiteId,
         selection: KeptOutSelection,
@@ -99,38 +100,38 @@ impl DeskStore {
             KeptOutSelection::ReceivedUntil(until) => (None, None, Some(until)),
         };
         let clear = sql!(
-            "UPDATE kept_out_mails SET received_at = 0, mail = ''
+            "UPDATE kept_out_emails SET received_at = 0, email = ''
             WHERE site = $1 AND (visitor = $2 OR conversation = $3 OR received_at <= $4)",
             site,
             visitor,
             conversation,
             until,
         );
-        let delete = sql!("DELETE FROM kept_out_mails WHERE site = $1 AND received_at = 0", site);
+        let delete = sql!("DELETE FROM kept_out_emails WHERE site = $1 AND received_at = 0", site);
         self.erase_rows(clear, delete).await
     }
 
-    pub(crate) async fn read_mail_signature(
+    pub(crate) async fn read_email_signature(
         &self,
         site: &SiteId,
         agent: AgentId,
     ) -> StoreResult<String> {
         let select = sql!(
-            "SELECT signature FROM mail_signatures WHERE site = $1 AND account = $2",
+            "SELECT signature FROM email_signatures WHERE site = $1 AND account = $2",
             site,
             agent
         );
         Ok(self.fetch_optional(select, Row::read).await?.unwrap_or_default())
     }
 
-    pub(super) async fn put_mail_signature(
+    pub(super) async fn put_email_signature(
         &self,
         site: &SiteId,
         agent: AgentId,
         text: &str,
     ) -> StoreResult<()> {
         let insert = sql!(
-            "INSERT INTO mail_signatures (site, account, signature) VALUES ($1, $2, $3)
+            "INSERT INTO email_signatures (site, account, signature) VALUES ($1, $2, $3)
             ON CONFLICT (site, account) DO UPDATE SET signature = $3",
             site,
             agent,
@@ -140,18 +141,18 @@ impl DeskStore {
     }
 }
 
-pub(super) async fn export_mails(
+pub(super) async fn export_emails(
     store: DeskStore,
     customer: ExportedCustomer<'_>,
 ) -> StoreResult<Vec<u8>> {
-    let mut kept_out_mails = Vec::new();
+    let mut kept_out_emails = Vec::new();
     for &visitor in &customer.record.visitors {
-        kept_out_mails.extend(store.list_kept_out_mails_of(customer.site, visitor).await?);
+        kept_out_emails.extend(store.list_kept_out_emails_of(customer.site, visitor).await?);
     }
-    Ok(ExportCustomerPage { kept_out_mails, ..Default::default() }.encode_to_vec())
+    Ok(ExportCustomerPage { kept_out_emails, ..Default::default() }.encode_to_vec())
 }
 
-pub(super) async fn erase_mails(store: DeskStore, erasure: DataErasure<'_>) -> StoreResult<()> {
+pub(super) async fn erase_emails(store: DeskStore, erasure: DataErasure<'_>) -> StoreResult<()> {
     let selection = match erasure.target {
         // A bounce or an automatic reply may quote any message.
         ErasureTarget::Message { conversation, .. } | ErasureTarget::Conversation(conversation) => {
@@ -161,10 +162,10 @@ pub(super) async fn erase_mails(store: DeskStore, erasure: DataErasure<'_>) -> S
         ErasureTarget::Record(_) => return Ok(()),
         ErasureTarget::Expired { now, retention } => {
             let cutoff = retention.conversation_retention_cutoff(now);
-            return store.erase_old_kept_out_mails(erasure.site, now, cutoff).await;
+            return store.erase_old_kept_out_emails(erasure.site, now, cutoff).await;
         }
     };
-    store.erase_kept_out_mails(erasure.site, selection).await
+    store.erase_kept_out_emails(erasure.site, selection).await
 }
 
 #[cfg(test)]
@@ -174,20 +175,22 @@ mod tests {
     use frontdesk_fakes::at_minute;
     use frontdesk_store::conformance::desk::{add_sites, site_id};
 
-    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; kept_out_mails_expire);
+    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; kept_out_emails_expire);
 
-    async fn kept_out_mails_expire(desk: &mut TestStore) {
+    async fn kept_out_emails_expire(desk: &mut TestStore) {
         add_sites(desk, &["one", "two"]).await;
         let site = site_id("one");
-        let mail = |id: &str| KeptOutMail { id: id.into(), sender: id.into(), ..<_>::default() };
+        let email = |id: &str| KeptOutEmail { id: id.into(), sender: id.into(), ..<_>::default() };
         for (id, minute) in [("a", 1), ("b", 2), ("b", 3), ("c", 4)] {
-            desk.add_kept_out_mail(&site, &mail(id), at_minute(minute)).await.unwrap();
+            desk.add_kept_out_email(&site, &email(id), at_minute(minute)).await.unwrap();
         }
-        assert_eq!(desk.list_kept_out_mails(&site, 1, 9).await, Ok(vec![mail("b"), mail("a")]));
-        assert_eq!(desk.list_kept_out_mails(&site_id("two"), 0, 9).await, Ok(vec![]));
-        let of_sender = desk.list_kept_out_mails_of(&site, mail_visitor_id(&site, "b")).await;
-        assert_eq!(of_sender, Ok(vec![mail("b")]));
-        desk.erase_old_kept_out_mails(&site, at_minute(2) + KEPT_OUT_LIFETIME, None).await.unwrap();
-        assert_eq!(desk.list_kept_out_mails(&site, 0, 9).await, Ok(vec![mail("c")]));
+        assert_eq!(desk.list_kept_out_emails(&site, 1, 9).await, Ok(vec![email("b"), email("a")]));
+        assert_eq!(desk.list_kept_out_emails(&site_id("two"), 0, 9).await, Ok(vec![]));
+        let of_sender = desk.list_kept_out_emails_of(&site, email_visitor_id(&site, "b")).await;
+        assert_eq!(of_sender, Ok(vec![email("b")]));
+        desk.erase_old_kept_out_emails(&site, at_minute(2) + KEPT_OUT_LIFETIME, None)
+            .await
+            .unwrap();
+        assert_eq!(desk.list_kept_out_emails(&site, 0, 9).await, Ok(vec![email("c")]));
     }
 }

@@ -45,17 +45,17 @@ pub(crate) async fn reserve_call(
     caller: ModelCaller,
     now: Timestamp,
 ) -> Result<ModelAccess, DeskError> {
-    let refuse = |reason: Problem| DeskError::from(ApiError::Conflict(reason.into()));
+    let reject = |reason: Problem| DeskError::from(ApiError::Conflict(reason.into()));
     let mut settings = read_settings(desk, site).await?;
     let ModelEndpoint { url, model, encrypted_key } = settings
         .endpoint_mut(job)
         .take()
         .ok_or_else(|| ApiError::InvalidState("no model is set".into()))?;
     let key = encrypted_key.map(|key| desk.store.decrypt_secret(&key_context(site, &url), &key));
-    let key = key.transpose().map_err(|_| refuse(problem::unreadable_model_key()))?;
+    let key = key.transpose().map_err(|_| reject(problem::unreadable_model_key()))?;
     let budget = settings.daily_calls_for(caller);
     if !desk.store.count_model_call(site, now.as_millis() / DAY_MS, budget).await? {
-        return Err(refuse(problem::model_budget_used_up()));
+        return Err(reject(problem::model_budget_used_up()));
     }
 
     Ok(ModelAccess {

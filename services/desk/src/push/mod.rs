@@ -87,8 +87,9 @@ async fn set_own_push_subscription(
 
 fn decode_key(field: &str, text: &str, length: usize) -> Result<Vec<u8>, ApiError> {
     let key = URL_SAFE_NO_PAD.decode(text.trim_end_matches('=')).ok();
-    let refusal = || ApiError::invalid_field(field, format!("must be {length} bytes in Base64url"));
-    key.filter(|key| key.len() == length).ok_or_else(refusal)
+    let rejection =
+        || ApiError::invalid_field(field, format!("must be {length} bytes in Base64url"));
+    key.filter(|key| key.len() == length).ok_or_else(rejection)
 }
 
 async fn delete_own_push_subscription(

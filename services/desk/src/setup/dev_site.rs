@@ -7,9 +7,9 @@ use crate::accounts::NewAgent;
 use crate::configuration::new_site::new_site_config;
 use crate::error::DeskError;
 use crate::passwords::Password;
+use frontdesk_core::email::{EmailSettings, IncomingAddress};
 use frontdesk_core::identity::page_origins::OriginRule;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::mail::{IncomingAddress, MailSettings};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
@@ -122,19 +122,19 @@ fn new_dev_site_config(id: SiteId) -> Result<SiteConfig, DeskError> {
     // Another site must not send mail under a name that it has not chosen.
     if site.id.as_str() == DEV_SITE_ID {
         site.title = "Demo shop".into();
-        site.mail = Arc::new(demo_mail_settings());
+        site.email = Arc::new(demo_email_settings());
     }
     Ok(site)
 }
 
-fn demo_mail_settings() -> MailSettings {
+fn demo_email_settings() -> EmailSettings {
     let address = "support@demo.example".parse().ok();
     let incoming = address.clone().map(|address| IncomingAddress { address, queue: None });
-    MailSettings {
+    EmailSettings {
         // Nobody who tries the demo wants to wait ten minutes.
         unread_after: Millis::from_secs(30),
         sender_address: address,
         addresses: incoming.into_iter().collect(),
-        ..MailSettings::default()
+        ..EmailSettings::default()
     }
 }

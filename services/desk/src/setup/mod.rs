@@ -131,7 +131,7 @@ impl SiteSetup {
             let document = json!({
                 "title": validate::normalize_name(&request.site_name)?,
                 "origins": Vec::from_iter(Some(request.origin).filter(|text| !text.is_empty())),
-                "require_second_factor": request.require_second_factor,
+                "require_two_factor": request.require_two_factor,
             });
             created = self
                 .create_first_site(&document.to_string(), administrator, &request.password, author)

@@ -68,8 +68,8 @@ async fn declared_site_is_created_once(store: &mut TestStore) {
         std::fs::write(&file, document).unwrap();
         desk.setup.set_up_from_settings(operator_author())
     };
-    let refusal = start_with("title: Tea\nqueus: []").await.unwrap_err().to_string();
-    assert!(refusal.contains("queus"), "{refusal}");
+    let rejection = start_with("title: Tea\nqueus: []").await.unwrap_err().to_string();
+    assert!(rejection.contains("queus"), "{rejection}");
     let demoting = "agents: [{ email: kim@shop.example, name: K },
         { email: al@shop.example, name: Al, role: administrator }]";
     assert!(start_with(demoting).await.unwrap_err().to_string().contains("list kim@"));

@@ -2,12 +2,12 @@
 
 mod known_networks;
 mod open_sign_ins;
-mod refusals;
-mod second_factor;
+mod rejections;
 mod store;
 #[cfg(test)]
 mod store_tests;
 mod throttle;
+mod two_factor;
 mod with_link;
 mod with_password;
 mod with_provider;
@@ -22,13 +22,13 @@ use derive_more::Deref;
 use frontdesk_store::desk::FeatureTables;
 use frontdesk_store::schema;
 use known_networks::KnownNetworks;
-use refusals::RefusedSignInLog;
+use rejections::RejectedSignInLog;
 use std::sync::Arc;
 use throttle::AccountLoginThrottle;
 
 pub(crate) const FEATURE: Feature<SignIns> = Feature {
     tables: FeatureTables { schema: Some(schema!("sign_in")), personal_data: &[] },
-    handlers: &[open_sign_ins::add_handlers, second_factor::add_handlers],
+    handlers: &[open_sign_ins::add_handlers, two_factor::add_handlers],
     jobs: &[],
 };
 
@@ -42,7 +42,7 @@ pub struct SignIns {
     accounts: Arc<Accounts>,
     login_throttle: AccountLoginThrottle,
     known_networks: Arc<KnownNetworks>,
-    refused_sign_in_log: RefusedSignInLog,
+    rejected_sign_in_log: RejectedSignInLog,
 }
 
 impl SignIns {
@@ -59,12 +59,12 @@ impl SignIns {
             accounts,
             login_throttle: AccountLoginThrottle::default(),
             known_networks: Arc::default(),
-            refused_sign_in_log: RefusedSignInLog::default(),
+            rejected_sign_in_log: RejectedSignInLog::default(),
         }
     }
 
     #[cfg(test)]
     pub(crate) async fn wait_for_audit_writes(&self) {
-        self.refused_sign_in_log.wait_for_writes().await;
+        self.rejected_sign_in_log.wait_for_writes().await;
     }
 }

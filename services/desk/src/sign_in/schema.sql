@@ -25,7 +25,7 @@ CREATE TABLE sign_ins (
 CREATE INDEX sign_ins_by_expiry ON sign_ins (site, expires_at);
 
 -- `secret` is encrypted, and `state` is JSON. The first correct code enables a second factor.
-CREATE TABLE second_factors (
+CREATE TABLE two_factors (
     account uuid PRIMARY KEY REFERENCES accounts (id),
     site text NOT NULL,
     secret bytea NOT NULL,

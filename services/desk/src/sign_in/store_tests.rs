@@ -104,8 +104,8 @@ async fn one_of_concurrent_identity_bindings_succeeds(desk: &mut TestStore) {
     let outcomes = join_all(bindings).await;
     let winners: Vec<usize> = (0..rivals.len()).filter(|n| outcomes[*n] == Ok(())).collect();
     assert_eq!(winners.len(), 1, "{outcomes:?}");
-    let refused_count = outcomes.iter().filter(|outcome| **outcome == IDENTITY_TAKEN).count();
-    assert_eq!(refused_count, rivals.len() - 1, "{outcomes:?}");
+    let rejected_count = outcomes.iter().filter(|outcome| **outcome == IDENTITY_TAKEN).count();
+    assert_eq!(rejected_count, rivals.len() - 1, "{outcomes:?}");
     let stored_identities = desk.list_account_identities(&first.site, first.id).await;
     assert_eq!(stored_identities, Ok(vec![rivals[winners[0]].clone()]));
 }

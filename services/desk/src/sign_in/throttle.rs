@@ -69,8 +69,8 @@ impl AccountLoginThrottle {
     }
 
     /// Returns whether this refusal is the first of its series.
-    pub(crate) fn mark_refusal_reported(&self, key: &SignInThrottleKey) -> bool {
-        self.failures.lock().mark_refusal_reported(key)
+    pub(crate) fn mark_rejection_reported(&self, key: &SignInThrottleKey) -> bool {
+        self.failures.lock().mark_rejection_reported(key)
     }
 
     /// Clears the failures after a correct password.

@@ -10,17 +10,17 @@ impl SignIns {
     /// The link stays usable if the name, the password or the code is refused.
     pub(crate) async fn set_password_by_link(
         &self,
-        PasswordLinkUse { token_hash, password, name, second_factor, origin }: PasswordLinkUse,
+        PasswordLinkUse { token_hash, password, name, two_factor, origin }: PasswordLinkUse,
     ) -> Result<PasswordOutcome, DeskError> {
         let mut account =
             self.accounts.load_usable_password_link(token_hash, origin.at).await?.account;
         let name = name.as_deref().map(validate::normalize_name).transpose()?;
         let password = validate::check_new_password(&password, &account.email).await?;
 
-        let checked = self.check_second_factor(&account, &second_factor, &origin).await?;
+        let checked = self.check_two_factor(&account, &two_factor, &origin).await?;
         let recovery_codes = match checked {
             Ok(codes) => codes,
-            Err(refusal) => return Ok(PasswordOutcome::SecondFactorNeeded(refusal)),
+            Err(rejection) => return Ok(PasswordOutcome::TwoFactorNeeded(rejection)),
         };
 
         let author = account_as_author(&account, &origin);

@@ -2,15 +2,15 @@
 //! account exists. A successful sign-in is written to the audit log before the answer.
 
 use super::SignIns;
-use crate::audit::{self, SignInMethod, SignInRefusalReason};
+use crate::audit::{self, SignInMethod, SignInRejectionReason};
 use crate::error::DeskError;
 use crate::metrics::{self, SignInOutcome};
 use crate::sign_in::throttle::{SignInAllowance, SignInThrottleKey, typed_account_name};
 use crate::validate;
 use frontdesk_core::ids::SiteId;
 use frontdesk_rpc::{
-    AgentAccount, ApiError, PasswordOutcome, PasswordSignIn, SecondFactorProof,
-    SignInTimeAndAddress, VerifiedAccount,
+    AgentAccount, ApiError, PasswordOutcome, PasswordSignIn, SignInTimeAndAddress, TwoFactorProof,
+    VerifiedAccount,
 };
 use std::time::Duration;
 
@@ -29,12 +29,12 @@ impl SignIns {
 
         // Checked before the account is read, so that the answer does not reveal whether it exists.
         let (throttle_key, admission) = self.begin_throttled_attempt(&attempt);
-        let PasswordSignIn { site, email, password, second_factor, origin, .. } = attempt;
+        let PasswordSignIn { site, email, password, two_factor, origin, .. } = attempt;
         let site_and_email = parse_site_id_and_email(&site, &email);
         if let Err(retry_after) = admission {
             metrics::count_sign_in(SignInOutcome::Throttled);
-            if let Some((site, email)) =
-                site_and_email.filter(|_| self.login_throttle.mark_refusal_reported(&throttle_key))
+            if let Some((site, email)) = site_and_email
+                .filter(|_| self.login_throttle.mark_rejection_reported(&throttle_key))
             {
                 self.audit_throttled_sign_in(site, email, origin);
             }
@@ -59,14 +59,14 @@ impl SignIns {
         match account.filter(|_| matches) {
             Some(account) if !account.disabled => {
                 self.login_throttle.clear_failures(&throttle_key);
-                Ok(self.finish_password_sign_in(account, &second_factor, &origin).await?)
+                Ok(self.finish_password_sign_in(account, &two_factor, &origin).await?)
             }
-            refused_account => {
-                metrics::count_sign_in(SignInOutcome::Refused);
-                if let Some(disabled) = refused_account {
-                    self.audit_refused_sign_in(
+            rejected_account => {
+                metrics::count_sign_in(SignInOutcome::Rejected);
+                if let Some(disabled) = rejected_account {
+                    self.audit_rejected_sign_in(
                         disabled,
-                        SignInRefusalReason::AccountDisabled,
+                        SignInRejectionReason::AccountDisabled,
                         &SignInMethod::Password,
                         &origin,
                     );
@@ -80,12 +80,12 @@ impl SignIns {
     pub(super) async fn finish_password_sign_in(
         &self,
         mut account: AgentAccount,
-        proof: &SecondFactorProof,
+        proof: &TwoFactorProof,
         origin: &SignInTimeAndAddress,
     ) -> Result<PasswordOutcome, DeskError> {
-        let recovery_codes = match self.check_second_factor(&account, proof, origin).await? {
+        let recovery_codes = match self.check_two_factor(&account, proof, origin).await? {
             Ok(codes) => codes,
-            Err(refusal) => return Ok(PasswordOutcome::SecondFactorNeeded(refusal)),
+            Err(rejection) => return Ok(PasswordOutcome::TwoFactorNeeded(rejection)),
         };
         if !recovery_codes.is_empty() {
             self.store.revoke_account_tokens(&account.site, account.id).await?;
@@ -128,7 +128,7 @@ impl SignIns {
     ) -> Result<(), DeskError> {
         self.write_audit_entry(audit::sign_in_audit_entry(account, method, origin)).await?;
         self.known_networks.remember_sign_in(account, &origin.client_address);
-        self.refused_sign_in_log.end_refusal_series(account.id);
+        self.rejected_sign_in_log.end_rejection_series(account.id);
         metrics::count_sign_in(SignInOutcome::Ok);
         Ok(())
     }

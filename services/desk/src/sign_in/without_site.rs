@@ -2,7 +2,7 @@
 //! in which sites an address has accounts.
 
 use super::SignIns;
-use crate::audit::{SignInMethod, SignInRefusalReason};
+use crate::audit::{SignInMethod, SignInRejectionReason};
 use crate::error::DeskError;
 use crate::metrics::{self, SignInOutcome};
 use crate::sign_in::throttle::{SignInThrottleKey, typed_account_name};
@@ -38,7 +38,7 @@ impl SignIns {
                 return self.check_password_and_sign_in(attempt).await;
             }
             metrics::count_sign_in(SignInOutcome::Throttled);
-            if self.login_throttle.mark_refusal_reported(&throttle_key) {
+            if self.login_throttle.mark_rejection_reported(&throttle_key) {
                 for (account, _) in candidates {
                     let origin = attempt.origin.clone();
                     self.audit_throttled_sign_in(account.site, account.email, origin);
@@ -58,10 +58,10 @@ impl SignIns {
             return Ok(PasswordOutcome::SiteRequired(choices.collect()));
         }
         let Some(account) = accounts.pop() else {
-            metrics::count_sign_in(SignInOutcome::Refused);
+            metrics::count_sign_in(SignInOutcome::Rejected);
             return Err(ApiError::Unauthenticated("wrong site, e-mail address or password".into()));
         };
-        Ok(self.finish_password_sign_in(account, &attempt.second_factor, &attempt.origin).await?)
+        Ok(self.finish_password_sign_in(account, &attempt.two_factor, &attempt.origin).await?)
     }
 
     /// Strangers must not lock the owner out. Only the account that knows the network is tried, so
@@ -99,9 +99,9 @@ impl SignIns {
             };
 
             match account.filter(|_| matches) {
-                Some(account) if account.disabled => self.audit_refused_sign_in(
+                Some(account) if account.disabled => self.audit_rejected_sign_in(
                     account,
-                    SignInRefusalReason::AccountDisabled,
+                    SignInRejectionReason::AccountDisabled,
                     &SignInMethod::Password,
                     &attempt.origin,
                 ),

@@ -9,7 +9,7 @@ use frontdesk_core::customers::CustomerRecord;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::visitor_ids::mail_visitor_id;
+use frontdesk_core::visitor_ids::email_visitor_id;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::{ApiError, ConversationPageStart};
 use frontdesk_store::desk::empty_customer_record;
@@ -43,7 +43,7 @@ impl VisitorDataService {
         let store = &self.desk.store;
         let sessions = &*self.sessions;
         let mut record = load_customer(store, sessions, site, visitor).await?;
-        let visitors = record.as_ref().map_or([visitor].into(), |r| r.proven_visitors(site));
+        let visitors = record.as_ref().map_or([visitor].into(), |r| r.verified_visitors(site));
         // Only a JWT adds visitors to a record. Without an external id, any visitor may have one
         // with the customer's address.
         let unlinked = match &record {
@@ -60,7 +60,7 @@ impl VisitorDataService {
             }
         }
 
-        if record.is_none() && !store.list_kept_out_mails_of(site, visitor).await?.is_empty() {
+        if record.is_none() && !store.list_kept_out_emails_of(site, visitor).await?.is_empty() {
             record = Some(empty_customer_record(visitor, self.clock.now()));
         }
         store.find_customer(site, visitor).await?.or(record).ok_or(DeskError::NotFound("customer"))
@@ -81,7 +81,7 @@ impl VisitorDataService {
                 .list_changed_conversation_summaries(of_site, from, CONVERSATIONS_PER_PAGE)
                 .await?;
             for summary in page.summaries {
-                let sender = summary.customer.map(|signed| mail_visitor_id(site, &signed.email));
+                let sender = summary.customer.map(|signed| email_visitor_id(site, &signed.email));
                 found.extend(sender.filter(|id| senders.contains(id)).map(|_| summary.id));
             }
             next_page = page.next_page;
@@ -146,7 +146,7 @@ impl VisitorDataService {
         links.retain(|linked| !found.all.contains_key(linked));
         for conversation in links {
             let Some(linked) = self.find_summary(conversation).await? else { continue };
-            let reader = linked.mail_address.as_ref().map(|to| mail_visitor_id(site, to));
+            let reader = linked.email_address.as_ref().map(|to| email_visitor_id(site, to));
             if !reader.is_some_and(|reader| record.visitors.contains(&reader)) {
                 found.unreadable.insert(conversation);
             }

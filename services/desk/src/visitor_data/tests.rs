@@ -17,7 +17,7 @@ use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::visitor_ids::{customer_visitor_id, mail_visitor_id};
+use frontdesk_core::visitor_ids::{customer_visitor_id, email_visitor_id};
 use frontdesk_fakes::at_minute;
 use frontdesk_rpc::{AttachmentRecord, Desk as _, Sessions as _, VisitorData as _};
 use frontdesk_runtime::clock::Clock as _;
@@ -303,7 +303,7 @@ async fn record_selects_conversations_without_the_courier_and_stays_erased() {
         start.customer = Some(Arc::new(signed));
     });
     let [claimed, _, reply] =
-        [eve, ben, mail_visitor_id(&site, ADA)].map(|id| sessions.start_conversation(id, ADA));
+        [eve, ben, email_visitor_id(&site, ADA)].map(|id| sessions.start_conversation(id, ADA));
     for (from, to) in [(claimed, reply), (reply, claimed)] {
         let link = Activity::for_staff(format!("link:{to}").parse().unwrap(), "link", &[], "link");
         let link = Command::RecordActivity(Box::new(link));

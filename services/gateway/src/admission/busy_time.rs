@@ -171,14 +171,14 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn network_far_over_its_budget_is_refused_until_it_has_recovered() {
+    async fn network_far_over_its_budget_is_rejected_until_it_has_recovered() {
         let fixture = GatewayFixture::start_with_limit(LIMIT, 1_000).await;
         let shared = &fixture.gateway.shared;
-        let refusal = limit_busy_time(shared, peer(1), pin!(work_for(2))).await.unwrap_err();
-        assert_eq!(refusal.limit.name, LIMIT);
+        let rejection = limit_busy_time(shared, peer(1), pin!(work_for(2))).await.unwrap_err();
+        assert_eq!(rejection.limit.name, LIMIT);
         assert!(check_busy_time(shared, peer(1)).is_err());
         assert!(check_busy_time(shared, peer(2)).is_ok());
-        tokio::time::advance(refusal.retry_after).await;
+        tokio::time::advance(rejection.retry_after).await;
         assert!(check_busy_time(shared, peer(1)).is_ok());
     }
 }

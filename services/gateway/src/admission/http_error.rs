@@ -1,6 +1,6 @@
 //! Converts errors to HTTP responses: a `v1.Error` as JSON with the matching status.
 
-use crate::admission::call_refusal::CallRefusal;
+use crate::admission::call_rejection::CallRejection;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use frontdesk_core::limits::LimitExceeded;
@@ -11,29 +11,29 @@ use serde::Serialize;
 #[derive(Debug)]
 pub(crate) struct HttpError {
     status: StatusCode,
-    refusal: CallRefusal,
+    rejection: CallRejection,
 }
 
 impl HttpError {
     /// An error with a more specific status than its code implies.
     pub(crate) fn with_status(status: StatusCode, error: ApiError) -> Self {
-        Self { status, refusal: error.into() }
+        Self { status, rejection: error.into() }
     }
 }
 
-impl<E: Into<CallRefusal>> From<E> for HttpError {
+impl<E: Into<CallRejection>> From<E> for HttpError {
     fn from(error: E) -> Self {
-        let refusal: CallRefusal = error.into();
-        let status = StatusCode::from_u16(client_errors::client_status_codes(&refusal.error).2);
-        Self { status: status.unwrap_or(StatusCode::INTERNAL_SERVER_ERROR), refusal }
+        let rejection: CallRejection = error.into();
+        let status = StatusCode::from_u16(client_errors::client_status_codes(&rejection.error).2);
+        Self { status: status.unwrap_or(StatusCode::INTERNAL_SERVER_ERROR), rejection }
     }
 }
 
 impl IntoResponse for HttpError {
     fn into_response(self) -> Response {
-        let Self { status, refusal } = self;
-        let mut response = json_response(status, &refusal.to_client_error());
-        if let Some(wait) = refusal.error.retry_after() {
+        let Self { status, rejection } = self;
+        let mut response = json_response(status, &rejection.to_client_error());
+        if let Some(wait) = rejection.error.retry_after() {
             // Whole seconds, rounded up. An earlier retry would be refused again.
             let seconds = wait.as_millis().div_ceil(1_000) as u64;
             response.headers_mut().insert(header::RETRY_AFTER, seconds.into());
@@ -47,14 +47,14 @@ impl IntoResponse for HttpError {
 }
 
 /// The answer to a request that is refused before it reaches a route. Any page may read it.
-pub(crate) fn build_refusal_response(refusal: LimitExceeded) -> Response {
+pub(crate) fn build_rejection_response(rejection: LimitExceeded) -> Response {
     let headers = [
         (header::ACCESS_CONTROL_ALLOW_ORIGIN, "*"),
         (header::ACCESS_CONTROL_EXPOSE_HEADERS, "retry-after"),
         (header::CACHE_CONTROL, "no-store"),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     ];
-    (headers, HttpError::from(refusal)).into_response()
+    (headers, HttpError::from(rejection)).into_response()
 }
 
 pub(crate) fn json_response(status: StatusCode, body: &impl Serialize) -> Response {

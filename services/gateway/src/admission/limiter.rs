@@ -73,10 +73,10 @@ impl Limiter {
         let now = self.started_at.elapsed();
         if !self.is_unlimited(requester) {
             let answer = self.rates[&resource].lock().spend(requester, amount, now);
-            answer.inspect_err(|refusal| self.count_refusal(requester, refusal))?;
+            answer.inspect_err(|rejection| self.count_rejection(requester, rejection))?;
         }
         if resource == Resource::Requests {
-            let counts = RequestCounts { accepted: amount, refused: 0 };
+            let counts = RequestCounts { accepted: amount, rejected: 0 };
             self.activity.lock().count_requests(requester, counts, now);
         }
         Ok(())
@@ -107,7 +107,7 @@ impl Limiter {
         }
         let now = self.started_at.elapsed();
         let answer = self.rates[&resource].lock().spend_afterwards(requester, amount, now);
-        answer.inspect_err(|refusal| self.count_refusal(requester, refusal))
+        answer.inspect_err(|rejection| self.count_rejection(requester, rejection))
     }
 
     /// Replaces an estimate that `spend` has granted by the true amount.
@@ -143,7 +143,7 @@ impl Limiter {
         let requester = (!self.is_unlimited(requester)).then(|| requester.clone());
         if let Some(requester) = &requester {
             let answer = budgets.lock().hold(requester, amount);
-            answer.inspect_err(|refusal| self.count_refusal(requester, refusal))?;
+            answer.inspect_err(|rejection| self.count_rejection(requester, rejection))?;
         }
         Ok(LimitPermit { budgets, requester, amount })
     }
@@ -160,9 +160,9 @@ impl Limiter {
         activity.busiest_requesters(limit, self.started_at.elapsed())
     }
 
-    fn count_refusal(&self, requester: &Requester, refusal: &LimitExceeded) {
-        metric_catalog::REFUSED.with_labels([refusal.limit.name]).increment(1);
-        let counts = RequestCounts { accepted: 0, refused: 1 };
+    fn count_rejection(&self, requester: &Requester, rejection: &LimitExceeded) {
+        metric_catalog::REJECTED.with_labels([rejection.limit.name]).increment(1);
+        let counts = RequestCounts { accepted: 0, rejected: 1 };
         let now = self.started_at.elapsed();
         self.activity.lock().count_requests(requester, counts, now);
     }
@@ -207,14 +207,14 @@ mod tests {
         let limiter = limiter_with("network_chat_starts_per_minute", 1);
         let client = Requester::from_address([192, 0, 2, 1].into());
         assert!(limiter.spend(Resource::ChatStarts, &client, 1).is_ok());
-        let refusal = limiter.spend(Resource::ChatStarts, &client, 1).unwrap_err();
-        assert_eq!(refusal.retry_after, Duration::from_secs(60));
-        tokio::time::advance(refusal.retry_after).await;
+        let rejection = limiter.spend(Resource::ChatStarts, &client, 1).unwrap_err();
+        assert_eq!(rejection.retry_after, Duration::from_secs(60));
+        tokio::time::advance(rejection.retry_after).await;
         assert!(limiter.spend(Resource::ChatStarts, &client, 1).is_ok());
     }
 
     #[tokio::test(start_paused = true)]
-    async fn refusal_by_one_resource_costs_nothing_of_the_other() {
+    async fn rejection_by_one_resource_costs_nothing_of_the_other() {
         let limiter = limiter_with("network_chat_starts_per_minute", 10);
         let client = Requester::from_address([192, 0, 2, 1].into());
         let resources = [Resource::HourlyChatStarts, Resource::ChatStarts];

@@ -1,7 +1,7 @@
 //! The lowest layer: the listener, the budgets, and the form of refusals.
 
 pub(crate) mod busy_time;
-pub(crate) mod call_refusal;
+pub(crate) mod call_rejection;
 pub(crate) mod call_traces;
 pub(crate) mod client_json;
 pub(crate) mod file_transfers;

@@ -8,7 +8,7 @@ use frontdesk_core::principal::UserRole;
 use serde_json::json;
 
 #[tokio::test]
-async fn used_budget_refuses_only_its_person_and_its_methods() {
+async fn used_budget_rejects_only_its_person_and_its_methods() {
     let text = r#"{"text": "Hello"}"#;
     for (limit, route, body) in [
         ("person_api_write_bytes_per_hour", "POST /v1/conversations", text),

@@ -4,14 +4,14 @@
 use super::ApiState;
 use super::request_check::check_request;
 use super::streams::{AnswerStream, StreamPermit};
-use crate::admission::call_refusal::CallRefusal;
+use crate::admission::call_rejection::CallRejection;
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::audit;
 use crate::identity::auth::MAX_SITE_KEY_BYTES;
 use crate::identity::http_callers::{apply_key_scope, authenticate_request};
-use crate::identity::page_origins::{CallingPage, check_page_origin, page_refused_error};
+use crate::identity::page_origins::{CallingPage, check_page_origin, page_rejected_error};
 use crate::identity::sign_in::ClientDevice;
 use crate::identity::tokens::VerifiedToken;
 use crate::live::requests::conversation_editor::ConversationEditor;
@@ -78,7 +78,7 @@ pub(super) async fn admit_call(
     method: &'static ApiMethod,
     peer: PeerAddress,
     headers: &HeaderMap,
-) -> Result<AdmittedCall, CallRefusal> {
+) -> Result<AdmittedCall, CallRejection> {
     Ok(match method.rules.callers() {
         Callers::Anybody => {
             AdmittedCall::Public(PublicCall::admit(gateway, method, peer, headers)?)
@@ -93,7 +93,7 @@ pub(super) async fn answer_call(
     method: &ApiMethod,
     call: AdmittedCall,
     request: Vec<u8>,
-) -> Result<Answer, CallRefusal> {
+) -> Result<Answer, CallRejection> {
     let handlers = &gateway.handlers;
     let path = method.grpc_path.as_str();
     if let AdmittedCall::SignedIn(call) = &call {
@@ -135,7 +135,7 @@ impl PublicCall {
         match CallingPage::from_headers(headers) {
             // Such a page could use up the sign-in attempts of its visitors' networks.
             Some(page) if !page.is_served_by_gateway() && !method.rules.cross_origin => {
-                Err(page_refused_error(&page.origin))
+                Err(page_rejected_error(&page.origin))
             }
             page => Ok(Self { gateway: gateway.clone(), peer, device, page }),
         }
@@ -259,12 +259,12 @@ fn check_access(rules: &CallRules, token: &mut VerifiedToken) -> Result<(), ApiE
         None if has_key || token.principal.is_bot => return Err(forbidden("no bot may do this")),
         _ => {}
     }
-    let (lowest_role, refusal) = match rules.callers() {
+    let (lowest_role, rejection) = match rules.callers() {
         Callers::Staff => (UserRole::Agent, "only the staff may do this"),
         Callers::Supervisors => (UserRole::Supervisor, "only a supervisor may do this"),
         _ => (UserRole::Administrator, "only an administrator may do this"),
     };
-    if token.principal.role >= lowest_role { Ok(()) } else { Err(forbidden(refusal)) }
+    if token.principal.role >= lowest_role { Ok(()) } else { Err(forbidden(rejection)) }
 }
 
 fn forbidden(reason: &str) -> ApiError {

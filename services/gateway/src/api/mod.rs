@@ -8,7 +8,7 @@ mod channel_hooks;
 #[cfg(test)]
 mod frame_parity_tests;
 mod handlers;
-mod incoming_mail;
+mod incoming_email;
 pub(crate) mod json_requests;
 pub(crate) mod openapi;
 mod over_grpc;
@@ -60,7 +60,9 @@ pub(crate) fn routes(shared: Arc<ApiState>) -> RouteList {
     let mut routes = RouteList::untraced()
         .add_get_route("/openapi.json", openapi::serve_openapi)
         .add_get_route("/schemas/site.json", openapi::serve_site_schema)
-        .merge(RouteList::traced().add_post_route("/v1/mail", incoming_mail::serve_incoming_mail))
+        .merge(
+            RouteList::traced().add_post_route("/v1/email", incoming_email::serve_incoming_email),
+        )
         .merge(channel_hooks::routes())
         .with_state(shared);
     // The router cannot tell `/{name}:test` from `/{name}:retry`, so `HttpMethods` chooses.

@@ -3,7 +3,7 @@
 use super::ApiState;
 use super::calls::{Answer, admit_call, answer_call};
 use super::request_check::max_request_bytes;
-use crate::admission::call_refusal::CallRefusal;
+use crate::admission::call_rejection::CallRejection;
 use crate::admission::call_traces::trace_grpc_call;
 use crate::admission::media_types::accept_grpc_and_grpc_web;
 use crate::admission::peer_address::PeerAddress;
@@ -58,7 +58,8 @@ async fn answer_message(
     let (metadata, extensions, mut requests) = request.into_parts();
     let peer = extensions.get::<PeerAddress>().copied().unwrap_or_default();
     let call = admit_call(&gateway, method, peer, &metadata.into_headers()).await?;
-    let missing = || CallRefusal::from(ApiError::InvalidArgument("the request is missing".into()));
+    let missing =
+        || CallRejection::from(ApiError::InvalidArgument("the request is missing".into()));
     let request = requests.message().await?.ok_or_else(missing)?;
     match answer_call(&gateway, method, call, request.into()).await? {
         Answer::Message(answer, headers) => {
@@ -68,7 +69,7 @@ async fn answer_message(
         }
         Answer::Stream(stream) => {
             let messages = stream.messages.map_ok(Bytes::from);
-            let messages = messages.map_err(|error| Status::from(CallRefusal::from(error)));
+            let messages = messages.map_err(|error| Status::from(CallRejection::from(error)));
             let mut response = tonic::Response::new(messages.boxed());
             if let Some(download) = stream.download {
                 response.extensions_mut().insert(download);

@@ -5,7 +5,7 @@ use super::calls::{Answer, admit_call, answer_call};
 use super::json_requests::{encode_http_request, match_path};
 use super::request_check::max_request_bytes;
 use super::streams::AnswerStream;
-use crate::admission::call_refusal::CallRefusal;
+use crate::admission::call_rejection::CallRejection;
 use crate::admission::call_traces::trace_http_call;
 use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
@@ -99,7 +99,7 @@ fn stream_json_lines(method: &'static ApiMethod, stream: AnswerStream) -> Respon
         });
         let line = match result {
             Ok(result) => json!({ "result": result }),
-            Err(error) => json!({ "error": CallRefusal::from(error).to_client_error() }),
+            Err(error) => json!({ "error": CallRejection::from(error).to_client_error() }),
         };
         Ok::<_, Infallible>(format!("{line}\n"))
     });

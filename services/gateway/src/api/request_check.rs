@@ -73,7 +73,7 @@ fn check_fields(message: &DynamicMessage) -> Result<(), ApiError> {
 }
 
 fn check_value(field: &FieldDescriptor, kind: &Kind, value: &Value) -> Result<(), ApiError> {
-    let refuse = |reason: &str| Err(ApiError::invalid_field(field.name(), reason));
+    let reject = |reason: &str| Err(ApiError::invalid_field(field.name(), reason));
     match (value, kind) {
         (Value::List(items), _) => items.iter().try_for_each(|item| check_value(field, kind, item)),
         (Value::Map(entries), Kind::Message(entry)) => {
@@ -81,10 +81,10 @@ fn check_value(field: &FieldDescriptor, kind: &Kind, value: &Value) -> Result<()
             entries.values().try_for_each(|value| check_value(field, &kind, value))
         }
         (Value::EnumNumber(number), Kind::Enum(values)) if values.get_value(*number).is_none() => {
-            refuse(&format!("{number} is not a value of {}", values.name()))
+            reject(&format!("{number} is not a value of {}", values.name()))
         }
         (Value::Message(time), _) if is_impossible_time(time) => {
-            refuse("is not a time in the years 1970 to 9999")
+            reject("is not a time in the years 1970 to 9999")
         }
         (Value::Message(message), _) => check_fields(message),
         _ => Ok(()),

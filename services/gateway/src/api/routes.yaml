@@ -138,11 +138,11 @@ paths:
       responses:
         "200": *image
         "204": {description: "The agent has no picture, is disabled, or does not exist."}
-  /v1/mail:
+  /v1/email:
     post:
       summary: Hands one incoming mail to the site of the API key
       description: >-
-        The key needs the scope `mail`. Repeating a request is harmless. Return the mail to its
+        The key needs the scope `email`. Repeating a request is harmless. Return the mail to its
         sender after 413 and 422, and try again after any other error. If a mail exceeds 25 MiB,
         only its beginning is read.
       security: *bearer

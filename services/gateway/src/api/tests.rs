@@ -52,7 +52,11 @@ fn last_forwarded_request<R: UnaryRequest>(fixture: &GatewayFixture) -> R {
 }
 
 /// The error of a gRPC call as a supervisor. `None` if it succeeds.
-async fn refusal_over_grpc(fixture: &GatewayFixture, path: &str, request: &[u8]) -> Option<Status> {
+async fn rejection_over_grpc(
+    fixture: &GatewayFixture,
+    path: &str,
+    request: &[u8],
+) -> Option<Status> {
     let frame = [&[0], &(request.len() as u32).to_be_bytes()[..], request].concat();
     let request = Request::post(path)
         .header("content-type", "application/grpc")
@@ -123,14 +127,14 @@ async fn only_texts_make_a_request_large() {
     let long_text = json!({ "document": "\"[0],".repeat(40_000) }).to_string();
     assert_eq!(call(&fixture, &token, route, &long_text).await.status, 200);
     let tree = json!({ "document": vec![""; 140_000] }).to_string();
-    let refusal = call(&fixture, &token, route, &tree).await.json();
-    assert!(refusal["message"].as_str().unwrap().contains("too many values"));
+    let rejection = call(&fixture, &token, route, &tree).await.json();
+    assert!(rejection["message"].as_str().unwrap().contains("too many values"));
     assert_eq!(call(&fixture, &token, "GET /v1/apiKeys", "{}").await.status, 400);
 
     let is_apply = |method: &&ApiMethod| method.grpc_path == v1::ApplyConfigurationRequest::PATH;
     let method = api_methods().unwrap().iter().find(is_apply).unwrap();
-    let refusal = check_request(method, &[9_u8 << 3, 1].repeat(70_000)).unwrap_err();
-    assert!(refusal.to_string().contains("too many values"));
+    let rejection = check_request(method, &[9_u8 << 3, 1].repeat(70_000)).unwrap_err();
+    assert!(rejection.to_string().contains("too many values"));
 }
 
 #[tokio::test]
@@ -155,7 +159,7 @@ async fn path_query_and_body_become_the_forwarded_request() {
 }
 
 #[tokio::test]
-async fn faulty_field_is_refused_by_name() {
+async fn faulty_field_is_rejected_by_name() {
     let fixture = GatewayFixture::start().await;
     for (route, body, field) in [
         ("POST /v1/customers/1:erase", r#"{"dryrun": true}"#, "dryrun"),
@@ -181,14 +185,14 @@ async fn faulty_field_is_refused_by_name() {
 }
 
 #[tokio::test]
-async fn grpc_refuses_unknown_fields_and_other_media_types() {
+async fn grpc_rejects_unknown_fields_and_other_media_types() {
     let fixture = GatewayFixture::start().await;
     let path = v1::EraseCustomerRequest::PATH;
     let dry_run = [2 << 3, 1];
     let ninth_field = [9 << 3, 1];
-    assert!(refusal_over_grpc(&fixture, path, &dry_run).await.is_none());
+    assert!(rejection_over_grpc(&fixture, path, &dry_run).await.is_none());
     assert!(last_forwarded_request::<v1::EraseCustomerRequest>(&fixture).dry_run);
-    let status = refusal_over_grpc(&fixture, path, &ninth_field).await.unwrap();
+    let status = rejection_over_grpc(&fixture, path, &ninth_field).await.unwrap();
     assert_eq!(status.code(), Code::InvalidArgument);
     assert_eq!(error_of_status(&status).unwrap().problems[0].field, "9");
 

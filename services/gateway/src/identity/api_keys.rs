@@ -1,6 +1,6 @@
 //! Checks the API keys of bots. Only the hash of a key's secret leaves this module.
 
-use crate::admission::call_refusal::CallRefusal;
+use crate::admission::call_rejection::CallRejection;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
 use crate::identity::auth::{issue_account_token, principal_of_account};
@@ -53,7 +53,7 @@ pub(crate) async fn sign_in_with_api_key(
     shared: &IdentityState,
     address: IpAddr,
     key: &str,
-) -> Result<v1::Token, CallRefusal> {
+) -> Result<v1::Token, CallRejection> {
     let requester = Requester::from_address(address);
     shared.limiter.spend(Resource::SignInAttempts, &requester, 1).inspect_err(|_| {
         metric_catalog::GATEWAY_SIGN_INS.with_labels(["limited"]).increment(1);
@@ -64,11 +64,11 @@ pub(crate) async fn sign_in_with_api_key(
         async { shared.deps.desk.sign_in_with_api_key(parse_api_key(key)?, origin).await };
     let result = with_deadline(CALL_DEADLINE, "desk", sign_in).await;
     if let Ok(_) | Err(ApiError::Unauthenticated(_)) = result {
-        let label = if result.is_ok() { "ok" } else { "refused" };
+        let label = if result.is_ok() { "ok" } else { "rejected" };
         metric_catalog::GATEWAY_SIGN_INS.with_labels([label]).increment(1);
     }
     if let Err(error @ ApiError::Unauthenticated(_)) = result {
-        return Err(CallRefusal::with_reason("api_key_refused", error));
+        return Err(CallRejection::with_reason("api_key_rejected", error));
     }
 
     let ApiKeyWithAccount { key, account } = result?;

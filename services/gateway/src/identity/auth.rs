@@ -1,6 +1,6 @@
 //! Issues tokens and checks callers, in the same way for HTTP and gRPC.
 
-use crate::admission::call_refusal::CallRefusal;
+use crate::admission::call_rejection::CallRejection;
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
 use crate::identity::IdentityState;
@@ -34,7 +34,7 @@ pub(crate) async fn issue_visitor_token(
     peer: PeerAddress,
     config: &SiteConfig,
     request: &v1::IssueVisitorTokenRequest,
-) -> Result<v1::Token, CallRefusal> {
+) -> Result<v1::Token, CallRejection> {
     let site = &config.id;
     let now = shared.now();
     // An earlier token that fails verification is ignored. A visitor who comes back after a year is
@@ -52,7 +52,7 @@ pub(crate) async fn issue_visitor_token(
     }
 
     check_anonymous_visitors_allowed(config)
-        .map_err(|error| CallRefusal::with_reason("anonymous_not_allowed", error))?;
+        .map_err(|error| CallRejection::with_reason("anonymous_not_allowed", error))?;
     let principal = match earlier {
         // A known visitor does not depend on the budget that a flood of new visitors uses up.
         Some(earlier) => {

@@ -9,7 +9,7 @@ use ring::digest::{SHA256, digest};
 
 /// The basis of a token for the conversation's present address. `None` if no link may open it.
 pub(crate) fn current_link_basis(summary: &ConversationSummary) -> Option<SessionBasis> {
-    let address = summary.mail_address.as_ref().filter(|_| !summary.erased)?;
+    let address = summary.email_address.as_ref().filter(|_| !summary.erased)?;
     let hash = digest(&SHA256, format!("{} {}", summary.id, address.to_lowercase()).as_bytes());
     let address_hash = *hash.as_ref().first_chunk()?;
     Some(SessionBasis::ConversationLink { conversation: summary.id, address_hash })

@@ -1,7 +1,7 @@
 //! Signs a site's customers in with a JWT. Only an anonymous visitor's conversations may move to a
 //! customer, never those of another customer.
 
-use crate::admission::call_refusal::CallRefusal;
+use crate::admission::call_rejection::CallRejection;
 use crate::admission::peer_address::PeerAddress;
 use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
@@ -35,7 +35,7 @@ pub(crate) fn admit_customer(
     peer: PeerAddress,
     site: &SiteConfig,
     jwt: &str,
-) -> Result<(Principal, VerifiedIdentity), CallRefusal> {
+) -> Result<(Principal, VerifiedIdentity), CallRejection> {
     let now = shared.now();
     let secrets = derive_valid_secrets(&shared.token_issuer, site, now);
     let public_keys = &site.identity.public_keys.iter().map(|key| key.0).collect::<Vec<_>>();
@@ -56,7 +56,7 @@ pub(crate) async fn issue_customer_token(
     site: &SiteConfig,
     jwt: &str,
     anonymous_visitor: Option<VisitorId>,
-) -> Result<v1::Token, CallRefusal> {
+) -> Result<v1::Token, CallRejection> {
     let now = shared.now();
     let (principal, identity) = admit_customer(shared, peer, site, jwt)?;
     let visitor = VisitorId::from_uuid(principal.id);

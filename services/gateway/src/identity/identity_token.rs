@@ -3,7 +3,7 @@
 //! The algorithm in the header only selects among the site's keys of that algorithm, so a public key
 //! is never used as a secret. No claim is read before the signature is verified.
 
-use crate::admission::call_refusal::CallRefusal;
+use crate::admission::call_rejection::CallRejection;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use frontdesk_core::conversation::{
@@ -67,7 +67,7 @@ pub(crate) enum IdentityTokenError {
     Claims(&'static str),
 }
 
-impl From<IdentityTokenError> for CallRefusal {
+impl From<IdentityTokenError> for CallRejection {
     fn from(error: IdentityTokenError) -> Self {
         let reason = match error {
             IdentityTokenError::Malformed => "identity_malformed",

@@ -68,7 +68,7 @@ fn both_algorithms_are_accepted() {
 }
 
 #[test]
-fn forged_tokens_are_refused() {
+fn forged_tokens_are_rejected() {
     use IdentityTokenError::{Algorithm, Malformed, Signature};
     let claims = valid_claims();
     let [hs256, eddsa] = ["HS256", "EdDSA"].map(|alg| json!({ "alg": alg }));
@@ -103,7 +103,7 @@ fn times_and_audience_are_checked() {
         (json!({ "nbf": NOW_SECONDS + 300 }), None),
         (json!({ "nbf": NOW_SECONDS + 301 }), Some(NotYetValid)),
         (json!({ "aud": "demo" }), None),
-        (json!({ "aud": ["mail", "demo"] }), None),
+        (json!({ "aud": ["email", "demo"] }), None),
         (json!({ "aud": "bank" }), Some(Audience)),
         (json!({ "aud": [] }), Some(Audience)),
     ] {
@@ -112,7 +112,7 @@ fn times_and_audience_are_checked() {
 }
 
 #[test]
-fn invalid_claims_are_refused() {
+fn invalid_claims_are_rejected() {
     let many: JsonObject = (0..33).map(|n| (n.to_string(), json!(n))).collect();
     for changes in [
         json!({ "exp": null }),
@@ -126,8 +126,11 @@ fn invalid_claims_are_refused() {
         json!({ "attributes": { "note": "x".repeat(1_025) } }),
         json!({ "attributes": { "cart": [1] } }),
     ] {
-        let refusal = verify_with_claims(&changes);
-        assert!(matches!(refusal, Err(IdentityTokenError::Claims(_))), "{changes}: {refusal:?}");
+        let rejection = verify_with_claims(&changes);
+        assert!(
+            matches!(rejection, Err(IdentityTokenError::Claims(_))),
+            "{changes}: {rejection:?}"
+        );
     }
 }
 

@@ -25,7 +25,7 @@ use crate::admission::AdmissionState;
 use crate::admission::route_list::RouteList;
 use derive_more::Deref;
 use oidc::OidcClient;
-use page_origins::RefusedPages;
+use page_origins::RejectedPages;
 use std::sync::Arc;
 use tokens::TokenIssuer;
 
@@ -36,7 +36,7 @@ pub(crate) struct IdentityState {
     pub(crate) token_issuer: TokenIssuer,
     /// Signs staff in with an OpenID provider, if one is set.
     pub(crate) oidc: Option<Arc<OidcClient>>,
-    pub(crate) refused_pages: RefusedPages,
+    pub(crate) rejected_pages: RejectedPages,
     block_checks: visitor_blocks::BlockChecks,
 }
 
@@ -47,8 +47,8 @@ impl IdentityState {
         oidc: Option<Arc<OidcClient>>,
     ) -> Arc<Self> {
         let block_checks = visitor_blocks::start_block_checks(admission.clone());
-        let refused_pages = RefusedPages::default();
-        Arc::new(Self { admission, token_issuer, oidc, refused_pages, block_checks })
+        let rejected_pages = RejectedPages::default();
+        Arc::new(Self { admission, token_issuer, oidc, rejected_pages, block_checks })
     }
 }
 

@@ -14,7 +14,7 @@ use tokio::time::Instant;
 const LOG_INTERVAL: Duration = Duration::from_secs(3_600);
 /// Maximum number of refused pages that are remembered, at 300 bytes each. Further pages are not
 /// logged, so that invented origins cannot fill the log.
-const MAX_REFUSED_PAGES: usize = 100;
+const MAX_REJECTED_PAGES: usize = 100;
 
 /// The origin of the calling web page, and the host it calls.
 #[derive(Debug, Clone)]
@@ -59,16 +59,16 @@ pub(crate) fn check_page_origin(
         return Ok(());
     };
 
-    if shared.refused_pages.remember_if_new(&site.id, origin) {
+    if shared.rejected_pages.remember_if_new(&site.id, origin) {
         tracing::warn!(
-            event = "gateway.origin_refused",
+            event = "gateway.origin_rejected",
             site = %site.id,
             %origin,
             remedy = %origin.how_to_allow(),
             "refused page whose origin is not in the site's origins"
         );
     }
-    Err(page_refused_error(origin))
+    Err(page_rejected_error(origin))
 }
 
 /// Refuses pages of other sites before a password or an API key is checked. Otherwise such a page
@@ -80,14 +80,14 @@ pub(crate) async fn check_sign_in_origin(
     page: Option<&CallingPage>,
 ) -> Result<(), ApiError> {
     let Some(page) = page.filter(|page| !page.is_served_by_gateway()) else { return Ok(()) };
-    let site = claimed_site.ok_or_else(|| page_refused_error(&page.origin))?;
+    let site = claimed_site.ok_or_else(|| page_rejected_error(&page.origin))?;
     let site = shared.deps.find_site(&site).await?;
-    let site = site.ok_or_else(|| page_refused_error(&page.origin))?;
+    let site = site.ok_or_else(|| page_rejected_error(&page.origin))?;
     check_page_origin(shared, &site, Some(page))
 }
 
 /// Browsers send no origin for a picture, a frame or a `no-cors` GET, but they name its use.
-pub(crate) fn refuse_embedded_request(headers: &HeaderMap) -> Result<(), ApiError> {
+pub(crate) fn reject_embedded_request(headers: &HeaderMap) -> Result<(), ApiError> {
     match headers.get("sec-fetch-dest").is_none_or(|destination| destination == "document") {
         true => Ok(()),
         false => Err(ApiError::Forbidden("open this address in a browser's window".into())),
@@ -95,22 +95,22 @@ pub(crate) fn refuse_embedded_request(headers: &HeaderMap) -> Result<(), ApiErro
 }
 
 /// The error for the page, which browsers show in the console.
-pub(crate) fn page_refused_error(page: &PageOrigin) -> ApiError {
+pub(crate) fn page_rejected_error(page: &PageOrigin) -> ApiError {
     let remedy = page.how_to_allow();
     ApiError::Forbidden(format!("{page} is not among the site's origins; {remedy}"))
 }
 
 /// The pages that were refused within the last hour.
 #[derive(Default)]
-pub(crate) struct RefusedPages(Mutex<HashMap<(SiteId, PageOrigin), Instant>>);
+pub(crate) struct RejectedPages(Mutex<HashMap<(SiteId, PageOrigin), Instant>>);
 
-impl RefusedPages {
+impl RejectedPages {
     /// Remembers a refused page. Returns whether it is new.
     fn remember_if_new(&self, site: &SiteId, page: &PageOrigin) -> bool {
         let mut pages = self.0.lock();
         pages.retain(|_, since| since.elapsed() < LOG_INTERVAL);
         let key = (site.clone(), page.clone());
-        let is_new = pages.len() < MAX_REFUSED_PAGES && !pages.contains_key(&key);
+        let is_new = pages.len() < MAX_REJECTED_PAGES && !pages.contains_key(&key);
         if is_new {
             pages.insert(key, Instant::now());
         }
@@ -118,7 +118,7 @@ impl RefusedPages {
     }
 
     /// One sentence per page, with the setting that would allow it.
-    pub(crate) fn describe_refused_pages(&self) -> Vec<String> {
+    pub(crate) fn describe_rejected_pages(&self) -> Vec<String> {
         let pages = self.0.lock();
         let recent = pages.iter().filter(|(_, since)| since.elapsed() < LOG_INTERVAL);
         let mut list: Vec<String> = recent
@@ -134,11 +134,11 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn refused_page_is_new_once_an_hour() {
-        let refused = RefusedPages::default();
+    async fn rejected_page_is_new_once_an_hour() {
+        let rejected = RejectedPages::default();
         let site: SiteId = "demo".parse().unwrap();
         let is_new = |n: usize| {
-            refused.remember_if_new(
+            rejected.remember_if_new(
                 &site,
                 &PageOrigin::from_header(&format!("https://shop-{n}.example")),
             )
@@ -146,16 +146,16 @@ mod tests {
         assert!(is_new(0));
         assert!(!is_new(0));
         assert_eq!(
-            refused.describe_refused_pages(),
+            rejected.describe_rejected_pages(),
             [
                 r#"https://shop-0.example for site demo; add to the site's document: origins: ["https://shop-0.example"]"#
             ]
         );
-        assert_eq!((1..200).filter(|n| is_new(*n)).count(), MAX_REFUSED_PAGES - 1);
+        assert_eq!((1..200).filter(|n| is_new(*n)).count(), MAX_REJECTED_PAGES - 1);
 
         tokio::time::advance(LOG_INTERVAL).await;
-        assert!(refused.describe_refused_pages().is_empty());
+        assert!(rejected.describe_rejected_pages().is_empty());
         assert!(is_new(0));
-        assert_eq!(refused.describe_refused_pages().len(), 1);
+        assert_eq!(rejected.describe_rejected_pages().len(), 1);
     }
 }

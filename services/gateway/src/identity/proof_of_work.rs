@@ -51,18 +51,18 @@ pub(crate) fn verify_proof(
     proof: Option<&ProofOfWork>,
     now: Timestamp,
 ) -> Result<Uuid, ApiError> {
-    let refusal = |problem: &str| {
+    let rejection = |problem: &str| {
         ApiError::InvalidState(format!("{problem}; solve a challenge of IssueVisitorChallenge"))
     };
-    let proof = proof.ok_or_else(|| refusal("this site requires a proof of work"))?;
+    let proof = proof.ok_or_else(|| rejection("this site requires a proof of work"))?;
     let (claims, _) = issuer
         .verify_signature::<ChallengeClaims>(&proof.challenge, CHALLENGE_AUDIENCE)
         .ok()
         .filter(|(claims, _)| claims.site == site.id && now.as_millis() / 1_000 < claims.exp)
-        .ok_or_else(|| refusal("the challenge is invalid or has expired"))?;
+        .ok_or_else(|| rejection("the challenge is invalid or has expired"))?;
     let zero_bits = count_leading_zero_bits(&claims.sub.to_string(), proof.nonce);
     if zero_bits < site.proof_of_work_bits.unwrap_or(0) {
-        return Err(refusal("the nonce does not solve the challenge"));
+        return Err(rejection("the nonce does not solve the challenge"));
     }
     Ok(claims.sub)
 }

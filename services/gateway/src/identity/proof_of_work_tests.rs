@@ -49,8 +49,8 @@ async fn one_proof_gives_one_visitor_who_renews_without_proof() {
     let fixture = start_gateway_that_requires_proof().await;
     let mut auth = AuthServiceClient::new(fixture.connect_grpc().await);
     let bare = IssueVisitorTokenRequest { site_key: SITE_KEY.into(), ..Default::default() };
-    let refusal = auth.issue_visitor_token(bare.clone()).await.unwrap_err();
-    assert_eq!(refusal.code(), Code::FailedPrecondition);
+    let rejection = auth.issue_visitor_token(bare.clone()).await.unwrap_err();
+    assert_eq!(rejection.code(), Code::FailedPrecondition);
 
     let request = IssueVisitorChallengeRequest { site_key: SITE_KEY.into() };
     let challenge = auth.issue_visitor_challenge(request).await.unwrap().into_inner();

@@ -1,6 +1,6 @@
 //! Signs the staff in. Each token of a person belongs to a sign-in that the desk lists and can end.
 
-use crate::admission::call_refusal::CallRefusal;
+use crate::admission::call_rejection::CallRejection;
 use crate::admission::peer_address::PeerAddress;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
@@ -18,8 +18,7 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
     AgentAccount, ApiError, MAX_PASSWORD_BYTES, NewSignIn, PasswordOutcome, PasswordSignIn,
-    SecondFactorProof, SecondFactorRefusal, SecondFactorStep, SignInTimeAndAddress,
-    VerifiedAccount,
+    SignInTimeAndAddress, TwoFactorProof, TwoFactorRejection, TwoFactorStep, VerifiedAccount,
 };
 use frontdesk_telemetry::metric_catalog;
 use std::collections::BTreeMap;
@@ -56,8 +55,8 @@ pub(crate) async fn verify_password(
     shared: &IdentityState,
     address: IpAddr,
     request: &v1::SignInRequest,
-    step: SecondFactorStep,
-) -> Result<VerifiedAccount, CallRefusal> {
+    step: TwoFactorStep,
+) -> Result<VerifiedAccount, CallRejection> {
     if request.email.len() > MAX_EMAIL_BYTES
         || request.site.len() > SiteId::MAX_BYTES
         || request.password.is_empty()
@@ -76,7 +75,7 @@ pub(crate) async fn verify_password(
         email: request.email.clone(),
         password: request.password.clone(),
         is_known_browser: is_known_browser(shared, request, shared.now()).await,
-        second_factor: SecondFactorProof::new(step, &request.code),
+        two_factor: TwoFactorProof::new(step, &request.code),
         origin: SignInTimeAndAddress { at: shared.now(), client_address: address.to_string() },
     };
 
@@ -92,7 +91,7 @@ pub(crate) async fn verify_password(
     }
 
     let label = match result {
-        Err(_) | Ok(PasswordOutcome::SecondFactorNeeded(SecondFactorRefusal::Wrong)) => "refused",
+        Err(_) | Ok(PasswordOutcome::TwoFactorNeeded(TwoFactorRejection::Wrong)) => "rejected",
         Ok(_) => "ok",
     };
     metric_catalog::GATEWAY_SIGN_INS.with_labels([label]).increment(1);
@@ -101,40 +100,40 @@ pub(crate) async fn verify_password(
 
 pub(crate) fn require_verified_account(
     outcome: PasswordOutcome,
-) -> Result<VerifiedAccount, CallRefusal> {
+) -> Result<VerifiedAccount, CallRejection> {
     match outcome {
         PasswordOutcome::SignedIn(verified) => Ok(*verified),
-        PasswordOutcome::SecondFactorNeeded(refusal) => Err(explain_second_factor(refusal)),
+        PasswordOutcome::TwoFactorNeeded(rejection) => Err(explain_two_factor(rejection)),
         PasswordOutcome::SiteRequired(sites) => {
             let error =
                 ApiError::InvalidState("the account exists in several sites, name one".into());
             let details =
                 sites.into_iter().map(|(site, title)| (site.to_string(), title)).collect();
-            Err(CallRefusal { error, reason: Some("site_required"), details })
+            Err(CallRejection { error, reason: Some("site_required"), details })
         }
     }
 }
 
-fn explain_second_factor(refusal: SecondFactorRefusal) -> CallRefusal {
+fn explain_two_factor(rejection: TwoFactorRejection) -> CallRejection {
     let mut details = BTreeMap::new();
-    let (reason, advice) = match refusal {
-        SecondFactorRefusal::Missing => {
-            ("second_factor_missing", "give a code of your authenticator app, or a recovery code")
+    let (reason, advice) = match rejection {
+        TwoFactorRejection::Missing => {
+            ("two_factor_missing", "give a code of your authenticator app, or a recovery code")
         }
-        SecondFactorRefusal::Wrong => {
-            ("second_factor_wrong", "the code is wrong or used, try the next one")
+        TwoFactorRejection::Wrong => {
+            ("two_factor_wrong", "the code is wrong or used, try the next one")
         }
-        SecondFactorRefusal::Unreadable => (
-            "second_factor_unreadable",
+        TwoFactorRejection::Unreadable => (
+            "two_factor_unreadable",
             "the server cannot decrypt your second factor; use a recovery code, or ask the \
              operator to restore the encryption key or to run `frontdesk recover secrets`",
         ),
-        SecondFactorRefusal::Setup { secret, uri } => {
+        TwoFactorRejection::Setup { secret, uri } => {
             details.extend([("secret".into(), secret), ("uri".into(), uri)]);
-            ("second_factor_setup", "set up a second factor first, by signing in with a browser")
+            ("two_factor_setup", "set up a second factor first, by signing in with a browser")
         }
     };
-    CallRefusal { error: ApiError::Forbidden(advice.into()), reason: Some(reason), details }
+    CallRejection { error: ApiError::Forbidden(advice.into()), reason: Some(reason), details }
 }
 
 /// Issues a staff token, and a browser token for sign-ins that name `site`, which may be empty. The
@@ -145,7 +144,7 @@ pub(crate) async fn issue_tokens_after_password(
     site: &str,
     VerifiedAccount { account, recovery_codes }: VerifiedAccount,
     proof: SignInProof,
-) -> Result<v1::Token, CallRefusal> {
+) -> Result<v1::Token, CallRejection> {
     if account.disabled {
         return Err(ApiError::Unauthenticated("site, email or password is wrong".into()).into());
     }

@@ -68,7 +68,7 @@ mod tests {
         assert_eq!(expires_at, signed_in_at + Millis::from_mins(24 * 60));
         let second = fixture.connect_with_json(last.token).await;
         for mut client in [first, second] {
-            assert_eq!(client.refusal_of(refresh.clone()).await, v1::ErrorCode::Unauthenticated);
+            assert_eq!(client.rejection_of(refresh.clone()).await, v1::ErrorCode::Unauthenticated);
         }
     }
 

@@ -69,7 +69,7 @@ fn token_keys_rotate_without_a_restart() {
 }
 
 #[test]
-fn invalid_keys_are_refused_and_replace_nothing() {
+fn invalid_keys_are_rejected_and_replace_nothing() {
     let tokens = TokenIssuer::new(&[hmac_key("a", 1)]).unwrap();
     let token = issue_test_token(&tokens);
     let weak = TokenKey { secret: STANDARD.encode([1; 31]), ..hmac_key("b", 1) };
@@ -85,7 +85,7 @@ fn invalid_keys_are_refused_and_replace_nothing() {
 }
 
 #[test]
-fn token_of_another_key_or_audience_is_refused() {
+fn token_of_another_key_or_audience_is_rejected() {
     let ours = TokenIssuer::new(&[hmac_key("a", 1), ed25519_key("e")]).unwrap();
     let public_key = STANDARD.decode(ED_PUBLIC).unwrap();
     for (token, error) in [
@@ -100,7 +100,7 @@ fn token_of_another_key_or_audience_is_refused() {
 }
 
 #[test]
-fn an_unsigned_token_is_refused() {
+fn an_unsigned_token_is_rejected() {
     let ours = TokenIssuer::new(&[hmac_key("a", 1)]).unwrap();
     let url = base64::engine::general_purpose::URL_SAFE_NO_PAD;
     let header = url.encode(br#"{"alg":"none","typ":"JWT","kid":"a"}"#);
@@ -128,7 +128,7 @@ fn debug_output_hides_the_secret() {
 
 proptest::proptest! {
     #[test]
-    fn random_text_is_refused_without_a_panic(token in "\\PC{0,200}") {
+    fn random_text_is_rejected_without_a_panic(token in "\\PC{0,200}") {
         let tokens = TokenIssuer::new(&[hmac_key("a", 1)]).unwrap();
         proptest::prop_assert!(tokens.verify(&token, NOW).is_err());
     }

@@ -11,8 +11,8 @@ use axum::body::Body;
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Redirect, Response};
-use frontdesk_core::email_address::MailAddress;
-use frontdesk_rpc::{ApiError, DevMailDraft, MAIL_CALL_DEADLINE, MailReceipt, RawMail};
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_rpc::{ApiError, DevEmailDraft, EMAIL_CALL_DEADLINE, EmailReceipt, RawEmail};
 use ring::digest::{SHA256, digest};
 use serde::Deserialize;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ const MAX_FORM_BYTES: usize = 48 * 1024;
 #[serde(default)]
 pub(crate) struct MailboxQuery {
     key: String,
-    mail: Option<u64>,
+    email: Option<u64>,
     new: bool,
     sent: bool,
 }
@@ -73,15 +73,15 @@ pub(crate) async fn serve_mailbox_form(
         return Ok((StatusCode::FORBIDDEN, build_locked_page()).into_response());
     };
 
-    let mail = form.reply_to;
+    let email = form.reply_to;
     let new = form.reply_to.is_none();
-    let refusal = match submit_mail(&shared, form).await {
-        Ok(MailReceipt::Refused(reason)) => reason,
+    let rejection = match submit_email(&shared, form).await {
+        Ok(EmailReceipt::Rejected(reason)) => reason,
         Ok(_) => return Ok(Redirect::to("?sent=true").into_response()),
         Err(error) => error.to_string(),
     };
-    let query = MailboxQuery { mail, new, ..MailboxQuery::default() };
-    let notice = format!("Not received: {refusal}");
+    let query = MailboxQuery { email, new, ..MailboxQuery::default() };
+    let notice = format!("Not received: {rejection}");
     let page = show_mailbox(&shared, &query, Some(&notice)).await?;
     Ok((StatusCode::BAD_REQUEST, page).into_response())
 }
@@ -101,21 +101,21 @@ fn parse_form(body: &[u8]) -> Option<MailboxForm> {
     Query::<MailboxForm>::try_from_uri(&uri).ok().map(|Query(form)| form)
 }
 
-async fn submit_mail(shared: &PagesState, form: MailboxForm) -> Result<MailReceipt, ApiError> {
+async fn submit_email(shared: &PagesState, form: MailboxForm) -> Result<EmailReceipt, ApiError> {
     let MailboxForm { reply_to, name, from, to, subject, text, .. } = form;
     let draft = match reply_to {
-        Some(number) => DevMailDraft::Reply { number, text },
+        Some(number) => DevEmailDraft::Reply { number, text },
         None => {
-            let from = parse_mail_address(&from)?;
-            let to = parse_mail_address(&to)?;
-            DevMailDraft::New { name, from, to, subject, text }
+            let from = parse_email_address(&from)?;
+            let to = parse_email_address(&to)?;
+            DevEmailDraft::New { name, from, to, subject, text }
         }
     };
     let courier = &shared.deps.courier;
-    let call = courier.outgoing_mail.encode_dev_mail(draft);
+    let call = courier.outgoing_email.encode_dev_email(draft);
     let (site, mime) = with_deadline(CALL_DEADLINE, "courier", call).await?;
-    let call = courier.incoming_mail.receive_mail(&site, RawMail::from_bytes(mime));
-    with_deadline(MAIL_CALL_DEADLINE, "courier", call).await
+    let call = courier.incoming_email.receive_email(&site, RawEmail::from_bytes(mime));
+    with_deadline(EMAIL_CALL_DEADLINE, "courier", call).await
 }
 
 async fn show_mailbox(
@@ -123,23 +123,23 @@ async fn show_mailbox(
     query: &MailboxQuery,
     notice: Option<&str>,
 ) -> Result<Response, ApiError> {
-    let call = shared.deps.courier.outgoing_mail.list_dev_mails();
-    let mails = with_deadline(CALL_DEADLINE, "courier", call).await?;
+    let call = shared.deps.courier.outgoing_email.list_dev_emails();
+    let emails = with_deadline(CALL_DEADLINE, "courier", call).await?;
     let sites = with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.list_site_configs()).await?;
-    let addresses = sites.iter().flat_map(|site| &site.mail.addresses);
-    let chosen = mails.iter().find(|mail| Some(mail.number) == query.mail).or(mails.first());
+    let addresses = sites.iter().flat_map(|site| &site.email.addresses);
+    let chosen = emails.iter().find(|email| Some(email.number) == query.email).or(emails.first());
     let view = MailboxView {
         key: mailbox_key(shared)?,
         now: shared.now(),
-        mails: &mails,
-        shown_mail: chosen.filter(|_| !query.new),
+        emails: &emails,
+        shown_email: chosen.filter(|_| !query.new),
         incoming_addresses: query.new.then(|| addresses.map(|a| a.address.as_str()).collect()),
         notice,
     };
     Ok(build_mailbox_page(&view))
 }
 
-pub(crate) fn parse_mail_address(text: &str) -> Result<MailAddress, ApiError> {
-    let parsed = text.trim().parse::<MailAddress>();
+pub(crate) fn parse_email_address(text: &str) -> Result<EmailAddress, ApiError> {
+    let parsed = text.trim().parse::<EmailAddress>();
     parsed.map_err(|reason| ApiError::InvalidArgument(reason.to_string()))
 }

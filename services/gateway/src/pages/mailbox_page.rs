@@ -4,7 +4,7 @@ use crate::pages::plain_page::build_plain_page;
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::DevMail;
+use frontdesk_rpc::DevEmail;
 use maud::{Markup, html};
 
 const TITLE: &str = "Mailbox · Frontdesk";
@@ -12,8 +12,8 @@ const TITLE: &str = "Mailbox · Frontdesk";
 pub(crate) struct MailboxView<'a> {
     pub(crate) key: &'a str,
     pub(crate) now: Timestamp,
-    pub(crate) mails: &'a [DevMail],
-    pub(crate) shown_mail: Option<&'a DevMail>,
+    pub(crate) emails: &'a [DevEmail],
+    pub(crate) shown_email: Option<&'a DevEmail>,
     /// Set while a new mail is written.
     pub(crate) incoming_addresses: Option<Vec<&'a str>>,
     pub(crate) notice: Option<&'a str>,
@@ -49,9 +49,9 @@ pub(crate) fn build_mailbox_page(view: &MailboxView<'_>) -> Response {
             main class="card stack" {
                 @if let Some(notice) = view.notice { p class="notice" role="status" { (notice) } }
                 @if let Some(addresses) = &view.incoming_addresses {
-                    (new_mail_form(view.key, addresses))
-                } @else if let Some(mail) = view.shown_mail {
-                    (mail_to_html(view.key, mail))
+                    (new_email_form(view.key, addresses))
+                } @else if let Some(email) = view.shown_email {
+                    (email_to_html(view.key, email))
                 } @else {
                     h2 { "No mail yet" }
                     p {
@@ -66,21 +66,21 @@ pub(crate) fn build_mailbox_page(view: &MailboxView<'_>) -> Response {
 
     let mut response = build_plain_page("en", TITLE, &body);
     // Only while there is no form whose text a reload would lose.
-    if view.mails.is_empty() && view.incoming_addresses.is_none() {
+    if view.emails.is_empty() && view.incoming_addresses.is_none() {
         response.headers_mut().insert(header::REFRESH, HeaderValue::from_static("5"));
     }
     response
 }
 
 fn list_to_html(view: &MailboxView<'_>) -> Markup {
-    let shown_number = view.shown_mail.map(|mail| mail.number);
+    let shown_number = view.shown_email.map(|email| email.number);
     html! {
         nav aria-label="Mails" {
-            @for mail in view.mails {
-                @let current = (Some(mail.number) == shown_number).then_some("true");
-                a href={ "?mail=" (mail.number) } aria-current=[current] {
-                    strong { (mail.subject) }
-                    span class="muted" { (mail.to) " · " (describe_age(mail.at, view.now)) }
+            @for email in view.emails {
+                @let current = (Some(email.number) == shown_number).then_some("true");
+                a href={ "?email=" (email.number) } aria-current=[current] {
+                    strong { (email.subject) }
+                    span class="muted" { (email.to) " · " (describe_age(email.at, view.now)) }
                 }
             }
         }
@@ -95,28 +95,28 @@ fn describe_age(at: Timestamp, now: Timestamp) -> String {
     }
 }
 
-fn mail_to_html(key: &str, mail: &DevMail) -> Markup {
+fn email_to_html(key: &str, email: &DevEmail) -> Markup {
     html! {
-        h2 { (mail.subject) }
-        p class="muted" { "From " (mail.from) " to " (mail.to) }
-        iframe title="The mail" srcdoc=(mail.html)
+        h2 { (email.subject) }
+        p class="muted" { "From " (email.from) " to " (email.to) }
+        iframe title="The mail" srcdoc=(email.html)
             sandbox="allow-popups allow-popups-to-escape-sandbox" {}
-        @if mail.can_be_answered {
+        @if email.can_be_answered {
             form method="post" action="./" {
                 input type="hidden" name="key" value=(key);
-                input type="hidden" name="reply_to" value=(mail.number);
-                label { "Reply as " (mail.to) textarea name="text" rows="3" maxlength="4000" required {} }
+                input type="hidden" name="reply_to" value=(email.number);
+                label { "Reply as " (email.to) textarea name="text" rows="3" maxlength="4000" required {} }
                 button { "Reply" }
             }
         }
     }
 }
 
-fn new_mail_form(key: &str, incoming_addresses: &[&str]) -> Markup {
+fn new_email_form(key: &str, incoming_addresses: &[&str]) -> Markup {
     html! {
         h2 { "New mail" }
         @if incoming_addresses.is_empty() {
-            p { "First add an incoming address on the page Mail of the " a href="../#/settings/mail" { "settings" } "." }
+            p { "First add an incoming address on the page Mail of the " a href="../#/settings/email" { "settings" } "." }
         } @else {
             form method="post" action="./" {
                 input type="hidden" name="key" value=(key);

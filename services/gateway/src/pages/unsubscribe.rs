@@ -73,10 +73,10 @@ pub(crate) async fn serve_unsubscribe(
     method: Method,
 ) -> Result<Response, HttpError> {
     let site: SiteId = site.parse()?;
-    let courier = &shared.deps.courier.outgoing_mail;
+    let courier = &shared.deps.courier.outgoing_email;
     let is_confirmed = method == Method::POST;
     if is_confirmed {
-        let call = courier.unsubscribe_mail_address(&site, &token);
+        let call = courier.unsubscribe_email_address(&site, &token);
         with_deadline(CALL_DEADLINE, "courier", call).await?;
     } else {
         let call = courier.check_unsubscribe_token(&site, &token);

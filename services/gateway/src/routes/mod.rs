@@ -32,13 +32,13 @@ pub(crate) fn build_http_router(shared: &Arc<ApiState>) -> Router {
         .router
         .fallback(unknown_paths::serve_unknown_path)
         .layer(from_fn(unknown_paths::show_page_if_not_found))
-        .layer(map_request(refuse_impossible_host))
+        .layer(map_request(reject_impossible_host))
         .layer(map_request(copy_authority_to_host_header));
     default_header_layers(shared.settings.tls.is_some()).fold(router, Router::layer)
 }
 
 /// An answer may repeat the host many times, as a sitemap does.
-async fn refuse_impossible_host(request: Request) -> Result<Request, StatusCode> {
+async fn reject_impossible_host(request: Request) -> Result<Request, StatusCode> {
     let host = request.headers().get(header::HOST).map(HeaderValue::as_bytes).unwrap_or_default();
     let is_possible = host.len() <= MAX_HOST_BYTES
         && host.iter().all(|byte| byte.is_ascii_alphanumeric() || b"-._:[]%".contains(byte));

@@ -88,7 +88,7 @@ async fn visitor_token_needs_known_key_and_allowed_page() {
         assert_eq!(answer.header("access-control-allow-origin"), "*", "{other}");
         assert!(answer.json()["message"].as_str().unwrap().contains(other));
     }
-    assert_eq!(fixture.gateway.shared.refused_pages.describe_refused_pages().len(), 4);
+    assert_eq!(fixture.gateway.shared.rejected_pages.describe_rejected_pages().len(), 4);
 
     let body = r#"{"siteKey":"pk_unknown"}"#;
     let answer =
@@ -195,9 +195,9 @@ async fn uploaded_file_is_served_as_a_download() {
     let downloaded = send_get(&fixture, &file, &[("authorization", &supervisor)]).await;
     assert_eq!(downloaded.status, StatusCode::OK);
     assert_eq!(fixture.desk.audit_entries()[0].action, AuditAction::DOWNLOAD_FILE);
-    fixture.refuse_call("record_audit_entry", ApiError::Internal("no log".into()));
-    let refused = send_get(&fixture, &file, &[("authorization", &supervisor)]).await;
-    assert_eq!(refused.status, StatusCode::SERVICE_UNAVAILABLE);
+    fixture.reject_call("record_audit_entry", ApiError::Internal("no log".into()));
+    let rejected = send_get(&fixture, &file, &[("authorization", &supervisor)]).await;
+    assert_eq!(rejected.status, StatusCode::SERVICE_UNAVAILABLE);
 
     let stranger = format!("Bearer {}", fixture.new_visitor_token());
     let answer = send_get(&fixture, &file, &[("authorization", &stranger)]).await;
@@ -208,7 +208,7 @@ async fn uploaded_file_is_served_as_a_download() {
 }
 
 #[tokio::test]
-async fn files_that_are_too_large_or_empty_are_refused() {
+async fn files_that_are_too_large_or_empty_are_rejected() {
     let fixture = GatewayFixture::start_with_settings(|s| s.attachment_max_bytes = 1_000).await;
     let (token, id) = start_conversation(&fixture).await;
     let path = format!("/v1/conversations/{id}/attachments");
@@ -253,7 +253,7 @@ async fn transcript_is_complete_and_private() {
 }
 
 #[tokio::test]
-async fn transcript_refuses_unknown_and_repeated_parameters_by_name() {
+async fn transcript_rejects_unknown_and_repeated_parameters_by_name() {
     let fixture = GatewayFixture::start().await;
     let (bearer, id) = start_conversation(&fixture).await;
     let get = async |query: &str| {
@@ -293,7 +293,7 @@ async fn address_without_its_last_slash_redirects() {
 }
 
 #[tokio::test]
-async fn wrong_address_is_a_page_for_browsers_and_json_for_programs() {
+async fn wrong_address_is_a_page_for_browsers_and_json_for_clients() {
     let fixture = GatewayFixture::start().await;
     for (path, link) in [("/nothing", "\"./\""), ("/assets/a/b", "\"./../../\"")] {
         let page = send_get(&fixture, path, &[("accept", "text/html,*/*")]).await;
@@ -388,8 +388,8 @@ async fn only_allowed_pages_may_call_api_routes() {
             continue;
         }
         let headers = [("origin", "https://evil.example"), ("authorization", token.as_str())];
-        let refused = send_request(&fixture, method, &path, &headers, "").await;
-        assert_eq!(refused.status, StatusCode::FORBIDDEN, "{path}");
+        let rejected = send_request(&fixture, method, &path, &headers, "").await;
+        assert_eq!(rejected.status, StatusCode::FORBIDDEN, "{path}");
     }
     for end in ["/frames", "/attachments", "/transcript", SITE_KEY] {
         assert!(open_paths.iter().any(|path| path.ends_with(end)), "the widget cannot call {end}");

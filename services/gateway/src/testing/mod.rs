@@ -135,8 +135,8 @@ impl GatewayFixture {
     }
 
     /// Lets a fake role answer this call with an error.
-    pub(crate) fn refuse_call(&self, call: &'static str, error: ApiError) {
-        self.calls.inject(call, Fault::Refuse(error));
+    pub(crate) fn reject_call(&self, call: &'static str, error: ApiError) {
+        self.calls.inject(call, Fault::Reject(error));
     }
 
     /// A token for any person.

@@ -45,7 +45,7 @@ impl GatewayFixture {
         resume_cursors: Vec<v1::Cursor>,
     ) -> (TestClient, v1::Welcome) {
         let mut client = TestClient::connect(self, uses_json).await;
-        let hello = v1::Hello { token, resume_cursors, client_program: "test".into() };
+        let hello = v1::Hello { token, resume_cursors, client_name: "test".into() };
         match client.send_and_wait(Request::Hello(hello)).await {
             Frame::Welcome(welcome) => (client, *welcome),
             other => panic!("no welcome but {other:?}"),
@@ -143,7 +143,7 @@ impl TestClient {
     }
 
     /// Sends a request that the gateway must refuse.
-    pub(crate) async fn refusal_of(&mut self, request: Request) -> v1::ErrorCode {
+    pub(crate) async fn rejection_of(&mut self, request: Request) -> v1::ErrorCode {
         match self.send_and_wait(request).await {
             Frame::Error(error) => error.code(),
             other => panic!("not refused: {other:?}"),

@@ -29,7 +29,7 @@ pub struct FallbackBus {
     /// Gateways that have asked for direct delivery, and when it ends.
     direct_delivery_until: Mutex<HashMap<NodeId, Instant>>,
     direct_accepted: Counter,
-    direct_refused: Counter,
+    direct_rejected: Counter,
 }
 
 impl FallbackBus {
@@ -41,7 +41,7 @@ impl FallbackBus {
     ) -> Self {
         let outcome = |name| metric_catalog::BUS_PUBLISHES.with_labels(["direct", name]);
         let direct_accepted = outcome("accepted");
-        let direct_refused = outcome("queue_full");
+        let direct_rejected = outcome("queue_full");
         let direct_receiver = Mutex::new(direct_receiver);
         let direct_delivery_until = Mutex::default();
         Self {
@@ -50,7 +50,7 @@ impl FallbackBus {
             direct_receiver,
             direct_delivery_until,
             direct_accepted,
-            direct_refused,
+            direct_rejected,
         }
     }
 
@@ -82,7 +82,7 @@ impl Bus for FallbackBus {
             self.direct_accepted.increment(1);
             return PublishOutcome::Accepted;
         }
-        self.direct_refused.increment(1);
+        self.direct_rejected.increment(1);
         published
     }
 

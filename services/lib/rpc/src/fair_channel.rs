@@ -101,13 +101,13 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn dropped_receiver_drops_and_refuses_messages() {
+    async fn dropped_receiver_drops_and_rejects_messages() {
         let (sender, receiver) = fair_channel(1);
         let (reply, answer) = oneshot::channel::<()>();
         sender.try_send(None, reply).unwrap();
         drop(receiver);
         assert!(answer.await.is_err());
-        let refused = sender.try_send(None, oneshot::channel().0);
-        assert!(matches!(refused, Err(TrySendError::Closed(_))));
+        let rejected = sender.try_send(None, oneshot::channel().0);
+        assert!(matches!(rejected, Err(TrySendError::Closed(_))));
     }
 }

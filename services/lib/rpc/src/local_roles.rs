@@ -7,8 +7,8 @@ use crate::direct_deliveries::direct_delivery_service;
 use crate::remote::answer_desk_call;
 use crate::services::{PresenceServer, QueueingServer, RoutingServer, SessionsServer};
 use crate::{
-    Assistant, Channels, ConversationObserver, Courier, CourierCalls, Desk, DeskApi, IncomingMail,
-    OutgoingMail, ProcessCalls, Queueing, Routing, Search, Sessions, StaffPushes, Statistics,
+    Assistant, Channels, ConversationObserver, Courier, CourierCalls, Desk, DeskApi, IncomingEmail,
+    OutgoingEmail, ProcessCalls, Queueing, Routing, Search, Sessions, StaffPushes, Statistics,
     VisitorData, Voter, Webhooks,
 };
 use bytes::Bytes;
@@ -87,8 +87,8 @@ impl LocalRoles {
             .add_service(role_service!(calls.webhooks, Webhooks))
             .add_service(role_service!(calls.pushes, StaffPushes))
             .add_service(role_service!(calls.search, Search))
-            .add_service(role_service!(calls.outgoing_mail, OutgoingMail))
-            .add_service(role_service!(calls.incoming_mail, IncomingMail))
+            .add_service(role_service!(calls.outgoing_email, OutgoingEmail))
+            .add_service(role_service!(calls.incoming_email, IncomingEmail))
             .add_service(role_service!(calls.channels, Channels))
     }
 

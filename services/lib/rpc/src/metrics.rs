@@ -28,11 +28,11 @@ pub(crate) fn record_shard_move(
 /// Why a command could not be sent.
 #[derive(Debug, Clone, Copy, strum::IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
-pub(crate) enum CommandRefusal {
+pub(crate) enum CommandRejection {
     OwnerQueueFull,
     NoOwner,
 }
 
-pub(crate) fn count_refused_command(refusal: CommandRefusal) {
-    metric_catalog::COMMANDS_REFUSED.with_labels([refusal.into()]).increment(1);
+pub(crate) fn count_rejected_command(rejection: CommandRejection) {
+    metric_catalog::COMMANDS_REJECTED.with_labels([rejection.into()]).increment(1);
 }

@@ -2,7 +2,7 @@
 //! `migrations` lists those that have run. A released migration must never change.
 
 use crate::dialect::{Dialect, split_sql_words};
-use frontdesk_core::format::{DataFormat, ProgramTooOld};
+use frontdesk_core::format::{BinaryTooOld, DataFormat};
 use sha2::{Digest as _, Sha256};
 
 pub(crate) const SELECT_APPLIED_MIGRATIONS: &str =
@@ -73,7 +73,7 @@ impl Schema {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MigrationError {
     #[error(transparent)]
-    NewerFormat(#[from] ProgramTooOld),
+    NewerFormat(#[from] BinaryTooOld),
     #[error("{0} differs from the one that has run here: use the build that created this database")]
     Edited(String),
     #[error("a migration needs data format {0}: first activate it with the release that added it")]

@@ -242,7 +242,7 @@ mod tests {
         }
 
         #[test]
-        fn truncated_records_are_refused(record in any_record(), cut in 1..20_usize) {
+        fn truncated_records_are_rejected(record in any_record(), cut in 1..20_usize) {
             let bytes = pack_records(&[(7, record)]);
             let last = unpack_group(&bytes[..bytes.len() - cut]).last();
             prop_assert!(matches!(last, Some(Err(RecordUnpackError))), "{:?}", last);

@@ -88,7 +88,7 @@ async fn run_chat_session(
     mut handler: impl ChatHandler,
 ) -> Result<(), ChatError> {
     let mut settings = ClientSessionSettings::new(address, Transport::Grpc, token);
-    settings.client_program = concat!("frontdesk-chat/", env!("CARGO_PKG_VERSION")).to_owned();
+    settings.client_name = concat!("frontdesk-chat/", env!("CARGO_PKG_VERSION")).to_owned();
     settings.login = login;
 
     let mut session = ClientSession::new(settings);
@@ -135,7 +135,7 @@ fn handle_received_data(handler: &mut impl ChatHandler, incoming: SessionUpdate)
         SessionUpdate::Answer { frame, .. } | SessionUpdate::Push(frame) => {
             handler.handle_server_frame(*frame)
         }
-        SessionUpdate::SubscriptionRefused { error, .. } => {
+        SessionUpdate::SubscriptionRejected { error, .. } => {
             handler.handle_server_frame(Frame::Error(error))
         }
         SessionUpdate::Disconnected(reason) => {

@@ -47,8 +47,8 @@ pub(crate) enum ApiKeyScopeArgument {
     Send,
     /// Apply the site's configuration.
     Configure,
-    /// Hand incoming mail to POST /v1/mail.
-    Mail,
+    /// Hand incoming mail to POST /v1/email.
+    Email,
     /// Read all conversations.
     ConversationsRead,
     /// Create, answer and change all conversations.

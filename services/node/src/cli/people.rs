@@ -24,7 +24,7 @@ pub(crate) enum AgentsCommand {
         account: String,
     },
     /// Remove the second factor of a colleague, and sign them out on all devices.
-    ResetSecondFactor {
+    ResetTwoFactor {
         /// E-mail address or id of the account.
         #[arg(value_name = "EMAIL|ID")]
         account: String,

@@ -155,12 +155,12 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn refused_login_is_not_retried() {
+    async fn rejected_login_is_not_retried() {
         let began_at = Instant::now();
-        let refused = retry_while_postgres_unreachable(DATABASE_WAIT_LIMIT, async || {
-            Err::<(), _>(PostgresOpenError::LoginRefused("password authentication failed".into()))
+        let rejected = retry_while_postgres_unreachable(DATABASE_WAIT_LIMIT, async || {
+            Err::<(), _>(PostgresOpenError::LoginRejected("password authentication failed".into()))
         });
-        assert!(matches!(refused.await, Err(PostgresOpenError::LoginRefused(_))));
+        assert!(matches!(rejected.await, Err(PostgresOpenError::LoginRejected(_))));
         assert_eq!(began_at.elapsed(), Duration::ZERO);
     }
 }

@@ -60,7 +60,7 @@ pub(crate) enum ClusterRoleError {
     #[error(transparent)]
     Id(#[from] InvalidId),
     #[error(transparent)]
-    TooOld(#[from] frontdesk_core::format::ProgramTooOld),
+    TooOld(#[from] frontdesk_core::format::BinaryTooOld),
 }
 
 /// Creates the certificates of a local authority in a folder. Valid existing ones are kept.

@@ -78,9 +78,9 @@ fn collect_process_info(
         data_free_bytes: (role == ProcessRole::Presence)
             .then(|| free_disk_bytes(&settings.data))
             .flatten(),
-        refused_pages: gateway_inspector
+        rejected_pages: gateway_inspector
             .get()
-            .map(ConnectionInspector::refused_pages)
+            .map(ConnectionInspector::rejected_pages)
             .unwrap_or_default(),
     }
 }

@@ -194,7 +194,7 @@ impl<'f> VoterIdentityLookup<'f> {
                     continue;
                 }
                 FoundingStep::Found => return Ok(true),
-                FoundingStep::Refuse => {
+                FoundingStep::Reject => {
                     tracing::warn!(
                         event = "presence.group_already_founded",
                         "presence group exists, but this data folder is empty: waiting to be added"

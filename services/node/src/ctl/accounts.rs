@@ -7,8 +7,8 @@ use crate::chat::terminal::replace_control_characters;
 use crate::cli::{AgentsCommand, OutputFormat};
 use frontdesk_client::GatewayAddress;
 use frontdesk_proto::v1::{
-    CreatePasswordLinkRequest, PasswordLinkPurpose, ResetSecondFactorRequest,
-    SignOutAccountRequest, UnlinkProviderRequest,
+    CreatePasswordLinkRequest, PasswordLinkPurpose, ResetTwoFactorRequest, SignOutAccountRequest,
+    UnlinkProviderRequest,
 };
 
 pub(super) async fn run_agents_command(
@@ -31,8 +31,8 @@ pub(super) async fn run_agents_command(
                 println!("{} is signed out on all devices", answer.email)
             })
         }
-        AgentsCommand::ResetSecondFactor { account } => {
-            let answer = api.call(ResetSecondFactorRequest { account: account.clone() }).await?;
+        AgentsCommand::ResetTwoFactor { account } => {
+            let answer = api.call(ResetTwoFactorRequest { account: account.clone() }).await?;
             print_answer(output, &answer, |_| println!("{account} has no second factor now"))
         }
         AgentsCommand::UnlinkProvider { account } => {

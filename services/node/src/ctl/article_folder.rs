@@ -28,7 +28,7 @@ struct FrontMatter {
 
 impl FrontMatter {
     /// Other tools' keys are harmless, but a slip in one of these two would publish a hidden text.
-    fn refuse_mistyped_keys(&self) -> Result<(), String> {
+    fn reject_mistyped_keys(&self) -> Result<(), String> {
         for (known, slips) in [("audience", 2), ("draft", 1)] {
             let is_near = |key: &&String| strsim::osa_distance(&key.to_lowercase(), known) <= slips;
             if let Some(key) = self.unknown.keys().find(is_near) {
@@ -87,7 +87,7 @@ impl ArticleFolder {
             None => (FrontMatter::default(), content),
         };
 
-        front.refuse_mistyped_keys()?;
+        front.reject_mistyped_keys()?;
         let slug = file_slug(path);
         let mut title = front.title.as_deref().unwrap_or(&slug);
         if let (None, Some(heading)) = (&front.title, body.trim_start().strip_prefix("# ")) {

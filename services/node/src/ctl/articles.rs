@@ -31,12 +31,12 @@ pub(super) async fn apply_article_folder(
     let mut stored_ids = list_ids_by_slug(api).await?;
     let mut changes = Vec::new();
     for (slug, (mut article, paths)) in folder.articles {
-        let refusal = |error| CtlError::Usage(format!("stopped at the article {slug}: {error}"));
+        let rejection = |error| CtlError::Usage(format!("stopped at the article {slug}: {error}"));
         for (text, path) in article.texts.iter_mut().zip(paths) {
-            replace_file_addresses(api, root, &path, &mut text.body).await.map_err(refusal)?;
+            replace_file_addresses(api, root, &path, &mut text.body).await.map_err(rejection)?;
         }
         let sign =
-            apply_article(api, args, article, stored_ids.remove(&slug)).await.map_err(refusal)?;
+            apply_article(api, args, article, stored_ids.remove(&slug)).await.map_err(rejection)?;
         changes.extend(sign.map(|sign| format!("{sign} {slug}")));
     }
 

@@ -30,7 +30,7 @@ pub(super) async fn create_or_check_backup(
         let manifest = run_blocking_backup_task(move || backup::check_backup(&folder)).await?;
         return print_backup_summary(output, "is complete", &backup_folder, &manifest);
     }
-    refuse_cluster_folder(config, &data, "to back it up, run", |url| {
+    reject_cluster_folder(config, &data, "to back it up, run", |url| {
         let dump = quote_for_shell(&backup_folder.display().to_string());
         format!("pg_dump --format=custom --exclude-table-data=shards --file={dump} {url}")
     })?;
@@ -46,7 +46,7 @@ pub(super) async fn restore_backup(
     output: OutputFormat,
 ) -> Result<(), CtlError> {
     let RestoreArgs { backup: backup_folder, data, from_bucket } = args;
-    refuse_cluster_folder(
+    reject_cluster_folder(
         config.clone(),
         &data,
         "to restore a dump into a new database, run",
@@ -90,7 +90,7 @@ async fn restore_from_bucket(
 
 /// Refuses to work on a cluster, whose data is in PostgreSQL. The error names PostgreSQL's own
 /// program for the task, with the URL from the settings but without its password.
-fn refuse_cluster_folder(
+fn reject_cluster_folder(
     config: Option<PathBuf>,
     data: &Path,
     task: &str,

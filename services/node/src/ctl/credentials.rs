@@ -85,7 +85,7 @@ fn scope_to_proto(scope: ApiKeyScopeArgument) -> ApiKeyScope {
         ApiKeyScopeArgument::Read => ApiKeyScope::Read,
         ApiKeyScopeArgument::Send => ApiKeyScope::Send,
         ApiKeyScopeArgument::Configure => ApiKeyScope::Configure,
-        ApiKeyScopeArgument::Mail => ApiKeyScope::Mail,
+        ApiKeyScopeArgument::Email => ApiKeyScope::Email,
         ApiKeyScopeArgument::ConversationsRead => ApiKeyScope::ConversationsRead,
         ApiKeyScopeArgument::ConversationsWrite => ApiKeyScope::ConversationsWrite,
         ApiKeyScopeArgument::CustomersRead => ApiKeyScope::CustomersRead,

@@ -63,15 +63,15 @@ pub(super) async fn run_customer_command(
 
 fn print_customers(customers: &[Customer]) {
     let to_row = |customer: &Customer| {
-        let [proven, claimed] = [true, false].map(|proven| {
-            let addresses = customer.addresses.iter().filter(|known| known.proven == proven);
+        let [verified, claimed] = [true, false].map(|verified| {
+            let addresses = customer.addresses.iter().filter(|known| known.verified == verified);
             Vec::from_iter(addresses.map(|known| known.address.as_str())).join(" ")
         });
         let cells =
-            [&customer.customer_id, &customer.name, &customer.external_id, &proven, &claimed];
+            [&customer.customer_id, &customer.name, &customer.external_id, &verified, &claimed];
         cells.map(|cell| terminal::replace_control_characters(cell)).to_vec()
     };
-    let heading = ["ID", "NAME", "EXTERNAL ID", "PROVEN", "CLAIMED"];
+    let heading = ["ID", "NAME", "EXTERNAL ID", "VERIFIED", "CLAIMED"];
     print_table(&heading, customers.iter().map(to_row).collect());
 }
 
@@ -148,7 +148,7 @@ async fn export_customer_data(
     let whole = serde_json::json!({
         "customer": first_page.customer,
         "conversations": exported,
-        "keptOutMails": first_page.kept_out_mails,
+        "keptOutEmails": first_page.kept_out_emails,
         "staffComments": first_page.staff_comments,
     });
     let json = serde_json::to_vec_pretty(&whole)?;

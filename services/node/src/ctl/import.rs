@@ -31,7 +31,7 @@ struct ImportCounts {
     messages: usize,
     existing: usize,
     erased: usize,
-    refused: usize,
+    rejected: usize,
 }
 
 struct FileImport<'a> {
@@ -65,7 +65,7 @@ pub(super) async fn import_file(
         match parse_line(&line) {
             Ok(conversation) => batch.push((number, conversation)),
             Err(_) if line.trim_ascii().is_empty() => {}
-            Err(error) => import.refuse_line(number, &error.to_string().replace("line 1 ", "")),
+            Err(error) => import.reject_line(number, &error.to_string().replace("line 1 ", "")),
         }
         let messages: usize = batch.iter().map(|(_, line)| line.messages.len()).sum();
         if messages >= MESSAGES_PER_CALL || batch.len() == MAX_IMPORTS_PER_REQUEST {
@@ -75,13 +75,13 @@ pub(super) async fn import_file(
 
     import.import_batch(&batch).await?;
     import.progress.finish_and_clear();
-    let ImportCounts { imported, messages, existing, erased, refused } = import.counts;
+    let ImportCounts { imported, messages, existing, erased, rejected } = import.counts;
     print_answer(output, &import.counts, |_| {
         println!("Conversations imported: {imported}; their messages: {messages}.");
-        println!("Imported earlier: {existing}; erased or expired: {erased}; refused: {refused}.");
+        println!("Imported earlier: {existing}; erased or expired: {erased}; refused: {rejected}.");
     })?;
 
-    match refused {
+    match rejected {
         0 => Ok(()),
         _ => Err(CtlError::Usage("correct the refused lines, and run the command again".into())),
     }
@@ -108,7 +108,7 @@ impl FileImport<'_> {
             let is_invalid = matches!(status.code(), Code::InvalidArgument | Code::OutOfRange);
             let may_pass = matches!(status.code(), Code::Unavailable | Code::ResourceExhausted);
             match lines {
-                [(number, _)] if is_invalid => self.refuse_line(*number, status.message()),
+                [(number, _)] if is_invalid => self.reject_line(*number, status.message()),
                 [_, ..] if is_invalid => parts.extend(lines.rchunks(lines.len() / 2)),
                 _ if may_pass && Instant::now() < give_up_at => {
                     sleep(grpc_retry_delay(&status).unwrap_or(Duration::from_secs(1))).await;
@@ -135,14 +135,14 @@ impl FileImport<'_> {
                 }
                 ImportOutcome::Exists => self.counts.existing += 1,
                 ImportOutcome::Erased => self.counts.erased += 1,
-                _ => self.refuse_line(*number, &result.problem),
+                _ => self.reject_line(*number, &result.problem),
             }
         }
         Ok(())
     }
 
-    fn refuse_line(&mut self, number: usize, problem: &str) {
-        self.counts.refused += 1;
+    fn reject_line(&mut self, number: usize, problem: &str) {
+        self.counts.rejected += 1;
         self.progress.suspend(|| eprintln!("{}:{number}: {problem}", self.path.display()));
     }
 }

@@ -53,7 +53,7 @@ pub(crate) enum CtlError {
     #[error(transparent)]
     Open(#[from] ConnectError),
     #[error("{}", .0.message())]
-    Refused(#[from] Status),
+    Rejected(#[from] Status),
     #[error("cannot print as JSON: {0}")]
     Json(#[from] serde_json::Error),
     #[error(transparent)]

@@ -16,7 +16,7 @@ struct TopRow {
     scope: String,
     id: String,
     requests: u64,
-    refused: u64,
+    rejected: u64,
 }
 
 pub(super) async fn print_busiest_requesters(
@@ -28,9 +28,9 @@ pub(super) async fn print_busiest_requesters(
     let rows = fetch_rows_of_role(NodeRole::Gateway, path, &args.health_listener, config).await?;
     let rows = sum_and_rank_rows(serde_json::from_value(rows.into())?, args.limit.into());
     let cells = |row: &TopRow| {
-        vec![row.scope.clone(), row.id.clone(), row.requests.to_string(), row.refused.to_string()]
+        vec![row.scope.clone(), row.id.clone(), row.requests.to_string(), row.rejected.to_string()]
     };
-    let heading = ["SCOPE", "ID", "REQUESTS", "REFUSED"];
+    let heading = ["SCOPE", "ID", "REQUESTS", "REJECTED"];
     print_answer(output, &rows, |_| table::print_table(&heading, rows.iter().map(cells).collect()))
 }
 
@@ -41,11 +41,11 @@ fn sum_and_rank_rows(mut rows: Vec<TopRow>, limit: usize) -> Vec<TopRow> {
         let is_same = (&row.scope, &row.id) == (&sum.scope, &sum.id);
         if is_same {
             sum.requests += row.requests;
-            sum.refused += row.refused;
+            sum.rejected += row.rejected;
         }
         is_same
     });
-    rows.sort_by_key(|row| Reverse(row.requests + row.refused));
+    rows.sort_by_key(|row| Reverse(row.requests + row.rejected));
 
     let mut ranked = Vec::new();
     for scope in PRINTED_SCOPES {
@@ -60,11 +60,11 @@ mod tests {
 
     #[test]
     fn rows_of_all_gateways_are_added_before_they_are_ranked() {
-        let row = |scope: &str, id: &str, requests, refused| TopRow {
+        let row = |scope: &str, id: &str, requests, rejected| TopRow {
             scope: scope.into(),
             id: id.into(),
             requests,
-            refused,
+            rejected,
         };
         let rows = vec![
             row("person", "ada", 4, 0),

@@ -33,7 +33,7 @@ fn evaluate_bucket(examination: &BucketExamination, took_ms: u128) -> DoctorFind
     for (operation, permission, step) in steps {
         match step {
             BucketStepResult::Succeeded | BucketStepResult::Skipped => {}
-            BucketStepResult::Refused(code) => {
+            BucketStepResult::Rejected(code) => {
                 let advice = advice_for_error_code(code, permission);
                 return DoctorFinding::new_failed(
                     FILE_STORE_CHECK,
@@ -120,14 +120,14 @@ mod tests {
     #[test]
     fn first_failed_bucket_operation_is_reported() {
         assert_eq!(evaluate_changed_bucket(|_| {}).verdict, DoctorVerdict::Ok);
-        let refused = |code: &str| BucketStepResult::Refused(code.into());
+        let rejected = |code: &str| BucketStepResult::Rejected(code.into());
         let unavailable = || BucketStepResult::Unavailable("connection refused".into());
         let lookup = |result| evaluate_changed_bucket(|f| f.missing_object_lookup = result);
         for (finding, expected_text) in [
-            (lookup(refused("AccessDenied")), "s3:ListBucket"),
-            (evaluate_changed_bucket(|f| f.put = refused("AccessDenied")), "s3:PutObject"),
-            (evaluate_changed_bucket(|f| f.remove = refused("AccessDenied")), "s3:DeleteObject"),
-            (lookup(refused("NoSuchBucket")), "create the bucket"),
+            (lookup(rejected("AccessDenied")), "s3:ListBucket"),
+            (evaluate_changed_bucket(|f| f.put = rejected("AccessDenied")), "s3:PutObject"),
+            (evaluate_changed_bucket(|f| f.remove = rejected("AccessDenied")), "s3:DeleteObject"),
+            (lookup(rejected("NoSuchBucket")), "create the bucket"),
             (lookup(unavailable()), "endpoint"),
             (evaluate_changed_bucket(|f| f.get = unavailable()), "cannot read"),
         ] {

@@ -60,7 +60,7 @@ fn evaluate_processes(answers: &[ProcessAnswer]) -> Vec<DoctorFinding> {
         if let Ok(info) = &process.info {
             findings.extend(check_open_files(&process.name, info));
             findings.extend(check_free_disk_space(&process.name, info));
-            findings.extend(report_refused_origins(&process.name, info));
+            findings.extend(report_rejected_origins(&process.name, info));
         }
     }
     findings
@@ -192,9 +192,9 @@ fn check_free_disk_space(name: &str, info: &ProcessInfo) -> Option<DoctorFinding
 }
 
 /// One finding for each page on which the widget does not work.
-fn report_refused_origins(name: &str, info: &ProcessInfo) -> impl Iterator<Item = DoctorFinding> {
+fn report_rejected_origins(name: &str, info: &ProcessInfo) -> impl Iterator<Item = DoctorFinding> {
     let check = format!("origins {name}");
-    info.refused_pages.iter().map(move |page| {
+    info.rejected_pages.iter().map(move |page| {
         DoctorFinding::new_warning(&*check, format!("the chat was refused on {page}"))
     })
 }
@@ -288,9 +288,9 @@ mod tests {
     }
 
     #[test]
-    fn refused_pages_are_reported() {
+    fn rejected_pages_are_reported() {
         let page = "https://a.example for site demo; add …";
-        let info = ProcessInfo { refused_pages: vec![page.into()], ..sample_info("1.0.0") };
+        let info = ProcessInfo { rejected_pages: vec![page.into()], ..sample_info("1.0.0") };
         let findings = evaluate_processes(&[sample_answer("gateway-1", Ok(info))]);
         let finding = findings.iter().find(|f| f.check == "origins gateway-1").unwrap();
         assert_eq!((finding.verdict, finding.detail.contains(page)), (Warn, true));

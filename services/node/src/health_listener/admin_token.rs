@@ -61,11 +61,11 @@ pub(super) async fn require_admin_token(
     }
 
     let message = "the admin token is missing or wrong\n";
-    let mut refused = (StatusCode::UNAUTHORIZED, message).into_response();
+    let mut rejected = (StatusCode::UNAUTHORIZED, message).into_response();
     for scheme in ["Bearer", "Basic realm=\"Frontdesk: the admin token as password\""] {
-        refused.headers_mut().append(header::WWW_AUTHENTICATE, HeaderValue::from_static(scheme));
+        rejected.headers_mut().append(header::WWW_AUTHENTICATE, HeaderValue::from_static(scheme));
     }
-    refused
+    rejected
 }
 
 /// The token that a request contains. With `allow_password`, it may also be sent as a password,

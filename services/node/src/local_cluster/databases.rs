@@ -10,7 +10,7 @@ use frontdesk_core::format::DataFormat;
 use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::postgres::PostgresSettings;
 use frontdesk_store::postgres::local_server::{
-    LocalLogin, LocalPostgres, find_postgres_program, find_postgres_user,
+    LocalLogin, LocalPostgres, find_postgres_binary, find_postgres_user,
 };
 use rustix::process::Signal;
 use std::path::PathBuf;
@@ -51,7 +51,7 @@ pub(super) fn postgres_spec(layout: &ClusterLayout, files: &ClusterFiles) -> Pro
         name: "postgres".into(),
         kind: "postgres",
         start_rank: 0,
-        program: find_postgres_program("postgres"),
+        program: find_postgres_binary("postgres"),
         args: local_postgres(layout, files).server_arguments(),
         user_and_group: find_postgres_user(),
         log: files.log_path("postgres"),

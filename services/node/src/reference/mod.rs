@@ -126,7 +126,7 @@ mod tests {
             (ReferencePage::Api, "## `DELETE /v1/blocks/{visitor_id}`\n\n`LiftVisitorBlock`: Ends"),
             (ReferencePage::Api, "[`GET /v1/blocks`](#get-v1blocks)"),
             (ReferencePage::Api, "| `dryRun` | boolean |"),
-            (ReferencePage::Metrics, "| `frontdesk_refused_total` | counter |"),
+            (ReferencePage::Metrics, "| `frontdesk_rejected_total` | counter |"),
             (ReferencePage::Commands, "## `frontdesk ctl raft status`"),
         ] {
             assert!(render_page(page).unwrap().contains(line), "{page:?} lacks {line}");

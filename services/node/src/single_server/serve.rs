@@ -4,7 +4,7 @@ use super::acme::{AcmeClient, CERTIFICATE_LINK};
 use super::{SingleServer, SingleServerError};
 use crate::cli::{OutputFormat, ServeArgs};
 use crate::operator_identity::current_operator;
-use crate::private_folder::refuse_root_in_foreign_folder;
+use crate::private_folder::reject_root_in_foreign_folder;
 use crate::settings::{FrontdeskSettings, SettingsError, load_settings, load_settings_over};
 use frontdesk_rpc::tls::TlsIdentity;
 use frontdesk_rpc::{Desk as _, encode_hex};
@@ -57,7 +57,7 @@ pub(crate) async fn run_serve(
     mut settings: FrontdeskSettings,
     args: &ServeArgs,
 ) -> Result<(), SingleServerError> {
-    refuse_root_in_foreign_folder(&settings.data)?;
+    reject_root_in_foreign_folder(&settings.data)?;
     let server = SingleServer::start("serve", &settings).await?;
     let desk = &server.roles.desk;
     let data = server.storage.folder.path();

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 /// Why a call to the group failed. A command that the state refused is not an error, but a
-/// `PresenceReply::Refused`.
+/// `PresenceReply::Rejected`.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum GroupError {
     /// Too many proposals are in progress. Nothing was done.
@@ -25,7 +25,7 @@ pub enum GroupError {
     Storage(String),
     /// The group's members cannot be changed now. Nothing was done.
     #[error("{0}")]
-    Refused(String),
+    Rejected(String),
     /// Another voter sent a malformed message.
     #[error("cannot decode a message of another voter: {0}")]
     Malformed(String),

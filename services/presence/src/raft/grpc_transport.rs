@@ -30,7 +30,7 @@ impl RaftTransport for GrpcTransport {
         deadline: Duration,
     ) -> Result<Vec<u8>, RaftTransportError> {
         let channel = self.channels.channel_to(&peer.address);
-        let channel = channel.map_err(|e| RaftTransportError::Refused(e.to_string()))?;
+        let channel = channel.map_err(|e| RaftTransportError::Rejected(e.to_string()))?;
         let kind = request.kind;
         let message =
             CallVoterRequest { kind: kind.into(), voter_id: peer.id, body: request.body.into() };
@@ -42,7 +42,7 @@ impl RaftTransport for GrpcTransport {
             Ok(answer) => Ok(answer.body.into()),
             Err(status) => Err(match status.code() {
                 Code::InvalidArgument | Code::FailedPrecondition | Code::Unimplemented => {
-                    RaftTransportError::Refused(status.message().to_owned())
+                    RaftTransportError::Rejected(status.message().to_owned())
                 }
                 Code::DeadlineExceeded => RaftTransportError::Timeout(deadline),
                 _ => RaftTransportError::Unreachable(peer.id),

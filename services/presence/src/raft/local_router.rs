@@ -37,7 +37,7 @@ impl RaftTransport for LocalRouter {
         let group = self.voters.lock().get(&peer.id).cloned();
         let group = group.ok_or(RaftTransportError::Unreachable(peer.id))?;
         match tokio::time::timeout(deadline, group.handle_voter_request(request)).await {
-            Ok(answer) => answer.map_err(|e| RaftTransportError::Refused(e.to_string())),
+            Ok(answer) => answer.map_err(|e| RaftTransportError::Rejected(e.to_string())),
             Err(_) => Err(RaftTransportError::Timeout(deadline)),
         }
     }

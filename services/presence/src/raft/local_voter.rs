@@ -153,7 +153,7 @@ impl LocalVoter {
             let kind = VoterRequestKind::ChangeMembership;
             let body = || encode_json(&change);
             if let Some(result) = self.answer_or_forward(own, kind, body).await? {
-                return result.map_err(GroupError::Refused);
+                return result.map_err(GroupError::Rejected);
             }
         }
     }

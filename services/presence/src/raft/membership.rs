@@ -97,7 +97,7 @@ impl LocalVoter {
 
         match result {
             Ok(id) => Ok(Some(Ok(id))),
-            Err(GroupError::Refused(reason)) => Ok(Some(Err(reason))),
+            Err(GroupError::Rejected(reason)) => Ok(Some(Err(reason))),
             Err(error) => Err(error),
         }
     }
@@ -146,14 +146,14 @@ impl LocalVoter {
             return Ok(voter);
         }
         if count_voters(status) >= MAX_VOTERS {
-            return Err(GroupError::Refused(format!(
+            return Err(GroupError::Rejected(format!(
                 "the group already has the maximum of {MAX_VOTERS} voters"
             )));
         }
         if member.lag_entries.is_none_or(|lag| lag > MAX_LEARNER_LAG_ENTRIES)
             || !is_voter_available(member)
         {
-            return Err(GroupError::Refused(format!(
+            return Err(GroupError::Rejected(format!(
                 "voter {voter} is unreachable or has not caught up yet: check {}",
                 member.address
             )));
@@ -171,7 +171,7 @@ impl LocalVoter {
     ) -> Result<VoterId, GroupError> {
         let Ok(member) = find_voter(status, voter) else { return Ok(voter) };
         if voter == self.id {
-            return Err(GroupError::Refused(format!(
+            return Err(GroupError::Rejected(format!(
                 "voter {voter} is the leader: transfer leadership first"
             )));
         }
@@ -195,7 +195,7 @@ impl LocalVoter {
             return Ok(voter);
         }
         if !member.can_vote || !is_voter_available(member) {
-            return Err(GroupError::Refused(format!(
+            return Err(GroupError::Rejected(format!(
                 "voter {voter} cannot become the leader: it has no vote or is unreachable"
             )));
         }
@@ -224,7 +224,7 @@ impl LocalVoter {
 
 fn find_voter(status: &PresenceGroupStatus, voter: VoterId) -> Result<&VoterStatus, GroupError> {
     let found = status.voters.iter().find(|v| v.id == voter);
-    found.ok_or_else(|| GroupError::Refused(format!("the group has no voter {voter}")))
+    found.ok_or_else(|| GroupError::Rejected(format!("the group has no voter {voter}")))
 }
 
 fn is_voter_available(voter: &VoterStatus) -> bool {
@@ -250,7 +250,7 @@ fn check_quorum_after_removal(
     if available > remaining.len() / 2 {
         return Ok(());
     }
-    Err(GroupError::Refused(format!(
+    Err(GroupError::Rejected(format!(
         "without voter {voter} only {available} of {} voters would be reachable: no quorum",
         remaining.len()
     )))
@@ -261,7 +261,7 @@ fn write_error_to_group_error(
 ) -> GroupError {
     match error {
         RaftError::Fatal(fatal) => fatal_to_group_error(fatal),
-        RaftError::APIError(error) => GroupError::Refused(error.to_string()),
+        RaftError::APIError(error) => GroupError::Rejected(error.to_string()),
     }
 }
 
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn removal_that_breaks_quorum_is_refused() {
+    fn removal_that_breaks_quorum_is_rejected() {
         let healthy = sample_group_status(&[(1, true), (2, true), (3, true)]);
         assert_eq!(check_quorum_after_removal(&healthy, 3), Ok(()));
         let one_down = sample_group_status(&[(1, true), (2, true), (3, false)]);
@@ -300,8 +300,8 @@ mod tests {
             Ok(()),
             "the unreachable voter can be removed"
         );
-        assert!(matches!(check_quorum_after_removal(&one_down, 2), Err(GroupError::Refused(_))));
+        assert!(matches!(check_quorum_after_removal(&one_down, 2), Err(GroupError::Rejected(_))));
         let alone = sample_group_status(&[(1, true)]);
-        assert!(matches!(check_quorum_after_removal(&alone, 1), Err(GroupError::Refused(_))));
+        assert!(matches!(check_quorum_after_removal(&alone, 1), Err(GroupError::Rejected(_))));
     }
 }

@@ -73,7 +73,7 @@ impl VoterConnection {
                 timeout,
             }),
             // The library retries both errors with growing delays.
-            RaftTransportError::Unreachable(_) | RaftTransportError::Refused(_) => {
+            RaftTransportError::Unreachable(_) | RaftTransportError::Rejected(_) => {
                 RPCError::Unreachable(Unreachable::new(&e))
             }
         })

@@ -241,7 +241,7 @@ impl PresenceGroup {
     }
 
     /// Changes the group's members through the leader. Returns the id of the affected voter.
-    /// `Refused` if the change would cost the quorum. Takes at most ten times
+    /// `Rejected` if the change would cost the quorum. Takes at most ten times
     /// `settings.request_timeout`, because a learner may have to load a snapshot.
     pub fn change_voters(
         &self,

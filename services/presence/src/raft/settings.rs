@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn contradictory_timeouts_are_refused() {
+    fn contradictory_timeouts_are_rejected() {
         assert!(GroupSettings::default().to_raft_config().is_ok());
         let slow = GroupSettings {
             heartbeat_interval: Duration::from_secs(2),

@@ -31,7 +31,7 @@ pub enum RaftTransportError {
     Timeout(Duration),
     /// The voter could not handle the request.
     #[error("the voter refused the request: {0}")]
-    Refused(String),
+    Rejected(String),
 }
 
 /// Carries requests between voters.

@@ -102,7 +102,7 @@ impl Voter for PresenceGroup {
 impl From<GroupError> for ApiError {
     fn from(error: GroupError) -> Self {
         match error {
-            GroupError::Refused(reason) => Self::InvalidState(reason),
+            GroupError::Rejected(reason) => Self::InvalidState(reason),
             GroupError::Overloaded
             | GroupError::Timeout(_)
             | GroupError::Stopped

@@ -209,7 +209,7 @@ async fn new_priority_applies_to_waiting_conversations() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn updates_after_stop_are_refused() {
+async fn updates_after_stop_are_rejected() {
     let fixture = QueueingFixture::new();
     let (queueing, running) = start_and_wait(&fixture).await;
     running.stop().await;

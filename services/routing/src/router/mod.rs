@@ -14,7 +14,7 @@ use crate::operations::{ConversationOperation, OperationRunner, RoutingTaskResul
 use crate::reconcile;
 use crate::routed_conversations::RoutedConversations;
 use crate::saga::{SagaReport, SagaRunner};
-use crate::site_matcher::SiteMatcher;
+use crate::site_agent_matcher::SiteAgentMatcher;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
@@ -65,7 +65,7 @@ pub(crate) struct Router {
     saga: SagaRunner,
     agent_views: AgentViews,
     pub(crate) conversations: RoutedConversations,
-    pub(crate) matcher: SiteMatcher,
+    pub(crate) matcher: SiteAgentMatcher,
     operations: OperationRunner,
     reconcile_interval: Duration,
     next_reconcile: Instant,
@@ -86,7 +86,7 @@ impl Router {
         Self {
             agent_views: AgentViews::default(),
             conversations: RoutedConversations::default(),
-            matcher: SiteMatcher::default(),
+            matcher: SiteAgentMatcher::default(),
             operations: OperationRunner::new(saga.clone()),
             reconcile_interval,
             next_reconcile: Instant::now(),

@@ -19,7 +19,7 @@ use uuid::Uuid;
 
 /// Pause after a decision that was refused because its data was outdated. Without it the same
 /// decision would follow at once.
-const PAUSE_AFTER_REFUSAL: Millis = Millis::from_secs(1);
+const PAUSE_AFTER_REJECTION: Millis = Millis::from_secs(1);
 
 /// An offer to make.
 #[derive(Debug, Clone)]
@@ -120,7 +120,7 @@ impl SagaRunner {
             return report_with_summary(summary).holding(plan.held_capacity);
         }
         let report = self.release_failed_offer(summary, plan.held_capacity).await;
-        SagaReport { matching_pause: Some(PAUSE_AFTER_REFUSAL), ..report }
+        SagaReport { matching_pause: Some(PAUSE_AFTER_REJECTION), ..report }
     }
 
     async fn reserve_capacity(&self, plan: &OfferPlan, until: Timestamp) -> Result<(), ApiError> {
@@ -154,7 +154,7 @@ impl SagaRunner {
         let agent = calls::call_with_retries("presence.agent", call).await.ok().flatten();
         SagaReport {
             agent_view: agent.map(Arc::new),
-            matching_pause: Some(PAUSE_AFTER_REFUSAL),
+            matching_pause: Some(PAUSE_AFTER_REJECTION),
             ..SagaReport::default()
         }
     }

@@ -3,7 +3,7 @@
 use super::fixture::*;
 use crate::operations::{ConversationOperation, OperationRunner, RoutingTaskResult};
 use crate::saga::SagaRunner;
-use crate::site_matcher::SiteMatcher;
+use crate::site_agent_matcher::SiteAgentMatcher;
 use frontdesk_core::conversation::{
     Command, ConversationPhase, ConversationSummary, TransferTarget,
 };
@@ -34,7 +34,7 @@ async fn offers_beyond_operation_limit_follow_later() {
 async fn only_the_site_with_too_many_operations_waits_for_their_end() {
     let fixture = RoutingFixture::new();
     let mut operations = OperationRunner::new(SagaRunner::new(fixture.routing_deps()));
-    let mut matcher = SiteMatcher::default();
+    let mut matcher = SiteAgentMatcher::default();
     for n in 1..=500 {
         let repair = ConversationOperation::Repair { site: demo_site(), agents_to_check: vec![] };
         operations.start_or_queue_operation(conversation_id(n), repair).unwrap();
@@ -85,7 +85,7 @@ async fn agent_is_notified_of_offer_and_assignment() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn accepting_twice_succeeds_and_others_are_refused() {
+async fn accepting_twice_succeeds_and_others_are_rejected() {
     let fixture = RoutingFixture::with_offer_to_ann(1).await;
     let offer = fixture.expect_offer(1, ANN);
     let routing = fixture.routing();
@@ -101,8 +101,8 @@ async fn accepting_twice_succeeds_and_others_are_refused() {
 
     let mut other_site_agent = principal(UserRole::Agent, ANN);
     other_site_agent.site = "other".parse().unwrap();
-    let refused = routing.accept_offer(&other_site_agent, conversation_id(1), offer).await;
-    assert!(matches!(refused, Err(ApiError::NotFound(_))));
+    let rejected = routing.accept_offer(&other_site_agent, conversation_id(1), offer).await;
+    assert!(matches!(rejected, Err(ApiError::NotFound(_))));
 }
 
 #[tokio::test(start_paused = true)]

@@ -216,9 +216,9 @@ fn assert_no_conversation_is_stuck(fixture: &RoutingFixture) {
         .iter()
         .any(|v| v.status == AgentStatus::Online && v.free_slots() > 0);
     for summary in fixture.roles.sessions.summaries() {
-        let is_refused = !summary.excluded_agents.is_empty();
+        let is_rejected = !summary.excluded_agents.is_empty();
         assert!(
-            !has_free_capacity || is_refused || summary.phase != ConversationPhase::Waiting,
+            !has_free_capacity || is_rejected || summary.phase != ConversationPhase::Waiting,
             "waits although an agent has a free slot: {summary:?}"
         );
     }

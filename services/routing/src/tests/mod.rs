@@ -4,7 +4,7 @@ mod assignment;
 mod crashes;
 mod fixture;
 mod queue_rules;
-mod rush;
 mod setbacks;
 mod snooze;
+mod spike;
 mod takeover;

@@ -47,7 +47,7 @@ async fn conversation_is_offered_again_when_the_journal_loses_its_assignment() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn full_mailbox_of_one_site_does_not_refuse_another_site() {
+async fn full_mailbox_of_one_site_does_not_reject_another_site() {
     let fixture = RoutingFixture::new();
     let settings = crate::settings::RoutingSettings::default();
     let (routing, _running) = crate::service::start_routing(fixture.routing_deps(), &settings);

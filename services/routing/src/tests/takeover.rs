@@ -99,8 +99,8 @@ async fn takeover_without_capacity_or_permission_changes_nothing() {
     assert!(matches!(by_agent, Err(ApiError::InvalidState(_))));
     let mut other_site_supervisor = principal(UserRole::Supervisor, SUE);
     other_site_supervisor.site = "other".parse().unwrap();
-    let refused = fixture.assign_to_caller(1, &other_site_supervisor).await;
-    assert!(matches!(refused, Err(ApiError::NotFound(_))));
+    let rejected = fixture.assign_to_caller(1, &other_site_supervisor).await;
+    assert!(matches!(rejected, Err(ApiError::NotFound(_))));
 
     fixture.set_agent_status(SUE, AgentStatus::Away);
     let away = take_over(&fixture, UserRole::Supervisor, 1).await.unwrap_err();

@@ -38,7 +38,7 @@ pub(super) struct Uncommitted {
     pub(super) appends: VecDeque<PendingAppend>,
     /// Set when an append was refused. No request runs until all appends have finished and the
     /// conversation has been loaded again.
-    pub(super) refusal: Option<AppendRefusal>,
+    pub(super) rejection: Option<AppendRejection>,
     /// Requests that wait until all appends have finished.
     pub(super) waiting_requests: VecDeque<ShardRequest>,
     /// The conversation was started without a load, so the journal may have one with its id. No
@@ -72,7 +72,7 @@ impl UncommittedPool {
 
 /// The reason why an append was refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum AppendRefusal {
+pub(super) enum AppendRejection {
     /// The state in memory was out of date. A retry may succeed at once.
     OutdatedState,
     /// The journal has a problem. Wait before a retry.
@@ -200,7 +200,7 @@ impl ActiveConversation {
 impl Uncommitted {
     /// Whether all events are durable.
     pub(super) fn is_fully_committed(&self) -> bool {
-        self.appends.is_empty() && self.draft.events.is_empty() && self.refusal.is_none()
+        self.appends.is_empty() && self.draft.events.is_empty() && self.rejection.is_none()
     }
 
     fn oldest_uncommitted_seq(&self) -> Option<Seq> {
@@ -220,7 +220,7 @@ impl Uncommitted {
     /// sequence number. The second would then find the head it expects, but not the events it
     /// depends on.
     pub(super) fn must_wait_for_appends(&self, has_late_append: bool) -> bool {
-        self.refusal.is_some()
+        self.rejection.is_some()
             || self.is_assumed_new
             || !self.waiting_requests.is_empty()
             || (has_late_append && !self.appends.is_empty())
@@ -256,15 +256,15 @@ impl Uncommitted {
     pub(super) fn record_append_outcome(
         &mut self,
         number: u64,
-        refusal: Option<AppendRefusal>,
+        rejection: Option<AppendRejection>,
         outcome_name: &'static str,
     ) {
         if let Some(append) = self.appends.iter_mut().find(|p| p.number == number) {
-            append.is_durable = Some(refusal.is_none());
+            append.is_durable = Some(rejection.is_none());
             // The commit has ended, even if earlier appends still delay its answers.
-            let outcome = refusal.map_or(Ok(()), |_| Err(outcome_name));
+            let outcome = rejection.map_or(Ok(()), |_| Err(outcome_name));
             append.spans.drain(..).for_each(|span| span.end_with_outcome(outcome));
-            self.refusal = self.refusal.max(refusal);
+            self.rejection = self.rejection.max(rejection);
         }
     }
 }

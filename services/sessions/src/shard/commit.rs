@@ -1,7 +1,7 @@
 //! Handles the outcome of an append. Durable events are published and their answers sent; after a
 //! refusal the conversation is loaded again.
 
-use super::active_conversation::{AppendRefusal, EncodedEvent, PendingAppend, Uncommitted};
+use super::active_conversation::{AppendRejection, EncodedEvent, PendingAppend, Uncommitted};
 use super::submit::{AppendInFlight, FinishedAppend};
 use super::{JOURNAL_TIMEOUT, MAX_LATE_APPENDS, Shard};
 use frontdesk_core::ids::ConversationId;
@@ -26,13 +26,13 @@ impl Shard {
     fn handle_finished_append(&mut self, finished_append: FinishedAppend) {
         let FinishedAppend { conversation: id, number, outcome, .. } = finished_append;
         self.quarantine.begin_work(id);
-        let refusal = self.refusal_from_outcome(id, &outcome);
+        let rejection = self.rejection_from_outcome(id, &outcome);
         let Some(active) = self.actors.get_mut(id) else { return };
         let Some(mut uncommitted) = active.uncommitted.take() else { return };
 
         let needs_snapshot =
             active.count_events_since_snapshot() >= self.deps.settings.snapshot_events;
-        uncommitted.record_append_outcome(number, refusal, <&str>::from(&outcome));
+        uncommitted.record_append_outcome(number, rejection, <&str>::from(&outcome));
         while let Some(append) = uncommitted.pop_durable_append() {
             self.publish_events_and_answer(id, append);
         }
@@ -44,23 +44,23 @@ impl Shard {
     }
 
     /// Returns `None` when the append is durable.
-    fn refusal_from_outcome(
+    fn rejection_from_outcome(
         &mut self,
         id: ConversationId,
         outcome: &AppendOutcome,
-    ) -> Option<AppendRefusal> {
-        let refusal = match outcome {
+    ) -> Option<AppendRejection> {
+        let rejection = match outcome {
             AppendOutcome::Ok => return None,
             AppendOutcome::Fenced { epoch } => {
                 self.mark_fenced(epoch.get());
-                AppendRefusal::OutdatedState
+                AppendRejection::OutdatedState
             }
             AppendOutcome::Duplicate(_) | AppendOutcome::SeqConflict { .. } => {
                 self.deps.metrics.append_conflicts.increment(1);
-                AppendRefusal::OutdatedState
+                AppendRejection::OutdatedState
             }
             AppendOutcome::Unavailable(_) | AppendOutcome::Unknown(_) => {
-                AppendRefusal::JournalFailure
+                AppendRejection::JournalFailure
             }
         };
 
@@ -69,16 +69,16 @@ impl Shard {
             ?outcome,
             "journal refused events, loading the conversation again"
         );
-        Some(refusal)
+        Some(rejection)
     }
 
     /// Puts the uncommitted state back into its conversation, unless nothing is left of it or the
     /// conversation must be loaded again.
     fn put_back_or_reload(&mut self, id: ConversationId, mut uncommitted: Box<Uncommitted>) {
-        if uncommitted.refusal.is_some() && uncommitted.have_all_appends_finished() {
+        if uncommitted.rejection.is_some() && uncommitted.have_all_appends_finished() {
             self.actors.remove_actor(id);
             self.deps.metrics.conversations_in_memory.decrement(1.0);
-            self.reload_after_refusal(id, *uncommitted);
+            self.reload_after_rejection(id, *uncommitted);
         } else if !uncommitted.is_fully_committed() {
             if let Some(active) = self.actors.get_mut(id) {
                 active.uncommitted = Some(uncommitted);
@@ -127,7 +127,7 @@ impl Shard {
                 head: last.record.seq,
                 changes_summary,
                 is_live: conversation.phase().is_live(),
-                may_concern_mail: changes_summary && conversation.may_concern_mail(),
+                may_concern_email: changes_summary && conversation.may_concern_email(),
             };
             notifier.queue_notice(conversation.site(), notice);
         }
@@ -164,7 +164,7 @@ impl Shard {
     /// and memory does not have them, they must be published.
     pub(super) fn handle_late_append(&mut self, finished_append: FinishedAppend) {
         let FinishedAppend { conversation: id, previous_seq, outcome, .. } = finished_append;
-        self.refusal_from_outcome(id, &outcome);
+        self.rejection_from_outcome(id, &outcome);
         let may_be_stored = matches!(outcome, AppendOutcome::Ok | AppendOutcome::Unknown(_));
         if may_be_stored && !self.has_durable_events_after(id, previous_seq) {
             self.mark_unpublished(id, previous_seq);

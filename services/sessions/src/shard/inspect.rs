@@ -58,7 +58,7 @@ fn describe_phase(phase: &ConversationPhase, queue: &str) -> (&'static str, Stri
 
 fn describe_pending_commit(active: &ActiveConversation) -> Option<String> {
     let uncommitted = active.uncommitted.as_ref()?;
-    if uncommitted.refusal.is_some() {
+    if uncommitted.rejection.is_some() {
         return Some("the journal, which has refused a commit".into());
     }
     let waited_ms = uncommitted.appends.front()?.submitted_at.elapsed().as_millis();

@@ -307,7 +307,7 @@ impl Shard {
         }
 
         for request in waiting_requests {
-            self.refuse_request(request, ApiError::OwnedByOtherNode);
+            self.reject_request(request, ApiError::OwnedByOtherNode);
         }
 
         loop {

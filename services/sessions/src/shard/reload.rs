@@ -2,7 +2,7 @@
 //! requests that waited for it.
 
 use super::active_conversation::{
-    ActiveConversation, AppendRefusal, EncodedEvent, PendingAppend, Uncommitted,
+    ActiveConversation, AppendRejection, EncodedEvent, PendingAppend, Uncommitted,
 };
 use super::load::{self, LoadResult, LoadedConversation, StoredMessagesByKey, UnsettledAppends};
 use super::{JOURNAL_TIMEOUT, MAX_LOADS_IN_FLIGHT, Shard};
@@ -94,9 +94,9 @@ impl Shard {
 
     /// Loads a conversation again after a refused append. Commands whose events are in the journal
     /// are then answered; the others run again, in order.
-    pub(super) fn reload_after_refusal(&mut self, id: ConversationId, uncommitted: Uncommitted) {
+    pub(super) fn reload_after_rejection(&mut self, id: ConversationId, uncommitted: Uncommitted) {
         self.deps.metrics.conversations_reloaded.increment(1);
-        let Uncommitted { draft, mut appends, refusal, waiting_requests, is_assumed_new, .. } =
+        let Uncommitted { draft, mut appends, rejection, waiting_requests, is_assumed_new, .. } =
             uncommitted;
         // No command runs after a refusal, so `draft` should be empty. If it is not, its answers
         // depend on the last append.
@@ -104,19 +104,19 @@ impl Shard {
             last.deferred_replies.extend(draft.deferred_replies);
         }
         if self.fenced {
-            return self.refuse_unanswered(appends, waiting_requests, &ApiError::OwnedByOtherNode);
+            return self.reject_unanswered(appends, waiting_requests, &ApiError::OwnedByOtherNode);
         }
 
-        let retry_delay = match refusal {
-            Some(AppendRefusal::JournalFailure) => {
-                FIRST_RETRY_DELAY * 2_u32.pow(highest_refusal_count(&appends).into())
+        let retry_delay = match rejection {
+            Some(AppendRejection::JournalFailure) => {
+                FIRST_RETRY_DELAY * 2_u32.pow(highest_rejection_count(&appends).into())
             }
-            Some(AppendRefusal::OutdatedState) | None => Duration::ZERO,
+            Some(AppendRejection::OutdatedState) | None => Duration::ZERO,
         };
         let first = appends.front().and_then(|append| append.events.first());
 
         // The history of a conversation that was wrongly assumed to be new is no news.
-        let has_existed = is_assumed_new && refusal == Some(AppendRefusal::OutdatedState);
+        let has_existed = is_assumed_new && rejection == Some(AppendRejection::OutdatedState);
         let last_published =
             first.filter(|_| !has_existed).map(|e| Seq::new(e.record.seq.get() - 1));
         if let Some(head) = last_published {
@@ -154,7 +154,7 @@ impl Shard {
             Ok(found) => self.resume_conversation(id, found, unsettled_appends),
             Err(error) => {
                 self.log_load_failure(id, &error);
-                let refusal = match error {
+                let rejection = match error {
                     // The conversation is damaged, so a retry would not help.
                     JournalError::Damaged(_) => ApiError::Internal(error.to_string()),
                     _ => {
@@ -165,12 +165,12 @@ impl Shard {
                     }
                 };
                 let waiting_requests = self.actors.finish_load(id, None);
-                self.refuse_unanswered(unsettled_appends, waiting_requests, &refusal);
+                self.reject_unanswered(unsettled_appends, waiting_requests, &rejection);
             }
         }
     }
 
-    pub(super) fn refuse_unanswered(
+    pub(super) fn reject_unanswered(
         &mut self,
         appends: impl IntoIterator<Item = PendingAppend>,
         later_requests: impl IntoIterator<Item = ShardRequest>,
@@ -178,7 +178,7 @@ impl Shard {
     ) {
         let replies = appends.into_iter().flat_map(|append| append.deferred_replies);
         for request in replies.map(DeferredReply::into_request).chain(later_requests) {
-            self.refuse_request(request, error.clone());
+            self.reject_request(request, error.clone());
         }
     }
 
@@ -275,12 +275,12 @@ impl Shard {
             return;
         }
 
-        pending_command.refused_appends = pending_command.refused_appends.saturating_add(1);
+        pending_command.rejected_appends = pending_command.rejected_appends.saturating_add(1);
         let retry_until = *pending_command.retry_until.get_or_insert(retry_until);
-        if pending_command.refused_appends >= self.deps.settings.append_attempts
+        if pending_command.rejected_appends >= self.deps.settings.append_attempts
             || self.turn_started_at >= retry_until
         {
-            self.refuse_request(
+            self.reject_request(
                 ShardRequest::Command(pending_command),
                 ApiError::unavailable("the journal refused the command repeatedly"),
             );
@@ -323,10 +323,10 @@ fn is_append_stored(append: &PendingAppend, stored_events: &[EncodedEvent]) -> b
     })
 }
 
-fn highest_refusal_count(appends: &VecDeque<PendingAppend>) -> u8 {
+fn highest_rejection_count(appends: &VecDeque<PendingAppend>) -> u8 {
     let replies = appends.iter().flat_map(|append| &append.deferred_replies);
     let attempts = replies.filter_map(|reply| match reply {
-        DeferredReply::Command(PendingCommand { refused_appends: attempts, .. }, _) => {
+        DeferredReply::Command(PendingCommand { rejected_appends: attempts, .. }, _) => {
             Some(*attempts)
         }
         _ => None,

@@ -113,7 +113,7 @@ impl Shard {
     ) {
         if self.background_tasks.len() >= MAX_BACKGROUND_TASKS {
             let error = ApiError::unavailable("too many duplicate checks are running");
-            return self.refuse_request(ShardRequest::Command(pending_command), error);
+            return self.reject_request(ShardRequest::Command(pending_command), error);
         }
 
         let journal = self.deps.journal.clone();

@@ -26,7 +26,7 @@ impl Shard {
         let (conversations, waiting_requests) = self.actors.remove_all_actors();
         self.deps.metrics.conversations_in_memory.decrement(conversations.len() as f64);
         for request in waiting_requests {
-            self.refuse_request(
+            self.reject_request(
                 request,
                 frontdesk_rpc::ApiError::unavailable("the shard restarts"),
             );

@@ -29,13 +29,13 @@ impl Shard {
     /// Runs a request, or queues it while its conversation is loaded or its appends must finish.
     pub(super) fn run_or_queue_request(&mut self, request: ShardRequest, now: Timestamp) {
         if self.fenced {
-            self.refuse_request(request, ApiError::OwnedByOtherNode);
+            self.reject_request(request, ApiError::OwnedByOtherNode);
             return;
         }
 
         let id = request.conversation_id();
         if self.quarantine.is_set_aside(&id) {
-            return self.refuse_request(request, ApiError::Internal(SET_ASIDE.into()));
+            return self.reject_request(request, ApiError::Internal(SET_ASIDE.into()));
         }
         self.quarantine.begin_work(id);
 
@@ -65,17 +65,17 @@ impl Shard {
                     if uncommitted.waiting_requests.len() < MAX_WAITING_REQUESTS {
                         uncommitted.waiting_requests.push_back(request);
                     } else {
-                        self.refuse_request(request, ApiError::unavailable(TOO_MANY_WAITING));
+                        self.reject_request(request, ApiError::unavailable(TOO_MANY_WAITING));
                     }
                 }
                 Some(uncommitted) if uncommitted.has_too_many_replies() => {
-                    self.refuse_request(request, ApiError::unavailable(TOO_MANY_WAITING));
+                    self.reject_request(request, ApiError::unavailable(TOO_MANY_WAITING));
                 }
                 _ => self.run_request(id, request, now),
             },
             ActorState::Loading => {
                 if let Err(request) = self.actors.queue_request_until_loaded(id, request) {
-                    self.refuse_request(request, ApiError::unavailable(TOO_MANY_WAITING));
+                    self.reject_request(request, ApiError::unavailable(TOO_MANY_WAITING));
                 }
             }
             ActorState::Absent => match request {
@@ -203,7 +203,7 @@ impl Shard {
     }
 
     /// Refuses a request with an error. A request without an answer is carried out or dropped.
-    pub(super) fn refuse_request(&mut self, request: ShardRequest, error: ApiError) {
+    pub(super) fn reject_request(&mut self, request: ShardRequest, error: ApiError) {
         match request {
             ShardRequest::Detach(gateway, id, scope) => self.detach_gateway(&gateway, id, scope),
             ShardRequest::Command(_) => {

@@ -151,7 +151,7 @@ impl Shard {
         let Some(uncommitted) = active.uncommitted else { return };
         let Uncommitted { draft, appends, waiting_requests, .. } = *uncommitted;
         let later = draft.deferred_replies.into_iter().map(DeferredReply::into_request);
-        self.refuse_unanswered(appends, later.chain(waiting_requests), &ApiError::OwnedByOtherNode);
+        self.reject_unanswered(appends, later.chain(waiting_requests), &ApiError::OwnedByOtherNode);
     }
 
     /// Stores a snapshot after a commit, unless more events are in flight.

@@ -106,7 +106,7 @@ impl Bus for RecordingBus {
 #[derive(Default)]
 pub(crate) struct RecordingObserver {
     summaries: Mutex<Vec<Arc<ConversationSummary>>>,
-    pub(crate) next_refusal: Mutex<Option<ApiError>>,
+    pub(crate) next_rejection: Mutex<Option<ApiError>>,
 }
 
 impl RecordingObserver {
@@ -121,7 +121,7 @@ impl ConversationObserver for RecordingObserver {
         &self,
         changed: Vec<Arc<ConversationSummary>>,
     ) -> Result<(), ApiError> {
-        self.next_refusal.lock().unwrap().take().map_or(Ok(()), Err)?;
+        self.next_rejection.lock().unwrap().take().map_or(Ok(()), Err)?;
         self.summaries.lock().unwrap().extend(changed);
         Ok(())
     }

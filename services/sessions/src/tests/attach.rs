@@ -121,9 +121,9 @@ async fn detach_retries_while_mailbox_is_full() {
     let (fixture, id, visitor) = SessionsFixture::with_settings_and_chat(settings).await;
     fixture.attach_reader(id, &visitor, 0).await.unwrap();
     let last = fixture.submit_command(id, &visitor, message_command("m1"));
-    let refused = fixture.submit_command(id, &visitor, message_command("m2"));
+    let rejected = fixture.submit_command(id, &visitor, message_command("m2"));
     fixture.sessions.detach_gateway(&gateway_id(), id).await;
-    assert!(last.await.is_ok() && refused.await.is_err());
+    assert!(last.await.is_ok() && rejected.await.is_err());
     run_ready_tasks().await;
     fixture.send_message(id, &visitor, "m3").await;
     run_ready_tasks().await;

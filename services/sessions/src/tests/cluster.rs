@@ -42,9 +42,9 @@ async fn shard_cannot_be_acquired_with_outdated_epoch() {
     let shard = ShardId::of_conversation(conversation_id(1));
     fixture.sessions.release_shards(&[shard]).await;
     assert!(fixture.sessions.acquire_shards(&[(shard, Epoch::new(0))]).await.is_err());
-    let refused =
+    let rejected =
         fixture.submit_command(conversation_id(1), &test_visitor(1), start_command()).await;
-    assert_eq!(refused, Err(ApiError::OwnedByOtherNode));
+    assert_eq!(rejected, Err(ApiError::OwnedByOtherNode));
 }
 
 #[tokio::test(start_paused = true)]

@@ -163,8 +163,8 @@ async fn busy_site_neither_crowds_out_nor_delays_another_site() {
     run_ready_tasks().await;
     busy_replies.extend((0..1_024).map(|_| start_next(&test_visitor(1))));
     run_ready_tasks().await;
-    let refused = start_next(&test_visitor(1)).now_or_never();
-    assert!(matches!(refused, Some(Err(ApiError::Unavailable { .. }))), "{refused:?}");
+    let rejected = start_next(&test_visitor(1)).now_or_never();
+    assert!(matches!(rejected, Some(Err(ApiError::Unavailable { .. }))), "{rejected:?}");
 
     let quiet_reply = start_next(&Principal { site: "quiet".parse().unwrap(), ..test_visitor(2) });
     run_ready_tasks().await;
@@ -216,10 +216,10 @@ async fn start_cannot_take_over_a_conversation_that_is_not_in_memory() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn refused_notice_of_an_ending_is_repeated() {
+async fn rejected_notice_of_an_ending_is_repeated() {
     let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     run_ready_tasks().await;
-    *fixture.observer.next_refusal.lock().unwrap() = Some(ApiError::unavailable("it is busy"));
+    *fixture.observer.next_rejection.lock().unwrap() = Some(ApiError::unavailable("it is busy"));
     fixture.submit_command(id, &visitor, Command::Resolve).await.unwrap();
     tokio::time::sleep(std::time::Duration::from_secs(10)).await;
     let observed = fixture.observer.observed_summaries();

@@ -52,7 +52,7 @@ async fn short_page_reveals_the_loss() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn refused_offer_reveals_a_lost_assignment() {
+async fn rejected_offer_reveals_a_lost_assignment() {
     let (fixture, id) = lose_events(2).await;
     let offer = Command::Offer {
         offer: OfferId::from_uuid(uuid::Uuid::from_u128(99)),

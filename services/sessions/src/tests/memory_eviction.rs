@@ -30,7 +30,7 @@ async fn waiting_requests_share_one_load() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn excess_requests_during_load_are_refused() {
+async fn excess_requests_during_load_are_rejected() {
     let settings =
         SessionsSettings { mailbox_commands: 4_096.try_into().unwrap(), ..Default::default() };
     let fixture = SessionsFixture::start_with_settings(settings).await;
@@ -38,9 +38,9 @@ async fn excess_requests_during_load_are_refused() {
     let visitor = test_visitor(1);
     let replies = (0..2_000).map(|_| fixture.submit_command(id, &visitor, start_command()));
     let replies = futures::future::join_all(replies).await;
-    let refused = replies.iter().filter(|r| matches!(r, Err(ApiError::Unavailable { .. })));
+    let rejected = replies.iter().filter(|r| matches!(r, Err(ApiError::Unavailable { .. })));
     // During the load 128 requests per batch may wait, 1,024 in total. The load ends meanwhile.
-    assert!(refused.count() < 2_000 - 128);
+    assert!(rejected.count() < 2_000 - 128);
     assert!(replies[..128].iter().all(Result::is_ok));
 }
 

@@ -10,7 +10,7 @@ mod list_sizes;
 mod memory_eviction;
 mod panics;
 mod proptests;
-mod refused_appends;
+mod rejected_appends;
 mod site_rules;
 mod sqlite;
 mod trace_spans;

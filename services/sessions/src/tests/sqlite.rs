@@ -152,7 +152,7 @@ async fn messages_survive_restart_without_duplicates() {
 }
 
 #[tokio::test]
-async fn journal_refuses_writes_of_former_owner() {
+async fn journal_rejects_writes_of_former_owner() {
     let folder = tempfile::tempdir().unwrap();
     let journal = open_journal(&folder);
     let bus = Arc::new(LocalBus::new());
@@ -199,8 +199,8 @@ async fn erasure_during_sends_keeps_seqs_and_removes_text() {
     let after: Vec<_> = (200..220).map(send).collect();
     assert!(join_all(before).await.iter().all(Result::is_ok));
     assert_eq!(erased.await, Ok(CommandOutcome::Done));
-    for refused in join_all(after).await {
-        assert!(matches!(refused, Err(ApiError::InvalidState(_))), "{refused:?}");
+    for rejected in join_all(after).await {
+        assert!(matches!(rejected, Err(ApiError::InvalidState(_))), "{rejected:?}");
     }
 
     // 202 earlier events, then the two that end the conversation.

@@ -114,14 +114,14 @@ async fn new_owner_counts_absence_from_its_claim() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn visitor_lost_alarm_is_refused_while_connected() {
+async fn visitor_lost_alarm_is_rejected_while_connected() {
     let fixture = SessionsFixture::start().await;
     let id = conversation_id(1);
     fixture.submit_command(id, &test_visitor(1), start_command()).await.unwrap();
     attach_visitor_at(&fixture, id, gateway_id()).await;
     sleep(Duration::from_secs(100)).await;
-    let refused = fixture.submit_command(id, Origin::System, visitor_lost_alarm(20)).await;
-    assert!(matches!(refused, Err(ApiError::InvalidState(_))), "{refused:?}");
+    let rejected = fixture.submit_command(id, Origin::System, visitor_lost_alarm(20)).await;
+    assert!(matches!(rejected, Err(ApiError::InvalidState(_))), "{rejected:?}");
     fixture.sessions.detach_gateway(&gateway_id(), id).await;
     sleep(Duration::from_secs(100)).await;
     fixture.submit_command(id, Origin::System, visitor_lost_alarm(100)).await.unwrap();

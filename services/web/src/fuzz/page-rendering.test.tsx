@@ -161,7 +161,7 @@ describe("the consent text", () => {
 });
 
 const TICKET_SETTINGS: Welcome = {
-  sendsMail: true,
+  sendsEmail: true,
   priorities: [{ name: "urgent", minutes: 240 }],
   fields: [
     { name: "sent", kind: "FIELD_KIND_DATE", required: true },

@@ -2,7 +2,7 @@
 
 import { runInNewContext } from "node:vm";
 import { decodeServerBatch } from "@frontdesk/client/decode";
-import { parseDurationMs, parseTimestampMs, Refused } from "@frontdesk/client/staff";
+import { parseDurationMs, parseTimestampMs, Rejected } from "@frontdesk/client/staff";
 import fc from "fast-check";
 import type { VNode } from "preact";
 import { describe, expect, it, vi } from "vitest";
@@ -114,7 +114,7 @@ describe("times", () => {
       ]) {
         expect(Number.isFinite(read)).toBe(true);
       }
-      expect(new Refused({ retryAfter: text }).retryAfterMs).not.toBeNaN();
+      expect(new Rejected({ retryAfter: text }).retryAfterMs).not.toBeNaN();
     });
   });
 
@@ -157,7 +157,7 @@ describe("texts", () => {
     const code = fc.oneof(anyText, fc.constant("ERROR_CODE_NOT_FOUND"));
     forAll([code], (one) => {
       const error = decodeServerBatch({ frames: [{ error: { code: one } }] })?.frames?.[0]?.error;
-      expect(requestErrorText(new Refused(error ?? {}), "join")).toMatch(/^[A-Z].*\.$/);
+      expect(requestErrorText(new Rejected(error ?? {}), "join")).toMatch(/^[A-Z].*\.$/);
     });
   });
 

@@ -12,7 +12,7 @@ export interface Upload {
   progress: number;
   attachment?: Attachment;
   /** Why the upload failed. Only after "failed" can another attempt help. */
-  error?: "too-large" | "type-refused" | "failed" | undefined;
+  error?: "too-large" | "type-rejected" | "failed" | undefined;
   cancellation: AbortController;
 }
 
@@ -110,12 +110,12 @@ export class UploadList {
     const name = file.name.toLowerCase();
     const accepted = this.acceptedExtensions;
     const isAccepted = accepted.length === 0 || accepted.some((end) => name.endsWith(`.${end}`));
-    return isAccepted ? undefined : "type-refused";
+    return isAccepted ? undefined : "type-rejected";
   }
 }
 
 function classifyUploadError(error: unknown): NonNullable<Upload["error"]> {
   const status = error instanceof HttpError ? error.status : 0;
   if (status === 413) return "too-large";
-  return status === 415 ? "type-refused" : "failed";
+  return status === 415 ? "type-rejected" : "failed";
 }

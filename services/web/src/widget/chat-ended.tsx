@@ -3,7 +3,7 @@
 import { Button } from "../ui/buttons";
 import type { ChatViewProps } from "./conversation-view";
 import { FieldError } from "./form-field";
-import { refusalText, useDelivery } from "./use-delivery";
+import { rejectionText, useDelivery } from "./use-delivery";
 import { wasServed } from "./visitor-lines";
 
 export function ChatEndedView({ store, chat }: ChatViewProps) {
@@ -11,7 +11,7 @@ export function ChatEndedView({ store, chat }: ChatViewProps) {
   const [reopening, watchReopening] = useDelivery();
   return (
     <div class="chat-ended">
-      <FieldError text={refusalText(reopening.refusal, texts)} />
+      <FieldError text={rejectionText(reopening.rejection, texts)} />
       <div class="row">
         {wasServed(chat.state) && (
           <Button onClick={() => reopening.isSending || watchReopening(chat.reopen())}>

@@ -106,7 +106,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
       ) : (
         <HomeScreen store={store} />
       )}
-      {dialog === "mail-transcript" && chat && (
+      {dialog === "email-transcript" && chat && (
         <TranscriptForm store={store} chat={chat} onDone={() => setDialog(undefined)} />
       )}
       {dialog === "end-chat" && (
@@ -155,10 +155,10 @@ function ChatView({ store, chat }: ChatViewProps) {
 function ConnectionStoppedNotice({ store }: { store: PanelStore }) {
   const { texts } = store;
   const { stopReason } = store.desk.state;
-  if (stopReason === "page-refused" || stopReason === "identity-required") {
+  if (stopReason === "page-rejected" || stopReason === "identity-required") {
     return (
       <div class="connection-stopped" role="alert">
-        <h3>{stopReason === "page-refused" ? texts.pageRefused : texts.signInRequired}</h3>
+        <h3>{stopReason === "page-rejected" ? texts.pageRejected : texts.signInRequired}</h3>
       </div>
     );
   }

@@ -7,7 +7,7 @@ import { formatFutureTime } from "../ui/format";
 import { countExcessCharacters, MAX_TEXT_BYTES } from "../ui/text-limit";
 import type { ChatViewProps } from "./conversation-view";
 import { EMAIL_PATTERN, excessText, FieldError, FormField } from "./form-field";
-import { refusalText, useDelivery } from "./use-delivery";
+import { rejectionText, useDelivery } from "./use-delivery";
 import type { ContactReason } from "./visitor-lines";
 import { fillPlaceholders, type WidgetTexts } from "./widget-texts";
 
@@ -67,7 +67,7 @@ export function ContactForm({ store, chat, reason }: ChatViewProps & { reason: C
           onInput={setText}
         />
       )}
-      <FieldError text={refusalText(delivery.refusal, texts, texts.contactRefused)} />
+      <FieldError text={rejectionText(delivery.rejection, texts, texts.contactRejected)} />
       <button type="submit" class="primary" part="button" disabled={!canSend}>
         {texts.sendContactDetails}
       </button>

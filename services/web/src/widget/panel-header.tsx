@@ -10,7 +10,7 @@ import type { PanelStore } from "./panel-store";
 import { Picture } from "./picture";
 import { writeTranscript } from "./visitor-lines";
 
-export type PanelDialog = "end-chat" | "mail-transcript";
+export type PanelDialog = "end-chat" | "email-transcript";
 
 interface MenuProps {
   store: PanelStore;
@@ -95,7 +95,7 @@ function ChatMenu({ store, chat, showDialog }: ChatViewProps & MenuProps) {
     action();
   }
   // The server mails a visitor's words to a typed address only after a person has seen them.
-  const mayMailTranscript =
+  const mayEmailTranscript =
     store.customerEmail !== "" ||
     chat.state.events.some(
       ({ assigned }) => assigned && assigned.agent?.kind !== "PARTICIPANT_KIND_BOT",
@@ -122,9 +122,9 @@ function ChatMenu({ store, chat, showDialog }: ChatViewProps & MenuProps) {
           <button type="button" onClick={() => choose(saveTranscript)}>
             {texts.downloadTranscript}
           </button>
-          {store.desk.state.welcome?.sendsMail && mayMailTranscript && (
-            <button type="button" onClick={() => choose(() => showDialog("mail-transcript"))}>
-              {texts.mailTranscript}
+          {store.desk.state.welcome?.sendsEmail && mayEmailTranscript && (
+            <button type="button" onClick={() => choose(() => showDialog("email-transcript"))}>
+              {texts.emailTranscript}
             </button>
           )}
           {chat.state.phase !== "resolved" && (

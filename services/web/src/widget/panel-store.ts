@@ -7,7 +7,7 @@ import {
   hasOpenChat,
   type Message,
   type Participant,
-  Refused,
+  Rejected,
 } from "@frontdesk/client";
 import { methods } from "@frontdesk/client/api";
 import { ConnectionWarning } from "../ui/connection-warning";
@@ -56,7 +56,7 @@ export class PanelStore extends ObservableStore {
   /** Stays true after the visitor has lost the chat, for example by an erasure. */
   hadChat = false;
   /** The server's answer to the last start, if it has sent the visitor back to the form. */
-  startRefusal: Refused | undefined;
+  startRejection: Rejected | undefined;
   draft = "";
   isMuted: boolean;
   /** Counts the changes of the person. Forms forget their content when it changes. */
@@ -229,7 +229,7 @@ export class PanelStore extends ObservableStore {
     if (this.host.preview) return;
     const { invitation } = this.host;
     const text = quickReply ? "" : this.draft.trim();
-    this.startRefusal = undefined;
+    this.startRejection = undefined;
     const consentVersion = this.desk.state.consent?.version;
     if (text) this.setDraft("");
     // The chat has the page's language. Agents translate from that of the browser.
@@ -258,10 +258,10 @@ export class PanelStore extends ObservableStore {
       if (chat?.state.phase !== "starting" || connection === "stopped") return;
       // A quick visitor can be ahead of the connection that brings the consent text.
       if (consent?.version !== consentVersion) return this.#returnToForm(text);
-      this.host.reportProblem("start-refused", `The chat did not start (${error}).`);
+      this.host.reportProblem("start-rejected", `The chat did not start (${error}).`);
       // Otherwise the failed first message offers another attempt.
-      if (!(error instanceof Refused) || (text && !isVisitorBlocked(error))) return;
-      this.startRefusal = error;
+      if (!(error instanceof Rejected) || (text && !isVisitorBlocked(error))) return;
+      this.startRejection = error;
       this.#returnToForm(text);
     }
   }

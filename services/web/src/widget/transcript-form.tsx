@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../ui/buttons";
 import type { ChatViewProps } from "./conversation-view";
 import { EMAIL_PATTERN, FieldError, FormField } from "./form-field";
-import { refusalText, useDelivery } from "./use-delivery";
+import { rejectionText, useDelivery } from "./use-delivery";
 import { fillPlaceholders } from "./widget-texts";
 
 export function TranscriptForm({ store, chat, onDone }: ChatViewProps & { onDone(): void }) {
@@ -15,7 +15,7 @@ export function TranscriptForm({ store, chat, onDone }: ChatViewProps & { onDone
   const form = useRef<HTMLFormElement>(null);
   const address = typed.trim();
   const isValid = EMAIL_PATTERN.test(address);
-  const isSent = isValid && submitted === address && !delivery.isSending && !delivery.refusal;
+  const isSent = isValid && submitted === address && !delivery.isSending && !delivery.rejection;
   useLayoutEffect(
     () => form.current?.querySelector<HTMLElement>("input, button")?.focus(),
     [isSent],
@@ -24,13 +24,13 @@ export function TranscriptForm({ store, chat, onDone }: ChatViewProps & { onDone
     event.preventDefault();
     if (isSent) return onDone();
     setSubmitted(address);
-    if (isValid && !delivery.isSending) watchDelivery(chat.mailTranscript(address));
+    if (isValid && !delivery.isSending) watchDelivery(chat.emailTranscript(address));
   };
   return (
     <form
       ref={form}
       class="panel-dialog"
-      aria-label={texts.mailTranscript}
+      aria-label={texts.emailTranscript}
       noValidate
       onSubmit={submit}
     >
@@ -45,7 +45,7 @@ export function TranscriptForm({ store, chat, onDone }: ChatViewProps & { onDone
           onInput={setTyped}
         />
       )}
-      <FieldError text={refusalText(delivery.refusal, texts, texts.emailInvalid)} />
+      <FieldError text={rejectionText(delivery.rejection, texts, texts.emailInvalid)} />
       <div class="row">
         {!isSent && <Button onClick={onDone}>{texts.cancel}</Button>}
         <button type="submit" class="primary">

@@ -1,12 +1,12 @@
 // Follows a request of a form, so that the form can wait for it and show its refusal.
 
-import type { Delivery, Refused } from "@frontdesk/client";
+import type { Delivery, Rejected } from "@frontdesk/client";
 import { useState } from "preact/hooks";
 import type { WidgetTexts } from "./widget-texts";
 
 interface DeliveryState {
   isSending?: boolean;
-  refusal?: Refused;
+  rejection?: Rejected;
 }
 
 export function useDelivery(): [DeliveryState, (delivery: Delivery) => void] {
@@ -15,23 +15,23 @@ export function useDelivery(): [DeliveryState, (delivery: Delivery) => void] {
     setState({ isSending: true });
     stored.then(
       () => setState({}),
-      (refusal) => setState({ refusal }),
+      (rejection) => setState({ rejection }),
     );
   };
   return [state, watchDelivery];
 }
 
-export function isVisitorBlocked(refusal: Refused): boolean {
-  return refusal.reason === "visitor_blocked";
+export function isVisitorBlocked(rejection: Rejected): boolean {
+  return rejection.reason === "visitor_blocked";
 }
 
 /** Empty without a refusal. `invalidText` explains that the server did not accept the input. */
-export function refusalText(
-  refusal: Refused | undefined,
+export function rejectionText(
+  rejection: Rejected | undefined,
   texts: WidgetTexts,
   invalidText = texts.requestFailed,
 ): string {
-  if (!refusal) return "";
-  if (isVisitorBlocked(refusal)) return texts.visitorBlocked;
-  return refusal.code === "ERROR_CODE_INVALID_ARGUMENT" ? invalidText : texts.requestFailed;
+  if (!rejection) return "";
+  if (isVisitorBlocked(rejection)) return texts.visitorBlocked;
+  return rejection.code === "ERROR_CODE_INVALID_ARGUMENT" ? invalidText : texts.requestFailed;
 }

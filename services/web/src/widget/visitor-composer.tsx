@@ -28,7 +28,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
     if (!voice || isRecording || uploads.isUploading) return;
     field.current?.focus();
     if (voice === "send" && canSend) store.sendDraft();
-    if (voice !== "refused") setVoice(undefined);
+    if (voice !== "rejected") setVoice(undefined);
   }, [voice, isRecording, uploads.isUploading]);
 
   const send = (event: Event) => {
@@ -96,7 +96,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
         )}
         <SendButton label={texts.send} disabled={!canSend} />
       </div>
-      <FieldError text={voice === "refused" ? texts.microphoneRefused : error} />
+      <FieldError text={voice === "rejected" ? texts.microphoneRejected : error} />
       {sharesTyping && (
         <p id="typing-notice" class="typing-notice">
           {texts.typingIsVisible}
@@ -115,9 +115,9 @@ function createUploadTexts({ texts, language, uploads }: PanelStore): UploadText
     removeLabel: (name) => fillPlaceholders(texts.removeFile, { name }),
     errorTexts: {
       "too-large": texts.fileTooLarge,
-      "type-refused": kinds
+      "type-rejected": kinds
         ? fillPlaceholders(texts.fileTypesAccepted, { kinds })
-        : texts.fileTypeRefused,
+        : texts.fileTypeRejected,
       failed: texts.uploadFailed,
     },
   };

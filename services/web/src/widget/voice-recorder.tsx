@@ -18,7 +18,7 @@ export function canRecord({ host, uploads: { acceptedExtensions: accepted } }: P
   return accepted.length === 0 || accepted.includes(FORMAT);
 }
 
-export type RecordingEnd = "send" | "attach" | "discard" | "refused";
+export type RecordingEnd = "send" | "attach" | "discard" | "rejected";
 
 export function VoiceRecorder(props: { store: PanelStore; onEnd(end: RecordingEnd): void }) {
   const { texts, uploads } = props.store;
@@ -41,7 +41,7 @@ export function VoiceRecorder(props: { store: PanelStore; onEnd(end: RecordingEn
   useLayoutEffect(() => {
     bar.current?.querySelector<HTMLElement>(".send-button")?.focus();
     const microphone = navigator.mediaDevices.getUserMedia({ audio: true });
-    microphone.then(record).catch(() => props.onEnd("refused"));
+    microphone.then(record).catch(() => props.onEnd("rejected"));
     const release = async () => {
       clearTimeout(timer);
       for (const track of (await microphone.catch(() => {}))?.getTracks() ?? []) track.stop();

@@ -12,8 +12,8 @@ use serde_json::Value;
 const DOWNLOAD: &str = "GET /v1/attachments/{id}";
 const TRANSCRIPT: &str = "GET /v1/conversations/{id}/transcript";
 const UPLOAD: &str = "POST /v1/conversations/{id}/attachments";
-const MAIL: &str = "POST /v1/mail";
-const PROTECTED_ROUTES: [&str; 4] = [DOWNLOAD, TRANSCRIPT, UPLOAD, MAIL];
+const EMAIL: &str = "POST /v1/email";
+const PROTECTED_ROUTES: [&str; 4] = [DOWNLOAD, TRANSCRIPT, UPLOAD, EMAIL];
 
 /// The paths below `/v1` that need no `authorization`. They return no personal data, need a secret
 /// from a message or a signature, or carry the requests that `client_requests` tests.
@@ -75,7 +75,7 @@ async fn only_readers_of_a_conversation_reach_its_files_and_transcript() {
                 assert_eq!(fixture.read_new_audit_actions().await, [action], "{case}");
             }
         }
-        assert_eq!(call_route(&fixture, MAIL, &token, "").await.0, 403, "{role:?}");
+        assert_eq!(call_route(&fixture, EMAIL, &token, "").await.0, 403, "{role:?}");
     }
 }
 
@@ -88,7 +88,7 @@ async fn routes_need_a_token_or_a_key_with_their_scope() {
         let statuses = match scope {
             ApiKeyScope::Read | ApiKeyScope::ConversationsRead => [404, 404, 403, 403],
             ApiKeyScope::Send | ApiKeyScope::ConversationsWrite => [404, 404, 404, 403],
-            ApiKeyScope::Mail => [403, 403, 403, 415],
+            ApiKeyScope::Email => [403, 403, 403, 415],
             _ => [403; 4],
         };
         let key = fixture.create_key(scope).await;

@@ -45,10 +45,10 @@ fn few_methods_are_open_to_agents_and_their_bots() {
     let sending = &format!("BlockVisitor ListChannelTemplates CountCannedReplyUse {COPILOT}");
     assert_only(reading, |method| method.rules.scope() == ApiKeyScope::Read);
     assert_only(sending, |method| method.rules.scope() == ApiKeyScope::Send);
-    let own = "ChangeOwnProfile ChangeOwnPassword ListOwnSignIns EndOwnSignIn GetOwnSecondFactor \
-               SetUpOwnSecondFactor RemoveOwnSecondFactor EnsurePushKey SetOwnPushSubscription \
-               DeleteOwnPushSubscription SetOnCall GetOwnMailSignature SetOwnMailSignature \
-               SetMailCopies OfferCall GetCallRelay";
+    let own = "ChangeOwnProfile ChangeOwnPassword ListOwnSignIns EndOwnSignIn GetOwnTwoFactor \
+               SetUpOwnTwoFactor RemoveOwnTwoFactor EnsurePushKey SetOwnPushSubscription \
+               DeleteOwnPushSubscription SetOnCall GetOwnEmailSignature SetOwnEmailSignature \
+               SetEmailCopies OfferCall GetCallRelay";
     let all = format!(
         "{reading} {sending} {own} {READ_CONVERSATIONS} {WRITE_CONVERSATIONS} \
          {READ_CUSTOMERS} {WRITE_CUSTOMERS} {WRITE_ARTICLES} {USE_ROOMS} DeleteRoomMessage"
@@ -57,11 +57,11 @@ fn few_methods_are_open_to_agents_and_their_bots() {
 }
 
 #[test]
-fn keys_for_configuration_and_mail_reach_no_conversations_or_secrets() {
+fn keys_for_configuration_and_email_reach_no_conversations_or_secrets() {
     assert_only("GetConfiguration ApplyConfiguration ExplainQueueChoice ListQueues", |method| {
         method.rules.scope() == ApiKeyScope::Configure
     });
-    assert_only("", |method| method.rules.scope() == ApiKeyScope::Mail);
+    assert_only("", |method| method.rules.scope() == ApiKeyScope::Email);
 }
 
 #[test]
@@ -91,10 +91,10 @@ fn site_wide_scopes_open_only_their_own_methods() {
 
 #[test]
 fn changes_and_reads_of_messages_are_audited() {
-    let without_effect = "PreviewArticle ExplainQueueChoice PlanStaffing TryRules TryAssistant RebuildIndexes SendTestMail";
+    let without_effect = "PreviewArticle ExplainQueueChoice PlanStaffing TryRules TryAssistant RebuildIndexes SendTestEmail";
     // An image counts once a document names it, a link has its own entry, and a count is anonymous.
     // On call is part of the status, which the log does not record.
-    let harmless = "TestChannel SetOnCall UploadImage MailPasswordLink CountCannedReplyUse";
+    let harmless = "TestChannel SetOnCall UploadImage EmailPasswordLink CountCannedReplyUse";
 
     // Searched names could never be erased from the log. Opening a result is logged.
     let searches = "SearchConversations";

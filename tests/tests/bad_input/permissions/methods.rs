@@ -20,7 +20,7 @@ enum CallerKind {
 }
 
 /// `None` if the caller may use the method.
-fn expected_refusal(method: &ApiMethod, caller: CallerKind) -> Option<ErrorCode> {
+fn expected_rejection(method: &ApiMethod, caller: CallerKind) -> Option<ErrorCode> {
     let is_allowed = match (caller, method.rules.callers()) {
         (_, Callers::Anybody) => true,
         (CallerKind::Stranger, _) => return Some(ErrorCode::Unauthenticated),
@@ -42,7 +42,7 @@ fn expected_refusal(method: &ApiMethod, caller: CallerKind) -> Option<ErrorCode>
 }
 
 /// `None` if the method's handler has answered, even if it has refused the request's content.
-fn actual_refusal(error: Option<Error>) -> Option<ErrorCode> {
+fn actual_rejection(error: Option<Error>) -> Option<ErrorCode> {
     let code = error.filter(|error| error.reason != "wrong_password")?.code();
     let by_handler =
         [ErrorCode::InvalidArgument, ErrorCode::NotFound, ErrorCode::FailedPrecondition];
@@ -101,8 +101,8 @@ async fn every_method_admits_only_its_callers() {
             let over_grpc =
                 error_over_grpc(&caller, method, encode_request(method, &request)).await;
             let over_http = error_over_http(&caller, method, request).await;
-            let actual = [over_grpc, over_http].map(actual_refusal);
-            if actual != [expected_refusal(method, *kind); 2] {
+            let actual = [over_grpc, over_http].map(actual_rejection);
+            if actual != [expected_rejection(method, *kind); 2] {
                 mismatches.push(format!("{} for {kind:?}: {actual:?}", method.grpc_path));
             }
         }
@@ -144,7 +144,7 @@ async fn every_method_writes_the_audit_entry_that_it_declares() {
     let administrator = fixture.server.caller(token);
     let mut methods: Vec<_> = all_methods().iter().collect();
     // These need an authenticator app, which the browser test has.
-    methods.retain(|method| !method.http_path.starts_with("/v1/profile/secondFactor:"));
+    methods.retain(|method| !method.http_path.starts_with("/v1/profile/twoFactor:"));
     // Its entry is in the new site's log, which the desk's test reads.
     methods.retain(|method| method.descriptor.name() != "SetUpSite");
     // A new password ends the caller's token.
@@ -164,7 +164,7 @@ async fn every_method_writes_the_audit_entry_that_it_declares() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_method_refuses_an_unknown_field_and_names_it() {
+async fn every_method_rejects_an_unknown_field_and_names_it() {
     /// Field 999 with the value 1.
     const UNKNOWN_FIELD: [u8; 3] = [0xb8, 0x3e, 1];
     let fixture = PermissionFixture::start().await;

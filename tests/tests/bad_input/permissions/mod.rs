@@ -68,7 +68,7 @@ impl AccessResult {
 }
 
 /// Sends every request about a conversation for which the table expects this refusal.
-pub(crate) async fn expect_refusals(
+pub(crate) async fn expect_rejections(
     connection: &mut TestConnection,
     (role, scope): (CallerRole, ConversationScope),
     access: AccessResult,
@@ -84,7 +84,7 @@ pub(crate) async fn expect_refusals(
         .collect();
     assert!(!rules.is_empty(), "the table has no request with this access");
     for rule in rules {
-        crate::expect_refusal(connection, rule.sample_request(id, &new_uuid()), code).await;
+        crate::expect_rejection(connection, rule.sample_request(id, &new_uuid()), code).await;
     }
 }
 

@@ -47,7 +47,7 @@ const REQUEST_RULES: &[(&str, RequestPermissions, Option<&str>, &str)] = &[
     ("typing", FOR_PARTICIPANTS, None, r#""typing": true"#),
     ("viewing", FOR_ITS_STAFF, None, r#""viewing": true"#),
     ("mark_read", FOR_PARTICIPANTS, None, r#""seq": 1"#),
-    ("mail_transcript", FOR_READERS, Some("mail_transcript"), r#""email": "a@example.com""#),
+    ("email_transcript", FOR_READERS, Some("email_transcript"), r#""email": "a@example.com""#),
     ("subscribe", FOR_READERS, Some("watch"), ""),
     ("unsubscribe", FOR_ANYBODY, None, ""),
     ("get_history", FOR_READERS, Some("read_conversation"), ""),

@@ -31,7 +31,7 @@ pub(super) struct ProxyLink {
     /// Follows the next event.
     held_event: Option<ServerFrame>,
     /// The request whose answer becomes a refusal, with its text and its `retry_after`.
-    refusal: Option<(u32, String, Duration)>,
+    rejection: Option<(u32, String, Duration)>,
 }
 
 impl ProxyLink {
@@ -41,7 +41,7 @@ impl ProxyLink {
             record.link_count += 1;
             LinkId(record.link_count)
         });
-        Self { shared, format, id, is_welcomed: false, held_event: None, refusal: None }
+        Self { shared, format, id, is_welcomed: false, held_event: None, rejection: None }
     }
 
     fn observe_link(&self, observation: fn(LinkId) -> ProxyObservation) {
@@ -74,11 +74,11 @@ impl ProxyLink {
     /// The server gets the client's own bytes, unless a fault changes them.
     pub(super) fn pass_to_server(&mut self, bytes: Bytes) -> Bytes {
         let Some(mut batch) = self.format.decode::<ClientBatch>(&bytes) else { return bytes };
-        let had_refusal = self.refusal.is_some();
+        let had_rejection = self.rejection.is_some();
         for frame in &mut batch.frames {
             self.inspect_client_frame(frame);
         }
-        if self.refusal.is_some() == had_refusal { bytes } else { self.format.encode(&batch) }
+        if self.rejection.is_some() == had_rejection { bytes } else { self.format.encode(&batch) }
     }
 
     fn inspect_client_frame(&mut self, frame: &mut ClientFrame) {
@@ -88,9 +88,9 @@ impl ProxyLink {
             Some(Request::Send(message)) => {
                 self.shared.observe(ProxyObservation::MessageSent(message.text.clone()));
                 let mut record = self.shared.record.lock();
-                if let LastingFault::RefuseOneMessage(wait) = record.fault {
+                if let LastingFault::RejectOneMessage(wait) = record.fault {
                     record.fault = LastingFault::None;
-                    self.refusal = Some((frame.id, message.text.clone(), wait));
+                    self.rejection = Some((frame.id, message.text.clone(), wait));
                     // The answer to this harmless request carries the refusal.
                     frame.request = Some(Request::ListConversations(ListConversations::default()));
                 }
@@ -123,7 +123,7 @@ impl ProxyLink {
                 (Some(Frame::Event(_)), LastingFault::DisorderEvents) => {
                     self.disorder_event(frame, &mut frames);
                 }
-                _ => frames.push(self.replace_with_refusal(frame)),
+                _ => frames.push(self.replace_with_rejection(frame)),
             }
         }
 
@@ -146,10 +146,10 @@ impl ProxyLink {
         }
     }
 
-    fn replace_with_refusal(&mut self, frame: ServerFrame) -> ServerFrame {
-        let refusal = self.refusal.take_if(|(id, ..)| *id == frame.id);
-        let Some((id, text, wait)) = refusal else { return frame };
-        self.shared.observe(ProxyObservation::MessageRefused(text));
+    fn replace_with_rejection(&mut self, frame: ServerFrame) -> ServerFrame {
+        let rejection = self.rejection.take_if(|(id, ..)| *id == frame.id);
+        let Some((id, text, wait)) = rejection else { return frame };
+        self.shared.observe(ProxyObservation::MessageRejected(text));
         let error = Error {
             code: ErrorCode::RateLimited.into(),
             message: "refused by the proxy".to_owned(),

@@ -30,7 +30,7 @@ pub(crate) enum LastingFault {
     /// Drops one event, repeats one and swaps two in each group of seven.
     DisorderEvents,
     /// Refuses the next message with this `retry_after`. The fault then ends.
-    RefuseOneMessage(Duration),
+    RejectOneMessage(Duration),
     DelayWelcome(Duration),
     /// Adds what a later version of the protocol might send.
     AddUnknownFields,
@@ -61,7 +61,7 @@ pub(crate) enum ProxyObservation {
     OrderCarriedOut(LinkId),
     LinkEnded(LinkId),
     MessageSent(String),
-    MessageRefused(String),
+    MessageRejected(String),
 }
 
 #[derive(Debug, Default)]

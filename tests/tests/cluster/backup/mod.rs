@@ -193,9 +193,9 @@ async fn check_outdated_epochs_are_reported(restored: &SecondCluster) {
 /// `ctl` explains that there is no data folder to copy and prints a command instead, which must
 /// work.
 fn check_printed_backup_command_works(restored: &SecondCluster, folder: &Path) {
-    let refused = restored.run_frontdesk(&["ctl", "backup", "a copy.dump"]);
-    let message = String::from_utf8_lossy(&refused.stderr);
-    assert_eq!((refused.status.code(), message.lines().count()), (Some(2), 1), "{message}");
+    let rejected = restored.run_frontdesk(&["ctl", "backup", "a copy.dump"]);
+    let message = String::from_utf8_lossy(&rejected.stderr);
+    assert_eq!((rejected.status.code(), message.lines().count()), (Some(2), 1), "{message}");
     let password = read_setting(&restored.data_folder().join("cluster.toml"), "password");
     assert!(!message.contains(&password), "{message}");
     let command = message

@@ -14,7 +14,7 @@ pub(crate) struct SentMessage {
     /// Acknowledged seq and the time of the acknowledgement.
     pub(crate) acknowledgement: Option<(u32, u64)>,
     /// The reason, if the message was refused and cannot be retried.
-    pub(crate) refusal: Option<String>,
+    pub(crate) rejection: Option<String>,
 }
 
 /// A received event.
@@ -72,11 +72,11 @@ impl SharedClientRecords {
         }
     }
 
-    pub(crate) fn record_refusal(&self, sender: &str, message_id: &str, reason: String) {
+    pub(crate) fn record_rejection(&self, sender: &str, message_id: &str, reason: String) {
         if let Some(message) =
             self.lock_records().sent_messages.get_mut(&(sender.to_owned(), message_id.to_owned()))
         {
-            message.refusal = Some(reason);
+            message.rejection = Some(reason);
         }
     }
 

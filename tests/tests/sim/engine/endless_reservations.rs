@@ -2,7 +2,7 @@
 
 use async_trait::async_trait;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::presence::{AgentView, PresenceAction, PresenceRefusal, PresenceReply};
+use frontdesk_core::presence::{AgentView, PresenceAction, PresenceRejection, PresenceReply};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, Presence, PresenceChange, RemotePresence};
 use std::sync::Arc;
@@ -37,7 +37,7 @@ impl Presence for EndlessReservations {
         self.0.subscribe_presence_changes()
     }
 
-    fn refusal_to_error(&self, refusal: PresenceRefusal) -> ApiError {
-        self.0.refusal_to_error(refusal)
+    fn rejection_to_error(&self, rejection: PresenceRejection) -> ApiError {
+        self.0.rejection_to_error(rejection)
     }
 }

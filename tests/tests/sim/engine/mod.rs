@@ -21,7 +21,7 @@ pub(crate) use seed_runs::{
     assert_all_seeds_pass, assert_all_seeds_pass_with, assert_some_seed_finds_bug,
     run_and_read_summary,
 };
-pub(crate) use simulated_crowd::{RUSH_CAPACITY_PER_SECOND, RUSH_MS};
+pub(crate) use simulated_crowd::{SPIKE_CAPACITY_PER_SECOND, SPIKE_MS};
 pub(crate) use simulation_plan::{
     CLUSTER_READY_MS, FAULTS_END_MS, GATEWAY_PROCESSES, QUEUEING_PROCESSES, ROUTING_PROCESSES,
     SESSIONS_PROCESSES, SimulatedBug, SimulatedFault, SimulationPlan, VOTER_PROCESSES,

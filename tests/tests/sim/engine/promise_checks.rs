@@ -274,7 +274,7 @@ fn check_lists_match_events(journal: &JournalModel) -> Vec<String> {
 fn check_no_visitor_sees_errors(client_records: &ClientRecords) -> Vec<String> {
     let mut broken = Vec::new();
     for ((client, message_id), message) in &client_records.sent_messages {
-        match (&message.refusal, message.acknowledgement) {
+        match (&message.rejection, message.acknowledgement) {
             (Some(reason), _) if client.starts_with("visitor") => {
                 broken.push(format!("P7: {client}'s {message_id} was refused: {reason}"));
             }

@@ -144,7 +144,7 @@ impl SimulatedClient {
                 self.records.record_error(format!("P2: {name} in {conversation}: {violation:?}"));
             }
             SessionUpdate::Answer { id, frame } => self.handle_answer(id, *frame),
-            SessionUpdate::SubscriptionRefused { conversation, error } => {
+            SessionUpdate::SubscriptionRejected { conversation, error } => {
                 let error_text =
                     format!("P7: {} cannot follow {conversation}: {error:?}", self.name);
                 self.records.record_error(error_text);
@@ -163,7 +163,7 @@ impl SimulatedClient {
                 self.records.record_acknowledgement(&self.name, &message_id, sent.seq);
             }
             (Some(RequestPurpose::Message(message_id)), Frame::Error(error)) => {
-                self.records.record_refusal(&self.name, &message_id, format!("{error:?}"));
+                self.records.record_rejection(&self.name, &message_id, format!("{error:?}"));
             }
             (Some(RequestPurpose::Start), Frame::Error(error)) => {
                 let error_text =

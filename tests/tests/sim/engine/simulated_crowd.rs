@@ -11,19 +11,19 @@ use frontdesk_proto::v1::{self, client_frame::Request, event::Body};
 use futures::stream::{FuturesUnordered, TryStreamExt as _};
 use std::ops::Range;
 
-pub(crate) const RUSH_MS: Range<u64> = 8_000..23_000;
+pub(crate) const SPIKE_MS: Range<u64> = 8_000..23_000;
 /// In a plan with a rush, the journal takes one append after the other, each for this long.
-pub(super) const RUSH_APPEND_MS: u64 = 5;
+pub(super) const SPIKE_APPEND_MS: u64 = 5;
 /// A chat needs four appends. The plan's other visitors use 12 a second.
-pub(crate) const RUSH_CAPACITY_PER_SECOND: u64 = (1_000 / RUSH_APPEND_MS - 12) / 4;
+pub(crate) const SPIKE_CAPACITY_PER_SECOND: u64 = (1_000 / SPIKE_APPEND_MS - 12) / 4;
 
 pub(super) async fn run_crowd(records: SharedClientRecords) -> turmoil::Result {
     let addresses = &gateway_addresses();
     let records = &records;
     let tokens = &addresses.iter().map(TokenClient::new).collect::<Result<Vec<_>, _>>()?;
-    let gap_ms = 1_000 / RUSH_CAPACITY_PER_SECOND as usize;
-    let afterwards = (RUSH_MS.end..RUSH_MS.end + 6_000).step_by(gap_ms * 3);
-    let arrivals = RUSH_MS.step_by(gap_ms / 3).chain(afterwards).zip((0..tokens.len()).cycle());
+    let gap_ms = 1_000 / SPIKE_CAPACITY_PER_SECOND as usize;
+    let afterwards = (SPIKE_MS.end..SPIKE_MS.end + 6_000).step_by(gap_ms * 3);
+    let arrivals = SPIKE_MS.step_by(gap_ms / 3).chain(afterwards).zip((0..tokens.len()).cycle());
     let visits = arrivals.map(|(at_ms, gateway)| async move {
         sleep_until_elapsed(at_ms).await;
         match tokens[gateway].issue_visitor_token(SITE_KEY).await {

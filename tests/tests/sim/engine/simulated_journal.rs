@@ -1,7 +1,7 @@
 //! A journal shared by all simulated owners, like a database. It survives their crashes. Writes may
 //! arrive late, and their outcome may remain unknown. It records its own history for the checks.
 
-use super::simulated_crowd::RUSH_APPEND_MS;
+use super::simulated_crowd::SPIKE_APPEND_MS;
 use super::simulated_time_and_randomness::elapsed_ms;
 use super::simulation_plan::SimulatedBug;
 use async_trait::async_trait;
@@ -263,7 +263,7 @@ impl Journal for SimulatedJournalConnection {
         let mut delay_ms = random_append_delay_ms(&mut self.journal.rng.lock());
         let mut data = self.journal.lock_data();
         if let Some(until_ms) = &mut data.busy_until_ms {
-            *until_ms = elapsed_ms().max(*until_ms) + RUSH_APPEND_MS;
+            *until_ms = elapsed_ms().max(*until_ms) + SPIKE_APPEND_MS;
             delay_ms = *until_ms - elapsed_ms();
         }
 

@@ -90,7 +90,7 @@ pub(crate) struct SimulationPlan {
     /// See `simulated_staff`.
     pub(crate) has_busy_staff: bool,
     /// See `simulated_crowd`.
-    pub(crate) has_rush: bool,
+    pub(crate) has_spike: bool,
     pub(crate) scheduled_faults: Vec<ScheduledFault>,
     pub(crate) bug: Option<SimulatedBug>,
 }
@@ -107,7 +107,7 @@ impl SimulationPlan {
             arrivals_ms: CLUSTER_READY_MS..CLUSTER_READY_MS + 3_000,
             agents_snooze: false,
             has_busy_staff: false,
-            has_rush: false,
+            has_spike: false,
             scheduled_faults: Vec::new(),
             bug: None,
         }

@@ -140,7 +140,7 @@ impl SimulatedCluster {
         let client_records = SharedClientRecords::default();
         start_processes(&mut sim, &services, &stop_senders);
         start_clients(&mut sim, plan, &client_records);
-        if plan.has_rush {
+        if plan.has_spike {
             services.journal.lock_data().busy_until_ms = Some(0);
             sim.client("crowd", run_crowd(client_records.clone()));
         }

@@ -37,7 +37,7 @@ pub(super) struct CentrifugoReply {
     #[prost(uint32, tag = "1")]
     pub(super) id: u32,
     #[prost(message, optional, tag = "2")]
-    pub(super) error: Option<CentrifugoRefusal>,
+    pub(super) error: Option<CentrifugoRejection>,
     #[prost(message, optional, tag = "4")]
     pub(super) push: Option<ChannelPush>,
     #[prost(message, optional, tag = "5")]
@@ -49,7 +49,7 @@ pub(super) struct CentrifugoReply {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub(super) struct CentrifugoRefusal {
+pub(super) struct CentrifugoRejection {
     #[prost(string, tag = "2")]
     pub(super) message: String,
 }
@@ -131,7 +131,7 @@ mod tests {
         let ping = CentrifugoReply::default;
         let publication = Some(ChannelPublication { data: "hi".into() });
         let push = Some(ChannelPush { channel: "v7".into(), publication });
-        let error = Some(CentrifugoRefusal { message: "no".into() });
+        let error = Some(CentrifugoRejection { message: "no".into() });
         let expected = [
             CentrifugoReply { id: 3, publish: Some(IgnoredFields {}), ..ping() },
             ping(),

@@ -131,8 +131,8 @@ impl ClientProtocol for CentrifugoClient {
     fn decode_frame(&mut self, frame: Bytes, events: &mut Vec<ClientEvent>) -> ComparisonResult {
         for reply in framing::decode_replies(frame)? {
             events.push(match reply {
-                CentrifugoReply { error: Some(refusal), .. } => {
-                    return Err(format!("Centrifugo refused: {}", refusal.message).into());
+                CentrifugoReply { error: Some(rejection), .. } => {
+                    return Err(format!("Centrifugo refused: {}", rejection.message).into());
                 }
                 CentrifugoReply { push: Some(ChannelPush { channel, publication }), .. } => {
                     let text = publication.ok_or("a push is not a publication")?.data;

@@ -166,12 +166,12 @@ mod tests {
     #[test]
     fn only_a_stored_message_is_acknowledged() {
         assert!(check_jetstream_answer(br#"{"stream":"chat","seq":7}"#).is_ok());
-        for refusal in [
+        for rejection in [
             r#"{"error":{"code":503},"stream":"chat","seq":0}"#,
             r#"{"stream":"chat","seq":7,"duplicate":true}"#,
             "",
         ] {
-            assert!(check_jetstream_answer(refusal.as_bytes()).is_err(), "{refusal}");
+            assert!(check_jetstream_answer(rejection.as_bytes()).is_err(), "{rejection}");
         }
     }
 }

@@ -91,7 +91,7 @@ const TIME_PLOTS: [TimePlot; 8] = [
             ("reconnects_per_s", "s1", "reconnects", PlotLineStyle::Line),
             ("retried_per_s", "s2", "retried", PlotLineStyle::Line),
             ("unsent_per_s", "s3", "unsent", PlotLineStyle::Line),
-            ("refused_per_s", "s5", "refused", PlotLineStyle::Line),
+            ("rejected_per_s", "s5", "rejected", PlotLineStyle::Line),
         ],
         height: 170.0,
         axis_kind: ValueAxisKind::Count,

@@ -8,7 +8,7 @@ from . import schema
 from ._agent import Agent, AgentChat
 from ._chat import Chat, IncomingMessage
 from ._client import Client, ClientOptions
-from ._errors import ConnectionEnded, FrontdeskError, OutboxFull, Refused
+from ._errors import ConnectionEnded, FrontdeskError, OutboxFull, Rejected
 from ._http import Api
 from ._storage import FolderStorage
 from ._visitor import Visitor, VisitorChat
@@ -26,7 +26,7 @@ __all__ = [
     "FrontdeskError",
     "IncomingMessage",
     "OutboxFull",
-    "Refused",
+    "Rejected",
     "Visitor",
     "VisitorChat",
     "schema",

@@ -11,7 +11,7 @@ from typing import Unpack
 from . import schema
 from ._chat import Chat, IncomingMessage
 from ._client import Client, ClientOptions
-from ._errors import ConnectionEnded, Refused
+from ._errors import ConnectionEnded, Rejected
 from ._http import Gateway
 from ._session import Signal
 from ._sign_in import AgentCredentials
@@ -86,10 +86,10 @@ class AgentChat(Chat):
         if is_over and self._is_up_to_date():
             self.unfollow()
 
-    def _handle_refused_subscription(self, refusal: Refused) -> None:
+    def _handle_rejected_subscription(self, rejection: Rejected) -> None:
         # Another agent got the chat while this one was offline.
-        has_moved_on = self._is_served and refusal.code == ErrorCode.NOT_FOUND
-        self._finish(None if has_moved_on else refusal)
+        has_moved_on = self._is_served and rejection.code == ErrorCode.NOT_FOUND
+        self._finish(None if has_moved_on else rejection)
 
 
 class Agent(Client[AgentChat]):
@@ -129,7 +129,7 @@ class Agent(Client[AgentChat]):
 
         Chats of an earlier run come back. Serve each chat in a task of its own; the account's
         capacity limits their number. Ends when the client is closed. Raises `ConnectionEnded`, or
-        `Refused` if the key lacks the scope `send`.
+        `Rejected` if the key lacks the scope `send`.
         """
         await self.set_status(self._status or AgentStatus.ONLINE)
         self._takes_chats = True
@@ -179,14 +179,14 @@ class Agent(Client[AgentChat]):
     async def _restore_status(self) -> None:
         try:
             await self.set_status(self._status or AgentStatus.ONLINE)
-        except Refused as refusal:
-            log.warning("failed to restore the status, the agent may get no chats: %s", refusal)
+        except Rejected as rejection:
+            log.warning("failed to restore the status, the agent may get no chats: %s", rejection)
 
     async def _collect_chats(self) -> None:
         try:
             states = await self.list_conversations()
-        except Refused as refusal:
-            log.warning("failed to list earlier chats, retrying after a reconnect: %s", refusal)
+        except Rejected as rejection:
+            log.warning("failed to list earlier chats, retrying after a reconnect: %s", rejection)
             return
         for state in reversed(states):
             if state.offer:
@@ -204,8 +204,8 @@ class Agent(Client[AgentChat]):
             # The server handles them one by one. A burst of them would delay all messages.
             async with self._accepting:
                 reply = await self.request(ClientFrame(accept_offer=request))
-        except Refused as refusal:
-            log.info("missed the offer of chat %s: %s", offer.conversation_id, refusal)
+        except Rejected as rejection:
+            log.info("missed the offer of chat %s: %s", offer.conversation_id, rejection)
             return
         finally:
             self._open_offer_ids.discard(offer.offer_id)

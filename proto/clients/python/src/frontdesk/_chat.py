@@ -9,12 +9,12 @@ from functools import reduce
 from urllib.parse import quote
 
 from . import schema
-from ._errors import ConnectionEnded, FrontdeskError, Refused, require_field
+from ._errors import ConnectionEnded, FrontdeskError, Rejected, require_field
 from ._event_log import EventLog
 from ._json import decode_message
 from ._outbox import Outbox, OutboxStore
-from ._retry import backoff_seconds, retry_refusals
-from ._session import CLOSED_BY_PROGRAM, Session, Signal
+from ._retry import backoff_seconds, retry_rejections
+from ._session import CLOSED_BY_CLIENT, Session, Signal
 from .schema import ClientFrame, ConversationPhase, ConversationState, ErrorCode, ParticipantKind
 
 log = logging.getLogger("frontdesk")
@@ -52,7 +52,7 @@ class Chat:
 
     Methods that return a future put their request into the outbox at once. The outbox sends them in
     the order of the calls, also across reconnects. Awaiting the future is optional, and cancelling
-    it does not withdraw the request. The future raises `Refused` or `ConnectionEnded`.
+    it does not withdraw the request. The future raises `Rejected` or `ConnectionEnded`.
     """
 
     def __init__(self, conversation_id: str, session: Session, stored: OutboxStore) -> None:
@@ -81,7 +81,7 @@ class Chat:
         """Sends a message of at most 32 KiB. The future is done when the message is durable.
 
         The server stores one message per sender and `id` (1 to 64 bytes, random by default).
-        Raises `OutboxFull`, or `Refused` for a request that is too large to be sent.
+        Raises `OutboxFull`, or `Rejected` for a request that is too large to be sent.
         """
         message = schema.SendMessage(
             conversation_id=self.id,
@@ -97,15 +97,15 @@ class Chat:
             ClientFrame(resolve=schema.ResolveConversation(conversation_id=self.id))
         )
 
-    def mail_transcript(self, email: str = "") -> asyncio.Future[None]:
+    def email_transcript(self, email: str = "") -> asyncio.Future[None]:
         """Mails the public messages to `email`, by default to the visitor. At most 5 times."""
-        request = schema.MailTranscript(conversation_id=self.id, email=email)
-        return self._enqueue(ClientFrame(mail_transcript=request))
+        request = schema.EmailTranscript(conversation_id=self.id, email=email)
+        return self._enqueue(ClientFrame(email_transcript=request))
 
     async def events(self, *, after: int = 0) -> AsyncIterator[schema.Event]:
         """Yields each event whose `seq` is above `after` once and in order, and waits for more.
 
-        Ends when the client is closed or no longer follows the chat. Raises `Refused` if the chat
+        Ends when the client is closed or no longer follows the chat. Raises `Rejected` if the chat
         may not be read, and `ConnectionEnded`. If the server is restored from a backup, the events
         that replace the lost ones follow, so `seq` steps back.
         """
@@ -149,7 +149,7 @@ class Chat:
         return self._enqueue(ClientFrame(mark_read=request))
 
     async def upload(self, name: str, content: bytes) -> schema.Attachment:
-        """Uploads a file. Pass the result to `send` within an hour. Raises `Refused`."""
+        """Uploads a file. Pass the result to `send` within an hour. Raises `Rejected`."""
         headers = {
             "Content-Type": "application/octet-stream",
             "X-File-Name": quote(name, errors="replace"),
@@ -158,7 +158,7 @@ class Chat:
         return decode_message(schema.Attachment, await self._call_http(path, headers, content))
 
     async def download(self, attachment: schema.Attachment) -> bytes:
-        """Returns the content of a file of this chat. Raises `Refused`."""
+        """Returns the content of a file of this chat. Raises `Rejected`."""
         return await self._call_http(f"/v1/attachments/{quote(attachment.id)}", {}, None)
 
     def unfollow(self) -> None:
@@ -175,7 +175,7 @@ class Chat:
             authorization = {"Authorization": f"Bearer {credentials.token}"}
             return await credentials.gateway.call(path, headers | authorization, body)
 
-        return await retry_refusals(attempt)
+        return await retry_rejections(attempt)
 
     def _enqueue(self, frame: ClientFrame) -> asyncio.Future[None]:
         return self._outbox.add_request(frame, lambda _: None)
@@ -183,8 +183,8 @@ class Chat:
     def _enqueue_start(self, frame: ClientFrame, key: str | None = None) -> asyncio.Future[None]:
         """The start subscribes the connection. A subscription before it would be refused."""
 
-        def finish_if_refused(result: asyncio.Future[None]) -> None:
-            if isinstance(error := result.exception(), Refused):
+        def finish_if_rejected(result: asyncio.Future[None]) -> None:
+            if isinstance(error := result.exception(), Rejected):
                 self._finish(error)
 
         def read_reply(reply: schema.ServerFrame) -> None:
@@ -193,19 +193,19 @@ class Chat:
 
         result = self._outbox.add_request(frame, read_reply, key)
         self._is_starting = True
-        result.add_done_callback(finish_if_refused)
+        result.add_done_callback(finish_if_rejected)
         return result
 
     def _restore_request(self, frame: ClientFrame, key: str) -> None:
-        def report_refusal(result: asyncio.Future[None]) -> None:
-            if isinstance(error := result.exception(), Refused):
+        def report_rejection(result: asyncio.Future[None]) -> None:
+            if isinstance(error := result.exception(), Rejected):
                 log.warning("dropped a stored request of chat %s: %s", self.id, error)
 
         if frame.start:
             result = self._enqueue_start(frame, key)
         else:
             result = self._outbox.add_request(frame, lambda _: None, key)
-        result.add_done_callback(report_refusal)
+        result.add_done_callback(report_rejection)
 
     def _read_sent(self, reply: schema.ServerFrame) -> schema.Sent:
         sent = require_field(reply.sent)
@@ -265,11 +265,11 @@ class Chat:
                 ClientFrame(subscribe=schema.Subscribe(cursor=cursor))
             )
             self._handle_subscription(require_field(reply.conversation))
-        except Refused as refusal:
-            if refusal.code == ErrorCode.INVALID_ARGUMENT and cursor.seq > 0:
+        except Rejected as rejection:
+            if rejection.code == ErrorCode.INVALID_ARGUMENT and cursor.seq > 0:
                 self._restart_log()
             else:
-                self._handle_refused_subscription(refusal)
+                self._handle_rejected_subscription(rejection)
 
     def _restart_log(self) -> None:
         log.warning("the server has lost events of chat %s, reading it again", self.id)
@@ -280,8 +280,8 @@ class Chat:
         self._last_colleague_seq = 0
         self._needs_subscription = True
 
-    def _handle_refused_subscription(self, refusal: Refused) -> None:
-        self._finish(refusal)
+    def _handle_rejected_subscription(self, rejection: Rejected) -> None:
+        self._finish(rejection)
 
     def _handle_subscription(self, state: ConversationState) -> None:
         self._needs_subscription = False
@@ -322,7 +322,7 @@ class Chat:
         self._changed.notify()
 
     def _handle_end(self, end: ConnectionEnded) -> None:
-        self._finish(None if end.close_code == CLOSED_BY_PROGRAM else end)
+        self._finish(None if end.close_code == CLOSED_BY_CLIENT else end)
 
     def _finish(self, failure: FrontdeskError | None) -> None:
         if not self._is_finished:

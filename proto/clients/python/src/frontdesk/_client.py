@@ -12,7 +12,7 @@ from . import schema
 from ._chat import Chat
 from ._errors import ConnectionEnded, require_field
 from ._outbox import OutboxStore, find_repeatable_conversation
-from ._session import CLOSED_BY_PROGRAM, Session
+from ._session import CLOSED_BY_CLIENT, Session
 from ._sign_in import Credentials
 from .schema import ClientFrame, ServerFrame
 
@@ -105,7 +105,7 @@ class Client(ABC, Generic[ChatT]):
         return require_field(reply.conversation_list).conversations
 
     async def request(self, frame: ClientFrame) -> ServerFrame:
-        """Sends any request of the protocol and returns its reply. Raises `Refused`.
+        """Sends any request of the protocol and returns its reply. Raises `Rejected`.
 
         The client repeats the request after a lost connection and after a retryable error.
         """
@@ -120,7 +120,7 @@ class Client(ABC, Generic[ChatT]):
             del self._chats[conversation_id]
 
     def _raise_failure(self) -> None:
-        if self._session.end and self._session.end.close_code != CLOSED_BY_PROGRAM:
+        if self._session.end and self._session.end.close_code != CLOSED_BY_CLIENT:
             raise self._session.end
 
     def _restore_outboxes(self) -> None:

@@ -11,7 +11,7 @@ class FrontdeskError(Exception):
     """The base of all exceptions of this package."""
 
 
-class Refused(FrontdeskError):
+class Rejected(FrontdeskError):
     """The server has refused a request, and repeating it would not help."""
 
     def __init__(self, error: Error) -> None:
@@ -39,5 +39,5 @@ class OutboxFull(FrontdeskError):
 def require_field(value: T | None) -> T:
     """Returns a field that the protocol promises in this answer."""
     if value is None:
-        raise Refused(Error(code=ErrorCode.INTERNAL, message="the answer is of the wrong kind"))
+        raise Rejected(Error(code=ErrorCode.INTERNAL, message="the answer is of the wrong kind"))
     return value

@@ -14,7 +14,7 @@ from typing import TypeVar, cast
 from urllib.parse import quote, urlencode, urlsplit
 
 from . import schema
-from ._errors import Refused
+from ._errors import Rejected
 from ._json import decode_message, encode_message, to_json_name
 from .schema import ApiRequest, Error, ErrorCode
 
@@ -66,7 +66,7 @@ class Gateway:
         verb: str | None = None,
         server_seconds: int = 0,
     ) -> bytes:
-        """Makes one attempt. Raises Refused, which is retryable if the network has failed."""
+        """Makes one attempt. Raises Rejected, which is retryable if the network has failed."""
         request = urllib.request.Request(self.url + path, body, method=verb)
         for name, value in headers.items():
             # A redirect must not carry the token to another host.
@@ -87,14 +87,16 @@ class Gateway:
             with response, suppress(ValueError):
                 error = decode_message(Error, response.read())
                 if error.code != ErrorCode.UNSPECIFIED:
-                    raise Refused(error) from None
+                    raise Rejected(error) from None
             if response.code == http.HTTPStatus.REQUEST_ENTITY_TOO_LARGE:
-                raise Refused(Error(code=ErrorCode.INVALID_ARGUMENT, message="too large")) from None
+                raise Rejected(
+                    Error(code=ErrorCode.INVALID_ARGUMENT, message="too large")
+                ) from None
             raise
 
-    def _report_unavailable(self, reason: str) -> Refused:
+    def _report_unavailable(self, reason: str) -> Rejected:
         log.warning("failed to call %s: %s", self.url, reason)
-        return Refused(Error(code=ErrorCode.UNAVAILABLE, message=reason, retryable=True))
+        return Rejected(Error(code=ErrorCode.UNAVAILABLE, message=reason, retryable=True))
 
 
 def _decode_line(kind: type[T], line: bytes) -> T:
@@ -102,7 +104,7 @@ def _decode_line(kind: type[T], line: bytes) -> T:
         case {"result": result}:
             return decode_message(kind, json.dumps(result))
         case {"error": error}:
-            raise Refused(decode_message(Error, json.dumps(error)))
+            raise Rejected(decode_message(Error, json.dumps(error)))
     raise ValueError("not a line of a stream")
 
 
@@ -115,6 +117,6 @@ class Api:
     async def call(self, request: ApiRequest[T]) -> T:
         """Calls the method of a request, such as `schema.ListQueuesRequest()`, once.
 
-        Raises `Refused`. Its `error.retryable` says whether another attempt may succeed.
+        Raises `Rejected`. Its `error.retryable` says whether another attempt may succeed.
         """
         return await self._gateway.call_method(request, self._token)

@@ -8,10 +8,10 @@ from dataclasses import dataclass, replace
 from typing import Any, TypeVar
 
 from ._connection import Connection, ConnectionLost
-from ._errors import OutboxFull, Refused
+from ._errors import OutboxFull, Rejected
 from ._json import decode_message, encode_message
 from ._retry import retry_seconds
-from ._session import Session, check_frame_size, raise_refusal
+from ._session import Session, check_frame_size, raise_rejection
 from ._storage import store_value
 from .schema import ClientFrame, ServerFrame
 
@@ -113,10 +113,10 @@ class Outbox:
                 await self._send_window(connection)
             except ConnectionLost:
                 continue
-            except Refused as refusal:
-                if (pause := retry_seconds(refusal, self._entries[0].failures)) is None:
+            except Rejected as rejection:
+                if (pause := retry_seconds(rejection, self._entries[0].failures)) is None:
                     if not (result := self._remove_first_entry().result).done():
-                        result.set_exception(refusal)
+                        result.set_exception(rejection)
                 else:
                     self._entries[0].failures += 1
                     await asyncio.sleep(pause)
@@ -131,7 +131,7 @@ class Outbox:
                 # A start must subscribe the current connection.
                 if connection is not self._session.connection:
                     return
-                value = self._entries[0].read_reply(raise_refusal(reply))
+                value = self._entries[0].read_reply(raise_rejection(reply))
                 if not (result := self._remove_first_entry().result).done():
                     result.set_result(value)
         finally:

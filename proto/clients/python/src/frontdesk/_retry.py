@@ -5,7 +5,7 @@ import random
 from collections.abc import Awaitable, Callable
 from typing import TypeVar
 
-from ._errors import Refused
+from ._errors import Rejected
 from .schema import ErrorCode
 
 T = TypeVar("T")
@@ -24,9 +24,9 @@ def reconnect_seconds(close_code: int, failures: int) -> float:
     return backoff_seconds(1, failures)
 
 
-def retry_seconds(refusal: Refused, failures: int) -> float | None:
+def retry_seconds(rejection: Rejected, failures: int) -> float | None:
     """The pause before a refused request is repeated, or None if the refusal is final."""
-    error = refusal.error
+    error = rejection.error
     may_retry = failures == 0 if error.code == ErrorCode.INTERNAL else error.retryable
     if not may_retry:
         return None
@@ -34,14 +34,14 @@ def retry_seconds(refusal: Refused, failures: int) -> float | None:
     return at_least + backoff_seconds(0.1, failures)
 
 
-async def retry_refusals(attempt: Callable[[], Awaitable[T]]) -> T:
+async def retry_rejections(attempt: Callable[[], Awaitable[T]]) -> T:
     """Repeats an attempt until it succeeds or is refused for good."""
     failures = 0
     while True:
         try:
             return await attempt()
-        except Refused as refusal:
-            if (pause := retry_seconds(refusal, failures)) is None:
+        except Rejected as rejection:
+            if (pause := retry_seconds(rejection, failures)) is None:
                 raise
         await asyncio.sleep(pause)
         failures += 1

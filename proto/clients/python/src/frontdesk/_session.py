@@ -8,9 +8,9 @@ from datetime import UTC, datetime
 from typing import Any, Protocol
 
 from ._connection import Connection, ConnectionLost
-from ._errors import ConnectionEnded, Refused, require_field
+from ._errors import ConnectionEnded, Rejected, require_field
 from ._json import encode_message
-from ._retry import reconnect_seconds, retry_refusals
+from ._retry import reconnect_seconds, retry_rejections
 from ._sign_in import Credentials
 from .schema import (
     ClientFrame,
@@ -25,9 +25,9 @@ from .schema import (
 )
 
 log = logging.getLogger("frontdesk")
-CLOSED_BY_PROGRAM = 1000
+CLOSED_BY_CLIENT = 1000
 CLIENT_FAILED = 1011
-TOKEN_REFUSED = 4200
+TOKEN_REJECTED = 4200
 TOKEN_EXPIRED = 4201
 # The protocol's 64 KiB, without room for the batch, the request's id and a previous message id.
 MAX_FRAME_BYTES = 64 * 1024 - 256
@@ -63,7 +63,7 @@ def check_frame_size(frame: ClientFrame) -> None:
     """The server would end the session for a larger frame."""
     if len(encode_message(frame).encode()) > MAX_FRAME_BYTES:
         message = "the request has more than 64 KiB as JSON"
-        raise Refused(Error(code=ErrorCode.INVALID_ARGUMENT, message=message))
+        raise Rejected(Error(code=ErrorCode.INVALID_ARGUMENT, message=message))
 
 
 class Session:
@@ -98,7 +98,7 @@ class Session:
         return task
 
     async def close(self) -> None:
-        self._stop(ConnectionEnded(CLOSED_BY_PROGRAM, "the client is closed"))
+        self._stop(ConnectionEnded(CLOSED_BY_CLIENT, "the client is closed"))
         await asyncio.gather(*self._tasks, return_exceptions=True)
         if self.connection:
             await self.connection.close()
@@ -122,9 +122,9 @@ class Session:
                     reply = await connection.request(frame)
                     # A subscription on a connection that was replaced meanwhile is worth nothing.
                     if connection is self.connection:
-                        return raise_refusal(reply)
+                        return raise_rejection(reply)
 
-        return await retry_refusals(attempt)
+        return await retry_rejections(attempt)
 
     def send_hint(self, frame: ClientFrame) -> None:
         """Sends a request that may be lost, and ignores its reply."""
@@ -163,8 +163,8 @@ class Session:
                 await self._sign_in()
             try:
                 connection = await self._open_connection()
-            except ConnectionLost as refusal:
-                loss = refusal
+            except ConnectionLost as rejection:
+                loss = rejection
                 log.warning("failed to connect to %s: %s", self.credentials.gateway.url, loss)
             else:
                 # After a Reconnect frame, the old connection has worked until now.
@@ -181,21 +181,21 @@ class Session:
                 log.info("lost the connection: %s", loss)
             if TOKEN_EXPIRED < loss.close_code < 4300:
                 raise ConnectionEnded(loss.close_code, loss.reason)
-            needs_token = loss.close_code in (TOKEN_REFUSED, TOKEN_EXPIRED)
+            needs_token = loss.close_code in (TOKEN_REJECTED, TOKEN_EXPIRED)
             await asyncio.sleep(reconnect_seconds(loss.close_code, failures))
             failures += 1
 
     async def _sign_in(self) -> None:
         try:
-            await retry_refusals(self.credentials.renew_token)
-        except Refused as refusal:
-            raise ConnectionEnded(TOKEN_REFUSED, f"cannot sign in: {refusal}") from refusal
+            await retry_rejections(self.credentials.renew_token)
+        except Rejected as rejection:
+            raise ConnectionEnded(TOKEN_REJECTED, f"cannot sign in: {rejection}") from rejection
 
     async def _open_connection(self) -> Connection:
         hello = Hello(
             token=self.credentials.token,
             resume_cursors=self._listener._list_cursors(),
-            client_program="frontdesk-python",
+            client_name="frontdesk-python",
         )
         return await Connection.open(self.credentials.gateway, hello)
 
@@ -220,9 +220,9 @@ class Session:
             remaining_seconds = (expires_at - connection.server_time()).total_seconds()
             await asyncio.sleep(max(remaining_seconds / 2, MIN_REFRESH_SECONDS))
             try:
-                expires_at = await retry_refusals(lambda: self._refresh_token(connection))
-            except Refused as refusal:
-                log.warning("failed to refresh the token, retrying until it expires: %s", refusal)
+                expires_at = await retry_rejections(lambda: self._refresh_token(connection))
+            except Rejected as rejection:
+                log.warning("failed to refresh the token, retrying until it expires: %s", rejection)
             except ConnectionLost:
                 return
 
@@ -234,12 +234,12 @@ class Session:
             await self.credentials.renew_token()
             request = RefreshToken(token=self.credentials.token)
             reply = await connection.request(ClientFrame(refresh_token=request))
-        refreshed = require_field(raise_refusal(reply).token_refreshed)
+        refreshed = require_field(raise_rejection(reply).token_refreshed)
         self.credentials.replace_token(refreshed.token)
         return refreshed.expires_at
 
 
-def raise_refusal(reply: ServerFrame) -> ServerFrame:
+def raise_rejection(reply: ServerFrame) -> ServerFrame:
     if reply.error:
-        raise Refused(reply.error)
+        raise Rejected(reply.error)
     return reply

@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable, MutableMapping
 from dataclasses import replace
 
 from . import schema
-from ._errors import Refused
+from ._errors import Rejected
 from ._http import Gateway
 from ._storage import store_value
 from .schema import Error, ErrorCode, Token
@@ -77,8 +77,8 @@ class VisitorCredentials(Credentials):
         )
         try:
             return await self.gateway.call_method(request)
-        except Refused as refusal:
-            if refusal.code != ErrorCode.FAILED_PRECONDITION:
+        except Rejected as rejection:
+            if rejection.code != ErrorCode.FAILED_PRECONDITION:
                 raise
         challenge = await self.gateway.call_method(
             schema.IssueVisitorChallengeRequest(site_key=self._site_key)
@@ -97,7 +97,7 @@ class VisitorCredentials(Credentials):
         except Exception as error:
             log.warning("the identity function has failed, retrying: %r", error)
             unavailable = Error(code=ErrorCode.UNAVAILABLE, message=repr(error), retryable=True)
-            raise Refused(unavailable) from error
+            raise Rejected(unavailable) from error
 
 
 async def find_nonce(seed: str, difficulty_bits: int) -> int:

@@ -87,7 +87,7 @@ class Visitor(Client[VisitorChat]):
     ) -> VisitorChat:
         """Starts a conversation with the first message `text`, and waits until it is durable.
 
-        `schema.StartConversation` describes the arguments and their limits. Raises `Refused`.
+        `schema.StartConversation` describes the arguments and their limits. Raises `Rejected`.
         """
         await self.connect()
         first_message = schema.SendMessage(client_msg_id=str(uuid.uuid4()), text=text)

@@ -125,6 +125,6 @@ impl AssignedChats {
 
 /// An offer may expire, and a chat may go to somebody else, before the client gets to it.
 fn is_gone(error: &ClientError) -> bool {
-    let code = error.refusal().map(|refusal| refusal.code());
+    let code = error.rejection().map(|rejection| rejection.code());
     matches!(code, Some(ErrorCode::FailedPrecondition | ErrorCode::NotFound))
 }

@@ -9,7 +9,7 @@ use crate::v1::client_frame::Request;
 use crate::v1::event::Body;
 use crate::v1::transfer_conversation::Target;
 use crate::v1::{
-    Answer, Attachment, ConversationPhase, ConversationState, Event, MailTranscript, MarkRead,
+    Answer, Attachment, ConversationPhase, ConversationState, EmailTranscript, Event, MarkRead,
     RateConversation, ResolveConversation, SetFields, SetPriority, SnoozeConversation, Subscribe,
     TransferConversation, Typing, WakeConversation, WakesOn,
 };
@@ -218,10 +218,10 @@ impl Chat {
     }
 
     /// Mails the public messages to `email`, or to the visitor if it is empty; at most 5 times.
-    pub async fn mail_transcript(&self, email: &str) -> Result<(), ClientError> {
+    pub async fn email_transcript(&self, email: &str) -> Result<(), ClientError> {
         let conversation_id = self.id().to_owned();
         let email = email.to_owned();
-        self.client.request(MailTranscript { conversation_id, email }).await.map(drop)
+        self.client.request(EmailTranscript { conversation_id, email }).await.map(drop)
     }
 
     /// Resolves the conversation for everybody.

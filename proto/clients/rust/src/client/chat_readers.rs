@@ -64,7 +64,7 @@ impl ChatReaders {
         }
     }
 
-    pub(super) fn refuse(&mut self, conversation: &str, error: &ClientError) {
+    pub(super) fn reject(&mut self, conversation: &str, error: &ClientError) {
         for reader in self.0.remove(conversation).unwrap_or_default() {
             // A reader without room subscribes again and gets the error then.
             let _ = reader.events.try_send(Err(error.clone()));

@@ -41,10 +41,10 @@ pub enum ClientError {
 
 impl ClientError {
     /// The server's error, if it has refused the request for good.
-    pub fn refusal(&self) -> Option<&Error> {
+    pub fn rejection(&self) -> Option<&Error> {
         let Self::Request(error) = self else { return None };
         match &**error {
-            RequestError::Refused(refusal) => Some(refusal),
+            RequestError::Rejected(rejection) => Some(rejection),
             _ => None,
         }
     }

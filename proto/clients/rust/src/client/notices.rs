@@ -17,7 +17,7 @@ pub enum ClientNotice {
     /// A push, such as an offer, a queue position or a typing hint.
     Push(Box<Frame>),
     /// The server has refused a message that an earlier process left in the storage.
-    StoredMessageRefused(Box<SendMessage>, ClientError),
+    StoredMessageRejected(Box<SendMessage>, ClientError),
     /// The reader fell behind by more than 256 notices, and this many were dropped.
     Missed(u64),
 }

@@ -177,14 +177,14 @@ impl ClientTask {
                 _ = self.unanswered.insert(request, AnswerHandling::Subscription(reply, id))
             }
             Err(error) => {
-                self.refuse_conversation(&id, &error);
+                self.reject_conversation(&id, &error);
                 let _ = reply.send(Err(error));
             }
         }
     }
 
-    fn refuse_conversation(&mut self, conversation: &str, error: &ClientError) {
-        self.readers.refuse(conversation, error);
+    fn reject_conversation(&mut self, conversation: &str, error: &ClientError) {
+        self.readers.reject(conversation, error);
         self.session.unfollow_conversation(conversation);
     }
 
@@ -234,10 +234,10 @@ impl ClientTask {
             }
             SessionUpdate::Push(frame) => self.notify(ClientNotice::Push(frame)),
             SessionUpdate::Disconnected(reason) => self.notify(ClientNotice::Disconnected(reason)),
-            SessionUpdate::SubscriptionRefused { conversation, error } => {
-                self.refuse_conversation(
+            SessionUpdate::SubscriptionRejected { conversation, error } => {
+                self.reject_conversation(
                     &conversation,
-                    &RequestError::Refused(Box::new(error)).into(),
+                    &RequestError::Rejected(Box::new(error)).into(),
                 );
             }
             SessionUpdate::OrderViolation {
@@ -252,7 +252,7 @@ impl ClientTask {
     async fn handle_answer(&mut self, id: u32, frame: Box<Frame>) {
         let Some(handling) = self.unanswered.remove(&id) else { return };
         let answer = match *frame {
-            Frame::Error(error) => Err(ClientError::from(RequestError::Refused(Box::new(error)))),
+            Frame::Error(error) => Err(ClientError::from(RequestError::Rejected(Box::new(error)))),
             _ => Ok(frame),
         };
         match handling {
@@ -264,12 +264,12 @@ impl ClientTask {
             AnswerHandling::RestoredMessage(message, position) => {
                 self.remove_stored_message(Some(position)).await;
                 if let Err(error) = answer {
-                    self.notify(ClientNotice::StoredMessageRefused(message, error));
+                    self.notify(ClientNotice::StoredMessageRejected(message, error));
                 }
             }
             AnswerHandling::Subscription(reply, conversation) => {
                 if let Err(error) = &answer {
-                    self.refuse_conversation(&conversation, error);
+                    self.reject_conversation(&conversation, error);
                 }
                 let _ = reply.send(answer);
             }

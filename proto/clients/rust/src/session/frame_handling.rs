@@ -157,7 +157,7 @@ impl ClientSession {
                     .push_back(SessionUpdate::Answer { id, frame: Box::new(Frame::Error(error)) });
             }
             RequestErrorOutcome::Final(RequestInitiator::Resubscription) => {
-                self.handle_refused_subscription(conversation.unwrap_or_default(), error);
+                self.handle_rejected_subscription(conversation.unwrap_or_default(), error);
             }
             // The server extends neither a customer's token nor a staff session that is too old.
             RequestErrorOutcome::Final(RequestInitiator::TokenRefresh) => {
@@ -181,14 +181,14 @@ impl ClientSession {
     fn handle_failed_resume(&mut self, error: Error) {
         let conversation_id = error.conversation_id.clone();
         if !error.retryable {
-            return self.handle_refused_subscription(conversation_id, error);
+            return self.handle_rejected_subscription(conversation_id, error);
         }
         // The error is temporary, so subscribe again.
         self.resubscribe(&conversation_id);
         self.updates.push_back(SessionUpdate::RetryScheduled { id: 0, error });
     }
 
-    fn handle_refused_subscription(&mut self, conversation: String, error: Error) {
+    fn handle_rejected_subscription(&mut self, conversation: String, error: Error) {
         let last_seen_seq =
             self.event_trackers.remove(&conversation).map_or(0, |reading| reading.last_seen_seq());
         if error.code() == ErrorCode::InvalidArgument && last_seen_seq > 0 {
@@ -199,6 +199,6 @@ impl ClientSession {
             self.updates.push_back(update);
             return self.resubscribe(&conversation);
         }
-        self.updates.push_back(SessionUpdate::SubscriptionRefused { conversation, error });
+        self.updates.push_back(SessionUpdate::SubscriptionRejected { conversation, error });
     }
 }

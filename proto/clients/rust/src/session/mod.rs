@@ -53,7 +53,7 @@ pub struct ClientSessionSettings {
     /// session gives up then.
     pub login: Option<Login>,
     /// Name and version of the program, at most 100 bytes.
-    pub client_program: String,
+    pub client_name: String,
     /// The maximum number of unanswered requests. Further ones fail with [`TooManyRequestsError`].
     pub max_pending_requests: usize,
 }
@@ -66,7 +66,7 @@ impl ClientSessionSettings {
             transport,
             token,
             login: None,
-            client_program: concat!("frontdesk-client/", env!("CARGO_PKG_VERSION")).to_owned(),
+            client_name: concat!("frontdesk-client/", env!("CARGO_PKG_VERSION")).to_owned(),
             max_pending_requests: 16_384,
         }
     }
@@ -115,7 +115,7 @@ pub enum SessionUpdate {
         error: Error,
     },
     /// The server refused a subscription permanently. The session stops following the conversation.
-    SubscriptionRefused {
+    SubscriptionRejected {
         /// The conversation's id.
         conversation: String,
         /// The server's error.
@@ -154,7 +154,7 @@ pub enum RequestError {
     Session(#[from] ClientSessionError),
     /// The server refused the request permanently with this error.
     #[error("refused: {} ({:?})", .0.message, .0.code())]
-    Refused(Box<Error>),
+    Rejected(Box<Error>),
     /// The answer has the wrong type. Holds the first 200 characters of the frame's debug output.
     #[error("unexpected answer: {0}")]
     UnexpectedAnswer(String),
@@ -333,14 +333,14 @@ impl ClientSession {
     }
 
     /// Sends a request and waits up to 60 s for its answer, repeating it if needed. A refusal
-    /// becomes [`RequestError::Refused`]. Other updates stay buffered for
+    /// becomes [`RequestError::Rejected`]. Other updates stay buffered for
     /// [`ClientSession::next_update`].
     pub async fn send_request(&mut self, request: Request) -> Result<Frame, RequestError> {
         let id = self.queue_request(request)?;
         self.wait_for_update(|incoming| match incoming {
             SessionUpdate::Answer { id: answered_id, frame } if answered_id == id => {
                 ControlFlow::Break(match *frame {
-                    Frame::Error(error) => Err(RequestError::Refused(Box::new(error))),
+                    Frame::Error(error) => Err(RequestError::Rejected(Box::new(error))),
                     frame => Ok(frame),
                 })
             }

@@ -63,7 +63,7 @@ impl ClientSession {
         let hello = Hello {
             token,
             resume_cursors: ids.map(|id| self.cursor_after_last_event(id)).collect(),
-            client_program: self.settings.client_program.clone(),
+            client_name: self.settings.client_name.clone(),
         };
         self.next_address_index += 1;
         let opening = open_until_welcome(transport, address, hello, self.connection.is_some());

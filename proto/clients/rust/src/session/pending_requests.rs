@@ -26,7 +26,7 @@ pub(super) struct PendingRequest {
     pub(super) initiator: RequestInitiator,
     /// It was sent more than once, on this connection or an earlier one.
     was_repeated: bool,
-    refusal_count: u32,
+    rejection_count: u32,
 }
 
 impl PendingRequest {
@@ -103,7 +103,7 @@ impl PendingRequests {
         let frame = ClientFrame { id: self.last_request_id, request: Some(request) };
         self.requests.insert(
             self.last_request_id,
-            PendingRequest { frame, initiator, was_repeated: false, refusal_count: 0 },
+            PendingRequest { frame, initiator, was_repeated: false, rejection_count: 0 },
         );
         Some(self.last_request_id)
     }
@@ -179,14 +179,14 @@ impl PendingRequests {
             return RequestErrorOutcome::UnknownRequest;
         };
         let is_second_internal_error =
-            error.code() == ErrorCode::Internal && pending.refusal_count > 0;
+            error.code() == ErrorCode::Internal && pending.rejection_count > 0;
         if !error.retryable || is_second_internal_error {
             let initiator = pending.initiator;
             self.finish_request(id);
             return RequestErrorOutcome::Final(initiator);
         }
 
-        pending.refusal_count += 1;
+        pending.rejection_count += 1;
         pending.was_repeated = true;
         if self.previous_unanswered_message_id(id).is_some() {
             self.waiting_for_previous.insert(id);
@@ -221,7 +221,7 @@ impl PendingRequests {
         self.waiting_for_previous.clear();
         self.requests.retain(|_, pending| pending.initiator == RequestInitiator::User);
         for pending in self.requests.values_mut() {
-            pending.refusal_count = 0;
+            pending.rejection_count = 0;
             pending.was_repeated = true;
         }
         self.requests.keys().copied().collect()
@@ -273,9 +273,9 @@ mod tests {
         assert_eq!(requests.handle_request_error(id, &defect, now, 0.0), WillRetry);
         assert_eq!(requests.handle_request_error(id, &defect, now, 0.0), Final(User));
         let id = add_sample_request(&mut requests);
-        let refused = sample_error(ErrorCode::NotFound, false);
-        assert_eq!(requests.handle_request_error(id, &refused, now, 0.0), Final(User));
-        assert_eq!(requests.handle_request_error(id, &refused, now, 0.0), UnknownRequest);
+        let rejected = sample_error(ErrorCode::NotFound, false);
+        assert_eq!(requests.handle_request_error(id, &rejected, now, 0.0), Final(User));
+        assert_eq!(requests.handle_request_error(id, &rejected, now, 0.0), UnknownRequest);
     }
 
     #[test]
@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn refused_message_waits_for_its_predecessor() {
+    fn rejected_message_waits_for_its_predecessor() {
         let mut requests = PendingRequests::new(10);
         let ids =
             ["m1", "m2", "m3"].map(|id| requests.add_request(message(id, "a"), User).unwrap());

@@ -1,6 +1,6 @@
 // The types that a user of `ChatClient` provides and receives. This file contains no code.
 
-import type { Refused } from "../errors.js";
+import type { Rejected } from "../errors.js";
 import type {
   ConversationEvent,
   ConversationState,
@@ -13,9 +13,9 @@ import type { OutboxStore } from "./outbox-store.js";
 
 /** Provides tokens and stores the newest one. */
 export interface TokenSource {
-  /** A token for a new connection or an HTTP call. Rejects with `Refused`. */
+  /** A token for a new connection or an HTTP call. Rejects with `Rejected`. */
   getToken(): Promise<string>;
-  /** Replaces a token that the server refuses or cannot extend. Rejects with `Refused`. */
+  /** Replaces a token that the server refuses or cannot extend. Rejects with `Rejected`. */
   renewToken(): Promise<string>;
   /** Stores a newer token that the server sent over the connection. */
   storeToken(token: string, expiresAt: string): void;
@@ -24,7 +24,7 @@ export interface TokenSource {
 /** Receives everything that happens on a `ChatClient`. */
 export interface ChatClientHandlers {
   /** `error` is present when the client has stopped. */
-  onConnectionState(state: ConnectionState, error?: Refused): void;
+  onConnectionState(state: ConnectionState, error?: Rejected): void;
   onWelcome(welcome: Welcome): void;
   /** Called once for each event of each followed conversation, in order of seq. */
   onEvent(event: ConversationEvent): void;
@@ -37,7 +37,7 @@ export interface ChatClientHandlers {
   onPush(frame: ServerFrame): void;
   onOutboxChanged(conversationId: string): void;
   /** The server refused an entry for good. */
-  onRequestRefused(entry: OutboxEntry, error: Refused): void;
+  onRequestRejected(entry: OutboxEntry, error: Rejected): void;
 }
 
 export interface ChatClientOptions extends ConnectionOptions {

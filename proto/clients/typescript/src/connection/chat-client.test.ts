@@ -70,7 +70,7 @@ describe("connecting", () => {
   it("sends Hello with the token and is online after Welcome", async () => {
     const { server, client, statuses } = createClient();
     const hello = await server.accept(client);
-    expect(hello).toEqual({ token: "token", clientProgram: "test/1" });
+    expect(hello).toEqual({ token: "token", clientName: "test/1" });
     expect(statuses.map((status) => status.connection)).toEqual(["connecting", "online"]);
   });
 
@@ -127,7 +127,7 @@ describe("connecting", () => {
     await advanceTime(0);
     expect(statuses.at(-1)).toEqual({
       connection: "stopped",
-      stopReason: "page-refused",
+      stopReason: "page-rejected",
     });
   });
 });
@@ -164,7 +164,7 @@ describe("reconnecting after a close code", () => {
     }
     await advanceTime(3_600_000);
     expect(tokens.renewToken).toHaveBeenCalledTimes(2);
-    expect(statuses.at(-1)).toEqual({ connection: "stopped", stopReason: "token-refused" });
+    expect(statuses.at(-1)).toEqual({ connection: "stopped", stopReason: "token-rejected" });
   });
 
   it("4200: reports a refused page", async () => {
@@ -179,7 +179,7 @@ describe("reconnecting after a close code", () => {
     server.lastSocket.closeByServer(4200);
     await advanceTime(3_600_000);
     expect(server.sockets).toHaveLength(1);
-    expect(statuses.at(-1)).toEqual({ connection: "stopped", stopReason: "page-refused" });
+    expect(statuses.at(-1)).toEqual({ connection: "stopped", stopReason: "page-rejected" });
   });
 
   it("4201: renews the token first", async () => {

@@ -3,7 +3,7 @@
 // It renders nothing and stores no text. Handlers receive incoming events, and the outbox stores
 // outgoing messages.
 
-import { ConnectionLostError, HttpError, Refused } from "../errors.js";
+import { ConnectionLostError, HttpError, Rejected } from "../errors.js";
 import type { ConversationEvent, Participant, ServerFrame, Welcome } from "../generated/schema.js";
 import { isSamePerson } from "../messages.js";
 import { parseDurationMs, parseTimestampMs, restartTimer, type Timer } from "../times.js";
@@ -14,7 +14,7 @@ import type { ConnectionState, ConnectionStopReason } from "./connection-types.j
 import { ConversationFollower } from "./conversation-follower.js";
 import { Dialer } from "./dialer.js";
 import { Outbox, type OutboxEntry, type OutboxRequest } from "./outbox.js";
-import { decideReconnect, retryDelayMs, TOKEN_REFUSED_CLOSE_CODE } from "./reconnect-policy.js";
+import { decideReconnect, retryDelayMs, TOKEN_REJECTED_CLOSE_CODE } from "./reconnect-policy.js";
 
 /** Only the last reports can have been lost. Repeating all could exceed the rate limit. */
 const MAX_REPEATED_READ_REPORTS = 10;
@@ -24,7 +24,7 @@ const MAX_TOKEN_REFRESH_RETRY_MS = 20_000;
 /** Avoids a tight loop when a new token has already expired. */
 const MIN_TOKEN_REFRESH_DELAY_MS = 1_000;
 /** The client stops when the server refuses this many tokens in a row. */
-const MAX_REFUSED_TOKENS = 3;
+const MAX_REJECTED_TOKENS = 3;
 /** The site does not allow this page or this visitor to use the chat. */
 const HTTP_FORBIDDEN = 403;
 
@@ -44,7 +44,7 @@ export class ChatClient {
   #tokenRefreshTimer: Timer;
   /** Failed connections in a row. */
   #failedAttempts = 0;
-  #refusedTokens = 0;
+  #rejectedTokens = 0;
   #needsNewToken = false;
   #mustKeepRetryDelay = false;
   /** Distinguishes the current connection attempt from older ones. */
@@ -72,9 +72,9 @@ export class ChatClient {
       random,
       onChanged: handlers.onOutboxChanged,
       onReply: (frame) => this.#handleOutboxReply(frame),
-      onRefused: (entry, error) => {
+      onRejected: (entry, error) => {
         this.#noteOverload();
-        handlers.onRequestRefused(entry, error);
+        handlers.onRequestRejected(entry, error);
       },
       onPostponed: (error) => this.#noteOverload(error),
     });
@@ -105,7 +105,7 @@ export class ChatClient {
   connect(): void {
     const { connection } = this.#state;
     if (connection !== "idle" && connection !== "stopped") return;
-    this.#failedAttempts = this.#refusedTokens = 0;
+    this.#failedAttempts = this.#rejectedTokens = 0;
     this.#watchPage("addEventListener");
     void this.#startConnectAttempt();
   }
@@ -146,7 +146,7 @@ export class ChatClient {
     this.#connection?.sendWithoutReply({ unsubscribe: { conversationId } });
   }
 
-  /** Sends a request now. Rejects with `Refused`, or with `ConnectionLostError` when offline. */
+  /** Sends a request now. Rejects with `Rejected`, or with `ConnectionLostError` when offline. */
   sendRequest(request: ClientRequest): Promise<ServerFrame> {
     return this.#connection?.sendRequest(request) ?? Promise.reject(new ConnectionLostError());
   }
@@ -209,28 +209,29 @@ export class ChatClient {
   }
 
   #handleTokenError(error: unknown): void {
-    const refusal = error instanceof Refused ? error : new HttpError(0);
-    if (refusal.retryable) {
-      const { retryAfterMs } = refusal;
+    const rejection = error instanceof Rejected ? error : new HttpError(0);
+    if (rejection.retryable) {
+      const { retryAfterMs } = rejection;
       this.#mustKeepRetryDelay = retryAfterMs > 0;
       this.#scheduleConnect(retryAfterMs + retryDelayMs(this.#failedAttempts++, this.#random));
-      this.#noteOverload(refusal);
-    } else if (refusal.reason === "anonymous_not_allowed") this.#stop("identity-required", refusal);
+      this.#noteOverload(rejection);
+    } else if (rejection.reason === "anonymous_not_allowed")
+      this.#stop("identity-required", rejection);
     else {
-      const isPageRefused = refusal instanceof HttpError && refusal.status === HTTP_FORBIDDEN;
-      this.#stop(isPageRefused ? "page-refused" : "token-refused", refusal);
+      const isPageRejected = rejection instanceof HttpError && rejection.status === HTTP_FORBIDDEN;
+      this.#stop(isPageRejected ? "page-rejected" : "token-rejected", rejection);
     }
   }
 
-  #handleFailure(code: number, helloError?: Refused): void {
+  #handleFailure(code: number, helloError?: Rejected): void {
     const decision = decideReconnect(code, this.#failedAttempts++, this.#random);
-    const error = helloError ?? new Refused({ message: `the server closed with code ${code}` });
-    if (code === TOKEN_REFUSED_CLOSE_CODE) this.#refusedTokens += 1;
+    const error = helloError ?? new Rejected({ message: `the server closed with code ${code}` });
+    if (code === TOKEN_REJECTED_CLOSE_CODE) this.#rejectedTokens += 1;
     // For a visitor without a JWT, the call for a new token reports the better reason.
     if (error.code === "ERROR_CODE_PERMISSION_DENIED" && error.reason !== "anonymous_not_allowed")
-      this.#stop("page-refused", error);
+      this.#stop("page-rejected", error);
     else if (decision.action === "stop") this.#stop(decision.reason, error);
-    else if (this.#refusedTokens >= MAX_REFUSED_TOKENS) this.#stop("token-refused", error);
+    else if (this.#rejectedTokens >= MAX_REJECTED_TOKENS) this.#stop("token-rejected", error);
     else {
       this.#needsNewToken ||= decision.needsNewToken;
       this.#mustKeepRetryDelay = decision.mustKeepDelay || error.retryAfterMs > 0;
@@ -248,7 +249,7 @@ export class ChatClient {
     this.#dropConnection();
     this.#connection = connection;
     this.#isDialing = false;
-    this.#failedAttempts = this.#refusedTokens = 0;
+    this.#failedAttempts = this.#rejectedTokens = 0;
     this.#me = welcome.participant;
     this.#clockSkewMs = parseTimestampMs(welcome.serverTime, Date.now()) - Date.now();
     this.#scheduleTokenRefresh(welcome.tokenExpiresAt);
@@ -270,11 +271,11 @@ export class ChatClient {
     this.outbox.pauseSending();
   }
 
-  #stop(stopReason: ConnectionStopReason, error: Refused): void {
+  #stop(stopReason: ConnectionStopReason, error: Rejected): void {
     this.#shutDown({ connection: "stopped", stopReason }, error);
   }
 
-  #shutDown(state: ConnectionState, error?: Refused): void {
+  #shutDown(state: ConnectionState, error?: Rejected): void {
     this.#connectAttemptId += 1;
     this.#needsNewToken = false;
     this.#dialer.cancel();
@@ -283,12 +284,12 @@ export class ChatClient {
     this.#setState(state, error);
   }
 
-  #noteOverload(refusal?: Refused): void {
-    const overloaded = refusal?.reason === "overloaded";
+  #noteOverload(rejection?: Rejected): void {
+    const overloaded = rejection?.reason === "overloaded";
     if (overloaded !== !!this.#state.overloaded) this.#setState({ ...this.#state, overloaded });
   }
 
-  #setState(state: ConnectionState, error?: Refused): void {
+  #setState(state: ConnectionState, error?: Rejected): void {
     this.#state = state;
     this.#options.handlers.onConnectionState(state, error);
   }
@@ -312,7 +313,7 @@ export class ChatClient {
     const { tokenSource } = this.#options;
     const reply = await connection
       ?.sendRequest({ refreshToken: {} })
-      .catch(async (error: Refused) => {
+      .catch(async (error: Rejected) => {
         // The server cannot extend the token of a customer or an old session by itself.
         if (error.code !== "ERROR_CODE_UNAUTHENTICATED") throw error;
         return connection.sendRequest({ refreshToken: { token: await tokenSource.renewToken() } });

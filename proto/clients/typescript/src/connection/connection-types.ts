@@ -1,12 +1,12 @@
 // The public types of the connection. This file contains no code.
 
 /**
- * Why the client does not reconnect by itself. `page-refused`: the site does not allow this origin.
+ * Why the client does not reconnect by itself. `page-rejected`: the site does not allow this origin.
  * `identity-required`: the site serves only customers with a valid JWT.
  */
 export type ConnectionStopReason =
-  | "token-refused"
-  | "page-refused"
+  | "token-rejected"
+  | "page-rejected"
   | "identity-required"
   | "signed-out"
   | "protocol";

@@ -3,7 +3,7 @@
 //
 // It never reconnects and does not handle conversations; `chat-client.ts` does.
 
-import { ConnectionLostError, Refused } from "../errors.js";
+import { ConnectionLostError, Rejected } from "../errors.js";
 import { decodeServerBatch } from "../generated/decoders.js";
 import type { ServerFrame, Welcome } from "../generated/schema.js";
 import { parseDurationMs, restartTimer, type Timer } from "../times.js";
@@ -22,7 +22,7 @@ export interface ConnectionHandlers {
    * Called once, unless the client has closed the connection. `code` is one of those in chat.proto
    * or 1006. `helloError` is present when the server refused Hello.
    */
-  onClose(connection: Connection, code: number, helloError?: Refused): void;
+  onClose(connection: Connection, code: number, helloError?: Rejected): void;
 }
 
 interface PendingRequest {
@@ -63,7 +63,7 @@ export class Connection {
   #silenceTimer: Timer;
   #ended = false;
   #closingCode: number | undefined;
-  #helloError: Refused | undefined;
+  #helloError: Rejected | undefined;
 
   constructor(open: OpenCarrier, token: string, program: string, handlers: ConnectionHandlers) {
     this.#token = token;
@@ -85,14 +85,14 @@ export class Connection {
     this.#restartSilenceTimer();
   }
 
-  /** Sends a request; rejects with `Refused` or `ConnectionLostError`. */
+  /** Sends a request; rejects with `Rejected` or `ConnectionLostError`. */
   sendRequest(request: ClientRequest, timeoutMs = REQUEST_TIMEOUT_MS): Promise<ServerFrame> {
     return new Promise((resolve, reject) => {
       if (this.#ended) throw new ConnectionLostError();
       this.#lastRequestId += 1;
       const id = this.#lastRequestId;
       if (!this.#queueFrame({ id, ...request }))
-        throw new Refused({ code: "ERROR_CODE_INVALID_ARGUMENT", message: "too large a frame" });
+        throw new Rejected({ code: "ERROR_CODE_INVALID_ARGUMENT", message: "too large a frame" });
       // After a missing answer the connection is no longer reliable.
       const timer = setTimeout(() => this.#end(LOST_CLOSE_CODE), timeoutMs);
       this.#pendingRequests.set(id, { resolve, reject, timer });
@@ -124,7 +124,7 @@ export class Connection {
   }
 
   #encodeHello(id: number, cursors: EventCursor[] = []): string {
-    const hello = { token: this.#token, clientProgram: this.#program };
+    const hello = { token: this.#token, clientName: this.#program };
     return encodeFrame({ id, hello: cursors[0] ? { ...hello, resumeCursors: cursors } : hello });
   }
 
@@ -151,7 +151,7 @@ export class Connection {
 
   #handleFrame(frame: ServerFrame): void {
     const { id, welcome } = frame;
-    const error = frame.error && new Refused(frame.error);
+    const error = frame.error && new Rejected(frame.error);
     this.#token = frame.tokenRefreshed?.token ?? this.#token;
     this.#carrier.observeFrame?.(frame);
     if (frame.connectionClosing) {

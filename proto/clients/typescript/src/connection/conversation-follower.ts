@@ -1,7 +1,7 @@
 // Follows conversations across reconnects: keeps their cursors, resumes them and fills gaps. Passes
 // on each event once and in order.
 
-import { Refused } from "../errors.js";
+import { Rejected } from "../errors.js";
 import type {
   ConversationState,
   EventPush,
@@ -128,9 +128,9 @@ export class ConversationFollower {
     const { conversationId } = error;
     if (!conversationId) return;
     // The server also ends a running subscription if it has lost events of the conversation.
-    const isCursorRefused = error.code === "ERROR_CODE_INVALID_ARGUMENT";
-    if (this.#unresumedConversationIds.delete(conversationId) || isCursorRefused) {
-      this.#handleSubscribeError(conversationId, new Refused(error));
+    const isCursorRejected = error.code === "ERROR_CODE_INVALID_ARGUMENT";
+    if (this.#unresumedConversationIds.delete(conversationId) || isCursorRejected) {
+      this.#handleSubscribeError(conversationId, new Rejected(error));
     }
   }
 
@@ -146,11 +146,11 @@ export class ConversationFollower {
     } catch (error) {
       cursor.isSubscribing = false;
       // After a lost connection the conversation is resumed automatically.
-      if (error instanceof Refused) this.#handleSubscribeError(conversationId, error);
+      if (error instanceof Rejected) this.#handleSubscribeError(conversationId, error);
     }
   }
 
-  #handleSubscribeError(conversationId: string, error: Refused): void {
+  #handleSubscribeError(conversationId: string, error: Rejected): void {
     const cursor = this.#cursors.get(conversationId);
     if (!cursor) return;
     if (error.code === "ERROR_CODE_NOT_FOUND" || error.code === "ERROR_CODE_PERMISSION_DENIED") {

@@ -1,7 +1,7 @@
 // Opens connections and chooses their transport. It tries WebSocket first, and adds HTTP when the
 // WebSocket fails or stays silent. The first connection with a Welcome wins.
 
-import type { Refused } from "../errors.js";
+import type { Rejected } from "../errors.js";
 import type { Timer } from "../times.js";
 import { type OpenCarrier, openWebSocketCarrier } from "./carrier.js";
 import { Connection, type ConnectionHandlers } from "./connection.js";
@@ -11,10 +11,10 @@ import { isServerCloseCode, LOST_CLOSE_CODE } from "./reconnect-policy.js";
 
 export interface DialerHandlers extends ConnectionHandlers {
   /** No transport has brought a Welcome. `onClose` is only called after a Welcome. */
-  onDialFailed(code: number, helloError?: Refused): void;
+  onDialFailed(code: number, helloError?: Rejected): void;
 }
 
-const DEFAULT_PROGRAM = "frontdesk-typescript/0.1.0";
+const DEFAULT_CLIENT_NAME = "frontdesk-typescript/0.1.0";
 const HEAD_START_MS = 4_000;
 /** A WebSocket that is lost sooner than this after its Welcome was probably cut by a proxy. */
 const SHORT_CONNECTION_MS = 120_000;
@@ -68,7 +68,7 @@ export class Dialer {
     const delayMs = HEAD_START_MS * (this.#cutsInARow >= CUTS_BEFORE_HTTP ? 2 : 1);
     this.#fallbackTimer = setTimeout(tryNext, delayMs);
     try {
-      const program = this.#options.program ?? DEFAULT_PROGRAM;
+      const program = this.#options.program ?? DEFAULT_CLIENT_NAME;
       this.#candidates.add(new Connection(open, token, program, this.#watch(tryNext)));
     } catch {
       tryNext();

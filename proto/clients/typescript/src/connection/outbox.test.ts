@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it, vi } from "vitest";
-import { ConnectionLostError, Refused } from "../errors.js";
+import { ConnectionLostError, Rejected } from "../errors.js";
 import type { ErrorCode, ServerFrame } from "../generated/schema.js";
 import type { ClientRequest } from "../wire/client-requests.js";
 import { Outbox, type StoredOutboxEntry } from "./outbox.js";
@@ -19,14 +19,14 @@ interface SentRequest {
 
 function createOutbox(store = new MemoryStore()) {
   const sentRequests: SentRequest[] = [];
-  const refused: string[] = [];
+  const rejected: string[] = [];
   const outbox = new Outbox({
     store,
     sendRequest: (request) =>
       new Promise((resolve, reject) => sentRequests.push({ request, resolve, reject })),
     onChanged: () => {},
     onReply: () => {},
-    onRefused: (entry) => refused.push(entry.id),
+    onRejected: (entry) => rejected.push(entry.id),
     random: () => 0,
   });
   outbox.restoreEntries();
@@ -36,7 +36,7 @@ function createOutbox(store = new MemoryStore()) {
     sentRequests.map(({ request }) => ("send" in request ? request.send.clientMsgId : undefined));
   const statuses = (conversationId = "c") =>
     outbox.getConversationEntries(conversationId).map((entry) => `${entry.id} ${entry.status}`);
-  return { store, outbox, sentRequests, refused, addMessage, sentIds, statuses };
+  return { store, outbox, sentRequests, rejected, addMessage, sentIds, statuses };
 }
 
 function createSendingOutbox(...messageIds: string[]) {
@@ -46,8 +46,8 @@ function createSendingOutbox(...messageIds: string[]) {
   return setup;
 }
 
-function requestError(code: ErrorCode, retryable: boolean, retryAfter?: string): Refused {
-  return new Refused({ code, retryable, ...(retryAfter && { retryAfter }) });
+function requestError(code: ErrorCode, retryable: boolean, retryAfter?: string): Rejected {
+  return new Rejected({ code, retryable, ...(retryAfter && { retryAfter }) });
 }
 
 const runDueTimers = () => vi.advanceTimersByTimeAsync(0);
@@ -101,10 +101,10 @@ describe("Outbox", () => {
   });
 
   it("marks a refused message as failed and sends the next", async () => {
-    const { outbox, sentRequests, refused, sentIds, statuses } = createSendingOutbox("a", "b");
+    const { outbox, sentRequests, rejected, sentIds, statuses } = createSendingOutbox("a", "b");
     sentRequests[0]?.reject(requestError("ERROR_CODE_FAILED_PRECONDITION", false));
     await runDueTimers();
-    expect(refused).toEqual(["a"]);
+    expect(rejected).toEqual(["a"]);
     expect(statuses()).toEqual(["a failed", "b sending"]);
     sentRequests[1]?.resolve({ sent: { seq: 2 } });
     await runDueTimers();

@@ -4,7 +4,7 @@
 //
 // This module does not use the network itself; it calls `sendRequest`.
 
-import { createCancellation, HttpError, Refused } from "../errors.js";
+import { createCancellation, HttpError, Rejected } from "../errors.js";
 import type { ServerFrame } from "../generated/schema.js";
 import { restartTimer, type Timer } from "../times.js";
 import type { ClientRequest, ClientRequestsByKind, ExactlyOneOf } from "../wire/client-requests.js";
@@ -20,7 +20,7 @@ export type OutboxRequestsByKind = Pick<
   | "rate"
   | "reopen"
   | "provideContact"
-  | "mailTranscript"
+  | "emailTranscript"
   | "resolve"
 >;
 
@@ -43,7 +43,7 @@ export interface OutboxEntry extends StoredOutboxEntry {
    * then. A `failed` entry was refused for good; the person decides whether to try again.
    */
   status: "queued" | "sending" | "sent" | "failed";
-  error?: Refused | undefined;
+  error?: Rejected | undefined;
   attempts: number;
   /** An earlier page has added it, and may have sent it. */
   isRestored?: boolean;
@@ -54,7 +54,7 @@ export interface OutboxEntry extends StoredOutboxEntry {
 interface Waiter {
   stored: Promise<number>;
   resolve(seq: number): void;
-  reject(error: Refused): void;
+  reject(error: Rejected): void;
 }
 
 export interface OutboxOptions {
@@ -62,8 +62,8 @@ export interface OutboxOptions {
   sendRequest(request: ClientRequest): Promise<ServerFrame>;
   onChanged(conversationId: string): void;
   onReply(frame: ServerFrame): void;
-  onRefused(entry: OutboxEntry, error: Refused): void;
-  onPostponed?(error: Refused): void;
+  onRejected(entry: OutboxEntry, error: Rejected): void;
+  onPostponed?(error: Rejected): void;
   random: () => number;
 }
 
@@ -249,7 +249,7 @@ export class Outbox {
       this.#handleReply(entry, await this.#options.sendRequest(entry.request));
     } catch (error) {
       entry.status = "queued";
-      if (error instanceof Refused) this.#handleRefusal(entry, error);
+      if (error instanceof Rejected) this.#handleRejection(entry, error);
       // Any other error means that the connection was lost. A newer one may be open already.
       else if (connection === this.#connection) this.pauseSending();
     }
@@ -266,7 +266,7 @@ export class Outbox {
     this.#options.onReply(frame);
   }
 
-  #handleRefusal(entry: OutboxEntry, error: Refused): void {
+  #handleRejection(entry: OutboxEntry, error: Rejected): void {
     if (!this.#entries.has(entry)) return;
     const isRepeatedInternalError =
       error.code === "ERROR_CODE_INTERNAL" && entry.attempts >= MAX_INTERNAL_ERROR_ATTEMPTS;
@@ -288,7 +288,7 @@ export class Outbox {
     entry.status = "failed";
     entry.error = error;
     // The handler may mend the entry or remove it.
-    this.#options.onRefused(entry, error);
+    this.#options.onRejected(entry, error);
     if (entry.error) this.#waiters.get(entry)?.reject(error);
   }
 }

@@ -14,7 +14,7 @@ const MAX_RETRY_DELAY_MS = 30_000;
 
 export const LOST_CLOSE_CODE = 1006;
 export const OVERLOAD_CLOSE_CODE = 4101;
-export const TOKEN_REFUSED_CLOSE_CODE = 4200;
+export const TOKEN_REJECTED_CLOSE_CODE = 4200;
 const TOKEN_EXPIRED_CLOSE_CODE = 4201;
 const SIGNED_OUT_CLOSE_CODE = 4205;
 
@@ -37,7 +37,7 @@ export function decideReconnect(
   attempt: number,
   random: () => number,
 ): ReconnectDecision {
-  const needsNewToken = code === TOKEN_REFUSED_CLOSE_CODE || code === TOKEN_EXPIRED_CLOSE_CODE;
+  const needsNewToken = code === TOKEN_REJECTED_CLOSE_CODE || code === TOKEN_EXPIRED_CLOSE_CODE;
   const range = Math.floor(code / 100);
   if (range === 42 && !needsNewToken)
     return { action: "stop", reason: code === SIGNED_OUT_CLOSE_CODE ? "signed-out" : "protocol" };

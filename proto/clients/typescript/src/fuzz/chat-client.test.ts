@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import type { ChatClient } from "../connection/chat-client.js";
-import { ConnectionLostError, Refused } from "../errors.js";
+import { ConnectionLostError, Rejected } from "../errors.js";
 import type { EventPush } from "../staff.js";
 import { loadCorpus } from "../testing/corpus.js";
 import {
@@ -88,14 +88,14 @@ describe("any server messages", () => {
     const outcome = client.sendRequest({ listTeam: {} }).then(
       () => "answered",
       (error: unknown) => {
-        expect(error instanceof Refused || error instanceof ConnectionLostError).toBe(true);
-        return "refused";
+        expect(error instanceof Rejected || error instanceof ConnectionLostError).toBe(true);
+        return "rejected";
       },
     );
     await runPendingPromises();
     const { lastSocket } = server;
     if (lastSocket.hasFrame("listTeam")) lastSocket.replyToNext("listTeam", { team: {} });
-    expect(["answered", "refused"]).toContain(await outcome);
+    expect(["answered", "rejected"]).toContain(await outcome);
   }
 
   async function acceptAgain(socket: FakeWebSocket): Promise<void> {

@@ -42,7 +42,7 @@ const anyOutboxRequest: fc.Arbitrary<OutboxRequest> = fc.oneof(
     ["rate", "RateConversation"],
     ["reopen", "ReopenConversation"],
     ["provideContact", "ProvideContact"],
-    ["mailTranscript", "MailTranscript"],
+    ["emailTranscript", "EmailTranscript"],
     ["resolve", "ResolveConversation"],
   ].map(([name = "", type = ""]) =>
     anySchemaMessage(type, ALWAYS_WRITTEN).map(
@@ -77,7 +77,7 @@ describe("the outbox", () => {
       const sendRequest = vi.fn(async () => ({ done: {} }));
       const ignore = () => {};
       const store = new OutboxStore(new JsonStore(storage, ""));
-      const handlers = { onChanged: ignore, onReply: ignore, onRefused: ignore };
+      const handlers = { onChanged: ignore, onReply: ignore, onRejected: ignore };
       const outbox = new Outbox({ ...handlers, store, sendRequest, random: Math.random });
       outbox.restoreEntries();
       outbox.resumeSending();

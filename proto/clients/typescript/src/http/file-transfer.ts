@@ -18,7 +18,7 @@ const HTTP_UNAUTHORIZED = 401;
 
 type HeaderValues = Record<string, string>;
 
-/** Moves files. Each call is retried after temporary errors, and rejects with `Refused`. */
+/** Moves files. Each call is retried after temporary errors, and rejects with `Rejected`. */
 export class FileTransfer {
   readonly #baseUrl: string;
   readonly #tokenSource: TokenSource;

@@ -34,7 +34,7 @@ export function createTestClient(
       onConversationReplay: () => {},
       onPush: () => {},
       onOutboxChanged: () => {},
-      onRequestRefused: () => {},
+      onRequestRejected: () => {},
       ...handlers,
     },
     WebSocket: server.WebSocket,

@@ -15,7 +15,7 @@ const decodeOutboxRequests = messageDecoder({
   whisper: decoders.decodeSendWhisper,
   rate: decoders.decodeRateConversation,
   reopen: decoders.decodeReopenConversation,
-  mailTranscript: decoders.decodeMailTranscript,
+  emailTranscript: decoders.decodeEmailTranscript,
   provideContact: decoders.decodeProvideContact,
   resolve: decoders.decodeResolveConversation,
 } satisfies Record<keyof OutboxRequestsByKind, unknown>);

@@ -2,7 +2,7 @@
 
 use crate::channels::SettingType::{Generated, Optional, Required, Switch};
 use crate::channels::{
-    Adapter, AdapterProfile, ChannelItem, ChannelLimits, ChannelSetup, Hook, HookRefusal,
+    Adapter, AdapterProfile, ChannelItem, ChannelLimits, ChannelSetup, Hook, HookRejection,
     HookRequest, IncomingFile, IncomingMessage, OutgoingPart, PartContent, Platform,
     PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, ReceiptState, ReceiptTarget,
     TextLimit, is_same_secret, json_text, unsupported_text,
@@ -47,15 +47,19 @@ impl Adapter for Generic {
         }
     }
 
-    fn receive(&self, channel: &ChannelSetup, request: &HookRequest) -> Result<Hook, HookRefusal> {
-        let key = signing_key(channel).ok_or(HookRefusal::BadSignature)?;
+    fn receive(
+        &self,
+        channel: &ChannelSetup,
+        request: &HookRequest,
+    ) -> Result<Hook, HookRejection> {
+        let key = signing_key(channel).ok_or(HookRejection::BadSignature)?;
         let seconds: u64 = request.header("webhook-timestamp").parse().unwrap_or(0);
         let expected = sign_request(&key, request.header("webhook-id"), seconds, &request.body);
         let mut signatures = request.header("webhook-signature").split(' ').take(8);
         if seconds.abs_diff(channel.now.as_millis() / 1_000) > TOLERANCE_SECONDS
             || !signatures.any(|signature| is_same_secret(signature, &expected))
         {
-            return Err(HookRefusal::BadSignature);
+            return Err(HookRejection::BadSignature);
         }
         read_events(&request.body).map(Hook::of_items)
     }
@@ -120,9 +124,9 @@ async fn post_signed(platform: &Platform, id: &str, body: &Value) -> PlatformRes
     Ok(platform.call(request.json(body)).await?.json)
 }
 
-pub(super) fn read_events(body: &[u8]) -> Result<Vec<ChannelItem>, HookRefusal> {
+pub(super) fn read_events(body: &[u8]) -> Result<Vec<ChannelItem>, HookRejection> {
     let body: Value = serde_json::from_slice(body).unwrap_or_default();
-    Ok(body["items"].as_array().ok_or(HookRefusal::Malformed)?.iter().map(read_item).collect())
+    Ok(body["items"].as_array().ok_or(HookRejection::Malformed)?.iter().map(read_item).collect())
 }
 
 fn read_item(item: &Value) -> ChannelItem {

@@ -4,7 +4,7 @@ use super::json::first_text;
 use super::messenger_events::{OWN_METADATA, read_events};
 use super::meta::{self, graph_url};
 use crate::channels::{
-    Adapter, AdapterProfile, ChannelLimits, ChannelSetup, Hook, HookRefusal, HookRequest,
+    Adapter, AdapterProfile, ChannelLimits, ChannelSetup, Hook, HookRejection, HookRequest,
     OutgoingPart, PartContent, Platform, PlatformAnswer, PlatformError, PlatformRequest,
     PlatformResult, PlatformToken, SettingType, TextLimit, json_text,
 };
@@ -83,7 +83,11 @@ impl Adapter for MetaMessenger {
         ChannelLimits { text: TextLimit::Bytes(1_000), files, ..limits }
     }
 
-    fn receive(&self, channel: &ChannelSetup, request: &HookRequest) -> Result<Hook, HookRefusal> {
+    fn receive(
+        &self,
+        channel: &ChannelSetup,
+        request: &HookRequest,
+    ) -> Result<Hook, HookRejection> {
         meta::receive_signed(channel, request, read_events)
     }
 

@@ -2,7 +2,7 @@
 
 use super::json::{first_text, join_texts};
 use crate::channels::{
-    ChannelItem, ChannelSetup, Hook, HookRefusal, HookRequest, PlatformAnswer, PlatformError,
+    ChannelItem, ChannelSetup, Hook, HookRejection, HookRequest, PlatformAnswer, PlatformError,
     PlatformResult, SettingType, is_same_secret,
 };
 use frontdesk_core::time::Millis;
@@ -35,22 +35,22 @@ pub(super) fn receive_signed(
     channel: &ChannelSetup,
     request: &HookRequest,
     read_events: impl FnOnce(&Value) -> Vec<ChannelItem>,
-) -> Result<Hook, HookRefusal> {
+) -> Result<Hook, HookRejection> {
     if request.is_get {
         let token = request.query_value("hub.verify_token");
         let is_genuine = request.query_value("hub.mode") == "subscribe"
             && is_same_secret(token, channel.setting("verify_token"));
         let hook = Hook::default().with_answer("text/plain", request.query_value("hub.challenge"));
-        return is_genuine.then_some(hook).ok_or(HookRefusal::BadSignature);
+        return is_genuine.then_some(hook).ok_or(HookRejection::BadSignature);
     }
 
     let secret = channel.setting("app_secret");
     let key = hmac::Key::new(hmac::HMAC_SHA256, secret.as_bytes());
     let signature = format!("sha256={}", encode_hex(hmac::sign(&key, &request.body).as_ref()));
     if secret.is_empty() || !is_same_secret(request.header("x-hub-signature-256"), signature) {
-        return Err(HookRefusal::BadSignature);
+        return Err(HookRejection::BadSignature);
     }
-    let body = serde_json::from_slice(&request.body).map_err(|_| HookRefusal::Malformed)?;
+    let body = serde_json::from_slice(&request.body).map_err(|_| HookRejection::Malformed)?;
     Ok(Hook::of_items(read_events(&body)))
 }
 

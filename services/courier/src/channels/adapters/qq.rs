@@ -5,7 +5,7 @@ use super::json::json_list;
 use super::tencent::{fetch_token, join_lines};
 use crate::channels::SettingType::{Optional, Required, Secret};
 use crate::channels::{
-    Adapter, AdapterProfile, ChannelItem, ChannelLimits, ChannelSetup, Hook, HookRefusal,
+    Adapter, AdapterProfile, ChannelItem, ChannelLimits, ChannelSetup, Hook, HookRejection,
     HookRequest, IncomingFile, IncomingMessage, OutgoingFile, OutgoingPart, PartContent, Platform,
     PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, PlatformToken, TextLimit,
     is_same_secret, json_text, unsupported_text,
@@ -59,7 +59,11 @@ impl Adapter for Qq {
         true
     }
 
-    fn receive(&self, channel: &ChannelSetup, request: &HookRequest) -> Result<Hook, HookRefusal> {
+    fn receive(
+        &self,
+        channel: &ChannelSetup,
+        request: &HookRequest,
+    ) -> Result<Hook, HookRejection> {
         let payload: Value = serde_json::from_slice(&request.body).unwrap_or_default();
         if payload["op"] == OP_ADDRESS_CHECK {
             return answer_address_check(channel, &payload["d"]);
@@ -67,10 +71,10 @@ impl Adapter for Qq {
         // Both sides have the private key, and Ed25519 is deterministic.
         let expected = sign(channel, request.header("x-signature-timestamp"), &request.body)?;
         if !is_same_secret(request.header("x-signature-ed25519"), expected) {
-            return Err(HookRefusal::BadSignature);
+            return Err(HookRejection::BadSignature);
         }
         if !payload.is_object() {
-            return Err(HookRefusal::Malformed);
+            return Err(HookRejection::Malformed);
         }
         let answer = json!({"op": OP_ACKNOWLEDGE, "d": 0}).to_string();
         Ok(Hook::of_items(read_events(&payload)).with_answer("application/json", answer))
@@ -143,20 +147,21 @@ fn build_upload(user_url: &str, file: &OutgoingFile) -> PlatformRequest {
     PlatformRequest::post(format!("{user_url}/files")).json(&body).timeout(UPLOAD_TIMEOUT)
 }
 
-fn sign(channel: &ChannelSetup, timestamp: &str, content: &[u8]) -> Result<String, HookRefusal> {
+fn sign(channel: &ChannelSetup, timestamp: &str, content: &[u8]) -> Result<String, HookRejection> {
     let seed = Vec::from_iter(channel.setting("app_secret").bytes().cycle().take(32));
-    let key = Ed25519KeyPair::from_seed_unchecked(&seed).map_err(|_| HookRefusal::BadSignature)?;
+    let key =
+        Ed25519KeyPair::from_seed_unchecked(&seed).map_err(|_| HookRejection::BadSignature)?;
     Ok(encode_hex(key.sign(&[timestamp.as_bytes(), content].concat()).as_ref()))
 }
 
 /// Anybody can ask for this signature, and events have the same key. So it must never cover a text
 /// that could be an event.
-fn answer_address_check(channel: &ChannelSetup, check: &Value) -> Result<Hook, HookRefusal> {
+fn answer_address_check(channel: &ChannelSetup, check: &Value) -> Result<Hook, HookRejection> {
     let timestamp = json_text(&check["event_ts"]);
     let challenge = json_text(&check["plain_token"]);
     let is_word = challenge.len() <= 64 && challenge.bytes().all(|b| b.is_ascii_alphanumeric());
     if !is_word || timestamp.parse::<u64>().is_err() {
-        return Err(HookRefusal::BadSignature);
+        return Err(HookRejection::BadSignature);
     }
     let signature = sign(channel, &timestamp, challenge.as_bytes())?;
     let answer = json!({"plain_token": challenge, "signature": signature});

@@ -4,7 +4,7 @@
 use super::json::{join_texts, json_list};
 use crate::channels::{
     Adapter, AdapterProfile, Button, ChannelItem, ChannelLimits, ChannelSetup, FILE_TOO_LARGE,
-    Hook, HookRefusal, HookRequest, IncomingFile, IncomingMessage, OutgoingFile, OutgoingPart,
+    Hook, HookRejection, HookRequest, IncomingFile, IncomingMessage, OutgoingFile, OutgoingPart,
     PartContent, Platform, PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, Pull,
     SettingType, TextLimit, is_same_secret, json_text, unsupported_text,
 };
@@ -50,12 +50,16 @@ impl Adapter for Telegram {
         }
     }
 
-    fn receive(&self, channel: &ChannelSetup, request: &HookRequest) -> Result<Hook, HookRefusal> {
+    fn receive(
+        &self,
+        channel: &ChannelSetup,
+        request: &HookRequest,
+    ) -> Result<Hook, HookRejection> {
         let secret = request.header("x-telegram-bot-api-secret-token");
         if !is_same_secret(secret, channel.setting("secret_token")) {
-            return Err(HookRefusal::BadSignature);
+            return Err(HookRejection::BadSignature);
         }
-        let update = serde_json::from_slice(&request.body).map_err(|_| HookRefusal::Malformed)?;
+        let update = serde_json::from_slice(&request.body).map_err(|_| HookRejection::Malformed)?;
         Ok(Hook::of_items(read_update(&update)))
     }
 

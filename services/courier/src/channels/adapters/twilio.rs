@@ -4,7 +4,7 @@
 use super::json::json_list;
 use super::twilio_calls::{HIDDEN_CALLER, answer_call};
 use crate::channels::{
-    Adapter, AdapterProfile, ChannelItem, ChannelLimits, ChannelSetup, Hook, HookRefusal,
+    Adapter, AdapterProfile, ChannelItem, ChannelLimits, ChannelSetup, Hook, HookRejection,
     HookRequest, IncomingFile, IncomingMessage, OutgoingPart, PartContent, Platform,
     PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, Pull, ReceiptState,
     ReceiptTarget, SettingType, TextLimit, is_same_secret, json_text, unsupported_text,
@@ -64,9 +64,13 @@ impl Adapter for Twilio {
         true
     }
 
-    fn receive(&self, channel: &ChannelSetup, request: &HookRequest) -> Result<Hook, HookRefusal> {
+    fn receive(
+        &self,
+        channel: &ChannelSetup,
+        request: &HookRequest,
+    ) -> Result<Hook, HookRejection> {
         if !is_signed(channel, request) {
-            return Err(HookRefusal::BadSignature);
+            return Err(HookRejection::BadSignature);
         }
         read_events(channel, request)
     }
@@ -222,7 +226,7 @@ fn is_signed(channel: &ChannelSetup, request: &HookRequest) -> bool {
 pub(super) fn read_events(
     channel: &ChannelSetup,
     request: &HookRequest,
-) -> Result<Hook, HookRefusal> {
+) -> Result<Hook, HookRejection> {
     let field = |name: &str| form_value(request, name);
     if !field("CallSid").is_empty() {
         return Ok(answer_call(channel, request));
@@ -231,7 +235,7 @@ pub(super) fn read_events(
     let id = field("MessageSid");
     let part = request.query_value("part");
     if id.is_empty() {
-        return Err(HookRefusal::Malformed);
+        return Err(HookRejection::Malformed);
     }
 
     let item = if part.is_empty() {

@@ -4,7 +4,7 @@ use super::tencent::{self, join_lines};
 use super::wechat_envelope::{XmlFields, has_signature, open_envelope};
 use crate::channels::SettingType::{Generated, Optional, Required, Secret};
 use crate::channels::{
-    Adapter, AdapterProfile, ChannelItem, ChannelLimits, ChannelSetup, Hook, HookRefusal,
+    Adapter, AdapterProfile, ChannelItem, ChannelLimits, ChannelSetup, Hook, HookRejection,
     HookRequest, IncomingFile, IncomingMessage, OutgoingPart, PartContent, Platform,
     PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, PlatformToken, TextLimit,
     unsupported_text,
@@ -56,7 +56,11 @@ impl Adapter for WeChat {
         true
     }
 
-    fn receive(&self, channel: &ChannelSetup, request: &HookRequest) -> Result<Hook, HookRefusal> {
+    fn receive(
+        &self,
+        channel: &ChannelSetup,
+        request: &HookRequest,
+    ) -> Result<Hook, HookRejection> {
         if request.is_get {
             return answer_address_check(channel, request);
         }
@@ -116,11 +120,11 @@ impl Adapter for WeChat {
 fn answer_address_check(
     channel: &ChannelSetup,
     request: &HookRequest,
-) -> Result<Hook, HookRefusal> {
+) -> Result<Hook, HookRejection> {
     let challenge = request.query_value("echostr");
     let is_harmless = challenge.bytes().all(|byte| byte.is_ascii_alphanumeric());
     if !is_harmless || !has_signature(channel, request, "signature", "") {
-        return Err(HookRefusal::BadSignature);
+        return Err(HookRejection::BadSignature);
     }
     Ok(Hook::default().with_answer("text/plain", challenge))
 }

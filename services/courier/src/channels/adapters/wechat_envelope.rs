@@ -1,7 +1,7 @@
 //! The signed and encrypted XML in which WeChat and WeCom send their events. The plain mode does not
 //! sign the body, so it is never accepted.
 
-use crate::channels::{ChannelSetup, HookRefusal, HookRequest, is_same_secret};
+use crate::channels::{ChannelSetup, HookRejection, HookRequest, is_same_secret};
 use aes::cipher::block_padding::NoPadding;
 use aes::cipher::{BlockModeDecrypt as _, KeyIvInit as _};
 use base64::Engine as _;
@@ -41,17 +41,17 @@ pub(super) fn open_envelope(
     channel: &ChannelSetup,
     request: &HookRequest,
     account_id: &str,
-) -> Result<Vec<u8>, HookRefusal> {
+) -> Result<Vec<u8>, HookRejection> {
     let encrypted = if request.is_get {
         request.query_value("echostr")
     } else {
         XmlFields::parse(&request.body).text("Encrypt").to_owned()
     };
     if encrypted.is_empty() || !has_signature(channel, request, "msg_signature", &encrypted) {
-        return Err(HookRefusal::BadSignature);
+        return Err(HookRejection::BadSignature);
     }
     let content = decode_aes_key(channel).and_then(|key| decrypt(&key, &encrypted, account_id));
-    content.ok_or(HookRefusal::BadSignature)
+    content.ok_or(HookRejection::BadSignature)
 }
 
 pub(super) fn decrypt(key: &[u8; 32], encrypted: &str, account_id: &str) -> Option<Vec<u8>> {

@@ -5,7 +5,7 @@ use super::tencent::{self, call_method, join_lines};
 use super::wechat_envelope::{XmlFields, open_envelope};
 use crate::channels::SettingType::{Generated, Optional, Required, Secret};
 use crate::channels::{
-    Adapter, AdapterProfile, ChannelItem, ChannelLimits, ChannelSetup, Hook, HookRefusal,
+    Adapter, AdapterProfile, ChannelItem, ChannelLimits, ChannelSetup, Hook, HookRejection,
     HookRequest, IncomingFile, IncomingMessage, OutgoingPart, PartContent, Platform,
     PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, PlatformToken, Pull,
     ReceiptState, ReceiptTarget, TextLimit, json_text, unsupported_text,
@@ -60,7 +60,11 @@ impl Adapter for WeCom {
         true
     }
 
-    fn receive(&self, channel: &ChannelSetup, request: &HookRequest) -> Result<Hook, HookRefusal> {
+    fn receive(
+        &self,
+        channel: &ChannelSetup,
+        request: &HookRequest,
+    ) -> Result<Hook, HookRejection> {
         let content = open_envelope(channel, request, channel.setting("corp_id"))?;
         if request.is_get {
             return Ok(Hook::default().with_answer("text/plain", content));

@@ -5,7 +5,7 @@ use super::meta::{self, graph_url};
 use super::whatsapp_events::read_events;
 use crate::channels::{
     Adapter, AdapterProfile, Button, ChannelLimits, ChannelSetup, ChannelTemplate, Hook,
-    HookRefusal, HookRequest, IncomingFile, OutgoingFile, OutgoingPart, PartContent, Platform,
+    HookRejection, HookRequest, IncomingFile, OutgoingFile, OutgoingPart, PartContent, Platform,
     PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, SettingType, TemplateParameter,
     TextLimit, json_text,
 };
@@ -57,7 +57,11 @@ impl Adapter for WhatsApp {
         }
     }
 
-    fn receive(&self, channel: &ChannelSetup, request: &HookRequest) -> Result<Hook, HookRefusal> {
+    fn receive(
+        &self,
+        channel: &ChannelSetup,
+        request: &HookRequest,
+    ) -> Result<Hook, HookRejection> {
         let number = channel.setting("phone_number_id");
         meta::receive_signed(channel, request, |body| read_events(body, number))
     }

@@ -1,11 +1,11 @@
 //! A follower on SQLite with subscribers that record their calls. Time moves only when a test waits.
 
 use crate::CourierContext;
+use crate::email::incoming::link_tests::build_context;
 use crate::follow::{
     BatchOutcome, EventBatch, Follower, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
     SubscriberStart,
 };
-use crate::mail::incoming::link_tests::build_context;
 use async_trait::async_trait;
 use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::ConversationId;

@@ -93,8 +93,8 @@ async fn next_owner_continues_from_stored_cursors() {
 
     let message = test.send_message(live, test.now());
     let start = test.start_chat(test.now());
-    let refused = follower.notice_new_heads(&demo_site(), vec![message]).await;
-    assert_eq!(refused, Err(ApiError::OwnedByOtherNode));
+    let rejected = follower.notice_new_heads(&demo_site(), vec![message]).await;
+    assert_eq!(rejected, Err(ApiError::OwnedByOtherNode));
     tokio::time::advance(Duration::from_secs(3 * 24 * 3_600)).await;
     test.let_time_pass(SETTLING_TIME).await;
     assert!(!prompt.has_reached(message));
@@ -158,7 +158,7 @@ async fn failing_conversation_waits_and_holds_up_no_other() {
     prompt.fail_in(broken, |batch| match batch.attempts {
         0 => NextCall::Retry {
             at: batch.now + Millis::from_secs(20),
-            error: Problem::without_code("refused"),
+            error: Problem::without_code("rejected"),
         },
         _ => NextCall::Stuck { error: Problem::without_code("refused again") },
     });
@@ -241,10 +241,11 @@ async fn erasure_is_delivered_once_and_its_cursor_goes_away() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn rush_delays_only_lists_and_search_and_costs_no_mail() {
-    let [lazy, mail, lists, search] = [Pace::Lazy, Pace::ForMail, Pace::ForLists, Pace::ForSearch]
-        .map(|pace| Recorder::new(&format!("{pace:?}"), pace, SubscriberStart::Beginning));
-    let test = Fixture::new(RARE_CHECK_SECS, &[&lazy, &mail, &lists, &search]).await;
+async fn spike_delays_only_lists_and_search_and_costs_no_email() {
+    let [lazy, email, lists, search] =
+        [Pace::Lazy, Pace::ForEmail, Pace::ForLists, Pace::ForSearch]
+            .map(|pace| Recorder::new(&format!("{pace:?}"), pace, SubscriberStart::Beginning));
+    let test = Fixture::new(RARE_CHECK_SECS, &[&lazy, &email, &lists, &search]).await;
     *test.roles.sessions.page_length.lock() = 70;
     let follower = test.start_follower().await;
     test.let_time_pass(SETTLING_TIME).await;
@@ -256,7 +257,7 @@ async fn rush_delays_only_lists_and_search_and_costs_no_mail() {
     send_notice(&follower, end).await;
     test.wait_until(async || lists.has_reached(long) && search.has_reached(end)).await;
     test.let_time_pass(SETTLING_TIME).await;
-    assert_eq!([&mail, &lists, &search].map(|one| one.batches.lock().len()), [0, 2, 1]);
+    assert_eq!([&email, &lists, &search].map(|one| one.batches.lock().len()), [0, 2, 1]);
     assert!(test.context.cursors.has_postponed_work(&demo_site(), "ForSearch").await.unwrap());
     test.wait_until(async || search.has_reached(long)).await;
 }

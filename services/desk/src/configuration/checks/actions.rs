@@ -13,16 +13,16 @@ pub(super) fn check_action(
     site: &SiteConfig,
 ) {
     if let Some(reason) = find_missing_part(action, site).or(find_order_problem(action, earlier)) {
-        problems.refuse("", reason);
+        problems.reject("", reason);
     }
 }
 
 fn find_missing_part(action: &RuleAction, site: &SiteConfig) -> Option<Problem> {
     Some(match action {
-        RuleAction::Mail(_) | RuleAction::Transcript if !site.mail.sends_mail() => {
+        RuleAction::Email(_) | RuleAction::Transcript if !site.email.sends_email() => {
             problem::action_without_sender(action.action_kind().as_str())
         }
-        RuleAction::Mail(name) if !site.mail.templates.contains_key(name) => {
+        RuleAction::Email(name) if !site.email.templates.contains_key(name) => {
             problem::unknown_name("mail template", name)
         }
         RuleAction::Webhook(name) if site.webhooks.iter().all(|w| w.id.as_str() != &**name) => {

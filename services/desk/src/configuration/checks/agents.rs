@@ -15,12 +15,12 @@ pub(super) fn check_agents(
     let SiteDocument { site, agents } = document;
     problems.for_each("agents", agents, |problems, agent, _| {
         let is_supervising_bot = agent.bot && agent.role != StaffRole::Agent;
-        problems.refuse_if(is_supervising_bot, "role", problem::supervising_bot());
+        problems.reject_if(is_supervising_bot, "role", problem::supervising_bot());
         let mut names = HashSet::new();
         for name in served_queues(agent) {
             check_queue_exists(problems, "queues", name, site);
             if !names.insert(name) {
-                problems.refuse("queues", problem::listed_twice(format!("queue {name}")));
+                problems.reject("queues", problem::listed_twice(format!("queue {name}")));
             }
         }
     });
@@ -34,13 +34,13 @@ pub(super) fn check_agents(
     for agent in &omitted {
         if let Some(queue) = served_queues(agent).find(is_deleted) {
             let reason = problem::queue_still_served(queue, &agent.email);
-            problems.refuse("queues", reason);
+            problems.reject("queues", reason);
         }
     }
 
     let enabled: Vec<_> = agents.iter().chain(&omitted).filter(|agent| !agent.disabled).collect();
     if !enabled.iter().any(|agent| agent.role == StaffRole::Administrator) {
-        refuse_loss_of_last_administrator(problems, agents, &replaced);
+        reject_loss_of_last_administrator(problems, agents, &replaced);
     }
 
     // The first document may be applied before any account exists.
@@ -55,7 +55,7 @@ fn served_queues(agent: &AgentSettings) -> impl Iterator<Item = &QueueId> {
 }
 
 /// Somebody must be able to sign in to the settings.
-fn refuse_loss_of_last_administrator(
+fn reject_loss_of_last_administrator(
     problems: &mut Problems,
     agents: &[AgentSettings],
     replaced: &[AgentSettings],
@@ -66,7 +66,7 @@ fn refuse_loss_of_last_administrator(
     if let Some(last) = agents.iter().rposition(|agent| administrators.contains(&agent.email)) {
         let field = if agents[last].disabled { "disabled" } else { "role" };
         let reason = problem::last_administrator();
-        problems.refuse(&format!("agents[{last}].{field}"), reason);
+        problems.reject(&format!("agents[{last}].{field}"), reason);
     }
 }
 
@@ -74,7 +74,7 @@ fn check_is_served(problems: &mut Problems, queue: &QueueConfig, enabled: &[&Age
     let steps = queue.rules.skill_requirements.steps();
     let mut required = steps.iter().flat_map(|step| step.skills.iter()).map(|(skill, _)| skill);
     if let Some(skill) = required.find(|s| enabled.iter().all(|a| a.skills.level(s).is_none())) {
-        return problems.refuse("skills", problem::nobody_has_skill(skill));
+        return problems.reject("skills", problem::nobody_has_skill(skill));
     }
 
     let serves = |agent: &&&AgentSettings| {
@@ -85,16 +85,16 @@ fn check_is_served(problems: &mut Problems, queue: &QueueConfig, enabled: &[&Age
         && serving.iter().all(|a| a.languages.is_empty())
     {
         let reason = problem::nobody_has_languages();
-        problems.refuse("language", reason);
+        problems.reject("language", reason);
     }
 
     let Some(capacity) = serving.iter().map(|agent| agent.capacity).max() else { return };
     if capacity < queue.weight {
         let slots = queue.weight;
         let reason = problem::nobody_has_capacity(slots, capacity);
-        problems.refuse("slots_per_chat", reason);
+        problems.reject("slots_per_chat", reason);
     }
     if steps.last().is_some_and(|last| !serving.iter().any(|a| a.skills.satisfy(&last.skills))) {
-        problems.refuse("skills", problem::nobody_meets_last_step());
+        problems.reject("skills", problem::nobody_meets_last_step());
     }
 }

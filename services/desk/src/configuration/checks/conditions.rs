@@ -32,42 +32,42 @@ pub(super) fn check_conditions(problems: &mut Problems, rule: &Rule, site: &Site
         if *value != absent[condition] && !trigger_has_condition(rule.trigger, condition) {
             let trigger = rule.trigger.as_str();
             let reason = problem::condition_not_for_trigger(condition, trigger);
-            problems.refuse(condition, reason);
+            problems.reject(condition, reason);
         }
     }
 
     check_condition_values(problems, &rule.conditions, site);
-    let mut refuse = |condition: &str, reason: Problem| problems.refuse(condition, reason);
+    let mut reject = |condition: &str, reason: Problem| problems.reject(condition, reason);
     let when = &rule.conditions;
     let never = |reason: Problem| reason.with_prefix("can never fire: ");
     if let Some(Err(reason)) =
         when.agreed.as_ref().map(|name| check_visitor_can_agree(name, &site.rules))
     {
-        refuse("agreed", never(reason));
+        reject("agreed", never(reason));
     }
 
     match rule.trigger {
         RuleTrigger::Resolved if when.chats.is_some() && rule.after.is_none() => {
-            refuse("chats", problem::condition_needs_delay());
+            reject("chats", problem::condition_needs_delay());
         }
         RuleTrigger::Resolved if when.rated == Some(false) && when.rating.is_some() => {
-            refuse("rated", never(problem::stars_without_rating()));
+            reject("rated", never(problem::stars_without_rating()));
         }
         RuleTrigger::Event if when.event.is_empty() => {
-            refuse("event", problem::no_events());
+            reject("event", problem::no_events());
         }
         RuleTrigger::Started if !when.tag.is_empty() => {
-            refuse("tag", never(problem::tags_at_start()));
+            reject("tag", never(problem::tags_at_start()));
         }
         RuleTrigger::Started if when.served == Some(true) => {
-            refuse("served", never(problem::served_at_start()));
+            reject("served", never(problem::served_at_start()));
         }
         RuleTrigger::Unanswered if when.served == Some(false) => {
-            refuse("served", never(problem::unanswered_without_agent()));
+            reject("served", never(problem::unanswered_without_agent()));
         }
         RuleTrigger::Answered => {
             if let Err((condition, reason)) = check_answer_can_come(when, &site.rules) {
-                refuse(condition, never(reason));
+                reject(condition, never(reason));
             }
         }
         _ => {}
@@ -78,7 +78,7 @@ fn check_condition_values(problems: &mut Problems, when: &RuleConditions, site: 
     check_calendar_exists(problems, "during", &when.visit.during, site);
     check_calendar_exists(problems, "outside", &when.outside, site);
     if when.outside.is_some() && when.outside == when.visit.during {
-        problems.refuse("outside", problem::same_hours());
+        problems.reject("outside", problem::same_hours());
     }
     when.queue.iter().for_each(|queue| check_queue_exists(problems, "queue", queue, site));
 
@@ -91,7 +91,7 @@ fn check_condition_values(problems: &mut Problems, when: &RuleConditions, site: 
     for (condition, range, least, most) in ranges {
         let Some(NumberRange { min, max }) = range else { continue };
         if min.unwrap_or(least).max(least) > max.unwrap_or(most).min(most) {
-            problems.refuse(condition, problem::never_in_range(condition));
+            problems.reject(condition, problem::never_in_range(condition));
         }
     }
 }

@@ -10,7 +10,7 @@ mod triggers;
 
 use super::problems::Problems;
 use super::read_document::DocumentBase;
-use frontdesk_core::email_address::MailAddress;
+use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{CalendarId, QueueId, SiteId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::problem;
@@ -26,18 +26,18 @@ const MAX_WIDGET_TEXTS_BYTES: usize = 6 * 1024;
 
 /// The addresses at which other sites receive mail or bounces, without plus tags.
 #[derive(Debug, Default)]
-pub(super) struct TakenMailAddresses(HashSet<MailAddress>);
+pub(super) struct TakenEmailAddresses(HashSet<EmailAddress>);
 
-impl TakenMailAddresses {
+impl TakenEmailAddresses {
     pub(super) fn of_other_sites<'a>(
         own_site: &SiteId,
         sites: impl Iterator<Item = &'a SiteConfig>,
     ) -> Self {
         let addresses = sites.filter(|site| site.id != *own_site).flat_map(|site| {
-            let incoming = site.mail.addresses.iter().map(|incoming| &incoming.address);
-            incoming.chain(&site.mail.sender_address)
+            let incoming = site.email.addresses.iter().map(|incoming| &incoming.address);
+            incoming.chain(&site.email.sender_address)
         });
-        Self(addresses.map(MailAddress::without_plus_tag).collect())
+        Self(addresses.map(EmailAddress::without_plus_tag).collect())
     }
 }
 
@@ -48,13 +48,13 @@ pub(super) fn check_across_fields(
 ) {
     let site = &document.site;
     if site.queues.is_empty() {
-        return problems.refuse("queues", problem::no_queues());
+        return problems.reject("queues", problem::no_queues());
     }
 
     check_queue_exists(problems, "default_queue", &site.default_queue, site);
     problems.for_each("queues", &site.queues, |p, queue, _| queues::check_queue(p, queue, site));
     problems.for_each("webhooks", &site.webhooks, |p, webhook, _| check_webhook(p, webhook, site));
-    problems.within("mail", |problems| check_mail(problems, site, base.taken_addresses));
+    problems.within("email", |problems| check_email(problems, site, base.taken_addresses));
     for queue in &site.rules.assistant.queues {
         check_queue_exists(problems, "assistant.queues", queue, site);
     }
@@ -65,7 +65,7 @@ pub(super) fn check_across_fields(
     agents::check_agents(problems, document, base);
     if json_bytes(&site.widget.texts) > MAX_WIDGET_TEXTS_BYTES {
         let reason = problem::long_widget_texts(MAX_WIDGET_TEXTS_BYTES);
-        problems.refuse("widget.texts", reason);
+        problems.reject("widget.texts", reason);
     }
 
     let retention = site.privacy.retention;
@@ -74,13 +74,13 @@ pub(super) fn check_across_fields(
         .is_some_and(|resolved| retention.attachments > Some(resolved))
     {
         let reason = problem::attachments_kept_too_long();
-        problems.refuse("retention.attachments", reason);
+        problems.reject("retention.attachments", reason);
     }
 }
 
 fn check_queue_exists(problems: &mut Problems, field: &str, name: &QueueId, site: &SiteConfig) {
     if site.find_queue(name).is_none() {
-        problems.refuse(field, problem::unknown_name("queue", name));
+        problems.reject(field, problem::unknown_name("queue", name));
     }
 }
 
@@ -91,7 +91,7 @@ fn check_calendar_exists(
     site: &SiteConfig,
 ) {
     if let Some(name) = name.as_ref().filter(|name| !site.calendars.contains_key(*name)) {
-        problems.refuse(field, problem::unknown_name("calendar", name));
+        problems.reject(field, problem::unknown_name("calendar", name));
     }
 }
 
@@ -106,24 +106,24 @@ fn check_routes(problems: &mut Problems, site: &SiteConfig) {
         if let Some(first) = earlier.iter().find(|e| e.conditions.is_implied_by(&route.conditions))
         {
             let reason = problem::unreachable_route(&first.name);
-            problems.refuse("when", reason);
+            problems.reject("when", reason);
         }
     });
 }
 
-fn check_mail(problems: &mut Problems, site: &SiteConfig, taken: &TakenMailAddresses) {
-    let check_is_free = |problems: &mut Problems, field: &str, address: &MailAddress| {
+fn check_email(problems: &mut Problems, site: &SiteConfig, taken: &TakenEmailAddresses) {
+    let check_is_free = |problems: &mut Problems, field: &str, address: &EmailAddress| {
         let reason = problem::address_of_other_site(address);
-        problems.refuse_if(taken.0.contains(&address.without_plus_tag()), field, reason);
+        problems.reject_if(taken.0.contains(&address.without_plus_tag()), field, reason);
     };
-    if let Some(address) = &site.mail.sender_address {
+    if let Some(address) = &site.email.sender_address {
         check_is_free(problems, "sender_address", address);
     }
 
-    problems.for_each("addresses", &site.mail.addresses, |problems, incoming, _| {
+    problems.for_each("addresses", &site.email.addresses, |problems, incoming, _| {
         check_is_free(problems, "address", &incoming.address);
         let has_tag = incoming.address.plus_tag().is_some();
-        problems.refuse_if(has_tag, "address", problem::plus_in_address());
+        problems.reject_if(has_tag, "address", problem::plus_in_address());
         if let Some(queue) = &incoming.queue {
             check_queue_exists(problems, "queue", queue, site);
         }
@@ -140,7 +140,7 @@ fn check_webhook(problems: &mut Problems, webhook: &WebhookConfig, site: &SiteCo
         ("events", !webhook.events.is_empty(), format == WebhookFormat::Events),
         ("only_from_rules", webhook.only_from_rules, !is_card),
     ] {
-        problems.refuse_if(is_set && !has_effect, field, problem::not_for_format());
+        problems.reject_if(is_set && !has_effect, field, problem::not_for_format());
     }
 
     let consent = match &webhook.agreed {
@@ -149,15 +149,15 @@ fn check_webhook(problems: &mut Problems, webhook: &WebhookConfig, site: &SiteCo
         None => Ok(()),
     };
     if let Err(reason) = consent {
-        problems.refuse("agreed", reason);
+        problems.reject("agreed", reason);
     }
     if let Some(name) =
         webhook.events.iter().find(|name| !Body::TYPE_NAMES.contains(&name.as_str()))
     {
-        problems.refuse("events", problem::not_one_of(name, Body::TYPE_NAMES.join(", ")));
+        problems.reject("events", problem::not_one_of(name, Body::TYPE_NAMES.join(", ")));
     }
     if webhook.only_from_rules && !webhook.events.is_empty() {
-        problems.refuse("events", problem::events_with_only_from_rules());
+        problems.reject("events", problem::events_with_only_from_rules());
     }
 }
 
@@ -165,9 +165,9 @@ fn check_priorities_and_fields(problems: &mut Problems, tickets: &TicketSettings
     problems.for_each("priorities", &tickets.priorities, |problems, priority, earlier| {
         // The action `priority` would read any other name as a duration.
         let is_word = priority.name.as_str().starts_with(char::is_alphabetic);
-        problems.refuse_if(!is_word, "name", problem::needs_first_letter());
+        problems.reject_if(!is_word, "name", problem::needs_first_letter());
         if let Some(same) = earlier.iter().find(|other| other.minutes == priority.minutes) {
-            problems.refuse("minutes", problem::same_priority(&same.name));
+            problems.reject("minutes", problem::same_priority(&same.name));
         }
     });
     problems.for_each("fields", &tickets.fields, |problems, field, _| {
@@ -177,8 +177,8 @@ fn check_priorities_and_fields(problems: &mut Problems, tickets: &TicketSettings
 
 fn check_has_choices<T>(problems: &mut Problems, is_choice: bool, choices: &[T]) {
     match (is_choice, choices.is_empty()) {
-        (true, true) => problems.refuse("choices", problem::no_choices()),
-        (false, false) => problems.refuse("choices", problem::choices_of_other_kind()),
+        (true, true) => problems.reject("choices", problem::no_choices()),
+        (false, false) => problems.reject("choices", problem::choices_of_other_kind()),
         _ => {}
     }
 }

@@ -27,33 +27,33 @@ pub(super) fn check_queue(problems: &mut Problems, queue: &QueueConfig, site: &S
             (UnservedPolicy::Queue(name), _) => check_queue_exists(problems, setting, name, site),
             (UnservedPolicy::Wait, Some(limit)) => {
                 let reason = problem::wait_at_limit(setting, limit);
-                problems.refuse(setting, reason);
+                problems.reject(setting, reason);
             }
             _ => {}
         }
     }
 
     if queue.rules.language_rule.is_some_and(|rule| !rule.require && rule.relax_after.is_some()) {
-        problems.refuse("language", problem::relax_without_require());
+        problems.reject("language", problem::relax_without_require());
     }
     if let Some(cycle) = find_queue_cycle(&site.queues, &queue.id) {
         let names = cycle.iter().map(|name| name.as_str()).collect::<Vec<_>>().join(" -> ");
-        problems.refuse("", problem::queue_cycle(names));
+        problems.reject("", problem::queue_cycle(names));
     }
 
     problems.for_each("alarms", &queue.alarms, |problems, alarm, earlier| {
-        check_alarm_delay(alarm, queue).unwrap_or_else(|reason| problems.refuse("after", reason));
+        check_alarm_delay(alarm, queue).unwrap_or_else(|reason| problems.reject("after", reason));
         let is_same = |other: &AlarmRule| (other.kind, other.after) == (alarm.kind, alarm.after);
-        problems.refuse_if(earlier.iter().any(is_same), "", problem::listed_twice("the alarm"));
+        problems.reject_if(earlier.iter().any(is_same), "", problem::listed_twice("the alarm"));
         problems.for_each("do", &alarm.actions, |problems, action, earlier| {
             let name = action.action_kind().as_str();
             if let Some(reason) = ineffectiveness_reason(action, alarm.kind) {
-                problems.refuse("", reason.with_prefix(&format!("{name} is not possible: ")));
+                problems.reject("", reason.with_prefix(&format!("{name} is not possible: ")));
             }
             // Only a rule or a question may send several messages.
             let is_message = |action: &RuleAction| matches!(action, RuleAction::Message(_));
             let is_repeated = is_message(action) && earlier.iter().any(is_message);
-            problems.refuse_if(is_repeated, "", problem::listed_twice("message"));
+            problems.reject_if(is_repeated, "", problem::listed_twice("message"));
             check_action(problems, action, earlier, site);
         });
     });
@@ -83,12 +83,12 @@ fn check_alarm_delay(alarm: &AlarmRule, queue: &QueueConfig) -> Result<(), Probl
 fn ineffectiveness_reason(action: &RuleAction, on: AlarmKind) -> Option<Problem> {
     use AlarmKind::{Abandoned, AnswerOverdue, LongWait, Unanswered, VisitorLost};
     use RuleAction::{
-        Ask, Invite, Mail, Message, MoveToQueue, Notify, Priority, Resolve, Snooze, Tag,
+        Ask, Email, Invite, Message, MoveToQueue, Notify, Priority, Resolve, Snooze, Tag,
         Transcript, Webhook,
     };
 
     match (on, action) {
-        (_, Notify | Mail(_) | Transcript | Webhook(_))
+        (_, Notify | Email(_) | Transcript | Webhook(_))
         | (AnswerOverdue | LongWait, Priority(_) | MoveToQueue(_) | Message(_))
         | (Unanswered, Message(_))
         | (VisitorLost, Message(_) | Resolve) => None,

@@ -36,13 +36,13 @@ pub(super) fn check_rules_and_questions(problems: &mut Problems, site: &SiteConf
             && times.len() > MAX_RULE_TIMES
         {
             let reason = problem::too_many_rule_times(MAX_RULE_TIMES);
-            problems.refuse("after", reason);
+            problems.reject("after", reason);
         }
 
         if rule.delay_after_resolve().is_some_and(|delay| delays.insert(delay))
             && delays.len() > MAX_DELAYS
         {
-            problems.refuse("after", problem::too_many_delays(MAX_DELAYS));
+            problems.reject("after", problem::too_many_delays(MAX_DELAYS));
         }
     });
 
@@ -51,10 +51,10 @@ pub(super) fn check_rules_and_questions(problems: &mut Problems, site: &SiteConf
         && let Some(last) = all.rules.iter().rposition(|rule| rule.invitation().is_some())
     {
         let reason = problem::long_greetings();
-        problems.refuse(&format!("rules[{last}]"), reason);
+        problems.reject(&format!("rules[{last}]"), reason);
     }
     if json_bytes(all) > MAX_SECTIONS_BYTES {
-        problems.refuse("rules", problem::long_rules());
+        problems.reject("rules", problem::long_rules());
     }
 }
 
@@ -63,15 +63,15 @@ fn check_question(problems: &mut Problems, question: &Question, site: &SiteConfi
     check_has_choices(problems, is_choice, &question.choices);
     problems.for_each("choices", &question.choices, |problems, choice, _| {
         let is_reserved = &*choice.name == PERSON_CHOICE;
-        problems.refuse_if(is_reserved, "name", problem::reserved_choice());
+        problems.reject_if(is_reserved, "name", problem::reserved_choice());
         check_answer_actions(problems, &choice.actions, site);
     });
     if is_choice && !question.actions.is_empty() {
-        return problems.refuse("do", problem::actions_beside_choices());
+        return problems.reject("do", problem::actions_beside_choices());
     }
     check_answer_actions(problems, &question.actions, site);
     if leads_back_to_itself(&question.name, &site.rules) {
-        problems.refuse("do", problem::question_answers_itself());
+        problems.reject("do", problem::question_answers_itself());
     }
 }
 
@@ -79,7 +79,7 @@ fn check_answer_actions(problems: &mut Problems, actions: &[RuleAction], site: &
     problems.for_each("do", actions, |problems, action, earlier| {
         if let RuleAction::Notify | RuleAction::Invite(_) = action {
             let name = action.action_kind().as_str();
-            problems.refuse("", problem::action_only_in_rule(name));
+            problems.reject("", problem::action_only_in_rule(name));
         }
         check_action(problems, action, earlier, site);
     });

@@ -19,35 +19,35 @@ const TIME_AFTER_CHAT: RangeInclusive<Millis> =
     Millis::from_secs(1)..=Millis::from_mins(90 * DAY_MINUTES);
 
 pub(super) fn check_trigger(problems: &mut Problems, rule: &Rule, site: &SiteConfig) {
-    check_after(rule, &site.queues).unwrap_or_else(|reason| problems.refuse("after", reason));
+    check_after(rule, &site.queues).unwrap_or_else(|reason| problems.reject("after", reason));
     let retention = site.privacy.retention.resolved_conversations;
     if let Some(period) = retention.filter(|period| Some(*period) <= rule.delay_after_resolve()) {
         let period = DurationText::print(period);
-        problems.refuse("after", problem::after_erasure(period));
+        problems.reject("after", problem::after_erasure(period));
     }
     if rule.every.is_some() && !matches!(rule.trigger, RuleTrigger::Visit | RuleTrigger::Event) {
-        problems.refuse("every", problem::every_not_for_trigger());
+        problems.reject("every", problem::every_not_for_trigger());
     }
     if rule.trigger == RuleTrigger::Due && !can_become_due(rule, &site.queues) {
-        problems.refuse("on", problem::due_without_target());
+        problems.reject("on", problem::due_without_target());
     }
     if !rule.variants.is_empty() {
         let messages = rule.actions.iter().filter(|one| matches!(one, RuleAction::Message(_)));
         let is_unfit = messages.count() != 1 || rule.trigger == RuleTrigger::Hand;
-        problems.refuse_if(is_unfit, "variants", problem::variants_need_one_message());
+        problems.reject_if(is_unfit, "variants", problem::variants_need_one_message());
         let is_long = rule.variant_tag("a").len() > MAX_TAG_BYTES;
-        problems.refuse_if(is_long, "name", problem::variants_need_shorter_name());
+        problems.reject_if(is_long, "name", problem::variants_need_shorter_name());
     }
 
     problems.for_each("do", &rule.actions, |problems, action, _| {
         if let Some(reason) = ineffectiveness_reason(rule.trigger, action) {
             let name = action.action_kind().as_str();
-            problems.refuse("", reason.with_prefix(&format!("{name} is not possible: ")));
+            problems.reject("", reason.with_prefix(&format!("{name} is not possible: ")));
         }
         if let RuleAction::Ask(name) = action
             && site.rules.find_question(name).is_some_and(|asked| answers_itself(rule, asked))
         {
-            problems.refuse("", problem::rule_answers_itself(name));
+            problems.reject("", problem::rule_answers_itself(name));
         }
     });
 }

@@ -62,7 +62,7 @@ async fn agent_queue_rules_apply_and_reapplying_changes_nothing() {
 
 /// Each document with the line that must be refused and a word of the reason. Nothing may change.
 #[tokio::test]
-async fn invalid_agent_queue_rules_are_refused_with_line() {
+async fn invalid_agent_queue_rules_are_rejected_with_line() {
     let (desk, _temp) = start_demo_desk().await;
     let agent = |fields: &str| {
         format!("queues: [{{ name: a }}]\nagents:\n  - {{ email: a@b, name: A, {fields} }}\n")

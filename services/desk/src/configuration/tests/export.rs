@@ -97,7 +97,7 @@ fn any_document() -> impl Strategy<Value = Value> {
                 "when": { "text": [text], "attributes": { text.clone(): ["1"] }, "during": "c" } }],
             "away_after_missed": 3,
             "proof_of_work_bits": 4,
-            "require_second_factor": true,
+            "require_two_factor": true,
             "retention": { "resolved": "400d", "attachments": "36h" },
             "consent": { "version": "1.0", "text": { "en": text } },
             "page_parameters": ["q"],

@@ -1,6 +1,6 @@
 //! Tests versions, the history, and what stays when a document leaves it out.
 
-use super::{DEMO_MAIL, VALID_DOCUMENT, apply_document, supervisor_author};
+use super::{DEMO_EMAIL, VALID_DOCUMENT, apply_document, supervisor_author};
 use crate::DeskError;
 use crate::DeskService;
 use crate::configuration::outcome::{ApplyOptions, ApplySiteConfigResult};
@@ -38,8 +38,11 @@ async fn omitted_parts_stay_in_their_order_without_prune() {
     assert_eq!(queues, ["general", "tax", "new"]);
     assert_eq!((&*site.routes[0].name, &*site.routes[1].name), ("german", "vip"));
 
-    let refused = apply_document(&desk, "queues: [{ name: general }]", false).await.problems;
-    assert_eq!(refused[0].reason, "queue tax cannot be deleted while agent@demo.example serves it");
+    let rejected = apply_document(&desk, "queues: [{ name: general }]", false).await.problems;
+    assert_eq!(
+        rejected[0].reason,
+        "queue tax cannot be deleted while agent@demo.example serves it"
+    );
 }
 
 #[tokio::test]
@@ -81,7 +84,7 @@ async fn account_change_without_a_document_is_a_version() {
 async fn earlier_version_is_restored() {
     let (desk, _temp) = start_demo_desk().await;
     let text = "queues: [{ name: sales }, { name: general }]\ndefault_queue: general";
-    let text = format!("{text}{DEMO_MAIL}");
+    let text = format!("{text}{DEMO_EMAIL}");
     assert_eq!(
         apply_document(&desk, &text, false).await.change_lines,
         ["~ queues: order general, sales -> sales, general"]

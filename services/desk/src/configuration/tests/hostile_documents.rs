@@ -4,7 +4,7 @@ use super::check_text;
 use crate::configuration::read_document::MAX_DOCUMENT_BYTES;
 
 #[test]
-fn huge_deep_and_recursive_documents_are_refused() {
+fn huge_deep_and_recursive_documents_are_rejected() {
     let mut nested_aliases = String::from("a0: &a0 [x, x, x, x, x, x, x, x, x, x]\n");
     for n in 1..12 {
         let alias = format!("*a{}", n - 1);

@@ -2,10 +2,10 @@
 //! and twice.
 
 mod agents_and_queues;
+mod email;
 mod export;
 mod history;
 mod hostile_documents;
-mod mail;
 mod privacy;
 mod rules;
 mod schema;
@@ -54,8 +54,8 @@ agents:
 ";
 
 /// The section that the demo site has from the start.
-const DEMO_MAIL: &str = "
-mail: { sender_address: support@demo.example, unread_after: 30s, addresses: [{ address: support@demo.example }] }
+const DEMO_EMAIL: &str = "
+email: { sender_address: support@demo.example, unread_after: 30s, addresses: [{ address: support@demo.example }] }
 ";
 
 fn supervisor_author() -> AuditAuthor {
@@ -84,7 +84,7 @@ fn assert_has_lines(changes: &[String], lines: &[&str]) {
 }
 
 #[track_caller]
-fn assert_refused(text: &str, field: &str, reason: &str) {
+fn assert_rejected(text: &str, field: &str, reason: &str) {
     let problems = check_text(text).err().unwrap_or_default();
     let is_expected = |p: &SiteConfigProblem| p.field == field && p.reason.contains(reason);
     assert!(problems.iter().any(is_expected), "{field}: {reason}: {problems:?}");
@@ -105,7 +105,7 @@ pub(crate) async fn apply_document(
 async fn document_is_previewed_then_applied_once() {
     let (desk, _temp) = start_demo_desk().await;
 
-    let document = format!("{VALID_DOCUMENT}{DEMO_MAIL}");
+    let document = format!("{VALID_DOCUMENT}{DEMO_EMAIL}");
     let planned = apply_document(&desk, &document, true).await;
     assert!(planned.problems.is_empty(), "{:?}", planned.problems);
     assert_eq!(
@@ -168,7 +168,7 @@ origins:
   - 'https://*.example.com'
 queues: [{ name: general }, { name: sales }]
 ";
-    let applied = apply_document(&desk, &format!("{text}{DEMO_MAIL}"), false).await;
+    let applied = apply_document(&desk, &format!("{text}{DEMO_EMAIL}"), false).await;
     assert_eq!(
         applied.change_lines,
         [r#"~ origins: [] -> ["https://shop.example","https://*.example.com"]"#]
@@ -176,7 +176,7 @@ queues: [{ name: general }, { name: sales }]
 
     let origins = async || read_demo_site(&desk).await.origins.len();
     assert_eq!(origins().await, 2);
-    let without = format!("queues: [{{ name: general }}, {{ name: sales }}]{DEMO_MAIL}");
+    let without = format!("queues: [{{ name: general }}, {{ name: sales }}]{DEMO_EMAIL}");
     assert_eq!(apply_document(&desk, &without, false).await.change_lines.len(), 1);
     assert_eq!(origins().await, 0);
 }
@@ -199,7 +199,7 @@ fn with_route(fields: &str) -> String {
 
 /// Each document with the line that must be refused and a word of the reason. Nothing may change.
 #[tokio::test]
-async fn invalid_documents_are_refused_with_line() {
+async fn invalid_documents_are_rejected_with_line() {
     let (desk, _temp) = start_demo_desk().await;
     let mut failures = Vec::new();
     let agent = "agents:\n  - { email: a@b, name: A, skills: { tax: 3 } }\n";
@@ -386,9 +386,9 @@ async fn bots_are_identified_by_email() {
 
     let bot_supervisor =
         document_with_agent("{ email: a@b, name: A, role: supervisor, bot: true }");
-    let refused = apply_document(&desk, &bot_supervisor, true).await.problems;
-    assert_eq!(refused.len(), 1);
-    assert!(refused[0].reason.contains("bot"), "{refused:?}");
+    let rejected = apply_document(&desk, &bot_supervisor, true).await.problems;
+    assert_eq!(rejected.len(), 1);
+    assert!(rejected[0].reason.contains("bot"), "{rejected:?}");
 }
 
 #[tokio::test]

@@ -35,7 +35,7 @@ consent: { version: '2', text: { en: May we keep it?, de: Dürfen wir? }, link: 
 }
 
 #[tokio::test]
-async fn invalid_retention_and_consent_are_refused_with_line() {
+async fn invalid_retention_and_consent_are_rejected_with_line() {
     let (desk, _temp) = start_demo_desk().await;
     for (text, expected_reason) in [
         ("retention: { resolved: 5m }", "resolved 5m is not within 1h to"),

@@ -1,6 +1,6 @@
 //! Tests which rules and questions a document may contain.
 
-use super::{assert_refused, change_lines, check_text};
+use super::{assert_rejected, change_lines, check_text};
 use crate::configuration::export::{export_json, json_to_yaml};
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
@@ -11,8 +11,8 @@ queues: [{ name: general, max_wait: 10m }, { name: sales, answer_within: 1m }]
 calendars: [{ name: office, zone: UTC, week: { mon-fri: ['09:00-17:00'] } }]
 ";
 
-const MAIL_AND_WEBHOOKS: &str = "
-mail:
+const EMAIL_AND_WEBHOOKS: &str = "
+email:
   sender_address: shop@acme.example
   templates: { come-back: { subject: { en: Hello }, text: { en: Come back } } }
 webhooks: [{ name: crm, url: 'https://crm.example/hook' }]
@@ -30,7 +30,7 @@ rules:
     on: resolved
     after: 60d
     when: { rating: 4.., rated: true, agreed: offers, chats: 2.. }
-    do: [{ mail: come-back }, { webhook: crm }]
+    do: [{ email: come-back }, { webhook: crm }]
   - { name: soon, on: hand, do: [transcript, { snooze: 3d }] }
   - { name: your turn, on: hand, do: [{ snooze: reply }] }
 ";
@@ -74,13 +74,13 @@ fn exported_rules_can_be_applied_again() {
 
 #[test]
 fn follow_ups_are_exported_as_written() {
-    let site = check_text(&format!("{QUEUES}{MAIL_AND_WEBHOOKS}{FOLLOW_UPS}")).unwrap();
+    let site = check_text(&format!("{QUEUES}{EMAIL_AND_WEBHOOKS}{FOLLOW_UPS}")).unwrap();
     let exported = export_json(&site, &[]).unwrap();
     assert_eq!(check_text(&exported).unwrap().rules, site.rules);
     assert_eq!(check_text(&json_to_yaml(&exported).unwrap()).unwrap().rules, site.rules);
 
     let changed = FOLLOW_UPS.replace("60d", "90d").replace("snooze: reply", "snooze: 2h");
-    let changed = check_text(&format!("{QUEUES}{MAIL_AND_WEBHOOKS}{changed}")).unwrap();
+    let changed = check_text(&format!("{QUEUES}{EMAIL_AND_WEBHOOKS}{changed}")).unwrap();
     let lines = change_lines(&site, &changed);
     assert_eq!(lines[0], "~ rule discount: after 60days -> 90days");
     assert!(lines[1].contains("reply") && lines[1].contains("2h"), "{lines:?}");
@@ -93,21 +93,21 @@ fn actions_need_their_template_webhook_and_sender() {
     };
     for (sections, rule, reason) in [
         ("", "do: [transcript]", "needs a sender_address"),
-        (MAIL_AND_WEBHOOKS, "do: [{ mail: bye }]", "no mail template bye"),
-        (MAIL_AND_WEBHOOKS, "do: [{ webhook: erp }]", "no webhook erp"),
+        (EMAIL_AND_WEBHOOKS, "do: [{ email: bye }]", "no mail template bye"),
+        (EMAIL_AND_WEBHOOKS, "do: [{ webhook: erp }]", "no webhook erp"),
     ] {
-        assert_refused(&document(sections, rule), "rules[0].do[0]", reason);
+        assert_rejected(&document(sections, rule), "rules[0].do[0]", reason);
     }
     let too_late = document("retention: { resolved: 7d }", "after: 7d, do: [{ tag: a }]");
-    assert_refused(&too_late, "rules[0].after", "chats are erased after 7days");
+    assert_rejected(&too_late, "rules[0].after", "chats are erased after 7days");
 
     let with_alarm = |action: &str| {
         let alarms = format!("alarms: [{{ on: abandoned, do: [{action}] }}]");
-        format!("queues: [{{ name: general, {alarms} }}]{MAIL_AND_WEBHOOKS}")
+        format!("queues: [{{ name: general, {alarms} }}]{EMAIL_AND_WEBHOOKS}")
     };
-    assert!(check_text(&with_alarm("{ mail: come-back }, { webhook: crm }")).is_ok());
-    assert_refused(&with_alarm("{ webhook: erp }"), "queues[0].alarms[0].do[0]", "no webhook erp");
-    assert_refused(&with_alarm("{ snooze: 1h }"), "queues[0].alarms[0].do[0]", "only a rule");
+    assert!(check_text(&with_alarm("{ email: come-back }, { webhook: crm }")).is_ok());
+    assert_rejected(&with_alarm("{ webhook: erp }"), "queues[0].alarms[0].do[0]", "no webhook erp");
+    assert_rejected(&with_alarm("{ snooze: 1h }"), "queues[0].alarms[0].do[0]", "only a rule");
 }
 
 #[test]
@@ -185,7 +185,7 @@ fn problems_of_rules_name_their_field() {
 
     for (field, reason, rule) in cases {
         let text = format!("{QUEUES}{QUESTIONS}rules:\n  - {{ name: r, {rule} }}\n");
-        assert_refused(&text, &format!("rules[0].{field}"), reason);
+        assert_rejected(&text, &format!("rules[0].{field}"), reason);
     }
 }
 
@@ -202,7 +202,7 @@ fn problems_of_questions_name_their_field() {
     ] {
         let text =
             format!("{QUEUES}questions:\n  - {{ name: q, text: {{ en: T }}, {question} }}\n");
-        assert_refused(&text, &format!("questions[0].{field}"), reason);
+        assert_rejected(&text, &format!("questions[0].{field}"), reason);
     }
 }
 
@@ -215,12 +215,12 @@ fn numbers_of_rules_and_times_are_limited() {
     };
     let tagging = |_| "on: message, do: [{ tag: a }]".to_owned();
     assert!(check_text(&document(256, tagging)).is_ok());
-    assert_refused(&document(257, tagging), "rules", "more than 256");
+    assert_rejected(&document(257, tagging), "rules", "more than 256");
     let timed = |n: usize| format!("on: unanswered, after: {}s, do: [notify]", n + 1);
-    assert_refused(&document(9, timed), "rules[8].after", "8 different times");
+    assert_rejected(&document(9, timed), "rules[8].after", "8 different times");
     let inviting =
         |_| format!("on: visit, do: [{{ invite: {{ a: {{ en: {} }} }} }}]", "x".repeat(300));
-    assert_refused(&document(30, inviting), "rules[29]", "8 KiB");
+    assert_rejected(&document(30, inviting), "rules[29]", "8 KiB");
 }
 
 #[test]

@@ -51,7 +51,7 @@ fn problems_are_reported_together_in_the_order_of_the_text() {
     colours:
       - red
 origins: [shop.example]
-mail: { sender_address: nobody }
+email: { sender_address: nobody }
 widget: { color: #7a1fa2
   }";
     assert_eq!(
@@ -61,7 +61,7 @@ widget: { color: #7a1fa2
             (4, "queues[0].wrap_up"),
             (5, "queues[0].colours"),
             (7, "origins[0]"),
-            (8, "mail.sender_address"),
+            (8, "email.sender_address"),
             (9, "widget.color"),
         ]
     );

@@ -1,6 +1,6 @@
 //! Tests priorities, fields and targets in a document.
 
-use super::{apply_document, assert_refused};
+use super::{apply_document, assert_rejected};
 use crate::tests::{demo_site_id, start_demo_desk};
 
 const TICKET_DOCUMENT: &str = "
@@ -37,7 +37,7 @@ async fn ticket_settings_are_exported_and_their_changes_described() {
 }
 
 #[test]
-fn wrong_ticket_settings_are_refused_at_their_field() {
+fn wrong_ticket_settings_are_rejected_at_their_field() {
     for (valid, wrong, field, reason) in [
         ("name: low", "name: urgent", "priorities[1].name", "listed twice"),
         ("name: low", "name: 4th", "priorities[1].name", "begin with a letter"),
@@ -51,6 +51,6 @@ fn wrong_ticket_settings_are_refused_at_their_field() {
         ("priority: urgent", "priority: high", "rules[0].do[0]", "no priority high"),
         (", reply_within: 4h, resolve_within: 3d", "", "rules[0].on", "can never fire"),
     ] {
-        assert_refused(&TICKET_DOCUMENT.replace(valid, wrong), field, reason);
+        assert_rejected(&TICKET_DOCUMENT.replace(valid, wrong), field, reason);
     }
 }

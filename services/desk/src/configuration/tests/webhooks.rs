@@ -41,7 +41,7 @@ fn issued_secret_does_not_follow_its_webhook_to_another_address() {
 }
 
 #[test]
-fn webhooks_that_cannot_work_are_refused() {
+fn webhooks_that_cannot_work_are_rejected() {
     let valid = "{name: a, url: 'https://a.example'}";
     let many = (0..=MAX_WEBHOOKS).map(|n| format!("{{name: w{n}, url: 'https://a'}}"));
     for (webhooks, reason) in [

@@ -7,7 +7,7 @@
 use crate::account_store::change_accounts_statement;
 use crate::accounts::NewAgent;
 use crate::audit::{
-    SignInMethod, SignInRefusalReason, origin_of_provider_sign_in, provider_change_audit_entry,
+    SignInMethod, SignInRejectionReason, origin_of_provider_sign_in, provider_change_audit_entry,
 };
 use crate::error::DeskError;
 use crate::metrics::{self, SignInOutcome};
@@ -38,12 +38,12 @@ impl SignIns {
         let method = SignInMethod::Provider(sign_in.identity.clone());
         let origin = origin_of_provider_sign_in(&sign_in);
         let found = self.find_or_create_account(&sign_in, &method).await;
-        let found = found.inspect_err(|_| metrics::count_sign_in(SignInOutcome::Refused))?;
+        let found = found.inspect_err(|_| metrics::count_sign_in(SignInOutcome::Rejected))?;
         if found.disabled {
-            metrics::count_sign_in(SignInOutcome::Refused);
-            self.audit_refused_sign_in(
+            metrics::count_sign_in(SignInOutcome::Rejected);
+            self.audit_rejected_sign_in(
                 found,
-                SignInRefusalReason::AccountDisabled,
+                SignInRejectionReason::AccountDisabled,
                 &method,
                 &origin,
             );
@@ -77,9 +77,9 @@ impl SignIns {
                     }
                 }
                 (AccountMatch::BoundToOther(id), Some(account)) => {
-                    self.audit_refused_sign_in(
+                    self.audit_rejected_sign_in(
                         account,
-                        SignInRefusalReason::BoundToOther,
+                        SignInRejectionReason::BoundToOther,
                         method,
                         &origin_of_provider_sign_in(sign_in),
                     );

@@ -41,7 +41,7 @@ fn agent_sign_in(subject: &str) -> ProviderSignIn {
 }
 
 #[tokio::test]
-async fn account_is_found_created_or_refused() {
+async fn account_is_found_created_or_rejected() {
     let (desk, _temp) = start_demo_desk().await;
     let supervisor = desk
         .sign_in_with_provider(provider_sign_in("sam", "Supervisor@demo.example"))
@@ -77,8 +77,8 @@ async fn account_is_found_created_or_refused() {
     let invalid = ProviderSignIn { create_account: true, ..provider_sign_in("nobody", "nobody") };
     assert!(matches!(desk.sign_in_with_provider(invalid).await, Err(ApiError::InvalidValue(_))));
     for subject in ["", "a\0", &"x".repeat(256)] {
-        let refused = desk.sign_in_with_provider(agent_sign_in(subject)).await;
-        assert!(matches!(refused, Err(ApiError::InvalidArgument(_))), "{refused:?}");
+        let rejected = desk.sign_in_with_provider(agent_sign_in(subject)).await;
+        assert!(matches!(rejected, Err(ApiError::InvalidArgument(_))), "{rejected:?}");
     }
 }
 
@@ -105,17 +105,17 @@ async fn account_stays_bound_when_addresses_change() {
     }
     assert_eq!(
         read_audit_actions(&desk).await,
-        ["link_provider", "sign_in", "sign_in", "sign_in", "refused_sign_in"]
+        ["link_provider", "sign_in", "sign_in", "sign_in", "rejected_sign_in"]
     );
 
     let log = read_audit_log(&desk).await;
-    let refused = &log[0];
-    let details: serde_json::Value = serde_json::from_str(&refused.details).unwrap();
+    let rejected = &log[0];
+    let details: serde_json::Value = serde_json::from_str(&rejected.details).unwrap();
     let method = &details["method"];
     let reason = &details["reason"];
     assert_eq!((method, reason), (&json!("provider"), &json!("linked_to_another")), "{details}");
     assert_eq!(
-        (&details["subject"], &*refused.author.network_address),
+        (&details["subject"], &*rejected.author.network_address),
         (&json!("heir"), "192.0.2.7")
     );
 
@@ -156,7 +156,7 @@ async fn unbound_account_can_be_bound_to_another_person() {
 
     let actions = read_audit_actions(desk).await;
     let count = |name| actions.iter().filter(|action| *action == name).count();
-    let names = ["link_provider", "sign_in", "refused_sign_in", "unlink_provider"];
+    let names = ["link_provider", "sign_in", "rejected_sign_in", "unlink_provider"];
     assert_eq!((names.map(count), actions.len()), ([2, 2, 1, 2], 7));
 }
 
@@ -234,7 +234,7 @@ async fn disabled_account_can_neither_sign_in_nor_be_bound() {
     }
     assert_eq!(
         read_audit_actions(&desk).await,
-        ["refused_sign_in"],
+        ["rejected_sign_in"],
         "recorded once, and not linked"
     );
 }

@@ -32,14 +32,14 @@ use tonic::codegen::Service as _;
 pub(crate) const CHAT_METHOD_PATH: &str = "/frontdesk.v1.ChatService/Chat";
 /// A socket is closed after so many refusals in a row. Even a refusal costs time, and HTTP/2 lets
 /// a client open and reset streams without waiting for answers.
-const MAX_REFUSALS_IN_A_ROW: u32 = 20;
+const MAX_REJECTIONS_IN_A_ROW: u32 = 20;
 
 /// Serves the requests of one socket.
 pub(super) struct SocketService {
     shared: Arc<AdmissionState>,
     router: Router,
     socket_peer: PeerAddress,
-    refusals_in_a_row: AtomicU32,
+    rejections_in_a_row: AtomicU32,
     /// Cancelled when the socket must be closed.
     pub(super) flooded: CancellationToken,
 }
@@ -50,9 +50,9 @@ impl SocketService {
         router: Router,
         socket_peer: PeerAddress,
     ) -> Self {
-        let refusals_in_a_row = AtomicU32::new(0);
+        let rejections_in_a_row = AtomicU32::new(0);
         let flooded = CancellationToken::new();
-        Self { shared, router, socket_peer, refusals_in_a_row, flooded }
+        Self { shared, router, socket_peer, rejections_in_a_row, flooded }
     }
 
     fn admit_request(&self, peer: PeerAddress) -> Result<LimitPermit, LimitExceeded> {
@@ -62,22 +62,22 @@ impl SocketService {
         self.shared.limiter.hold(Resource::OpenHttpRequests, &requester, 1)
     }
 
-    fn refuse_request(&self, request: &Request<Incoming>, refusal: LimitExceeded) -> Response {
+    fn reject_request(&self, request: &Request<Incoming>, rejection: LimitExceeded) -> Response {
         // The socket of a proxy also carries the requests of other clients.
         if !self.socket_peer.is_in_networks(&self.shared.settings.trusted_proxies)
-            && self.refusals_in_a_row.fetch_add(1, Ordering::Relaxed) >= MAX_REFUSALS_IN_A_ROW
+            && self.rejections_in_a_row.fetch_add(1, Ordering::Relaxed) >= MAX_REJECTIONS_IN_A_ROW
         {
             self.flooded.cancel();
         }
-        choose_refusal_format(request)(refusal)
+        choose_rejection_format(request)(rejection)
     }
 }
 
-fn choose_refusal_format(request: &Request<Incoming>) -> fn(LimitExceeded) -> Response {
+fn choose_rejection_format(request: &Request<Incoming>) -> fn(LimitExceeded) -> Response {
     if is_native_grpc(request.headers()) {
-        |refusal| error_to_client_grpc_status(&refusal.into()).into_http()
+        |rejection| error_to_client_grpc_status(&rejection.into()).into_http()
     } else {
-        http_error::build_refusal_response
+        http_error::build_rejection_response
     }
 }
 
@@ -91,11 +91,11 @@ impl hyper::service::Service<Request<Incoming>> for SocketService {
         let peer = self.socket_peer.resolve_forwarded_client(trusted_proxies, request.headers());
         let permit = match self.admit_request(peer) {
             Ok(permit) => permit,
-            Err(refusal) => {
-                return std::future::ready(Ok(self.refuse_request(&request, refusal))).boxed();
+            Err(rejection) => {
+                return std::future::ready(Ok(self.reject_request(&request, rejection))).boxed();
             }
         };
-        self.refusals_in_a_row.store(0, Ordering::Relaxed);
+        self.rejections_in_a_row.store(0, Ordering::Relaxed);
         request.extensions_mut().insert(peer);
 
         let path = request.uri().path();
@@ -105,14 +105,14 @@ impl hyper::service::Service<Request<Incoming>> for SocketService {
         }
 
         // An uploaded file draws on the budgets for uploads instead.
-        let is_upload = path == "/v1/mail"
+        let is_upload = path == "/v1/email"
             || path.starts_with("/v1/conversations/") && path.ends_with("/attachments");
         let memory = (!is_upload).then(|| BodyMemory::new(self.shared.clone(), peer));
 
         // HTTP/1.1 runs a request in the task of its socket, which pays unless it is a proxy's.
         let is_paid_by_socket = request.version() != Version::HTTP_2 && peer == self.socket_peer;
         let shared = self.shared.clone();
-        let build_refusal = choose_refusal_format(&request);
+        let build_rejection = choose_rejection_format(&request);
         let request = request.map(|body| LimitedRequestBody::new(Body::new(body), memory));
         let answer = self.router.clone().call(request);
         async move {
@@ -120,7 +120,7 @@ impl hyper::service::Service<Request<Incoming>> for SocketService {
                 answer.await?
             } else {
                 let answer = limit_busy_time(&shared, peer, pin!(answer)).await;
-                answer.unwrap_or_else(|refusal| Ok(build_refusal(refusal)))?
+                answer.unwrap_or_else(|rejection| Ok(build_rejection(rejection)))?
             };
             Ok(response.map(|body| hold_permit_until_sent(body, permit)))
         }

@@ -64,7 +64,7 @@ async fn sockets_are_limited_by_network_except_for_trusted_proxies() {
 }
 
 #[tokio::test]
-async fn refused_requests_say_when_to_try_again() {
+async fn rejected_requests_say_when_to_try_again() {
     let fixture = GatewayFixture::start_with_limit("network_http_requests_per_second", 0).await;
     let answer = check_liveness_from(&fixture, 1).await;
     assert!(answer.starts_with("HTTP/1.1 429") && answer.contains("retry-after: 5"), "{answer}");
@@ -75,7 +75,7 @@ async fn refused_requests_say_when_to_try_again() {
 }
 
 #[tokio::test]
-async fn socket_with_a_flood_of_refused_streams_is_closed() {
+async fn socket_with_a_flood_of_rejected_streams_is_closed() {
     let fixture = GatewayFixture::start_with_limit("network_http_requests_per_second", 0).await;
     read_until_closed(send_from(&fixture, 1, encode_http2_requests(65_535, 100)).await).await;
 }

@@ -1,7 +1,7 @@
 //! The calls that issue tokens to visitors, the staff and bots.
 
 use super::Handlers;
-use crate::admission::call_refusal::CallRefusal;
+use crate::admission::call_rejection::CallRejection;
 use crate::api::calls::PublicCall;
 use crate::identity::api_keys::sign_in_with_api_key;
 use crate::identity::auth;
@@ -9,7 +9,7 @@ use crate::identity::page_origins::check_sign_in_origin;
 use crate::identity::proof_of_work::issue_challenge;
 use crate::identity::sign_in::{SignInProof, issue_tokens_after_password, verify_password};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, SecondFactorStep, SentApiKey};
+use frontdesk_rpc::{ApiError, SentApiKey, TwoFactorStep};
 
 pub(super) fn add_handlers(handlers: &mut Handlers) {
     handlers.public.add(issue_visitor_token);
@@ -20,7 +20,7 @@ pub(super) fn add_handlers(handlers: &mut Handlers) {
 async fn issue_visitor_token(
     call: PublicCall,
     request: v1::IssueVisitorTokenRequest,
-) -> Result<v1::Token, CallRefusal> {
+) -> Result<v1::Token, CallRejection> {
     let site = call.admit_widget(&request.site_key).await?;
     auth::issue_visitor_token(&call, call.peer, &site, &request).await
 }
@@ -33,7 +33,7 @@ async fn issue_visitor_challenge(
     issue_challenge(&call.token_issuer, &site, call.now())
 }
 
-async fn sign_in(call: PublicCall, request: v1::SignInRequest) -> Result<v1::Token, CallRefusal> {
+async fn sign_in(call: PublicCall, request: v1::SignInRequest) -> Result<v1::Token, CallRejection> {
     let site = match request.api_key.as_str() {
         "" => request.site.parse().ok(),
         key => SentApiKey::parse(key).map(|key| key.site),
@@ -42,7 +42,7 @@ async fn sign_in(call: PublicCall, request: v1::SignInRequest) -> Result<v1::Tok
     if !request.api_key.is_empty() {
         return sign_in_with_api_key(&call, call.peer.0, &request.api_key).await;
     }
-    let verified = verify_password(&call, call.peer.0, &request, SecondFactorStep::Check).await?;
+    let verified = verify_password(&call, call.peer.0, &request, TwoFactorStep::Check).await?;
     issue_tokens_after_password(&call, &call.device, &request.site, verified, SignInProof::Password)
         .await
 }

@@ -11,8 +11,8 @@ use crate::live::requests::conversation_editor::ConversationChange;
 use crate::live::requests::guests::notify_mentioned_agents;
 use crate::live::requests::message_files::MessageFiles;
 use frontdesk_core::conversation::{Command, CommandError, CommandOutcome, MAX_TEXT_BYTES};
+use frontdesk_core::email::copies::email_copies_activity;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
-use frontdesk_core::mail::copies::mail_copies_activity;
 use frontdesk_core::principal::Origin;
 use frontdesk_proto::client_errors::error_to_client_error;
 use frontdesk_proto::convert::{
@@ -53,7 +53,7 @@ pub(super) fn add_handlers(Handlers { signed_in, .. }: &mut Handlers) {
         create_message(&call, request).await
     });
     signed_in.add(create_note);
-    signed_in.add(set_mail_copies);
+    signed_in.add(set_email_copies);
 }
 
 async fn change_one(
@@ -188,13 +188,13 @@ async fn create_note(call: Call, request: v1::CreateNoteRequest) -> Result<v1::S
     Ok(sent)
 }
 
-async fn set_mail_copies(
+async fn set_email_copies(
     call: Call,
-    request: v1::SetMailCopiesRequest,
+    request: v1::SetEmailCopiesRequest,
 ) -> Result<v1::Sent, ApiError> {
     let id = request.conversation_id.parse()?;
     admit_change(&call, id).await?;
-    let choice = mail_copies_activity(message_id("")?, &request.addresses);
+    let choice = email_copies_activity(message_id("")?, &request.addresses);
     let choice = choice.map_err(|reason| ApiError::invalid_field("addresses", reason))?;
     submit_for_sent(&call, id, Command::RecordActivity(Box::new(choice))).await
 }

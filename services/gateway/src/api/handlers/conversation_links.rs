@@ -42,10 +42,10 @@ async fn open_conversation_link(
     let asked = call.deps.sessions.read_conversation_summary(link.conversation, None);
     let summary = with_deadline(CALL_DEADLINE, "sessions", asked).await?;
     let basis = current_link_basis(&summary);
-    let is_valid = summary.mail_address.as_ref().is_some_and(|to| is_link_for_address(secret, to));
+    let is_valid = summary.email_address.as_ref().is_some_and(|to| is_link_for_address(secret, to));
     let found = site.zip(basis).filter(|_| is_valid);
     let (site, basis) = found.ok_or_else(|| ApiError::NotFound("link".into()))?;
-    let is_address_claimed = !summary.is_address_proven
+    let is_address_claimed = !summary.is_address_verified
         && !try_proving_address(&call, &summary, &request.visitor_token).await?;
     let widget_page = match is_address_claimed {
         true => find_widget_page(&call, &site, summary.id).await?,
@@ -79,12 +79,13 @@ async fn try_proving_address(
         (&token.principal.site, token.principal.id) == (&summary.site, summary.visitor.id)
             && token.basis.conversation_scope() == ConversationScope::Any
     });
-    let proven = CustomerAddress::email(summary.mail_address.as_deref().unwrap_or_default(), true);
+    let verified =
+        CustomerAddress::email(summary.email_address.as_deref().unwrap_or_default(), true);
     let mut facts = CustomerFacts::of_conversation(summary, &[]);
-    facts.addresses.extend(is_claimant.then(|| proven.clone()));
+    facts.addresses.extend(is_claimant.then(|| verified.clone()));
     let learning = call.deps.visitor_data.learn_customer_facts(&summary.site, facts);
     let record = with_deadline(CALL_DEADLINE, "desk", learning).await?;
-    Ok(record.is_some_and(|record| record.addresses.contains(&proven)))
+    Ok(record.is_some_and(|record| record.addresses.contains(&verified)))
 }
 
 /// The claimant chooses the page, and a page of their own could hand their token to any browser.

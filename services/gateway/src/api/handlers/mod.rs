@@ -18,7 +18,7 @@ pub(super) mod widget;
 
 use super::calls::{Call, PublicCall};
 use super::streams::AnswerStream;
-use crate::admission::call_refusal::CallRefusal;
+use crate::admission::call_rejection::CallRejection;
 use frontdesk_proto::api_methods::{ApiMethod, SchemaError};
 use frontdesk_proto::method::StreamRequest;
 use frontdesk_proto::v1::Callers;
@@ -32,8 +32,8 @@ type StreamHandler =
 
 #[derive(Default)]
 pub(super) struct Handlers {
-    pub(super) public: ApiHandlers<PublicCall, CallRefusal>,
-    pub(super) signed_in: ApiHandlers<Call, CallRefusal>,
+    pub(super) public: ApiHandlers<PublicCall, CallRejection>,
+    pub(super) signed_in: ApiHandlers<Call, CallRejection>,
     /// By gRPC path.
     pub(super) streams: HashMap<&'static str, Box<StreamHandler>>,
 }

@@ -3,7 +3,7 @@
 
 use super::Handlers;
 use super::routing::load_own_account;
-use crate::admission::call_refusal::CallRefusal;
+use crate::admission::call_rejection::CallRejection;
 use crate::api::ApiState;
 use crate::api::calls::{Call, PublicCall};
 use crate::deps::{CALL_DEADLINE, with_deadline};
@@ -11,23 +11,23 @@ use crate::identity::auth::{account_accepts_token, admit_password_check, check_p
 use crate::identity::sign_in::{
     SignInProof, issue_tokens_after_password, require_verified_account, verify_password,
 };
-use crate::pages::mailbox::parse_mail_address;
+use crate::pages::mailbox::parse_email_address;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_proto::v1;
 use frontdesk_rpc::convert::password_link_to_proto;
 use frontdesk_rpc::{
-    ApiError, MAIL_CALL_DEADLINE, PasswordLinkMail, PasswordLinkUse, PasswordLinkWithAccount,
-    SecondFactorProof, SecondFactorStep, SignInTimeAndAddress, VerifiedAccount, hash_secret,
+    ApiError, EMAIL_CALL_DEADLINE, PasswordLinkEmail, PasswordLinkUse, PasswordLinkWithAccount,
+    SignInTimeAndAddress, TwoFactorProof, TwoFactorStep, VerifiedAccount, hash_secret,
 };
 
 pub(super) fn add_handlers(handlers: &mut Handlers) {
     handlers.public.add(read_password_link);
     handlers.public.add(use_password_link);
     handlers.public.add(request_password_reset);
-    handlers.signed_in.add(mail_password_link);
+    handlers.signed_in.add(email_password_link);
     handlers.signed_in.add(change_own_password);
-    handlers.signed_in.add(set_up_own_second_factor);
-    handlers.signed_in.add(remove_own_second_factor);
+    handlers.signed_in.add(set_up_own_two_factor);
+    handlers.signed_in.add(remove_own_two_factor);
 }
 
 async fn read_password_link(
@@ -46,7 +46,7 @@ async fn read_password_link(
 async fn use_password_link(
     call: PublicCall,
     request: v1::UsePasswordLinkRequest,
-) -> Result<v1::Token, CallRefusal> {
+) -> Result<v1::Token, CallRejection> {
     let address = call.peer.0;
     let _check_permit = admit_password_check(&call, address)?;
     // Nobody can guess a token, so a refusal need not delay the network's sign-ins.
@@ -55,7 +55,7 @@ async fn use_password_link(
         token_hash: load_usable_link(&call, &request.token).await?.link.token_hash,
         password: request.password,
         name: Some(request.name).filter(|name| !name.is_empty()),
-        second_factor: SecondFactorProof::new(SecondFactorStep::Check, &request.code),
+        two_factor: TwoFactorProof::new(TwoFactorStep::Check, &request.code),
         origin: SignInTimeAndAddress { at: call.now(), client_address: address.to_string() },
     };
     let asked = call.deps.desk.use_password_link(link_use);
@@ -69,39 +69,39 @@ async fn request_password_reset(
     request: v1::RequestPasswordResetRequest,
 ) -> Result<v1::RequestPasswordResetResponse, ApiError> {
     let address = call.peer.0;
-    let to = parse_mail_address(&request.email)?;
+    let to = parse_email_address(&request.email)?;
     check_password_allowed(&call, to.as_str())?;
-    call.limiter.spend(Resource::MailRequests, &Requester::from_address(address), 1)?;
+    call.limiter.spend(Resource::EmailRequests, &Requester::from_address(address), 1)?;
     let origin = SignInTimeAndAddress { at: call.now(), client_address: address.to_string() };
     let asked =
-        call.deps.courier.outgoing_mail.request_password_reset(to, &request.language, origin);
-    with_deadline(MAIL_CALL_DEADLINE, "courier", asked).await?;
+        call.deps.courier.outgoing_email.request_password_reset(to, &request.language, origin);
+    with_deadline(EMAIL_CALL_DEADLINE, "courier", asked).await?;
     Ok(v1::RequestPasswordResetResponse {})
 }
 
-async fn mail_password_link(
+async fn email_password_link(
     call: Call,
-    request: v1::MailPasswordLinkRequest,
-) -> Result<v1::MailPasswordLinkResponse, ApiError> {
-    let v1::MailPasswordLinkRequest { token, language } = request;
+    request: v1::EmailPasswordLinkRequest,
+) -> Result<v1::EmailPasswordLinkResponse, ApiError> {
+    let v1::EmailPasswordLinkRequest { token, language } = request;
     let site = call.site();
     let found = load_usable_link(&call, &token).await?;
     if found.link.site != *site {
         return Err(ApiError::NotFound("link".into()));
     }
-    let to = parse_mail_address(&found.account.email)?;
-    let mail = PasswordLinkMail { to, purpose: found.link.purpose, token, language };
-    let asked = call.deps.courier.outgoing_mail.mail_password_link(site, mail);
-    with_deadline(MAIL_CALL_DEADLINE, "courier", asked).await?;
-    Ok(v1::MailPasswordLinkResponse {})
+    let to = parse_email_address(&found.account.email)?;
+    let email = PasswordLinkEmail { to, purpose: found.link.purpose, token, language };
+    let asked = call.deps.courier.outgoing_email.email_password_link(site, email);
+    with_deadline(EMAIL_CALL_DEADLINE, "courier", asked).await?;
+    Ok(v1::EmailPasswordLinkResponse {})
 }
 
 async fn change_own_password(
     call: Call,
     request: v1::ChangeOwnPasswordRequest,
-) -> Result<v1::Token, CallRefusal> {
+) -> Result<v1::Token, CallRejection> {
     let mut verified =
-        verify_own_password(&call, request.old_password, String::new(), SecondFactorStep::Skip)
+        verify_own_password(&call, request.old_password, String::new(), TwoFactorStep::Skip)
             .await?;
     // The token stands in for the second factor, and so far only a cached account has accepted it.
     let token = &call.token;
@@ -115,20 +115,20 @@ async fn change_own_password(
     issue_tokens_after_password(&call, &call.device, "", verified, proof).await
 }
 
-async fn set_up_own_second_factor(
+async fn set_up_own_two_factor(
     call: Call,
-    v1::SetUpOwnSecondFactorRequest { password, code }: v1::SetUpOwnSecondFactorRequest,
-) -> Result<v1::Token, CallRefusal> {
-    let verified = verify_own_password(&call, password, code, SecondFactorStep::SetUp).await?;
+    v1::SetUpOwnTwoFactorRequest { password, code }: v1::SetUpOwnTwoFactorRequest,
+) -> Result<v1::Token, CallRejection> {
+    let verified = verify_own_password(&call, password, code, TwoFactorStep::SetUp).await?;
     issue_tokens_after_password(&call, &call.device, "", verified, SignInProof::Password).await
 }
 
-async fn remove_own_second_factor(
+async fn remove_own_two_factor(
     call: Call,
-    request: v1::RemoveOwnSecondFactorRequest,
-) -> Result<v1::SecondFactor, CallRefusal> {
-    verify_own_password(&call, request.password, request.code, SecondFactorStep::Remove).await?;
-    Ok(v1::SecondFactor::default())
+    request: v1::RemoveOwnTwoFactorRequest,
+) -> Result<v1::TwoFactor, CallRejection> {
+    verify_own_password(&call, request.password, request.code, TwoFactorStep::Remove).await?;
+    Ok(v1::TwoFactor::default())
 }
 
 /// The password is checked by a sign-in, so all its throttles apply.
@@ -136,19 +136,19 @@ async fn verify_own_password(
     call: &Call,
     password: String,
     code: String,
-    step: SecondFactorStep,
-) -> Result<VerifiedAccount, CallRefusal> {
+    step: TwoFactorStep,
+) -> Result<VerifiedAccount, CallRejection> {
     let site = call.site().to_string();
     let email = load_own_account(call).await?.email.clone();
     let sign_in = v1::SignInRequest { site, email, password, code, ..Default::default() };
-    verify_password(call, call.peer.0, &sign_in, step).await.map_err(|refusal| {
-        match refusal.error {
+    verify_password(call, call.peer.0, &sign_in, step).await.map_err(|rejection| {
+        match rejection.error {
             // That code would tell the client that its token has ended.
             ApiError::Unauthenticated(_) => {
                 let error = ApiError::Forbidden("the password is wrong".into());
-                CallRefusal::with_reason("wrong_password", error)
+                CallRejection::with_reason("wrong_password", error)
             }
-            _ => refusal,
+            _ => rejection,
         }
     })
 }

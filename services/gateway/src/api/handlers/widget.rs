@@ -2,7 +2,7 @@
 //! roles get only a few calls for each site.
 
 use super::Handlers;
-use crate::admission::call_refusal::CallRefusal;
+use crate::admission::call_rejection::CallRejection;
 use crate::api::calls::PublicCall;
 use crate::deps::{CALL_DEADLINE, GatewayDeps, with_deadline};
 use crate::identity::customers::admit_customer;
@@ -158,7 +158,7 @@ async fn describe_widget_home(
 async fn check_unseen_conversation(
     call: PublicCall,
     request: v1::CheckUnseenConversationRequest,
-) -> Result<v1::CheckUnseenConversationResponse, CallRefusal> {
+) -> Result<v1::CheckUnseenConversationResponse, CallRejection> {
     let site = call.admit_widget(&request.site_key).await?;
     let (principal, _) = admit_customer(&call, call.peer, &site, &request.identity_token)?;
     let listed = call.deps.sessions.list_conversation_summaries(

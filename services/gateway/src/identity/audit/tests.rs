@@ -79,9 +79,9 @@ async fn supervisor_access_to_own_conversation_is_not_recorded() {
 async fn requests_fail_while_audit_log_is_unavailable() {
     let (fixture, _visitor, id) = start_conversation().await;
     let mut supervisor = fixture.connect(fixture.supervisor_token()).await;
-    fixture.refuse_call("record_audit_entry", ApiError::Internal("no log".into()));
+    fixture.reject_call("record_audit_entry", ApiError::Internal("no log".into()));
     for request in [subscribe_request(&id), history_request(&id)] {
-        assert_eq!(supervisor.refusal_of(request).await, ErrorCode::Unavailable);
+        assert_eq!(supervisor.rejection_of(request).await, ErrorCode::Unavailable);
     }
     assert_eq!(
         fixture.sessions.attached_gateway_count(id.parse().unwrap()),
@@ -91,8 +91,8 @@ async fn requests_fail_while_audit_log_is_unavailable() {
     let token = fixture.supervisor_token();
     let get_request = v1::GetConversationRequest { conversation_id: id.clone() };
     let mut client = ConversationServiceClient::new(fixture.connect_grpc().await);
-    let refused = client.get_conversation(with_token(&token, get_request)).await.unwrap_err();
-    assert_eq!(refused.code(), tonic::Code::Unavailable);
+    let rejected = client.get_conversation(with_token(&token, get_request)).await.unwrap_err();
+    assert_eq!(rejected.code(), tonic::Code::Unavailable);
 
     fixture.calls.heal();
     let answer = supervisor.send_and_wait(subscribe_request(&id)).await;

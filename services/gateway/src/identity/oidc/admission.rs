@@ -1,7 +1,7 @@
 //! Decides by the operator's rules who may sign in, and to which site. The provider has verified
 //! the person before. This is pure logic without calls.
 
-use super::refusal::{SignInProblem, SignInRefusal};
+use super::rejection::{SignInProblem, SignInRejection};
 use crate::settings::{OidcSettings, SiteAccessGrant};
 use frontdesk_core::conversation::MAX_NAME_CHARS;
 use frontdesk_core::identity::oidc_identity::OidcIdentity;
@@ -26,9 +26,9 @@ pub(super) fn admit_person(
     (identity, claims): (OidcIdentity, &ProviderClaims),
     site: Option<&SiteId>,
     (at, origin): (Timestamp, &str),
-) -> Result<ProviderSignIn, SignInRefusal> {
+) -> Result<ProviderSignIn, SignInRejection> {
     let unverified =
-        |reason: &'static str| SignInRefusal::new(SignInProblem::UnverifiedEmail, reason);
+        |reason: &'static str| SignInRejection::new(SignInProblem::UnverifiedEmail, reason);
     let email = find_claim(claims, &settings.email_claim).and_then(Value::as_str);
     let email = email.map(|text| text.trim().to_lowercase()).filter(|text| !text.is_empty());
     let email = email.ok_or_else(|| unverified("the provider sent no email address"))?;
@@ -42,7 +42,7 @@ pub(super) fn admit_person(
     let domain = email.rsplit_once('@').map_or("", |(_, domain)| domain);
     let domains = &settings.allowed_domains;
     if !domains.is_empty() && !domains.iter().any(|d| d.eq_ignore_ascii_case(domain)) {
-        return Err(SignInRefusal::new(
+        return Err(SignInRejection::new(
             SignInProblem::NotAllowed,
             "the domain of the email address is not in allowed_domains",
         ));
@@ -52,7 +52,7 @@ pub(super) fn admit_person(
     let grant =
         settings.grants.iter().filter(is_for_site).find(|grant| grant_matches(grant, claims));
     let grant = grant.ok_or_else(|| {
-        SignInRefusal::new(SignInProblem::NotAllowed, "no rule in grants admits this person")
+        SignInRejection::new(SignInProblem::NotAllowed, "no rule in grants admits this person")
     })?;
     Ok(ProviderSignIn {
         site: grant.site.clone(),
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn person_without_matching_grant_is_refused() {
+    fn person_without_matching_grant_is_rejected() {
         for claims in
             [json!({}), json!({ "groups": ["lead", "Leads"] }), json!({ "groups": { "leads": 1 } })]
         {
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn unverified_email_is_refused() {
+    fn unverified_email_is_rejected() {
         for verified in [json!(false), json!("false"), json!(1), json!(null), json!("yes")] {
             let claims = json!({ "groups": ["leads"], "email_verified": verified });
             assert_eq!(admit(claims), Err(SignInProblem::UnverifiedEmail));

@@ -12,14 +12,14 @@ pub(crate) mod fuzzing;
 mod id_token;
 mod provider;
 mod provider_http;
-mod refusal;
+mod rejection;
 pub(crate) mod routes;
 mod sealed_cookies;
 mod settings_checks;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use refusal::{SignInProblem, SignInRefusal};
+pub(crate) use rejection::{SignInProblem, SignInRejection};
 
 use crate::settings::{OidcSettings, TokenKey};
 use base64::Engine as _;
@@ -29,7 +29,7 @@ use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{AgentAccount, ProviderSignIn};
 use id_token::ExpectedIdToken;
-use provider::{OidcProvider, ProviderMetadata, provider_unavailable_refusal};
+use provider::{OidcProvider, ProviderMetadata, provider_unavailable_rejection};
 use provider_http::{ProviderEndpoint, ProviderHttpClient, percent_encode};
 use ring::digest::{SHA256, digest};
 use sealed_cookies::{CookieSealer, UsedIds};
@@ -126,7 +126,7 @@ impl OidcClient {
         &self,
         site: Option<SiteId>,
         now: Timestamp,
-    ) -> Result<(String, String), SignInRefusal> {
+    ) -> Result<(String, String), SignInRejection> {
         let metadata = self.provider.get_or_fetch_metadata().await?;
         let pending = PendingSignIn {
             state: random_id(),
@@ -157,8 +157,8 @@ impl OidcClient {
         cookie: &str,
         callback: CallbackQuery,
         (now, origin): (Timestamp, &str),
-    ) -> Result<ProviderSignIn, SignInRefusal> {
-        let expired = |reason: &'static str| SignInRefusal::new(SignInProblem::Expired, reason);
+    ) -> Result<ProviderSignIn, SignInRejection> {
+        let expired = |reason: &'static str| SignInRejection::new(SignInProblem::Expired, reason);
         let pending: PendingSignIn = self
             .cookie_sealer
             .open_sealed_value(PENDING_SIGN_IN_PURPOSE, cookie)
@@ -173,13 +173,13 @@ impl OidcClient {
         let metadata = self.provider.get_or_fetch_metadata().await?;
         let code = self.extract_authorization_code(callback, &metadata)?;
         let _permit = self.exchange_permits.try_acquire().map_err(|_| {
-            SignInRefusal::new(SignInProblem::Busy, "too many sign-ins at the same time")
+            SignInRejection::new(SignInProblem::Busy, "too many sign-ins at the same time")
         })?;
         let tokens = self.exchange_authorization_code(&metadata, &code, &pending.verifier).await?;
         let (subject, claims) =
             self.load_verified_claims(&metadata, &tokens, &pending.nonce, now).await?;
         let identity = OidcIdentity::new(&self.settings.issuer, &subject)
-            .map_err(|error| SignInRefusal::untrusted_answer(error.to_string()))?;
+            .map_err(|error| SignInRejection::untrusted_answer(error.to_string()))?;
         let site = pending.site.as_ref();
         let person =
             admission::admit_person(&self.settings, (identity, &claims), site, (now, origin))?;
@@ -196,7 +196,7 @@ impl OidcClient {
         &self,
         account: &AgentAccount,
         now: Timestamp,
-    ) -> Result<String, SignInRefusal> {
+    ) -> Result<String, SignInRejection> {
         let site = account.site.clone();
         let agent = account.id;
         self.seal_cookie(
@@ -210,8 +210,8 @@ impl OidcClient {
         &self,
         cookie: &str,
         now: Timestamp,
-    ) -> Result<SignInTicket, SignInRefusal> {
-        let expired = |reason: &'static str| SignInRefusal::new(SignInProblem::Expired, reason);
+    ) -> Result<SignInTicket, SignInRejection> {
+        let expired = |reason: &'static str| SignInRejection::new(SignInProblem::Expired, reason);
         let ticket: Option<SignInTicket> =
             self.cookie_sealer.open_sealed_value(TICKET_PURPOSE, cookie);
         let ticket = ticket
@@ -227,28 +227,32 @@ impl OidcClient {
         &self,
         callback: CallbackQuery,
         metadata: &ProviderMetadata,
-    ) -> Result<String, SignInRefusal> {
+    ) -> Result<String, SignInRejection> {
         // Prevents that the response of one provider is passed off as another's (RFC 9207).
         match &callback.iss {
             Some(issuer) if *issuer != self.settings.issuer => {
-                return Err(SignInRefusal::untrusted_answer("the answer is from another provider"));
+                return Err(SignInRejection::untrusted_answer(
+                    "the answer is from another provider",
+                ));
             }
             None if metadata.answers_name_issuer => {
-                return Err(SignInRefusal::untrusted_answer("the answer does not name its issuer"));
+                return Err(SignInRejection::untrusted_answer(
+                    "the answer does not name its issuer",
+                ));
             }
             _ => {}
         }
 
         match (callback.error.as_deref(), callback.code) {
-            (Some("temporarily_unavailable" | "server_error"), _) => Err(SignInRefusal::new(
+            (Some("temporarily_unavailable" | "server_error"), _) => Err(SignInRejection::new(
                 SignInProblem::Unavailable,
                 "the provider reports that it is unavailable",
             )),
             (Some(_), _) => {
-                Err(SignInRefusal::new(SignInProblem::Denied, "the provider refused the sign-in"))
+                Err(SignInRejection::new(SignInProblem::Denied, "the provider refused the sign-in"))
             }
             (None, Some(code)) if !code.is_empty() && code.len() <= MAX_CODE_BYTES => Ok(code),
-            (None, _) => Err(SignInRefusal::untrusted_answer("the answer contains no code")),
+            (None, _) => Err(SignInRejection::untrusted_answer("the answer contains no code")),
         }
     }
 
@@ -257,7 +261,7 @@ impl OidcClient {
         metadata: &ProviderMetadata,
         code: &str,
         verifier: &str,
-    ) -> Result<ProviderTokens, SignInRefusal> {
+    ) -> Result<ProviderTokens, SignInRejection> {
         let client = &self.settings.client_id;
         let mut fields = vec![
             ("grant_type", "authorization_code"),
@@ -283,9 +287,11 @@ impl OidcClient {
         answer.map_err(|error| match error {
             // The code was already used, has expired or is not ours, or our secret is wrong.
             provider_http::ProviderHttpError::Status(status @ 400..500) => {
-                SignInRefusal::untrusted_answer(format!("the provider refused the code: {status}"))
+                SignInRejection::untrusted_answer(format!(
+                    "the provider refused the code: {status}"
+                ))
             }
-            error => provider_unavailable_refusal("token", &error),
+            error => provider_unavailable_rejection("token", &error),
         })
     }
 
@@ -297,10 +303,10 @@ impl OidcClient {
         tokens: &ProviderTokens,
         nonce: &str,
         now: Timestamp,
-    ) -> Result<(String, Map<String, Value>), SignInRefusal> {
+    ) -> Result<(String, Map<String, Value>), SignInRejection> {
         let token = tokens.id_token.as_deref();
         let token = token
-            .ok_or_else(|| SignInRefusal::untrusted_answer("the answer contains no ID token"))?;
+            .ok_or_else(|| SignInRejection::untrusted_answer("the answer contains no ID token"))?;
         let has_signing_key =
             |keys: &[jsonwebtoken::jwk::Jwk]| id_token::has_signing_key(token, keys);
         let keys = self.provider.get_or_fetch_keys(metadata, has_signing_key).await?;
@@ -312,7 +318,7 @@ impl OidcClient {
             access_token,
         };
         let subject = id_token::verify_id_token(token, &keys, &expected, now)
-            .map_err(|fault| SignInRefusal::untrusted_answer(fault.to_string()))?;
+            .map_err(|fault| SignInRejection::untrusted_answer(fault.to_string()))?;
         let mut claims = subject.claims;
         if !admission::has_required_claims(&self.settings, &claims)
             && let Some(endpoint) = &metadata.userinfo_endpoint
@@ -320,9 +326,9 @@ impl OidcClient {
         {
             let answer = self.provider.http.get_json(endpoint, access_token).await;
             let userinfo: Map<String, Value> =
-                answer.map_err(|error| provider_unavailable_refusal("userinfo", &error))?;
+                answer.map_err(|error| provider_unavailable_rejection("userinfo", &error))?;
             if userinfo.get("sub").and_then(Value::as_str) != Some(&subject.id) {
-                return Err(SignInRefusal::untrusted_answer(
+                return Err(SignInRejection::untrusted_answer(
                     "the userinfo answer is about another person",
                 ));
             }
@@ -337,10 +343,10 @@ impl OidcClient {
         &self,
         purpose: &'static str,
         value: &impl Serialize,
-    ) -> Result<String, SignInRefusal> {
+    ) -> Result<String, SignInRejection> {
         let sealed = self.cookie_sealer.seal_value(purpose, value);
         sealed.ok_or_else(|| {
-            SignInRefusal::new(SignInProblem::Unavailable, "cannot encrypt the sign-in cookie")
+            SignInRejection::new(SignInProblem::Unavailable, "cannot encrypt the sign-in cookie")
         })
     }
 }
@@ -361,7 +367,7 @@ pub async fn check_oidc_provider(
     let oidc = settings.oidc.clone()?;
     let check = async {
         let oidc = OidcClient::new(oidc, &settings.token_keys)?;
-        let details = |refusal: SignInRefusal| refusal.details.into_owned();
+        let details = |rejection: SignInRejection| rejection.details.into_owned();
         let metadata = oidc.provider.get_or_fetch_metadata().await.map_err(details)?;
         let keys = oidc.provider.get_or_fetch_keys(&metadata, |keys| !keys.is_empty());
         match keys.await.map_err(details)?.is_empty() {

@@ -3,7 +3,7 @@
 //! only at a limited rate, so that invented key names cause no flood of requests.
 
 use super::provider_http::{ProviderEndpoint, ProviderHttpClient, ProviderHttpError};
-use super::refusal::{SignInProblem, SignInRefusal};
+use super::rejection::{SignInProblem, SignInRejection};
 use jsonwebtoken::jwk::Jwk;
 use serde::Deserialize;
 use serde_json::Value;
@@ -63,7 +63,7 @@ pub(super) struct OidcProvider {
 struct ProviderCache {
     metadata: Option<(Instant, Arc<ProviderMetadata>)>,
     keys: Option<(Instant, ProviderKeys)>,
-    last_failure: Option<(Instant, SignInRefusal)>,
+    last_failure: Option<(Instant, SignInRejection)>,
     unknown_key_fetch_times: Vec<Instant>,
 }
 
@@ -75,7 +75,7 @@ impl OidcProvider {
     /// The endpoints of the provider.
     pub(super) async fn get_or_fetch_metadata(
         &self,
-    ) -> Result<Arc<ProviderMetadata>, SignInRefusal> {
+    ) -> Result<Arc<ProviderMetadata>, SignInRejection> {
         let mut cache = self.cache.lock().await;
         if let Some((at, metadata)) = &cache.metadata
             && at.elapsed() < CACHE_LIFETIME
@@ -84,7 +84,7 @@ impl OidcProvider {
         }
         cache.check_retry_pause()?;
         let fetched = self.fetch_metadata().await;
-        let metadata = Arc::new(fetched.map_err(|refusal| cache.remember_failure(refusal))?);
+        let metadata = Arc::new(fetched.map_err(|rejection| cache.remember_failure(rejection))?);
         cache.metadata = Some((Instant::now(), metadata.clone()));
         Ok(metadata)
     }
@@ -95,7 +95,7 @@ impl OidcProvider {
         &self,
         metadata: &ProviderMetadata,
         has_wanted_key: impl Fn(&[Jwk]) -> bool,
-    ) -> Result<ProviderKeys, SignInRefusal> {
+    ) -> Result<ProviderKeys, SignInRejection> {
         let mut cache = self.cache.lock().await;
         let now = Instant::now();
         if let Some((at, keys)) = cache.keys.clone()
@@ -112,36 +112,42 @@ impl OidcProvider {
                 cache.keys = Some((Instant::now(), keys.clone()));
                 Ok(keys)
             }
-            Err(error) => Err(cache.remember_failure(provider_unavailable_refusal("keys", &error))),
+            Err(error) => {
+                Err(cache.remember_failure(provider_unavailable_rejection("keys", &error)))
+            }
         }
     }
 
-    async fn fetch_metadata(&self) -> Result<ProviderMetadata, SignInRefusal> {
+    async fn fetch_metadata(&self) -> Result<ProviderMetadata, SignInRejection> {
         let issuer = self.issuer.trim_end_matches('/');
         let endpoint =
             ProviderEndpoint::parse_endpoint(&format!("{issuer}/.well-known/openid-configuration"));
         let endpoint =
-            endpoint.map_err(|e| SignInRefusal::untrusted_answer(format!("issuer: {e}")))?;
+            endpoint.map_err(|e| SignInRejection::untrusted_answer(format!("issuer: {e}")))?;
         let document = self.http.get_json::<DiscoveryDocument>(&endpoint, None).await;
-        document.map_err(|e| provider_unavailable_refusal("discovery", &e))?.validate(&self.issuer)
+        document
+            .map_err(|e| provider_unavailable_rejection("discovery", &e))?
+            .validate(&self.issuer)
     }
 }
 
 impl DiscoveryDocument {
-    pub(super) fn validate(self, issuer: &str) -> Result<ProviderMetadata, SignInRefusal> {
-        let refusal =
-            |reason: String| SignInRefusal::untrusted_answer(format!("discovery: {reason}"));
+    pub(super) fn validate(self, issuer: &str) -> Result<ProviderMetadata, SignInRejection> {
+        let rejection =
+            |reason: String| SignInRejection::untrusted_answer(format!("discovery: {reason}"));
         if self.issuer != issuer {
-            return Err(refusal("the provider's issuer differs from the setting `issuer`".into()));
+            return Err(rejection(
+                "the provider's issuer differs from the setting `issuer`".into(),
+            ));
         }
         let challenges = self.code_challenge_methods_supported;
         if challenges.is_some_and(|methods| !methods.iter().any(|method| method == "S256")) {
-            return Err(refusal("the provider does not support PKCE with S256".into()));
+            return Err(rejection("the provider does not support PKCE with S256".into()));
         }
 
         let parse = |name: &str, text: &str| {
             ProviderEndpoint::parse_endpoint(text)
-                .map_err(|error| refusal(format!("{name}: {error}")))
+                .map_err(|error| rejection(format!("{name}: {error}")))
         };
         let userinfo = self.userinfo_endpoint.as_deref();
         // Without this entry, the standard defines Basic authentication.
@@ -168,16 +174,16 @@ impl ProviderCache {
         is_admitted
     }
 
-    fn check_retry_pause(&self) -> Result<(), SignInRefusal> {
+    fn check_retry_pause(&self) -> Result<(), SignInRejection> {
         match &self.last_failure {
-            Some((at, refusal)) if at.elapsed() < RETRY_PAUSE => Err(refusal.clone()),
+            Some((at, rejection)) if at.elapsed() < RETRY_PAUSE => Err(rejection.clone()),
             _ => Ok(()),
         }
     }
 
-    fn remember_failure(&mut self, refusal: SignInRefusal) -> SignInRefusal {
-        self.last_failure = Some((Instant::now(), refusal.clone()));
-        refusal
+    fn remember_failure(&mut self, rejection: SignInRejection) -> SignInRejection {
+        self.last_failure = Some((Instant::now(), rejection.clone()));
+        rejection
     }
 }
 
@@ -195,9 +201,9 @@ impl ProviderKeySet {
     }
 }
 
-pub(super) fn provider_unavailable_refusal(
+pub(super) fn provider_unavailable_rejection(
     request: &'static str,
     error: &ProviderHttpError,
-) -> SignInRefusal {
-    SignInRefusal::new(SignInProblem::Unavailable, format!("{request}: {error}"))
+) -> SignInRejection {
+    SignInRejection::new(SignInProblem::Unavailable, format!("{request}: {error}"))
 }

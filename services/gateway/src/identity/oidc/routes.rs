@@ -6,10 +6,10 @@ use crate::admission::peer_address::PeerAddress;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
 use crate::identity::oidc::{
-    CallbackQuery, OidcClient, PENDING_SIGN_IN_LIFETIME, SignInProblem, SignInRefusal,
+    CallbackQuery, OidcClient, PENDING_SIGN_IN_LIFETIME, SignInProblem, SignInRejection,
     TICKET_LIFETIME,
 };
-use crate::identity::page_origins::{CallingPage, refuse_embedded_request};
+use crate::identity::page_origins::{CallingPage, reject_embedded_request};
 use crate::identity::sign_in::{ClientDevice, SignInProof, issue_staff_token};
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Extension, Query, State};
@@ -97,7 +97,7 @@ pub(crate) async fn serve_sign_in_start(
     headers: HeaderMap,
     query: Result<Query<SignInStartQuery>, QueryRejection>,
 ) -> Result<Response, HttpError> {
-    refuse_embedded_request(&headers)?;
+    reject_embedded_request(&headers)?;
     let oidc = require_oidc_client(&shared)?;
     let Query(SignInStartQuery { site }) =
         query.map_err(|e| ApiError::InvalidArgument(e.body_text()))?;
@@ -111,7 +111,7 @@ pub(crate) async fn serve_sign_in_start(
             let cookie = PENDING_SIGN_IN_COOKIE.build_cookie(oidc, &pending, lifetime);
             build_redirect(&url, &[cookie])
         }
-        Err(refusal) => redirect_refused(oidc, &refusal, &[]),
+        Err(rejection) => redirect_rejected(oidc, &rejection, &[]),
     })
 }
 
@@ -121,7 +121,7 @@ pub(crate) async fn serve_provider_callback(
     headers: HeaderMap,
     query: Result<Query<CallbackQuery>, QueryRejection>,
 ) -> Result<Response, HttpError> {
-    refuse_embedded_request(&headers)?;
+    reject_embedded_request(&headers)?;
     let oidc = require_oidc_client(&shared)?;
     let cookie = PENDING_SIGN_IN_COOKIE.read_cookie_value(oidc, &headers);
     let returned = query.map(|Query(returned)| returned).unwrap_or_default();
@@ -133,10 +133,10 @@ pub(crate) async fn serve_provider_callback(
     }
 
     let signed_in = complete_sign_in(&shared, oidc, peer, (cookie, returned)).await;
-    if !signed_in.as_ref().is_err_and(|refusal| refusal.problem.counts_as_failed_attempt()) {
+    if !signed_in.as_ref().is_err_and(|rejection| rejection.problem.counts_as_failed_attempt()) {
         shared.login_throttle.forgive_attempt(address);
     }
-    let outcome = if signed_in.is_ok() { "ok" } else { "refused" };
+    let outcome = if signed_in.is_ok() { "ok" } else { "rejected" };
     metric_catalog::GATEWAY_SIGN_INS.with_labels([outcome]).increment(1);
 
     let clear_cookie = PENDING_SIGN_IN_COOKIE.build_expired_cookie(oidc);
@@ -145,7 +145,7 @@ pub(crate) async fn serve_provider_callback(
             let cookie = TICKET_COOKIE.build_cookie(oidc, &ticket, TICKET_LIFETIME);
             redirect_with_result(oidc, "ok", &[clear_cookie, cookie])
         }
-        Err(refusal) => redirect_refused(oidc, &refusal, &[clear_cookie]),
+        Err(rejection) => redirect_rejected(oidc, &rejection, &[clear_cookie]),
     })
 }
 
@@ -154,7 +154,7 @@ async fn complete_sign_in(
     oidc: &OidcClient,
     peer: PeerAddress,
     (cookie, callback): (&str, CallbackQuery),
-) -> Result<String, SignInRefusal> {
+) -> Result<String, SignInRejection> {
     let origin = peer.0.to_string();
     let verified_person = oidc.finish_sign_in(cookie, callback, (shared.now(), &origin)).await?;
     let call = shared.deps.desk.sign_in_with_provider(verified_person);
@@ -184,7 +184,7 @@ pub(crate) async fn serve_staff_token(
     let limited = |retry_after| ApiError::RateLimited { retry_after };
     spend_sign_in_step(&shared, address)?;
     shared.login_throttle.begin_attempt(address).map_err(limited)?;
-    let expired = |r: SignInRefusal| ApiError::Unauthenticated(r.details.into_owned());
+    let expired = |r: SignInRejection| ApiError::Unauthenticated(r.details.into_owned());
     let ticket = oidc
         .redeem_sign_in_ticket(TICKET_COOKIE.read_cookie_value(oidc, &headers), shared.now())
         .map_err(expired)?;
@@ -217,10 +217,14 @@ fn redirect_rate_limited(oidc: &OidcClient) -> Response {
     redirect_with_result(oidc, SignInProblem::Busy.into(), &[])
 }
 
-fn redirect_refused(oidc: &OidcClient, refusal: &SignInRefusal, cookies: &[String]) -> Response {
-    let problem: &str = refusal.problem.into();
-    let reason = &refusal.details;
-    if matches!(refusal.problem, SignInProblem::UntrustedAnswer | SignInProblem::Unavailable) {
+fn redirect_rejected(
+    oidc: &OidcClient,
+    rejection: &SignInRejection,
+    cookies: &[String],
+) -> Response {
+    let problem: &str = rejection.problem.into();
+    let reason = &rejection.details;
+    if matches!(rejection.problem, SignInProblem::UntrustedAnswer | SignInProblem::Unavailable) {
         tracing::warn!(
             event = "sign_in.provider_failed",
             problem,

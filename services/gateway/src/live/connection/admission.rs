@@ -41,16 +41,16 @@ pub(super) fn admit_connection(
     Ok(permit)
 }
 
-pub(super) fn refusal_close_code(refusal: &LimitExceeded) -> CloseCode {
-    match refusal.limit.resource.counting() {
+pub(super) fn rejection_close_code(rejection: &LimitExceeded) -> CloseCode {
+    match rejection.limit.resource.counting() {
         Counting::Held => CloseCode::TooManyConnections,
         Counting::Rate(_) => CloseCode::Overloaded,
     }
 }
 
-pub(super) fn refusal_close_reason(refusal: &LimitExceeded) -> String {
-    let seconds = refusal.retry_after.as_millis().div_ceil(1_000).max(MIN_RECONNECT_SECONDS);
-    format!("{refusal}, try again in {seconds} s")
+pub(super) fn rejection_close_reason(rejection: &LimitExceeded) -> String {
+    let seconds = rejection.retry_after.as_millis().div_ceil(1_000).max(MIN_RECONNECT_SECONDS);
+    format!("{rejection}, try again in {seconds} s")
 }
 
 impl<C: ClientTransport> ClientConnection<C> {
@@ -70,28 +70,28 @@ impl<C: ClientTransport> ClientConnection<C> {
         };
 
         let count = self.backlog.len().max(1) as u64;
-        if let Err(refusal) = limiter.spend(Resource::Requests, requester, count) {
-            return self.refuse_backlog(refusal, |_| true);
+        if let Err(rejection) = limiter.spend(Resource::Requests, requester, count) {
+            return self.reject_backlog(rejection, |_| true);
         }
 
         let bytes: usize = self.backlog.iter().map(stored_bytes).sum();
         if bytes > 0
-            && let Err(refusal) = limiter.spend_both(MESSAGE_RESOURCES, requester, bytes as u64)
+            && let Err(rejection) = limiter.spend_both(MESSAGE_RESOURCES, requester, bytes as u64)
         {
-            self.refuse_backlog(refusal, |frame| stored_bytes(frame) > 0);
+            self.reject_backlog(rejection, |frame| stored_bytes(frame) > 0);
         }
     }
 
-    fn refuse_backlog(&mut self, refusal: LimitExceeded, is_refused: fn(&ClientFrame) -> bool) {
-        let error = ApiError::from(refusal);
+    fn reject_backlog(&mut self, rejection: LimitExceeded, is_rejected: fn(&ClientFrame) -> bool) {
+        let error = ApiError::from(rejection);
         for frame in std::mem::take(&mut self.backlog) {
-            if !is_refused(&frame) {
+            if !is_rejected(&frame) {
                 self.backlog.push_back(frame);
             } else if !matches!(
                 frame.request,
                 Some(Request::Pong(_) | Request::Typing(_) | Request::Viewing(_))
             ) {
-                self.refuse_request(frame.id, &error);
+                self.reject_request(frame.id, &error);
             }
         }
         self.reading_resumes_at = Some(Instant::now() + READ_PAUSE);

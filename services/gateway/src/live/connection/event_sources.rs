@@ -117,8 +117,8 @@ impl<C: ClientTransport> ClientConnection<C> {
 
         match self.admit_unfinished_batch() {
             Ok(()) => Poll::Pending,
-            Err(refusal) => {
-                Poll::Ready(ConnectionEvent::Ended(ConnectionEnd::Refused(Box::new(refusal))))
+            Err(rejection) => {
+                Poll::Ready(ConnectionEvent::Ended(ConnectionEnd::Rejected(Box::new(rejection))))
             }
         }
     }

@@ -1,6 +1,6 @@
 //! Opens a connection: checks the token and resumes the client's conversations.
 
-use super::admission::refusal_close_code;
+use super::admission::rejection_close_code;
 use super::client::ConnectedClient;
 use super::requests::{RequestReply, token_expiry_instant};
 use super::{ConnectionOrigin, HttpMode, agent_poll};
@@ -48,7 +48,7 @@ const MAX_REQUESTS_FOR_HELLO: usize = 10;
 const MAX_REQUESTS_FOR_POLL: usize = 3;
 /// Conversations that are resumed at the same time.
 const MAX_CONCURRENT_RESUMES: usize = 16;
-/// Maximum length of `Hello.client_program` in bytes.
+/// Maximum length of `Hello.client_name` in bytes.
 const MAX_CLIENT_NAME_BYTES: usize = 100;
 /// Pause before the agent's connection is registered with presence again.
 const PRESENCE_RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -94,11 +94,11 @@ pub(super) async fn open_connection(
         check_account_and_load_profile(&shared, &mut principal, generation, &basis).await?;
     check_api_key(&shared, &principal, &basis).await?;
     check_link_not_ended(&shared, &basis).await.map_err(|error| match error {
-        ApiError::Unauthenticated(_) => (CloseCode::TokenRefused, error),
+        ApiError::Unauthenticated(_) => (CloseCode::TokenRejected, error),
         _ => overloaded_hello_error(error),
     })?;
     let person = admit_person(&shared, &peer.signed_in_requester(&principal), &hello, &origin)
-        .map_err(|refusal| (refusal_close_code(&refusal), refusal.into()))?;
+        .map_err(|rejection| (rejection_close_code(&rejection), rejection.into()))?;
     let token_expires_at = token_expiry_instant(expires_at, shared.now());
     shared.connection_table.set_credentials(
         connection,
@@ -138,7 +138,7 @@ pub(super) async fn open_connection(
         max_file_bytes: u32::try_from(settings.attachment_max_bytes).unwrap_or(u32::MAX),
         ..site_fields
     }));
-    tracing::debug!(%connection, client = hello.client_program, "client connection opened");
+    tracing::debug!(%connection, client = hello.client_name, "client connection opened");
     Ok(Box::new(AuthenticatedConnection {
         client,
         hello_id,
@@ -173,7 +173,7 @@ fn admit_person(
 fn check_hello_limits(hello: &v1::Hello) -> Result<(), HelloError> {
     let problem = if hello.resume_cursors.len() > MAX_RESUMED_CONVERSATIONS {
         "at most 100 conversations can be resumed"
-    } else if hello.client_program.len() > MAX_CLIENT_NAME_BYTES {
+    } else if hello.client_name.len() > MAX_CLIENT_NAME_BYTES {
         "client is at most 100 bytes"
     } else {
         return Ok(());
@@ -184,7 +184,7 @@ fn check_hello_limits(hello: &v1::Hello) -> Result<(), HelloError> {
 fn token_error_to_hello_error(error: ClientTokenError) -> HelloError {
     let code = match error {
         ClientTokenError::Expired => CloseCode::TokenExpired,
-        _ => CloseCode::TokenRefused,
+        _ => CloseCode::TokenRejected,
     };
     (code, ApiError::Unauthenticated(error.to_string()))
 }
@@ -195,7 +195,7 @@ fn overloaded_hello_error(error: ApiError) -> HelloError {
 }
 
 fn unauthenticated_hello_error(reason: &str) -> HelloError {
-    (CloseCode::TokenRefused, ApiError::Unauthenticated(reason.into()))
+    (CloseCode::TokenRejected, ApiError::Unauthenticated(reason.into()))
 }
 
 /// A web page may connect only if the site allows its origin.
@@ -209,7 +209,7 @@ async fn check_connection_origin(
     }
     let site = shared.deps.find_site(&principal.site).await.map_err(overloaded_hello_error)?;
     let site = site.ok_or_else(|| unauthenticated_hello_error("the site does not exist"))?;
-    check_page_origin(shared, &site, page).map_err(|error| (CloseCode::TokenRefused, error))
+    check_page_origin(shared, &site, page).map_err(|error| (CloseCode::TokenRejected, error))
 }
 
 /// The fields that depend on the configuration of the site.
@@ -231,7 +231,7 @@ async fn load_site_fields_of_welcome(
         file_extensions: site.privacy.file_extensions.clone(),
         priorities: tickets.map(|t| named_priorities_to_proto(&t.priorities)).unwrap_or_default(),
         fields: fields.map(field_definition_to_proto).collect(),
-        sends_mail: site.mail.sends_mail(),
+        sends_email: site.email.sends_email(),
         queue_titles: queues.filter_map(|q| Some((q.id.to_string(), q.title.clone()?))).collect(),
         ..v1::Welcome::default()
     })
@@ -246,7 +246,7 @@ async fn check_api_key(
     if is_api_key_revoked(shared, &principal.site, basis).await.map_err(overloaded_hello_error)? {
         return Err(unauthenticated_hello_error("the API key is revoked or expired"));
     }
-    basis.check_scope(ApiKeyScope::Read).map_err(|error| (CloseCode::TokenRefused, error))
+    basis.check_scope(ApiKeyScope::Read).map_err(|error| (CloseCode::TokenRejected, error))
 }
 
 /// The account of an agent's token. It may have been disabled since the token was issued.

@@ -99,10 +99,10 @@ async fn flood_of_new_connections_leaves_the_shared_rate_to_other_networks() {
         ("process_new_connections_per_second", 2),
     ])
     .await;
-    let mut refused = 0;
-    while refused < 20 {
+    let mut rejected = 0;
+    while rejected < 20 {
         let (_, closed) = connect_from_address(&fixture, "198.51.100.1").await;
-        refused += u32::from(closed == Some(4101));
+        rejected += u32::from(closed == Some(4101));
     }
     assert_eq!(connect_from_address(&fixture, "198.51.100.2").await.1, None);
 }

@@ -97,7 +97,7 @@ enum ConnectionEnd {
     /// The gateway ends the connection and sends the reason.
     ClosedByGateway(CloseCode, &'static str),
     /// The connection exceeds a limit.
-    Refused(Box<LimitExceeded>),
+    Rejected(Box<LimitExceeded>),
 }
 
 /// An event for the connection's task to handle.
@@ -132,7 +132,7 @@ pub(crate) fn serve_connection<C: ClientTransport>(
     } else {
         admission::admit_connection(&shared, &origin)
             .map(Box::new)
-            .map_err(|refusal| ConnectionEnd::Refused(Box::new(refusal)))
+            .map_err(|rejection| ConnectionEnd::Rejected(Box::new(rejection)))
     };
 
     let mut connection = Box::new(ClientConnection::new(shared, transport, origin));
@@ -226,7 +226,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             }
         });
         let end = limit_busy_time(&shared, peer, handling).await;
-        end.unwrap_or_else(|refusal| ConnectionEnd::Refused(Box::new(refusal)))
+        end.unwrap_or_else(|rejection| ConnectionEnd::Rejected(Box::new(rejection)))
     }
 
     /// Handles one event. `Some` ends the connection.
@@ -272,7 +272,7 @@ impl<C: ClientTransport> ClientConnection<C> {
                         self.admit_backlog();
                         None
                     }
-                    Err(error) => Some(self.refuse_malformed_batch(&error)),
+                    Err(error) => Some(self.reject_malformed_batch(&error)),
                 }
             }
             ClientInput::KeepAlive => {
@@ -290,7 +290,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         }
     }
 
-    fn refuse_malformed_batch(&mut self, error: &codec::BatchDecodeError) -> ConnectionEnd {
+    fn reject_malformed_batch(&mut self, error: &codec::BatchDecodeError) -> ConnectionEnd {
         self.send_error(0, &ApiError::InvalidArgument(error.to_string()), None);
         match error {
             codec::BatchDecodeError::TooLarge => {
@@ -311,7 +311,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             }
             OrderedRequestResult::RefreshChecked(id, token) => self.answer_refresh(id, token),
             OrderedRequestResult::HelloAccepted(opened) => self.complete_hello(opened),
-            OrderedRequestResult::HelloRefused(id, (code, error)) => {
+            OrderedRequestResult::HelloRejected(id, (code, error)) => {
                 self.send_error(id, &error, None);
                 return Some(ConnectionEnd::ClosedByGateway(code, code.metric_label()));
             }

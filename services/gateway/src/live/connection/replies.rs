@@ -1,6 +1,6 @@
 //! Sends replies and errors to the client, and the reason why the connection ends.
 
-use super::admission::{refusal_close_code, refusal_close_reason};
+use super::admission::{rejection_close_code, rejection_close_reason};
 use super::requests::RequestReply;
 use super::{ClientConnection, ConnectionEnd};
 use crate::admission::busy_time::limit_busy_time;
@@ -117,9 +117,9 @@ impl<C: ClientTransport> ClientConnection<C> {
             ConnectionEnd::ClosedByGateway(code, reason) => {
                 self.send_close_reason(code, reason).await;
             }
-            ConnectionEnd::Refused(refusal) => {
-                let reason = refusal_close_reason(&refusal);
-                self.send_close_reason(refusal_close_code(&refusal), &reason).await;
+            ConnectionEnd::Rejected(rejection) => {
+                let reason = rejection_close_reason(&rejection);
+                self.send_close_reason(rejection_close_code(&rejection), &reason).await;
             }
         }
         let metrics = self.shared.metrics.transport_metrics(self.origin.transport_kind);

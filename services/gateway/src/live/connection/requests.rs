@@ -35,7 +35,7 @@ pub(super) enum OrderedRequestResult {
     /// Started in order. The answer follows later.
     AnswerPending(BoxFuture<'static, RequestReply>),
     HelloAccepted(Box<AuthenticatedConnection>),
-    HelloRefused(u32, HelloError),
+    HelloRejected(u32, HelloError),
     /// The id of a `RefreshToken`, and its token unless the site refuses the client.
     RefreshChecked(u32, Result<String, ApiError>),
 }
@@ -104,7 +104,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         Box::pin(async move {
             match hello::open_connection(shared, outbox, connection, origin, hello, id).await {
                 Ok(opened) => OrderedRequestResult::HelloAccepted(opened),
-                Err(error) => OrderedRequestResult::HelloRefused(id, error),
+                Err(error) => OrderedRequestResult::HelloRejected(id, error),
             }
         })
     }
@@ -123,7 +123,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             }
             _ => false,
         };
-        let refusal = match request {
+        let rejection = match request {
             None => {
                 ApiError::Unimplemented("this gateway does not know this kind of request".into())
             }
@@ -138,7 +138,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             }
             Some(request) => return self.start_request(id, request),
         };
-        self.refuse_request(id, &refusal);
+        self.reject_request(id, &rejection);
     }
 
     /// Starts a span for a request if its trace is recorded.
@@ -154,7 +154,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         Some(span)
     }
 
-    pub(super) fn refuse_request(&mut self, id: u32, error: &ApiError) {
+    pub(super) fn reject_request(&mut self, id: u32, error: &ApiError) {
         self.trace_failed_request(error);
         self.send_error(id, error, None);
     }
@@ -250,7 +250,7 @@ impl<C: ClientTransport> ClientConnection<C> {
     /// Continues with a new token of the same person.
     fn refresh_token(&mut self, token: &str) -> Result<Frame, ApiError> {
         let now = self.shared.now();
-        let refuse = |reason: &str| Err(ApiError::Unauthenticated(reason.into()));
+        let reject = |reason: &str| Err(ApiError::Unauthenticated(reason.into()));
         let ConnectionStage::Open(open) = &mut self.stage else {
             return Err(ApiError::InvalidArgument("the connection is not open yet".into()));
         };
@@ -258,7 +258,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         let principal = open.client.principal();
         let basis = &open.client.basis;
         if token.is_empty() && !basis.is_extendable() {
-            return refuse("this token cannot be extended, request one with a new JWT or the link");
+            return reject("this token cannot be extended, request one with a new JWT or the link");
         }
 
         let credentials = self.shared.connection_table.credentials_of(self.id);
@@ -272,7 +272,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             let times = open.token_times;
             let Some(lifetime) = renewed_token_lifetime(settings, principal.role, times, now)
             else {
-                return refuse("the session cannot be extended, sign in again");
+                return reject("the session cannot be extended, sign in again");
             };
             let grant = TokenContent { principal, basis: &basis, generation };
             let issued = self
@@ -291,16 +291,16 @@ impl<C: ClientTransport> ClientConnection<C> {
             if (&new_principal.site, new_principal.role, new_principal.id)
                 != (&principal.site, principal.role, principal.id)
             {
-                return refuse("the token belongs to another person");
+                return reject("the token belongs to another person");
             }
             if verified.basis.api_key_id() != basis.api_key_id() {
-                return refuse("the token belongs to another API key");
+                return reject("the token belongs to another API key");
             }
             if verified.basis.conversation_scope() != basis.conversation_scope() {
-                return refuse("the token belongs to another link");
+                return reject("the token belongs to another link");
             }
             if verified.generation < generation {
-                return refuse("the account has been signed out");
+                return reject("the account has been signed out");
             }
             (signed_in_at, basis) = (verified.signed_in_at, verified.basis);
             (token.to_owned(), verified.expires_at, verified.kid, verified.generation)

@@ -68,7 +68,7 @@ async fn whisper_reaches_agent_but_not_visitor() {
 
     events_until(&mut chat.agent, |body| matches!(body, Body::Whisper(w) if w.text == "be kind"))
         .await;
-    assert_eq!(chat.agent.refusal_of(whisper).await, ErrorCode::PermissionDenied);
+    assert_eq!(chat.agent.rejection_of(whisper).await, ErrorCode::PermissionDenied);
     let sent =
         chat.agent.send_and_wait(send_message_request(&chat.conversation_id, "m", "hello")).await;
     assert!(matches!(sent, Frame::Sent(_)), "{sent:?}");
@@ -144,7 +144,7 @@ async fn mentioned_and_invited_agents_are_notified() {
     assert!(matches!(repeated, Frame::Mention(m) if m.is_repeat && m.text == "ü".repeat(100)));
 
     let stranger = v1::InviteAgent { agent_id: uuid::Uuid::now_v7().to_string(), ..invite };
-    assert_eq!(chat.agent.refusal_of(Request::Invite(stranger)).await, ErrorCode::NotFound);
+    assert_eq!(chat.agent.rejection_of(Request::Invite(stranger)).await, ErrorCode::NotFound);
     chat.fixture.gateway.stop().await;
 }
 
@@ -161,11 +161,11 @@ async fn takeover_moves_conversation_from_agent_to_supervisor() {
     events_until(&mut chat.supervisor, |body| matches!(body, Body::Released(_))).await;
     events_until(&mut chat.agent, |body| matches!(body, Body::Released(_))).await;
     let late = send_message_request(&chat.conversation_id, "m", "but");
-    assert_eq!(chat.agent.refusal_of(late).await, ErrorCode::NotFound);
+    assert_eq!(chat.agent.rejection_of(late).await, ErrorCode::NotFound);
 
     let conversation_id = chat.conversation_id.clone();
     let priority = v1::SetPriority { conversation_id, extra_priority_minutes: 2_000 };
     let absurd = Request::SetPriority(priority);
-    assert_eq!(chat.supervisor.refusal_of(absurd).await, ErrorCode::InvalidArgument);
+    assert_eq!(chat.supervisor.rejection_of(absurd).await, ErrorCode::InvalidArgument);
     chat.fixture.gateway.stop().await;
 }

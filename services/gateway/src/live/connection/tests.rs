@@ -100,7 +100,7 @@ async fn internal_note_is_hidden_from_visitor() {
             break;
         }
     }
-    assert_eq!(visitor.refusal_of(Request::AddNote(note)).await, ErrorCode::PermissionDenied);
+    assert_eq!(visitor.rejection_of(Request::AddNote(note)).await, ErrorCode::PermissionDenied);
 }
 
 #[tokio::test]
@@ -146,8 +146,11 @@ async fn invalid_cursor_error_names_the_conversation() {
     assert!(welcome.resumed_conversations.is_empty());
     let (code, e) = expect_error(stranger.wait_for_answer(0).await);
     assert_eq!((code, e.conversation_id.as_str()), (ErrorCode::NotFound, id.as_str()));
-    assert_eq!(stranger.refusal_of(subscribe(0)).await, ErrorCode::NotFound);
-    assert_eq!(stranger.refusal_of(send_message_request(&id, "m", "x")).await, ErrorCode::NotFound);
+    assert_eq!(stranger.rejection_of(subscribe(0)).await, ErrorCode::NotFound);
+    assert_eq!(
+        stranger.rejection_of(send_message_request(&id, "m", "x")).await,
+        ErrorCode::NotFound
+    );
 }
 
 #[tokio::test]
@@ -162,7 +165,7 @@ async fn invalid_hello_closes_with_matching_code() {
         (fixture.token_for(UserRole::Supervisor, test_agent_id().as_uuid()), 4200),
     ] {
         let mut client = TestClient::connect(&fixture, true).await;
-        assert_eq!(client.refusal_of(hello_request(token)).await, ErrorCode::Unauthenticated);
+        assert_eq!(client.rejection_of(hello_request(token)).await, ErrorCode::Unauthenticated);
         assert_eq!(client.wait_for_close_code().await, Some(code));
     }
 
@@ -172,7 +175,7 @@ async fn invalid_hello_closes_with_matching_code() {
 }
 
 #[tokio::test]
-async fn pages_of_unknown_origins_are_refused() {
+async fn pages_of_unknown_origins_are_rejected() {
     let fixture = GatewayFixture::start().await;
     let own = format!("http://{}", fixture.gateway.local_addr());
     for (origin, is_allowed) in

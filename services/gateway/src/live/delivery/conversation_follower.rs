@@ -100,7 +100,7 @@ impl ConversationFollower {
 
             if let Some(code) = self.reader.outbox.close_code() {
                 return Err(match code {
-                    CloseCode::SignedOut | CloseCode::TokenRefused => {
+                    CloseCode::SignedOut | CloseCode::TokenRejected => {
                         ApiError::Unauthenticated("the token was revoked".into())
                     }
                     _ => ApiError::unavailable(code.metric_label()),

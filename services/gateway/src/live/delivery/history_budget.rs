@@ -21,8 +21,8 @@ pub(crate) async fn read_page_within_budget(
     query: EventPageQuery,
 ) -> Result<EventPage, ApiError> {
     let limiter = &shared.limiter;
-    while let Err(refusal) = limiter.spend(Resource::HistoryBytes, requester, FULL_PAGE_BYTES) {
-        tokio::time::sleep(refusal.retry_after.max(MIN_BUDGET_PAUSE)).await;
+    while let Err(rejection) = limiter.spend(Resource::HistoryBytes, requester, FULL_PAGE_BYTES) {
+        tokio::time::sleep(rejection.retry_after.max(MIN_BUDGET_PAUSE)).await;
     }
     let conversation = query.conversation;
     let started_at = Instant::now();

@@ -60,7 +60,7 @@ mod tests {
     use uuid::Uuid;
 
     #[tokio::test]
-    async fn cursor_with_the_time_of_another_event_is_refused() {
+    async fn cursor_with_the_time_of_another_event_is_rejected() {
         let fixture = GatewayFixture::start().await;
         let visitor = test_principal(UserRole::Visitor, Uuid::now_v7());
         let token = fixture.token_for(UserRole::Visitor, visitor.id);

@@ -172,7 +172,7 @@ proptest! {
 }
 
 #[test]
-fn deep_nesting_is_refused_in_both_formats() {
+fn deep_nesting_is_rejected_in_both_formats() {
     let deep = format!("{{\"frames\":[],\"unknown\":{}", "[".repeat(MAX_BATCH_BYTES / 2));
     assert!(decode_client_batch(WireFormat::Json, deep.as_bytes()).is_err());
     // Deeply nested groups with an unknown field number.

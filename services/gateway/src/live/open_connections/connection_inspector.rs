@@ -99,8 +99,8 @@ impl ConnectionInspector {
 
     /// Pages that were refused within the last hour: one sentence per page, with the setting that
     /// would allow it.
-    pub fn refused_pages(&self) -> Vec<String> {
-        self.0.refused_pages.describe_refused_pages()
+    pub fn rejected_pages(&self) -> Vec<String> {
+        self.0.rejected_pages.describe_rejected_pages()
     }
 
     /// The connections with the most waiting bytes, at most `limit`. Connections without waiting

@@ -58,7 +58,7 @@ impl ConnectionTable {
     ) {
         if let Some(entry) = self.0.lock().get_mut(&connection) {
             if !token_issuer.accepts_key(&credentials.kid) {
-                entry.outbox.request_close(CloseCode::TokenRefused);
+                entry.outbox.request_close(CloseCode::TokenRejected);
             }
             entry.credentials = Some(credentials);
         }
@@ -99,7 +99,7 @@ impl ConnectionTable {
 
     /// Ends connections whose key is no longer accepted.
     pub(crate) fn close_unless_key_accepted(&self, accepts_key: impl Fn(&str) -> bool) {
-        self.close_if(CloseCode::TokenRefused, |credentials| !accepts_key(&credentials.kid));
+        self.close_if(CloseCode::TokenRejected, |credentials| !accepts_key(&credentials.kid));
     }
 
     fn close_if(&self, code: CloseCode, has_ended: impl Fn(&ConnectionCredentials) -> bool) {
@@ -160,7 +160,7 @@ mod tests {
         table.add_connection(connection, TransportKind::Grpc, &outbox);
         let token_issuer = TokenIssuer::new(&[test_token_key()]).unwrap();
         for (kid, close_code) in
-            [(test_token_key().kid, None), ("removed".into(), Some(CloseCode::TokenRefused))]
+            [(test_token_key().kid, None), ("removed".into(), Some(CloseCode::TokenRejected))]
         {
             let credentials =
                 ConnectionCredentials { kid: kid.into(), account: None, api_key: None };

@@ -84,7 +84,7 @@ pub(crate) fn close_when_link_ends(
         while shared.stopping.run_until_cancelled(sleep(CHECK_INTERVAL)).await.is_some() {
             let Some(outbox) = outbox.upgrade() else { return };
             if let Err(ApiError::Unauthenticated(_)) = check_link_not_ended(&shared, &basis).await {
-                return outbox.request_close(CloseCode::TokenRefused);
+                return outbox.request_close(CloseCode::TokenRejected);
             }
         }
     });
@@ -106,10 +106,10 @@ mod tests {
     use frontdesk_proto::v1::server_frame::Frame;
 
     const SIGNED_OUT: Option<u16> = Some(4205);
-    const TOKEN_REFUSED: Option<u16> = Some(4200);
+    const TOKEN_REJECTED: Option<u16> = Some(4200);
 
     #[tokio::test]
-    async fn signed_out_account_is_disconnected_and_its_tokens_refused() {
+    async fn signed_out_account_is_disconnected_and_its_tokens_rejected() {
         let fixture = GatewayFixture::start().await;
         let mut visitor = fixture.connect_with_json(fixture.new_visitor_token()).await;
         let mut agent = fixture.connect(fixture.agent_token()).await;
@@ -128,7 +128,7 @@ mod tests {
         assert!(matches!(visitor.send_and_wait(refresh).await, Frame::TokenRefreshed(_)));
         for token in [fixture.agent_token(), fixture.supervisor_token(), fresh.token] {
             assert_eq!(request_transcript_status(&fixture, &token).await, 401);
-            assert_eq!(fixture.close_code_after_hello(token).await, TOKEN_REFUSED);
+            assert_eq!(fixture.close_code_after_hello(token).await, TOKEN_REJECTED);
         }
 
         let mut fresh_client =
@@ -155,7 +155,7 @@ mod tests {
         fixture.desk.change_accounts(|account| account.sign_ins.last_id = SignInId(1));
         fixture.desk.announce(ChangeTopic::Accounts).await;
         assert_eq!(agent.wait_for_close_code().await, SIGNED_OUT);
-        assert_eq!(fixture.close_code_after_hello(renewed.token).await, TOKEN_REFUSED);
+        assert_eq!(fixture.close_code_after_hello(renewed.token).await, TOKEN_REJECTED);
     }
 
     #[tokio::test]
@@ -195,7 +195,7 @@ mod tests {
         assert!(keyring.replace_keys(&[]).is_err());
 
         keyring.replace_keys(&[other_key]).unwrap();
-        assert_eq!(outdated.wait_for_close_code().await, TOKEN_REFUSED);
+        assert_eq!(outdated.wait_for_close_code().await, TOKEN_REJECTED);
         let refreshed = renewed.send_and_wait(Request::RefreshToken(RefreshToken::default())).await;
         assert!(matches!(refreshed, Frame::TokenRefreshed(_)));
         assert_eq!(request_transcript_status(&fixture, &fixture.new_visitor_token()).await, 401);

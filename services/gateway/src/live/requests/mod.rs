@@ -11,8 +11,8 @@ pub(crate) mod common;
 pub(crate) mod conversation_editor;
 mod conversation_opening;
 mod conversation_start;
+mod email_transcript;
 pub(crate) mod guests;
-mod mail_transcript;
 pub(crate) mod message_files;
 mod queue_guard;
 mod request_names;
@@ -91,7 +91,7 @@ fn execute_request(client: &Arc<ConnectedClient>, request: Request) -> RequestEx
         Request::Reopen(r) => visitor::reopen_conversation(client, &r.conversation_id),
         Request::ProvideContact(r) => visitor::provide_contact_details(client, r),
         Request::ViewPage(r) => visitor::record_page_view(client, r),
-        Request::MailTranscript(r) => mail_transcript::request_transcript_mail(client, r),
+        Request::EmailTranscript(r) => email_transcript::request_transcript_email(client, r),
         Request::Send(r) => match &r.answer {
             Some(answer) => rules::send_answer(client, &r, answer),
             None => common::send_message_with_files(client, r),

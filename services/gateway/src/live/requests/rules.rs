@@ -59,7 +59,7 @@ async fn check_answer_keeps_address(
         return Ok(());
     }
     let summary = client.load_conversation_summary(id).await?;
-    match &summary.mail_address {
+    match &summary.email_address {
         Some(address) if address.eq_ignore_ascii_case(answer.value.trim()) => Ok(()),
         _ => Err(address_change_by_link_error()),
     }

@@ -29,14 +29,14 @@ pub(super) fn start_conversation(
 ) -> RequestResult {
     client.require_visitor()?;
     let new_conversation = NewConversation::from_request(client, request)?;
-    if let Err(refusal) =
+    if let Err(rejection) =
         client.shared.overload.check_room(&client.principal().site, ArrivalStep::Start)
     {
         // The chat may run already, if the answer to an earlier start was lost.
         let client = client.clone();
         let id = new_conversation.id;
         return Ok(RequestExecution::ordered(async move {
-            client.load_conversation_summary(id).await.map_err(|_| refusal)?;
+            client.load_conversation_summary(id).await.map_err(|_| rejection)?;
             super::common::ensure_following_and_return_state(&client, id).await
         }));
     }

@@ -217,7 +217,7 @@ async fn only_supervisors_may_watch_board() {
     let mut agent = fixture.connect_with_json(fixture.agent_token()).await;
     let watch = |on| Request::WatchBoard(v1::WatchBoard { enabled: on });
     for client in [&mut visitor, &mut agent] {
-        assert_eq!(client.refusal_of(watch(true)).await, ErrorCode::PermissionDenied);
+        assert_eq!(client.rejection_of(watch(true)).await, ErrorCode::PermissionDenied);
     }
 
     for json in [true, false] {

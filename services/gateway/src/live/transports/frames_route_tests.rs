@@ -182,12 +182,12 @@ async fn short_requests_count_for_their_person_and_not_as_connections() {
     assert_eq!(welcomes, 60, "30 a second, for two seconds at once");
     let other = json!([hello(&fixture.new_visitor_token(), &[])]);
     assert!(matches!(exchange(&fixture, POLL, other.clone()).await.0[..], [Frame::Welcome(_)]));
-    let refused = read_frames(post_frames(&fixture, "", "text/event-stream", other).await).await;
-    assert!(matches!(&refused[..], [Frame::ConnectionClosing(closing)] if closing.code == 4101));
+    let rejected = read_frames(post_frames(&fixture, "", "text/event-stream", other).await).await;
+    assert!(matches!(&rejected[..], [Frame::ConnectionClosing(closing)] if closing.code == 4101));
 }
 
 #[tokio::test(start_paused = true)]
-async fn draining_ends_polls_and_refuses_requests() {
+async fn draining_ends_polls_and_rejects_requests() {
     let fixture = GatewayFixture::start().await;
     let frames = json!([hello(&fixture.new_visitor_token(), &[])]);
     let poll = post_frames(&fixture, POLL, "*/*", frames.clone()).await;
@@ -196,8 +196,8 @@ async fn draining_ends_polls_and_refuses_requests() {
         crate::live::open_connections::drain::drain_clients(&fixture.gateway.shared.live)
     );
     assert!(matches!(pushed[..], [Frame::Welcome(_), Frame::Reconnect(_)]), "{pushed:?}");
-    let refusal = post_frames(&fixture, "", "*/*", frames).await;
-    assert_eq!(refusal.headers()["connection"], "close");
-    let refused = read_frames(refusal).await;
-    assert!(matches!(&refused[..], [Frame::ConnectionClosing(closing)] if closing.code == 4000));
+    let rejection = post_frames(&fixture, "", "*/*", frames).await;
+    assert_eq!(rejection.headers()["connection"], "close");
+    let rejected = read_frames(rejection).await;
+    assert!(matches!(&rejected[..], [Frame::ConnectionClosing(closing)] if closing.code == 4000));
 }

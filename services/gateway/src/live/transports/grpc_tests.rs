@@ -58,11 +58,11 @@ async fn only_supervisors_may_follow_any_conversation() {
     let request =
         v1::FollowConversationRequest { conversation_id: id.clone(), seq: 0, event_at: None };
     let follow_request = |token: &str| with_token(token, request.clone());
-    let refused =
+    let rejected =
         admin.follow_conversation(follow_request(&fixture.agent_token())).await.unwrap_err();
-    assert_eq!(refused.code(), Code::PermissionDenied);
-    let refused = admin.follow_conversation(follow_request("garbage")).await.unwrap_err();
-    assert_eq!(refused.code(), Code::Unauthenticated);
+    assert_eq!(rejected.code(), Code::PermissionDenied);
+    let rejected = admin.follow_conversation(follow_request("garbage")).await.unwrap_err();
+    assert_eq!(rejected.code(), Code::Unauthenticated);
 
     let following = admin.follow_conversation(follow_request(&fixture.supervisor_token()));
     let mut events = following.await.unwrap().into_inner();
@@ -81,6 +81,6 @@ async fn agent_signs_in_over_grpc() {
     let mut request = agent_sign_in_request();
     assert_eq!(auth.sign_in(request.clone()).await.unwrap().into_inner().site, "demo");
     request.password = "wrong".into();
-    let refused = auth.sign_in(request).await.unwrap_err();
-    assert_eq!(refused.code(), Code::Unauthenticated);
+    let rejected = auth.sign_in(request).await.unwrap_err();
+    assert_eq!(rejected.code(), Code::Unauthenticated);
 }

@@ -36,9 +36,9 @@ pub(crate) async fn serve_websocket_upgrade(
     if request.method() != Method::GET {
         return (StatusCode::METHOD_NOT_ALLOWED, [(header::ALLOW, "GET")]).into_response();
     }
-    let refuse =
+    let reject =
         |error: HttpError| ([(header::SEC_WEBSOCKET_VERSION, "13")], error).into_response();
-    accept_upgrade(&shared, peer, request).unwrap_or_else(refuse)
+    accept_upgrade(&shared, peer, request).unwrap_or_else(reject)
 }
 
 fn accept_upgrade(
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_subprotocol_is_refused() {
+    fn unknown_subprotocol_is_rejected() {
         let mut headers = HeaderMap::new();
         assert!(choose_subprotocol(&headers).is_err());
         let offered = HeaderValue::from_static("graphql-ws, frontdesk.v1.json");

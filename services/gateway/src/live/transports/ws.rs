@@ -71,7 +71,7 @@ impl<S: AsyncRead + AsyncWrite + Send + Unpin + 'static> WebSocketTransport<S> {
                 if is_text == (self.format == WireFormat::Json) {
                     ClientInput::Batch(payload.into())
                 } else {
-                    self.refuse_framing(FramingViolation::WrongMessageType)
+                    self.reject_framing(FramingViolation::WrongMessageType)
                 }
             }
             Ok(Some(WebSocketMessage::Ping(payload))) => {
@@ -84,12 +84,12 @@ impl<S: AsyncRead + AsyncWrite + Send + Unpin + 'static> WebSocketTransport<S> {
                 self.required_close_code = Some(code);
                 ClientInput::Closed
             }
-            Err(violation) => self.refuse_framing(violation),
+            Err(violation) => self.reject_framing(violation),
         })
     }
 
     /// `ConnectionClosing` has Frontdesk's own code, as on every other transport.
-    fn refuse_framing(&mut self, violation: FramingViolation) -> ClientInput {
+    fn reject_framing(&mut self, violation: FramingViolation) -> ClientInput {
         use CloseCode::{FrameTooLarge, ProtocolError};
         let (required_code, own_code, reason) = match violation {
             FramingViolation::Protocol(reason) => (1002, ProtocolError, reason),

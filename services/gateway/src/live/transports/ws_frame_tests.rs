@@ -49,7 +49,7 @@ fn control_frames_are_allowed_between_fragments() {
 }
 
 #[test]
-fn oversized_frame_is_refused_before_its_payload() {
+fn oversized_frame_is_rejected_before_its_payload() {
     assert_eq!(
         read_all_messages(&[0x82, 0xFF, 0x7F, 0, 0, 0, 0, 0, 0, 0]),
         Err(FramingViolation::TooLarge)

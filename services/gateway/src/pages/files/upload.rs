@@ -117,21 +117,22 @@ impl FileUpload {
         pending: &AttachmentRecord,
         body: &mut UploadBody,
     ) -> Result<AttachmentRecord, HttpError> {
-        let mut refusal = None;
-        let chunks = stream::try_unfold((&mut *body, &mut refusal), |(body, refusal)| async move {
-            match body.read_chunk().await {
-                Ok(chunk) => Ok(chunk.map(|chunk| (chunk, (body, refusal)))),
-                Err(error) => {
-                    *refusal = Some(error);
-                    Err(io::Error::other("the upload was refused"))
+        let mut rejection = None;
+        let chunks =
+            stream::try_unfold((&mut *body, &mut rejection), |(body, rejection)| async move {
+                match body.read_chunk().await {
+                    Ok(chunk) => Ok(chunk.map(|chunk| (chunk, (body, rejection)))),
+                    Err(error) => {
+                        *rejection = Some(error);
+                        Err(io::Error::other("the upload was refused"))
+                    }
                 }
-            }
-        });
+            });
 
         let storing = self.shared.deps.blobs.store_file(&pending.site, pending.id, chunks.boxed());
         let stored = timeout(UPLOAD_DEADLINE, storing).await;
-        if let Some(refusal) = refusal {
-            return Err(refusal);
+        if let Some(rejection) = rejection {
+            return Err(rejection);
         }
 
         stored.map_err(|_| unfinished_upload_error())??;

@@ -84,8 +84,8 @@ async fn one_visitor_cannot_take_all_upload_places() {
         other.upload(1, 1).await
     };
     let (greedy_statuses, other_status) = tokio::join!(greedy_uploads, other_upload);
-    let refused = greedy_statuses.iter().filter(|s| **s == StatusCode::TOO_MANY_REQUESTS);
-    assert_eq!((refused.count(), other_status), (12, StatusCode::CREATED));
+    let rejected = greedy_statuses.iter().filter(|s| **s == StatusCode::TOO_MANY_REQUESTS);
+    assert_eq!((rejected.count(), other_status), (12, StatusCode::CREATED));
 }
 
 #[tokio::test(start_paused = true)]
@@ -161,7 +161,7 @@ async fn message_marks_only_complete_files_as_sent() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn refused_message_leaves_only_unsent_files_to_the_sweep() {
+async fn rejected_message_leaves_only_unsent_files_to_the_sweep() {
     let fixture = GatewayFixture::start().await;
     let visitor = UploadingVisitor::start_chat(&fixture);
     visitor.upload(1, 1).await;
@@ -187,5 +187,5 @@ async fn refused_message_leaves_only_unsent_files_to_the_sweep() {
     fixture.desk.attachments.lock().values_mut().for_each(|r| r.state = AttachmentState::Sending);
     fixture.calls.inject("advance_attachment_record", Fault::Unavailable);
     let second = visitor.message("e", "", vec![file]);
-    assert_eq!(client.refusal_of(second).await, v1::ErrorCode::Unavailable);
+    assert_eq!(client.rejection_of(second).await, v1::ErrorCode::Unavailable);
 }

@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn truncated_and_unknown_messages_are_refused() {
+    fn truncated_and_unknown_messages_are_rejected() {
         for bytes in [
             &[][..],
             &[9],

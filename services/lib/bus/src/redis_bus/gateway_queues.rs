@@ -168,7 +168,7 @@ impl GatewayQueues {
         let connected = self.connected;
         let len = batch.len();
         let queue = self.get_or_create_queue(gateway, now);
-        let refusal = match queue.reachability {
+        let rejection = match queue.reachability {
             _ if !connected => PublishOutcome::BusUnavailable,
             GatewayReachability::Unreachable { publish_outcome, .. } => publish_outcome,
             GatewayReachability::Reachable if full => PublishOutcome::QueueFull,
@@ -186,7 +186,7 @@ impl GatewayQueues {
         // The marker is sent before all waiting batches, so older batches must be dropped.
         let dropped = queue.drop_waiting_batches();
         self.count_dropped_batches(dropped);
-        (refusal, connected && first)
+        (rejection, connected && first)
     }
 
     fn count_dropped_batches(&mut self, (batches, bytes): (usize, usize)) {

@@ -370,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_settings_are_refused() {
+    fn invalid_settings_are_rejected() {
         for (json, error) in [
             (r#"{"host": ""}"#, Host("host")),
             (r#"{"host": "redis://:hunter2@r"}"#, Host("host")),

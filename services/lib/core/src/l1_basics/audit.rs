@@ -29,7 +29,7 @@ impl AuditAction {
     pub const DOWNLOAD_TRANSCRIPT: Self = Self::new("download_transcript");
     pub const DOWNLOAD_FILE: Self = Self::new("download_file");
     pub const WHISPER: Self = Self::new("whisper");
-    pub const MAIL_TRANSCRIPT: Self = Self::new("mail_transcript");
+    pub const EMAIL_TRANSCRIPT: Self = Self::new("email_transcript");
     pub const JOIN: Self = Self::new("join");
     pub const DISMISS_GUEST: Self = Self::new("dismiss_guest");
     pub const ASSIGN: Self = Self::new("assign");
@@ -42,10 +42,10 @@ impl AuditAction {
     /// Changed an account's role because the OpenID provider reports another one.
     pub const CHANGE_ROLE: Self = Self::new("change_role");
     pub const CHANGE_PASSWORD: Self = Self::new("change_password");
-    pub const SET_UP_SECOND_FACTOR: Self = Self::new("set_up_second_factor");
-    pub const REMOVE_SECOND_FACTOR: Self = Self::new("remove_second_factor");
+    pub const SET_UP_TWO_FACTOR: Self = Self::new("set_up_two_factor");
+    pub const REMOVE_TWO_FACTOR: Self = Self::new("remove_two_factor");
     /// Removed the second factor of another person.
-    pub const RESET_SECOND_FACTOR: Self = Self::new("reset_second_factor");
+    pub const RESET_TWO_FACTOR: Self = Self::new("reset_two_factor");
     /// Changed the name or the picture of one's own account.
     pub const CHANGE_PROFILE: Self = Self::new("change_profile");
     /// Created a link for an invitation or for a new password.
@@ -54,7 +54,7 @@ impl AuditAction {
     pub const LINK_PROVIDER: Self = Self::new("link_provider");
     pub const SIGN_IN: Self = Self::new("sign_in");
     /// Refused the sign-in to an existing account. Only the first of a series is recorded.
-    pub const REFUSED_SIGN_IN: Self = Self::new("refused_sign_in");
+    pub const REJECTED_SIGN_IN: Self = Self::new("rejected_sign_in");
     pub const RESOLVE: Self = Self::new("resolve");
     pub const ADD_NOTE: Self = Self::new("add_note");
     pub const SNOOZE: Self = Self::new("snooze");
@@ -208,7 +208,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn unknown_actions_are_kept_and_malformed_refused() {
+    fn unknown_actions_are_kept_and_malformed_rejected() {
         assert_eq!("add_note".parse(), Ok(AuditAction::ADD_NOTE));
         assert_eq!(
             "levitate".parse::<AuditAction>().map(|action| action.to_string()),

@@ -15,14 +15,14 @@ const MAX_LABEL_BYTES: usize = 63;
 /// ASCII in lower case, without quotes, comments or a display name.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema, Display)]
 #[serde(try_from = "String", into = "String")]
-#[schemars(transform = Format::MailAddress)]
-pub struct MailAddress(Arc<str>);
+#[schemars(transform = Format::EmailAddress)]
+pub struct EmailAddress(Arc<str>);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("{}", problem::invalid_email())]
-pub struct InvalidMailAddress;
+pub struct InvalidEmailAddress;
 
-impl MailAddress {
+impl EmailAddress {
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -55,11 +55,11 @@ impl MailAddress {
     }
 }
 
-impl FromStr for MailAddress {
-    type Err = InvalidMailAddress;
+impl FromStr for EmailAddress {
+    type Err = InvalidEmailAddress;
 
-    fn from_str(text: &str) -> Result<Self, InvalidMailAddress> {
-        let (local_part, domain) = text.split_once('@').ok_or(InvalidMailAddress)?;
+    fn from_str(text: &str) -> Result<Self, InvalidEmailAddress> {
+        let (local_part, domain) = text.split_once('@').ok_or(InvalidEmailAddress)?;
         // `%` and `!` are left out, because some servers read them as a route to another host.
         let is_atom = |atom: &str| {
             let is_allowed = |b: u8| b.is_ascii_alphanumeric() || b"#$&'*+-/=?^_`{|}~".contains(&b);
@@ -76,20 +76,20 @@ impl FromStr for MailAddress {
             && local_part.split('.').all(is_atom)
             && domain.contains('.')
             && domain.split('.').all(is_label);
-        is_valid.then(|| Self(text.to_ascii_lowercase().into())).ok_or(InvalidMailAddress)
+        is_valid.then(|| Self(text.to_ascii_lowercase().into())).ok_or(InvalidEmailAddress)
     }
 }
 
-impl TryFrom<String> for MailAddress {
-    type Error = InvalidMailAddress;
+impl TryFrom<String> for EmailAddress {
+    type Error = InvalidEmailAddress;
 
-    fn try_from(text: String) -> Result<Self, InvalidMailAddress> {
+    fn try_from(text: String) -> Result<Self, InvalidEmailAddress> {
         text.parse()
     }
 }
 
-impl From<MailAddress> for String {
-    fn from(address: MailAddress) -> Self {
+impl From<EmailAddress> for String {
+    fn from(address: EmailAddress) -> Self {
         address.0.to_string()
     }
 }
@@ -121,13 +121,13 @@ mod tests {
             "a..b@b.example",
             "@b.example",
         ] {
-            assert_eq!(hostile.parse::<MailAddress>(), Err(InvalidMailAddress), "{hostile}");
+            assert_eq!(hostile.parse::<EmailAddress>(), Err(InvalidEmailAddress), "{hostile}");
         }
     }
 
     #[test]
     fn plus_tag_is_read_and_replaced() {
-        let address: MailAddress = "O'Neil+Old@Shop.example".parse().unwrap();
+        let address: EmailAddress = "O'Neil+Old@Shop.example".parse().unwrap();
         assert_eq!((address.plus_tag(), address.domain()), (Some("old"), "shop.example"));
         assert_eq!(address.without_plus_tag().as_str(), "o'neil@shop.example");
         assert_eq!(address.with_plus_tag("new").unwrap().as_str(), "o'neil+new@shop.example");

@@ -18,8 +18,8 @@ impl DataFormat {
     /// The newest format that this program knows.
     pub const NEWEST: Self = Self(NEWEST_REAL_FORMAT + cfg!(feature = "next-format") as u32);
 
-    pub fn check_is_known(self) -> Result<(), ProgramTooOld> {
-        if self <= Self::NEWEST { Ok(()) } else { Err(ProgramTooOld(self)) }
+    pub fn check_is_known(self) -> Result<(), BinaryTooOld> {
+        if self <= Self::NEWEST { Ok(()) } else { Err(BinaryTooOld(self)) }
     }
 }
 
@@ -28,7 +28,7 @@ impl DataFormat {
     "the data has format {0}, but this program supports up to {newest}: update Frontdesk",
     newest = DataFormat::NEWEST
 )]
-pub struct ProgramTooOld(DataFormat);
+pub struct BinaryTooOld(DataFormat);
 
 impl Default for DataFormat {
     fn default() -> Self {

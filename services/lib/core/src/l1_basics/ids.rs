@@ -250,7 +250,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn malformed_slugs_are_refused() {
+    fn malformed_slugs_are_rejected() {
         assert!("acme-eu-1".parse::<SiteId>().is_ok());
         for bad in ["", "Acme", "a b", "ä", &"x".repeat(65)] {
             assert!(bad.parse::<QueueId>().is_err(), "{bad:?}");
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn message_ids_with_control_characters_are_refused() {
+    fn message_ids_with_control_characters_are_rejected() {
         for id in ["a\0b", "a\n", "\u{7f}", "\u{85}"] {
             assert!(id.parse::<ClientMsgId>().is_err(), "{id:?}");
         }
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn nil_and_malformed_uuids_are_refused() {
+    fn nil_and_malformed_uuids_are_rejected() {
         assert!("00000000-0000-0000-0000-000000000000".parse::<AgentId>().is_err());
         assert!("zzz".parse::<AgentId>().is_err());
     }

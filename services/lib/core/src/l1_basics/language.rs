@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_language_codes_are_refused() {
+    fn unknown_language_codes_are_rejected() {
         assert!("de".parse::<Language>().is_ok() && "gsw".parse::<Language>().is_ok());
         for wrong in ["xx", "DE", "de-AT", "german", "", "d", "é"] {
             assert!(wrong.parse::<Language>().is_err(), "{wrong:?}");

@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn stricter_later_steps_are_refused() {
+    fn stricter_later_steps_are_rejected() {
         let more = SkillRequirements::new(vec![step(0, &[("tax", 2)]), step(9, &[("tax", 3)])]);
         assert_eq!(more, Err(problem::step_requires_more(2, "tax")));
         assert_eq!(SkillRequirements::new(vec![step(1, &[])]), Err(problem::step_not_later(1)));

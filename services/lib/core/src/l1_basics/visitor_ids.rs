@@ -16,6 +16,6 @@ pub fn customer_visitor_id(site: &SiteId, external_id: &str) -> VisitorId {
 }
 
 /// The visitor of the conversations that begin with a mail from this address.
-pub fn mail_visitor_id(site: &SiteId, address: &str) -> VisitorId {
+pub fn email_visitor_id(site: &SiteId, address: &str) -> VisitorId {
     derive_visitor_id(&format!("mail\n{site}\n{}", address.trim().to_ascii_lowercase()))
 }

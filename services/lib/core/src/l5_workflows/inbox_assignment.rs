@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn turns_respect_load_priority_skills_and_refusals() {
+    fn turns_respect_load_priority_skills_and_rejections() {
         let planned = plan(|queue, _, entries| {
             queue.round_robin_limit = Some(2);
             entries[0].assignee = Some(agent_id(2));

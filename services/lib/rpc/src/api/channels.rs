@@ -1,7 +1,7 @@
 //! The courier's calls for messengers. The caller has checked the permission.
 
 use super::courier::{any_courier_route, courier_owner_route};
-use super::incoming_mail::{decode_base64, encode_base64};
+use super::incoming_email::{decode_base64, encode_base64};
 use crate::calls::role_calls;
 use frontdesk_core::channels::ChannelConfig;
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};

@@ -1,6 +1,6 @@
 //! The role `courier`: it follows conversations and runs everything that talks to the outside.
 
-use super::{Channels, IncomingMail, OutgoingMail, Search, StaffPushes, Webhooks};
+use super::{Channels, IncomingEmail, OutgoingEmail, Search, StaffPushes, Webhooks};
 use crate::calls::{CallRoute, CallTarget, role_calls};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
@@ -23,7 +23,7 @@ pub struct HeadNotice {
     /// `false` if the new events are only plain messages.
     pub changes_summary: bool,
     pub is_live: bool,
-    pub may_concern_mail: bool,
+    pub may_concern_email: bool,
 }
 
 impl HeadNotice {
@@ -33,7 +33,7 @@ impl HeadNotice {
             head: summary.head_seq,
             changes_summary: true,
             is_live: summary.phase.is_live(),
-            may_concern_mail: summary.may_concern_mail(),
+            may_concern_email: summary.may_concern_email(),
         }
     }
 
@@ -42,7 +42,7 @@ impl HeadNotice {
         self.head = self.head.max(other.head);
         self.changes_summary |= other.changes_summary;
         self.is_live &= other.is_live;
-        self.may_concern_mail |= other.may_concern_mail;
+        self.may_concern_email |= other.may_concern_email;
     }
 }
 
@@ -75,15 +75,15 @@ pub struct CourierCalls {
     pub pushes: Arc<dyn StaffPushes>,
     pub channels: Arc<dyn Channels>,
     pub search: Arc<dyn Search>,
-    pub outgoing_mail: Arc<dyn OutgoingMail>,
-    pub incoming_mail: Arc<dyn IncomingMail>,
+    pub outgoing_email: Arc<dyn OutgoingEmail>,
+    pub incoming_email: Arc<dyn IncomingEmail>,
 }
 
 impl CourierCalls {
     /// Sends all calls to one object.
     pub fn answered_by<T>(courier: Arc<T>) -> Self
     where
-        T: Courier + Channels + Webhooks + StaffPushes + Search + OutgoingMail + IncomingMail,
+        T: Courier + Channels + Webhooks + StaffPushes + Search + OutgoingEmail + IncomingEmail,
     {
         Self {
             notices: courier.clone(),
@@ -91,8 +91,8 @@ impl CourierCalls {
             pushes: courier.clone(),
             channels: courier.clone(),
             search: courier.clone(),
-            outgoing_mail: courier.clone(),
-            incoming_mail: courier,
+            outgoing_email: courier.clone(),
+            incoming_email: courier,
         }
     }
 
@@ -109,5 +109,5 @@ impl Webhooks for AbsentCourier {}
 impl StaffPushes for AbsentCourier {}
 impl Channels for AbsentCourier {}
 impl Search for AbsentCourier {}
-impl OutgoingMail for AbsentCourier {}
-impl IncomingMail for AbsentCourier {}
+impl OutgoingEmail for AbsentCourier {}
+impl IncomingEmail for AbsentCourier {}

@@ -170,7 +170,7 @@ role_calls! {
         async fn create_conversation_link(
             &site: SiteId,
             conversation: ConversationId,
-            &mail_address: str,
+            &email_address: str,
             now: Timestamp,
         ) -> String => any_desk_route();
 
@@ -197,11 +197,11 @@ role_calls! {
             -> Vec<bool> => any_desk_route();
 
         /// Repeating it is harmless.
-        async fn add_kept_out_mail(&site: SiteId, mail: v1::KeptOutMail, now: Timestamp) -> ()
+        async fn add_kept_out_email(&site: SiteId, email: v1::KeptOutEmail, now: Timestamp) -> ()
             => any_desk_route();
 
         /// Empty if the agent has none.
-        async fn read_mail_signature(&site: SiteId, agent: AgentId) -> String => any_desk_route();
+        async fn read_email_signature(&site: SiteId, agent: AgentId) -> String => any_desk_route();
 
         /// Only for accounts of which a token has ended.
         async fn list_token_revocations(&site: SiteId) -> Arc<BTreeMap<AgentId, TokenRevocations>>

@@ -2,7 +2,7 @@
 //! in which a role finds the handler of a method. Also the steps of a voice or screen call.
 
 use super::desk::any_desk_route;
-use super::incoming_mail::{decode_base64, encode_base64};
+use super::incoming_email::{decode_base64, encode_base64};
 use crate::ApiError;
 use crate::calls::role_calls;
 use frontdesk_core::audit::{AuditAction, AuditAuthor};

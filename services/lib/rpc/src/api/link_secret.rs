@@ -7,14 +7,15 @@ use ring::digest::{SHA256, digest};
 
 const CHECK_VALUE_CHARS: usize = 16;
 
-pub fn build_link_secret(random_part: &str, mail_address: &str) -> String {
-    let hash = digest(&SHA256, format!("{random_part} {}", mail_address.to_lowercase()).as_bytes());
+pub fn build_link_secret(random_part: &str, email_address: &str) -> String {
+    let hash =
+        digest(&SHA256, format!("{random_part} {}", email_address.to_lowercase()).as_bytes());
     format!("{random_part}{}", encode_hex(&hash.as_ref()[..CHECK_VALUE_CHARS / 2]))
 }
 
-pub fn is_link_for_address(secret: &str, mail_address: &str) -> bool {
+pub fn is_link_for_address(secret: &str, email_address: &str) -> bool {
     let random_part = secret.get(..secret.len().saturating_sub(CHECK_VALUE_CHARS));
-    random_part.is_some_and(|part| build_link_secret(part, mail_address) == secret)
+    random_part.is_some_and(|part| build_link_secret(part, email_address) == secret)
 }
 
 #[cfg(test)]

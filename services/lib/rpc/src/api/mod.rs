@@ -13,10 +13,10 @@ mod cluster_view;
 mod courier;
 mod desk;
 mod desk_api;
-mod incoming_mail;
+mod incoming_email;
 mod link_secret;
 mod list_size;
-mod outgoing_mail;
+mod outgoing_email;
 mod paging;
 mod people;
 mod presence;
@@ -48,11 +48,11 @@ pub use frontdesk_core::conversation::CommandEnvelope;
 pub use frontdesk_core::site::{
     AgentAccount, AttachmentRecord, AttachmentState, QueueConfig, SiteConfig,
 };
-pub use incoming_mail::{IncomingMail, MailReceipt, RECEIVE_MAIL_DEADLINE, RawMail};
+pub use incoming_email::{EmailReceipt, IncomingEmail, RECEIVE_EMAIL_DEADLINE, RawEmail};
 pub use link_secret::{build_link_secret, is_link_for_address};
 pub use list_size::{ListByteBudget, MAX_LIST_BYTES, truncate_list_by_bytes};
-pub use outgoing_mail::{
-    DevMail, DevMailDraft, MAIL_CALL_DEADLINE, OutgoingMail, PasswordLinkMail,
+pub use outgoing_email::{
+    DevEmail, DevEmailDraft, EMAIL_CALL_DEADLINE, OutgoingEmail, PasswordLinkEmail,
 };
 pub use paging::OpenConversationPager;
 pub use people::{
@@ -60,7 +60,7 @@ pub use people::{
     WEAK_PASSWORD_PROBLEM,
 };
 pub use presence::{
-    NewAgentConnection, Presence, PresenceChange, ReserveRequest, refusal_to_default_error,
+    NewAgentConnection, Presence, PresenceChange, ReserveRequest, rejection_to_default_error,
 };
 pub use process::{ProcessCalls, ProcessInfo};
 pub use proposal_sender::ProposalSender;
@@ -76,8 +76,8 @@ pub use sessions::{
     StatisticsRecordPage, TicketPage, count_visitor_chats,
 };
 pub use sign_in::{
-    NewSignIn, PasswordSignIn, ProviderSignIn, SecondFactorProof, SecondFactorRefusal,
-    SecondFactorStep, SignInTimeAndAddress, TokenRevocations,
+    NewSignIn, PasswordSignIn, ProviderSignIn, SignInTimeAndAddress, TokenRevocations,
+    TwoFactorProof, TwoFactorRejection, TwoFactorStep,
 };
 pub use staff_pushes::{StaffAlert, StaffPushes};
 pub use statistics::{QueueDayCounts, Statistics};

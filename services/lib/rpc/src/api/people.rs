@@ -1,6 +1,6 @@
 //! Arguments and answers of the desk's calls about people's own accounts.
 
-use super::{SecondFactorProof, SecondFactorRefusal, SignInTimeAndAddress};
+use super::{SignInTimeAndAddress, TwoFactorProof, TwoFactorRejection};
 use frontdesk_core::identity::password_link::{LinkTokenHash, PasswordLinkRecord};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::AgentAccount;
@@ -18,7 +18,7 @@ pub const WEAK_PASSWORD_PROBLEM: &str =
 #[serde(rename_all = "snake_case")]
 pub enum PasswordOutcome {
     SignedIn(Box<VerifiedAccount>),
-    SecondFactorNeeded(SecondFactorRefusal),
+    TwoFactorNeeded(TwoFactorRejection),
     /// Address and password fit these sites. The values are their titles.
     SiteRequired(BTreeMap<SiteId, String>),
 }
@@ -45,6 +45,6 @@ pub struct PasswordLinkUse {
     pub password: String,
     /// `None` keeps the name.
     pub name: Option<String>,
-    pub second_factor: SecondFactorProof,
+    pub two_factor: TwoFactorProof,
     pub origin: SignInTimeAndAddress,
 }

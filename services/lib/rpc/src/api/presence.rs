@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use frontdesk_core::ids::{AgentId, ConnectionId, ConversationId, NodeId, SiteId};
 use frontdesk_core::presence::{
     AgentKey, AgentProfile, AgentQueueLimit, AgentStatus, AgentView, PresenceAction,
-    PresenceRefusal, PresenceReply,
+    PresenceRejection, PresenceReply,
 };
 use frontdesk_core::time::{Millis, Timestamp};
 use std::sync::Arc;
@@ -51,8 +51,8 @@ pub trait Presence: Send + Sync + 'static {
     async fn propose_action(&self, action: PresenceAction) -> Result<PresenceReply, ApiError>;
 
     /// Converts a refusal into the error for the caller.
-    fn refusal_to_error(&self, refusal: PresenceRefusal) -> ApiError {
-        refusal_to_default_error(refusal)
+    fn rejection_to_error(&self, rejection: PresenceRejection) -> ApiError {
+        rejection_to_default_error(rejection)
     }
 
     /// Sends a command to the group. A refusal is returned as an error.
@@ -61,7 +61,7 @@ pub trait Presence: Send + Sync + 'static {
         action: PresenceAction,
     ) -> Result<PresenceReply, ApiError> {
         match self.propose_action(action).await? {
-            PresenceReply::Refused(refusal) => Err(self.refusal_to_error(refusal)),
+            PresenceReply::Rejected(rejection) => Err(self.rejection_to_error(rejection)),
             reply => Ok(reply),
         }
     }
@@ -188,24 +188,24 @@ pub trait Presence: Send + Sync + 'static {
 }
 
 /// The default conversion of a refusal into an error.
-pub fn refusal_to_default_error(refusal: PresenceRefusal) -> ApiError {
-    let message = refusal.to_string();
-    match refusal {
-        PresenceRefusal::UnknownAgent => ApiError::NotFound(message),
-        PresenceRefusal::BadCapacity | PresenceRefusal::BadWeight | PresenceRefusal::TooLong => {
-            ApiError::InvalidArgument(message)
-        }
-        PresenceRefusal::LimitReached => ApiError::unavailable(message),
-        PresenceRefusal::UnknownNode
-        | PresenceRefusal::StaleNode
-        | PresenceRefusal::UnknownFormat
-        | PresenceRefusal::Draining
-        | PresenceRefusal::NotConnected
-        | PresenceRefusal::NotOnline
-        | PresenceRefusal::NoRoom
-        | PresenceRefusal::QueueLimitReached
-        | PresenceRefusal::NoReservation
-        | PresenceRefusal::Expired => ApiError::InvalidState(message),
+pub fn rejection_to_default_error(rejection: PresenceRejection) -> ApiError {
+    let message = rejection.to_string();
+    match rejection {
+        PresenceRejection::UnknownAgent => ApiError::NotFound(message),
+        PresenceRejection::BadCapacity
+        | PresenceRejection::BadWeight
+        | PresenceRejection::TooLong => ApiError::InvalidArgument(message),
+        PresenceRejection::LimitReached => ApiError::unavailable(message),
+        PresenceRejection::UnknownNode
+        | PresenceRejection::StaleNode
+        | PresenceRejection::UnknownFormat
+        | PresenceRejection::Draining
+        | PresenceRejection::NotConnected
+        | PresenceRejection::NotOnline
+        | PresenceRejection::NoRoom
+        | PresenceRejection::QueueLimitReached
+        | PresenceRejection::NoReservation
+        | PresenceRejection::Expired => ApiError::InvalidState(message),
     }
 }
 
@@ -215,8 +215,8 @@ async fn propose_ignoring_unknown_agent(
     action: PresenceAction,
 ) -> Result<(), ApiError> {
     match presence.propose_action(action).await? {
-        PresenceReply::Refused(PresenceRefusal::UnknownAgent) => Ok(()),
-        PresenceReply::Refused(refusal) => Err(presence.refusal_to_error(refusal)),
+        PresenceReply::Rejected(PresenceRejection::UnknownAgent) => Ok(()),
+        PresenceReply::Rejected(rejection) => Err(presence.rejection_to_error(rejection)),
         PresenceReply::Done | PresenceReply::Agent(_) | PresenceReply::Shards(_) => Ok(()),
     }
 }

@@ -29,7 +29,7 @@ pub struct ProcessInfo {
     /// Free bytes on the disk of a voter.
     pub data_free_bytes: Option<u64>,
     /// Web pages whose connections a gateway has refused recently, one sentence each.
-    pub refused_pages: Vec<String>,
+    pub rejected_pages: Vec<String>,
 }
 
 const PROCESS_CALL_DEADLINE: Duration = Duration::from_secs(3);

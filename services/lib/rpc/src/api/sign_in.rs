@@ -25,22 +25,22 @@ pub struct PasswordSignIn {
     pub password: String,
     /// The gateway has verified that this client has signed in to the account before.
     pub is_known_browser: bool,
-    pub second_factor: SecondFactorProof,
+    pub two_factor: TwoFactorProof,
     pub origin: SignInTimeAndAddress,
 }
 
 /// It has no `Debug`, because it contains secrets.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SecondFactorProof {
-    pub step: SecondFactorStep,
+pub struct TwoFactorProof {
+    pub step: TwoFactorStep,
     /// May be empty.
     pub code: String,
     /// The same in each attempt of a call, so that a repetition gets the same answer.
     pub random_bytes: [u8; 32],
 }
 
-impl SecondFactorProof {
-    pub fn new(step: SecondFactorStep, code: &str) -> Self {
+impl TwoFactorProof {
+    pub fn new(step: TwoFactorStep, code: &str) -> Self {
         Self { step, code: code.into(), random_bytes: rand::random() }
     }
 }
@@ -48,7 +48,7 @@ impl SecondFactorProof {
 /// The step for the second factor after a correct password.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum SecondFactorStep {
+pub enum TwoFactorStep {
     /// Also sets it up if the site requires one.
     Check,
     SetUp,
@@ -59,7 +59,7 @@ pub enum SecondFactorStep {
 
 #[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum SecondFactorRefusal {
+pub enum TwoFactorRejection {
     Missing,
     Wrong,
     Unreadable,

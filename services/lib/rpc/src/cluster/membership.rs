@@ -8,7 +8,7 @@ use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{
-    NodeRole, PresenceAction, PresenceRefusal, PresenceReply, RequestId,
+    NodeRole, PresenceAction, PresenceRejection, PresenceReply, RequestId,
 };
 use frontdesk_proto::ApiError;
 use frontdesk_runtime::tasks::is_any_task_stuck;
@@ -98,11 +98,11 @@ async fn join_cluster(own_node: &OwnNode, voters: &VoterClient) -> Result<(), Ap
         let newest_format = DataFormat::NEWEST;
         let join = PresenceAction::JoinNode { node, role, address, delivery_key, newest_format };
         match propose_action(voters, join).await? {
-            PresenceReply::Refused(refusal @ PresenceRefusal::StaleNode) => {
-                return Err(ApiError::InvalidState(refusal.to_string()));
+            PresenceReply::Rejected(rejection @ PresenceRejection::StaleNode) => {
+                return Err(ApiError::InvalidState(rejection.to_string()));
             }
-            PresenceReply::Refused(refusal) => {
-                return Err(ApiError::unavailable(refusal.to_string()));
+            PresenceReply::Rejected(rejection) => {
+                return Err(ApiError::unavailable(rejection.to_string()));
             }
             _ => {}
         }

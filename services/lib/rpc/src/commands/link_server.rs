@@ -122,8 +122,8 @@ fn start_calls(
             }
             None => Err(ApiError::Unimplemented("unknown kind of request".into())),
         };
-        let refuse = |e: ApiError| std::future::ready(error_to_answer(call_number, &e)).boxed();
-        pending_answers.push(started.unwrap_or_else(refuse));
+        let reject = |e: ApiError| std::future::ready(error_to_answer(call_number, &e)).boxed();
+        pending_answers.push(started.unwrap_or_else(reject));
     }
 }
 

@@ -3,7 +3,7 @@
 
 use super::queued_call::QueuedCall;
 use crate::ApiError;
-use crate::metrics::{CommandRefusal, count_refused_command};
+use crate::metrics::{CommandRejection, count_rejected_command};
 use frontdesk_core::cluster::shard::{SHARD_COUNT, ShardId};
 use frontdesk_core::ids::Epoch;
 use frontdesk_telemetry::slow_steps::MessageStep;
@@ -39,11 +39,11 @@ pub(super) struct OwnerRoute {
     pub(super) call_sender: mpsc::Sender<RoutedCall>,
 }
 
-type RefusedCall = TrySendError<QueuedCall>;
+type RejectedCall = TrySendError<QueuedCall>;
 
 impl OwnerRoute {
     /// Passes a call to the link. Returns the call if the link is full or closed.
-    fn try_send_call(&self, shard: ShardId, call: QueuedCall) -> Result<(), RefusedCall> {
+    fn try_send_call(&self, shard: ShardId, call: QueuedCall) -> Result<(), RejectedCall> {
         let routed = RoutedCall { shard, epoch: self.epoch, queued_call: call };
         self.call_sender.try_send(routed).map_err(|error| match error {
             TrySendError::Full(routed) => TrySendError::Full(routed.queued_call),
@@ -97,7 +97,7 @@ impl ShardQueues {
                 match route.try_send_call(shard, pending) {
                     Ok(()) => return,
                     Err(TrySendError::Full(pending)) => {
-                        count_refused_command(CommandRefusal::OwnerQueueFull);
+                        count_rejected_command(CommandRejection::OwnerQueueFull);
                         pending.answer_with_error(ApiError::unavailable(
                             "too many commands wait for the owner of the shard",
                         ));
@@ -110,7 +110,7 @@ impl ShardQueues {
         };
 
         if queue.waiting_calls.len() >= MAX_WAITING_CALLS {
-            count_refused_command(CommandRefusal::NoOwner);
+            count_rejected_command(CommandRejection::NoOwner);
             pending.answer_with_error(ApiError::unavailable(
                 "the shard has no owner, and too many commands wait for one",
             ));
@@ -172,8 +172,8 @@ impl ShardQueues {
             && let Some(pending) = queue.waiting_calls.pop_front()
         {
             pending.report_if_slow(MessageStep::OwnerLookup, shard, now);
-            if let Err(refused) = route.try_send_call(shard, pending) {
-                queue.waiting_calls.push_front(refused.into_inner());
+            if let Err(rejected) = route.try_send_call(shard, pending) {
+                queue.waiting_calls.push_front(rejected.into_inner());
                 queue.route = None;
                 break;
             }

@@ -17,9 +17,9 @@ const RETRY_PAUSE: Duration = Duration::from_millis(300);
 /// Longest wait for a change of the placement. Without changes there is nothing to do.
 const IDLE_WAIT: Duration = Duration::from_secs(60);
 /// After this many refusals in a row (3 s) the cause is no longer a delayed update.
-const REFUSALS_BEFORE_ERROR: u32 = 10;
+const REJECTIONS_BEFORE_ERROR: u32 = 10;
 /// Refusals between two log entries: one entry a minute.
-const REFUSALS_PER_LOG_ENTRY: u32 = 200;
+const REJECTIONS_PER_LOG_ENTRY: u32 = 200;
 
 /// Runs until the task is aborted. Aborting releases no shards.
 pub async fn follow_placement(
@@ -47,15 +47,15 @@ struct PlacementFollower {
     owned_shards: BTreeMap<ShardId, Epoch>,
     /// Assigned shards that were refused because of an outdated epoch. They are tried again after
     /// all others, because one such shard prevents the acquisition of all.
-    refused_shards: BTreeMap<ShardId, Epoch>,
+    rejected_shards: BTreeMap<ShardId, Epoch>,
     /// Consecutive acquisitions that were refused because of an outdated epoch.
-    outdated_refusals: u32,
+    outdated_rejections: u32,
 }
 
 impl PlacementFollower {
     fn new(cluster: Arc<ClusterClient>, role: NodeRole, host: Arc<dyn ShardHost>) -> Self {
-        let (owned_shards, refused_shards) = Default::default();
-        Self { cluster, role, host, owned_shards, refused_shards, outdated_refusals: 0 }
+        let (owned_shards, rejected_shards) = Default::default();
+        Self { cluster, role, host, owned_shards, rejected_shards, outdated_rejections: 0 }
     }
 
     fn record_move(&self, step: ShardMoveStep, shards: usize) {
@@ -86,12 +86,13 @@ impl PlacementFollower {
     /// Returns whether all shards are acquired.
     async fn acquire_shards(&mut self, assigned_shards: Vec<(ShardId, Epoch)>) -> bool {
         let assigned_count = assigned_shards.len();
-        let is_refused =
-            |(shard, epoch): &(ShardId, Epoch)| self.refused_shards.get(shard) == Some(epoch);
-        let (refused, others): (Vec<_>, Vec<_>) = assigned_shards.into_iter().partition(is_refused);
+        let is_rejected =
+            |(shard, epoch): &(ShardId, Epoch)| self.rejected_shards.get(shard) == Some(epoch);
+        let (rejected, others): (Vec<_>, Vec<_>) =
+            assigned_shards.into_iter().partition(is_rejected);
         let shards = if others.is_empty() {
-            self.refused_shards.clear();
-            refused
+            self.rejected_shards.clear();
+            rejected
         } else {
             others
         };
@@ -101,16 +102,16 @@ impl PlacementFollower {
 
         match self.host.acquire_shards(&shards).await {
             Ok(()) => {
-                self.outdated_refusals = 0;
+                self.outdated_rejections = 0;
                 self.owned_shards.extend(shards);
                 self.record_move(ShardMoveStep::Acquired, count);
                 count == assigned_count
             }
             Err(AcquireError::OutdatedEpoch { shard, epoch }) => {
-                self.outdated_refusals = self.outdated_refusals.saturating_add(1);
+                self.outdated_rejections = self.outdated_rejections.saturating_add(1);
                 let assigned_epoch = assigned_epochs.get(&shard).copied().unwrap_or_default();
-                self.refused_shards.insert(shard, assigned_epoch);
-                log_outdated_epoch(self.outdated_refusals, shard, assigned_epoch, epoch);
+                self.rejected_shards.insert(shard, assigned_epoch);
+                log_outdated_epoch(self.outdated_rejections, shard, assigned_epoch, epoch);
                 false
             }
             Err(error) => {
@@ -140,7 +141,7 @@ impl PlacementFollower {
             }
             Ok(reply) => {
                 tracing::warn!(
-                    event = "placement.release_refused",
+                    event = "placement.release_rejected",
                     %reply,
                     "unexpected reply from the presence group to released shards, retrying"
                 );
@@ -163,16 +164,21 @@ impl PlacementFollower {
 /// The journal decides: the process with the higher epoch owns the shard. This process must never
 /// raise an epoch itself. Otherwise two presence groups that share a database by mistake would take
 /// the shards from each other forever.
-fn log_outdated_epoch(refusals: u32, shard: ShardId, assigned_epoch: Epoch, journal_epoch: Epoch) {
-    if refusals < REFUSALS_BEFORE_ERROR {
+fn log_outdated_epoch(
+    rejections: u32,
+    shard: ShardId,
+    assigned_epoch: Epoch,
+    journal_epoch: Epoch,
+) {
+    if rejections < REJECTIONS_BEFORE_ERROR {
         tracing::info!(shard = shard.get(), "shard has a newer owner, not acquiring it");
-    } else if (refusals - REFUSALS_BEFORE_ERROR).is_multiple_of(REFUSALS_PER_LOG_ENTRY) {
+    } else if (rejections - REJECTIONS_BEFORE_ERROR).is_multiple_of(REJECTIONS_PER_LOG_ENTRY) {
         tracing::error!(
             event = "placement.epochs_outdated",
             shard = shard.get(),
             assigned_epoch = assigned_epoch.get(),
             journal_epoch = journal_epoch.get(),
-            refusals,
+            rejections,
             "presence group and journal disagree, not serving this shard: run frontdesk doctor"
         );
     }

@@ -3,12 +3,12 @@
 
 use crate::{
     ApiError, ClusterClient, Presence, PresenceChange, ProposalSender, Voter as _,
-    refusal_to_default_error,
+    rejection_to_default_error,
 };
 use async_trait::async_trait;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::{
-    AgentKey, AgentView, PresenceAction, PresenceRefusal, PresenceReply,
+    AgentKey, AgentView, PresenceAction, PresenceRejection, PresenceReply,
 };
 use std::sync::Arc;
 use tokio::sync::broadcast;
@@ -48,11 +48,11 @@ impl Presence for RemotePresence {
         self.cluster.subscribe_agent_changes()
     }
 
-    fn refusal_to_error(&self, refusal: PresenceRefusal) -> ApiError {
-        match refusal {
+    fn rejection_to_error(&self, rejection: PresenceRejection) -> ApiError {
+        match rejection {
             // A gateway that the group has removed joins again within a second.
-            PresenceRefusal::UnknownNode => ApiError::unavailable(refusal.to_string()),
-            other => refusal_to_default_error(other),
+            PresenceRejection::UnknownNode => ApiError::unavailable(rejection.to_string()),
+            other => rejection_to_default_error(other),
         }
     }
 }

@@ -14,7 +14,7 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, NodeId, SiteId};
 use frontdesk_core::presence::{
     AgentDelta, AgentKey, AgentProfile, AgentQueueLimit, AgentView, ClusterNode, NodeRole,
-    PlacedBy, PresenceAction, PresenceRefusal, PresenceReply, RequestId, Reservation,
+    PlacedBy, PresenceAction, PresenceRejection, PresenceReply, RequestId, Reservation,
     ReservationState, RoleShard, ShardMove, ShardPlacement,
 };
 use frontdesk_core::time::Timestamp;
@@ -127,7 +127,7 @@ wire_struct!(AgentProfile {
     queue_limits
 });
 wire_struct!(AgentQueueLimit { queue, max_per_agent });
-wire_oneof!(PresenceReply in presence_reply { Done, Agent(value), Shards(value), Refused(value) });
+wire_oneof!(PresenceReply in presence_reply { Done, Agent(value), Shards(value), Rejected(value) });
 wire_struct!(AgentView {
     site,
     id,
@@ -148,7 +148,7 @@ wire_struct!(AgentView {
 wire_struct!(Reservation { conversation, weight, state, queue_limit });
 wire_oneof!(ReservationState in reservation_state { Reserved(value), Active, WrapUp(value) });
 wire_tuple!((NodeId, u32) = GatewayConnections { gateway, connections });
-wire_enum!(PresenceRefusal {
+wire_enum!(PresenceRejection {
     UnknownAgent,
     UnknownNode,
     StaleNode,

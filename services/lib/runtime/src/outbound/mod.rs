@@ -37,7 +37,7 @@ const MAX_CAUSE_CHARS: usize = 200;
 pub enum OutboundError {
     Status(u16),
     TimedOut,
-    RefusedAddress,
+    RejectedAddress,
     Unreachable(String),
     UnusableAnswer,
 }
@@ -47,7 +47,7 @@ impl OutboundError {
         match self {
             Self::Status(status) => problem::receiver_status(status),
             Self::TimedOut => problem::receiver_timed_out(),
-            Self::RefusedAddress => problem::receiver_not_public(),
+            Self::RejectedAddress => problem::receiver_not_public(),
             Self::Unreachable(cause) => problem::receiver_unreachable(cause),
             Self::UnusableAnswer => problem::unusable_answer(),
         }
@@ -98,7 +98,7 @@ impl Resolve for AddressFilter {
             let found = filter.lookups.look_up(name.as_str()).await?.into_iter();
             let allowed: Vec<_> = found.filter(|address| filter.allows(address.ip())).collect();
             if allowed.is_empty() {
-                return Err(OutboundError::RefusedAddress.into());
+                return Err(OutboundError::RejectedAddress.into());
             }
             Ok(Box::new(allowed.into_iter()) as Addrs)
         })
@@ -151,7 +151,7 @@ impl OutboundClient {
 
     pub fn start_request(&self, method: Method, url: Url) -> Result<RequestBuilder, OutboundError> {
         if !self.filter.allows_host_of(&url) {
-            return Err(OutboundError::RefusedAddress);
+            return Err(OutboundError::RejectedAddress);
         }
         Ok(self.client.request(method, url))
     }
@@ -162,7 +162,7 @@ impl OutboundClient {
         path: &str,
     ) -> Result<RequestBuilder, OutboundError> {
         let url =
-            format!("{}/{path}", access.url).parse().or(Err(OutboundError::RefusedAddress))?;
+            format!("{}/{path}", access.url).parse().or(Err(OutboundError::RejectedAddress))?;
         let request = self.start_request(Method::POST, url)?;
         Ok(if access.api_key.is_empty() { request } else { request.bearer_auth(&access.api_key) })
     }

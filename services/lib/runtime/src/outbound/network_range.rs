@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn malformed_ranges_are_refused() {
+    fn malformed_ranges_are_rejected() {
         for text in ["", "/8", "10.0.0.0/33", "10.0.0", "10.0.0.0 /8", "::/129", "proxy.example"] {
             let parsed: Result<NetworkRange, _> = text.parse();
             assert_eq!(parsed, Err(InvalidNetworkRange::Malformed(text.to_owned())));

@@ -27,7 +27,7 @@ pub async fn append_is_read_back_unchanged(subject: &mut dyn JournalSubject) {
 }
 
 /// If a key is stored already, the answer is its position, however old it is.
-pub async fn duplicate_of_stored_key_is_refused(subject: &mut dyn JournalSubject) {
+pub async fn duplicate_of_stored_key_is_rejected(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
     let id = new_conversation_id();
     let k = dedup_key(1, "m1");
@@ -60,7 +60,7 @@ pub async fn dedup_keys_are_per_sender_and_conversation(subject: &mut dyn Journa
 }
 
 /// The records of an append are stored together or not at all. The first append is still in flight.
-pub async fn duplicate_key_refuses_whole_append(subject: &mut dyn JournalSubject) {
+pub async fn duplicate_key_rejects_whole_append(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
     let id = new_conversation_id();
     let k = dedup_key(1, "old");
@@ -82,7 +82,7 @@ pub async fn duplicate_key_refuses_whole_append(subject: &mut dyn JournalSubject
 }
 
 /// For heads that are too low or too high. A wrong head is reported before a duplicate key.
-pub async fn wrong_expected_head_is_refused(subject: &mut dyn JournalSubject) {
+pub async fn wrong_expected_head_is_rejected(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
     let id = new_conversation_id();
     let k = dedup_key(1, "m1");
@@ -96,7 +96,7 @@ pub async fn wrong_expected_head_is_refused(subject: &mut dyn JournalSubject) {
 }
 
 /// Appends that were sent after a refused one expect its head, so they are refused, too.
-pub async fn refused_append_refuses_later_appends(subject: &mut dyn JournalSubject) {
+pub async fn rejected_append_rejects_later_appends(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
     let id = new_conversation_id();
     let other = new_conversation_id();
@@ -119,7 +119,7 @@ pub async fn refused_append_refuses_later_appends(subject: &mut dyn JournalSubje
 }
 
 /// A defect of the caller does no harm.
-pub async fn malformed_append_is_refused(subject: &mut dyn JournalSubject) {
+pub async fn malformed_append_is_rejected(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
     let id = new_conversation_id();
     let k = dedup_key(1, "m1");

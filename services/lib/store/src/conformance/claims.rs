@@ -12,7 +12,7 @@ fn shard_id(n: u16) -> ShardId {
 }
 
 /// The same or a higher epoch is accepted, a lower one is refused. The answer names the owner.
-pub async fn claim_with_lower_epoch_is_refused(subject: &mut dyn JournalSubject) {
+pub async fn claim_with_lower_epoch_is_rejected(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
     for epoch in [5, 5, 6, u64::MAX >> 1] {
         assert_eq!(journal.claim_shards(&[(shard_id(3), Epoch::new(epoch))]).await, Ok(()));
@@ -26,13 +26,13 @@ pub async fn claim_with_lower_epoch_is_refused(subject: &mut dyn JournalSubject)
 }
 
 /// If one shard is lost, the whole claim is refused.
-pub async fn refused_claim_changes_no_shard(subject: &mut dyn JournalSubject) {
+pub async fn rejected_claim_changes_no_shard(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
     let shard_claim = |n, epoch| (shard_id(n), Epoch::new(epoch));
     assert_eq!(journal.claim_shards(&[shard_claim(2, 9)]).await, Ok(()));
-    let refused =
+    let rejected =
         journal.claim_shards(&[shard_claim(1, 8), shard_claim(2, 8), shard_claim(3, 8)]).await;
-    assert_eq!(refused, Err(JournalError::Fenced { shard: shard_id(2), epoch: Epoch::new(9) }));
+    assert_eq!(rejected, Err(JournalError::Fenced { shard: shard_id(2), epoch: Epoch::new(9) }));
     assert_eq!(journal.claim_shards(&[shard_claim(1, 7), shard_claim(3, 7)]).await, Ok(()));
     let all_shards: Vec<_> = ShardId::all().map(|shard| (shard, Epoch::new(10))).collect();
     assert_eq!(journal.claim_shards(&all_shards).await, Ok(()));

@@ -146,9 +146,9 @@ pub async fn agent_list_has_current_and_optionally_resolved(subject: &mut dyn Jo
     append_with_summary(&*journal, 1, summary_with(held, 6, resolved_phase(), &me)).await;
     assert_eq!(list_conversation_ids(&*journal, mine(false)).await, [offer]);
     assert_eq!(list_conversation_ids(&*journal, mine(true)).await, [held, ended, offer]);
-    let mail = summary_with(ended, 7, ConversationPhase::Inbox, &me);
+    let email = summary_with(ended, 7, ConversationPhase::Inbox, &me);
     let assignee = Some(me.clone());
-    append_with_summary(&*journal, 1, ConversationSummary { assignee, ..mail }).await;
+    append_with_summary(&*journal, 1, ConversationSummary { assignee, ..email }).await;
     assert_eq!(list_conversation_ids(&*journal, mine(false)).await, [offer, ended], "live first");
 }
 
@@ -218,13 +218,13 @@ pub async fn open_conversations_are_paged_by_change_time(subject: &mut dyn Journ
 }
 
 /// A summary is stored only together with its records.
-pub async fn refused_append_changes_no_summary(subject: &mut dyn JournalSubject) {
+pub async fn rejected_append_changes_no_summary(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
     let id = new_conversation_id();
     append_with_summary(&*journal, 0, waiting_summary(id, visitor_id(1), 1)).await;
     let changed = in_phase(resolved_phase(), waiting_summary(id, visitor_id(1), 2));
-    let refused = Append { summary: Some(Arc::new(changed)), ..single_record_append(id, 0, 0) };
-    let outcome = journal.append(refused).await;
+    let rejected = Append { summary: Some(Arc::new(changed)), ..single_record_append(id, 0, 0) };
+    let outcome = journal.append(rejected).await;
     assert!(matches!(outcome, AppendOutcome::SeqConflict { .. }));
     assert_eq!(
         journal.load_conversation_summary(id).await,

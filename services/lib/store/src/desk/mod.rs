@@ -13,7 +13,7 @@ mod feature_tables;
 mod inbox;
 mod reports;
 pub mod search_index;
-mod sent_mails;
+mod sent_emails;
 mod sites;
 mod statement;
 #[cfg(test)]
@@ -31,7 +31,7 @@ pub use feature_tables::{
 };
 pub use inbox::inbox_row_statements;
 pub use reports::{ReportShare, StalePeriod, damaged_report_error, report_share_statements};
-pub use sent_mails::SentMailRecord;
+pub use sent_emails::SentEmailRecord;
 pub use sites::Versioned;
 pub use statement::Statement;
 pub use value::{FromValue, Row, ToValue, Value, as_json, as_list, as_name};
@@ -52,7 +52,7 @@ pub(crate) const SHARED_TABLES: &[FeatureTables] = &[
     customers::TABLES,
     inbox::TABLES,
     reports::TABLES,
-    sent_mails::TABLES,
+    sent_emails::TABLES,
 ];
 pub(crate) const SHARED_SCHEMAS: &[Schema] = crate::schemas_of!(SHARED_TABLES);
 
@@ -177,7 +177,7 @@ impl DeskDatabase {
         site: &SiteId,
         conversation: ConversationId,
     ) -> StoreResult<()> {
-        self.remove_sent_mails(conversation).await?;
+        self.remove_sent_emails(conversation).await?;
         self.search_index().erase_index_entry(site, conversation).await
     }
 }

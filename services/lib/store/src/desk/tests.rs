@@ -15,11 +15,11 @@ const ADD_TITLE: Migration =
     Migration { sql: "ALTER TABLE notes ADD title text;", oldest_format: DataFormat::FIRST };
 
 crate::test_on_both_databases!(&[super::NOTES];
-    refusal_undoes_its_transaction,
+    rejection_undoes_its_transaction,
     cancelled_transaction_is_whole_or_absent,
     batch_changes_all_rows_or_none,
-    edited_migration_is_refused,
-    older_program_runs_until_a_migration_excludes_it,
+    edited_migration_is_rejected,
+    older_binary_runs_until_a_migration_excludes_it,
     failed_migration_undoes_only_itself,
 );
 
@@ -31,7 +31,7 @@ async fn list_note_ids(desk: &DeskDatabase) -> Vec<u32> {
     desk.fetch_all(sql!("SELECT id FROM notes ORDER BY id"), Row::read).await.unwrap()
 }
 
-async fn refusal_undoes_its_transaction(desk: &mut TestDatabase<DeskDatabase>) {
+async fn rejection_undoes_its_transaction(desk: &mut TestDatabase<DeskDatabase>) {
     let delete = sql!("DELETE FROM notes WHERE id = 9").or_missing("note");
     for (last, expected) in [
         (insert_note(1), Err(DeskStoreError::Taken("note"))),
@@ -65,15 +65,15 @@ async fn batch_changes_all_rows_or_none(desk: &mut TestDatabase<DeskDatabase>) {
     assert_eq!(list_note_ids(desk).await, [1]);
 }
 
-async fn edited_migration_is_refused(desk: &mut TestDatabase<DeskDatabase>) {
+async fn edited_migration_is_rejected(desk: &mut TestDatabase<DeskDatabase>) {
     let reformatted = "CREATE TABLE notes\n  (id bigint PRIMARY KEY, body text NOT NULL);";
     assert_eq!(desk.reopen_with_schemas(&[Schema::new("notes", reformatted)]).await, Ok(()));
     let edited = Schema::new("notes", "CREATE TABLE notes (id bigint);");
-    let refusal = desk.reopen_with_schemas(&[edited]).await.unwrap_err();
-    assert!(refusal.contains("migration 1 of notes differs"), "{refusal}");
+    let rejection = desk.reopen_with_schemas(&[edited]).await.unwrap_err();
+    assert!(rejection.contains("migration 1 of notes differs"), "{rejection}");
 }
 
-async fn older_program_runs_until_a_migration_excludes_it(desk: &mut TestDatabase<DeskDatabase>) {
+async fn older_binary_runs_until_a_migration_excludes_it(desk: &mut TestDatabase<DeskDatabase>) {
     const DROP_BODY: Migration =
         Migration { sql: "ALTER TABLE notes DROP body;", oldest_format: DataFormat(99) };
     desk.execute(insert_note(1)).await.unwrap();
@@ -83,8 +83,8 @@ async fn older_program_runs_until_a_migration_excludes_it(desk: &mut TestDatabas
 
     desk.reopen_with_schemas(&[NOTES.with_migrations(&[ADD_TITLE, DROP_BODY])]).await.unwrap();
     let tags = Schema::new("tags", "CREATE TABLE tags (id bigint);");
-    let refusal = desk.reopen_with_schemas(&[tags, NOTES]).await.unwrap_err();
-    assert!(refusal.contains("has format 99, but this program supports up to"), "{refusal}");
+    let rejection = desk.reopen_with_schemas(&[tags, NOTES]).await.unwrap_err();
+    assert!(rejection.contains("has format 99, but this program supports up to"), "{rejection}");
     assert!(desk.execute_sql("DELETE FROM tags").await.is_err());
 }
 
@@ -96,8 +96,8 @@ async fn failed_migration_undoes_only_itself(desk: &mut TestDatabase<DeskDatabas
     desk.transaction(vec![insert_note(1), insert_note(2)]).await.unwrap();
     let with_index = NOTES.with_migrations(&[ADD_TITLE, UNIQUE]);
     for schema in [NOTES.with_migrations(&[ADD_TITLE, FAILING]), with_index] {
-        let refusal = desk.reopen_with_schemas(&[schema]).await.unwrap_err();
-        assert!(refusal.contains("migration 3 of notes failed"), "{refusal}");
+        let rejection = desk.reopen_with_schemas(&[schema]).await.unwrap_err();
+        assert!(rejection.contains("migration 3 of notes failed"), "{rejection}");
     }
     desk.execute_sql("UPDATE notes SET body = 'b', title = 'b' WHERE id = 2").await.unwrap();
     desk.reopen_with_schemas(&[with_index]).await.unwrap();
@@ -122,8 +122,8 @@ async fn database_reconnects_after_server_crash() {
     server.kill_server();
 
     for change in changes.iter().chain(&changes) {
-        let refused = desk.transaction(change.clone()).await.map(drop);
-        assert!(matches!(refused, Err(DeskStoreError::Unavailable(_))), "{refused:?}");
+        let rejected = desk.transaction(change.clone()).await.map(drop);
+        assert!(matches!(rejected, Err(DeskStoreError::Unavailable(_))), "{rejected:?}");
     }
     server.restart_server().unwrap();
 

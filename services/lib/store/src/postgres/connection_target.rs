@@ -189,13 +189,13 @@ mod tests {
         }
 
         for mode in ["disable", "prefer", "require", "verify-ca"] {
-            let refused = parse_tls(&format!("&sslmode={mode}"));
-            assert!(matches!(refused, Err(PostgresOpenError::WeakSslMode)), "{mode}");
+            let rejected = parse_tls(&format!("&sslmode={mode}"));
+            assert!(matches!(rejected, Err(PostgresOpenError::WeakSslMode)), "{mode}");
         }
     }
 
     #[test]
-    fn unencoded_password_is_refused() {
+    fn unencoded_password_is_rejected() {
         let parse_url = |url: &str| {
             parse_connection_url(&PostgresSettings { url: url.into(), ..Default::default() })
         };

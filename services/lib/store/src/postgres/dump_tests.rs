@@ -36,14 +36,14 @@ async fn claim_shard(journal: &PostgresJournal, epoch: u64) {
 }
 
 /// Runs one of PostgreSQL's programs and returns its output.
-fn run_postgres_program(name: &str, args: &[&str]) -> Vec<u8> {
+fn run_postgres_binary(name: &str, args: &[&str]) -> Vec<u8> {
     let output = postgres_command(name).args(args).output().unwrap();
     assert!(output.status.success(), "{name}: {}", String::from_utf8_lossy(&output.stderr));
     output.stdout
 }
 
 fn dump_tables(settings: &PostgresSettings) -> String {
-    String::from_utf8(run_postgres_program("pg_dump", &["--data-only", &settings.url])).unwrap()
+    String::from_utf8(run_postgres_binary("pg_dump", &["--data-only", &settings.url])).unwrap()
 }
 
 async fn open_journal_with_text(settings: &PostgresSettings) -> PostgresJournal {
@@ -67,7 +67,7 @@ async fn restored_dump_accepts_new_appends() {
     let folder = tempfile::tempdir().unwrap();
     let dump_file = folder.path().join("frontdesk.dump");
     let args = ["--format=custom", "--exclude-table-data=shards", &settings.url];
-    std::fs::write(&dump_file, run_postgres_program("pg_dump", &args)).unwrap();
+    std::fs::write(&dump_file, run_postgres_binary("pg_dump", &args)).unwrap();
 
     // The program may run as another user who cannot open the file, so the test passes it as input.
     let input = std::fs::File::open(&dump_file).unwrap();

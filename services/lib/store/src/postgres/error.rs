@@ -38,7 +38,7 @@ pub enum PostgresOpenError {
     Unreachable(String),
     /// The server refuses this login or database.
     #[error("the database refuses the login: {0}")]
-    LoginRefused(String),
+    LoginRejected(String),
     #[error(
         "postgres.url leads to a connection pooler in transaction mode, but Frontdesk keeps \
          settings and prepared statements in its sessions: connect to PostgreSQL directly, or set \
@@ -52,13 +52,13 @@ pub enum PostgresOpenError {
 impl PostgresOpenError {
     /// For an error while connecting.
     pub(super) fn from_connect_error(error: &Error) -> Self {
-        let is_refused = error.code().is_some_and(|code| {
+        let is_rejected = error.code().is_some_and(|code| {
             *code == SqlState::INVALID_PASSWORD
                 || *code == SqlState::INVALID_AUTHORIZATION_SPECIFICATION
                 || *code == SqlState::UNDEFINED_DATABASE
         });
         let message = describe_postgres_error(error);
-        if is_refused { Self::LoginRefused(message) } else { Self::Unreachable(message) }
+        if is_rejected { Self::LoginRejected(message) } else { Self::Unreachable(message) }
     }
 }
 
@@ -84,7 +84,7 @@ pub(super) enum StatementError {
     /// The server has refused a value of the statement, and would refuse it again. Nothing was
     /// changed.
     #[error("{0}")]
-    ValueRefused(String),
+    ValueRejected(String),
     /// There was no answer, so it is unknown whether anything was changed.
     #[error("{0}")]
     OutcomeUnknown(String),
@@ -121,7 +121,7 @@ impl StatementError {
                 Self::MissingReference(constraint_name())
             }
             _ if VALUE_ERROR_CLASSES.iter().any(|class| code.starts_with(class)) => {
-                Self::ValueRefused(message_and_code())
+                Self::ValueRejected(message_and_code())
             }
             _ => Self::NotApplied(message_and_code()),
         }

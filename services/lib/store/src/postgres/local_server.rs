@@ -119,7 +119,7 @@ fn give_to_postgres_user(path: &Path) -> io::Result<()> {
 
 /// Runs a program of PostgreSQL as a user that it accepts.
 pub(super) fn postgres_command(name: &str) -> Command {
-    let mut command = Command::new(find_postgres_program(name));
+    let mut command = Command::new(find_postgres_binary(name));
     if let Some((user, group)) = find_postgres_user() {
         command.uid(user).gid(group);
     }
@@ -128,7 +128,7 @@ pub(super) fn postgres_command(name: &str) -> Command {
 
 /// Finds a program on the path, or else the newest one in the distributions' folders. PgBouncer is
 /// in `/usr/sbin`.
-pub fn find_postgres_program(name: &str) -> PathBuf {
+pub fn find_postgres_binary(name: &str) -> PathBuf {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let versions = INSTALL_FOLDERS.iter().flat_map(|f| version_folders_newest_first(Path::new(f)));
     let installed = versions.map(|version| version.join("bin")).chain(["/usr/sbin".into()]);

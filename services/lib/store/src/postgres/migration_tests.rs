@@ -28,7 +28,7 @@ async fn concurrent_migrations_succeed() {
 }
 
 #[tokio::test]
-async fn waiting_migration_stops_neither_writes_nor_older_programs() {
+async fn waiting_migration_stops_neither_writes_nor_older_binaries() {
     // An index never locks writers out. Another change does so only for a moment.
     for (schemas, longest_wait) in [
         ([NOTES.with_migrations(&[ADD_INDEX])], "1ms"),

@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn pgbouncer_is_refused_in_transaction_mode() {
+    async fn pgbouncer_is_rejected_in_transaction_mode() {
         for reuse_order in ["server_round_robin = 0", "server_round_robin = 1\nmin_pool_size = 3"] {
             let pooler =
                 TestPooler::start(&format!("pool_mode = transaction\n{reuse_order}")).await;

@@ -124,7 +124,7 @@ mod tests {
         aws_secret_access_key=s3/cr+t==\n\n[other]\naws_session_token = no\n";
 
     #[test]
-    fn credentials_file_has_format_of_aws_programs() {
+    fn credentials_file_has_format_of_aws_clients() {
         let parsed = parse_credentials_file(Path::new("f"), SAMPLE_CREDENTIALS_FILE).unwrap();
         let expected =
             AwsCredential { key_id: "AKIA1".into(), secret_key: "s3/cr+t==".into(), token: None };

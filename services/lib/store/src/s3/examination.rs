@@ -23,7 +23,7 @@ const PROBE_CONTENT: &[u8] = b"frontdesk doctor";
 pub enum BucketStepResult {
     Succeeded,
     /// The store refuses. Contains its error code, such as `AccessDenied`, or its message.
-    Refused(String),
+    Rejected(String),
     /// The store does not answer, or does not answer like an object store.
     Unavailable(String),
     /// An earlier step has failed.
@@ -97,7 +97,7 @@ async fn run_examination_step(
     match timeout(STEP_TIMEOUT, operation).await {
         Ok(Ok(step)) => step,
         Ok(Err(error)) => match s3_error_code(&error) {
-            Some(code) => BucketStepResult::Refused(code),
+            Some(code) => BucketStepResult::Rejected(code),
             None => BucketStepResult::Unavailable(describe_error_with_causes(&error)),
         },
         Err(_) => BucketStepResult::Unavailable("no answer in time".to_owned()),

@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[track_caller]
-    fn assert_refused(settings: &S3Settings, expected: &S3SettingsError) {
+    fn assert_rejected(settings: &S3Settings, expected: &S3SettingsError) {
         let error = settings.validated_bucket_location().unwrap_err();
         assert_eq!(error.to_string(), expected.to_string(), "{settings:?}");
     }
@@ -232,34 +232,34 @@ mod tests {
         for endpoint in
             ["", "minio", "ftp://a", "https://", "https://u:p@a", "https://a/b", "https://a?b"]
         {
-            assert_refused(&settings_with_endpoint(endpoint), &InvalidEndpoint);
+            assert_rejected(&settings_with_endpoint(endpoint), &InvalidEndpoint);
         }
         for bucket in ["", "..", "a/b", "a b", "ä"] {
-            assert_refused(&settings_with(|s| s.bucket = bucket.into()), &InvalidBucketName);
+            assert_rejected(&settings_with(|s| s.bucket = bucket.into()), &InvalidBucketName);
         }
         for prefix in ["a//b", "..", "a/../b", "a b", "a/./b"] {
-            assert_refused(&settings_with(|s| s.prefix = prefix.into()), &InvalidPrefix);
+            assert_rejected(&settings_with(|s| s.prefix = prefix.into()), &InvalidPrefix);
         }
 
         for prefix in ["", "/", "a", "/a/b.c/"] {
             settings_with(|s| s.prefix = prefix.into()).validated_bucket_location().expect(prefix);
         }
-        assert_refused(&settings_with(|s| s.region = "eu/1".into()), &InvalidRegion);
+        assert_rejected(&settings_with(|s| s.region = "eu/1".into()), &InvalidRegion);
         let key_without_secret = settings_with(|s| s.access_key_id = Some("a".into()));
-        assert_refused(&key_without_secret, &InconsistentCredentials);
+        assert_rejected(&key_without_secret, &InconsistentCredentials);
 
         let two_key_sources = S3Settings {
             secret_access_key: Some("b".into()),
             credentials_file: Some("c".into()),
             ..key_without_secret
         };
-        assert_refused(&two_key_sources, &InconsistentCredentials);
+        assert_rejected(&two_key_sources, &InconsistentCredentials);
     }
 
     #[test]
     fn unencrypted_endpoint_requires_allow_http() {
         let mut unencrypted = settings_with_endpoint("http://minio.example:9000");
-        assert_refused(&unencrypted, &UnencryptedEndpoint);
+        assert_rejected(&unencrypted, &UnencryptedEndpoint);
         unencrypted.allow_http = true;
         assert_eq!(
             unencrypted.unencrypted_remote_host().unwrap().as_deref(),

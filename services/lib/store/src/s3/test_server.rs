@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 /// The longest time that a start may take on a busy machine.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 /// `tests/install.sh s3` installs the server there, within the repository.
-const SERVER_PROGRAM_FOLDER: &str = "target/tools/s3";
+const SERVER_BINARY_FOLDER: &str = "target/tools/s3";
 const PID_FILE: &str = "pid";
 const TEST_BUCKET: &str = "frontdesk-files";
 const TEST_ACCESS_KEY_ID: &str = "FRONTDESKTESTS";
@@ -77,8 +77,8 @@ impl TestS3Server {
     /// Starts the server again with the same objects and port, and waits until it listens.
     pub fn restart_server(&mut self) -> io::Result<()> {
         let repository = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
-        let program_folder = repository.join(SERVER_PROGRAM_FOLDER);
-        if !program_folder.is_dir() {
+        let binary_folder = repository.join(SERVER_BINARY_FOLDER);
+        if !binary_folder.is_dir() {
             return Err(io::Error::other("no object store for tests: run tests/install.sh s3"));
         }
 
@@ -86,7 +86,7 @@ impl TestS3Server {
             .args(["-m", "nanio", "serve", "--host", "127.0.0.1", "--no-access-log"])
             .args(["--log-level", "warning", "--port", &self.port.to_string(), "--data-dir"])
             .arg(self.folder.path().join("data"))
-            .env("PYTHONPATH", program_folder)
+            .env("PYTHONPATH", binary_folder)
             .env("NANIO_ACCESS_KEY", TEST_ACCESS_KEY_ID)
             .env("NANIO_SECRET_KEY", TEST_SECRET_KEY)
             .stdin(Stdio::null())

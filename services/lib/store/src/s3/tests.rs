@@ -98,7 +98,7 @@ async fn store_crash_leaves_no_partial_files() {
 
 /// A missing file is different from a missing bucket or a missing permission.
 #[tokio::test]
-async fn refused_read_is_not_reported_as_missing() {
+async fn rejected_read_is_not_reported_as_missing() {
     let settings = settings_with_empty_prefix();
     let unknown_key = S3Settings { access_key_id: Some("NOBODY".into()), ..settings.clone() };
     let wrong_secret = S3Settings { secret_access_key: Some("wrong".into()), ..settings.clone() };
@@ -114,7 +114,7 @@ async fn refused_read_is_not_reported_as_missing() {
         assert!(try_store_file(&store, 1, 1).await.is_err(), "{code}");
         assert!(try_remove_file(&store, 1).await.is_err(), "{code}");
         let examination = examine_bucket(settings).await.unwrap();
-        assert_eq!(examination.missing_object_lookup, BucketStepResult::Refused(code.into()));
+        assert_eq!(examination.missing_object_lookup, BucketStepResult::Rejected(code.into()));
     }
     assert_eq!(read_stored_size(&open_store(&settings), 1).await, None);
 

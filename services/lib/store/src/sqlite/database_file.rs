@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn non_sqlite_file_is_refused() {
+    fn non_sqlite_file_is_rejected() {
         let temp = tempfile::tempdir().unwrap();
         let path = temp.path().join("t.db");
         std::fs::write(&path, "x".repeat(8192)).unwrap();

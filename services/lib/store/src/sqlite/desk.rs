@@ -112,7 +112,7 @@ fn run_transaction(
         };
         match checked {
             Ok(outcome) => first_outcome = first_outcome.or(Some(outcome)),
-            refusal => return Ok(refusal),
+            rejection => return Ok(rejection),
         }
     }
     transaction.commit().map(|()| Ok(first_outcome.unwrap_or_default()))

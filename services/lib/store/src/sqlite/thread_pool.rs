@@ -134,7 +134,7 @@ mod tests {
     use std::sync::mpsc::channel;
 
     #[tokio::test]
-    async fn full_queue_refuses_tasks_and_stop_finishes_queued() {
+    async fn full_queue_rejects_tasks_and_stop_finishes_queued() {
         let connection = Connection::open_in_memory().unwrap();
         let workers =
             DatabaseThreadPool::start_threads("test", ThreadPriority::Live, vec![connection], 1)

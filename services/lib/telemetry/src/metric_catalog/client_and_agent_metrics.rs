@@ -18,7 +18,7 @@ declare_metrics! {
     /// Typing notices, read marks and other live updates skipped because a client reads too slowly.
     GATEWAY_HINTS_DROPPED: Counter = "frontdesk_gateway_hints_dropped_total";
     /// Connections and requests refused because a limit was reached, by limit.
-    REFUSED: Counter = "frontdesk_refused_total", labels [LIMIT];
+    REJECTED: Counter = "frontdesk_rejected_total", labels [LIMIT];
     /// Times that a new visitor was asked to try again later, because Frontdesk is overloaded.
     GATEWAY_TURNED_AWAY: Counter = "frontdesk_gateway_turned_away_total";
     /// Connections closed by the gateway, by reason.
@@ -64,7 +64,7 @@ declare_metrics! {
     QUEUEING_CONVERSATION_UPDATES: Counter = "frontdesk_queueing_conversation_updates_total";
     /// Requests and conversation updates refused because the queueing role was overloaded or
     /// stopping.
-    QUEUEING_REFUSED: Counter = "frontdesk_queueing_refused_total";
+    QUEUEING_REJECTED: Counter = "frontdesk_queueing_rejected_total";
     /// Failed comparisons of the queues with all open conversations. They are retried.
     QUEUEING_RECONCILE_FAILURES: Counter = "frontdesk_queueing_reconcile_failures_total";
     /// Ended conversations that were still in a queue, because an update was lost. They are removed
@@ -96,7 +96,7 @@ declare_metrics! {
     /// Conversations with a routing operation in progress, such as making or accepting an offer.
     ROUTING_RUNNING_OPERATIONS: Gauge = "frontdesk_routing_running_operations";
     /// Routing operations refused because too many were in progress or waiting.
-    ROUTING_REFUSED: Counter = "frontdesk_routing_refused_total";
+    ROUTING_REJECTED: Counter = "frontdesk_routing_rejected_total";
     /// Agents, by status.
     PRESENCE_AGENTS: Gauge = "frontdesk_presence_agents", labels [AGENT_STATUS];
     /// Chat slots in use, of agents in any status.

@@ -12,22 +12,22 @@ macro_rules! declare_labels {
 
 declare_labels! {
     TRANSPORT: "transport" = &["ws_protobuf", "ws_json", "grpc", "http"];
-    MAIL_KIND: "kind" = &["answers", "transcript", "rule", "auto-reply", "staff"];
-    MAIL_STATE: "state" = &["sent", "delayed", "failed"];
+    EMAIL_KIND: "kind" = &["answers", "transcript", "rule", "auto-reply", "staff"];
+    EMAIL_STATE: "state" = &["sent", "delayed", "failed"];
     LIMIT: "limit" = &frontdesk_core::limits::LIMIT_NAMES;
     CLOSE_REASON: "reason" = &[
-        "draining", "too_slow", "silent", "too_many_connections", "overloaded", "token_refused",
+        "draining", "too_slow", "silent", "too_many_connections", "overloaded", "token_rejected",
         "token_expired", "protocol", "too_large", "no_hello", "signed_out",
     ];
-    INCOMING_MAIL_OUTCOME: "outcome" =
-        &["started", "continued", "duplicate", "bounce", "robot", "refused", "postponed"];
+    INCOMING_EMAIL_OUTCOME: "outcome" =
+        &["started", "continued", "duplicate", "bounce", "robot", "rejected", "postponed"];
     ERASED_KIND: "kind" = &["conversations", "attachments", "unsent_attachments"];
-    GATEWAY_SIGN_IN_OUTCOME: "outcome" = &["ok", "refused", "limited"];
-    DESK_SIGN_IN_OUTCOME: "outcome" = &["ok", "refused", "overloaded", "throttled"];
+    GATEWAY_SIGN_IN_OUTCOME: "outcome" = &["ok", "rejected", "limited"];
+    DESK_SIGN_IN_OUTCOME: "outcome" = &["ok", "rejected", "overloaded", "throttled"];
     COMMAND_OUTCOME: "outcome" = &["done", "sent", "duplicate", "rejected", "unavailable"];
     REJECTION_REASON: "reason" =
         &["not_found", "forbidden", "invalid", "wrong_state", "missing_predecessor"];
-    COMMAND_REFUSAL_REASON: "reason" = &["owner_queue_full", "no_owner"];
+    COMMAND_REJECTION_REASON: "reason" = &["owner_queue_full", "no_owner"];
     APPEND_OUTCOME: "outcome" =
         &["ok", "duplicate", "seq_conflict", "fenced", "unavailable", "unknown", "queue_full"];
     FILE_OPERATION: "operation" = &["put", "get", "delete"];
@@ -36,7 +36,7 @@ declare_labels! {
     REDIS_CONNECTION_SIDE: "side" = &["publisher", "subscriber"];
     SHARD_ROLE: "shard_role" = &["sessions", "queueing", "routing", "courier"];
     SUBSCRIBER_KIND: "kind" =
-        &["inbox", "search", "mail", "push", "rules", "webhook", "channel", "assistant", "voice"];
+        &["inbox", "search", "email", "push", "rules", "webhook", "channel", "assistant", "voice"];
     CHANNEL_ITEM_OUTCOME: "outcome" = &["handled", "postponed", "dropped", "forged"];
     DELIVERY_STATE: "state" =
         &["sending", "delayed", "waiting", "sent", "delivered", "read", "failed"];
@@ -44,7 +44,7 @@ declare_labels! {
     BATCH_OUTCOME: "outcome" = &["ok", "failed", "stuck", "unreadable"];
     SHARD_MOVE_STEP: "step" = &["acquired", "released", "release_reported", "acquire_failed"];
     PRESENCE_COMMAND: "command" = frontdesk_core::presence::PresenceAction::VARIANTS;
-    PRESENCE_COMMAND_OUTCOME: "outcome" = &["done", "refused", "failed"];
+    PRESENCE_COMMAND_OUTCOME: "outcome" = &["done", "rejected", "failed"];
     AGENT_STATUS: "status" = &["online", "busy", "away", "offline"];
     WITHIN_ESTIMATE: "within_estimate" = &["yes", "no"];
     UNSERVED_REASON: "reason" = &["out_of_hours", "queue_full", "waited_too_long"];

@@ -139,7 +139,7 @@ mod tests {
             let series: usize = metric.labels.iter().map(|label| label.values.len()).product();
             // Operators must see which limit rejects requests, so that metric has a series for each.
             let max_series = match name {
-                "frontdesk_refused_total" => labels::LIMIT.values.len(),
+                "frontdesk_rejected_total" => labels::LIMIT.values.len(),
                 _ => 80,
             };
             assert!(series <= max_series, "{name} would have {series} series");

@@ -7,7 +7,7 @@ declare_metrics! {
     /// Requests that a conversation rejected as not allowed or invalid, by reason.
     SESSIONS_REJECTIONS: Counter = "frontdesk_sessions_rejections_total", labels [REJECTION_REASON];
     /// Requests refused because a shard's request queue was full. Any increase means overload.
-    SESSIONS_MAILBOX_REFUSED: Counter = "frontdesk_sessions_mailbox_refused_total";
+    SESSIONS_MAILBOX_REJECTED: Counter = "frontdesk_sessions_mailbox_rejected_total";
     /// Requests waiting in the queues of this process's shards.
     SESSIONS_MAILBOX_DEPTH: Gauge = "frontdesk_sessions_mailbox_depth";
     /// Maximum number of requests that the queues of this process's shards can hold.
@@ -38,7 +38,7 @@ declare_metrics! {
     SESSIONS_COMMIT_SECONDS: Histogram = "frontdesk_sessions_commit_seconds";
     /// Requests refused on the way to a shard's owner. owner_queue_full: too many wait for this
     /// owner. no_owner: too many wait because the shard has no owner.
-    COMMANDS_REFUSED: Counter = "frontdesk_commands_refused_total", labels [COMMAND_REFUSAL_REASON];
+    COMMANDS_REJECTED: Counter = "frontdesk_commands_rejected_total", labels [COMMAND_REJECTION_REASON];
     /// Shards that this process owns, by role.
     PLACEMENT_OWNED_SHARDS: Gauge = "frontdesk_placement_owned_shards", labels [SHARD_ROLE];
     /// Shards that this process acquired or released, by role and step. release_reported: the next

@@ -11,17 +11,17 @@ const COUNT_MASK: u64 = u32::MAX as u64;
 #[derive(Debug)]
 pub(super) struct PerSecondLimit {
     per_second: u64,
-    refusal_counter: Counter,
+    rejection_counter: Counter,
     started_at: Instant,
     /// The current second since `started_at` and the count within it, 32 bits each.
     second_and_count: AtomicU64,
 }
 
 impl PerSecondLimit {
-    pub(super) fn new(per_second: u64, refusal_counter: Counter) -> Self {
+    pub(super) fn new(per_second: u64, rejection_counter: Counter) -> Self {
         Self {
             per_second,
-            refusal_counter,
+            rejection_counter,
             started_at: Instant::now(),
             second_and_count: AtomicU64::new(0),
         }
@@ -40,7 +40,7 @@ impl PerSecondLimit {
                 (taken < self.per_second).then_some(counted_second << 32 | (taken + 1))
             });
         if result.is_err() {
-            self.refusal_counter.increment(1);
+            self.rejection_counter.increment(1);
         }
         result.is_ok()
     }

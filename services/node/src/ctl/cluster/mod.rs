@@ -70,7 +70,7 @@ impl ClusterLink {
 
     async fn propose_action(&self, action: PresenceAction) -> Result<(), CtlError> {
         match self.cluster.propose_action(action).await? {
-            PresenceReply::Refused(reason) => Err(CtlError::Usage(reason.to_string())),
+            PresenceReply::Rejected(reason) => Err(CtlError::Usage(reason.to_string())),
             _ => Ok(()),
         }
     }

@@ -40,7 +40,7 @@ pub(super) fn task_rows() -> Value {
 }
 
 pub(super) fn top_rows(gateway: &ConnectionInspector) -> Value {
-    let row = |BusyRequester { scope, id, counts }| json!({ "scope": scope, "id": id, "requests": counts.accepted, "refused": counts.refused });
+    let row = |BusyRequester { scope, id, counts }| json!({ "scope": scope, "id": id, "requests": counts.accepted, "rejected": counts.rejected });
     gateway.busiest_requesters(MAX_TOP_ROWS).into_iter().map(row).collect()
 }
 

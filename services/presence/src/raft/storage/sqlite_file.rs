@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn full_disk_refuses_whole_batch_until_space() {
+    fn full_disk_rejects_whole_batch_until_space() {
         let folder = tempfile::tempdir().unwrap();
         let mut file = RaftFile::open(&folder.path().join("f")).unwrap();
         let set_limit = |file: &RaftFile, pages: i64| {
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn file_of_a_newer_format_is_refused() {
+    fn file_of_a_newer_format_is_rejected() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("f");
         let marks = [DataFormat(999), DataFormat::FIRST].map(StorageChange::Format);

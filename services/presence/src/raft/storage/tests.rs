@@ -71,7 +71,7 @@ async fn uncached_entries_are_read_from_file() {
 }
 
 #[test]
-fn unknown_file_format_is_refused() {
+fn unknown_file_format_is_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let db = rusqlite::Connection::open(folder.path().join(RAFT_FILE_NAME)).unwrap();
     db.pragma_update(None, "user_version", 99).unwrap();

@@ -8,7 +8,7 @@ import { parseWebAddress } from "../../ui/links";
 import { countExcessCharacters } from "../../ui/text-limit";
 import { directionOfField, excessText, FieldError, FormField, SendButton } from "../form-field";
 import type { PanelStore } from "../panel-store";
-import { refusalText } from "../use-delivery";
+import { rejectionText } from "../use-delivery";
 import { chooseTranslation } from "../widget-texts";
 
 const MAX_NAME_CHARACTERS = 80;
@@ -74,7 +74,7 @@ export function StartForm({ store, showCards }: StartFormProps) {
           </div>
         )}
         <FirstMessageField store={store} isValid={!textError} canStart={canStart} submit={submit} />
-        <FieldError text={textError || refusalText(store.startRefusal, texts)} />
+        <FieldError text={textError || rejectionText(store.startRejection, texts)} />
         {!customerName && !showsName && (
           <button type="button" class="link-button add-name" onClick={() => setTypedName("")}>
             {texts.addName}

@@ -26,7 +26,7 @@ const RULE: InvitationRule = {
 };
 const VIEW: PageView = {
   nowMs: NOW_MS,
-  url: "https://shop.example/cart?from=mail#top",
+  url: "https://shop.example/cart?from=email#top",
   language: "de-CH",
   visibleMs: 15_000,
   allowsVisitRules: true,
@@ -135,7 +135,7 @@ describe("a page pattern", () => {
     );
   });
 
-  it.each(["*/cart", "*?from=mail", "*#top"])("%s may leave out query and fragment", (pattern) => {
+  it.each(["*/cart", "*?from=email", "*#top"])("%s may leave out query and fragment", (pattern) => {
     expect(matchesPage({ page: [pattern] }, VIEW.url)).toBe(true);
   });
 });

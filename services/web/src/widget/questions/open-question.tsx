@@ -4,7 +4,7 @@ import type { Delivery } from "@frontdesk/client";
 import { useRef } from "preact/hooks";
 import type { ChatViewProps } from "../conversation-view";
 import type { PanelStore } from "../panel-store";
-import { refusalText, useDelivery } from "../use-delivery";
+import { rejectionText, useDelivery } from "../use-delivery";
 import { needsDefaultSurvey } from "../visitor-lines";
 import { PERSON_CHOICE } from "./answer-texts";
 import { QuestionForm } from "./question-form";
@@ -45,7 +45,7 @@ function AnswerableQuestion({ store, chat }: ChatViewProps) {
         question={question ?? { kind: "QUESTION_KIND_STARS", prompt: texts.ratingTitle }}
         showsPrompt={!question}
         isSending={hasAnswer || delivery.isSending}
-        error={refusalText(delivery.refusal, texts, texts.answerRefused)}
+        error={rejectionText(delivery.rejection, texts, texts.answerRejected)}
         onAnswer={send}
       />
     </div>

@@ -6,9 +6,9 @@ import { useEffect, useState } from "preact/hooks";
 import type { StaffSession } from "../store/staff-session";
 import { accountErrorText, callAnonymously } from "./account-calls";
 import { FormProblem, NameField, NewPasswordField } from "./account-fields";
-import { RecoveryCodes, useSubmissionWithCode } from "./second-factor";
 import { SignInCard } from "./sign-in-card";
 import { t } from "./texts";
+import { RecoveryCodes, useSubmissionWithCode } from "./two-factor";
 
 export interface LinkFormProps {
   token: string;
@@ -32,7 +32,7 @@ export default function PasswordLinkForm({ token, session, onDone }: LinkFormPro
   }, [token]);
   if (recoveryCodes)
     return (
-      <SignInCard purpose={t("secondFactor")} submit={onDone}>
+      <SignInCard purpose={t("twoFactor")} submit={onDone}>
         <RecoveryCodes codes={recoveryCodes} onDone={onDone} />
       </SignInCard>
     );

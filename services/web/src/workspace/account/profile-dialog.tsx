@@ -29,7 +29,10 @@ export default function ProfileDialog({ store, close }: ProfileDialogProps) {
   const [hasNewPicture, setHasNewPicture] = useState(false);
   const [isChangingPassword, setChangingPassword] = useState(false);
   const [showsSecurity, setShowsSecurity] = useState(false);
-  const savedSignature = useQuery("GetOwnMailSignature", store.welcome?.sendsMail ? {} : undefined);
+  const savedSignature = useQuery(
+    "GetOwnEmailSignature",
+    store.welcome?.sendsEmail ? {} : undefined,
+  );
   const [signature, setSignature] = useState<string>();
   const fileInput = useRef<HTMLInputElement>(null);
   const { problem, setProblem, run } = useSubmission();
@@ -43,7 +46,7 @@ export default function ProfileDialog({ store, close }: ProfileDialogProps) {
       name,
       picture: hasNewPicture ? (picture.split(",")[1] ?? "") : undefined,
     };
-    if (signature !== undefined) await store.call("SetOwnMailSignature", { text: signature });
+    if (signature !== undefined) await store.call("SetOwnEmailSignature", { text: signature });
     await store.changeOwnAccount(() => session.call("ChangeOwnProfile", request));
     if (hasNewPicture) {
       store.ownPictureChangedAt = Date.now();
@@ -84,7 +87,7 @@ export default function ProfileDialog({ store, close }: ProfileDialogProps) {
         </div>
         <NameField value={name} onChange={setName} />
         <LoadFailure {...savedSignature} />
-        {store.welcome?.sendsMail && (
+        {store.welcome?.sendsEmail && (
           <Labeled label={t("signature")} help={t("signatureHelp")}>
             <textarea
               rows={3}

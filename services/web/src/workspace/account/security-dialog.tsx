@@ -1,14 +1,14 @@
 // The dialogs in which people manage their second factor and end their sign-ins.
 
-import type { OpenSignIn, SecondFactor } from "@frontdesk/client/api";
+import type { OpenSignIn, TwoFactor } from "@frontdesk/client/api";
 import { useEffect, useState } from "preact/hooks";
 import { describeTime } from "../dates";
 import { Button, Dialog, FormDialog } from "../kit";
 import type { StaffStore } from "../store/staff-store";
 import { accountErrorText, useSubmission } from "./account-calls";
 import { CurrentPasswordField, FormProblem } from "./account-fields";
-import { RecoveryCodes, useSubmissionWithCode } from "./second-factor";
 import { t } from "./texts";
+import { RecoveryCodes, useSubmissionWithCode } from "./two-factor";
 
 /** A User-Agent also names the products that it imitates, so the first match counts. */
 const BROWSERS = ["Firefox", "Edge", "Chrome", "Safari"];
@@ -21,12 +21,12 @@ interface SecurityDialogProps {
 
 export function SecurityDialog({ store, close }: SecurityDialogProps) {
   const { session } = store;
-  const [factor, setFactor] = useState<SecondFactor>();
+  const [factor, setFactor] = useState<TwoFactor>();
   const [signIns, setSignIns] = useState<OpenSignIn[]>();
   const [isChanging, setChanging] = useState(false);
   const { problem, run } = useSubmission();
   const load = async () => {
-    setFactor(await session.call("GetOwnSecondFactor", {}));
+    setFactor(await session.call("GetOwnTwoFactor", {}));
     setSignIns((await session.call("ListOwnSignIns", {})).signIns);
   };
   useEffect(() => {
@@ -35,17 +35,13 @@ export function SecurityDialog({ store, close }: SecurityDialogProps) {
   const end = (signInId = "") => run(() => session.call("EndOwnSignIn", { signInId }).then(load));
   if (isChanging)
     return (
-      <SecondFactorDialog
-        store={store}
-        removes={factor?.enabled}
-        close={() => setChanging(false)}
-      />
+      <TwoFactorDialog store={store} removes={factor?.enabled} close={() => setChanging(false)} />
     );
   return (
     <Dialog title={t("security")} close={close}>
       <div class="security">
         <FormProblem text={problem} />
-        <h3>{t("secondFactor")}</h3>
+        <h3>{t("twoFactor")}</h3>
         {factor && (
           <div class="security-row">
             <p>
@@ -87,28 +83,23 @@ function describeDevice(userAgent = ""): string {
   return names.join(", ") || userAgent || t("unknownDevice");
 }
 
-function SecondFactorDialog({
-  store,
-  removes,
-  close,
-}: SecurityDialogProps & { removes?: boolean }) {
+function TwoFactorDialog({ store, removes, close }: SecurityDialogProps & { removes?: boolean }) {
   const [password, setPassword] = useState("");
   const { problem, runWithCode, codeStep, recoveryCodes } = useSubmissionWithCode(accountErrorText);
   const change = async (code: string) => {
-    if (!removes)
-      return store.changeOwnAccount(() => store.session.setUpSecondFactor(password, code));
-    await store.session.call("RemoveOwnSecondFactor", { password, code });
+    if (!removes) return store.changeOwnAccount(() => store.session.setUpTwoFactor(password, code));
+    await store.session.call("RemoveOwnTwoFactor", { password, code });
     return {};
   };
   if (recoveryCodes)
     return (
-      <Dialog title={t("secondFactor")} close={close}>
+      <Dialog title={t("twoFactor")} close={close}>
         <RecoveryCodes codes={recoveryCodes} onDone={close} />
       </Dialog>
     );
   return (
     <FormDialog
-      title={t("secondFactor")}
+      title={t("twoFactor")}
       submitLabel={removes ? t("turnOff") : t("setUp")}
       close={close}
       submit={() => runWithCode(change)}

@@ -14,9 +14,9 @@ import {
   rememberReturnAddress,
   type SignInMethods,
 } from "./provider-sign-in";
-import { RecoveryCodes, useSubmissionWithCode } from "./second-factor";
 import { SignInCard } from "./sign-in-card";
 import { t } from "./texts";
+import { RecoveryCodes, useSubmissionWithCode } from "./two-factor";
 
 interface SignInFormProps {
   session: StaffSession;
@@ -58,7 +58,7 @@ function CredentialsForm({ session, reason, onSignedIn }: SignInFormProps & { re
     return <ForgotPasswordForm email={resetEmail} back={() => setResetEmail(undefined)} />;
   if (recoveryCodes)
     return (
-      <SignInCard purpose={t("secondFactor")} submit={onSignedIn}>
+      <SignInCard purpose={t("twoFactor")} submit={onSignedIn}>
         <RecoveryCodes codes={recoveryCodes} onDone={onSignedIn} />
       </SignInCard>
     );
@@ -146,6 +146,6 @@ function SiteChoice({ sites }: { sites: Record<string, string> }) {
 }
 
 function signInErrorText(error: unknown): string {
-  const isRefused = error instanceof HttpError && (error.status === 401 || error.status === 403);
-  return isRefused ? t("wrongPassword") : accountErrorText(error);
+  const isRejected = error instanceof HttpError && (error.status === 401 || error.status === 403);
+  return isRejected ? t("wrongPassword") : accountErrorText(error);
 }

@@ -4,8 +4,8 @@ import { XIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { useStore } from "../../ui/observable-store";
 import { ChannelAlarm } from "../channels/channel-alarm";
+import { MailboxAlarm } from "../email/mailbox-alarm";
 import { Button, IconButton, Notice } from "../kit";
-import { MailboxAlarm } from "../mail/mailbox-alarm";
 import { pageVersion } from "../navigation/page-version";
 import { useRoute } from "../navigation/router";
 import { useQuery, useWorkspace } from "../store/use-workspace";
@@ -16,7 +16,7 @@ const WAITING_COUNT_INTERVAL_MS = 15_000;
 
 export function Banners() {
   const { client, connectionWarning, welcome } = useWorkspace();
-  const isRefused = client.state.stopReason === "protocol";
+  const isRejected = client.state.stopReason === "protocol";
   const retry = (
     <Button class="secondary small" onClick={client.ensureConnected}>
       {t("connectNow")}
@@ -24,8 +24,8 @@ export function Banners() {
   );
   return (
     <div class="banners">
-      <ReloadBanner isRefused={isRefused} />
-      {connectionWarning.visible && !isRefused && (
+      <ReloadBanner isRejected={isRejected} />
+      {connectionWarning.visible && !isRejected && (
         <Notice tone="warning" action={retry}>
           {t("reconnecting")}
         </Notice>
@@ -37,8 +37,8 @@ export function Banners() {
   );
 }
 
-export function ReloadBanner({ isRefused = false }) {
-  const reason = useStore(pageVersion).reloadReason ?? (isRefused && "refused");
+export function ReloadBanner({ isRejected = false }) {
+  const reason = useStore(pageVersion).reloadReason ?? (isRejected && "rejected");
   if (!reason) return null;
   const reload = (
     <Button class="secondary small" onClick={() => location.reload()}>

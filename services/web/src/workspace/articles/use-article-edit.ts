@@ -84,7 +84,7 @@ export function useArticleEdit(loaded: Article, reload: () => void) {
       if (!articleId && currentRoute() === route)
         navigate(routeHref(["articles", "edit", answer.articleId]), { replace: true });
     } catch (error) {
-      setStatus({ problem: describeRefusal(error) });
+      setStatus({ problem: describeRejection(error) });
       reload();
     }
   };
@@ -92,7 +92,7 @@ export function useArticleEdit(loaded: Article, reload: () => void) {
   return { ...state, change, changeText, setUnsaved, save };
 }
 
-function describeRefusal(error: unknown): string {
+function describeRejection(error: unknown): string {
   if (!(error instanceof HttpError)) return requestErrorText(error);
 
   const cause = causeOfError(error);
@@ -102,5 +102,5 @@ function describeRefusal(error: unknown): string {
   if (field === "version" || hasCode(cause, "stale_version")) return "";
 
   const isExplained = error.problems.length > 0 || error.status === 409;
-  return isExplained ? t("refused", { reason: error.message }) : requestErrorText(error);
+  return isExplained ? t("rejected", { reason: error.message }) : requestErrorText(error);
 }

@@ -54,15 +54,15 @@ export default function MessengerDestination(props: DestinationProps) {
 }
 
 function CustomerLinkMenu({ store, chat, insert }: DestinationProps) {
-  const items = (["mailUrl", "pageUrl", "code"] as const).map((way) => ({
+  const items = (["emailUrl", "pageUrl", "code"] as const).map((way) => ({
     label: t(`link.${way}`),
     run: () =>
       store.attempt(async () => {
         const link = await store.call("CreateCustomerLink", { conversationId: chat.id });
         // Messengers do not open the subject of a `mailto:` link.
-        const address = link.mailUrl?.split(/[:?]/)[1] ?? "";
+        const address = link.emailUrl?.split(/[:?]/)[1] ?? "";
         if (link[way]) insert(t(`invitation.${way}`, { ...link, address }));
-        else store.showToast(t(way === "mailUrl" ? "needsMail" : "needsWebSite"));
+        else store.showToast(t(way === "emailUrl" ? "needsEmail" : "needsWebSite"));
       }),
   }));
   return (

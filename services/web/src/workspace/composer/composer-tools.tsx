@@ -75,7 +75,7 @@ export function ComposerTools({ chat, controls }: ToolProps & { chat: StaffChat 
 }
 
 function LinkDialog({ controls, close }: ToolProps & { close(): void }) {
-  const [{ address, isRefused }, setInput] = useState({ address: "", isRefused: false });
+  const [{ address, isRejected }, setInput] = useState({ address: "", isRejected: false });
   const submit = () => {
     const scheme = /^[a-z]+:/i.test(address)
       ? ""
@@ -83,7 +83,7 @@ function LinkDialog({ controls, close }: ToolProps & { close(): void }) {
         ? "mailto:"
         : "https://";
     const isAdded = controls.current?.formats?.addLink(scheme + address) ?? false;
-    setInput({ address, isRefused: !isAdded });
+    setInput({ address, isRejected: !isAdded });
     return isAdded;
   };
   return (
@@ -94,11 +94,11 @@ function LinkDialog({ controls, close }: ToolProps & { close(): void }) {
           inputMode="url"
           placeholder="https://"
           onInput={(event) =>
-            setInput({ address: event.currentTarget.value.trim(), isRefused: false })
+            setInput({ address: event.currentTarget.value.trim(), isRejected: false })
           }
         />
       </Labeled>
-      {isRefused && <ProblemText>{t("linkRefused")}</ProblemText>}
+      {isRejected && <ProblemText>{t("linkRejected")}</ProblemText>}
     </FormDialog>
   );
 }

@@ -67,9 +67,9 @@ function listWays(customer: Customer): Recipient[] {
   const { customerId = "", addresses = [], externalId } = customer;
   const ways = addresses
     .filter(({ channel = "email" }) => channel === "email")
-    .map(({ address: email = "", proven }) => ({
+    .map(({ address: email = "", verified }) => ({
       email,
-      way: proven ? email : t("claimedAddress", { email }),
+      way: verified ? email : t("claimedAddress", { email }),
     }));
   if (externalId) ways.push({ email: "", way: t("inWidget") });
   return ways.map((way) => ({ ...way, customerId, name: getRecordName(customer) }));
@@ -110,7 +110,7 @@ function useSending({ draft, change }: ReturnType<typeof useDraft>) {
   const { customerId, email, subject, text, requestId } = draft;
   const [problem, setProblem] = useState("");
   const submit = async () => {
-    const kind = email ? "FIRST_MESSAGE_KIND_MAIL" : "FIRST_MESSAGE_KIND_WIDGET";
+    const kind = email ? "FIRST_MESSAGE_KIND_EMAIL" : "FIRST_MESSAGE_KIND_WIDGET";
     const message = { customer: { customerId, email }, subject: email && subject, text, requestId };
     try {
       const state = await store.call("CreateConversation", { kind, ...message });
@@ -120,7 +120,7 @@ function useSending({ draft, change }: ReturnType<typeof useDraft>) {
       return true;
     } catch (error) {
       const status = error instanceof HttpError && email && error.status;
-      setProblem(t.optional(`mailRefused.${status}`) ?? requestErrorText(error));
+      setProblem(t.optional(`emailRejected.${status}`) ?? requestErrorText(error));
       return false;
     }
   };
@@ -130,7 +130,7 @@ function useSending({ draft, change }: ReturnType<typeof useDraft>) {
 function MessageStep({ draft, change, close }: StepProps) {
   const { name, email, subject = "", text = "" } = draft;
   const { submit, problem } = useSending({ draft, change });
-  const lacksMail = !useStaffStore().welcome?.sendsMail && !!email;
+  const lacksEmail = !useStaffStore().welcome?.sendsEmail && !!email;
   return (
     <FormDialog
       title={t("newConversation")}
@@ -162,8 +162,8 @@ function MessageStep({ draft, change, close }: StepProps) {
         </Labeled>
       )}
       <MessageField text={text} takesFocus={!email} onInput={(text) => change({ text })} />
-      {(problem || lacksMail) && (
-        <Notice tone={problem ? "bad" : "warning"}>{problem || t("mailRefused.409")}</Notice>
+      {(problem || lacksEmail) && (
+        <Notice tone={problem ? "bad" : "warning"}>{problem || t("emailRejected.409")}</Notice>
       )}
     </FormDialog>
   );

@@ -9,16 +9,16 @@ const linkOf = (details: Partial<StaffChat>) =>
 
 it("says where a reply goes, on a site with mail and on one without", () => {
   const chat = createChat(alex);
-  const find = () => [true, false].map((sendsMail) => findDestination(chat, sendsMail, 0));
+  const find = () => [true, false].map((sendsEmail) => findDestination(chat, sendsEmail, 0));
   applyEvents(chat, { assigned: { agent: alex } }, { contactProvided: { email: "a@b.example" } });
   expect(find()).toEqual(["chat", "chat"]);
   applyEvents(chat, { snoozed: {} });
-  expect(find()).toEqual(["chatOrMail", "absent"]);
+  expect(find()).toEqual(["chatOrEmail", "absent"]);
   applyEvents(chat, { by: ada, message: { origin: { channel: "email" } } });
-  expect(find()).toEqual(["mail", "noMail"]);
+  expect(find()).toEqual(["email", "noEmail"]);
   const data = { channel: "email", content: "answers", state: "bounced" };
   applyEvents(chat, { activity: { kind: "delivery", data } });
-  expect(find()).toEqual(["failingMail", "noMail"]);
+  expect(find()).toEqual(["failingEmail", "noEmail"]);
 });
 
 it("offers the verified address before the one that the visitor typed", () => {

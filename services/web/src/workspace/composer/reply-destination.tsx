@@ -6,7 +6,7 @@ import { findMessenger } from "../channels/deliveries";
 import { lazyComponent } from "../navigation/lazy";
 import type { ChatProps } from "../store/chat-props";
 import type { StaffChat } from "../store/staff-chat";
-import { listAnswerMails } from "../tickets/mail-status";
+import { listAnswerEmails } from "../tickets/email-status";
 import { t } from "./texts";
 
 const MessengerDestination = lazyComponent(() => import("../channels/messenger-destination"));
@@ -14,26 +14,26 @@ const ICONS = {
   note: LockIcon,
   whisper: LockIcon,
   chat: MessageCircleIcon,
-  chatOrMail: MailIcon,
-  mail: MailIcon,
-  failingMail: TriangleAlertIcon,
-  noMail: TriangleAlertIcon,
+  chatOrEmail: MailIcon,
+  email: MailIcon,
+  failingEmail: TriangleAlertIcon,
+  noEmail: TriangleAlertIcon,
   absent: TriangleAlertIcon,
   nowhere: TriangleAlertIcon,
 };
 
 export function findDestination(
   chat: StaffChat,
-  sendsMail: boolean,
+  sendsEmail: boolean,
   now: number,
 ): keyof typeof ICONS {
   if (chat.isErased || chat.isInaccessible) return "nowhere";
   if (chat.activeMode !== "reply") return chat.activeMode;
-  const { wroteByMail } = chat;
-  if (chat.isLive && !wroteByMail && !chat.hasVisitorLeft(now)) return "chat";
-  if (!sendsMail || !chat.ticket.mailAddress) return wroteByMail ? "noMail" : "absent";
-  if (listAnswerMails(chat.events).at(-1)?.outcome === "failed") return "failingMail";
-  return wroteByMail ? "mail" : "chatOrMail";
+  const { wroteByEmail } = chat;
+  if (chat.isLive && !wroteByEmail && !chat.hasVisitorLeft(now)) return "chat";
+  if (!sendsEmail || !chat.ticket.emailAddress) return wroteByEmail ? "noEmail" : "absent";
+  if (listAnswerEmails(chat.events).at(-1)?.outcome === "failed") return "failingEmail";
+  return wroteByEmail ? "email" : "chatOrEmail";
 }
 
 export function ReplyDestination(props: ChatProps & { insert(text: string): void }) {
@@ -41,7 +41,7 @@ export function ReplyDestination(props: ChatProps & { insert(text: string): void
   useCurrentTime(1_000, chat.isLive && chat.visitorLeftAt !== undefined);
   const destination = findDestination(
     chat,
-    store.welcome?.sendsMail ?? false,
+    store.welcome?.sendsEmail ?? false,
     store.serverTimeMs(),
   );
   const name = chat.activeMode === "reply" && chat.canReply && findMessenger(chat.events);
@@ -53,16 +53,16 @@ export function ReplyDestination(props: ChatProps & { insert(text: string): void
       <span>
         {t(`destination.${destination}`, {
           name: chat.visitorName,
-          address: chat.ticket.mailAddress,
+          address: chat.ticket.emailAddress,
         })}{" "}
-        {(destination === "absent" || destination === "noMail") && <ContactLink chat={chat} />}
+        {(destination === "absent" || destination === "noEmail") && <ContactLink chat={chat} />}
       </span>
     </p>
   );
 }
 
 export function ContactLink({ chat }: { chat: StaffChat }) {
-  const address = chat.customer?.email || chat.contactDetails?.email || chat.ticket.mailAddress;
+  const address = chat.customer?.email || chat.contactDetails?.email || chat.ticket.emailAddress;
   const number = chat.contactDetails?.phone;
   // The visitor chose the address. Escaping keeps it from adding recipients or a text.
   const mailbox = address?.replace(/[^\w.@+\-\u0080-\uffff]/g, encodeURIComponent);

@@ -24,7 +24,7 @@ import { SuggestionList } from "./suggestion-list";
 import { t } from "./texts";
 import "./composer.css";
 
-const MailCopies = lazyComponent(() => import("../mail/mail-copies"));
+const EmailCopies = lazyComponent(() => import("../email/email-copies"));
 const MODES = {
   reply: { Icon: ReplyIcon, key: "r" },
   note: { Icon: LockIcon, key: "n" },
@@ -51,7 +51,7 @@ export function StaffComposer(props: ChatProps) {
   const sendsOnEnter =
     !controls.current?.formats?.isInBlock() &&
     !HAS_TOUCH_KEYBOARD &&
-    !(mode === "reply" && chat.wroteByMail);
+    !(mode === "reply" && chat.wroteByEmail);
   const send = () => {
     field.closeLists();
     controls.current?.focus();
@@ -76,8 +76,8 @@ export function StaffComposer(props: ChatProps) {
             insert={(text) => field.insert(text, { beginsWord: true })}
           />
         </ComposerModes>
-        {mode === "reply" && chat.wroteByMail && store.welcome?.sendsMail && (
-          <MailCopies {...props} />
+        {mode === "reply" && chat.wroteByEmail && store.welcome?.sendsEmail && (
+          <EmailCopies {...props} />
         )}
         <SuggestionList
           label={t("colleagues")}
@@ -219,7 +219,7 @@ function createUploadTexts({ acceptedExtensions }: UploadList): UploadTexts {
     removeLabel: (name) => t("removeFile", { name }),
     errorTexts: {
       "too-large": t("tooLarge"),
-      "type-refused": accepted ? t("acceptedTypes", { types: accepted }) : t("typeRefused"),
+      "type-rejected": accepted ? t("acceptedTypes", { types: accepted }) : t("typeRejected"),
       failed: t("uploadFailed"),
     },
   };

@@ -1,7 +1,7 @@
 // Asks a model each question once for a conversation, because every call costs budget.
 
 import type { ApiRequest, ApiResponse } from "@frontdesk/client/api";
-import { Refused } from "@frontdesk/client/staff";
+import { Rejected } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
 import { Button, ProblemText } from "../kit";
 import { causeOfError, hasCode } from "../problems/problem-cause";
@@ -44,7 +44,7 @@ export function useModelAnswer(
 
 export function ModelProblem({ error, hasNewFacts, retry }: ModelAnswer) {
   if (!error) return hasNewFacts && <ProblemText>{t("newFacts")}</ProblemText>;
-  const isOfModel = error instanceof Refused && error.code === "ERROR_CODE_FAILED_PRECONDITION";
+  const isOfModel = error instanceof Rejected && error.code === "ERROR_CODE_FAILED_PRECONDITION";
   return (
     <ProblemText>
       {isOfModel

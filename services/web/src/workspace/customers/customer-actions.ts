@@ -17,7 +17,7 @@ export type CustomerEdits = Omit<ApiRequest<"UpdateCustomer">, "customerId">;
 export function customerErrorText(error: unknown): string {
   const status = error instanceof HttpError && error.status;
   if (status === 409) return t("conflict");
-  return status === 400 ? t("refused") : requestErrorText(error);
+  return status === 400 ? t("rejected") : requestErrorText(error);
 }
 
 /** Tells why the server refused, and then gives false. */
@@ -58,6 +58,6 @@ export function joinExportPages(pages: ExportCustomerPage[]) {
     if (file) file.content += atob(attachmentContent);
   }
   for (const file of conversations.flatMap(({ files }) => files)) file.content = btoa(file.content);
-  const { customer, keptOutMails, staffComments } = pages[0] ?? {};
-  return { customer, conversations, keptOutMails, staffComments };
+  const { customer, keptOutEmails, staffComments } = pages[0] ?? {};
+  return { customer, conversations, keptOutEmails, staffComments };
 }

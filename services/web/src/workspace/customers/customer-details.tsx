@@ -99,25 +99,30 @@ export function CustomerDetails({ id, customer }: { id: string; customer: Custom
 }
 
 function AddressRow({ address, save }: { address: CustomerAddress; save: Save }) {
-  const { proven = false } = address;
+  const { verified = false } = address;
   const [mailbox, ...domain] = address.address?.split(/(?=@)/) ?? [];
   const remove = { removeAddresses: [address] };
-  const toggleProof = { ...(proven && remove), addAddresses: [{ ...address, proven: !proven }] };
+  const toggleProof = {
+    ...(verified && remove),
+    addAddresses: [{ ...address, verified: !verified }],
+  };
   return (
-    <div class="customer-address" data-proven={proven}>
+    <div class="customer-address" data-verified={verified}>
       <span>
         {mailbox}
         <wbr />
         {domain}
       </span>
       <Menu
-        label={t(proven ? "provenAddress" : "claimedAddress", { address: address.address ?? "" })}
+        label={t(verified ? "verifiedAddress" : "claimedAddress", {
+          address: address.address ?? "",
+        })}
         class="icon-button small"
-        Icon={proven ? BadgeCheckIcon : CircleHelpIcon}
+        Icon={verified ? BadgeCheckIcon : CircleHelpIcon}
         items={[
           {
-            label: t(proven ? "markClaimed" : "markProven"),
-            Icon: proven ? CircleHelpIcon : BadgeCheckIcon,
+            label: t(verified ? "markClaimed" : "markVerified"),
+            Icon: verified ? CircleHelpIcon : BadgeCheckIcon,
             run: () => save(toggleProof),
           },
           { label: t("removeAddress"), Icon: Trash2Icon, danger: true, run: () => save(remove) },

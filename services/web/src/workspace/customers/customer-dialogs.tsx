@@ -30,12 +30,12 @@ export function NewCustomerDialog({ close }: { close(): void }) {
   const store = useStaffStore();
   const [requestId] = useState(createRandomId);
   const [values, setValues] = useState({ name: "", email: "", phone: "" });
-  const [proven, setProven] = useState(false);
+  const [verified, setVerified] = useState(false);
   const bind = (field: keyof typeof values) =>
     bindText(values[field], (text) => setValues({ ...values, [field]: text }));
   const create = async () => {
     const { email, ...fields } = values;
-    const addresses = email ? [{ address: email, proven }] : [];
+    const addresses = email ? [{ address: email, verified }] : [];
     const { customerId = "" } = await store.call("CreateCustomer", {
       ...fields,
       addresses,
@@ -58,7 +58,7 @@ export function NewCustomerDialog({ close }: { close(): void }) {
       <Labeled label={t("email")}>
         <input {...bind("email")} type="email" />
       </Labeled>
-      <Switch label={t("knownAddress")} checked={proven} onChange={setProven} />
+      <Switch label={t("knownAddress")} checked={verified} onChange={setVerified} />
       <Labeled label={t("phone")}>
         <input {...bind("phone")} type="tel" />
       </Labeled>

@@ -3,7 +3,7 @@
 import type { Customer } from "@frontdesk/client/api";
 import { DownloadIcon, MergeIcon, SquarePenIcon, Trash2Icon, UserRoundXIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { CustomerCard } from "../cards";
+import { CustomerCard } from "../customer-cards";
 import { Avatar, Button, Card, EmptyState, LoadFailure, Loading, Menu, Page } from "../kit";
 import { useCommands } from "../navigation/commands";
 import { lazyComponent } from "../navigation/lazy";

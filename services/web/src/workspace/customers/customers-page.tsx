@@ -103,7 +103,7 @@ function CustomerRow({ customer, columns }: { customer: Customer; columns: Optio
         <span class="customer-address">
           {first && <ChannelIcon name={first.channel} />}
           <span class="truncated">{addressTitle(first)}</span>
-          {first && !first.proven && (
+          {first && !first.verified && (
             <CircleHelpIcon
               role="img"
               aria-label={t("notVerified")}

@@ -23,16 +23,16 @@ export async function changeRows(
   for (const id of ids) list.expected.set(id, result);
   store.notifyChange();
   const { changed, reason } = await sendInBatches(store, ids, change);
-  const refused = ids.filter((id) => !changed.includes(id));
+  const rejected = ids.filter((id) => !changed.includes(id));
   const undo = { label: t("undo"), run: () => changeRows(store, list, changed, { reopen: {} }) };
-  if (reason) store.showToast(t("notChanged", { count: refused.length, reason }));
+  if (reason) store.showToast(t("notChanged", { count: rejected.length, reason }));
   else if (change.resolve) store.showToast(t("resolvedRows", { count: ids.length }), undo);
   else store.showToast(t("changedRows", { count: ids.length }));
   // A page may still list them, but it has their new state.
   await list.pages.reload();
   for (const id of ids) list.expected.delete(id);
   store.notifyChange();
-  return refused;
+  return rejected;
 }
 
 async function sendInBatches(store: StaffStore, ids: string[], change: BulkChange) {
@@ -43,7 +43,7 @@ async function sendInBatches(store: StaffStore, ids: string[], change: BulkChang
       const conversationIds = ids.slice(start, start + MAX_BATCH_SIZE);
       const answer = await store.call("BatchUpdateConversations", { conversationIds, ...change });
       for (const { conversationId = "", error } of answer.results ?? []) {
-        if (error) reason = refusalText(change, error.code);
+        if (error) reason = rejectionText(change, error.code);
         else changed.push(conversationId);
       }
     }
@@ -53,11 +53,11 @@ async function sendInBatches(store: StaffStore, ids: string[], change: BulkChang
   return { changed, reason };
 }
 
-function refusalText({ resolve, assign }: BulkChange, code = ""): string {
-  if (/PERMISSION_DENIED|NOT_FOUND/.test(code)) return t("refusedAccess");
+function rejectionText({ resolve, assign }: BulkChange, code = ""): string {
+  if (/PERMISSION_DENIED|NOT_FOUND/.test(code)) return t("rejectedAccess");
   if (code !== "ERROR_CODE_FAILED_PRECONDITION" || !(resolve ?? assign))
     return requestErrorText(undefined);
-  return t(resolve ? "refusedResolve" : "refusedAssign");
+  return t(resolve ? "rejectedResolve" : "rejectedAssign");
 }
 
 function predictResult(store: StaffStore, change: BulkChange): Partial<ConversationState> {

@@ -105,13 +105,13 @@ function useBulkActions({ list, selection, closeConversation }: BulkPanelProps) 
     closeConversation();
     // After a tag or a priority, the agent often does more with the same rows.
     if (!change.update) selection.replace([]);
-    const refused = await changeRows(
+    const rejected = await changeRows(
       store,
       list,
       rows.map((row) => row.conversationId),
       change,
     );
-    if (refused.length > 0) selection.replace(refused);
+    if (rejected.length > 0) selection.replace(rejected);
   };
   const unresolved = selection.rows.filter(
     (row) => getListedState(row) !== "LISTED_STATE_RESOLVED",

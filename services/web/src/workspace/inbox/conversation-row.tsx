@@ -54,7 +54,7 @@ function RowContent(props: ConversationRowProps) {
   const { conversation: row, href, isCurrent, query, children } = props;
   const store = useStaffStore();
   useRenameCheck(row.visitor);
-  const name = useCustomerName(row.visitor, row.visitor?.name || row.mailAddress);
+  const name = useCustomerName(row.visitor, row.visitor?.name || row.emailAddress);
   const chat = store.chats.get(row.conversationId);
   const isTyping =
     chat?.typingIndicator.visible && chat.typingParticipant?.kind === "PARTICIPANT_KIND_VISITOR";

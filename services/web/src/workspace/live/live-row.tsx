@@ -1,6 +1,6 @@
 // A conversation on the page Live: the customer's last words, the trouble, and the assignee.
 
-import { type ConversationState, parseTimestampMs, Refused } from "@frontdesk/client/staff";
+import { type ConversationState, parseTimestampMs, Rejected } from "@frontdesk/client/staff";
 import { UserPlusIcon } from "lucide-preact";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentStatusName } from "../agents/agent-status";
@@ -105,7 +105,7 @@ function AssigneeOptions({ state, team, onChange, close }: LiveRowProps & { clos
       else await store.call("UnassignConversation", { conversationId });
     } catch (error) {
       const isUnavailable =
-        agentId && error instanceof Refused && error.code === "ERROR_CODE_FAILED_PRECONDITION";
+        agentId && error instanceof Rejected && error.code === "ERROR_CODE_FAILED_PRECONDITION";
       store.showToast(isUnavailable ? t("agentUnavailable") : requestErrorText(error));
     }
     onChange();

@@ -26,8 +26,8 @@ export function describeProblem({ cause, reason = "" }: FieldProblem): string {
 }
 
 export function describeFailure(error: unknown): string {
-  const isRefused = error instanceof HttpError && [400, 409, 413].includes(error.status);
-  return isRefused
+  const isRejected = error instanceof HttpError && [400, 409, 413].includes(error.status);
+  return isRejected
     ? describeProblem(error.problems[0] ?? { reason: error.message, cause: causeOfError(error) })
     : requestErrorText(error);
 }

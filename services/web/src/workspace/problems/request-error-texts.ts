@@ -4,7 +4,7 @@ import {
   ConnectionLostError,
   type ErrorCode,
   HttpError,
-  Refused,
+  Rejected,
   type RequestKind,
 } from "@frontdesk/client/staff";
 import { t } from "../texts";
@@ -24,23 +24,23 @@ const SPECIFIC_ERROR_TEXTS: Partial<Record<RequestKind, Partial<Record<ErrorCode
   runMacro: { ERROR_CODE_FAILED_PRECONDITION: t("macroFailed") },
   snooze: {
     ERROR_CODE_FAILED_PRECONDITION: t("snoozeFailed"),
-    ERROR_CODE_INVALID_ARGUMENT: t("snoozeTimeRefused"),
+    ERROR_CODE_INVALID_ARGUMENT: t("snoozeTimeRejected"),
   },
-  setFields: { ERROR_CODE_INVALID_ARGUMENT: t("fieldRefused") },
-  mailTranscript: {
+  setFields: { ERROR_CODE_INVALID_ARGUMENT: t("fieldRejected") },
+  emailTranscript: {
     ERROR_CODE_FAILED_PRECONDITION: t("noMoreTranscripts"),
-    ERROR_CODE_INVALID_ARGUMENT: t("addressRefused"),
+    ERROR_CODE_INVALID_ARGUMENT: t("addressRejected"),
   },
   transfer: {
     ERROR_CODE_FAILED_PRECONDITION: t("transferFailed"),
-    ERROR_CODE_INVALID_ARGUMENT: t("transferRefused"),
+    ERROR_CODE_INVALID_ARGUMENT: t("transferRejected"),
   },
 };
 
 export function requestErrorText(error: unknown, kind?: RequestKind): string {
   if (error instanceof ConnectionLostError) return t("notConnected");
   if (error instanceof HttpError && error.status === 0) return t("notConnected");
-  const code = error instanceof Refused ? error.code : "ERROR_CODE_UNSPECIFIED";
+  const code = error instanceof Rejected ? error.code : "ERROR_CODE_UNSPECIFIED";
   if (code === "ERROR_CODE_UNSPECIFIED") return t("failed");
   const specific = kind && SPECIFIC_ERROR_TEXTS[kind]?.[code];
   if (specific) return specific;

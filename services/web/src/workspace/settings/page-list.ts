@@ -48,10 +48,10 @@ const GROUPS = {
   channels: [
     page("widget", MessageCircleIcon, () => import("./widget/widget-page")),
     page("sites", GlobeIcon, () => import("./sites/sites-page")),
-    page("mail", MailIcon, () => import("./mail/mail-page")),
-    page("kept-out", MailXIcon, () => import("./mail/kept-out-page")),
+    page("email", MailIcon, () => import("./email/email-page")),
+    page("kept-out", MailXIcon, () => import("./email/kept-out-page")),
     page("channels", MessagesSquareIcon, () => import("./channels/channels-page")),
-    page("calls", PhoneIcon, () => import("./calls/relay-page")),
+    page("calls", PhoneIcon, () => import("./voice-calls/relay-page")),
     page("cards", ShoppingBagIcon, async () => ({
       default: (await import("./webhooks/webhooks-page")).CardsPage,
     })),
@@ -84,7 +84,7 @@ const SECTIONS: Record<string, string[]> = {
     "title",
     "languages",
     "help_centre",
-    "require_second_factor",
+    "require_two_factor",
     "limit_agents_to_own_queues",
     "away_after_missed",
     "proof_of_work_bits",

@@ -1,6 +1,6 @@
 // Reopens, moves and assigns a conversation. Each returns false after it has said why it could not.
 
-import { Refused } from "@frontdesk/client/staff";
+import { Rejected } from "@frontdesk/client/staff";
 import { requestErrorText } from "../problems/request-error-texts";
 import { t } from "../texts";
 import type { ChatProps } from "./chat-props";
@@ -24,7 +24,7 @@ async function change(
     else store.chats.handleAccessLost(chat.id);
     return true;
   } catch (error) {
-    const isConflict = error instanceof Refused && error.code === "ERROR_CODE_FAILED_PRECONDITION";
+    const isConflict = error instanceof Rejected && error.code === "ERROR_CODE_FAILED_PRECONDITION";
     store.showToast((isConflict && CONFLICT_TEXTS[method]) || requestErrorText(error));
     return false;
   }

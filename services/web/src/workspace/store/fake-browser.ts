@@ -53,7 +53,7 @@ export function createFakeSession(person = alex): StaffSession {
     storeToken: () => {},
     claims: { sub: person.id, site: "demo" },
     signOut: () => {},
-    dropRefusedToken: () => {},
+    dropRejectedToken: () => {},
     call: async () => ({}),
   };
   return session as unknown as StaffSession;

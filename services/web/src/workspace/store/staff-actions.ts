@@ -3,7 +3,7 @@
 import {
   type ClientRequest,
   type OutboxRequest,
-  Refused,
+  Rejected,
   type RequestKind,
   retryDelayMs,
   type ServerFrame,
@@ -47,7 +47,7 @@ export class StaffActions {
       try {
         return await this.#store.client.sendRequest(request);
       } catch (error) {
-        if (!(error instanceof Refused)) return undefined;
+        if (!(error instanceof Rejected)) return undefined;
         if (!error.retryable) {
           this.showRequestError(getRequestKind(request), error);
           return undefined;

@@ -134,7 +134,7 @@ export class StaffChat {
   }
 
   get visitorName(): string {
-    return getCustomerName(this.visitor, this.visitor.name || this.ticket.mailAddress);
+    return getCustomerName(this.visitor, this.visitor.name || this.ticket.emailAddress);
   }
 
   get isResolved(): boolean {
@@ -236,7 +236,7 @@ export class StaffChat {
   }
 
   /** A form counts as mail. An imported message has no origin, so its conversation's channel decides. */
-  get wroteByMail(): boolean {
+  get wroteByEmail(): boolean {
     const origin = this.events.findLast(isVisitorMessage)?.message?.origin;
     return /^(email|form)$/.test(origin?.channel ?? (this.isLive ? "" : this.channel));
   }

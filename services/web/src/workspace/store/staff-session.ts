@@ -91,8 +91,8 @@ export class StaffSession extends ObservableStore implements TokenSource {
   }
 
   /** Replaces the token, as `changePassword` does. */
-  async setUpSecondFactor(password: string, code: string): Promise<Token> {
-    const token = await this.call("SetUpOwnSecondFactor", { password, code });
+  async setUpTwoFactor(password: string, code: string): Promise<Token> {
+    const token = await this.call("SetUpOwnTwoFactor", { password, code });
     return this.#rememberSignIn("", this.lastEmail, token);
   }
 
@@ -115,7 +115,7 @@ export class StaffSession extends ObservableStore implements TokenSource {
    * Ends the sign-in, unless there is a newer token by now. It leaves the storage alone, because
    * another tab may have changed the password, and be about to store its new token.
    */
-  dropRefusedToken(token: string | undefined): void {
+  dropRejectedToken(token: string | undefined): void {
     if (token && token === this.currentToken) this.#switchToken(undefined, "expired");
   }
 

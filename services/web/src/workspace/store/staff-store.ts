@@ -21,7 +21,7 @@ import {
   type OutboxEntry,
   OutboxStore,
   type Participant,
-  type Refused,
+  type Rejected,
   type ServerFrame,
   type Team,
   type Welcome,
@@ -130,7 +130,7 @@ export class StaffStore extends ObservableStore {
         onConversationReplay: (id) => this.chats.handleReplay(id),
         onPush: (frame) => this.#handlePush(frame),
         onOutboxChanged: () => this.notifyChange(),
-        onRequestRefused: (entry, error) => this.#handleRefusedRequest(entry, error),
+        onRequestRejected: (entry, error) => this.#handleRejectedRequest(entry, error),
       },
     });
     const signal = this.ended;
@@ -208,7 +208,7 @@ export class StaffStore extends ObservableStore {
       // A new password ends the token of a call that is on its way.
       await this.#accountChange;
       if (this.session.currentToken !== token) return this.call(name, request);
-      this.session.dropRefusedToken(token);
+      this.session.dropRejectedToken(token);
       throw error;
     }
   }
@@ -321,7 +321,7 @@ export class StaffStore extends ObservableStore {
       this.ownStatus.handleDisconnect();
     }
     if (connection === "stopped" && stopReason !== "protocol") {
-      this.session.dropRefusedToken(this.#connectionToken);
+      this.session.dropRejectedToken(this.#connectionToken);
       // Another tab has stored a newer token.
       if (this.session.isSignedIn) this.client.connect();
     }
@@ -383,7 +383,7 @@ export class StaffStore extends ObservableStore {
     });
   }
 
-  #handleRefusedRequest(entry: OutboxEntry, error: Refused): void {
+  #handleRejectedRequest(entry: OutboxEntry, error: Rejected): void {
     if ("send" in entry.request && error.reason === "unseen_messages") {
       entry.request.send.seenSeq = 0;
       const open = { label: t("open"), run: () => this.openConversation(entry.conversationId) };

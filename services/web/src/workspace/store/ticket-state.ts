@@ -19,7 +19,7 @@ export class TicketState {
   /** The earliest comes first. */
   dueTimes: DueTime[] = [];
   /** The address to which mails for the visitor go; empty if there is none. */
-  mailAddress = "";
+  emailAddress = "";
   /** The filled fields by name. */
   fields: Record<string, string> = {};
 
@@ -32,7 +32,7 @@ export class TicketState {
     this.snooze = state.snoozed;
     this.assignee = state.assignee;
     this.dueTimes = state.dueTimes ?? [];
-    this.mailAddress = state.mailAddress ?? "";
+    this.emailAddress = state.emailAddress ?? "";
     this.fields = state.fields ?? {};
   }
 
@@ -48,10 +48,10 @@ export class TicketState {
     if (event.dueTimesChanged) this.dueTimes = event.dueTimesChanged.dueTimes ?? [];
     if (event.resolved) this.dueTimes = [];
     if (event.fieldsChanged) this.#changeFields(event.fieldsChanged.values ?? {});
-    this.#useMailAddress(event.contactProvided?.email);
-    if (!this.mailAddress) this.#useMailAddress(event.customerIdentified?.customer?.email);
+    this.#useEmailAddress(event.contactProvided?.email);
+    if (!this.emailAddress) this.#useEmailAddress(event.customerIdentified?.customer?.email);
     if (event.erased) {
-      this.mailAddress = "";
+      this.emailAddress = "";
       this.fields = {};
     }
   }
@@ -61,7 +61,7 @@ export class TicketState {
     this.fields = Object.fromEntries(entries.filter(([, value]) => value !== ""));
   }
 
-  #useMailAddress(address = ""): void {
-    if (MAILABLE_ADDRESS.test(address)) this.mailAddress = address;
+  #useEmailAddress(address = ""): void {
+    if (MAILABLE_ADDRESS.test(address)) this.emailAddress = address;
   }
 }

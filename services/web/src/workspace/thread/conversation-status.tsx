@@ -17,13 +17,13 @@ import type { ComponentType } from "preact";
 import { isAssistantStep } from "../../ui/thread-lines";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentName } from "../agents/agent-name";
-import { findOpenCall } from "../calls/open-call";
 import { lazyComponent } from "../navigation/lazy";
 import { conversationHref } from "../navigation/router";
 import { PAGE_LANGUAGE } from "../page-language";
 import type { ChatProps } from "../store/chat-props";
 import { isStaffMember } from "../store/staff-chat";
 import { snoozedText } from "../tickets/ticket-texts";
+import { findOpenCall } from "../voice-calls/open-call";
 import type { ActionName } from "./actions/conversation-actions";
 import { ActionButton, type ActionProps } from "./conversation-header";
 import { findChatToAnswer, type ThreadProps } from "./linked-chats";
@@ -34,7 +34,7 @@ import { useViewers } from "./viewers";
 const NAME_LIST = new Intl.ListFormat(PAGE_LANGUAGE);
 const MAX_FACES = 3;
 const CallStatus = lazyComponent(async () => ({
-  default: (await import("../calls/call-dialog")).CallStatus,
+  default: (await import("../voice-calls/call-dialog")).CallStatus,
 }));
 
 export function ConversationStatus({ actions, ...props }: ThreadProps & ActionProps) {

@@ -8,7 +8,7 @@ import { listOriginals, translatedLanguage } from "../copilot/chat-facts";
 import { Button, Loading } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import { isStaffMember, type StaffChat } from "../store/staff-chat";
-import { listAnswerMails } from "../tickets/mail-status";
+import { listAnswerEmails } from "../tickets/email-status";
 import type { ThreadProps } from "./linked-chats";
 import { t } from "./texts";
 import { ThreadEvents } from "./thread-events";
@@ -68,7 +68,7 @@ function useThreadItems({ store, chat, linkedChats }: ThreadProps) {
       ...entry,
       createdAt: entry.createdAt + now - Date.now(),
     }));
-    const mails = new Map(chats.map((one) => [one, listAnswerMails(one.events)]));
+    const emails = new Map(chats.map((one) => [one, listAnswerEmails(one.events)]));
     const isTranslating = translatedLanguage(chat) !== "";
     const translatedReplies = new Set(listOriginals(chat).map(({ reply }) => reply));
     return createThreadItems(chats, unsent, store.me).map((item) => {
@@ -88,7 +88,7 @@ function useThreadItems({ store, chat, linkedChats }: ThreadProps) {
           line={item}
           isTranslated={item.event?.message && (isTranslating || translatedReplies.has(item.event))}
           isLinked={source !== chat}
-          answerMails={mails.get(source) ?? []}
+          answerEmails={emails.get(source) ?? []}
         />
       );
     });

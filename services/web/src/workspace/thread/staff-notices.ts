@@ -25,7 +25,7 @@ export function isShownAsNotice(event: ConversationEvent, previous?: Conversatio
   const { offered, released, queued, alarmRaised, rated, contactProvided } = event;
   return !(
     event.activity?.kind === "visited_pages" ||
-    event.activity?.kind === "mail_copies" ||
+    event.activity?.kind === "email_copies" ||
     (event.activity?.data?.content === "copy" && event.activity.data.state === "sent") ||
     ((rated || contactProvided) && previous?.message?.answer && previous.at === event.at) ||
     // The timer of a rule.
@@ -157,9 +157,9 @@ function ruleEventText({ ruleFired, by }: ConversationEvent): string | undefined
 
 /** These actions leave no event of their own, so the rule's line names them. */
 function outsideActionsText(ruleFired: NonNullable<ConversationEvent["ruleFired"]>): string {
-  const { mailTemplate, webhook, actions = [] } = ruleFired;
+  const { emailTemplate, webhook, actions = [] } = ruleFired;
   return [
-    mailTemplate && t("namedAction", { action: ruleActionsText(["mail"]), name: mailTemplate }),
+    emailTemplate && t("namedAction", { action: ruleActionsText(["email"]), name: emailTemplate }),
     actions.includes("transcript") && ruleActionsText(["transcript"]),
     webhook && t("namedAction", { action: ruleActionsText(["webhook"]), name: webhook }),
   ]

@@ -4,7 +4,7 @@ import type { ConversationEvent } from "@frontdesk/client/staff";
 import { formatTimeOfDay } from "../../ui/format";
 import { PAGE_LANGUAGE } from "../page-language";
 import type { StaffStore } from "../store/staff-store";
-import { activityText, getMailOutcome, getMailStatus } from "../tickets/mail-status";
+import { activityText, getEmailOutcome, getEmailStatus } from "../tickets/email-status";
 import { ticketNoticeText } from "../tickets/ticket-texts";
 import { RemoveMessageButton } from "./remove-message";
 import { staffNoticeText } from "./staff-notices";
@@ -33,7 +33,7 @@ export function ThreadEvents({
       {event.activity?.kind !== "imported" && (
         <time dateTime={event.at}> · {formatTimeOfDay(Date.parse(event.at), PAGE_LANGUAGE)}</time>
       )}
-      <small>{getMailStatus(event)?.reason}</small>
+      <small>{getEmailStatus(event)?.reason}</small>
       {(event.rated?.comment || event.contactProvided?.text) && (
         <RemoveMessageButton event={event} />
       )}
@@ -54,5 +54,5 @@ export function ThreadEvents({
 }
 
 function isAlarming(event: ConversationEvent): boolean {
-  return Boolean(event.alarmRaised ?? event.targetMissed) || getMailOutcome(event) === "failed";
+  return Boolean(event.alarmRaised ?? event.targetMissed) || getEmailOutcome(event) === "failed";
 }

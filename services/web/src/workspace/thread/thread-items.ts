@@ -11,7 +11,7 @@ import {
 } from "../../ui/thread-lines";
 import { readOriginal } from "../copilot/chat-facts";
 import type { StaffChat } from "../store/staff-chat";
-import { getMailOutcome } from "../tickets/mail-status";
+import { getEmailOutcome } from "../tickets/email-status";
 import { isShownAsNotice } from "./staff-notices";
 
 export interface EventGroup {
@@ -59,7 +59,7 @@ export function standsOut(event: ConversationEvent): boolean {
     Boolean(rated ?? contactProvided?.text ?? (transferred ?? agentInvited)?.note) ||
     event.activity?.kind === "channel_flood" ||
     event.activity?.kind === "call_ended" ||
-    getMailOutcome(event) === "failed"
+    getEmailOutcome(event) === "failed"
   );
 }
 

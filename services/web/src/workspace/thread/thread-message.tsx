@@ -20,8 +20,8 @@ import { conversationHref } from "../navigation/router";
 import { PAGE_LANGUAGE } from "../page-language";
 import type { ChatProps } from "../store/chat-props";
 import { editAgain, sendAgain } from "../store/drafting";
-import { IncomingMailHeading, OriginWarnings, OutgoingMailLabel } from "../tickets/mail-labels";
-import { type AnswerMail, findMailOfMessage } from "../tickets/mail-status";
+import { IncomingEmailHeading, OriginWarnings, OutgoingEmailLabel } from "../tickets/email-labels";
+import { type AnswerEmail, findEmailOfMessage } from "../tickets/email-status";
 import { RemoveMessageButton } from "./remove-message";
 import { StaffAttachment } from "./staff-attachment";
 import { t } from "./texts";
@@ -29,7 +29,7 @@ import { t } from "./texts";
 const TranslatedMessage = lazyComponent(async () => ({
   default: (await import("../copilot/translation")).TranslatedMessage,
 }));
-const MailDetails = lazyComponent(() => import("../mail/mail-details"));
+const EmailDetails = lazyComponent(() => import("../email/email-details"));
 const DELIVERY_ICONS = { waiting: ClockIcon, sent: CheckIcon, read: CheckCheckIcon };
 
 /** Lets a page show something of its own below each message. */
@@ -40,7 +40,7 @@ interface ThreadMessageProps extends ChatProps {
   /** `chat` is linked to the shown conversation. */
   isLinked: boolean;
   isTranslated: boolean | undefined;
-  answerMails: readonly AnswerMail[];
+  answerEmails: readonly AnswerEmail[];
 }
 
 export function ThreadMessage(props: ThreadMessageProps) {
@@ -65,7 +65,7 @@ export function ThreadMessage(props: ThreadMessageProps) {
             </span>
           )}
           <span class="visually-hidden">{line.ours ? staffName(line) : writerName(props)}: </span>
-          {origin?.channel === "email" && <IncomingMailHeading origin={origin} />}
+          {origin?.channel === "email" && <IncomingEmailHeading origin={origin} />}
           {props.isTranslated && line.text ? (
             <TranslatedMessage {...props}>{content}</TranslatedMessage>
           ) : (
@@ -74,7 +74,7 @@ export function ThreadMessage(props: ThreadMessageProps) {
           {line.attachments.map((attachment) => (
             <StaffAttachment key={attachment.id} {...props} attachment={attachment} />
           ))}
-          {origin?.channel === "email" && <MailDetails origin={origin} />}
+          {origin?.channel === "email" && <EmailDetails origin={origin} />}
           {origin?.sender && <OriginWarnings origin={origin} />}
         </div>
         <MakeArticleLink {...props} />
@@ -102,20 +102,20 @@ function WriterFace(props: ThreadMessageProps) {
   );
 }
 
-function MessageMeta({ store, chat, line, isLinked, answerMails }: ThreadMessageProps) {
+function MessageMeta({ store, chat, line, isLinked, answerEmails }: ThreadMessageProps) {
   const { event, deliveryStatus: status } = line;
   if (status === "failed") {
     const entry = store.client.outbox
       .getConversationEntries(chat.id)
       .find(({ id }) => id === line.outboxEntryId);
-    return entry && <RefusedMessage store={store} chat={chat} entry={entry} />;
+    return entry && <RejectedMessage store={store} chat={chat} entry={entry} />;
   }
   const source = event?.message?.origin?.channel;
   const delivery = event && findDelivery(chat.events, event);
   if (!line.lastInGroup && !isLinked && status !== "waiting" && !delivery?.problem) return null;
-  const mail = event?.message && line.ours && findMailOfMessage(answerMails, event.seq);
+  const email = event?.message && line.ours && findEmailOfMessage(answerEmails, event.seq);
   const saysMore =
-    status === "waiting" || (line.messageKind === "message" && !(mail && status === "sent"));
+    status === "waiting" || (line.messageKind === "message" && !(email && status === "sent"));
   const StatusIcon = status && saysMore && !delivery && DELIVERY_ICONS[status];
   return (
     <p class="message-meta">
@@ -130,7 +130,7 @@ function MessageMeta({ store, chat, line, isLinked, answerMails }: ThreadMessage
       )}
       {isMessenger(source) && <span>{channelTitle(source)}</span>}
       {delivery && <DeliveryLabel {...delivery} />}
-      {mail && <OutgoingMailLabel {...mail} />}
+      {email && <OutgoingEmailLabel {...email} />}
       {StatusIcon && (
         <span
           class="delivery-status"
@@ -145,7 +145,7 @@ function MessageMeta({ store, chat, line, isLinked, answerMails }: ThreadMessage
   );
 }
 
-function RefusedMessage({ entry, ...props }: ChatProps & { entry: OutboxEntry }) {
+function RejectedMessage({ entry, ...props }: ChatProps & { entry: OutboxEntry }) {
   const isHeldBack = entry.error?.reason === "unseen_messages";
   const reply = "send" in entry.request ? entry.request.send : undefined;
   const edit = () => {

@@ -75,8 +75,8 @@ describe("the lines of a conversation", () => {
   });
 
   it("name the mail and the webhook of a rule", () => {
-    const actions = ["tag", "mail", "transcript", "webhook"];
-    const ruleFired = { rule: "bye", actions, mailTemplate: "come-back", webhook: "crm" };
+    const actions = ["tag", "email", "transcript", "webhook"];
+    const ruleFired = { rule: "bye", actions, emailTemplate: "come-back", webhook: "crm" };
     expect(staffNoticeText(createEvent({ ruleFired }))).toBe(
       "The rule “bye” ran: sends a mail (“come-back”), mails the transcript, notifies another program (“crm”)",
     );

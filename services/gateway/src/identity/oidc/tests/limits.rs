@@ -6,10 +6,10 @@ use crate::identity::sign_in::verify_password;
 use crate::testing::agent_sign_in_request;
 use axum::http::StatusCode;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::SecondFactorStep::Check;
+use frontdesk_rpc::TwoFactorStep::Check;
 
 #[tokio::test]
-async fn refused_provider_sign_ins_throttle_the_address() {
+async fn rejected_provider_sign_ins_throttle_the_address() {
     let (provider, fixture) = start_provider_and_gateway().await;
     // Requests without a started sign-in do not count, because any page can cause them.
     for _ in 0..200 {
@@ -18,7 +18,7 @@ async fn refused_provider_sign_ins_throttle_the_address() {
         assert_eq!(answer.sign_in_result(), "expired");
     }
 
-    fixture.refuse_call("sign_in_with_provider", ApiError::Forbidden("linked".into()));
+    fixture.reject_call("sign_in_with_provider", ApiError::Forbidden("linked".into()));
     let mut tried = 0;
     while sign_in(&fixture, &provider).await == "not-allowed" {
         tried += 1;
@@ -37,9 +37,9 @@ async fn refused_provider_sign_ins_throttle_the_address() {
     // Passwords are throttled too, because the address is the same.
     let request = agent_sign_in_request();
     let shared = &fixture.gateway.shared;
-    let refused =
+    let rejected =
         verify_password(shared, PeerAddress::default().0, &request, Check).await.unwrap_err();
-    assert!(matches!(refused.error, ApiError::RateLimited { .. }), "{refused:?}");
+    assert!(matches!(rejected.error, ApiError::RateLimited { .. }), "{rejected:?}");
     let other_address = [192, 0, 2, 9].into();
     assert!(verify_password(shared, other_address, &request, Check).await.is_ok());
 }

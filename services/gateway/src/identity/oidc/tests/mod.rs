@@ -14,7 +14,7 @@ use browser::{
     start_provider_and_gateway,
 };
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::SecondFactorStep::Check;
+use frontdesk_rpc::TwoFactorStep::Check;
 use provider::{CLIENT_ID, CLIENT_SECRET, EMAIL, HostileProvider, SigningMode, parse_query};
 use serde_json::{Value, json};
 
@@ -43,7 +43,7 @@ async fn sign_in_works_across_gateways() {
 }
 
 #[tokio::test]
-async fn foreign_or_completed_sign_in_is_refused() {
+async fn foreign_or_completed_sign_in_is_rejected() {
     let (provider, fixture) = start_provider_and_gateway().await;
     provider.behaviour().accepts_used_codes = true;
     let mut browser = Browser::default();
@@ -71,7 +71,7 @@ async fn foreign_or_completed_sign_in_is_refused() {
 }
 
 #[tokio::test]
-async fn used_or_invented_code_is_refused() {
+async fn used_or_invented_code_is_rejected() {
     let provider = HostileProvider::start().await;
     let one = start_gateway(&provider).await;
     let two = start_gateway(&provider).await;
@@ -80,14 +80,14 @@ async fn used_or_invented_code_is_refused() {
     let mut thief = browser.clone();
     assert_eq!(browser.send_get(&one, &back).await.sign_in_result(), "ok");
     // Another gateway does not know about the first use, so the provider must refuse the code.
-    assert_eq!(thief.send_get(&two, &back).await.sign_in_result(), "refused");
+    assert_eq!(thief.send_get(&two, &back).await.sign_in_result(), "rejected");
 
     let made_up = browser.sign_in_at_provider(&one, &provider).await.replace("code=", "code=x");
-    assert_eq!(browser.send_get(&one, &made_up).await.sign_in_result(), "refused");
+    assert_eq!(browser.send_get(&one, &made_up).await.sign_in_result(), "rejected");
 }
 
 #[tokio::test]
-async fn id_tokens_of_other_sign_ins_are_refused() {
+async fn id_tokens_of_other_sign_ins_are_rejected() {
     let (provider, fixture) = start_provider_and_gateway().await;
     let seconds = crate::testing::system_time().as_millis() / 1_000;
     let wrong_values = [
@@ -111,7 +111,7 @@ async fn id_tokens_of_other_sign_ins_are_refused() {
 
     for wrong_value in wrong_values {
         provider.behaviour().claims = wrong_value.clone();
-        assert_eq!(sign_in(&fixture, &provider).await, "refused", "{wrong_value}");
+        assert_eq!(sign_in(&fixture, &provider).await, "rejected", "{wrong_value}");
     }
 
     let good = [
@@ -127,11 +127,11 @@ async fn id_tokens_of_other_sign_ins_are_refused() {
 }
 
 #[tokio::test]
-async fn forged_signatures_are_refused() {
+async fn forged_signatures_are_rejected() {
     let (provider, fixture) = start_provider_and_gateway().await;
     for signing in [SigningMode::Unsigned, SigningMode::SharedSecret, SigningMode::OtherKey] {
         provider.behaviour().signing = signing;
-        assert_eq!(sign_in(&fixture, &provider).await, "refused", "{signing:?}");
+        assert_eq!(sign_in(&fixture, &provider).await, "rejected", "{signing:?}");
     }
     provider.behaviour().signing = SigningMode::Valid;
     assert_eq!(sign_in(&fixture, &provider).await, "ok");
@@ -155,7 +155,7 @@ async fn unknown_keys_are_fetched_at_a_limited_rate() {
 }
 
 #[tokio::test]
-async fn unverified_or_unknown_person_is_refused() {
+async fn unverified_or_unknown_person_is_rejected() {
     let provider = HostileProvider::start().await;
     let fixture =
         start_gateway_with(&provider, json!({ "allowed_domains": ["example.com"] })).await;
@@ -180,17 +180,17 @@ async fn unverified_or_unknown_person_is_refused() {
 }
 
 #[tokio::test]
-async fn identity_reaches_desk_and_foreign_account_is_refused() {
+async fn identity_reaches_desk_and_foreign_account_is_rejected() {
     let (provider, fixture) = start_provider_and_gateway().await;
     assert_eq!(sign_in(&fixture, &provider).await, "ok");
     let identity = fixture.desk.provider_sign_ins.lock().remove(0).identity;
     assert_eq!((identity.issuer, &*identity.subject), (provider.issuer.clone(), "ana"));
     for odd in ["x".repeat(256), "a\u{0}b".to_owned()] {
         provider.behaviour().claims = json!({ "sub": odd });
-        assert_eq!(sign_in(&fixture, &provider).await, "refused");
+        assert_eq!(sign_in(&fixture, &provider).await, "rejected");
     }
     provider.behaviour().claims = json!({});
-    fixture.refuse_call("sign_in_with_provider", ApiError::Forbidden("linked".into()));
+    fixture.reject_call("sign_in_with_provider", ApiError::Forbidden("linked".into()));
     assert_eq!(sign_in(&fixture, &provider).await, "not-allowed");
 }
 
@@ -203,7 +203,7 @@ async fn missing_claims_are_read_from_userinfo() {
     assert_eq!(sign_in(&fixture, &provider).await, "ok");
     userinfo["sub"] = json!("somebody else");
     provider.behaviour().userinfo = userinfo;
-    assert_eq!(sign_in(&fixture, &provider).await, "refused");
+    assert_eq!(sign_in(&fixture, &provider).await, "rejected");
     provider.behaviour().userinfo = json!({ "sub": "ana", "email": EMAIL });
     assert_eq!(sign_in(&fixture, &provider).await, "unverified");
 }
@@ -232,7 +232,7 @@ async fn failing_provider_is_reported_as_unavailable() {
 }
 
 #[tokio::test]
-async fn untrusted_discovery_is_refused() {
+async fn untrusted_discovery_is_rejected() {
     for wrong_value in [
         json!({ "issuer": "https://another.example" }),
         json!({ "token_endpoint": "http://another.example/token" }),
@@ -242,7 +242,7 @@ async fn untrusted_discovery_is_refused() {
         let (provider, fixture) = start_provider_and_gateway().await;
         provider.behaviour().discovery = wrong_value.clone();
         let start = Browser::default().send_get(&fixture, "/auth/oidc/start").await;
-        assert_eq!(start.location(), format!("{ORIGIN}/#sign-in=refused"), "{wrong_value}");
+        assert_eq!(start.location(), format!("{ORIGIN}/#sign-in=rejected"), "{wrong_value}");
     }
 }
 
@@ -250,7 +250,7 @@ async fn untrusted_discovery_is_refused() {
 async fn foreign_issuer_and_denial_give_different_results() {
     let (provider, fixture) = start_provider_and_gateway().await;
     for (name, value, result) in [
-        ("iss", "https://another.example", "refused"),
+        ("iss", "https://another.example", "rejected"),
         ("error", "access_denied", "denied"),
         ("error", "temporarily_unavailable", "unavailable"),
         ("iss", provider.issuer.as_str(), "ok"),
@@ -265,7 +265,7 @@ async fn foreign_issuer_and_denial_give_different_results() {
     provider.behaviour().discovery =
         json!({ "authorization_response_iss_parameter_supported": true });
     let fixture = start_gateway(&provider).await;
-    assert_eq!(sign_in(&fixture, &provider).await, "refused");
+    assert_eq!(sign_in(&fixture, &provider).await, "rejected");
 }
 
 #[tokio::test]

@@ -166,7 +166,7 @@ fn waiting_batches_and_bytes_are_bounded() {
 }
 
 #[test]
-fn refused_batch_drops_older_waiting_batches() {
+fn rejected_batch_drops_older_waiting_batches() {
     let now = Instant::now();
     let (mut queues, gateway) = queues_with_one_batch(now);
     let too_large = Bytes::from(vec![0; MAX_WAITING_BYTES]);

@@ -60,7 +60,7 @@ async fn sentinel_login_uses_its_own_password() {
 }
 
 #[tokio::test]
-async fn refused_login_counts_as_unavailable_redis() {
+async fn rejected_login_counts_as_unavailable_redis() {
     let server = RedisServer::start();
     let mut settings = server.settings();
     settings.username = Some("bus".to_owned());
@@ -68,13 +68,13 @@ async fn refused_login_counts_as_unavailable_redis() {
 
     let bus = connect_bus(&settings);
     let mut gateway = TestGateway::subscribe(&bus, "g1");
-    let wait_for_refused_login = async {
+    let wait_for_rejected_login = async {
         let stats = || server.run_command::<String>(&["INFO", "stats"]).unwrap();
         while stats().contains("acl_access_denied_auth:0") {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     };
-    within_test_deadline("a login is refused", wait_for_refused_login).await;
+    within_test_deadline("a login is refused", wait_for_rejected_login).await;
     let error = read_redis_status(&settings).await.unwrap_err();
     assert!(!error.contains("let me in"), "{error}");
     assert!(!*gateway.subscription.watch_liveness().borrow());

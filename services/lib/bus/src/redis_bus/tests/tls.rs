@@ -78,7 +78,7 @@ async fn tls_server_passes_conformance_tests() {
 }
 
 #[tokio::test]
-async fn untrusted_server_certificate_is_refused() {
+async fn untrusted_server_certificate_is_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let ours = create_certificate_files(folder.path(), "ours", "127.0.0.1");
     let theirs = create_certificate_files(folder.path(), "theirs", "127.0.0.1");

@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn malformed_traceparent_is_refused() {
+    fn malformed_traceparent_is_rejected() {
         let zero_trace = format!("00-{}-b7ad6b7169203331-01", "0".repeat(32));
         let zero_span = format!("00-0af7651916cd43dd8448eb211c80319c-{}-01", "0".repeat(16));
         let upper = TEXT.to_ascii_uppercase();

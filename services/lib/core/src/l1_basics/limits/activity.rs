@@ -18,17 +18,17 @@ const MAX_SLICE_ENTRIES: usize = 4_096;
 pub struct RequestCounts {
     pub accepted: u64,
     /// Refusals by any limit.
-    pub refused: u64,
+    pub rejected: u64,
 }
 
 impl RequestCounts {
     pub fn total(self) -> u64 {
-        self.accepted.saturating_add(self.refused)
+        self.accepted.saturating_add(self.rejected)
     }
 
     fn add_counts(&mut self, other: Self) {
         self.accepted = self.accepted.saturating_add(other.accepted);
-        self.refused = self.refused.saturating_add(other.refused);
+        self.rejected = self.rejected.saturating_add(other.rejected);
     }
 }
 
@@ -57,7 +57,7 @@ impl RecentActivity {
     }
 
     pub fn count_message(&mut self, conversation: ConversationId, now: Duration) {
-        let counts = RequestCounts { accepted: 1, refused: 0 };
+        let counts = RequestCounts { accepted: 1, rejected: 0 };
         self.count_for_owner(BudgetOwner::Conversation(conversation), counts, now);
     }
 
@@ -100,7 +100,7 @@ mod tests {
     use super::super::tests::requester;
     use super::*;
 
-    const ONE_REQUEST: RequestCounts = RequestCounts { accepted: 1, refused: 0 };
+    const ONE_REQUEST: RequestCounts = RequestCounts { accepted: 1, rejected: 0 };
 
     fn busiest_networks(activity: &RecentActivity, seconds: u64) -> Vec<(String, u64)> {
         let busiest = activity.busiest_requesters(2, Duration::from_secs(seconds)).into_iter();

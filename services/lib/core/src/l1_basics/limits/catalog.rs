@@ -44,7 +44,7 @@ pub enum Resource {
     /// Answers to "Did this help?", and reports of searches without a result.
     HelpOutcomes,
     /// Requests for a transcript or for a new password by mail.
-    MailRequests,
+    EmailRequests,
     /// Started and reopened chats.
     ChatStarts,
     /// Started and reopened chats over a longer time, because a waiting chat takes an agent's time
@@ -73,17 +73,17 @@ pub enum Resource {
     /// Downloaded files.
     DownloadBytes,
 
-    /// Mails that are being posted to `/v1/mail`. Each is kept in memory.
-    MailUploads,
-    /// Mails that are posted to `/v1/mail`.
-    MailUploadBytes,
+    /// Mails that are being posted to `/v1/email`. Each is kept in memory.
+    EmailUploads,
+    /// Mails that are posted to `/v1/email`.
+    EmailUploadBytes,
     /// Conversations that mails start. A sender's further mails are refused. A site's further mails
     /// get 429, or wait in the IMAP mailbox.
-    DailyMailStarts,
+    DailyEmailStarts,
     /// Mails that continue a conversation. Further mails are refused.
-    MailReplies,
+    EmailReplies,
     /// Notices that tell the staff about a refused mail. Further notices are left out.
-    MailRefusalNotices,
+    EmailRejectionNotices,
 
     /// Running requests of messengers' platforms. Each channel counts as a person.
     ChannelRequests,
@@ -152,7 +152,7 @@ impl Resource {
             Self::Requests | Self::BusyTime => rate(1, 2),
             Self::VisitorTokens | Self::ChatStarts | Self::SignInAttempts => rate(60, 1),
             Self::InvitationCounts => rate(60, 1),
-            Self::MailRequests | Self::HelpOutcomes => rate(3_600, 1),
+            Self::EmailRequests | Self::HelpOutcomes => rate(3_600, 1),
             Self::MessageBytes | Self::HourlyChatStarts => rate(3_600, 1),
             Self::MessageBurstBytes => rate(1, 8),
             Self::HistoryBytes => rate(1, 10),
@@ -160,9 +160,11 @@ impl Resource {
             Self::Uploads | Self::Downloads => Counting::Held,
             Self::UploadBytes | Self::DownloadBytes => rate(3_600, 1),
 
-            Self::MailUploads => Counting::Held,
-            Self::MailUploadBytes | Self::MailReplies | Self::MailRefusalNotices => rate(3_600, 1),
-            Self::DailyMailStarts => rate(86_400, 1),
+            Self::EmailUploads => Counting::Held,
+            Self::EmailUploadBytes | Self::EmailReplies | Self::EmailRejectionNotices => {
+                rate(3_600, 1)
+            }
+            Self::DailyEmailStarts => rate(86_400, 1),
 
             Self::ChannelRequests => Counting::Held,
             Self::SignedRequests => rate(1, 5),
@@ -223,7 +225,7 @@ pub const LIMITS: &[Limit] = &[
     limit("network_invitation_counts_per_minute", Resource::InvitationCounts, Network, 60),
     limit("network_help_requests_per_second", Resource::HelpRequests, Network, 20),
     limit("network_help_outcomes_per_hour", Resource::HelpOutcomes, Network, 60),
-    limit("network_mail_requests_per_hour", Resource::MailRequests, Network, 20),
+    limit("network_email_requests_per_hour", Resource::EmailRequests, Network, 20),
     limit("person_chat_starts_per_minute", Resource::ChatStarts, Person, 10),
     limit("network_chat_starts_per_minute", Resource::ChatStarts, Network, 30),
     limit("site_chat_starts_per_minute", Resource::ChatStarts, Site, 3_000),
@@ -256,15 +258,15 @@ pub const LIMITS: &[Limit] = &[
     limit("person_download_bytes_per_hour", Resource::DownloadBytes, Person, 2_048 * MIB),
     limit("network_download_bytes_per_hour", Resource::DownloadBytes, Network, 20_480 * MIB),
     // Incoming mail.
-    limit("site_mail_uploads", Resource::MailUploads, Site, 4),
-    limit("process_mail_uploads", Resource::MailUploads, Process, 8),
-    limit("site_mail_upload_bytes_per_hour", Resource::MailUploadBytes, Site, 10_240 * MIB),
-    limit("person_mail_starts_per_day", Resource::DailyMailStarts, Person, 20),
-    limit("site_mail_starts_per_day", Resource::DailyMailStarts, Site, 20_000),
-    limit("conversation_mail_replies_per_hour", Resource::MailReplies, Conversation, 30),
+    limit("site_email_uploads", Resource::EmailUploads, Site, 4),
+    limit("process_email_uploads", Resource::EmailUploads, Process, 8),
+    limit("site_email_upload_bytes_per_hour", Resource::EmailUploadBytes, Site, 10_240 * MIB),
+    limit("person_email_starts_per_day", Resource::DailyEmailStarts, Person, 20),
+    limit("site_email_starts_per_day", Resource::DailyEmailStarts, Site, 20_000),
+    limit("conversation_email_replies_per_hour", Resource::EmailReplies, Conversation, 30),
     limit(
-        "conversation_mail_refusal_notices_per_hour",
-        Resource::MailRefusalNotices,
+        "conversation_email_rejection_notices_per_hour",
+        Resource::EmailRejectionNotices,
         Conversation,
         10,
     ),

@@ -26,7 +26,7 @@ struct FailureHistory {
     last_at: Duration,
     /// `last_at` before the latest attempt.
     previous_at: Duration,
-    refusal_reported: bool,
+    rejection_reported: bool,
 }
 
 /// Failures by key, such as an account or an address.
@@ -61,17 +61,17 @@ impl<K: Eq + Hash + Clone> FailureThrottle<K> {
         self.evict_old_keys(&key, now);
         let count = history.map_or(0, |failures| failures.count).saturating_add(1);
         let previous_at = history.map_or(now, |failures| failures.last_at);
-        let refusal_reported = history.is_some_and(|failures| failures.refusal_reported);
+        let rejection_reported = history.is_some_and(|failures| failures.rejection_reported);
         self.failures
-            .insert(key, FailureHistory { count, last_at: now, previous_at, refusal_reported });
+            .insert(key, FailureHistory { count, last_at: now, previous_at, rejection_reported });
         Ok(())
     }
 
     /// Returns whether this is the first call for the key since it last had no failures. With it,
     /// the caller can report a series of refusals only once.
-    pub fn mark_refusal_reported(&mut self, key: &K) -> bool {
+    pub fn mark_rejection_reported(&mut self, key: &K) -> bool {
         let Some(failures) = self.failures.get_mut(key) else { return false };
-        !std::mem::replace(&mut failures.refusal_reported, true)
+        !std::mem::replace(&mut failures.rejection_reported, true)
     }
 
     /// Forgets all failures of the key after a successful attempt.
@@ -190,13 +190,13 @@ mod tests {
     }
 
     #[test]
-    fn refusal_is_reported_once_per_series() {
+    fn rejection_is_reported_once_per_series() {
         let mut throttle = FailureThrottle::new(LIMITS);
-        assert!(!throttle.mark_refusal_reported(&"a"), "nothing has failed");
+        assert!(!throttle.mark_rejection_reported(&"a"), "nothing has failed");
         let mut reported = 0;
         let mut attempt = |throttle: &mut FailureThrottle<_>, now| {
-            let refused = throttle.begin_attempt("a", at(now)).is_err();
-            reported += u32::from(refused && throttle.mark_refusal_reported(&"a"));
+            let rejected = throttle.begin_attempt("a", at(now)).is_err();
+            reported += u32::from(rejected && throttle.mark_rejection_reported(&"a"));
             reported
         };
         let reports = (0..500).map(|now| attempt(&mut throttle, now)).last();

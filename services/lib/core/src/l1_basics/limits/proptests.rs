@@ -52,7 +52,7 @@ proptest! {
     }
 
     #[test]
-    fn refused_requests_change_nobodys_answer(requests in timed_requests()) {
+    fn rejected_requests_change_nobodys_answer(requests in timed_requests()) {
         let mut budgets = rate_budgets();
         let mut flooded = rate_budgets();
         for TimedRequest { requester, amount, at } in &requests {
@@ -70,19 +70,19 @@ proptest! {
     fn retry_time_is_exact_for_the_named_limit(requests in timed_requests()) {
         let mut budgets = rate_budgets();
         for TimedRequest { requester, amount, at } in &requests {
-            let Err(refusal) = budgets.spend(requester, *amount, *at) else { continue };
-            let due = *at + refusal.retry_after;
+            let Err(rejection) = budgets.spend(requester, *amount, *at) else { continue };
+            let due = *at + rejection.retry_after;
             let early = budgets.spend(requester, *amount, due - Duration::from_nanos(1));
-            prop_assert_eq!(early.map_err(|again| again.limit), Err(refusal.limit));
+            prop_assert_eq!(early.map_err(|again| again.limit), Err(rejection.limit));
             if let Err(again) = budgets.spend(requester, *amount, due) {
-                prop_assert!(again.limit.scope > refusal.limit.scope);
+                prop_assert!(again.limit.scope > rejection.limit.scope);
             }
             break;
         }
     }
 
     #[test]
-    fn held_budgets_refuse_with_the_narrowest_full_limit(
+    fn held_budgets_reject_with_the_narrowest_full_limit(
         requests in timed_requests(),
         give_back_every in 2..6_usize,
     ) {
@@ -95,7 +95,7 @@ proptest! {
                 sharing.map(|other| other.amount).sum::<u64>() + request.amount > limit.amount
             });
             let answer = budgets.hold(&request.requester, request.amount);
-            prop_assert_eq!(answer.err().map(|refusal| refusal.limit), full_limit);
+            prop_assert_eq!(answer.err().map(|rejection| rejection.limit), full_limit);
             granted.extend(answer.ok().map(|()| request));
             if index % give_back_every == 0 && !granted.is_empty() {
                 let oldest = granted.remove(0);

@@ -51,7 +51,7 @@ impl Requester {
     }
 
     /// The sender of a mail has no known network.
-    pub fn of_mail(site: SiteId) -> Self {
+    pub fn of_email(site: SiteId) -> Self {
         Self::from_proxy(Ipv6Addr::UNSPECIFIED.into()).with_site(site)
     }
 

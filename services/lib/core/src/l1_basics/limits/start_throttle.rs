@@ -58,7 +58,7 @@ pub struct StartThrottle {
     allowed_rate: Option<f64>,
     /// Starts that may follow now. Visitors who have a token may overdraw it.
     credit: f64,
-    last_refusal_at: Duration,
+    last_rejection_at: Duration,
     /// When there is room for all who were turned away.
     backlog_ends_at: Duration,
     /// An entry lasts at most 25 s after its site's last start.
@@ -96,7 +96,7 @@ impl StartThrottle {
         }
         let wait = self.backlog_ends_at.saturating_sub(now) + Duration::from_secs_f64(1.0 / rate);
         let wait = wait.min(MAX_RETRY_AFTER);
-        (self.last_refusal_at, self.backlog_ends_at) = (now, now + wait);
+        (self.last_rejection_at, self.backlog_ends_at) = (now, now + wait);
         Some(wait)
     }
 
@@ -162,7 +162,7 @@ impl StartThrottle {
         self.late_windows = if is_late { self.late_windows.saturating_add(1) } else { 0 };
         let rate = match self.allowed_rate {
             None => (self.late_windows >= LATE_WINDOWS_TO_BEGIN).then_some(self.recent_rate),
-            Some(_) if !is_late && now > self.last_refusal_at + CALM_TIME_TO_END => None,
+            Some(_) if !is_late && now > self.last_rejection_at + CALM_TIME_TO_END => None,
             Some(rate) if is_late => Some(rate - 0.02 * rate * (lateness - 1.0).min(1.0)),
             // The constant lets a low rate recover in seconds.
             Some(rate) => Some(rate + (0.03 * rate + 0.3) * (1.0 - lateness)),
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn rush_is_served_at_capacity_and_leaves_no_trace() {
+    fn spike_is_served_at_capacity_and_leaves_no_trace() {
         for (disk_ms, max_backlog_ms) in [(5, 90), (60, 120)] {
             let mut server = ModelServer::new(disk_ms);
             server.run_arrivals("shop", 1, 10);
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn few_visitors_get_in_at_any_delay_and_beside_a_rush() {
+    fn few_visitors_get_in_at_any_delay_and_beside_a_spike() {
         let mut server = ModelServer::new(2_000);
         assert!(server.run_arrivals("shop", 750, 60).0 < 20);
         assert_eq!(server.run_arrivals("other", 40, 1).0, 40);

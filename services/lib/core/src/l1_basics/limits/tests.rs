@@ -29,9 +29,9 @@ fn rate_allows_the_burst_and_then_the_average() {
     let mut budgets = RateBudgets::new(nested_limits([20, 99, 99, 99]), PER_SECOND, 100);
     let ada = requester(1, 1, 1);
     assert_eq!((0..99).filter(|_| budgets.spend(&ada, 1, Duration::ZERO).is_ok()).count(), 40);
-    let refusal = budgets.spend(&ada, 1, Duration::ZERO).unwrap_err();
-    assert_eq!(refusal.limit.scope, LimitScope::Person);
-    assert_eq!(refusal.retry_after, Duration::from_millis(50));
+    let rejection = budgets.spend(&ada, 1, Duration::ZERO).unwrap_err();
+    assert_eq!(rejection.limit.scope, LimitScope::Person);
+    assert_eq!(rejection.retry_after, Duration::from_millis(50));
     assert_eq!((0..99).filter(|_| budgets.spend(&ada, 1, PER_SECOND.period).is_ok()).count(), 20);
 }
 
@@ -43,8 +43,8 @@ fn corrected_estimate_gives_back_or_overdraws() {
     budgets.correct_spending(&ada, 40, 10);
     budgets.spend(&ada, 30, Duration::ZERO).unwrap();
     budgets.correct_spending(&ada, 30, 49);
-    let refusal = budgets.spend(&ada, 1, Duration::ZERO).unwrap_err();
-    assert_eq!(refusal.retry_after, Duration::from_secs(1));
+    let rejection = budgets.spend(&ada, 1, Duration::ZERO).unwrap_err();
+    assert_eq!(rejection.retry_after, Duration::from_secs(1));
 }
 
 #[test]
@@ -80,7 +80,7 @@ fn spending_afterwards_overdraws_and_reports_the_recovery() {
 }
 
 #[test]
-fn full_table_refuses_nobody_and_remembers_a_flooding_network() {
+fn full_table_rejects_nobody_and_remembers_a_flooding_network() {
     let mut budgets = RateBudgets::new(nested_limits([1, 1, 9_999, 9_999]), PER_SECOND, 16);
     assert!(budgets.spend(&requester(0, 0, 1), 2, Duration::ZERO).is_ok());
     for number in 1..1_000 {
@@ -107,8 +107,8 @@ fn request_larger_than_the_budget_passes_alone_and_is_paid_for() {
     let ada = requester(1, 1, 1);
     let mut rates = RateBudgets::new(nested_limits([10, 99, 99, 99]), PER_SECOND, 100);
     assert!(rates.spend(&ada, 50, Duration::ZERO).is_ok());
-    let refusal = rates.spend(&ada, 50, Duration::ZERO).unwrap_err();
-    assert_eq!(refusal.retry_after, Duration::from_secs(5));
+    let rejection = rates.spend(&ada, 50, Duration::ZERO).unwrap_err();
+    assert_eq!(rejection.retry_after, Duration::from_secs(5));
 
     let mut held = HeldBudgets::new(nested_limits([10, 99, 99, 99]));
     assert!(held.hold(&ada, 50).is_ok());
@@ -116,7 +116,7 @@ fn request_larger_than_the_budget_passes_alone_and_is_paid_for() {
 }
 
 #[test]
-fn limit_of_zero_refuses_everything() {
+fn limit_of_zero_rejects_everything() {
     let limits = nested_limits([9, 9, 0, 9]);
     let ada = requester(1, 1, 1);
     assert!(HeldBudgets::new(limits.clone()).hold(&ada, 1).is_err());
@@ -157,7 +157,7 @@ fn limit_names_are_unique_and_contain_scope_and_period() {
 }
 
 #[test]
-fn settings_change_named_limits_and_refuse_unknown_ones() {
+fn settings_change_named_limits_and_reject_unknown_ones() {
     let settings: LimitSettings = serde_json::from_str(r#"{"process_sockets": 7}"#).unwrap();
     let sockets = settings.resource_limits(Resource::Sockets);
     assert!(LIMITS.contains(&sockets[0]), "a limit that is not named keeps its default");

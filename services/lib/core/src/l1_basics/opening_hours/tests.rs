@@ -77,23 +77,23 @@ fn skipped_local_time_starts_at_clock_change() {
 }
 
 #[test]
-fn invalid_hours_are_refused() {
+fn invalid_hours_are_rejected() {
     let mut hours = OpeningHours::new("UTC").unwrap();
-    let mut refused =
+    let mut rejected =
         |days: &str, shifts: &[&str]| hours.set_weekday_shifts(days, shifts).unwrap_err();
-    assert_eq!(refused("mo", &["09:00-10:00"]), problem::unknown_weekday("mo"));
+    assert_eq!(rejected("mo", &["09:00-10:00"]), problem::unknown_weekday("mo"));
 
     for bad in
         ["9-17", "09:00", "25:00-26:00", "09:60-10:00", "24:00-24:00", "09:00–10:00", "+9:00-10:00"]
     {
-        assert_eq!(refused("mon", &[bad]), problem::invalid_shift(bad));
+        assert_eq!(rejected("mon", &[bad]), problem::invalid_shift(bad));
     }
     for bad in ["22:00-06:00", "09:00-09:00"] {
-        assert_eq!(refused("mon", &[bad]), problem::shift_ends_too_early(bad));
+        assert_eq!(rejected("mon", &[bad]), problem::shift_ends_too_early(bad));
     }
-    let overlap = refused("mon", &["12:00-14:00", "09:00-12:01"]);
+    let overlap = rejected("mon", &["12:00-14:00", "09:00-12:01"]);
     assert_eq!(overlap.to_string(), "the shifts 09:00-12:01 and 12:00-14:00 overlap");
-    assert_eq!(refused("mon", &["09:00-10:00"; 13]), problem::too_many_shifts(super::MAX_SHIFTS));
+    assert_eq!(rejected("mon", &["09:00-10:00"; 13]), problem::too_many_shifts(super::MAX_SHIFTS));
 
     hours.set_weekday_shifts("fri-mon", &["09:00-10:00"]).unwrap();
     let again = hours.set_weekday_shifts("sun", &["11:00-12:00"]).unwrap_err();

@@ -34,7 +34,7 @@ pub enum Format {
     LanguageTag,
     Line,
     Link,
-    MailAddress,
+    EmailAddress,
     Message,
     Minutes,
     NumberRange,
@@ -69,7 +69,7 @@ impl Format {
         Some(match self {
             Self::Color => json!("#7a1fa2"),
             Self::Domain => json!("help.shop.example"),
-            Self::MailAddress => json!("support@shop.example"),
+            Self::EmailAddress => json!("support@shop.example"),
             Self::Minutes => json!("5m"),
             Self::Origin => json!("https://shop.example"),
             Self::Percent => json!("20%"),

@@ -213,7 +213,7 @@ pub enum AgentRejection {
     /// The conversation waits for its previous agent.
     HeldForPrevious,
     /// The agent declined or missed an offer, and other agents can be asked.
-    #[strum(serialize = "refused_before")]
+    #[strum(serialize = "rejected_before")]
     Excluded,
     /// The agent declined or missed an offer. Nobody else can take the conversation, but it is too
     /// early to ask again.

@@ -266,7 +266,7 @@ proptest! {
             let Some(assigned) = assigned else { continue };
             let rank = |candidate: &&&AgentCandidate| {
                 let agent = &candidate.agent;
-                let refused = request.entry.excluded_agents.iter().position(|a| *a == agent.id);
+                let rejected = request.entry.excluded_agents.iter().position(|a| *a == agent.id);
                 let queue_rank = agent.queue_preference_rank(&request.queue).unwrap_or(usize::MAX);
                 let had = taken.get(&agent.id).copied().unwrap_or_default();
                 let load = u64::from(agent.used_slots + had) * 1_000_000 / u64::from(agent.profile.capacity);
@@ -287,7 +287,7 @@ proptest! {
                     }
                 };
                 let is_not_previous = request.entry.previous_agent != Some(agent.id);
-                (refused.map_or(0, |i| i + 1), is_not_previous, queue_rank, policy, agent.id)
+                (rejected.map_or(0, |i| i + 1), is_not_previous, queue_rank, policy, agent.id)
             };
             let first = allowed.iter().min_by_key(rank).unwrap();
             prop_assert_eq!(first.agent.id, assigned.agent);

@@ -248,7 +248,7 @@ fn transfer_does_not_wait_for_offline_agent() {
 }
 
 #[test]
-fn refusing_agent_is_asked_again_last_and_later() {
+fn rejecting_agent_is_asked_again_last_and_later() {
     let mut request = waiting_request(1, 1);
     request.entry.excluded_agents = vec![agent_id(1)];
     let decision =
@@ -276,12 +276,12 @@ fn refusing_agent_is_asked_again_last_and_later() {
 }
 
 #[test]
-fn agent_with_oldest_refusal_is_asked_first() {
-    let mut refused = waiting_request(1, 1);
-    refused.entry.excluded_agents = vec![agent_id(2), agent_id(1)];
-    refused.entry.previous_agent = Some(agent_id(1));
+fn agent_with_oldest_rejection_is_asked_first() {
+    let mut rejected = waiting_request(1, 1);
+    rejected.entry.excluded_agents = vec![agent_id(2), agent_id(1)];
+    rejected.entry.previous_agent = Some(agent_id(1));
     assert_eq!(
-        agents_chosen_for(&[refused], &[free_candidate(1), free_candidate(2)]),
+        agents_chosen_for(&[rejected], &[free_candidate(1), free_candidate(2)]),
         [agent_id(2)]
     );
 }

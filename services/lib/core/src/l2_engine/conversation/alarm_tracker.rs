@@ -138,7 +138,7 @@ pub struct AlarmInputs {
     /// When it came to its current queue.
     pub arrived_at: Timestamp,
     pub contact_status: ContactStatus,
-    pub has_mail_address: bool,
+    pub has_email_address: bool,
     /// The next wake time or due time.
     pub next_timer_at: Option<Timestamp>,
     pub alarm_tracker: AlarmTracker,
@@ -162,7 +162,7 @@ impl AlarmInputs {
             waiting_since: summary.waiting_since,
             arrived_at: summary.arrival.at,
             contact_status: summary.contact_status,
-            has_mail_address: summary.mail_address.is_some(),
+            has_email_address: summary.email_address.is_some(),
             next_timer_at: summary.next_timer_at(),
             alarm_tracker: summary.alarm_tracker.clone(),
         }

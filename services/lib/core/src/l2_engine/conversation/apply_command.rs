@@ -89,7 +89,7 @@ impl Conversation {
 
         let first_message = start.first_message.as_ref().map(|(_, text)| &**text);
         let words = received.map(|r| subject_with_text(r.origin.fact(SUBJECT), &r.text));
-        let is_old = events.iter().any(|event| event.body.is_old_mail());
+        let is_old = events.iter().any(|event| event.body.is_old_email());
         let reaction = RuleReaction::new(&mut state, rules.filter(|_| !is_old), now);
         events.extend(reaction.react_to_start(first_message.or(words.as_deref()), &events));
         events.extend(state.update_due_times(None, rules, now));
@@ -151,10 +151,10 @@ impl Conversation {
             && by.agent_id().is_none()
             && self.may_be_with_robot()
         {
-            fired.mail_template = None;
+            fired.email_template = None;
             fired
                 .actions
-                .retain(|a| !matches!(a, RuleActionKind::Mail | RuleActionKind::Transcript));
+                .retain(|a| !matches!(a, RuleActionKind::Email | RuleActionKind::Transcript));
         }
 
         let event = Event {

@@ -27,7 +27,7 @@ use std::sync::Arc;
 /// Leaves time to ring a person within 20 s.
 const REPLY_PATIENCE: Millis = Millis::from_secs(17);
 /// An answered mail or messenger chat is resolved after this time without a reply.
-const MAIL_SILENCE: Millis = Millis::from_mins(3 * 24 * 60);
+const EMAIL_SILENCE: Millis = Millis::from_mins(3 * 24 * 60);
 /// A customer who needs more turns needs a person.
 const MAX_TURNS: u8 = 6;
 const HELPED_CHOICE: &str = "helped";
@@ -122,7 +122,7 @@ fn ends_assistance(event: &Event) -> bool {
 }
 
 /// Whether the answer did not arrive, or the customer has replied in a linked conversation.
-fn undoes_mailed_answer(activity: &Activity) -> bool {
+fn undoes_emailed_answer(activity: &Activity) -> bool {
     activity.linked_conversation().is_some()
         || matches!(activity.value("state"), "failed" | "bounced")
 }
@@ -196,8 +196,8 @@ impl RuleReaction<'_> {
                     self.snooze_until_reply();
                 }
             }
-            Command::ReplyAsAssistant { reply, .. } => self.reply_by_mail(reply),
-            Command::RecordActivity(activity) if undoes_mailed_answer(activity) => {
+            Command::ReplyAsAssistant { reply, .. } => self.reply_by_email(reply),
+            Command::RecordActivity(activity) if undoes_emailed_answer(activity) => {
                 self.hand_over_to_team(false);
                 self.append_as_system(self.conversation.event_for_waking(WakeReason::Time));
             }
@@ -270,7 +270,7 @@ impl RuleReaction<'_> {
     }
 
     /// A mail gets one reply at most, so no robot can keep the assistant writing.
-    fn reply_by_mail(&mut self, reply: &AssistantReply) {
+    fn reply_by_email(&mut self, reply: &AssistantReply) {
         match reply {
             AssistantReply::Answer { text, source, needs_person } => {
                 let end = if *needs_person {
@@ -303,7 +303,7 @@ impl RuleReaction<'_> {
     }
 
     fn snooze_until_reply(&mut self) {
-        let until = Some(self.now + MAIL_SILENCE);
+        let until = Some(self.now + EMAIL_SILENCE);
         self.append_as_system(self.conversation.events_for_snooze(WakesOn::Reply, until));
     }
 

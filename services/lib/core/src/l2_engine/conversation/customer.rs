@@ -4,7 +4,7 @@
 use super::command::CommandError;
 use super::event::EventBody;
 use super::state::Conversation;
-use crate::email_address::MailAddress;
+use crate::email_address::EmailAddress;
 use crate::ids::VisitorId;
 use crate::principal::Participant;
 use serde::{Deserialize, Serialize};
@@ -35,22 +35,22 @@ pub struct CustomerSignIn {
 }
 
 impl Conversation {
-    /// The visitor's e-mail address, as it was given. It can be parsed as a `MailAddress`.
+    /// The visitor's e-mail address, as it was given. It can be parsed as a `EmailAddress`.
     pub(super) fn visitor_address(&self) -> Option<&Arc<str>> {
         let candidates = [
             self.contact_details.as_ref().map(|contact| &contact.email),
             self.customer.as_ref().map(|customer| &customer.email),
             self.attributes.get(EMAIL_ATTRIBUTE),
         ];
-        candidates.into_iter().flatten().find(|text| text.parse::<MailAddress>().is_ok())
+        candidates.into_iter().flatten().find(|text| text.parse::<EmailAddress>().is_ok())
     }
 
     /// Whether a JWT has named this address, or the conversation began with a message from it.
     /// `channel` proves nothing, because a client chooses it.
-    pub(super) fn is_proven_address(&self, address: &str) -> bool {
+    pub(super) fn is_verified_address(&self, address: &str) -> bool {
         let signed = self.customer.as_ref().map(|customer| &customer.email);
         let sender = self.channel_state.as_ref().and_then(|state| state.opening_sender.as_ref());
-        signed.into_iter().chain(sender).any(|proven| proven.eq_ignore_ascii_case(address))
+        signed.into_iter().chain(sender).any(|verified| verified.eq_ignore_ascii_case(address))
     }
 
     /// The visitor after the sign-in. A customer without a name keeps the one that they have typed.

@@ -34,7 +34,7 @@ impl EventBody {
         origin.fact(key)
     }
 
-    pub(crate) fn is_old_mail(&self) -> bool {
+    pub(crate) fn is_old_email(&self) -> bool {
         !self.origin_fact(SENT_AT).is_empty()
     }
 }

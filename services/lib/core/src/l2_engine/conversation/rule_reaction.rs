@@ -114,7 +114,7 @@ impl<'a> RuleReaction<'a> {
 
         // All rules are selected before any action, so that none depends on what another does.
         let causes =
-            events.iter().filter(|e| !e.body.is_old_mail()).filter_map(RuleCause::from_event);
+            events.iter().filter(|e| !e.body.is_old_email()).filter_map(RuleCause::from_event);
         let rules: Vec<&Rule> = causes.flat_map(|cause| self.select_rules(cause)).collect();
         if let Command::RaiseAlarm(alarm) = command {
             self.record_courier_actions(alarm.kind.as_str(), RuleTrigger::Alarm, &alarm.actions);
@@ -325,7 +325,7 @@ impl<'a> RuleReaction<'a> {
             // The event that names the rule or alarm has this effect.
             RuleAction::Notify
             | RuleAction::Invite(_)
-            | RuleAction::Mail(_)
+            | RuleAction::Email(_)
             | RuleAction::Transcript
             | RuleAction::Webhook(_) => None,
             RuleAction::Message(texts) => {

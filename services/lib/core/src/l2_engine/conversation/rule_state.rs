@@ -28,8 +28,8 @@ pub struct FiredRule {
     pub variant: Option<Arc<str>>,
     /// Set for a macro, so that a repeated request runs it only once.
     pub client_msg_id: Option<ClientMsgId>,
-    /// The argument of the action `mail`.
-    pub mail_template: Option<Arc<str>>,
+    /// The argument of the action `email`.
+    pub email_template: Option<Arc<str>>,
     /// The argument of the action `webhook`.
     pub webhook: Option<Arc<str>>,
     /// Set for a delayed rule: the end of the conversation that it follows up.
@@ -44,8 +44,8 @@ impl FiredRule {
             actions: actions.iter().map(RuleAction::action_kind).collect(),
             variant: None,
             client_msg_id: None,
-            mail_template: actions.iter().find_map(|action| match action {
-                RuleAction::Mail(template) => Some(template.clone()),
+            email_template: actions.iter().find_map(|action| match action {
+                RuleAction::Email(template) => Some(template.clone()),
                 _ => None,
             }),
             webhook: actions.iter().find_map(|action| match action {

@@ -250,7 +250,7 @@ impl Conversation {
             EventBody::Activity(activity) => self.count_activity(activity),
             // An activity will report the fate of the rule's mail.
             EventBody::RuleFired(fired) => {
-                self.has_activities |= fired.mail_template.is_some() || fired.sends_transcript();
+                self.has_activities |= fired.email_template.is_some() || fired.sends_transcript();
             }
             EventBody::Message { text, .. } => {
                 if self.preview.is_empty() && event.by.id == self.visitor.id {

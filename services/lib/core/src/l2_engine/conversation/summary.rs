@@ -32,12 +32,12 @@ pub struct ConversationSummary {
     pub arrival: QueueArrival,
     /// Whether its visitor can be reached after leaving.
     pub contact_status: ContactStatus,
-    /// The visitor's e-mail address, as it was given. It can be parsed as a `MailAddress`.
+    /// The visitor's e-mail address, as it was given. It can be parsed as a `EmailAddress`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub mail_address: Option<Arc<str>>,
-    /// Only the owner of `mail_address` can read the conversation. Anybody can claim an address.
+    pub email_address: Option<Arc<str>>,
+    /// Only the owner of `email_address` can read the conversation. Anybody can claim an address.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_address_proven: bool,
+    pub is_address_verified: bool,
     /// Saves a reader who looks for activities from reading all events in vain. Visited pages do
     /// not count, because every chat of a site may have them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -114,8 +114,8 @@ pub struct ConversationSummary {
 }
 
 impl Conversation {
-    /// See `ConversationSummary::may_concern_mail`.
-    pub fn may_concern_mail(&self) -> bool {
+    /// See `ConversationSummary::may_concern_email`.
+    pub fn may_concern_email(&self) -> bool {
         self.visitor_address().is_some() || self.has_activities || self.erased
     }
 
@@ -131,8 +131,8 @@ impl Conversation {
             waiting_since: self.waiting_since,
             arrival: self.arrival,
             contact_status: self.contact_status,
-            mail_address: address.cloned(),
-            is_address_proven: address.is_some_and(|address| self.is_proven_address(address)),
+            email_address: address.cloned(),
+            is_address_verified: address.is_some_and(|address| self.is_verified_address(address)),
             has_activities: self.has_activities,
             alarm_tracker: AlarmTracker::clone(&self.alarm_tracker),
             ticket: TicketState::clone(&self.ticket),
@@ -168,8 +168,8 @@ impl Conversation {
 
 impl ConversationSummary {
     /// False if no event so far can cause a mail. A request for a transcript is an activity.
-    pub fn may_concern_mail(&self) -> bool {
-        self.mail_address.is_some() || self.has_activities || self.erased
+    pub fn may_concern_email(&self) -> bool {
+        self.email_address.is_some() || self.has_activities || self.erased
     }
 
     /// The present and the last agent, the guests, and those who are invited or mentioned.

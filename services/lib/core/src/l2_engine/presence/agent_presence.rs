@@ -3,7 +3,7 @@
 
 use super::agent_queue_limit::AgentQueueLimit;
 use super::agent_view::{AgentProfile, AgentStatus, AgentView, Reservation, ReservationState};
-use super::command::{AgentKey, PresenceRefusal};
+use super::command::{AgentKey, PresenceRejection};
 use super::limits::{
     DISCONNECT_GRACE, MAX_AGENT_CONNECTIONS, MAX_AGENT_LANGUAGES, MAX_AGENT_QUEUES, MAX_CAPACITY,
     MAX_EXPIRED_RESERVATIONS, MAX_NAME_CHARS, MAX_RESERVATION_TIME, MAX_STATUS_REASON_BYTES,
@@ -37,15 +37,15 @@ pub(super) struct AgentPresence {
 }
 
 /// Checks a profile that `desk` has sent.
-pub(super) fn check_agent_profile(profile: &AgentProfile) -> Result<(), PresenceRefusal> {
+pub(super) fn check_agent_profile(profile: &AgentProfile) -> Result<(), PresenceRejection> {
     if !(MIN_CAPACITY..=MAX_CAPACITY).contains(&profile.capacity) {
-        return Err(PresenceRefusal::BadCapacity);
+        return Err(PresenceRejection::BadCapacity);
     }
     let name_fits = profile.name.chars().take(MAX_NAME_CHARS + 1).count() <= MAX_NAME_CHARS;
     let lists_fit = profile.queues.len() <= MAX_AGENT_QUEUES
         && profile.queue_limits.len() <= MAX_AGENT_QUEUES
         && profile.languages.len() <= MAX_AGENT_LANGUAGES;
-    if name_fits && lists_fit { Ok(()) } else { Err(PresenceRefusal::TooLong) }
+    if name_fits && lists_fit { Ok(()) } else { Err(PresenceRejection::TooLong) }
 }
 
 impl AgentPresence {
@@ -83,10 +83,10 @@ impl AgentPresence {
         gateway: NodeId,
         connection: ConnectionId,
         now: Timestamp,
-    ) -> Result<(), PresenceRefusal> {
+    ) -> Result<(), PresenceRejection> {
         let link = (gateway, connection);
         if self.connections.len() >= MAX_AGENT_CONNECTIONS && !self.connections.contains(&link) {
-            return Err(PresenceRefusal::LimitReached);
+            return Err(PresenceRejection::LimitReached);
         }
 
         self.connections.insert(link);
@@ -125,12 +125,12 @@ impl AgentPresence {
         status: AgentStatus,
         reason: Arc<str>,
         now: Timestamp,
-    ) -> Result<(), PresenceRefusal> {
+    ) -> Result<(), PresenceRejection> {
         if reason.len() > MAX_STATUS_REASON_BYTES {
-            return Err(PresenceRefusal::TooLong);
+            return Err(PresenceRejection::TooLong);
         }
         if self.connections.is_empty() {
-            return Err(PresenceRefusal::NotConnected);
+            return Err(PresenceRejection::NotConnected);
         }
         Arc::make_mut(&mut self.view).missed_offers = 0;
         self.change_status(status, reason, now);
@@ -138,9 +138,9 @@ impl AgentPresence {
         Ok(())
     }
 
-    pub(super) fn set_on_call(&mut self, on_call: bool) -> Result<(), PresenceRefusal> {
+    pub(super) fn set_on_call(&mut self, on_call: bool) -> Result<(), PresenceRejection> {
         if self.connections.is_empty() {
-            return Err(PresenceRefusal::NotConnected);
+            return Err(PresenceRejection::NotConnected);
         }
         Arc::make_mut(&mut self.view).on_call = on_call;
         self.update_derived_fields();
@@ -173,9 +173,9 @@ impl AgentPresence {
         queue_limit: Option<AgentQueueLimit>,
         expires_at: Timestamp,
         now: Timestamp,
-    ) -> Result<(), PresenceRefusal> {
+    ) -> Result<(), PresenceRejection> {
         if !(1..=MAX_CAPACITY).contains(&weight) {
-            return Err(PresenceRefusal::BadWeight);
+            return Err(PresenceRejection::BadWeight);
         }
         let current =
             self.reservation_index(conversation).map(|i| self.view.reservations[i].clone());
@@ -183,7 +183,7 @@ impl AgentPresence {
             return Ok(());
         }
         if expires_at <= now {
-            return Err(PresenceRefusal::Expired);
+            return Err(PresenceRejection::Expired);
         }
 
         self.check_free_slots(weight, current.map_or(0, |r| r.weight))?;
@@ -205,7 +205,7 @@ impl AgentPresence {
         &mut self,
         conversation: ConversationId,
         now: Timestamp,
-    ) -> Result<(), PresenceRefusal> {
+    ) -> Result<(), PresenceRejection> {
         let (weight, queue_limit) = match self
             .reservation_index(conversation)
             .map(|i| &self.view.reservations[i])
@@ -215,13 +215,13 @@ impl AgentPresence {
                 state: ReservationState::Reserved(_), weight, queue_limit, ..
             }) => (*weight, queue_limit.clone()),
             Some(Reservation { state: ReservationState::WrapUp(_), .. }) => {
-                return Err(PresenceRefusal::NoReservation);
+                return Err(PresenceRejection::NoReservation);
             }
             None => {
                 let expired =
                     self.expired_reservations.iter().find(|l| l.conversation == conversation);
                 let ExpiredReservation { weight, queue_limit, .. } =
-                    expired.ok_or(PresenceRefusal::NoReservation)?.clone();
+                    expired.ok_or(PresenceRejection::NoReservation)?.clone();
                 self.check_free_slots(weight, 0)?;
                 self.check_queue_limit(conversation, queue_limit.as_ref())?;
                 (weight, queue_limit)
@@ -369,15 +369,15 @@ impl AgentPresence {
 
     /// Checks whether the agent has `weight` free slots. `reusable_slots` are taken, but become
     /// free.
-    fn check_free_slots(&self, weight: u32, reusable_slots: u32) -> Result<(), PresenceRefusal> {
+    fn check_free_slots(&self, weight: u32, reusable_slots: u32) -> Result<(), PresenceRejection> {
         if !self.view.is_reachable() {
-            return Err(PresenceRefusal::NotConnected);
+            return Err(PresenceRejection::NotConnected);
         }
         if self.view.status != AgentStatus::Online {
-            return Err(PresenceRefusal::NotOnline);
+            return Err(PresenceRejection::NotOnline);
         }
         if self.view.used_slots - reusable_slots + weight > self.view.profile.capacity {
-            return Err(PresenceRefusal::NoRoom);
+            return Err(PresenceRejection::NoRoom);
         }
         Ok(())
     }
@@ -387,7 +387,7 @@ impl AgentPresence {
         &self,
         conversation: ConversationId,
         queue_limit: Option<&AgentQueueLimit>,
-    ) -> Result<(), PresenceRefusal> {
+    ) -> Result<(), PresenceRejection> {
         let Some(AgentQueueLimit { queue, max_per_agent: max }) = queue_limit else {
             return Ok(());
         };
@@ -398,7 +398,7 @@ impl AgentPresence {
             .count();
         match self.view.queue_limit(queue, *max) {
             Some(limit) if others as u64 >= u64::from(limit) => {
-                Err(PresenceRefusal::QueueLimitReached)
+                Err(PresenceRejection::QueueLimitReached)
             }
             _ => Ok(()),
         }

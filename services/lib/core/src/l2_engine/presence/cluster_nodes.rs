@@ -2,7 +2,7 @@
 //!
 //! This module does not detect dead nodes. `PresenceAction::RemoveNode` reports them.
 
-use super::command::PresenceRefusal;
+use super::command::PresenceRejection;
 use super::limits::{MAX_ADDRESS_BYTES, MAX_FORMER_NODES, MAX_NODES};
 use crate::cluster::delivery_key::DeliveryKey;
 use crate::format::DataFormat;
@@ -118,12 +118,12 @@ impl ClusterNodes {
         &self,
         node: &NodeId,
         role: NodeRole,
-    ) -> Result<(), PresenceRefusal> {
+    ) -> Result<(), PresenceRejection> {
         if !NodeRole::SHARDED.contains(&role) || !self.has_role(node, role) {
-            return Err(PresenceRefusal::UnknownNode);
+            return Err(PresenceRejection::UnknownNode);
         }
         match self.nodes.get(node) {
-            Some(cluster_node) if cluster_node.draining => Err(PresenceRefusal::Draining),
+            Some(cluster_node) if cluster_node.draining => Err(PresenceRejection::Draining),
             _ => Ok(()),
         }
     }
@@ -139,21 +139,21 @@ impl ClusterNodes {
         address: &Arc<str>,
         delivery_key: Option<DeliveryKey>,
         newest_format: DataFormat,
-    ) -> Result<Vec<NodeId>, PresenceRefusal> {
+    ) -> Result<Vec<NodeId>, PresenceRejection> {
         if address.len() > MAX_ADDRESS_BYTES {
-            return Err(PresenceRefusal::TooLong);
+            return Err(PresenceRejection::TooLong);
         }
 
         let name = node_name(node);
         let other_incarnations: Vec<NodeId> =
             self.nodes.keys().filter(|m| *m != node && node_name(m) == name).cloned().collect();
         if !other_incarnations.is_empty() && self.former_nodes.contains(node) {
-            return Err(PresenceRefusal::StaleNode);
+            return Err(PresenceRejection::StaleNode);
         }
         if self.nodes.len() - other_incarnations.len() >= MAX_NODES
             && !self.nodes.contains_key(node)
         {
-            return Err(PresenceRefusal::LimitReached);
+            return Err(PresenceRejection::LimitReached);
         }
 
         for other in &other_incarnations {
@@ -173,8 +173,8 @@ impl ClusterNodes {
         Ok(other_incarnations)
     }
 
-    pub(super) fn mark_node_draining(&mut self, node: &NodeId) -> Result<(), PresenceRefusal> {
-        self.nodes.get_mut(node).ok_or(PresenceRefusal::UnknownNode)?.draining = true;
+    pub(super) fn mark_node_draining(&mut self, node: &NodeId) -> Result<(), PresenceRejection> {
+        self.nodes.get_mut(node).ok_or(PresenceRejection::UnknownNode)?.draining = true;
         Ok(())
     }
 
@@ -193,7 +193,7 @@ impl ClusterNodes {
 mod tests {
     use super::*;
 
-    fn join(nodes: &mut ClusterNodes, node: &NodeId) -> Result<Vec<NodeId>, PresenceRefusal> {
+    fn join(nodes: &mut ClusterNodes, node: &NodeId) -> Result<Vec<NodeId>, PresenceRejection> {
         nodes.join_node(node, NodeRole::Gateway, &"".into(), None, DataFormat::FIRST)
     }
 
@@ -213,7 +213,7 @@ mod tests {
         let mut nodes = ClusterNodes::default();
         assert_eq!(join(&mut nodes, &old), Ok(vec![]));
         assert_eq!(join(&mut nodes, &new), Ok(vec![old.clone()]));
-        assert_eq!(join(&mut nodes, &old), Err(PresenceRefusal::StaleNode));
+        assert_eq!(join(&mut nodes, &old), Err(PresenceRejection::StaleNode));
         assert!(!nodes.has_role(&old, NodeRole::Gateway));
     }
 
@@ -225,7 +225,7 @@ mod tests {
         join(&mut nodes, &old).expect("joins");
         nodes.remove_node(&old);
         join(&mut nodes, &new).expect("joins");
-        assert_eq!(join(&mut nodes, &old), Err(PresenceRefusal::StaleNode));
+        assert_eq!(join(&mut nodes, &old), Err(PresenceRejection::StaleNode));
         nodes.remove_node(&new);
         assert_eq!(join(&mut nodes, &old), Ok(vec![]));
     }
@@ -235,12 +235,12 @@ mod tests {
         let node = build_node_id("a", 1).expect("ok");
         let mut nodes = ClusterNodes::default();
         let may = |nodes: &ClusterNodes| nodes.check_may_own_shards(&node, NodeRole::Sessions);
-        assert_eq!(may(&nodes), Err(PresenceRefusal::UnknownNode));
+        assert_eq!(may(&nodes), Err(PresenceRejection::UnknownNode));
         join(&mut nodes, &node).expect("joins");
-        assert_eq!(may(&nodes), Err(PresenceRefusal::UnknownNode));
+        assert_eq!(may(&nodes), Err(PresenceRejection::UnknownNode));
         nodes.join_node(&node, NodeRole::Sessions, &"".into(), None, DataFormat::FIRST).unwrap();
         assert_eq!(may(&nodes), Ok(()));
         nodes.mark_node_draining(&node).expect("drains");
-        assert_eq!(may(&nodes), Err(PresenceRefusal::Draining));
+        assert_eq!(may(&nodes), Err(PresenceRejection::Draining));
     }
 }

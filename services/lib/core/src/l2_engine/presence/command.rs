@@ -174,7 +174,7 @@ impl PresenceAction {
 /// Why a command was refused. A repetition gets the same answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "snake_case")]
-pub enum PresenceRefusal {
+pub enum PresenceRejection {
     #[error("the agent has never connected")]
     UnknownAgent,
     /// The node has not joined in this role, or is dead.
@@ -223,7 +223,7 @@ pub enum PresenceReply {
     #[display("{} shards", _0.len())]
     Shards(Vec<(RoleShard, ShardPlacement)>),
     #[display("refused: {_0}")]
-    Refused(PresenceRefusal),
+    Rejected(PresenceRejection),
 }
 
 /// The result of applying one command.

@@ -33,7 +33,7 @@ pub enum FoundingStep {
     /// Found the group, with the same founders as all others.
     Found,
     /// Do not found a group: it exists, and this disk does not belong to it.
-    Refuse,
+    Reject,
 }
 
 /// The next step of a founder without a log. `prepared` says whether it has stored its note.
@@ -44,7 +44,7 @@ pub fn next_founding_step(prepared: bool, others: &[Option<FoundingProgress>]) -
     };
     let founded = others.contains(&Some(FoundingProgress::Founded));
     match prepared {
-        false if founded => FoundingStep::Refuse,
+        false if founded => FoundingStep::Reject,
         false if all_answered(|progress| progress != FoundingProgress::Founded) => {
             FoundingStep::Prepare
         }
@@ -63,11 +63,11 @@ mod tests {
     struct Founder {
         progress: FoundingProgress,
         is_running: bool,
-        refused: bool,
+        rejected: bool,
     }
 
     const FRESH: Founder =
-        Founder { progress: FoundingProgress::Empty, is_running: true, refused: false };
+        Founder { progress: FoundingProgress::Empty, is_running: true, rejected: false };
 
     fn take_founding_step(founders: &mut [Founder], own: usize, reachable: &[bool]) {
         if !founders[own].is_running || founders[own].progress == FoundingProgress::Founded {
@@ -81,7 +81,7 @@ mod tests {
             FoundingStep::Wait => {}
             FoundingStep::Prepare => founders[own].progress = FoundingProgress::Prepared,
             FoundingStep::Found => founders[own].progress = FoundingProgress::Founded,
-            FoundingStep::Refuse => founders[own].refused = true,
+            FoundingStep::Reject => founders[own].rejected = true,
         }
     }
 
@@ -92,9 +92,9 @@ mod tests {
     }
 
     #[test]
-    fn founder_with_lost_disk_is_refused() {
+    fn founder_with_lost_disk_is_rejected() {
         let others = [Some(FoundingProgress::Founded), None];
-        assert_eq!(next_founding_step(false, &others), FoundingStep::Refuse);
+        assert_eq!(next_founding_step(false, &others), FoundingStep::Reject);
         // Nobody answers. It waits, because otherwise it could found a second group.
         assert_eq!(next_founding_step(false, &[None, None]), FoundingStep::Wait);
         assert_eq!(
@@ -126,7 +126,7 @@ mod tests {
             for own in (0..size).cycle().take(3 * size) {
                 take_founding_step(&mut founders, own, &[true; 5]);
             }
-            prop_assert!(founders.iter().all(|f| f.progress == FoundingProgress::Founded && !f.refused));
+            prop_assert!(founders.iter().all(|f| f.progress == FoundingProgress::Founded && !f.rejected));
         }
 
         /// Founders whose disks are lost after the founding never found a group again, as long as

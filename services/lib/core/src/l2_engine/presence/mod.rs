@@ -26,7 +26,7 @@ pub use agent_queue_limit::AgentQueueLimit;
 pub use agent_view::{AgentProfile, AgentStatus, AgentView, Reservation, ReservationState};
 pub use cluster_nodes::{ClusterNode, NodeRole, build_node_id, node_name};
 pub use command::{
-    AgentKey, AppliedPresenceCommand, PresenceAction, PresenceCommand, PresenceRefusal,
+    AgentKey, AppliedPresenceCommand, PresenceAction, PresenceCommand, PresenceRejection,
     PresenceReply, RequestId,
 };
 pub use founding::{FoundingProgress, FoundingStep, next_founding_step};

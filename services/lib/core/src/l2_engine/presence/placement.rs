@@ -4,7 +4,7 @@
 //! epoch until the owner releases it or it is assigned again.
 
 use super::cluster_nodes::{ClusterNodes, NodeRole};
-use super::command::PresenceRefusal;
+use super::command::PresenceRejection;
 use crate::cluster::shard::ShardId;
 use crate::ids::{Epoch, NodeId};
 use crate::time::Timestamp;
@@ -106,7 +106,7 @@ impl PlacementTable {
         node: &NodeId,
         epoch: Epoch,
         nodes: &ClusterNodes,
-    ) -> Result<(), PresenceRefusal> {
+    ) -> Result<(), PresenceRejection> {
         nodes.check_may_own_shards(node, role)?;
         for shard in shards {
             let role_shard = RoleShard { role, shard: *shard };
@@ -131,7 +131,7 @@ impl PlacementTable {
         shards: &[ShardId],
         shard_move: ShardMove,
         nodes: &ClusterNodes,
-    ) -> Result<Vec<RoleShard>, PresenceRefusal> {
+    ) -> Result<Vec<RoleShard>, PresenceRejection> {
         let ShardMove { to, placed_by, .. } = &shard_move;
         nodes.check_may_own_shards(to, role)?;
         let mut changed = Vec::new();

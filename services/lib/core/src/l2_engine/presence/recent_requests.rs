@@ -1,11 +1,11 @@
 //! Remembers the latest requests and their outcomes, so that a retried command acts only once.
 
-use super::command::{PresenceRefusal, RequestId};
+use super::command::{PresenceRejection, RequestId};
 use super::limits::MAX_REMEMBERED_REQUESTS;
 use serde::{Deserialize, Serialize};
 use std::collections::{HashMap, VecDeque};
 
-type RequestOutcome = Result<(), PresenceRefusal>;
+type RequestOutcome = Result<(), PresenceRejection>;
 
 /// At most `MAX_REMEMBERED_REQUESTS` outcomes. The newest replaces the oldest.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

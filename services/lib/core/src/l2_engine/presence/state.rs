@@ -4,7 +4,7 @@ use super::agent_presence::{AgentPresence, check_agent_profile};
 use super::agent_view::AgentView;
 use super::cluster_nodes::{ClusterNode, ClusterNodes, NodeRole};
 use super::command::{
-    AgentKey, AppliedPresenceCommand, PresenceAction, PresenceCommand, PresenceRefusal,
+    AgentKey, AppliedPresenceCommand, PresenceAction, PresenceCommand, PresenceRejection,
     PresenceReply,
 };
 use super::limits::MAX_AGENTS;
@@ -140,7 +140,7 @@ impl PresenceState {
         action: PresenceAction,
         changed_agents: &mut BTreeSet<AgentKey>,
         changed_shards: &mut Vec<RoleShard>,
-    ) -> Result<(), PresenceRefusal> {
+    ) -> Result<(), PresenceRejection> {
         let now = self.latest_time;
         let epoch = Epoch::new(index);
         match action {
@@ -191,11 +191,11 @@ impl PresenceState {
             PresenceAction::Connect { key, profile, gateway, connection } => {
                 check_agent_profile(&profile)?;
                 if !self.nodes.has_role(&gateway, NodeRole::Gateway) {
-                    return Err(PresenceRefusal::UnknownNode);
+                    return Err(PresenceRejection::UnknownNode);
                 }
                 if !self.agents.contains_key(&key) {
                     if self.agents.len() >= MAX_AGENTS {
-                        return Err(PresenceRefusal::LimitReached);
+                        return Err(PresenceRejection::LimitReached);
                     }
                     self.agents
                         .insert(key.clone(), AgentPresence::new(key.clone(), profile.clone(), now));
@@ -238,9 +238,9 @@ impl PresenceState {
         }
     }
 
-    fn admit_node_format(&mut self, newest_format: DataFormat) -> Result<(), PresenceRefusal> {
+    fn admit_node_format(&mut self, newest_format: DataFormat) -> Result<(), PresenceRejection> {
         if newest_format < self.active_format {
-            return Err(PresenceRefusal::UnknownFormat);
+            return Err(PresenceRejection::UnknownFormat);
         }
         if self.nodes.has_never_had_nodes() {
             self.active_format = newest_format;
@@ -248,9 +248,9 @@ impl PresenceState {
         Ok(())
     }
 
-    fn activate_format(&mut self, format: DataFormat) -> Result<(), PresenceRefusal> {
+    fn activate_format(&mut self, format: DataFormat) -> Result<(), PresenceRejection> {
         if self.all_nodes().any(|node| node.newest_format < format) {
-            return Err(PresenceRefusal::UnknownFormat);
+            return Err(PresenceRejection::UnknownFormat);
         }
         self.active_format = self.active_format.max(format);
         Ok(())
@@ -262,8 +262,8 @@ impl PresenceState {
         key: AgentKey,
         changed_agents: &mut BTreeSet<AgentKey>,
         apply_change: impl FnOnce(&mut AgentPresence) -> T,
-    ) -> Result<T, PresenceRefusal> {
-        let agent = self.agents.get_mut(&key).ok_or(PresenceRefusal::UnknownAgent)?;
+    ) -> Result<T, PresenceRejection> {
+        let agent = self.agents.get_mut(&key).ok_or(PresenceRejection::UnknownAgent)?;
         let before = agent.next_deadline();
         let revision = agent.agent_view().revision;
         let result = apply_change(agent);
@@ -328,11 +328,11 @@ impl PresenceState {
 
     fn build_reply(
         &self,
-        outcome: Result<(), PresenceRefusal>,
+        outcome: Result<(), PresenceRejection>,
         subject: ReplyContent,
     ) -> PresenceReply {
         match (outcome, subject) {
-            (Err(refusal), _) => PresenceReply::Refused(refusal),
+            (Err(rejection), _) => PresenceReply::Rejected(rejection),
             (Ok(()), ReplyContent::Nothing) => PresenceReply::Done,
             (Ok(()), ReplyContent::Shards(shards)) => {
                 PresenceReply::Shards(self.collect_placements(&shards))

@@ -65,7 +65,7 @@ pub struct QueueAlarmSettings<'a> {
     /// `None`: always open.
     pub hours: Option<&'a OpeningHours>,
     /// Whether the site mails answers to visitors who have left.
-    pub sends_mail: bool,
+    pub sends_email: bool,
 }
 
 impl QueueAlarmSettings<'_> {
@@ -308,10 +308,10 @@ impl AlarmAssessor<'_> {
     fn is_visitor_reachable(&self) -> bool {
         let inputs = self.inputs;
         // A chat in the quick replies has no question that a mail could answer.
-        let gets_mail = self.settings.sends_mail
-            && inputs.has_mail_address
+        let gets_email = self.settings.sends_email
+            && inputs.has_email_address
             && inputs.alarm_tracker.quick_replies != Some(QuickReplyHold::UntilVisitorActs);
-        inputs.outlasts_visitor() || gets_mail
+        inputs.outlasts_visitor() || gets_email
     }
 
     /// Replaces the end of a chat whose visitor is lost: it only stops being live.

@@ -28,7 +28,7 @@ fn alarm_settings(rules: &[AlarmRule]) -> QueueAlarmSettings<'_> {
         answer_within,
         return_transfer_after,
         hours: None,
-        sends_mail: true,
+        sends_email: true,
     }
 }
 

@@ -34,7 +34,7 @@ pub enum RuleAction {
     /// The widget shows a greeting. Only on `visit` and `event`.
     Invite(Box<Invitation>),
     /// Sends the visitor the mail template with this name.
-    Mail(Arc<str>),
+    Email(Arc<str>),
     /// Mails the visitor the conversation.
     Transcript,
     /// Delivers the event `rule_fired` to the webhook with this name.
@@ -104,7 +104,7 @@ pub enum RuleActionKind {
     Tag,
     /// The widget has shown an invitation.
     Invite,
-    Mail,
+    Email,
     Transcript,
     Webhook,
     Snooze,
@@ -130,7 +130,7 @@ impl RuleAction {
             Self::Ask(_) => RuleActionKind::Ask,
             Self::Tag(_) => RuleActionKind::Tag,
             Self::Invite(_) => RuleActionKind::Invite,
-            Self::Mail(_) => RuleActionKind::Mail,
+            Self::Email(_) => RuleActionKind::Email,
             Self::Transcript => RuleActionKind::Transcript,
             Self::Webhook(_) => RuleActionKind::Webhook,
             Self::Snooze(_) => RuleActionKind::Snooze,
@@ -139,7 +139,7 @@ impl RuleAction {
 
     /// Whether the courier carries out the action when it reads the event `RuleFired`.
     pub const fn is_for_courier(&self) -> bool {
-        matches!(self, Self::Mail(_) | Self::Transcript | Self::Webhook(_))
+        matches!(self, Self::Email(_) | Self::Transcript | Self::Webhook(_))
     }
 
     pub const fn asked_question(&self) -> Option<&QuestionId> {

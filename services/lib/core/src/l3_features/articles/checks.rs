@@ -25,28 +25,28 @@ type Checked = Result<(), ArticleProblem>;
 impl Article {
     pub fn trim_and_check(&mut self) -> Checked {
         if let Some(reason) = slug_problem(&self.slug) {
-            return refuse("slug", problem::invalid_slug(reason));
+            return reject("slug", problem::invalid_slug(reason));
         }
         if !self.look_up_url.is_empty() && parse_webhook_url(&self.look_up_url).is_err() {
             let reason = "must be an http or https address without a password";
-            return refuse("look_up_url", Problem::without_code(reason));
+            return reject("look_up_url", Problem::without_code(reason));
         }
 
         trim_list("pages", &mut self.pages)?;
         if !(1..=MAX_LANGUAGES).contains(&self.texts.len()) {
             let reason = format!("must have 1 to {MAX_LANGUAGES} languages");
-            return refuse("texts", Problem::without_code(reason));
+            return reject("texts", Problem::without_code(reason));
         }
 
         let mut languages = std::collections::BTreeSet::new();
         for text in &mut self.texts {
             if !languages.insert(text.language.clone()) {
                 let reason = format!("has the language {} twice", text.language);
-                return refuse("texts", Problem::without_code(reason));
+                return reject("texts", Problem::without_code(reason));
             }
             if let Err(ArticleProblem { field, reason }) = trim_article_text(text) {
                 let text = format!("{reason} (language {})", text.language);
-                return refuse(field, Problem { text, ..reason });
+                return reject(field, Problem { text, ..reason });
             }
         }
         Ok(())
@@ -66,13 +66,13 @@ fn trim_article_text(text: &mut ArticleText) -> Checked {
     trim_text("body", &mut text.body, MAX_BODY_BYTES)?;
     trim_text("short_answer", &mut text.short_answer, MAX_ANSWER_BYTES)?;
     trim_text("look_up_template", &mut text.look_up_template, MAX_ANSWER_BYTES)?;
-    if text.title.is_empty() { refuse("title", problem::empty_text()) } else { Ok(()) }
+    if text.title.is_empty() { reject("title", problem::empty_text()) } else { Ok(()) }
 }
 
 fn trim_list(field: &'static str, lines: &mut Vec<String>) -> Checked {
     lines.retain(|line| !line.trim().is_empty());
     if lines.len() > MAX_LIST_LINES {
-        return refuse(field, problem::too_many_lines(MAX_LIST_LINES));
+        return reject(field, problem::too_many_lines(MAX_LIST_LINES));
     }
     lines.iter_mut().try_for_each(|line| trim_line(field, line))
 }
@@ -87,11 +87,11 @@ fn trim_text(field: &'static str, text: &mut String, max_bytes: usize) -> Checke
     // Spaces at the start make a block of code.
     *text = text.trim_start_matches('\n').trim_end().to_owned();
     if text.len() > max_bytes {
-        return refuse(field, problem::long_text(max_bytes));
+        return reject(field, problem::long_text(max_bytes));
     }
     Ok(())
 }
 
-fn refuse(field: &'static str, reason: Problem) -> Checked {
+fn reject(field: &'static str, reason: Problem) -> Checked {
     Err(ArticleProblem { field, reason })
 }

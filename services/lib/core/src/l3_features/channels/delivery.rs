@@ -36,7 +36,7 @@ pub enum DeliveryState {
     /// A mail was sent and has come back.
     Bounced,
     /// An incoming mail did not become a message.
-    Refused,
+    Rejected,
 }
 
 /// Makes one short line of words that may come from a hostile server.

@@ -21,11 +21,11 @@ impl CustomerCardIdentity {
     pub fn of_record(record: CustomerRecord) -> Self {
         let external_id = Some(record.external_id).filter(|id| !id.is_empty());
         let mut customer = Self { external_id, ..Self::default() };
-        for proven in record.addresses.into_iter().filter(|address| address.is_proven) {
-            if proven.is_email() && customer.email.is_none() {
-                customer.email = Some(proven.address.clone());
+        for verified in record.addresses.into_iter().filter(|address| address.is_verified) {
+            if verified.is_email() && customer.email.is_none() {
+                customer.email = Some(verified.address.clone());
             }
-            customer.addresses.entry(proven.channel).or_default().push(proven.address);
+            customer.addresses.entry(verified.channel).or_default().push(verified.address);
         }
         customer
     }

@@ -8,12 +8,12 @@ use serde::Serialize;
 
 #[derive(Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct ProvenIdentity<'s> {
+pub struct VerifiedCustomer<'s> {
     pub external_id: Option<&'s str>,
     pub email: Option<&'s str>,
 }
 
-impl<'s> ProvenIdentity<'s> {
+impl<'s> VerifiedCustomer<'s> {
     /// In a chat the proof is the site's JWT. For a mail it is the verdict of the mail server.
     pub fn of_asker(
         summary: &'s ConversationSummary,
@@ -24,10 +24,10 @@ impl<'s> ProvenIdentity<'s> {
             let email = Some(&*customer.email).filter(|email| !email.is_empty());
             return Some(Self { external_id: Some(&customer.id), email });
         };
-        let is_proven = origin.sender_check == SenderCheck::Verified
+        let is_verified = origin.sender_check == SenderCheck::Verified
             && !is_messenger(&origin.channel)
-            && summary.mail_address.as_ref() == Some(&origin.sender);
-        is_proven.then_some(Self { external_id: None, email: Some(&origin.sender) })
+            && summary.email_address.as_ref() == Some(&origin.sender);
+        is_verified.then_some(Self { external_id: None, email: Some(&origin.sender) })
     }
 }
 
@@ -42,7 +42,7 @@ pub struct VisitorAddress<'s> {
 /// Each address once, the verified one first. Other attributes may name other people.
 pub fn visitor_addresses(summary: &ConversationSummary) -> Vec<VisitorAddress<'_>> {
     let verified = summary.customer.iter().map(|customer| (&customer.email, true));
-    let typed = summary.mail_address.iter().chain(summary.attributes.get(EMAIL_ATTRIBUTE));
+    let typed = summary.email_address.iter().chain(summary.attributes.get(EMAIL_ATTRIBUTE));
     let mut addresses: Vec<VisitorAddress<'_>> = Vec::new();
     for (address, is_verified) in verified.chain(typed.map(|address| (address, false))) {
         let address = address.trim();

@@ -5,7 +5,7 @@ use super::{CustomerAddress, CustomerEdit, CustomerRecord, VisitorAddress, visit
 use crate::conversation::{ConversationSummary, Event, EventBody, is_messenger};
 use crate::ids::{ConversationId, SiteId, VisitorId};
 use crate::time::Timestamp;
-use crate::visitor_ids::mail_visitor_id;
+use crate::visitor_ids::email_visitor_id;
 use serde::{Deserialize, Serialize};
 
 /// A visitor who types one address after another must leave room for those of the staff.
@@ -35,7 +35,7 @@ impl CustomerFacts {
         let visitor = VisitorId::from_uuid(summary.visitor.id);
         // A forged mail has another visitor than the address's owner.
         let to_address = |VisitorAddress { address, is_verified }| {
-            let is_sender = mail_visitor_id(&summary.site, address) == visitor;
+            let is_sender = email_visitor_id(&summary.site, address) == visitor;
             CustomerAddress::email(address, is_verified || is_sender)
         };
         let mut facts = Self {
@@ -52,7 +52,7 @@ impl CustomerFacts {
             {
                 let channel = origin.channel.to_string();
                 let address = origin.sender.to_string();
-                facts.addresses.push(CustomerAddress { channel, address, is_proven: true });
+                facts.addresses.push(CustomerAddress { channel, address, is_verified: true });
             }
             if let EventBody::ContactProvided(contact) = &event.body {
                 if !contact.phone.is_empty() {
@@ -74,8 +74,8 @@ impl CustomerFacts {
 
     /// The visitors whose records `learn_facts` needs.
     pub fn named_visitors(&self, site: &SiteId) -> Vec<VisitorId> {
-        let proven = self.addresses.iter().filter(|address| address.is_proven);
-        proven.map(|address| address.visitor_id(site)).chain([self.visitor]).collect()
+        let verified = self.addresses.iter().filter(|address| address.is_verified);
+        verified.map(|address| address.visitor_id(site)).chain([self.visitor]).collect()
     }
 }
 
@@ -101,13 +101,14 @@ impl CustomerRecord {
 
             let holder = others.iter().find(|other| other.visitors.contains(&visitor));
             if let Some(holder) = holder.filter(|_| !self.visitors.contains(&visitor)) {
-                address.is_proven &= (holder.external_id.is_empty() || self.external_id.is_empty())
+                address.is_verified &= (holder.external_id.is_empty()
+                    || self.external_id.is_empty())
                     && !holder.edits.contains(&removal);
-                if address.is_proven {
+                if address.is_verified {
                     self.join_holder_of_address(site, holder.clone());
                 }
             }
-            if address.is_proven || self.addresses.len() < MAX_ADDRESSES_WITH_CLAIMS {
+            if address.is_verified || self.addresses.len() < MAX_ADDRESSES_WITH_CLAIMS {
                 self.add_address(site, address);
             }
         }

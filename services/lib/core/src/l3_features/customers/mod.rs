@@ -4,14 +4,14 @@
 mod identity;
 mod learning;
 
-pub use identity::{ProvenIdentity, VisitorAddress, visitor_addresses};
+pub use identity::{VerifiedCustomer, VisitorAddress, visitor_addresses};
 pub use learning::CustomerFacts;
 
 use crate::conversation::MAX_PHONE_BYTES;
 use crate::conversation::{MAX_ATTRIBUTE_KEY_BYTES, MAX_EMAIL_BYTES, MAX_NAME_CHARS};
 use crate::ids::{CustomerId, SiteId, VisitorId};
 use crate::time::Timestamp;
-use crate::visitor_ids::{customer_visitor_id, derive_visitor_id, mail_visitor_id};
+use crate::visitor_ids::{customer_visitor_id, derive_visitor_id, email_visitor_id};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -46,7 +46,7 @@ pub struct CustomerRecord {
 pub struct CustomerAddress {
     pub channel: String,
     pub address: String,
-    pub is_proven: bool,
+    pub is_verified: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -70,9 +70,9 @@ pub enum CustomerEdit {
 }
 
 impl CustomerAddress {
-    pub fn email(address: &str, is_proven: bool) -> Self {
+    pub fn email(address: &str, is_verified: bool) -> Self {
         let address = address.trim().to_ascii_lowercase();
-        Self { channel: EMAIL_CHANNEL.into(), address, is_proven }
+        Self { channel: EMAIL_CHANNEL.into(), address, is_verified }
     }
 
     pub fn is_email(&self) -> bool {
@@ -82,7 +82,7 @@ impl CustomerAddress {
     /// The visitor who writes from this address.
     pub fn visitor_id(&self, site: &SiteId) -> VisitorId {
         if self.is_email() {
-            return mail_visitor_id(site, &self.address);
+            return email_visitor_id(site, &self.address);
         }
         derive_visitor_id(&format!("channel/{site}/{}/{}", self.channel, self.address))
     }
@@ -115,25 +115,25 @@ impl CustomerRecord {
     }
 
     /// The visitors of the external id and of the proven addresses.
-    pub fn proven_visitors(&self, site: &SiteId) -> BTreeSet<VisitorId> {
-        let proven = self.addresses.iter().filter(|address| address.is_proven);
+    pub fn verified_visitors(&self, site: &SiteId) -> BTreeSet<VisitorId> {
+        let verified = self.addresses.iter().filter(|address| address.is_verified);
         let signed_in = Some(&self.external_id).filter(|id| !id.is_empty());
         let signed_in = signed_in.map(|id| customer_visitor_id(site, id));
-        proven.map(|address| address.visitor_id(site)).chain(signed_in).collect()
+        verified.map(|address| address.visitor_id(site)).chain(signed_in).collect()
     }
 
     /// A proven address stays proven.
     pub fn add_address(&mut self, site: &SiteId, added: CustomerAddress) {
         let visitor = added.visitor_id(site);
-        if added.is_proven {
+        if added.is_verified {
             self.visitors.insert(visitor);
             self.edits.remove(&CustomerEdit::RemovedAddress(visitor));
         }
         match self.addresses.iter_mut().find(|known| known.visitor_id(site) == visitor) {
-            Some(known) => known.is_proven |= added.is_proven,
+            Some(known) => known.is_verified |= added.is_verified,
             None => self.addresses.push(added),
         }
-        self.addresses.sort_by_key(|address| !address.is_proven);
+        self.addresses.sort_by_key(|address| !address.is_verified);
     }
 
     /// Its visitor stays, because it may have conversations.

@@ -5,5 +5,5 @@ pub mod oidc_identity;
 pub mod open_sign_ins;
 pub mod page_origins;
 pub mod password_link;
-pub mod second_factor;
 pub mod sign_in_settings;
+pub mod two_factor;

@@ -84,7 +84,7 @@ mod tests {
     use crate::test_support::agent_id;
 
     #[test]
-    fn invalid_issuer_or_subject_is_refused() {
+    fn invalid_issuer_or_subject_is_rejected() {
         assert!(OidcIdentity::new("https://login.example", "248289761001").is_ok());
         assert!(OidcIdentity::new("https://login.example", &"ä".repeat(127)).is_ok());
         for (issuer, subject) in [

@@ -222,8 +222,8 @@ mod tests {
             ("https://", "https://shop.example"),
             ("https://a b", "https://shop.example"),
         ] {
-            let refused = written.parse::<OriginRule>().expect_err(written).to_string();
-            assert!(refused.ends_with(&format!("write {right:?}")), "{refused}");
+            let rejected = written.parse::<OriginRule>().expect_err(written).to_string();
+            assert!(rejected.ends_with(&format!("write {right:?}")), "{rejected}");
         }
     }
 

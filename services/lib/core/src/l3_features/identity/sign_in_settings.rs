@@ -127,7 +127,7 @@ pub enum ApiKeyScope {
     Send,
     Configure,
     /// Only hands over incoming mail.
-    Mail,
+    Email,
     ConversationsRead,
     ConversationsWrite,
     CustomersRead,
@@ -145,7 +145,7 @@ impl ApiKeyScope {
         match self {
             Self::Read => Some(Self::ConversationsRead),
             Self::Send => Some(Self::ConversationsWrite),
-            Self::Configure | Self::Mail => None,
+            Self::Configure | Self::Email => None,
             _ => Some(self),
         }
     }
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_of_other_lengths_are_refused() {
+    fn keys_of_other_lengths_are_rejected() {
         // A private key in PKCS #8 has 48 bytes.
         for length in [0, 31, 33, 44, 48, 64] {
             assert!(IdentityPublicKey::try_from(STANDARD.encode(vec![7; length])).is_err());

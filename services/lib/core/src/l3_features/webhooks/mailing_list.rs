@@ -2,7 +2,7 @@
 
 use super::WebhookConfig;
 use crate::conversation::{ConversationSummary, Event, EventBody, QuestionPart};
-use crate::customers::ProvenIdentity;
+use crate::customers::VerifiedCustomer;
 use crate::principal::ParticipantKind;
 use crate::rules::AGREEING_CHOICE;
 
@@ -28,9 +28,9 @@ impl WebhookConfig {
 }
 
 /// Whether the author of the agreement has proven to own the conversation's address.
-pub fn is_agreement_proven(summary: &ConversationSummary, agreement: &Event) -> bool {
+pub fn is_agreement_verified(summary: &ConversationSummary, agreement: &Event) -> bool {
     let EventBody::Message { origin, .. } = &agreement.body else { return false };
-    let proven = ProvenIdentity::of_asker(summary, origin.as_deref()).and_then(|one| one.email);
-    let addresses = proven.zip(summary.mail_address.as_deref());
-    addresses.is_some_and(|(proven, given)| proven.eq_ignore_ascii_case(given))
+    let verified = VerifiedCustomer::of_asker(summary, origin.as_deref()).and_then(|one| one.email);
+    let addresses = verified.zip(summary.email_address.as_deref());
+    addresses.is_some_and(|(verified, given)| verified.eq_ignore_ascii_case(given))
 }

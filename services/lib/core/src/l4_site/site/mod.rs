@@ -16,13 +16,13 @@ pub use help_centre::HelpCentreSettings;
 pub use queue::QueueConfig;
 
 use crate::channels::ChannelConfig;
+use crate::email::EmailSettings;
 use crate::format::DataFormat;
 use crate::identity::open_sign_ins::{OpenSignIns, TokenOrigin};
 use crate::identity::page_origins::OriginRule;
 use crate::identity::sign_in_settings::{IdentitySettings, SignInSettings};
 use crate::ids::{AgentId, AttachmentId, CalendarId, ConversationId, QueueId, SiteId};
 use crate::language::Language;
-use crate::mail::MailSettings;
 use crate::models::ModelSettings;
 use crate::opening_hours::{CalendarList, OpeningHours};
 use crate::presence::AgentProfile;
@@ -98,7 +98,7 @@ pub struct SiteConfig {
     /// The pages that show the public articles. They take the colour and the logo of the widget.
     pub help_centre: HelpCentreSettings,
     /// The sender of mails, the incoming addresses and the templates.
-    pub mail: Arc<MailSettings>,
+    pub email: Arc<EmailSettings>,
     /// Opening hours to which queues, routes and rules can refer.
     #[serde(with = "CalendarList")]
     #[schemars(length(max = 64))]
@@ -128,7 +128,7 @@ pub struct SiteConfig {
     pub proof_of_work_bits: Option<u32>,
     /// A sign-in with a password needs a second factor. People without one are signed out, and set
     /// it up at their next sign-in.
-    pub require_second_factor: bool,
+    pub require_two_factor: bool,
     #[serde(flatten)]
     pub privacy: PrivacySettings,
     /// How signed-in customers are recognised, and whether others may chat.
@@ -159,7 +159,7 @@ impl Default for SiteConfig {
             default_queue: queue.id.clone(),
             widget: WidgetSettings::default(),
             help_centre: HelpCentreSettings::default(),
-            mail: Arc::default(),
+            email: Arc::default(),
             calendars: BTreeMap::new(),
             routes: Vec::new(),
             tickets: Arc::default(),
@@ -169,7 +169,7 @@ impl Default for SiteConfig {
             weekly_reviews: 3,
             away_after_missed: None,
             proof_of_work_bits: None,
-            require_second_factor: false,
+            require_two_factor: false,
             privacy: PrivacySettings::default(),
             identity: IdentitySettings::default(),
             queues: vec![queue],

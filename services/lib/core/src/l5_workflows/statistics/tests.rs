@@ -323,8 +323,8 @@ fn address_left_out_of_hours_is_no_second_arrival() {
 }
 
 #[test]
-fn mail_is_served_by_its_answer_and_continues_when_staff_reopen_it() {
-    let mail = |first_message| {
+fn email_is_served_by_its_answer_and_continues_when_staff_reopen_it() {
+    let email = |first_message| {
         totals(&[build_record(vec![
             by_visitor(0, started_event("de")),
             first_message,
@@ -336,8 +336,8 @@ fn mail_is_served_by_its_answer_and_continues_when_staff_reopen_it() {
             resolved_at(900, 1),
         ])])
     };
-    let received = mail(by_visitor(0, message_event()));
-    let sent = mail(answer_at(0, 1));
+    let received = email(by_visitor(0, message_event()));
+    let sent = email(answer_at(0, 1));
     let counts = [WrittenFirst, Arrivals, LiveArrivals, Served, Resolved, StaffMessages];
     let durations = [Wait, Handling, FirstResponse, Resolution];
     assert_eq!(received.counts_of(counts), [0, 1, 0, 1, 1, 1]);

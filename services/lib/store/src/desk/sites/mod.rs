@@ -87,8 +87,10 @@ impl DeskDatabase {
         let put =
             put_site_statement(site, expected_version).changing(&site.id, ChangeTopic::Settings);
         other_changes.insert(0, put.or_taken("site key").or_missing("site"));
-        let refusal = match self.transaction(other_changes).await {
-            Err(refusal @ (DeskStoreError::Missing("site") | DeskStoreError::Taken(_))) => refusal,
+        let rejection = match self.transaction(other_changes).await {
+            Err(rejection @ (DeskStoreError::Missing("site") | DeskStoreError::Taken(_))) => {
+                rejection
+            }
             written => return written.map(drop),
         };
 
@@ -98,8 +100,8 @@ impl DeskDatabase {
         let stored = self.fetch_optional(select, |row| Ok((row.read()?, DataFormat(row.read()?))));
         let (stored_version, format) = stored.await?.unwrap_or((0, DataFormat::FIRST));
         format.check_is_known().map_err(|error| DeskStoreError::Unavailable(error.to_string()))?;
-        Err(match refusal {
-            DeskStoreError::Taken(_) if stored_version == expected_version => refusal,
+        Err(match rejection {
+            DeskStoreError::Taken(_) if stored_version == expected_version => rejection,
             _ => DeskStoreError::VersionConflict { entity: "site", stored_version },
         })
     }

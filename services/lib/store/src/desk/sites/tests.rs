@@ -24,8 +24,8 @@ const CONCURRENT_CHANGES: usize = 8;
 async fn site_of_a_newer_format_is_not_rewritten(desk: &mut TestDatabase<DeskDatabase>) {
     add_sites(desk, &["one"]).await;
     desk.execute(crate::sql!("UPDATE sites SET format = 999")).await.unwrap();
-    let refusal = desk.put_site_if_unchanged(sample_site("one", "pk_2"), 1).await.unwrap_err();
-    assert!(refusal.to_string().contains("format 999"), "{refusal}");
+    let rejection = desk.put_site_if_unchanged(sample_site("one", "pk_2"), 1).await.unwrap_err();
+    assert!(rejection.to_string().contains("format 999"), "{rejection}");
     assert_eq!(desk.list_site_versions().await, Ok(vec![(site_id("one"), 1)]));
 }
 
@@ -41,8 +41,8 @@ async fn site_change_requires_current_version(desk: &mut TestDatabase<DeskDataba
     assert_eq!(desk.put_site_if_unchanged(one.clone(), 0).await, Ok(1));
     assert_eq!(desk.put_site_if_unchanged(one.clone(), 1).await, Ok(2));
     for other_version in [0, 1, 3, u64::MAX] {
-        let refused = desk.put_site_if_unchanged(sample_site("one", "pk_2"), other_version).await;
-        assert_eq!(refused, Err(site_version_conflict(2)));
+        let rejected = desk.put_site_if_unchanged(sample_site("one", "pk_2"), other_version).await;
+        assert_eq!(rejected, Err(site_version_conflict(2)));
     }
     assert_eq!(desk.find_site(&one.id).await, Ok(Some(Versioned { version: 2, value: one })));
 }
@@ -75,8 +75,9 @@ async fn widget_key_belongs_to_one_site(desk: &mut TestDatabase<DeskDatabase>) {
     assert_eq!(desk.find_site(&site_id("three")).await, Ok(None));
     assert_eq!(desk.put_site_if_unchanged(sample_site("two", "pk_one"), 1).await, taken);
     for other_version in [0, 2] {
-        let refused = desk.put_site_if_unchanged(sample_site("two", "pk_one"), other_version).await;
-        assert_eq!(refused, Err(site_version_conflict(1)));
+        let rejected =
+            desk.put_site_if_unchanged(sample_site("two", "pk_one"), other_version).await;
+        assert_eq!(rejected, Err(site_version_conflict(1)));
     }
 
     assert_eq!(desk.put_site_if_unchanged(sample_site("one", "pk_moved"), 1).await, Ok(2));

@@ -50,7 +50,7 @@ impl<'a> ConversationBatch<'a> {
     }
 
     /// The reason for a refusal, given the shard's epoch and the conversation's head in the database.
-    pub(super) fn explain_refusal(&self, epoch: Epoch, head: Seq) -> AppendOutcome {
+    pub(super) fn explain_rejection(&self, epoch: Epoch, head: Seq) -> AppendOutcome {
         match self.key_conflict {
             _ if epoch > self.position.epoch => AppendOutcome::Fenced { epoch },
             _ if head != self.position.head => AppendOutcome::SeqConflict { head },

@@ -2,7 +2,7 @@
 //! module does no I/O.
 
 use super::append_batch::ConversationBatch;
-use super::append_statement::RefusedBatch;
+use super::append_statement::RejectedBatch;
 use super::append_worker::QueuedAppend;
 use crate::commit_spans::GroupCommitSpans;
 use crate::journal::{Append, AppendOutcome};
@@ -75,13 +75,13 @@ impl AppendGroup {
 
     /// Returns the group without its refused batches, and answers those with a single append. The
     /// other refused appends go to `appends_to_retry`, in order. Each must be tried alone.
-    pub(super) fn remove_refused_batches(
+    pub(super) fn remove_rejected_batches(
         self,
-        refused: Vec<RefusedBatch>,
+        rejected: Vec<RejectedBatch>,
         appends_to_retry: &mut Vec<QueuedAppend>,
     ) -> Self {
         let outcomes: HashMap<usize, Option<AppendOutcome>> =
-            refused.into_iter().map(|refused| (refused.batch_index, refused.outcome)).collect();
+            rejected.into_iter().map(|rejected| (rejected.batch_index, rejected.outcome)).collect();
         let mut remaining = Self::default();
         for (n, mut batch) in self.batches.into_iter().enumerate() {
             match outcomes.get(&n) {

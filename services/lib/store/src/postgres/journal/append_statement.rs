@@ -29,7 +29,7 @@ const SELECT_EARLY_KEY_HASHES: &str = "SELECT CASE
 static FAILURE_LOG_LIMIT: LogLimit = LogLimit::new();
 
 /// A batch that prevented the commit of its group.
-pub(super) struct RefusedBatch {
+pub(super) struct RejectedBatch {
     /// Its index in the group.
     pub(super) batch_index: usize,
     /// `None` if the batch must be tried again alone.
@@ -67,26 +67,26 @@ impl BatchAppender {
     pub(super) async fn append_batches(
         &mut self,
         mut batches: Vec<ConversationBatch<'_>>,
-    ) -> Result<Vec<RefusedBatch>, AppendOutcome> {
+    ) -> Result<Vec<RejectedBatch>, AppendOutcome> {
         let is_single = matches!(&batches[..], [batch] if batch.append_count == 1);
         match self.check_keys_and_append(&mut batches).await.inspect_err(log_database_failure) {
-            Ok(refused) => Ok(refused),
+            Ok(rejected) => Ok(rejected),
             // Another process appends at the same time. Only reading shows the present head.
             Err(StatementError::AlreadyExists(_)) if is_single => {
                 let heads = read_heads(&self.pool, &[batches[0].position.conversation]).await;
                 let heads = heads.map_err(|e| AppendOutcome::Unavailable(e.to_string()))?;
                 let head = heads.first().copied().unwrap_or(Seq::ZERO);
                 let outcome = Some(AppendOutcome::SeqConflict { head });
-                Ok(vec![RefusedBatch { batch_index: 0, outcome }])
+                Ok(vec![RejectedBatch { batch_index: 0, outcome }])
             }
             Err(
                 StatementError::AlreadyExists(_)
                 | StatementError::MissingReference(_)
-                | StatementError::ValueRefused(_),
+                | StatementError::ValueRejected(_),
             ) if !is_single => {
                 // Each append is tried alone, so that only the one with the refused row fails.
                 Ok((0..batches.len())
-                    .map(|batch_index| RefusedBatch { batch_index, outcome: None })
+                    .map(|batch_index| RejectedBatch { batch_index, outcome: None })
                     .collect())
             }
             Err(StatementError::OutcomeUnknown(reason)) => Err(AppendOutcome::Unknown(reason)),
@@ -99,9 +99,9 @@ impl BatchAppender {
         batch: ConversationBatch<'_>,
     ) -> AppendOutcome {
         match self.append_batches(vec![batch]).await {
-            Ok(refused) => {
-                let refused = refused.into_iter().next();
-                refused.and_then(|r| r.outcome).unwrap_or(AppendOutcome::Ok)
+            Ok(rejected) => {
+                let rejected = rejected.into_iter().next();
+                rejected.and_then(|r| r.outcome).unwrap_or(AppendOutcome::Ok)
             }
             Err(outcome) => outcome,
         }
@@ -110,7 +110,7 @@ impl BatchAppender {
     async fn check_keys_and_append(
         &mut self,
         batches: &mut [ConversationBatch<'_>],
-    ) -> Result<Vec<RefusedBatch>, StatementError> {
+    ) -> Result<Vec<RejectedBatch>, StatementError> {
         let connection = self.pool.get_or_open_slot_connection(self.connection_index).await?;
         // After a failure, only the batches that need these keys are refused.
         if let Err(error) = self.load_missing_keys(&connection, batches).await {
@@ -124,7 +124,7 @@ impl BatchAppender {
         let result = execute_append(&connection, batches).await;
         for batch in &*batches {
             match &result {
-                Ok(refused) if refused.is_empty() => {
+                Ok(rejected) if rejected.is_empty() => {
                     self.key_index.add_committed_keys(
                         batch.position,
                         batch.last_seq(),
@@ -176,10 +176,10 @@ impl BatchAppender {
 async fn execute_append(
     connection: &PostgresConnection,
     batches: &[ConversationBatch<'_>],
-) -> Result<Vec<RefusedBatch>, StatementError> {
+) -> Result<Vec<RejectedBatch>, StatementError> {
     let columns = AppendColumns::from_batches(batches);
     let rows = connection.query_rows(APPEND_GROUP, &columns.as_query_params()).await?;
-    let refused = rows.iter().map(|row| {
+    let rejected = rows.iter().map(|row| {
         let batch_index = usize::try_from(row.get::<_, i32>(0) - 1).unwrap_or(usize::MAX);
         let batch = batches.get(batch_index).ok_or_else(|| {
             StatementError::Damaged("append_group returned an unknown batch".into())
@@ -188,9 +188,9 @@ async fn execute_append(
         let head = seq_from_column(row.get(2));
         let outcome = match row.get::<_, Option<i64>>(3) {
             Some(seq) => AppendOutcome::Duplicate(seq_from_column(seq)),
-            None => batch.explain_refusal(epoch, head),
+            None => batch.explain_rejection(epoch, head),
         };
-        Ok(RefusedBatch { batch_index, outcome: Some(outcome) })
+        Ok(RejectedBatch { batch_index, outcome: Some(outcome) })
     });
-    refused.collect()
+    rejected.collect()
 }

@@ -55,7 +55,7 @@ impl BatchAppender {
         let mut appends_to_retry = Vec::new();
         while !group.is_empty() {
             match self.append_batches(group.as_batches()).await {
-                Ok(refused) if refused.is_empty() => {
+                Ok(rejected) if rejected.is_empty() => {
                     metric_catalog::JOURNAL_GROUPS.increment(1);
                     metric_catalog::JOURNAL_RECORDS.increment(group.record_count());
                     metric_catalog::JOURNAL_GROUP_RECORDS.record(group.record_count() as f64);
@@ -63,7 +63,9 @@ impl BatchAppender {
                     group.send_outcome_to_all(&AppendOutcome::Ok);
                     break;
                 }
-                Ok(refused) => group = group.remove_refused_batches(refused, &mut appends_to_retry),
+                Ok(rejected) => {
+                    group = group.remove_rejected_batches(rejected, &mut appends_to_retry)
+                }
                 Err(group_outcome) => {
                     metric_catalog::JOURNAL_GROUP_FAILURES.increment(1);
                     outcome = Err(<&str>::from(&group_outcome));

@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn entry_survives_refused_appends_but_no_commit_at_another_position() {
+    fn entry_survives_rejected_appends_but_no_commit_at_another_position() {
         for other in [position(2, 1), position(1, 2)] {
             let mut index = index_with_first_message();
             assert_eq!(index.find_conflict(other, &[key("b", 9)]), Some(KeyConflict::KeysUnknown));

@@ -168,8 +168,8 @@ impl Journal for PostgresJournal {
         let shards: Vec<i16> =
             claims.iter().map(|(s, _)| i16::try_from(s.get()).unwrap_or(i16::MAX)).collect();
         let epochs: Vec<i64> = claims.iter().map(|(_, epoch)| epoch_to_column(*epoch)).collect();
-        let refused_claim = self.pool.query_row(CLAIM_SHARDS, &[&shards, &epochs]).await?;
-        let Some(row) = refused_claim else { return Ok(()) };
+        let rejected_claim = self.pool.query_row(CLAIM_SHARDS, &[&shards, &epochs]).await?;
+        let Some(row) = rejected_claim else { return Ok(()) };
         let shard = ShardId::new(u16::try_from(row.get::<_, i16>(0)).unwrap_or(u16::MAX));
         let shard = shard.ok_or_else(|| {
             JournalError::Damaged("claim_shards returned an invalid shard".into())

@@ -68,16 +68,16 @@ crate::journal_conformance!(PostgresJournalSubject::new().await);
 
 /// The appends are queued before the worker runs, so they form one group.
 #[tokio::test]
-async fn refused_value_fails_only_its_own_append() {
+async fn rejected_value_fails_only_its_own_append() {
     let settings = create_empty_database().await;
     let journal = open_journal(&PostgresSettings { append_connections: 1, ..settings }).await;
-    let refuse = "ALTER TABLE events ADD CHECK (position('refused' IN records) = 0)";
-    journal.pool.query_rows(refuse, &[]).await.unwrap();
+    let reject = "ALTER TABLE events ADD CHECK (position('rejected' IN records) = 0)";
+    journal.pool.query_rows(reject, &[]).await.unwrap();
     for has_bystander in [true, false] {
         let id = new_conversation_id();
-        let mut refused = single_record_append(id, 1, 1);
-        refused.records[0].payload = Bytes::from_static(b"refused");
-        let mut appends = vec![single_record_append(id, 1, 0), refused];
+        let mut rejected = single_record_append(id, 1, 1);
+        rejected.records[0].payload = Bytes::from_static(b"rejected");
+        let mut appends = vec![single_record_append(id, 1, 0), rejected];
         appends.extend(has_bystander.then(|| single_record_append(new_conversation_id(), 1, 0)));
         let mut outcomes = join_all(appends.into_iter().map(|append| journal.append(append))).await;
         assert!(matches!(outcomes.remove(1), AppendOutcome::Unavailable(_)));
@@ -276,10 +276,10 @@ async fn server_crash_keeps_acknowledged_appends() {
                 "{acknowledged} acknowledged, but only {stored_count} stored"
             );
 
-            let is_refused =
+            let is_rejected =
                 |o: &AppendOutcome| !is_ok(o) && !matches!(o, AppendOutcome::Unknown(_));
             assert!(
-                !conversation_outcomes[..stored_count].iter().any(is_refused),
+                !conversation_outcomes[..stored_count].iter().any(is_rejected),
                 "a refused append was stored"
             );
             heads[n] = head;

@@ -33,7 +33,7 @@ const REPLACE_CURSORS: &str = "BEGIN;
     COMMIT";
 
 /// Copies the data folder `data` into the new folder `backup`. The backup contains everything that
-/// was acknowledged before, and a part of what arrives meanwhile, without gaps. `program_version`
+/// was acknowledged before, and a part of what arrives meanwhile, without gaps. `binary_version`
 /// is the version of Frontdesk that makes it.
 ///
 /// # Errors
@@ -42,7 +42,7 @@ const REPLACE_CURSORS: &str = "BEGIN;
 pub fn create_backup(
     data: &Path,
     backup: &Path,
-    program_version: &str,
+    binary_version: &str,
     created_at: Timestamp,
 ) -> Result<BackupManifest, BackupError> {
     if !is_data_folder(data) {
@@ -71,7 +71,7 @@ pub fn create_backup(
         BackupDatabaseInfo::inspect_databases(copy)?;
     let manifest = BackupManifest {
         format: manifest::BACKUP_FORMAT,
-        frontdesk_version: program_version.to_owned(),
+        frontdesk_version: binary_version.to_owned(),
         created_at,
         journal_format,
         desk_format,

@@ -92,7 +92,7 @@ fn change_manifest(backup: &Path, from: &str, to: &str) {
 }
 
 #[tokio::test]
-async fn damaged_backup_is_refused() {
+async fn damaged_backup_is_rejected() {
     let server = BackupFixture::start().await;
     server.append_event(1).await;
     server.back_up("backup").unwrap();
@@ -120,9 +120,9 @@ async fn damaged_backup_is_refused() {
         copy_folder(&good, &bad);
         check_backup(&bad).unwrap();
         damage(&bad);
-        let refused = restore_backup(&bad, &server.path("new")).unwrap_err();
-        assert!(refused.to_string().contains(expected_error), "{expected_error}: {refused}");
-        assert!(!refused.is_usage_error() && !server.path("new").exists(), "{expected_error}");
+        let rejected = restore_backup(&bad, &server.path("new")).unwrap_err();
+        assert!(rejected.to_string().contains(expected_error), "{expected_error}: {rejected}");
+        assert!(!rejected.is_usage_error() && !server.path("new").exists(), "{expected_error}");
         fs::remove_dir_all(&bad).unwrap();
     }
 }

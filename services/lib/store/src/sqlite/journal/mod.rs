@@ -243,11 +243,11 @@ const WRITER_ENDED: &str = "the journal's writer thread has ended";
 
 impl Drop for SqliteJournal {
     fn drop(&mut self) {
-        let refused = GroupCommitError::NotCommitted("the journal is closed".into());
+        let rejected = GroupCommitError::NotCommitted("the journal is closed".into());
         self.write_queue
             .close_and_take_jobs()
             .into_iter()
-            .for_each(|job| job.send_failure(&refused));
+            .for_each(|job| job.send_failure(&rejected));
         // Waits for the group in progress, so that the folder is free afterwards.
         self.join_writer_thread();
     }

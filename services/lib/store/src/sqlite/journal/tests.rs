@@ -77,7 +77,7 @@ pub(super) fn first_append(payload: Bytes) -> Append {
 }
 
 #[tokio::test]
-async fn full_queue_refuses_appends_and_commits_waiting_ones() {
+async fn full_queue_rejects_appends_and_commits_waiting_ones() {
     let temp = tempfile::tempdir().unwrap();
     let journal = open_journal(&temp, 1_000).unwrap();
     let blocker = Connection::open(temp.path().join(schema::JOURNAL_FILE_NAME)).unwrap();
@@ -91,13 +91,13 @@ async fn full_queue_refuses_appends_and_commits_waiting_ones() {
     let outcomes = join_all(pending_appends).await;
     let committed = outcomes.iter().filter(|outcome| **outcome == AppendOutcome::Ok).count();
     assert!((1_000..=1_152).contains(&committed), "{committed}");
-    let refused = outcomes.iter().filter(|o| matches!(o, AppendOutcome::Unavailable(_))).count();
-    assert_eq!(committed + refused, outcomes.len());
+    let rejected = outcomes.iter().filter(|o| matches!(o, AppendOutcome::Unavailable(_))).count();
+    assert_eq!(committed + rejected, outcomes.len());
     assert_eq!(journal.append(first_append(payload)).await, AppendOutcome::Ok);
 }
 
 #[tokio::test]
-async fn closed_journal_refuses_appends_and_empties_wal() {
+async fn closed_journal_rejects_appends_and_empties_wal() {
     let temp = tempfile::tempdir().unwrap();
     let journal = open_journal(&temp, 1_000).unwrap();
     let last = journal.append(first_append(Bytes::new()));

@@ -60,18 +60,18 @@ impl Default for WriteQueueState {
 }
 
 impl WriteQueue {
-    /// Queues a job. If that is impossible, passes it to `on_refusal`.
-    pub(super) fn push_job(&self, job: WriterJob, on_refusal: impl FnOnce(WriterJob, PushError)) {
+    /// Queues a job. If that is impossible, passes it to `on_rejection`.
+    pub(super) fn push_job(&self, job: WriterJob, on_rejection: impl FnOnce(WriterJob, PushError)) {
         let site = job.site().cloned();
         let bytes = job.estimated_memory_bytes().max(MIN_JOB_BYTES);
         let mut state = self.state.lock();
         if state.closed {
             drop(state);
-            return on_refusal(job, PushError::Closed);
+            return on_rejection(job, PushError::Closed);
         }
         if let Err(job) = state.waiting_jobs.try_push(site, job, bytes) {
             drop(state);
-            return on_refusal(job, PushError::Full);
+            return on_rejection(job, PushError::Full);
         }
 
         let wake_writer = std::mem::take(&mut state.writer_sleeps);
@@ -159,9 +159,9 @@ mod tests {
 
     /// Queues a job. Returns it if it was refused.
     fn try_push(queue: &WriteQueue, job: WriterJob) -> Option<PushError> {
-        let mut refusal = None;
-        queue.push_job(job, |_, reason| refusal = Some(reason));
-        refusal
+        let mut rejection = None;
+        queue.push_job(job, |_, reason| rejection = Some(reason));
+        rejection
     }
 
     fn cursors_job(n: usize) -> WriterJob {
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn full_queue_refuses_jobs() {
+    fn full_queue_rejects_jobs() {
         let queue = WriteQueue::default();
         for _ in 0..MAX_WAITING_JOBS {
             assert_eq!(try_push(&queue, cursors_job(1)), None);

@@ -24,9 +24,9 @@ struct CloseQueueOnExit(Arc<WriteQueue>);
 
 impl Drop for CloseQueueOnExit {
     fn drop(&mut self) {
-        let refused =
+        let rejected =
             GroupCommitError::NotCommitted("the journal's writer thread has ended".into());
-        self.0.close_and_take_jobs().into_iter().for_each(|job| job.send_failure(&refused));
+        self.0.close_and_take_jobs().into_iter().for_each(|job| job.send_failure(&rejected));
     }
 }
 
@@ -383,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_disk_refuses_groups_until_there_is_space() {
+    fn a_full_disk_rejects_groups_until_there_is_space() {
         let temp = tempfile::tempdir().unwrap();
         let (_checkpointer, mut writer) = open_writer(&temp);
         let tail = writer.tail.clone();
@@ -396,8 +396,8 @@ mod tests {
         }
         assert!((1..20).contains(&head), "{head}");
         for _ in 0..3 {
-            let refused = writer.commit_group(&mut large_append_group(conversation, head));
-            assert!(matches!(refused, Err(GroupCommitError::NotCommitted(_))), "{refused:?}");
+            let rejected = writer.commit_group(&mut large_append_group(conversation, head));
+            assert!(matches!(rejected, Err(GroupCommitError::NotCommitted(_))), "{rejected:?}");
         }
         assert_eq!(tail.read().tail_bounds(conversation).unwrap().head, Seq::new(head));
 

@@ -81,7 +81,7 @@ export function ChannelBadge({ error, lastReceivedAt }: SiteChannel) {
 function StateCard({ saved, reload }: SavedProps) {
   const store = useStaffStore();
   const [isTesting, setTesting] = useState(false);
-  const { name, error, account = "", lastReceivedAt = "", lastRefusedAt = "" } = saved;
+  const { name, error, account = "", lastReceivedAt = "", lastRejectedAt = "" } = saved;
   const test = async () => {
     setTesting(true);
     const tested = await store.attempt(() => store.call("TestChannel", { name }));
@@ -107,8 +107,8 @@ function StateCard({ saved, reload }: SavedProps) {
       ) : (
         <Notice tone="good">{account ? t("connectedAs", { account }) : t("testPassed")}</Notice>
       )}
-      {lastRefusedAt > lastReceivedAt && (
-        <Notice tone="warning">{t("lastRefused", { time: describeTime(lastRefusedAt) })}</Notice>
+      {lastRejectedAt > lastReceivedAt && (
+        <Notice tone="warning">{t("lastRejected", { time: describeTime(lastRejectedAt) })}</Notice>
       )}
     </Card>
   );

@@ -13,7 +13,7 @@ export interface SummedChange extends DocumentChange {
 function usingAction({ path, before }: DocumentChange): unknown {
   if (before !== undefined) return undefined;
   if (path[0] === "questions" && path.length === 2) return ["ask", getAtPath(path[1], ["item"])];
-  return path[0] === "mail" && path[1] === "templates" ? ["mail", path[2]] : undefined;
+  return path[0] === "email" && path[1] === "templates" ? ["email", path[2]] : undefined;
 }
 
 /** Checksums mean nothing to people, so all marks make one change between lists of languages. */

@@ -20,10 +20,10 @@ export function SaveBar() {
   const settings = useSettings();
   const { saved, draft, conflict, isSaving } = settings.document;
   const [dialog, setDialog] = useState<"changes" | "conflict">();
-  const [refusalCount, setRefusalCount] = useState(0);
+  const [rejectionCount, setRejectionCount] = useState(0);
   useEffect(() => {
-    if (refusalCount > 0) focusField();
-  }, [refusalCount]);
+    if (rejectionCount > 0) focusField();
+  }, [rejectionCount]);
   const count = settings.staff.unsavedSettingsCount;
   useEffect(() => {
     if (count === 0) setDialog(undefined);
@@ -32,7 +32,7 @@ export function SaveBar() {
   const save = async () => {
     if (isSaving || (await settings.saveDraft())) return;
     if (settings.document.conflict) setDialog("conflict");
-    else setRefusalCount(refusalCount + 1);
+    else setRejectionCount(rejectionCount + 1);
   };
   const close = () => setDialog(undefined);
   const authorName = conflict?.author.name || t("operator");

@@ -11,7 +11,7 @@ export default function GeneralPage() {
         <Setting path={["languages"]} />
       </Card>
       <Card title={t("group.team")}>
-        <Setting path={["require_second_factor"]} />
+        <Setting path={["require_two_factor"]} />
         <Setting path={["limit_agents_to_own_queues"]} />
         <Setting path={["away_after_missed"]} />
       </Card>

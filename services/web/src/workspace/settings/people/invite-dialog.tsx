@@ -20,9 +20,10 @@ export function InviteDialog({ onInvited, close }: { onInvited(): void; close():
   const invite = async () => {
     const person = { email: email?.trim().toLowerCase() ?? "", name: name?.trim() ?? "", role };
     try {
-      const refusal = await addAccount(settings, person);
-      setProblem(refusal);
-      if (!refusal) setLink(await createLink(settings, person, "PASSWORD_LINK_PURPOSE_INVITATION"));
+      const rejection = await addAccount(settings, person);
+      setProblem(rejection);
+      if (!rejection)
+        setLink(await createLink(settings, person, "PASSWORD_LINK_PURPOSE_INVITATION"));
       onInvited();
     } catch (error) {
       setProblem(describeFailure(error));

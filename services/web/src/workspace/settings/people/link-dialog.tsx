@@ -4,8 +4,8 @@ import { fetchSignInMethods } from "../../account/provider-sign-in";
 import { describeTime } from "../../dates";
 import { PAGE_LANGUAGE } from "../../page-language";
 import type { DocumentAgent } from "../document/site-document";
+import { useEmailSending } from "../email/use-email-sending";
 import { Button, CopyField, Dialog } from "../kit";
-import { useMailSending } from "../mail/use-mail-sending";
 import { type SettingsStore, useSettings } from "../settings-store";
 import { t } from "./texts";
 
@@ -39,32 +39,32 @@ export async function createLink(
 export function LinkDialog({ link, close }: { link: CreatedLink; close(): void }) {
   const { person, purpose, url, token, expiresAt } = link;
   const settings = useSettings();
-  const { send, isBusy, result } = useMailSending();
+  const { send, isBusy, result } = useEmailSending();
   const sendLink = () =>
     send(person.email, () =>
-      settings.staff.call("MailPasswordLink", { token, language: PAGE_LANGUAGE }),
+      settings.staff.call("EmailPasswordLink", { token, language: PAGE_LANGUAGE }),
     );
   const values = { name: person.name, site: settings.document.saved.title ?? "Frontdesk" };
   const [subject, greeting] =
     purpose === "PASSWORD_LINK_PURPOSE_INVITATION"
-      ? [t("invitationSubject", values), t("invitationMail", values)]
-      : [t("resetSubject", values), t("resetMail", values)];
+      ? [t("invitationSubject", values), t("invitationEmail", values)]
+      : [t("resetSubject", values), t("resetEmail", values)];
   const recipient = person.email.split("@").map(encodeURIComponent).join("@");
   const body = encodeURIComponent(`${greeting}\r\n\r\n${url}\r\n`);
   const help = expiresAt ? t("linkHelp", { time: describeTime(expiresAt) }) : t("providerLinkHelp");
   return (
     <Dialog title={t("linkTitle", values)} close={close}>
       <CopyField label={t("link")} value={url} help={help} />
-      <p class="mail-result">
+      <p class="email-result">
         <a href={`mailto:${recipient}?subject=${encodeURIComponent(subject)}&body=${body}`}>
-          {t("openMailProgram")}
+          {t("openEmailClient")}
         </a>
       </p>
       {result}
       <div class="actions">
-        {token && settings.document.saved.mail?.sender_address && (
+        {token && settings.document.saved.email?.sender_address && (
           <Button aria-disabled={isBusy} onClick={sendLink}>
-            {t("sendByMail")}
+            {t("sendByEmail")}
           </Button>
         )}
         <Button class="primary" onClick={close}>

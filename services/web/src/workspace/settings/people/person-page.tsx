@@ -119,7 +119,7 @@ function AccessActions({ person, isInvited }: { person: DocumentAgent; isInvited
   const purpose = isInvited ? "PASSWORD_LINK_PURPOSE_INVITATION" : "PASSWORD_LINK_PURPOSE_RESET";
   const { name, email: account } = person;
   const resetFactor = async () => {
-    if (await settings.tryCall("ResetSecondFactor", { account }))
+    if (await settings.tryCall("ResetTwoFactor", { account }))
       settings.staff.showToast(t("factorReset", { name }));
   };
   const signOut = async () => {

@@ -11,7 +11,7 @@ import { t } from "./texts";
 
 type AlarmKind = DocumentAlarm["on"];
 
-const ALWAYS_POSSIBLE: ActionKind[] = ["notify", "mail", "transcript", "webhook"];
+const ALWAYS_POSSIBLE: ActionKind[] = ["notify", "email", "transcript", "webhook"];
 
 /** The further actions of each alarm, and its first delay if it has one. */
 const ALARMS: Record<AlarmKind, { actions: ActionKind[]; after?: string }> = {

@@ -5,11 +5,11 @@ import { settingName } from "../document/site-schema";
 import { FieldGroup, ListEditor, SelectField, TextField } from "../kit";
 import { useDocument } from "../settings-store";
 import {
-  MailActionFields,
+  EmailActionFields,
   PriorityActionFields,
   SenderField,
   SnoozeActionFields,
-  useAddMailTemplate,
+  useAddEmailTemplate,
 } from "./action-value-fields";
 import { AddMenu, VisitorTextField } from "./form-parts";
 import {
@@ -36,9 +36,9 @@ interface ActionFieldsProps {
   askedQuestion?: string;
 }
 
-function createAction(kind: ActionKind, site: RuleContext, addMail: () => string): RuleAction {
+function createAction(kind: ActionKind, site: RuleContext, addEmail: () => string): RuleAction {
   if (kind === "notify" || kind === "transcript" || kind === "resolve") return kind;
-  if (kind === "mail") return { mail: Object.keys(site.mail?.templates ?? {})[0] ?? addMail() };
+  if (kind === "email") return { email: Object.keys(site.email?.templates ?? {})[0] ?? addEmail() };
   const values = {
     message: {},
     ask: site.questions[0]?.name,
@@ -63,7 +63,7 @@ export function ActionFields({ path, allowed, askedQuestion }: ActionFieldsProps
   const site = { ...wholeSite, questions };
   const actions = document.get<RuleAction[]>(path) ?? [];
   const kinds = actions.map((action) => splitAction(action)[0]);
-  const addMail = useAddMailTemplate(site);
+  const addEmail = useAddEmailTemplate(site);
   const hasFinalAction = FINAL_ACTIONS.includes(kinds.at(-1) ?? "");
   const canAdd = (kind: ActionKind) =>
     actions.length < MAX_ACTIONS &&
@@ -73,7 +73,7 @@ export function ActionFields({ path, allowed, askedQuestion }: ActionFieldsProps
     (kind !== "ask" || questions.length > 0);
   const add = (kind: ActionKind) => {
     const position = hasFinalAction ? actions.length - 1 : actions.length;
-    const added = createAction(kind, site, addMail);
+    const added = createAction(kind, site, addEmail);
     document.set(path, [...actions.slice(0, position), added, ...actions.slice(position)]);
   };
   return (
@@ -120,17 +120,17 @@ function ActionField(props: { action: RuleAction; path: DocumentPath; site: Rule
     case "queue":
       return <SelectField {...field} options={options(site.queues, queueTitle)} />;
     case "tag": {
-      const isRefusedAsEmpty = !value && document.problemsAt(path).length > 0;
+      const isRejectedAsEmpty = !value && document.problemsAt(path).length > 0;
       return (
-        <TextField {...field} maxLength={64} problem={isRefusedAsEmpty ? t("textMissing") : ""} />
+        <TextField {...field} maxLength={64} problem={isRejectedAsEmpty ? t("textMissing") : ""} />
       );
     }
     case "priority":
       return <PriorityActionFields {...field} site={site} />;
     case "snooze":
       return <SnoozeActionFields {...field} site={site} />;
-    case "mail":
-      return <MailActionFields {...field} site={site} />;
+    case "email":
+      return <EmailActionFields {...field} site={site} />;
     case "transcript":
       return (
         <div class="action-values">

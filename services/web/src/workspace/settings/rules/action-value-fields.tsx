@@ -6,12 +6,12 @@ import type { FieldLabels } from "../kit/field";
 import { useDocument } from "../settings-store";
 import { VisitorTextField } from "./form-parts";
 import { isPriorityName, type RuleContext, uniqueName } from "./rule-document";
-import { mailTitle, priorityTitle, shorten } from "./rule-sentences";
-import { createMailTemplate, inOneLanguage } from "./rule-templates";
+import { emailTitle, priorityTitle, shorten } from "./rule-sentences";
+import { createEmailTemplate, inOneLanguage } from "./rule-templates";
 import { t } from "./texts";
 
 /** No template can have this name. */
-const NEW_MAIL = "+";
+const NEW_EMAIL = "+";
 
 interface ActionValueProps extends FieldLabels {
   value: string | undefined;
@@ -20,38 +20,41 @@ interface ActionValueProps extends FieldLabels {
 }
 
 /** Returns a function that adds a mail template to the draft, and returns its name. */
-export function useAddMailTemplate(site: RuleContext): () => string {
+export function useAddEmailTemplate(site: RuleContext): () => string {
   const document = useDocument();
   return () => {
-    const taken = Object.keys(site.mail?.templates ?? {}).map((name) => ({ name }));
-    const name = uniqueName("mail", taken, "-");
-    document.set(["mail", "templates", name], inOneLanguage(createMailTemplate("newMail"), site));
+    const taken = Object.keys(site.email?.templates ?? {}).map((name) => ({ name }));
+    const name = uniqueName("email", taken, "-");
+    document.set(
+      ["email", "templates", name],
+      inOneLanguage(createEmailTemplate("newEmail"), site),
+    );
     return name;
   };
 }
 
-export function MailActionFields({ site, ...field }: ActionValueProps) {
-  const addTemplate = useAddMailTemplate(site);
-  const names = Object.keys(site.mail?.templates ?? {});
-  const options = names.map((name) => ({ value: name, label: shorten(mailTitle(name, site)) }));
+export function EmailActionFields({ site, ...field }: ActionValueProps) {
+  const addTemplate = useAddEmailTemplate(site);
+  const names = Object.keys(site.email?.templates ?? {});
+  const options = names.map((name) => ({ value: name, label: shorten(emailTitle(name, site)) }));
   const { path, ...select } = field;
   const { value = "", onChange } = field;
-  const textPath = (member: string) => ["mail", "templates", value, member];
+  const textPath = (member: string) => ["email", "templates", value, member];
   // The sender's field explains the only problem that an existing template can have here.
   const exists = names.includes(value);
   return (
     <div class="action-values">
       <SelectField
         {...(exists ? select : field)}
-        help={t("mailHelp")}
-        options={[...options, { value: NEW_MAIL, label: t("writeNewMail") }]}
-        onChange={(name) => onChange(name === NEW_MAIL ? addTemplate() : name)}
+        help={t("emailHelp")}
+        options={[...options, { value: NEW_EMAIL, label: t("writeNewEmail") }]}
+        onChange={(name) => onChange(name === NEW_EMAIL ? addTemplate() : name)}
       />
       {exists && (
         <>
-          <VisitorTextField label={t("mailSubject")} textPath={textPath("subject")} />
+          <VisitorTextField label={t("emailSubject")} textPath={textPath("subject")} />
           <VisitorTextField
-            label={t("mailText")}
+            label={t("emailText")}
             textPath={textPath("text")}
             multiline
             canUseName
@@ -66,17 +69,17 @@ export function MailActionFields({ site, ...field }: ActionValueProps) {
 /** Asks for the sender's address if the site had none when the form opened. */
 export function SenderField(props: { actionPath: FieldLabels["path"]; site: RuleContext }) {
   const document = useDocument();
-  const isMissing = !props.site.mail?.sender_address;
+  const isMissing = !props.site.email?.sender_address;
   const [wasMissing] = useState(isMissing);
   if (!wasMissing && !isMissing) return null;
-  const isRefused = isMissing && document.problemsAt(props.actionPath ?? []).length > 0;
+  const isRejected = isMissing && document.problemsAt(props.actionPath ?? []).length > 0;
   return (
     <TextField
       label={t("sender")}
       help={t("senderHelp")}
       placeholder="support@example.com"
-      problem={isRefused ? t("senderMissing") : ""}
-      {...document.bind<string>(["mail", "sender_address"])}
+      problem={isRejected ? t("senderMissing") : ""}
+      {...document.bind<string>(["email", "sender_address"])}
     />
   );
 }

@@ -129,12 +129,12 @@ export function VisitorTextField(props: VisitorTextFieldProps) {
   const { label, textPath, path = textPath, multiline = false, canUseName } = props;
   const document = useDocument();
   const text = document.get<LocalizedText>(textPath) ?? {};
-  const isRefusedAsEmpty = Object.keys(text).length === 0 && document.problemsAt(path).length > 0;
+  const isRejectedAsEmpty = Object.keys(text).length === 0 && document.problemsAt(path).length > 0;
   return (
     <LocalizedTextField
       {...{ label, path, multiline }}
       help={canUseName && t.parts("nameHelp", { placeholder: <code>{"{name}"}</code> })}
-      problem={isRefusedAsEmpty ? t("textMissing") : ""}
+      problem={isRejectedAsEmpty ? t("textMissing") : ""}
       value={text}
       onChange={(changed) => document.set(textPath, changed ?? {})}
     />

@@ -4,8 +4,8 @@
 import type {
   DocumentAction,
   DocumentChoice,
+  DocumentEmailTemplate,
   DocumentLocalizedText,
-  DocumentMailTemplate,
   DocumentQuestion,
   DocumentQueue,
   DocumentRule,
@@ -17,7 +17,7 @@ export type RuleAction = DocumentAction;
 export type Rule = DocumentRule;
 export type Choice = DocumentChoice;
 export type Question = DocumentQuestion;
-export type MailTemplate = DocumentMailTemplate;
+export type EmailTemplate = DocumentEmailTemplate;
 
 export type RuleSections = Required<Pick<SiteDocument, "rules" | "questions">>;
 
@@ -33,7 +33,7 @@ export const ACTION_KINDS = [
   "priority",
   "queue",
   "notify",
-  "mail",
+  "email",
   "transcript",
   "webhook",
   "snooze",
@@ -43,7 +43,7 @@ export const ACTION_KINDS = [
 export type ActionKind = (typeof ACTION_KINDS)[number];
 
 export const ANSWER_ACTIONS = ACTION_KINDS.filter((kind) => kind !== "notify");
-const AFTER_END_ACTIONS = ["message", "ask", "tag", "mail", "transcript", "webhook"] as const;
+const AFTER_END_ACTIONS = ["message", "ask", "tag", "email", "transcript", "webhook"] as const;
 const ACTIONS_WITHOUT_SNOOZE = ACTION_KINDS.filter((kind) => kind !== "snooze");
 
 export const TARGETS = ["answer", "reply", "resolve"] as const;

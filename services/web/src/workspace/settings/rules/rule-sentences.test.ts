@@ -8,7 +8,7 @@ const site: RuleContext = {
   queues: [{ name: "sales", title: "Sales team" }],
   calendars: [],
   priorities: [{ name: "urgent", title: "Urgent", minutes: 240 }],
-  mail: { templates: { back: { subject: { en: "Come back" } } } },
+  email: { templates: { back: { subject: { en: "Come back" } } } },
 };
 
 describe("describeRule", () => {
@@ -30,7 +30,7 @@ describe("describeRule", () => {
       "After 15 seconds on a page, if the page is “…/cart…”: show the greeting.",
     ],
     [
-      { on: "resolved", after: "14days", when: { chats: "2.." }, do: [{ mail: "back" }] },
+      { on: "resolved", after: "14days", when: { chats: "2.." }, do: [{ email: "back" }] },
       "14 days after a conversation is resolved, if the visitor’s number of conversations is 2 or more: send the mail “Come back”.",
     ],
     [

@@ -51,8 +51,8 @@ export function queueTitle(name: unknown, { queues }: RuleContext): string {
   return queues.find((other) => other.name === name)?.title ?? String(name);
 }
 
-export function mailTitle(name: unknown, { mail }: RuleContext): string {
-  return textForStaff(mail?.templates?.[String(name)]?.subject) || String(name);
+export function emailTitle(name: unknown, { email }: RuleContext): string {
+  return textForStaff(email?.templates?.[String(name)]?.subject) || String(name);
 }
 
 export function priorityTitle(name: unknown, { priorities }: RuleContext): string {
@@ -132,7 +132,7 @@ function describeAction(action: RuleAction, site: RuleContext): string {
     priority: () => durationInWords(value),
     queue: () => quote(queueTitle(value, site)),
     notify: () => "",
-    mail: () => quote(mailTitle(value, site)),
+    email: () => quote(emailTitle(value, site)),
     transcript: () => "",
     webhook: () => quote(String(value)),
     snooze: () => durationInWords(value),

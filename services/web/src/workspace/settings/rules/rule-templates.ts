@@ -7,8 +7,8 @@ import { siteLanguages } from "../kit/languages";
 import fiveQuestions from "./five-questions.json";
 import {
   createSurveyRule,
+  type EmailTemplate,
   hasTarget,
-  type MailTemplate,
   type Question,
   type Rule,
   type RuleContext,
@@ -43,9 +43,9 @@ export function inOneLanguage<Value>(value: Value, site: SiteDocument): Value {
   return inSiteLanguages(value, { languages: languages.slice(0, 1) });
 }
 
-type MailName = "rateTomorrow" | "followUp" | "discount";
+type EmailName = "rateTomorrow" | "followUp" | "discount";
 type TemplateName =
-  | MailName
+  | EmailName
   | "late"
   | "unanswered"
   | "stars"
@@ -54,9 +54,9 @@ type TemplateName =
   | "escalate"
   | "five";
 
-export const createMailTemplate = (name: MailName | "newMail"): MailTemplate => ({
+export const createEmailTemplate = (name: EmailName | "newEmail"): EmailTemplate => ({
   subject: SAMPLES[`subject.${name}`],
-  text: SAMPLES[`mail.${name}`],
+  text: SAMPLES[`email.${name}`],
 });
 
 function createTemplate(name: TemplateName, rule: Omit<Rule, "name">, questions: Question[] = []) {
@@ -72,15 +72,15 @@ function createSurveyTemplate(kind: "stars" | "score", name: string, site: RuleS
 
 /** A rule that sends a mail of its own some time after the chat. */
 function createFollowUpTemplate(
-  name: MailName,
-  mail: string,
+  name: EmailName,
+  email: string,
   rule: Omit<Rule, "name" | "on">,
   questions: Question[] = [],
 ): RuleTemplate {
-  const actions = [...(rule.do ?? []), { mail }];
+  const actions = [...(rule.do ?? []), { email }];
   return {
     ...createTemplate(name, { on: "resolved", ...rule, do: actions }, questions),
-    defaults: [[["mail", "templates", mail], createMailTemplate(name)]],
+    defaults: [[["email", "templates", email], createEmailTemplate(name)]],
   };
 }
 

@@ -81,7 +81,7 @@ function RuleForm({ open, trial }: { open: OpenItem<Rule>; trial: RuleTrial }) {
   const asked = findActionValue<string>(rule.do, "ask");
   const text = findActionValue<LocalizedText>(rule.do, "message");
   const shown = site.questions.find(({ name }) => name === asked) ?? (text && { text });
-  const mail = site.mail?.templates?.[findActionValue<string>(rule.do, "mail") ?? ""];
+  const email = site.email?.templates?.[findActionValue<string>(rule.do, "email") ?? ""];
   const isAfterEnd = rule.on === "resolved";
   const fieldPaths = [
     ...["name", "on", ...(delay ? ["after"] : [])].map((member) => [member]),
@@ -95,7 +95,7 @@ function RuleForm({ open, trial }: { open: OpenItem<Rule>; trial: RuleTrial }) {
       title={rule.name}
       description={describeRule(rule, site)}
       {...{ path, fieldPaths }}
-      preview={<VisitorPreview message={shown} mail={mail} />}
+      preview={<VisitorPreview message={shown} email={email} />}
     >
       <Card>
         <RuleNameField open={open} label={t("name")} help={t("ruleNameHelp")} />

@@ -5,7 +5,7 @@ import { WidgetPreview } from "../../../widget/preview-frame";
 import { renderOptions } from "../../kit";
 import { languageName, TEXTS_LANGUAGE } from "../../page-language";
 import { useDocument } from "../settings-store";
-import { type LocalizedText, type MailTemplate, pickText, type Question } from "./rule-document";
+import { type EmailTemplate, type LocalizedText, pickText, type Question } from "./rule-document";
 import { t } from "./texts";
 
 const SAMPLE_VISITOR_NAME = "Emma";
@@ -14,13 +14,13 @@ interface VisitorPreviewProps {
   invitation?: LocalizedText;
   /** A question, or a plain message if it has no kind. */
   message?: Partial<Question> | undefined;
-  mail?: MailTemplate | undefined;
+  email?: EmailTemplate | undefined;
 }
 
-export function VisitorPreview({ invitation, message, mail }: VisitorPreviewProps) {
+export function VisitorPreview({ invitation, message, email }: VisitorPreviewProps) {
   const { widget = {} } = useDocument().draft;
   const [chosen, setChosen] = useState(TEXTS_LANGUAGE);
-  const languages = Object.keys(invitation ?? message?.text ?? mail?.text ?? {});
+  const languages = Object.keys(invitation ?? message?.text ?? email?.text ?? {});
   const language = languages.includes(chosen) ? chosen : (languages[0] ?? chosen);
   const show = (text: LocalizedText | undefined) => pickText(text, language) || "…";
   const showWithName = (text: LocalizedText | undefined) =>
@@ -45,12 +45,12 @@ export function VisitorPreview({ invitation, message, mail }: VisitorPreviewProp
           </select>
         )}
       </div>
-      {mail && (
-        <div class="mail-preview" lang={language} dir="auto">
-          <h3>{showWithName(mail.subject)}</h3>
-          <p>{showWithName(mail.text)}</p>
+      {email && (
+        <div class="email-preview" lang={language} dir="auto">
+          <h3>{showWithName(email.subject)}</h3>
+          <p>{showWithName(email.text)}</p>
           <p class="muted" lang={TEXTS_LANGUAGE}>
-            {t("mailLinkNote")}
+            {t("emailLinkNote")}
           </p>
         </div>
       )}
@@ -63,7 +63,7 @@ export function VisitorPreview({ invitation, message, mail }: VisitorPreviewProp
           question={question}
         />
       ) : (
-        !mail && <p>{t("previewNothing")}</p>
+        !email && <p>{t("previewNothing")}</p>
       )}
     </section>
   );

@@ -46,7 +46,7 @@ function SeenSite({ origin, isAllowed }: { origin: string; isAllowed: boolean })
     settings.staff.showToast(problem ?? t("nowAllowed", { origin }));
   };
   return (
-    <div class="seen-site cluster" data-state={isAllowed ? "allowed" : "refused"}>
+    <div class="seen-site cluster" data-state={isAllowed ? "allowed" : "rejected"}>
       {isAllowed ? <CheckIcon /> : <CircleAlertIcon />}
       <span class="row-text">
         <strong>{isAllowed ? t("weSeeYourSite", { origin }) : t("isThisYours", { origin })}</strong>

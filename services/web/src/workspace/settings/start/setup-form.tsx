@@ -10,9 +10,9 @@ import {
   NewPasswordField,
 } from "../../account/account-fields";
 import type { LinkFormProps } from "../../account/password-link-form";
-import { RecoveryCodes, useSubmissionWithCode } from "../../account/second-factor";
 import { SignInCard } from "../../account/sign-in-card";
 import { t as account } from "../../account/texts";
+import { RecoveryCodes, useSubmissionWithCode } from "../../account/two-factor";
 import { toOrigin } from "../sites/site-address";
 import { t } from "./texts";
 
@@ -30,7 +30,7 @@ export default function SetupForm({ token, session, onDone }: LinkFormProps) {
       ...{ token, name, email, password },
       siteName: field("siteName"),
       origin: toOrigin(field("origin")),
-      requireSecondFactor: form.has("secondFactor"),
+      requireTwoFactor: form.has("twoFactor"),
     });
     history.replaceState(null, "", location.pathname);
     setCreated({ site, email });
@@ -45,7 +45,7 @@ export default function SetupForm({ token, session, onDone }: LinkFormProps) {
   };
   if (recoveryCodes)
     return (
-      <SignInCard purpose={account("secondFactor")} submit={onDone}>
+      <SignInCard purpose={account("twoFactor")} submit={onDone}>
         <RecoveryCodes codes={recoveryCodes} onDone={onDone} />
       </SignInCard>
     );
@@ -69,7 +69,7 @@ export default function SetupForm({ token, session, onDone }: LinkFormProps) {
           </label>
           <NewPasswordField value={password} onChange={setPassword} />
           <label class="checkbox-option">
-            <input name="secondFactor" type="checkbox" defaultChecked /> {t("setup.secondFactor")}
+            <input name="twoFactor" type="checkbox" defaultChecked /> {t("setup.twoFactor")}
           </label>
         </>
       )}

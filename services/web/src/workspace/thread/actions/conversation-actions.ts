@@ -24,11 +24,11 @@ import {
   UserPlusIcon,
   UsersIcon,
 } from "lucide-preact";
-import { findOpenCall } from "../../calls/open-call";
 import type { UngroupedCommand } from "../../navigation/commands";
 import { navigate, routeHref } from "../../navigation/router";
 import type { ChatProps } from "../../store/chat-props";
 import { assignConversation, reopenConversation } from "../../store/conversation-updates";
+import { findOpenCall } from "../../voice-calls/open-call";
 import { t } from "../texts";
 import { resolveConversation } from "./conversation-changes";
 import type { DialogName } from "./conversation-dialog";
@@ -50,7 +50,7 @@ const LOOKS = {
   review: { Icon: ClipboardCheckIcon },
   copyLink: { Icon: LinkIcon },
   download: { Icon: DownloadIcon },
-  mail: { Icon: MailIcon },
+  email: { Icon: MailIcon },
   block: { Icon: BanIcon },
   remove: { Icon: Trash2Icon },
 };
@@ -85,7 +85,7 @@ function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionNa
     review: store.isSupervisor && store.unreadReviews !== undefined,
     copyLink: navigator.clipboard !== undefined,
     download: true,
-    mail: store.welcome?.sendsMail,
+    email: store.welcome?.sendsEmail,
     block: isAssignee || store.isSupervisor,
     remove: store.isAdministrator,
   };

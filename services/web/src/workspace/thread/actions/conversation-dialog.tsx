@@ -14,7 +14,7 @@ import { InviteDialog } from "./invite-dialog";
 import { ResolveDialog } from "./resolve-dialog";
 import { SnoozeDialog } from "./snooze-dialog";
 import { PriorityDialog, ReleaseDialog } from "./supervisor-dialogs";
-import { DownloadTranscriptDialog, MailTranscriptDialog } from "./transcript-dialogs";
+import { DownloadTranscriptDialog, EmailTranscriptDialog } from "./transcript-dialogs";
 import { TransferDialog } from "./transfer-dialog";
 
 const DIALOGS = {
@@ -23,12 +23,12 @@ const DIALOGS = {
   assign: AssignDialog,
   transfer: TransferDialog,
   invite: InviteDialog,
-  call: lazyComponent(() => import("../../calls/call-dialog")),
+  call: lazyComponent(() => import("../../voice-calls/call-dialog")),
   release: ReleaseDialog,
   move: QueueDialog,
   priority: PriorityDialog,
   download: DownloadTranscriptDialog,
-  mail: MailTranscriptDialog,
+  email: EmailTranscriptDialog,
   block: BlockDialog,
   remove: RemoveConversationDialog,
 };

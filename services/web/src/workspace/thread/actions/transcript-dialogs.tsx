@@ -45,10 +45,10 @@ export function DownloadTranscriptDialog({ store, chat, close }: ChatDialogProps
   );
 }
 
-export function MailTranscriptDialog({ store, chat, close }: ChatDialogProps) {
-  const [address, setAddress] = useState(chat.ticket.mailAddress);
-  const mailTranscript = { conversationId: chat.id, email: address.trim() };
-  const send = () => store.actions.trySend({ mailTranscript });
+export function EmailTranscriptDialog({ store, chat, close }: ChatDialogProps) {
+  const [address, setAddress] = useState(chat.ticket.emailAddress);
+  const emailTranscript = { conversationId: chat.id, email: address.trim() };
+  const send = () => store.actions.trySend({ emailTranscript });
   return (
     <FormDialog title={t("transcript")} submitLabel={t("send")} submit={send} close={close}>
       <Labeled label={t("recipient")} help={t("transcriptHint")}>

@@ -28,7 +28,7 @@ impl<'a> MatchingRound<'a> {
         };
         let previous_agent = request.entry.previous_agent.filter(|id| !excluded.contains(id));
         let previous_candidate = previous_agent.and_then(suitable);
-        let refused_candidate = excluded.iter().copied().find_map(suitable);
+        let rejected_candidate = excluded.iter().copied().find_map(suitable);
         if let Some(found) =
             previous_candidate.or_else(|| self.best_candidate_of_class(constraints))
         {
@@ -38,7 +38,7 @@ impl<'a> MatchingRound<'a> {
         // Only agents who refused are left. The one who refused first is asked again, but not at
         // once.
         AgentChoice {
-            agent: refused_candidate.filter(|_| !constraints.is_too_soon_to_repeat),
+            agent: rejected_candidate.filter(|_| !constraints.is_too_soon_to_repeat),
             has_other_candidates: false,
         }
     }

@@ -11,7 +11,7 @@ use crate::ids::{ConversationId, Seq};
 use crate::principal::{Origin, Participant, ParticipantKind};
 use crate::tickets::ConversationReference;
 use crate::time::Timestamp;
-use crate::visitor_ids::mail_visitor_id;
+use crate::visitor_ids::email_visitor_id;
 use serde::{Deserialize, Serialize};
 
 /// The attribute with the subject of a form, or of a mail that the staff has written first.
@@ -72,9 +72,11 @@ impl Conversation {
             && event.seq == OPENING_MESSAGE_SEQ
         {
             let address = self.visitor_address().cloned();
-            let proven = address.filter(|to| mail_visitor_id(&self.site, to) == self.visitor_id());
+            let verified =
+                address.filter(|to| email_visitor_id(&self.site, to) == self.visitor_id());
             let state = self.channel_state.get_or_insert_default();
-            (state.opening_sender, state.reply_channel) = (proven, Some(delivery.channel.clone()));
+            (state.opening_sender, state.reply_channel) =
+                (verified, Some(delivery.channel.clone()));
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Tests activities, and requests for a transcript as one of their kinds.
 
 use super::*;
-use crate::mail::transcript::decide_transcript_request;
+use crate::email::transcript::decide_transcript_request;
 use crate::visited_pages::visited_pages_activity;
 
 fn record_command(activity: Activity) -> Command {
@@ -52,14 +52,14 @@ fn transcript_requests_are_checked_repeatable_and_limited() {
         let address = format!("a{count}@b.example");
         assert_eq!([request(&address), request(&address)], [Ok(count); 2]);
     }
-    assert_refused!(request("z@b.example"), InvalidState);
+    assert_rejected!(request("z@b.example"), InvalidState);
 }
 
 #[test]
-fn visitor_cannot_mail_words_that_no_person_has_seen() {
+fn visitor_cannot_email_words_that_no_person_has_seen() {
     let summary = new_conversation().0.summary();
     let request = |role| decide_transcript_request(&summary, &[], role, "a@b.example");
-    assert_refused!(request(UserRole::Visitor), InvalidState);
+    assert_rejected!(request(UserRole::Visitor), InvalidState);
     assert!(matches!(request(UserRole::Supervisor), Ok(Some(_))));
 }
 
@@ -88,7 +88,7 @@ fn pages_are_recorded_while_live_and_up_to_a_limit() {
     let mut live = conversation_with_ann();
     let mut resolved = conversation_with_ann();
     assert_eq!((0..110).map(|_| record(&mut live)).sum::<usize>(), 100);
-    assert!(!live.may_concern_mail());
+    assert!(!live.may_concern_email());
     resolved.try_command(&visitor_origin(), &Command::Resolve, 120).unwrap();
     assert_eq!(record(&mut resolved), 0);
 }

@@ -1,11 +1,11 @@
 //! The assistant's turns in chats and mails, and every way in which they end.
 
-use super::channels::{mail_command, received_mail};
+use super::channels::{email_command, received_email};
 use super::questions::{due_actions, is_queued};
 use super::rule_fixture::*;
 use super::*;
 use crate::conversation::{AssistantReply, CitedArticle};
-use crate::customers::ProvenIdentity;
+use crate::customers::VerifiedCustomer;
 use crate::queue::DueAction;
 use crate::rules::{Rule, RuleEngine, RuleTrigger};
 
@@ -17,10 +17,10 @@ fn start_chat(rules: Vec<Rule>) -> ChatWithRules {
     ChatWithRules::start_with_assistant(rules, Some("My money?"))
 }
 
-fn start_mail(change: impl FnOnce(&mut MessageOrigin)) -> ChatWithRules {
-    let mut mail = ReceivedMessage { start: Some(start_request()), ..received_mail("first") };
-    change(&mut mail.origin);
-    let command = Command::ReceiveMessage(Box::new(mail));
+fn start_email(change: impl FnOnce(&mut MessageOrigin)) -> ChatWithRules {
+    let mut email = ReceivedMessage { start: Some(start_request()), ..received_email("first") };
+    change(&mut email.origin);
+    let command = Command::ReceiveMessage(Box::new(email));
     ChatWithRules::start_with_command(engine_with_assistant(vec![]), &command)
 }
 
@@ -119,55 +119,55 @@ fn assistant_never_speaks_after_a_person_has_joined() {
 }
 
 #[test]
-fn answered_mail_reaches_the_team_unless_silence_follows() {
+fn answered_email_reaches_the_team_unless_silence_follows() {
     let bounce = Activity::for_staff("b".parse().unwrap(), "delivery", &[("state", "bounced")], "");
     for (by, command, is_resolved) in [
-        (visitor_origin(), mail_command("second"), false),
+        (visitor_origin(), email_command("second"), false),
         (Origin::System, Command::RecordActivity(Box::new(bounce)), false),
         (Origin::System, Command::CheckTimers, true),
     ] {
-        let mut mail = start_mail(|_| {});
+        let mut email = start_email(|_| {});
         let in_turn = Command::AssignInTurn { assignee: agent_participant(ANN) };
-        assert!(mail.run_command(&Origin::System, &in_turn).is_empty());
-        assert_eq!(answer(&mut mail).last().unwrap(), "Snoozed");
-        mail.now_secs += 3 * 24 * 3_600;
-        mail.run_command(&by, &command);
-        assert_eq!(mail.run_command(&Origin::System, &in_turn).is_empty(), is_resolved);
-        assert_eq!(mail.conversation.is_resolved(), is_resolved);
+        assert!(email.run_command(&Origin::System, &in_turn).is_empty());
+        assert_eq!(answer(&mut email).last().unwrap(), "Snoozed");
+        email.now_secs += 3 * 24 * 3_600;
+        email.run_command(&by, &command);
+        assert_eq!(email.run_command(&Origin::System, &in_turn).is_empty(), is_resolved);
+        assert_eq!(email.conversation.is_resolved(), is_resolved);
     }
 }
 
 #[test]
-fn mail_gets_links_and_robots_or_replies_get_nothing() {
-    let events = offer(&mut start_mail(|_| {}));
+fn email_gets_links_and_robots_or_replies_get_nothing() {
+    let events = offer(&mut start_email(|_| {}));
     assert!(events[1].ends_with("\n- [Refunds](https://a.example/r)"));
     assert_eq!(events[2..], HAND_OVER[..2]);
     let reply = [(CONTINUES_CONVERSATION.into(), "true".into())].into();
-    assert!(answer(&mut start_mail(|origin| origin.data = reply)).is_empty());
-    assert!(answer(&mut start_mail(|origin| origin.may_be_robot = true)).is_empty());
-    let mut late = ChatWithRules { now_secs: 120, ..start_mail(|_| {}) };
+    assert!(answer(&mut start_email(|origin| origin.data = reply)).is_empty());
+    assert!(answer(&mut start_email(|origin| origin.may_be_robot = true)).is_empty());
+    let mut late = ChatWithRules { now_secs: 120, ..start_email(|_| {}) };
     assert_eq!(answer(&mut late), ["assistant_handed_over"]);
 }
 
 #[test]
 fn only_a_verified_sender_has_an_identity_for_look_ups() {
-    let summary = start_mail(|_| {}).conversation.summary();
-    let mut origin = received_mail("a").origin;
-    assert_eq!(ProvenIdentity::of_asker(&summary, None), None);
-    assert_eq!(ProvenIdentity::of_asker(&summary, Some(&origin)), None);
+    let summary = start_email(|_| {}).conversation.summary();
+    let mut origin = received_email("a").origin;
+    assert_eq!(VerifiedCustomer::of_asker(&summary, None), None);
+    assert_eq!(VerifiedCustomer::of_asker(&summary, Some(&origin)), None);
     origin.sender_check = SenderCheck::Verified;
-    assert!(ProvenIdentity::of_asker(&summary, Some(&origin)).is_some());
+    assert!(VerifiedCustomer::of_asker(&summary, Some(&origin)).is_some());
     origin.channel = "forum".into();
-    assert_eq!(ProvenIdentity::of_asker(&summary, Some(&origin)), None);
-    assert!(!start_mail(|first| *first = origin).conversation.summary().is_address_proven);
+    assert_eq!(VerifiedCustomer::of_asker(&summary, Some(&origin)), None);
+    assert!(!start_email(|first| *first = origin).conversation.summary().is_address_verified);
 }
 
 #[test]
 fn settings_limit_the_queues_and_channels() {
     let first_message = Some(("first".parse().unwrap(), "My money?".into()));
     let chat = Command::Start(Box::new(StartRequest { first_message, ..start_request() }));
-    let mail = ReceivedMessage { start: Some(start_request()), ..received_mail("first") };
-    let mail = Command::ReceiveMessage(Box::new(mail));
+    let email = ReceivedMessage { start: Some(start_request()), ..received_email("first") };
+    let email = Command::ReceiveMessage(Box::new(email));
     for (queue, chat_only, expected) in [
         ("sales", false, [true, true]),
         ("sales", true, [true, false]),
@@ -177,7 +177,7 @@ fn settings_limit_the_queues_and_channels() {
         let settings = &mut Arc::make_mut(&mut rules).assistant;
         (settings.enabled, settings.chat_only) = (true, chat_only);
         settings.queues = vec![queue_id(queue)];
-        let is_taken = [&chat, &mail].map(|start| {
+        let is_taken = [&chat, &email].map(|start| {
             let engine = RuleEngine::new(rules.clone(), BTreeMap::new());
             ChatWithRules::start_with_command(engine, start).conversation.is_with_assistant()
         });

@@ -55,13 +55,13 @@ fn only_an_open_anonymous_conversation_moves() {
     };
     let mut conversation = new_conversation().0;
     let sign_in = sign_in_command(VISITOR, CUSTOMER);
-    assert_refused!(result(&mut conversation, &visitor_origin(), &sign_in), Forbidden);
+    assert_rejected!(result(&mut conversation, &visitor_origin(), &sign_in), Forbidden);
     let of_stranger = result(&mut conversation, &Origin::System, &sign_in_command(7, CUSTOMER));
     assert_eq!(of_stranger, Err(CommandError::NotFound));
 
     let mut resolved = conversation.clone();
     result(&mut resolved, &visitor_origin(), &Command::Resolve).unwrap();
-    assert_refused!(result(&mut resolved, &Origin::System, &sign_in), InvalidState);
+    assert_rejected!(result(&mut resolved, &Origin::System, &sign_in), InvalidState);
 
     result(&mut conversation, &Origin::System, &sign_in).unwrap();
     for previous in [VISITOR, CUSTOMER] {

@@ -14,8 +14,8 @@ use proptest::prelude::*;
 const DAY_SECS: u64 = 24 * 60 * 60;
 const NEXT_DAY: u64 = 100 + DAY_SECS;
 
-fn mail_action(template: &str) -> RuleAction {
-    RuleAction::Mail(template.into())
+fn email_action(template: &str) -> RuleAction {
+    RuleAction::Email(template.into())
 }
 
 fn delayed_rule(name: &str, after_secs: u64, actions: Vec<RuleAction>) -> Rule {
@@ -24,7 +24,7 @@ fn delayed_rule(name: &str, after_secs: u64, actions: Vec<RuleAction>) -> Rule {
 }
 
 fn follow_up_rule() -> Rule {
-    delayed_rule("later", DAY_SECS, vec![mail_action("come-back")])
+    delayed_rule("later", DAY_SECS, vec![email_action("come-back")])
 }
 
 fn fire_command(name: &str, chat_count: u32) -> Command {
@@ -64,7 +64,7 @@ fn delayed_rule_fires_once_when_it_is_due() {
 
     assert_eq!(propose_at(&mut chat, NEXT_DAY), ["rule later"]);
     let fired = last_fired_rule(&chat);
-    assert_eq!(fired.mail_template.as_deref(), Some("come-back"));
+    assert_eq!(fired.email_template.as_deref(), Some("come-back"));
     assert_eq!(fired.resolved_at, Some(at_secs(100)));
     assert_eq!(chat.conversation.phase(), &ConversationPhase::Resolved { at: at_secs(100) });
     assert!(propose_at(&mut chat, NEXT_DAY).is_empty());
@@ -160,7 +160,7 @@ fn rating_after_the_due_time_fires_nothing() {
 
 #[test]
 fn rating_on_the_next_day_belongs_to_the_last_episode_and_its_agent() {
-    let mut rule = delayed_rule("later", DAY_SECS, vec![ask_action("stars"), mail_action("rate")]);
+    let mut rule = delayed_rule("later", DAY_SECS, vec![ask_action("stars"), email_action("rate")]);
     rule.conditions.rated = Some(false);
     let mut chat = resolved_chat(vec![rule]);
     chat.run_command(&visitor_origin(), &Command::Rate { score: 1, comment: "".into() });
@@ -188,17 +188,17 @@ fn only_earlier_chats_that_are_not_erased_count() {
 
 #[test]
 fn rules_and_macros_name_their_template_and_webhook() {
-    let actions = vec![mail_action("a"), RuleAction::Transcript, RuleAction::Webhook("b".into())];
-    let hand = Rule::new("hand", RuleTrigger::Hand, vec![mail_action("c")]);
+    let actions = vec![email_action("a"), RuleAction::Transcript, RuleAction::Webhook("b".into())];
+    let hand = Rule::new("hand", RuleTrigger::Hand, vec![email_action("c")]);
     let mut chat = ChatWithRules::start(vec![keyword_rule("help", actions), hand], None);
     assert_eq!(chat.send_as_visitor("help"), ["help", "rule help"]);
     let fired = last_fired_rule(&chat);
-    assert_eq!((fired.mail_template.as_deref(), fired.webhook.as_deref()), (Some("a"), Some("b")));
+    assert_eq!((fired.email_template.as_deref(), fired.webhook.as_deref()), (Some("a"), Some("b")));
     assert!(fired.sends_transcript() && fired.resolved_at.is_none());
 
     chat.assign_to_agent(ANN);
     chat.run_command(&agent_origin(ANN), &macro_command("m", "hand"));
-    assert_eq!(last_fired_rule(&chat).mail_template.as_deref(), Some("c"));
+    assert_eq!(last_fired_rule(&chat).email_template.as_deref(), Some("c"));
 }
 
 #[test]
@@ -214,11 +214,14 @@ fn answers_and_alarms_record_their_actions_for_the_courier() {
         queue: queue_id("sales"),
         after: Millis::ZERO,
         since: at_secs(100),
-        actions: vec![RuleAction::Notify, mail_action("sorry")],
+        actions: vec![RuleAction::Notify, email_action("sorry")],
     });
     assert_eq!(chat.run_command(&Origin::System, &alarm), ["AlarmRaised", "rule abandoned"]);
     let fired = last_fired_rule(&chat);
-    assert_eq!((fired.trigger, &*fired.actions), (RuleTrigger::Alarm, &[RuleActionKind::Mail][..]));
+    assert_eq!(
+        (fired.trigger, &*fired.actions),
+        (RuleTrigger::Alarm, &[RuleActionKind::Email][..])
+    );
     assert!(chat.run_command(&Origin::System, &alarm).is_empty());
 }
 
@@ -233,7 +236,7 @@ proptest! {
         pauses in prop::collection::vec(0..8_u64, 120),
     ) {
         let to_rule = |(n, after): (usize, &u64)| {
-            delayed_rule(&format!("r{n}"), *after, vec![ask_action("stars"), mail_action("m")])
+            delayed_rule(&format!("r{n}"), *after, vec![ask_action("stars"), email_action("m")])
         };
         let rules: Vec<_> = afters.iter().enumerate().map(to_rule).collect();
         let mut chat = ChatWithRules::start(rules.clone(), None);

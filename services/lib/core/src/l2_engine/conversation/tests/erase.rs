@@ -130,15 +130,15 @@ fn erasure_resolves_conversation_for_good() {
     assert_eq!(erased.body, EventBody::Erased { reason: ErasedReason::Request });
     assert!(conversation.run_command(&Origin::System, &erase_command(), 51).is_empty());
 
-    let refused = Err(CommandError::InvalidState("the conversation was erased"));
+    let rejected = Err(CommandError::InvalidState("the conversation was erased"));
     for command in [Command::Reopen, Command::Rate { score: 1, comment: "".into() }] {
         assert_eq!(
             conversation.try_command(&visitor_origin(), &command, 52),
-            refused,
+            rejected,
             "{command:?}"
         );
     }
-    assert_eq!(conversation.try_command(&agent_origin(ANN), &note_command("n9"), 53), refused);
+    assert_eq!(conversation.try_command(&agent_origin(ANN), &note_command("n9"), 53), rejected);
 
     let repeated = conversation
         .try_command(&visitor_origin(), &send_command("m1", MARKER_TEXT), 54)
@@ -151,8 +151,8 @@ fn erasure_resolves_conversation_for_good() {
 fn clients_may_neither_erase_nor_send_a_takeover() {
     for origin in [visitor_origin(), agent_origin(ANN), supervisor_origin()] {
         let (mut conversation, _) = conversation_with_marker();
-        assert_refused!(conversation.try_command(&origin, &erase_command(), 50), Forbidden);
-        assert_refused!(conversation.try_command(&origin, &take_over_command(), 50), Forbidden);
+        assert_rejected!(conversation.try_command(&origin, &erase_command(), 50), Forbidden);
+        assert_rejected!(conversation.try_command(&origin, &take_over_command(), 50), Forbidden);
     }
 }
 

@@ -62,8 +62,8 @@ fn guest_lacks_rights_of_assigned_agent() {
     let mut conversation = conversation_with_guest_bob();
     let to_sales = transfer_to_queue("sales");
     for command in [to_sales, Command::Resolve, invite_command(SUE), leave_command(Some(ANN))] {
-        let refused = conversation.try_command(&agent_origin(BOB), &command, 130);
-        assert!(matches!(refused, Err(CommandError::Forbidden(_))), "{command:?}: {refused:?}");
+        let rejected = conversation.try_command(&agent_origin(BOB), &command, 130);
+        assert!(matches!(rejected, Err(CommandError::Forbidden(_))), "{command:?}: {rejected:?}");
     }
 }
 
@@ -108,10 +108,10 @@ fn mentioned_agents_may_read_and_join() {
         text: Arc::from("look"),
         mentions: vec![Participant::visitor_participant(visitor_id(), "me")],
     };
-    assert_refused!(conversation.try_command(&agent_origin(ANN), &visitor_mention, 123), Invalid);
+    assert_rejected!(conversation.try_command(&agent_origin(ANN), &visitor_mention, 123), Invalid);
 
     let many: Vec<u128> = (200..=200 + MAX_MENTIONS as u128).collect();
-    assert_refused!(
+    assert_rejected!(
         conversation.try_command(&agent_origin(ANN), &mention_command("n4", &many), 123),
         Invalid
     );
@@ -127,7 +127,7 @@ fn guests_and_readers_are_limited() {
     for id in 200..200 + MAX_GUESTS as u128 {
         conversation.run_command(&agent_origin(id), &Command::Join, 121);
     }
-    assert_refused!(
+    assert_rejected!(
         conversation.try_command(&agent_origin(200 + MAX_GUESTS as u128), &Command::Join, 122),
         InvalidState
     );
@@ -156,7 +156,7 @@ fn guests_stay_through_transfer_until_resolve() {
     conversation.run_command(&agent_origin(BOB), &Command::Resolve, 140);
     assert_eq!(guest_ids(&conversation), [] as [u128; 0]);
     for command in [Command::Join, invite_command(ANN)] {
-        assert_refused!(
+        assert_rejected!(
             conversation.try_command(&supervisor_origin(), &command, 141),
             InvalidState
         );
@@ -212,7 +212,7 @@ fn later_cold_transfer_adds_no_guest() {
 #[test]
 fn system_never_becomes_guest() {
     let mut conversation = conversation_with_ann();
-    assert_refused!(conversation.try_command(&Origin::System, &Command::Join, 119), Invalid);
+    assert_rejected!(conversation.try_command(&Origin::System, &Command::Join, 119), Invalid);
     conversation.run_command(&Origin::System, &warm_transfer(), 120);
     assert_eq!(conversation.offer_and_accept(2, BOB, 122).len(), 1);
 }
@@ -243,7 +243,7 @@ fn transfer_skills_are_required_until_assignment() {
         skills(&[]),
         (0..9).map(|n| (format!("s{n}").parse().unwrap(), SkillLevel::LOWEST)).collect(),
     ] {
-        assert_refused!(
+        assert_rejected!(
             conversation.try_command(
                 &agent_origin(BOB),
                 &transfer_command(TransferTarget::Skill(bad)),

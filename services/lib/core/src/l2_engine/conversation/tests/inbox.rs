@@ -1,6 +1,6 @@
 //! The assignee, and conversations that are not live.
 
-use super::channels::mail_command;
+use super::channels::email_command;
 use super::rule_fixture::*;
 use super::*;
 
@@ -17,7 +17,7 @@ fn chat_in_inbox() -> ChatWithRules {
 fn second_pick_fails_and_the_courier_overrules_nobody() {
     let mut chat = chat_in_inbox();
     chat.run_command(&Origin::System, &assign_command(ANN, ANN, false));
-    assert_refused!(
+    assert_rejected!(
         chat.try_command(&Origin::System, &assign_command(BOB, BOB, false)),
         InvalidState
     );
@@ -30,15 +30,15 @@ fn second_pick_fails_and_the_courier_overrules_nobody() {
 }
 
 #[test]
-fn mail_returns_to_the_assignee_unread() {
+fn email_returns_to_the_assignee_unread() {
     for put_aside in [Command::Resolve, snooze_command(WakesOn::Reply, None)] {
         let mut chat = chat_in_inbox();
         chat.run_command(&agent_origin(ANN), &send_command("a", "Yes?"));
         assert!(!chat.conversation.summary().is_unread());
         chat.run_command(&agent_origin(BOB), &put_aside);
-        chat.run_command(&visitor_origin(), &mail_command("m"));
+        chat.run_command(&visitor_origin(), &email_command("m"));
         let read = Command::MarkRead { seq: chat.conversation.head_seq() };
-        assert_refused!(chat.try_command(&agent_origin(BOB), &read), Forbidden);
+        assert_rejected!(chat.try_command(&agent_origin(BOB), &read), Forbidden);
         let summary = chat.conversation.summary();
         assert!(summary.is_unread() && summary.phase == ConversationPhase::Inbox);
         assert_eq!(summary.assignee_id(), Some(agent_id(ANN)));
@@ -49,9 +49,9 @@ fn mail_returns_to_the_assignee_unread() {
 }
 
 #[test]
-fn rules_and_transfers_move_mail_without_making_it_live() {
+fn rules_and_transfers_move_email_without_making_it_live() {
     let mut chat = chat_in_inbox();
-    assert_eq!(chat.run_command(&visitor_origin(), &mail_command("m"))[2], "inbox support: Rule");
+    assert_eq!(chat.run_command(&visitor_origin(), &email_command("m"))[2], "inbox support: Rule");
     chat.run_command(&Origin::System, &assign_command(BOB, ANN, false));
     let events = chat.run_command(&agent_origin(ANN), &transfer_to_queue("sales"));
     assert_eq!(events, ["Transferred", "inbox sales: Transferred", "AssigneeChanged"]);

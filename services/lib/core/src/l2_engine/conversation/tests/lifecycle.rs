@@ -26,7 +26,7 @@ fn only_visitors_start_conversations() {
 }
 
 #[test]
-fn message_before_its_predecessor_is_refused() {
+fn message_before_its_predecessor_is_rejected() {
     let (mut conversation, _) = new_conversation();
     let message_after = |id: &str, previous: &str| Command::Send {
         client_msg_id: id.parse().unwrap(),
@@ -35,7 +35,7 @@ fn message_before_its_predecessor_is_refused() {
         seen_seq: None,
         previous_message: Some(previous.parse().unwrap()),
     };
-    assert_refused!(
+    assert_rejected!(
         conversation.try_command(&visitor_origin(), &message_after("m2", "m1"), 101),
         OutOfOrder
     );
@@ -59,8 +59,11 @@ fn offer_is_accepted_only_by_its_agent_in_time() {
         (accept_command(2, ANN), 110),
         (accept_command(1, ANN), 130),
     ] {
-        let refused = conversation.try_command(&Origin::System, &command, now);
-        assert!(matches!(refused, Err(CommandError::InvalidState(_))), "{command:?}: {refused:?}");
+        let rejected = conversation.try_command(&Origin::System, &command, now);
+        assert!(
+            matches!(rejected, Err(CommandError::InvalidState(_))),
+            "{command:?}: {rejected:?}"
+        );
     }
     conversation.run_command(&Origin::System, &accept_command(1, ANN), 129);
     assert_assigned_to(&conversation, ANN);
@@ -89,7 +92,7 @@ fn offers_go_only_to_agents() {
         agent: Participant::visitor_participant(visitor_id(), "me"),
         expires_at: at_secs(130),
     };
-    assert_refused!(conversation.try_command(&Origin::System, &to_visitor, 101), Invalid);
+    assert_rejected!(conversation.try_command(&Origin::System, &to_visitor, 101), Invalid);
 }
 
 #[test]
@@ -126,16 +129,16 @@ fn transfer_may_be_repeated_but_not_changed() {
     conversation.run_command(&agent_origin(ANN), &queue_transfer, 200);
     assert_eq!(conversation.run_command(&agent_origin(ANN), &queue_transfer, 201), []);
     let other = transfer_to_queue("billing");
-    assert_refused!(conversation.try_command(&agent_origin(ANN), &other, 202), Forbidden);
+    assert_rejected!(conversation.try_command(&agent_origin(ANN), &other, 202), Forbidden);
     assert_eq!(conversation.summary().queue, queue_id("support"));
 }
 
 #[test]
-fn transfer_to_self_or_visitor_is_refused() {
+fn transfer_to_self_or_visitor_is_rejected() {
     let mut conversation = conversation_with_ann();
     for target in [agent_participant(ANN), Participant::visitor_participant(visitor_id(), "me")] {
         let command = transfer_command(TransferTarget::Agent(target));
-        assert_refused!(conversation.try_command(&agent_origin(ANN), &command, 200), Invalid);
+        assert_rejected!(conversation.try_command(&agent_origin(ANN), &command, 200), Invalid);
     }
 }
 
@@ -156,7 +159,7 @@ fn resolve_withdraws_offer_and_reopen_restarts_wait() {
     let step = conversation.try_command(&visitor_origin(), &Command::Resolve, 106).unwrap();
     assert_eq!(step.events.len(), 2);
     assert!(matches!(conversation.phase(), ConversationPhase::Resolved { .. }));
-    assert_refused!(
+    assert_rejected!(
         conversation.try_command(&visitor_origin(), &send_command("a", "b"), 107),
         InvalidState
     );
@@ -204,7 +207,7 @@ fn full_conversation_acknowledges_repetitions_and_resolves() {
     conversation.run_command(&visitor_origin(), &send_command("m1", "hello"), 120);
     conversation.head_seq = Seq::new(MAX_CONVERSATION_EVENTS);
     assert!(conversation.try_command(&visitor_origin(), &send_command("m1", "hello"), 121).is_ok());
-    assert_refused!(
+    assert_rejected!(
         conversation.try_command(&visitor_origin(), &send_command("m2", "more"), 122),
         InvalidState
     );
@@ -232,7 +235,7 @@ fn documented_limits_hold() {
         (visitor_origin(), Command::MarkRead { seq: conversation.head_seq().next() }),
         (Origin::System, Command::EndOffer { offer, outcome, reason }),
     ] {
-        assert_refused!(conversation.try_command(&origin, &command, 200), Invalid);
+        assert_rejected!(conversation.try_command(&origin, &command, 200), Invalid);
     }
     conversation.run_command(&visitor_origin(), &send_command("a", &too_long[1..]), 201);
 }
@@ -241,7 +244,7 @@ fn documented_limits_hold() {
 fn supervisor_reads_everything_but_writes_only_as_guest() {
     let mut conversation = conversation_with_ann();
     conversation.run_command(&supervisor_origin(), &note_command("n1"), 120);
-    assert_refused!(
+    assert_rejected!(
         conversation.try_command(&supervisor_origin(), &send_command("m1", "hello"), 121),
         Forbidden
     );

@@ -1,7 +1,7 @@
 //! Questions, the assistant and the delivery of answers in a messenger.
 
 use super::assistant::assistant_answer;
-use super::channels::{mail_command, received_mail};
+use super::channels::{email_command, received_email};
 use super::rule_fixture::*;
 use super::*;
 use crate::channels::*;
@@ -18,7 +18,7 @@ const COUNTED: ChannelLimits = ChannelLimits {
 fn message_command(id: &str, text: &str) -> Command {
     let start = Some(StartRequest { first_message: None, ..start_request() });
     let mut message =
-        ReceivedMessage { text: text.into(), start, contact: None, ..received_mail(id) };
+        ReceivedMessage { text: text.into(), start, contact: None, ..received_email(id) };
     (message.origin.channel, message.origin.data) = ("sms".into(), BTreeMap::new());
     Command::ReceiveMessage(message.into())
 }
@@ -128,7 +128,7 @@ fn only_a_fitting_answer_leaves_the_conversation_resolved() {
         ("stars", message_command("a", "4"), true),
         ("stars", message_command("a", "4 cups are missing"), false),
         ("stars", message_command("a", "5!"), true),
-        ("stars", mail_command("a"), false),
+        ("stars", email_command("a"), false),
         ("offers", message_command("a", "Yes"), true),
         ("text", message_command("a", "A new problem"), false),
     ] {

@@ -1,7 +1,7 @@
 //! Tests of a conversation: step by step, and properties under any commands.
 
 /// Asserts that a command was refused with this variant of `CommandError`.
-macro_rules! assert_refused {
+macro_rules! assert_rejected {
     ($result:expr, $error:ident) => {{
         let result = $result;
         assert!(matches!(result, Err(CommandError::$error(_))), "{result:?}");

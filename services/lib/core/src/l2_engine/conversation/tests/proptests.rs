@@ -77,7 +77,7 @@ proptest! {
     }
 
     #[test]
-    fn refused_command_changes_nothing(commands in any_command_sequence()) {
+    fn rejected_command_changes_nothing(commands in any_command_sequence()) {
         run_commands(&commands, |before, random_command, result, after| {
             if result.is_err() {
                 assert_eq!(before, after, "{random_command:?}");

@@ -12,7 +12,7 @@ const NO_ALARMS: QueueAlarmSettings<'static> = QueueAlarmSettings {
     rules: &[],
     answer_within: None,
     return_transfer_after: None,
-    sends_mail: false,
+    sends_email: false,
     hours: None,
 };
 
@@ -123,9 +123,9 @@ fn answers_must_fit_their_question() {
     ] {
         let mut chat =
             ChatWithRules::start(vec![asking_rule(RuleTrigger::Started, question)], None);
-        let refusal =
+        let rejection =
             chat.try_command(&visitor_origin(), &chat.answer_for_open_question(wrong, ""));
-        assert!(matches!(refusal, Err(CommandError::Invalid(_))), "{question}");
+        assert!(matches!(rejection, Err(CommandError::Invalid(_))), "{question}");
         let ask_seq = chat.conversation.head_seq();
         assert_eq!(chat.answer_question(right), events);
         let second = chat.try_command(&visitor_origin(), &answer_command("x", ask_seq, right, ""));

@@ -90,7 +90,7 @@ fn any_inbox_command() -> impl Strategy<Value = Command> {
             has_reservation
         )),
         agent().prop_map(|id| Command::AssignInTurn { assignee: agent_participant(id) }),
-        (0..60u8).prop_map(|id| channels::mail_command(&format!("m{id}"))),
+        (0..60u8).prop_map(|id| channels::email_command(&format!("m{id}"))),
         Just(Command::HandleAbsentVisitor { quiet_since: at_secs(1_030) }),
         "sales|deleted".prop_map(|name| Command::MoveToQueue { queue: queue_id(&name) }),
         ("[a-c]", "[a-c]")

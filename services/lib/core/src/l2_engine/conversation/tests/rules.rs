@@ -133,7 +133,7 @@ fn macro_runs_once_in_the_name_of_the_agent() {
 
     let command = macro_command("a", "refund");
     for stranger in [visitor_origin(), supervisor_origin()] {
-        assert_refused!(chat.try_command(&stranger, &command), Forbidden);
+        assert_rejected!(chat.try_command(&stranger, &command), Forbidden);
     }
     assert!(chat.try_command(&agent_origin(ANN), &macro_command("a", "stars")).is_err());
     assert_eq!(

@@ -83,7 +83,7 @@ fn visitors_and_other_bots_neither_snooze_nor_wake() {
     let bot = Principal { is_bot: true, ..principal_with_id(SITE, UserRole::Agent, BOB) };
     for origin in [Origin::Client(bot), visitor_origin()] {
         for command in [Command::Wake, snooze_command(WakesOn::Time, Some(900))] {
-            assert_refused!(chat.try_command(&origin, &command), Forbidden);
+            assert_rejected!(chat.try_command(&origin, &command), Forbidden);
         }
     }
     assert_eq!(
@@ -113,7 +113,7 @@ fn unseen_message_prevents_snoozing() {
     };
     let too_early = snooze_after(chat.conversation.head_seq());
     chat.send_as_visitor("One more thing");
-    assert_refused!(chat.try_command(&agent_origin(ANN), &too_early), InvalidState);
+    assert_rejected!(chat.try_command(&agent_origin(ANN), &too_early), InvalidState);
     let informed = snooze_after(chat.conversation.head_seq());
     assert_eq!(chat.run_command(&agent_origin(ANN), &informed), ["Snoozed"]);
 }
@@ -134,7 +134,7 @@ fn snoozed_time_is_no_handling_time_and_no_waiting_time() {
 
 /// The due actions at `now_secs` in a queue that resolves chats 300 s after their visitor has left.
 /// The visitor has been away since 100 s.
-fn actions_for_absence(chat: &ChatWithRules, sends_mail: bool, now_secs: u64) -> Vec<DueAction> {
+fn actions_for_absence(chat: &ChatWithRules, sends_email: bool, now_secs: u64) -> Vec<DueAction> {
     let after = Some(Millis::from_secs(300));
     let actions = vec![RuleAction::Resolve];
     let rules = &[AlarmRule { kind: AlarmKind::VisitorLost, after, actions }];
@@ -142,7 +142,7 @@ fn actions_for_absence(chat: &ChatWithRules, sends_mail: bool, now_secs: u64) ->
     let return_transfer_after = None;
     let hours = None;
     let settings =
-        QueueAlarmSettings { rules, answer_within, return_transfer_after, hours, sends_mail };
+        QueueAlarmSettings { rules, answer_within, return_transfer_after, hours, sends_email };
     let mut summary = chat.conversation.summary();
     summary.alarm_tracker.visitor_connection =
         Some(VisitorConnection::Disconnected { since: at_secs(100) });
@@ -159,8 +159,8 @@ fn absent_visitor_with_an_address_is_snoozed_after_the_answer() {
     let mut chat = ChatWithRules::start_with_request(vec![], start);
     let has_left = [DueAction::HandleAbsentVisitor { quiet_since: at_secs(100) }];
     assert_eq!(actions_for_absence(&chat, true, 9_000), has_left);
-    let without_mail = actions_for_absence(&chat, false, 9_000);
-    assert!(matches!(without_mail[..], [DueAction::RaiseAlarm(_)]), "{without_mail:?}");
+    let without_email = actions_for_absence(&chat, false, 9_000);
+    assert!(matches!(without_email[..], [DueAction::RaiseAlarm(_)]), "{without_email:?}");
     chat.now_secs = 9_000;
     chat.assign_to_agent(ANN);
     assert_eq!(actions_for_absence(&chat, true, 10_000), has_left);

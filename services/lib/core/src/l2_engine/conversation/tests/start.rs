@@ -48,10 +48,10 @@ fn start_without_extras_creates_two_events() {
 }
 
 #[test]
-fn invalid_channels_and_priorities_are_refused() {
+fn invalid_channels_and_priorities_are_rejected() {
     for invalid_channel in ["", "Web", "a b", "ä", &"x".repeat(33)] {
-        assert_refused!(start_with(Some(invalid_channel), 0), Invalid);
+        assert_rejected!(start_with(Some(invalid_channel), 0), Invalid);
     }
-    assert_refused!(start_with(None, 1_441), Invalid);
+    assert_rejected!(start_with(None, 1_441), Invalid);
     assert!(start_with(Some(&"x".repeat(32)), -1_440).is_ok());
 }

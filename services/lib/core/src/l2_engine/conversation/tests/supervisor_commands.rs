@@ -12,10 +12,10 @@ fn whisper_is_internal_and_stored_once() {
         conversation.try_command(&supervisor_origin(), &whisper_command("w1"), 121).unwrap();
     assert!(matches!(again.outcome, CommandOutcome::Sent { duplicate: true, .. }));
     for origin in [agent_origin(ANN), visitor_origin()] {
-        assert_refused!(conversation.try_command(&origin, &whisper_command("w2"), 122), Forbidden);
+        assert_rejected!(conversation.try_command(&origin, &whisper_command("w2"), 122), Forbidden);
     }
     conversation.run_command(&agent_origin(ANN), &Command::Resolve, 130);
-    assert_refused!(
+    assert_rejected!(
         conversation.try_command(&supervisor_origin(), &whisper_command("w3"), 131),
         InvalidState
     );
@@ -64,7 +64,7 @@ fn waiting_and_offered_conversations_can_be_taken_over() {
             EventBody::Assigned { .. }
         ]
     ));
-    assert_refused!(
+    assert_rejected!(
         conversation.try_command(&Origin::System, &accept_command(1, ANN), 107),
         InvalidState
     );
@@ -93,7 +93,7 @@ fn forced_release_keeps_place_and_excludes_agent() {
     let summary = conversation.summary();
     assert_eq!((summary.phase, summary.waiting_since), (ConversationPhase::Waiting, at_secs(100)));
     assert_eq!(summary.excluded_agents, [agent_id(ANN)]);
-    assert_refused!(conversation.try_command(&visitor_origin(), &put_back, 122), Forbidden);
+    assert_rejected!(conversation.try_command(&visitor_origin(), &put_back, 122), Forbidden);
 }
 
 #[test]
@@ -106,8 +106,8 @@ fn priority_is_limited_to_one_day_and_kept() {
     );
     assert_eq!(conversation.run_command(&supervisor_origin(), &set_priority(15), 106), []);
     for minutes in [MAX_EXTRA_PRIORITY_MINUTES + 1, -MAX_EXTRA_PRIORITY_MINUTES - 1, i32::MIN] {
-        let refused = conversation.try_command(&supervisor_origin(), &set_priority(minutes), 107);
-        assert!(matches!(refused, Err(CommandError::Invalid(_))), "{minutes}");
+        let rejected = conversation.try_command(&supervisor_origin(), &set_priority(minutes), 107);
+        assert!(matches!(rejected, Err(CommandError::Invalid(_))), "{minutes}");
     }
     assert!(conversation.try_command(&agent_origin(ANN), &set_priority(1), 108).is_err());
     conversation.offer_and_accept(1, ANN, 110);

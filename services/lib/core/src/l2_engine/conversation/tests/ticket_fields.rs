@@ -53,7 +53,7 @@ fn fields_are_checked_merged_and_cleared() {
     let mut chat = chat_with_fields();
     let ann = agent_origin(ANN);
     for wrong in [("order", "many"), ("colour", "red")] {
-        assert_refused!(chat.try_command(&ann, &fields_command(&[("memo", "a"), wrong])), Invalid);
+        assert_rejected!(chat.try_command(&ann, &fields_command(&[("memo", "a"), wrong])), Invalid);
     }
     chat.run_command(&ann, &fields_command(&[("memo", " call back ")]));
     chat.run_command(&ann, &fields_command(&[("order", "17")]));
@@ -95,7 +95,7 @@ fn agents_and_rules_set_named_priorities() {
     let mut chat = chat_with_fields();
     let ann = agent_origin(ANN);
     let priority = |extra_priority_minutes| Command::SetPriority { extra_priority_minutes };
-    assert_refused!(chat.try_command(&ann, &priority(89)), Forbidden);
+    assert_rejected!(chat.try_command(&ann, &priority(89)), Forbidden);
     for (origin, minutes) in [(&ann, 90), (&ann, 0), (&supervisor_origin(), 200)] {
         assert_eq!(chat.run_command(origin, &priority(minutes)), ["PriorityChanged"]);
     }

@@ -104,21 +104,21 @@ fn visitor_is_asked_for_contact_details_during_an_offer() {
 }
 
 #[test]
-fn invalid_or_unneeded_contact_details_are_refused() {
+fn invalid_or_unneeded_contact_details_are_rejected() {
     let provide = |conversation: &mut Conversation, command: &Command| {
         conversation.try_command(&visitor_origin(), command, 130)
     };
-    assert_refused!(
+    assert_rejected!(
         provide(&mut conversation_with_ann(), &contact_command("a@b.example")),
         InvalidState
     );
 
     let (mut resolved, _) = new_conversation();
     resolved.run_command(&visitor_origin(), &Command::Resolve, 101);
-    assert_refused!(provide(&mut resolved, &contact_command("a@b.example")), InvalidState);
+    assert_rejected!(provide(&mut resolved, &contact_command("a@b.example")), InvalidState);
     let (mut conversation, _) = new_conversation();
     for bad in ["", "nobody", "@", "a@", "a b@c.example", "a@.example", &"a".repeat(300)] {
-        assert_refused!(provide(&mut conversation, &contact_command(bad)), Invalid);
+        assert_rejected!(provide(&mut conversation, &contact_command(bad)), Invalid);
     }
 
     let phone_contact_command = |phone: &str| {
@@ -127,7 +127,7 @@ fn invalid_or_unneeded_contact_details_are_refused() {
         Command::ProvideContact(ContactDetails { email, phone: Arc::from(phone), text })
     };
     for bad in ["030\n123", &"1".repeat(201)] {
-        assert_refused!(provide(&mut conversation, &phone_contact_command(bad)), Invalid);
+        assert_rejected!(provide(&mut conversation, &phone_contact_command(bad)), Invalid);
     }
 
     for phone in ["+49 30 123 ext. 4", "after 5 pm", "٠١٥٢ ١٢٣٤٥"] {

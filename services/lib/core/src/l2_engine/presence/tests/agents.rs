@@ -1,14 +1,14 @@
 //! Tests each rule about agents with an example.
 
 use super::*;
-use PresenceRefusal::*;
-use PresenceReply::{Agent, Done, Refused};
+use PresenceRejection::*;
+use PresenceReply::{Agent, Done, Rejected};
 
 #[test]
 fn connected_agent_is_away_until_status_is_set() {
     let mut log = PresenceLogFixture::default();
     let unknown = log.connect_agent(0, 3, 0);
-    assert_eq!(unknown.reply, Refused(UnknownNode));
+    assert_eq!(unknown.reply, Rejected(UnknownNode));
     log.apply_action(0, join_action(gateway_id("gw", 1), NodeRole::Gateway));
     log.connect_agent(0, 3, 0);
     assert_eq!(log.agent_view().status, AgentStatus::Away);
@@ -27,7 +27,7 @@ fn reconnect_within_grace_keeps_status() {
     assert_eq!(log.state.next_deadline(), None, "the agent still has a connection");
     log.disconnect_agent(2, 1);
     assert_eq!(log.state.next_deadline(), Some(at(30_002)));
-    assert_eq!(log.reserve_slots(3, 0, 1, 9_000), Refused(NotConnected));
+    assert_eq!(log.reserve_slots(3, 0, 1, 9_000), Rejected(NotConnected));
     assert_eq!(log.agent_view().free_slots(), 0);
     log.connect_agent(30_001, 3, 2);
     assert_eq!(log.agent_view().status, AgentStatus::Online);
@@ -77,14 +77,14 @@ fn new_gateway_incarnation_drops_old_connections() {
     assert!(log.agent_view().gateways.is_empty());
     assert_eq!(log.state.next_deadline(), Some(at(30_007)));
     let stale = log.connect_agent(8, 3, 5);
-    assert_eq!(stale.reply, Refused(UnknownNode));
+    assert_eq!(stale.reply, Rejected(UnknownNode));
 }
 
 #[test]
 fn slots_are_reserved_confirmed_and_released() {
     let mut log = PresenceLogFixture::with_online_agent(3);
     log.reserve_slots(0, 0, 2, 1_000);
-    assert_eq!(log.reserve_slots(0, 1, 2, 1_000), Refused(NoRoom));
+    assert_eq!(log.reserve_slots(0, 1, 2, 1_000), Rejected(NoRoom));
     log.reserve_slots(500, 0, 2, 2_000);
     assert_eq!((log.agent_view().used_slots, log.state.next_deadline()), (2, Some(at(2_000))));
     assert_eq!(log.confirm_reservation(1_500, 0), Done);
@@ -106,8 +106,8 @@ fn expired_reservation_needs_free_slots_to_confirm() {
     assert_eq!(log.expire_agents(1_000).changed_agents[0].used_slots, 0);
     assert_eq!(log.confirm_reservation(1_001, 0), Done);
     log.reserve_slots(1_002, 2, 1, 9_000);
-    assert_eq!(log.confirm_reservation(1_003, 1), Refused(NoRoom));
-    assert_eq!(log.confirm_reservation(1_004, 9), Refused(NoReservation));
+    assert_eq!(log.confirm_reservation(1_003, 1), Rejected(NoRoom));
+    assert_eq!(log.confirm_reservation(1_004, 9), Rejected(NoReservation));
 }
 
 #[test]
@@ -118,7 +118,7 @@ fn wrap_up_holds_the_slots_then_frees_them() {
     log.release_slots(10, 0, Millis::from_secs(20));
     log.release_slots(15, 0, Millis::from_secs(40));
     assert_eq!(log.agent_view().reservations[0].state, ReservationState::WrapUp(at(20_010)));
-    assert_eq!(log.reserve_slots(20_009, 1, 1, 30_000), Refused(NoRoom));
+    assert_eq!(log.reserve_slots(20_009, 1, 1, 30_000), Rejected(NoRoom));
     assert_eq!(log.reserve_slots(20_010, 1, 1, 30_000), Done);
     assert_eq!(log.agent_view().idle_since, at(20_010));
 }
@@ -138,12 +138,12 @@ fn only_online_agents_get_new_chats() {
     let mut log = PresenceLogFixture::with_online_agent(3);
     for status in [AgentStatus::Busy, AgentStatus::Away, AgentStatus::Offline] {
         log.status(1, status);
-        assert_eq!(log.reserve_slots(2, 0, 1, 9_000), Refused(NotOnline));
+        assert_eq!(log.reserve_slots(2, 0, 1, 9_000), Rejected(NotOnline));
     }
 }
 
 #[test]
-fn lowered_capacity_keeps_chats_but_refuses_new() {
+fn lowered_capacity_keeps_chats_but_rejects_new() {
     let mut log = PresenceLogFixture::with_online_agent(3);
     for n in 0..3 {
         log.reserve_slots(0, n, 1, 1_000);
@@ -152,24 +152,24 @@ fn lowered_capacity_keeps_chats_but_refuses_new() {
     log.connect_agent(1, 1, 0);
     assert_eq!((log.agent_view().used_slots, log.agent_view().free_slots()), (3, 0));
     log.release_slots(2, 0, Millis::ZERO);
-    assert_eq!(log.reserve_slots(3, 7, 1, 9_000), Refused(NoRoom));
+    assert_eq!(log.reserve_slots(3, 7, 1, 9_000), Rejected(NoRoom));
 }
 
 #[test]
 fn agent_limits_are_enforced() {
     let mut log = PresenceLogFixture::with_online_agent(3);
-    assert_eq!(log.connect_agent(0, 0, 1).reply, Refused(BadCapacity));
-    assert_eq!(log.connect_agent(0, 101, 1).reply, Refused(BadCapacity));
-    assert_eq!(log.reserve_slots(1, 0, 0, 9_000), Refused(BadWeight));
-    assert_eq!(log.reserve_slots(1, 0, u32::MAX, 9_000), Refused(BadWeight));
-    assert_eq!(log.reserve_slots(1, 0, 1, 1), Refused(Expired));
+    assert_eq!(log.connect_agent(0, 0, 1).reply, Rejected(BadCapacity));
+    assert_eq!(log.connect_agent(0, 101, 1).reply, Rejected(BadCapacity));
+    assert_eq!(log.reserve_slots(1, 0, 0, 9_000), Rejected(BadWeight));
+    assert_eq!(log.reserve_slots(1, 0, u32::MAX, 9_000), Rejected(BadWeight));
+    assert_eq!(log.reserve_slots(1, 0, 1, 1), Rejected(Expired));
 
     log.reserve_slots(1, 0, 1, u64::MAX / 2);
     assert_eq!(log.state.next_deadline(), Some(at(1) + limits::MAX_RESERVATION_TIME));
     for n in 1..64 {
         assert!(matches!(log.connect_agent(2, 3, n).reply, Agent(_)));
     }
-    assert_eq!(log.connect_agent(2, 3, 64).reply, Refused(LimitReached));
+    assert_eq!(log.connect_agent(2, 3, 64).reply, Rejected(LimitReached));
     assert!(
         matches!(log.connect_agent(2, 3, 63).reply, Agent(_)),
         "a known agent may connect again"

@@ -3,7 +3,7 @@
 use super::*;
 use PresenceReply::Done;
 
-const REFUSED: PresenceReply = PresenceReply::Refused(PresenceRefusal::UnknownFormat);
+const REJECTED: PresenceReply = PresenceReply::Rejected(PresenceRejection::UnknownFormat);
 
 fn start_node(log: &mut PresenceLogFixture, name: &str, format: u32) -> PresenceReply {
     let join = PresenceAction::JoinNode {
@@ -26,12 +26,12 @@ fn activation_needs_all_nodes_and_ends_rollbacks() {
     for (name, format) in [("a", 1), ("a", 2), ("b", 2), ("a", 1)] {
         assert_eq!(start_node(log, name, format), Done);
     }
-    assert_eq!(activate(log, 2), REFUSED);
+    assert_eq!(activate(log, 2), REJECTED);
     start_node(log, "a", 2);
     assert_eq!(log.state.active_format(), DataFormat(1));
     assert_eq!([activate(log, 2), activate(log, 1)], [Done, Done]);
     log.state = serde_json::from_str(&serde_json::to_string(&log.state).unwrap()).unwrap();
-    assert_eq!(start_node(log, "a", 1), REFUSED);
+    assert_eq!(start_node(log, "a", 1), REJECTED);
     assert_eq!(log.state.all_nodes().count(), 2, "the refused start replaces no node");
 }
 

@@ -19,7 +19,7 @@ fn apply_plan(log: &mut PresenceLogFixture, millis: u64) -> usize {
     let actions = plan_placement(&log.state, at(millis));
     for action in actions.clone() {
         let reply = log.apply_action(millis, action).reply;
-        assert!(!matches!(reply, PresenceReply::Refused(_)), "{reply}");
+        assert!(!matches!(reply, PresenceReply::Rejected(_)), "{reply}");
     }
     actions.len()
 }

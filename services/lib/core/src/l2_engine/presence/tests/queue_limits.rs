@@ -40,7 +40,7 @@ fn miss_offer(
     )
 }
 
-const LIMIT_REACHED: PresenceReply = PresenceReply::Refused(PresenceRefusal::QueueLimitReached);
+const LIMIT_REACHED: PresenceReply = PresenceReply::Rejected(PresenceRejection::QueueLimitReached);
 
 #[test]
 fn queue_limit_counts_offers_chats_and_wrap_ups() {

@@ -2,7 +2,7 @@
 //! `#[schemars(transform = Format::…)]`.
 
 use crate::conversation::is_valid_channel_name;
-use crate::email_address::MailAddress;
+use crate::email_address::EmailAddress;
 use crate::identity::page_origins::OriginRule;
 use crate::identity::sign_in_settings::IdentityPublicKey;
 use crate::ids::slug_problem;
@@ -38,9 +38,9 @@ impl Format {
             Self::FileExtension => {
                 return check_characters(text, "").map(|()| Some(text.to_ascii_lowercase()));
             }
-            Self::MailAddress => {
+            Self::EmailAddress => {
                 let address =
-                    text.trim().parse::<MailAddress>().map_err(|_| problem::invalid_email())?;
+                    text.trim().parse::<EmailAddress>().map_err(|_| problem::invalid_email())?;
                 return Ok(Some(address.into()));
             }
             Self::Calendar => {

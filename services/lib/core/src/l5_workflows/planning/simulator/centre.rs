@@ -60,7 +60,7 @@ impl SimulatedQueue {
         }
     }
 
-    pub(super) fn may_refuse_conversations(&self) -> bool {
+    pub(super) fn may_reject_conversations(&self) -> bool {
         self.hours.is_some() || !self.limits.is_unlimited()
     }
 }

@@ -192,7 +192,7 @@ impl<'c> Simulation<'c> {
     ) {
         let Some(queue) = self.centre.queues.get(&queue_id) else { return };
         let excluded = self.progress[arrival_index].transferred_by.map(agent_id_from_index);
-        if queue.may_refuse_conversations() {
+        if queue.may_reject_conversations() {
             self.unchecked_queues.insert(queue_id.clone());
         }
 
@@ -224,7 +224,7 @@ impl<'c> Simulation<'c> {
         let mut moves = self.centre.queues.len();
         while let Some(queue_id) = self.unchecked_queues.pop_first() {
             let queue =
-                self.centre.queues.get(&queue_id).filter(|queue| queue.may_refuse_conversations());
+                self.centre.queues.get(&queue_id).filter(|queue| queue.may_reject_conversations());
             let Some(queue) = queue else { continue };
 
             let waiting_here = self.waiting.iter().filter(|r| r.queue == queue_id);

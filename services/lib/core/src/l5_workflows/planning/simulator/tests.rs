@@ -299,7 +299,7 @@ fn concurrent_chats_take_longer() {
 }
 
 #[test]
-fn transferred_conversation_keeps_wait_and_refused_is_unserved() {
+fn transferred_conversation_keeps_wait_and_rejected_is_unserved() {
     let full = SimulatedQueue {
         limits: QueueLimits { max_waiting: Some(1), ..QueueLimits::NONE },
         ..plain_queue()

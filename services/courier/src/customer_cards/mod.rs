@@ -1,0 +1,87 @@
+//! Loads cards from the site's own server or from Shopify. A card must never be stored or logged.
+
+pub(crate) mod shopify;
+
+use crate::signed_requests::{DeliveryError, WebhookSender, read_json_answer};
+use frontdesk_core::customer_cards::CustomerCardIdentity;
+use frontdesk_core::customer_cards::shopify::{ShopifyOrders, build_order_queries};
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::text::cut_to_bytes;
+use frontdesk_core::webhooks::{WebhookConfig, WebhookFormat, parse_webhook_url};
+use frontdesk_proto::v1;
+use frontdesk_runtime::outbound::OutboundError;
+use serde_json::{Value, json};
+use shopify::ShopifyShop;
+use std::time::Duration;
+use url::Url;
+use uuid::Uuid;
+
+const CARD_DEADLINE: Duration = Duration::from_secs(3);
+const MAX_CARD_BYTES: usize = 32 * 1024;
+const MAX_SECTIONS: usize = 20;
+const MAX_ROWS: usize = 30;
+const MAX_TEXT_BYTES: usize = 500;
+
+pub(crate) async fn fetch_card(
+    sender: &WebhookSender,
+    site: &SiteId,
+    webhook: &WebhookConfig,
+    customer: &CustomerCardIdentity,
+    language: &str,
+) -> Result<v1::CustomerCard, DeliveryError> {
+    let url = parse_webhook_url(&webhook.url)?;
+    let unverified = v1::CustomerCard { unverified: true, ..Default::default() };
+    let answer = if webhook.format == WebhookFormat::Shopify {
+        let queries =
+            build_order_queries(customer.external_id.as_deref(), customer.email.as_deref());
+        if queries.is_empty() {
+            return Ok(unverified);
+        }
+        let data = ShopifyShop { sender, site, webhook }.find_orders(&queries).await?;
+        ShopifyOrders { data: &data, language }.to_card(&url.origin().ascii_serialization())
+    } else if *customer == CustomerCardIdentity::default() {
+        return Ok(unverified);
+    } else {
+        let body = json!({
+            "type": "card",
+            "site": site,
+            "card": webhook.id,
+            "language": language,
+            "customer": customer,
+        });
+        let id = format!("card_{}", Uuid::now_v7());
+        let request = sender.start_signed_request(webhook, url, id, &body)?;
+        read_json_answer(request.timeout(CARD_DEADLINE), MAX_CARD_BYTES).await?
+    };
+
+    let sections = answer["sections"].as_array().ok_or(OutboundError::UnusableAnswer)?;
+    let sections: Option<Vec<_>> = sections.iter().take(MAX_SECTIONS).map(read_section).collect();
+    let sections = sections.ok_or(OutboundError::UnusableAnswer)?;
+    Ok(v1::CustomerCard { sections, ..Default::default() })
+}
+
+fn read_section(section: &Value) -> Option<v1::CardSection> {
+    let rows = section["rows"].as_array()?.iter().map(|row| v1::CardRow {
+        label: read_text(&row["label"]),
+        value: read_text(&row["value"]),
+        link: read_link(&row["link"]),
+    });
+    Some(v1::CardSection {
+        title: read_text(&section["title"]),
+        link: read_link(&section["link"]),
+        rows: rows.filter(|row| !row.value.is_empty()).take(MAX_ROWS).collect(),
+    })
+}
+
+fn read_text(value: &Value) -> String {
+    match value {
+        Value::String(text) => cut_to_bytes(text.trim(), MAX_TEXT_BYTES).into(),
+        Value::Number(_) | Value::Bool(_) => value.to_string(),
+        _ => String::new(),
+    }
+}
+
+fn read_link(value: &Value) -> String {
+    let url = value.as_str().and_then(|text| Url::parse(text).ok());
+    url.filter(|url| matches!(url.scheme(), "http" | "https")).map(String::from).unwrap_or_default()
+}

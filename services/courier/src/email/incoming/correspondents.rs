@@ -1,0 +1,109 @@
+//! Decides who has written a mail: its sender, the person in `Reply-To`, or a colleague in Cc.
+//! Anybody can write these fields, so they must never prove an address.
+
+use super::automatic_email::EmailAuthor;
+use super::parsed_email::ParsedEmail;
+use super::receiver::{EmailReceiver, PersonalEmail};
+use super::thread_search::FoundThread;
+use super::threads::ThreadEvidence;
+use crate::email::outgoing::EmailKey;
+use crate::event_pages::read_events_before;
+use frontdesk_core::conversation::SenderCheck;
+use frontdesk_core::email::EmailSettings;
+use frontdesk_core::email::copies::{MAX_COPIES, was_in_copy};
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::ids::Seq;
+use frontdesk_rpc::ApiError;
+
+/// Each costs several calls. "Reply to all" names the customer among the first.
+const MAX_SEARCHED_RECIPIENTS: usize = 3;
+
+pub(super) fn is_own_address(site: &EmailSettings, address: &EmailAddress) -> bool {
+    site.sender_address.as_ref() == Some(address) || site.find_incoming_address(address).is_some()
+}
+
+impl ParsedEmail {
+    /// Makes the person in `Reply-To` the sender, unless the mail answers one that went to `From`.
+    pub(super) fn follow_reply_to(&mut self, site: &EmailSettings, threads: &[FoundThread]) {
+        let Some((address, name)) = self.reply_to.take() else { return };
+        let is_list = self.headers.values_of("list-id").next().is_some()
+            && self.recipients.contains(&address);
+        let is_answered =
+            |from: &EmailAddress| threads.iter().any(|thread| thread.has_address(from));
+        let keeps_from =
+            self.from.as_ref().is_some_and(|from| *from == address || is_answered(from));
+        if is_list || keeps_from || is_own_address(site, &address) {
+            return;
+        }
+
+        // A robot with a new Reply-To in each answer would otherwise escape all limits of a sender.
+        if self.author == EmailAuthor::Person && !threads.is_empty() && !is_answered(&address) {
+            self.author = EmailAuthor::Machine;
+        }
+        self.sent_by = Some(self.from.replace(address).map_or("<>".into(), String::from));
+        self.sender_name = name;
+    }
+
+    /// No mail server has checked `Reply-To` or a second address in `From`.
+    pub(super) fn limit_check(&self, check: SenderCheck) -> SenderCheck {
+        match check {
+            SenderCheck::Verified if self.sent_by.is_some() || self.has_several_senders => {
+                SenderCheck::Unverified
+            }
+            check => check,
+        }
+    }
+
+    /// "Reply to all" adds these people.
+    pub(super) fn other_recipients(&self, site: &EmailSettings) -> Vec<&EmailAddress> {
+        let mut others = Vec::new();
+        for to in &self.named_recipients {
+            let is_sender =
+                self.from.as_ref() == Some(to) || self.sent_by.as_deref() == Some(to.as_str());
+            if !is_sender && !is_own_address(site, to) && !others.contains(&to) {
+                others.push(to);
+            }
+        }
+        others.truncate(MAX_COPIES);
+        others
+    }
+}
+
+impl EmailReceiver {
+    /// The conversation in which the sender was in Cc. Its customer must be a recipient of this
+    /// mail, because the customer can read the conversation.
+    pub(super) async fn find_thread_of_colleague(
+        &self,
+        personal: &PersonalEmail<'_>,
+        key: &EmailKey,
+        signed_threads: &[FoundThread],
+    ) -> Result<Option<FoundThread>, ApiError> {
+        let PersonalEmail { site, email, from, sender, .. } = *personal;
+        let others = email.other_recipients(&site.email);
+        let has_own_thread = signed_threads.iter().any(|thread| thread.has_address(from));
+        if others.is_empty() || has_own_thread || sender.check == SenderCheck::Failed {
+            return Ok(None);
+        }
+
+        let mut ids = Vec::from_iter(signed_threads.iter().map(|thread| thread.summary.id));
+        ids.extend(
+            email.references.iter().filter_map(|id| Some(key.parse_message_id(id)?.conversation)),
+        );
+        for other in others.iter().take(MAX_SEARCHED_RECIPIENTS) {
+            let threads = self.find_unsigned_threads(&site.id, email, other).await?;
+            ids.extend(threads.iter().map(|thread| thread.summary.id));
+        }
+
+        for thread in self.load_threads(ids, ThreadEvidence::Copied).await? {
+            let summary = &thread.summary;
+            let is_addressed = others.iter().any(|to| thread.has_address(to));
+            if summary.site == site.id && summary.is_address_verified && is_addressed {
+                let (events, _) = read_events_before(&self.context, summary.id, Seq::ZERO).await?;
+                if was_in_copy(&events, from) {
+                    return Ok(Some(thread));
+                }
+            }
+        }
+        Ok(None)
+    }
+}

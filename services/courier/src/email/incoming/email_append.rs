@@ -1,0 +1,180 @@
+//! Makes a message of a mail, and starts its conversation if that does not exist yet.
+
+use super::automatic_email::EmailAuthor;
+use super::correspondents::is_own_address;
+use super::parsed_email::{EmailOmission, ParsedEmail};
+use super::receiver::{CALL_DEADLINE, EmailReceiver, PersonalEmail};
+use super::threads::has_unanswered_starts;
+use crate::channels::conversations::{Arrival, visitor_origin};
+use crate::channels::files::{FileIntake, FileNeed, NewFile, store_file};
+use crate::email::EMAIL_CHANNEL;
+use frontdesk_core::conversation::email_facts::{
+    CC, COLLEAGUE, FOLDED, ORIGINAL, SENT_AT, SENT_BY, SUBJECT, TO,
+};
+use frontdesk_core::conversation::{
+    CONTINUES_CONVERSATION, Command, ContactDetails, ConversationSummary, MAX_TEXT_BYTES,
+    MAX_UNANSWERED_MESSAGES, MessageOrigin, ReceivedMessage, StartRequest,
+};
+use frontdesk_core::email::copies::join_addresses;
+use frontdesk_core::ids::{ConversationId, VisitorId};
+use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_core::text::cut_to_bytes;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::{ApiError, AttachmentRecord, ConversationFilter, EmailReceipt, with_deadline};
+use std::sync::Arc;
+
+/// Mail servers give up after five days, so an older mail comes from an archive.
+const OLD_EMAIL_AGE: Millis = Millis::from_mins(7 * 24 * 60);
+
+impl EmailReceiver {
+    /// The conversations that the sender has started by mail, newest first.
+    pub(super) async fn list_latest_conversations(
+        &self,
+        personal: &PersonalEmail<'_>,
+    ) -> Result<Vec<ConversationSummary>, ApiError> {
+        let call = self.context.sessions.list_conversation_summaries(
+            personal.site.id.clone(),
+            ConversationFilter::OfVisitor(personal.sender.visitor),
+            MAX_UNANSWERED_MESSAGES.into(),
+        );
+        with_deadline(CALL_DEADLINE, "sessions", call).await
+    }
+
+    /// A new conversation takes the queue and the language of the `claimed` one that it continues.
+    pub(super) async fn append_email(
+        &self,
+        personal: &PersonalEmail<'_>,
+        conversation: ConversationId,
+        claimed: Option<&ConversationSummary>,
+    ) -> Result<EmailReceipt, ApiError> {
+        let existing = self.context.find_summary(conversation).await?;
+        let now = self.context.clock.now();
+        let may_be_robot = existing.is_none()
+            && has_unanswered_starts(&self.list_latest_conversations(personal).await?, now);
+        let PersonalEmail { site, email, file_need: need, .. } = *personal;
+        let visitor = personal.sender.visitor;
+        let budgets = self.choose_budgets(email);
+        let intake = FileIntake { site, visitor, conversation, budgets, need };
+        let mut files = intake.store_files(&self.context, &email.files).await?;
+        let is_reply = existing.is_some() || claimed.is_some();
+        let mut received =
+            build_received_message(personal, is_reply, files.has_rejected_files, now);
+        received.start = existing.is_none().then(|| build_start_request(personal, now));
+        if let (Some(start), Some(claimed)) = (&mut received.start, claimed) {
+            (start.queue, start.language) = (claimed.queue.clone(), claimed.language.clone());
+            received.origin.data.insert(CONTINUES_CONVERSATION.into(), "true".into());
+        }
+        received.attachments = files.to_attachments();
+        received.origin.may_be_robot |= may_be_robot;
+        if let Some(original) = self.store_original(&intake, email).await? {
+            received.origin.data.insert(ORIGINAL.into(), original.id.to_string().into());
+            files.records.push(original);
+        }
+        let customer = existing.as_ref().and_then(|summary| summary.email_address.as_ref());
+        if customer.is_some_and(|address| !address.eq_ignore_ascii_case(personal.from.as_str())) {
+            received.origin.data.insert(COLLEAGUE.into(), email.sender_name.as_str().into());
+        }
+
+        let author = existing.as_ref().map_or(visitor, |s| VisitorId::from_uuid(s.visitor.id));
+        let origin = visitor_origin(&site.id, author, &email.sender_name);
+        let command = Command::ReceiveMessage(Box::new(received));
+        match self.context.append_message(conversation, origin, command, &files).await {
+            Ok(_) if existing.is_some() => Ok(EmailReceipt::Continued(conversation)),
+            Ok(_) => Ok(EmailReceipt::Started(conversation)),
+            Err(error) if error.is_retryable() => Err(error),
+            Err(error) => Ok(EmailReceipt::Rejected(error.to_string())),
+        }
+    }
+
+    /// The original must not bring in a card number or a kind of file that the site keeps out.
+    async fn store_original(
+        &self,
+        intake: &FileIntake<'_>,
+        email: &ParsedEmail,
+    ) -> Result<Option<AttachmentRecord>, ApiError> {
+        let FileIntake { site, visitor, conversation, budgets, need } = *intake;
+        // The files that the parser has left out may be of any kind.
+        let is_allowed = email.files.iter().all(|file| site.privacy.accepts_file_name(&file.name))
+            && (site.privacy.file_extensions.is_empty() || email.omissions.is_empty())
+            && (site.privacy.keep_card_numbers || !email.has_card_number);
+        let requester = Requester::of_email(site.id.clone()).with_person(visitor.as_uuid());
+        let has_room = budgets.spend_budget(Resource::UploadBytes, &requester, 0).is_ok();
+        let Some(content) = email.original.clone().filter(|_| is_allowed && has_room) else {
+            return Ok(None);
+        };
+
+        let file = NewFile { name: "original.eml".into(), media_type: "message/rfc822", content };
+        match store_file(&self.context, &site.id, conversation, &file).await {
+            Ok(record) => {
+                let bytes = record.size_bytes.into();
+                budgets.spend_budget_afterwards(Resource::UploadBytes, &requester, bytes);
+                Ok(Some(record))
+            }
+            Err(error) if error.is_retryable() && need == FileNeed::Required => Err(error),
+            Err(_) => Ok(None),
+        }
+    }
+}
+
+/// A first mail keeps its quotations and its signature, because the staff has not seen them.
+fn build_received_message(
+    personal: &PersonalEmail<'_>,
+    is_reply: bool,
+    has_rejected_files: bool,
+    now: Timestamp,
+) -> ReceivedMessage {
+    let email = personal.email;
+    let site = &personal.site.email;
+    let folded = if is_reply { email.folded_text.as_str() } else { "" };
+    let text = if is_reply { &email.reply_text } else { &email.whole_text };
+    let candidates = [text.as_str(), email.subject.as_str()];
+    let text = candidates.into_iter().find(|text| !text.is_empty()).unwrap_or("…");
+    let mut omissions = email.omissions.clone();
+    omissions.extend(
+        (text.len() + folded.len() > MAX_TEXT_BYTES).then_some(EmailOmission::TextShortened),
+    );
+    omissions.extend(has_rejected_files.then_some(EmailOmission::FilesRejected));
+
+    let omissions = Vec::from_iter(omissions.into_iter().map(<&str>::from)).join(" ");
+    let addressed = email.named_recipients.iter().find_map(|to| site.find_incoming_address(to));
+    let is_machine = email.author == EmailAuthor::Machine || is_own_address(site, personal.from);
+    let old_date = email.sent_at.filter(|sent_at| *sent_at + OLD_EMAIL_AGE < now);
+    let data = [
+        (SUBJECT, email.subject.trim()),
+        (FOLDED, cut_to_bytes(folded, MAX_TEXT_BYTES.saturating_sub(text.len()))),
+        (TO, addressed.map_or("", |incoming| incoming.address.as_str())),
+        (CC, &join_addresses(email.other_recipients(site))),
+        (SENT_AT, &old_date.map(|date| date.as_millis().to_string()).unwrap_or_default()),
+        (SENT_BY, email.sent_by.as_deref().unwrap_or_default()),
+        ("machine", if is_machine { "true" } else { "" }),
+        ("omissions", &omissions),
+    ];
+
+    let data = data.into_iter().filter(|(_, value)| !value.is_empty());
+    let sender: Arc<str> = personal.from.as_str().into();
+    ReceivedMessage {
+        client_msg_id: email.email_id(),
+        text: text[..text.floor_char_boundary(MAX_TEXT_BYTES)].into(),
+        attachments: Vec::new(),
+        origin: MessageOrigin {
+            channel: EMAIL_CHANNEL.into(),
+            external_id: email.message_id.as_str().into(),
+            sender: sender.clone(),
+            sender_check: personal.sender.check,
+            may_be_robot: is_machine || old_date.is_some(),
+            data: data.map(|(key, value)| (key.into(), value.into())).collect(),
+        },
+        start: None,
+        contact: Some(ContactDetails { email: sender, phone: "".into(), text: "".into() }),
+    }
+}
+
+fn build_start_request(personal: &PersonalEmail<'_>, now: Timestamp) -> StartRequest {
+    let PersonalEmail { site, email, .. } = *personal;
+    let address = email.recipients.iter().find_map(|to| site.email.find_incoming_address(to));
+    let queue = address.and_then(|address| address.queue.as_ref());
+    let text = &email.whole_text[..email.whole_text.floor_char_boundary(MAX_TEXT_BYTES)];
+    let text = &format!("{}\n{text}", email.subject);
+    Arrival { channel: EMAIL_CHANNEL, queue, language: &email.language, text, now }
+        .to_start_request(site)
+}

@@ -1,0 +1,251 @@
+//! A connection to an IMAP mailbox. It opens the mailbox read-only, so it cannot mark or delete a
+//! mail. Every step has a deadline.
+//!
+//! The library reports a refused or interrupted FETCH as an empty answer. A missing answer
+//! therefore never means that a mail is gone.
+
+use super::imap_account::{ImapAccount, ImapEncryption};
+use crate::email::oauth::EmailTokens;
+use async_imap::error::Error as ImapLibraryError;
+use async_imap::extensions::idle::IdleResponse;
+use async_imap::types::{Fetch, UnsolicitedResponse};
+use async_imap::{Authenticator, Client, Session};
+use frontdesk_core::time::Timestamp;
+use frontdesk_runtime::outbound::trusted_certificates::load_trusted_roots;
+use futures::TryStreamExt as _;
+use futures::future::OptionFuture;
+use rustls::ClientConfig;
+use rustls::pki_types::ServerName;
+use std::collections::BTreeMap;
+use std::fmt::{Debug, Display};
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::TcpStream;
+use tokio::time::{sleep, timeout};
+use tokio_rustls::TlsConnector;
+
+const STEP_DEADLINE: Duration = Duration::from_secs(30);
+const FETCH_DEADLINE: Duration = Duration::from_secs(180);
+/// Also finds a dead connection, and stays below the idle limits of firewalls.
+const IDLE_TIME: Duration = Duration::from_secs(180);
+
+trait ImapTransport: AsyncRead + AsyncWrite + Unpin + Send + Sync + Debug {}
+impl<T: AsyncRead + AsyncWrite + Unpin + Send + Sync + Debug> ImapTransport for T {}
+
+#[derive(Debug, thiserror::Error)]
+#[error("cannot {step}: {reason}")]
+pub(super) struct ImapError {
+    step: &'static str,
+    reason: String,
+}
+
+impl ImapError {
+    pub(super) fn new(step: &'static str, reason: impl Display) -> Self {
+        Self { step, reason: reason.to_string().chars().take(300).collect() }
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct ListedEmail {
+    pub(super) size_bytes: usize,
+    pub(super) arrived_at: Timestamp,
+}
+
+pub(super) struct ImapConnection {
+    session: Session<Box<dyn ImapTransport>>,
+    pub(super) has_idle: bool,
+    pub(super) uid_validity: u32,
+    /// When the mailbox was opened.
+    pub(super) newest_uid: u32,
+}
+
+async fn run_step<T>(
+    step: &'static str,
+    deadline: Duration,
+    work: impl Future<Output = Result<T, ImapLibraryError>>,
+) -> Result<T, ImapError> {
+    match timeout(deadline, work).await {
+        Ok(Ok(value)) => Ok(value),
+        // These errors repeat the bytes that were read, which may be a visitor's words.
+        Ok(Err(ImapLibraryError::Parse(_))) => Err(ImapError::new(step, "unreadable answer")),
+        Ok(Err(ImapLibraryError::Io(error))) if error.kind() == io::ErrorKind::Other => {
+            Err(ImapError::new(step, "unreadable answer"))
+        }
+        Ok(Err(error)) => Err(ImapError::new(step, error)),
+        Err(_) => Err(ImapError::new(step, "no answer in time")),
+    }
+}
+
+fn to_uid_set(uids: &[u32]) -> String {
+    uids.iter().map(u32::to_string).collect::<Vec<_>>().join(",")
+}
+
+async fn start_tls(
+    account: &ImapAccount,
+    socket: TcpStream,
+) -> Result<Box<dyn ImapTransport>, ImapError> {
+    let failure = |reason: &dyn Display| ImapError::new("start TLS", reason);
+    let ca_file = account.ca_file.clone();
+    let roots = tokio::task::spawn_blocking(move || load_trusted_roots(ca_file.as_deref())).await;
+    let roots = roots.map_err(|e| failure(&e))?.map_err(|e| failure(&e))?;
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let config = ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .map_err(|e| failure(&e))?
+        .with_root_certificates(roots)
+        .with_no_client_auth();
+    let name = ServerName::try_from(account.host.clone()).map_err(|e| failure(&e))?;
+    let handshake = async { Ok(TlsConnector::from(Arc::new(config)).connect(name, socket).await?) };
+    Ok(Box::new(run_step("start TLS", STEP_DEADLINE, handshake).await?))
+}
+
+async fn connect_transport(account: &ImapAccount) -> Result<Box<dyn ImapTransport>, ImapError> {
+    let connecting = async { Ok(TcpStream::connect((account.host.as_str(), account.port)).await?) };
+    let socket = run_step("connect", STEP_DEADLINE, connecting).await?;
+    match account.encryption {
+        ImapEncryption::Plain => Ok(Box::new(socket)),
+        ImapEncryption::Tls => start_tls(account, socket).await,
+        ImapEncryption::StartTls => {
+            let mut client = Client::new(socket);
+            let asking = async {
+                client.read_response().await?;
+                client.run_command_and_check_ok("STARTTLS", None).await
+            };
+            run_step("start TLS", STEP_DEADLINE, asking).await?;
+            start_tls(account, client.into_inner()).await
+        }
+    }
+}
+
+/// A refusing server sends a second challenge, whose answer must be empty.
+struct Xoauth2(String);
+
+impl Authenticator for Xoauth2 {
+    type Response = String;
+
+    fn process(&mut self, _challenge: &[u8]) -> String {
+        std::mem::take(&mut self.0)
+    }
+}
+
+async fn sign_in(account: &ImapAccount) -> Result<Session<Box<dyn ImapTransport>>, ImapError> {
+    let token = OptionFuture::from(account.tokens.as_ref().map(EmailTokens::access_token)).await;
+    let token = token.transpose().map_err(|reason| ImapError::new("sign in", reason))?;
+    let mut client = Client::new(connect_transport(account).await?);
+    let signing_in = async {
+        // After STARTTLS the server does not greet again.
+        if account.encryption != ImapEncryption::StartTls {
+            client.read_response().await?;
+        }
+        let session = match token {
+            Some(token) => {
+                let proof = format!("user={}\x01auth=Bearer {token}\x01\x01", account.user);
+                client.authenticate("XOAUTH2", Xoauth2(proof)).await
+            }
+            None => client.login(&account.user, &account.password).await,
+        };
+        session.map_err(|(error, _)| error)
+    };
+    let session = run_step("sign in", STEP_DEADLINE, signing_in).await;
+    session.inspect_err(|_| account.tokens.iter().for_each(EmailTokens::forget_token))
+}
+
+impl ImapConnection {
+    pub(super) async fn open_mailbox(account: &ImapAccount) -> Result<Self, ImapError> {
+        let mut session = sign_in(account).await?;
+        let opening = async {
+            let has_idle = session.capabilities().await?.has_str("IDLE");
+            let mailbox = session.examine(&account.folder).await?;
+            let newest_uid = match mailbox.uid_next {
+                Some(next) => Some(next.saturating_sub(1)),
+                None if mailbox.exists == 0 => Some(0),
+                None => session.uid_search("UID *").await?.into_iter().max(),
+            };
+            Ok((has_idle, mailbox.uid_validity.zip(newest_uid)))
+        };
+
+        let (has_idle, uids) = run_step("open the folder", STEP_DEADLINE, opening).await?;
+        let (uid_validity, newest_uid) =
+            uids.ok_or_else(|| ImapError::new("open the folder", "the server names no UIDs"))?;
+        Ok(Self { session, has_idle, uid_validity, newest_uid })
+    }
+
+    /// In ascending order.
+    pub(super) async fn list_uids_after(&mut self, last_uid: u32) -> Result<Vec<u32>, ImapError> {
+        let searching = async {
+            self.session.noop().await?;
+            // The search finds every mail that was announced so far.
+            while self.session.unsolicited_responses.try_recv().is_ok() {}
+            self.session.uid_search(format!("UID {}:*", last_uid.saturating_add(1))).await
+        };
+        let found = run_step("search for new mails", STEP_DEADLINE, searching).await?;
+        // `*` matches the newest mail, even if its UID is lower.
+        let mut uids: Vec<u32> = found.into_iter().filter(|uid| *uid > last_uid).collect();
+        uids.sort_unstable();
+        Ok(uids)
+    }
+
+    /// Those of `uids` that somebody has deleted or moved.
+    pub(super) async fn find_removed_uids(&mut self, uids: &[u32]) -> Result<Vec<u32>, ImapError> {
+        let searching = self.session.uid_search(format!("UID {},*", to_uid_set(uids)));
+        let found = run_step("search for postponed mails", STEP_DEADLINE, searching).await?;
+        // `*` matches the newest mail. Without any match, the server may have refused the search.
+        let is_removed = |uid: &u32| !found.is_empty() && !found.contains(uid);
+        Ok(uids.iter().copied().filter(is_removed).collect())
+    }
+
+    async fn fetch_items(&mut self, uids: &str, items: &str) -> Result<Vec<Fetch>, ImapError> {
+        let fetching = async { self.session.uid_fetch(uids, items).await?.try_collect().await };
+        run_step("fetch a mail", FETCH_DEADLINE, fetching).await
+    }
+
+    pub(super) async fn describe_emails(
+        &mut self,
+        uids: &[u32],
+    ) -> Result<BTreeMap<u32, ListedEmail>, ImapError> {
+        let answers = self.fetch_items(&to_uid_set(uids), "(UID RFC822.SIZE INTERNALDATE)").await?;
+        let describe = |answer: &Fetch| {
+            let millis = answer.internal_date()?.timestamp_millis();
+            let arrived_at = Timestamp::from_millis(u64::try_from(millis).unwrap_or(0));
+            Some((answer.uid?, ListedEmail { size_bytes: answer.size? as usize, arrived_at }))
+        };
+        Ok(answers.iter().filter_map(describe).collect())
+    }
+
+    /// The first `max_bytes` of a mail.
+    pub(super) async fn fetch_email(
+        &mut self,
+        uid: u32,
+        max_bytes: usize,
+    ) -> Result<Vec<u8>, ImapError> {
+        let items = format!("(UID BODY.PEEK[]<0.{max_bytes}>)");
+        let answers = self.fetch_items(&uid.to_string(), &items).await?;
+        let body = answers.iter().filter(|answer| answer.uid == Some(uid)).find_map(Fetch::body);
+        body.map(<[u8]>::to_vec).ok_or_else(|| ImapError::new("fetch a mail", "no content"))
+    }
+
+    /// Returns when the mailbox may have a new mail.
+    pub(super) async fn wait_for_email(self, poll_time: Duration) -> Result<Self, ImapError> {
+        if !self.has_idle {
+            sleep(poll_time).await;
+            return Ok(self);
+        }
+
+        let announcements = self.session.unsolicited_responses.clone();
+        let mut idle = self.session.idle();
+        run_step("wait for mail", STEP_DEADLINE, idle.init()).await?;
+        let mut earlier = std::iter::from_fn(|| announcements.try_recv().ok());
+        if !earlier.any(|response| matches!(response, UnsolicitedResponse::Exists(_))) {
+            // Dropping the second value would end the wait. The library's own time limit begins
+            // again with each keepalive of the server.
+            let (waiting, _interrupt) = idle.wait();
+            let waited =
+                async { timeout(IDLE_TIME, waiting).await.unwrap_or(Ok(IdleResponse::Timeout)) };
+            run_step("wait for mail", IDLE_TIME + STEP_DEADLINE, waited).await?;
+        }
+        let session = run_step("wait for mail", STEP_DEADLINE, idle.done()).await?;
+        Ok(Self { session, ..self })
+    }
+}

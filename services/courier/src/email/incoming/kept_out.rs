@@ -1,0 +1,113 @@
+//! Handles the mails that do not become messages. The desk lists each of them for the staff.
+
+use super::automatic_email::EmailAuthor;
+use super::parsed_email::ParsedEmail;
+use super::receiver::{CALL_DEADLINE, EmailReceiver};
+use crate::email::outgoing::EmailKey;
+use crate::email::record_activity;
+use crate::email::status::{EmailKind, EmailProblem, EmailState, EmailStatus, finished_email};
+use crate::event_pages::read_events_before;
+use crate::quoted_text::clean_email_line;
+use frontdesk_core::conversation::{ConversationSummary, MAX_EMAIL_BYTES};
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::payment_cards::mask_card_numbers;
+use frontdesk_core::text::cut_to_bytes;
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1::KeptOutEmail;
+use frontdesk_rpc::{ApiError, EmailReceipt, SiteConfig, with_deadline};
+use std::sync::Arc;
+
+pub(super) const NO_SENDER: &str = "the mail needs a valid From address in ASCII";
+pub(super) const UNKNOWN_ADDRESS: &str = "no single site has this address";
+pub(super) const BLOCKED: &str = "the sender is blocked";
+pub(super) const TOO_MANY_EMAILS: &str = "the sender has written too many mails";
+const MAX_LISTED_TEXT_BYTES: usize = 8 * 1024;
+
+/// `None` if the mail is a message.
+fn kept_out_reason(receipt: &EmailReceipt, author: EmailAuthor) -> Option<&'static str> {
+    Some(match (receipt, author) {
+        (EmailReceipt::Rejected(words), _) => match words.as_str() {
+            NO_SENDER => "no_sender",
+            UNKNOWN_ADDRESS => "unknown_address",
+            BLOCKED => "blocked",
+            TOO_MANY_EMAILS => "too_many_emails",
+            _ => "rejected",
+        },
+        (_, EmailAuthor::MailServer) => "bounce",
+        (_, EmailAuthor::AutomaticReply) => "automatic_reply",
+        (EmailReceipt::Robot, _) => "own_email",
+        _ => return None,
+    })
+}
+
+impl EmailReceiver {
+    pub(super) async fn list_if_kept_out(
+        &self,
+        site: &SiteConfig,
+        email: &ParsedEmail,
+        receipt: &EmailReceipt,
+        answered: Option<ConversationId>,
+    ) -> Result<(), ApiError> {
+        let Some(reason) = kept_out_reason(receipt, email.author) else { return Ok(()) };
+        let mut texts = [&email.subject, &email.whole_text]
+            .map(|text| Arc::<str>::from(cut_to_bytes(text, MAX_LISTED_TEXT_BYTES)));
+        if !site.privacy.keep_card_numbers {
+            texts.iter_mut().for_each(mask_card_numbers);
+        }
+
+        let [subject, text] = texts.map(|text| text.to_string());
+        let written = email.headers.values_of("from").next().unwrap_or_default();
+        let sender = email.from.as_ref().map_or(written, |from| from.as_str());
+        let now = self.context.clock.now();
+        let listed = KeptOutEmail {
+            id: email.email_id().as_str().to_owned(),
+            received_at: Some(timestamp_to_proto(now)),
+            reason: reason.to_owned(),
+            sender: clean_email_line(sender, MAX_EMAIL_BYTES),
+            subject,
+            text,
+            conversation_id: answered.map(|id| id.to_string()).unwrap_or_default(),
+        };
+        let call = self.context.desk.add_kept_out_email(&site.id, listed, now);
+        with_deadline(CALL_DEADLINE, "desk", call).await
+    }
+
+    /// With several sites, none may read a mail that might be another's.
+    pub(super) async fn reject_unknown_address(
+        &self,
+        email: &ParsedEmail,
+    ) -> Result<EmailReceipt, ApiError> {
+        let receipt = EmailReceipt::Rejected(UNKNOWN_ADDRESS.into());
+        let sites =
+            with_deadline(CALL_DEADLINE, "desk", self.context.desk.list_site_configs()).await?;
+        if let [only] = &sites[..] {
+            self.list_if_kept_out(only, email, &receipt, None).await?;
+        }
+        Ok(receipt)
+    }
+
+    /// A report that names no mail is about the last one to the customer.
+    pub(super) async fn record_bounce(
+        &self,
+        email: &ParsedEmail,
+        key: &EmailKey,
+        thread: Option<&ConversationSummary>,
+    ) -> Result<EmailReceipt, ApiError> {
+        let (Some(reason), Some(thread)) = (&email.delivery_failure, thread) else {
+            return Ok(EmailReceipt::Robot);
+        };
+
+        let (events, _) = read_events_before(&self.context, thread.id, Seq::ZERO).await?;
+        let last = events
+            .iter()
+            .filter_map(finished_email)
+            .rfind(|(kind, _)| !matches!(kind, EmailKind::Copy | EmailKind::Incoming));
+        let references = email.references.iter().filter_map(|id| key.parse_message_id(id));
+        let returned = references.filter(|r| r.conversation == thread.id).map(|r| (r.kind, r.seq));
+        let (kind, seq) = returned.chain(last).next().unwrap_or((EmailKind::Answers, Seq::ZERO));
+        let status = EmailStatus::of_outgoing_email(kind, seq, EmailState::Bounced)
+            .with_problem(EmailProblem::Rejected, reason);
+        record_activity(&self.context, thread.id, status.to_activity()).await?;
+        Ok(EmailReceipt::Bounce)
+    }
+}

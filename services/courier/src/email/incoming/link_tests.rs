@@ -1,0 +1,97 @@
+//! Tests that all replies to a chat with a claimed address meet in one linked conversation.
+
+use super::IncomingEmailService;
+use super::email_identity::email_id_of_sender;
+use super::store::IncomingEmailRecord;
+use crate::{COURIER_SCHEMAS, CourierContext, CourierDeps, CourierSettings};
+use frontdesk_core::conversation::{Command, ErasedReason};
+use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_core::principal::{Origin, UserRole};
+use frontdesk_core::time::Timestamp;
+use frontdesk_fakes::*;
+use frontdesk_rpc::{
+    ApiError, Desk, EmailReceipt, IncomingEmail as _, RawEmail, ShardOwnership, SiteConfig,
+};
+use frontdesk_runtime::changes::{ChangeFeed, HasChangeFeed};
+use frontdesk_store::attachments::LocalAttachments;
+use frontdesk_store::desk::DeskDatabase;
+use frontdesk_store::sqlite::DataFolder;
+use std::sync::Arc;
+use uuid::Uuid;
+
+const ADA: &str = "ada@customer.test";
+
+struct DeskWithoutBlocks(ChangeFeed);
+
+impl HasChangeFeed for DeskWithoutBlocks {
+    fn change_feed(&self) -> &ChangeFeed {
+        &self.0
+    }
+}
+
+#[async_trait::async_trait]
+impl Desk for DeskWithoutBlocks {
+    async fn find_site_config(&self, _: &SiteId) -> Result<Option<Arc<SiteConfig>>, ApiError> {
+        Ok(Some(Arc::new(TestSite::default().config)))
+    }
+
+    async fn are_visitors_blocked(
+        &self,
+        visitors: Vec<(SiteId, VisitorId)>,
+        _: Timestamp,
+    ) -> Result<Vec<bool>, ApiError> {
+        Ok(vec![false; visitors.len()])
+    }
+}
+
+pub(crate) fn build_context(
+    clock: Arc<TestClock>,
+) -> (CourierContext, FakeRoles, tempfile::TempDir) {
+    let temp = tempfile::tempdir().unwrap();
+    let roles = FakeRoles::new(clock.clone());
+    let folder = DataFolder::lock(temp.path()).unwrap();
+    let deps = CourierDeps {
+        visitor_data: roles.desk.clone(),
+        assistant: Arc::new(frontdesk_rpc::AbsentAssistant),
+        presence: roles.presence.clone(),
+        sessions: roles.sessions.clone(),
+        desk: Arc::new(DeskWithoutBlocks(ChangeFeed::default())),
+        store: DeskDatabase::open_sqlite(&folder, COURIER_SCHEMAS).unwrap(),
+        files: Arc::new(LocalAttachments::open(temp.path().join("files")).unwrap()),
+        clock,
+        owned_shards: ShardOwnership::owning_all_shards(),
+    };
+    (CourierContext::new(deps, CourierSettings::default()), roles, temp)
+}
+
+#[tokio::test]
+async fn replies_share_a_linked_conversation_after_a_failure_and_after_an_erasure() {
+    let (context, roles, _folder) = build_context(TestClock::stopped_at(Timestamp::ZERO));
+    let site = demo_site();
+    context.store.put_site_if_unchanged(TestSite::default().config, 0).await.unwrap();
+    let chat = ConversationId::from_uuid(Uuid::now_v7());
+    let mut start = start_request("sales");
+    start.attributes.insert("email".into(), ADA.into());
+    let claimant = Origin::Client(test_principal(UserRole::Visitor, Uuid::now_v7()));
+    roles.sessions.apply_command(chat, &claimant, &Command::Start(Box::new(start))).unwrap();
+    // The simplest way for a mail to refer to the chat.
+    let record = IncomingEmailRecord { conversation: chat, is_appended: true };
+    let answered = email_id_of_sender(ADA, b"0@x");
+    context.store.record_incoming_email(&site, &answered, record, Timestamp::ZERO).await.unwrap();
+    let service = IncomingEmailService::new(&context).unwrap();
+    let reply = async |number: u32| {
+        let email = format!("From: {ADA}\nMessage-ID: <{number}@x>\nIn-Reply-To: <0@x>\n\nHello");
+        service.receive_email(&site, RawEmail::from_bytes(email.into_bytes())).await
+    };
+
+    roles.calls.inject("submit_command", Fault::Unavailable);
+    reply(1).await.unwrap_err();
+    roles.calls.heal();
+    let Ok(EmailReceipt::Started(linked)) = reply(2).await else { panic!("nothing was started") };
+    assert_eq!(reply(1).await, Ok(EmailReceipt::Continued(linked)));
+
+    let erase = Command::Erase { reason: ErasedReason::Request };
+    roles.sessions.apply_command(linked, &Origin::System, &erase).unwrap();
+    let Ok(EmailReceipt::Started(next)) = reply(3).await else { panic!("nothing was started") };
+    assert_eq!(reply(4).await, Ok(EmailReceipt::Continued(next)));
+}

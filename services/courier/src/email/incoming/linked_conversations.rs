@@ -1,0 +1,84 @@
+//! Continues a conversation whose address is only claimed in a linked one, which the claimant cannot
+//! read. An activity in each of the two shows the link to the staff.
+
+use super::email_identity::link_id_of_sender;
+use super::receiver::EmailReceiver;
+use super::store::IncomingEmailRecord;
+use super::thread_search::FoundThread;
+use super::threads::{EmailSender, ThreadEvidence};
+use crate::email::record_activity;
+use crate::store::store_error_to_api_error;
+use frontdesk_core::conversation::{Activity, ConversationSummary};
+use frontdesk_core::ids::{ClientMsgId, ConversationId};
+use frontdesk_rpc::ApiError;
+
+/// The way from a claimed conversation to the one in which a sender continues it.
+pub(super) struct Link<'a> {
+    pub(super) claimed: &'a ConversationSummary,
+    /// Its record names the linked conversation, and is appended once both show the link.
+    key: ClientMsgId,
+    /// `None` until the link is complete.
+    pub(super) thread: Option<FoundThread>,
+}
+
+impl EmailReceiver {
+    pub(super) async fn find_link<'a>(
+        &self,
+        claimed: &'a ConversationSummary,
+        sender: &EmailSender<'_>,
+    ) -> Result<Link<'a>, ApiError> {
+        let mut previous = claimed.id;
+        loop {
+            let key = link_id_of_sender(sender.address, previous);
+            let record = self.context.store.find_incoming_email(&claimed.site, &key).await;
+            let Some(record) = record.map_err(store_error_to_api_error)? else {
+                return Ok(Link { claimed, key, thread: None });
+            };
+            // Never signed: the claimant may have got our mails at another address before.
+            let threads = self.load_threads(vec![record.conversation], ThreadEvidence::Unsigned);
+            let thread = threads.await?.pop();
+            if thread.iter().all(|t| sender.check_for_continuing(&t.as_candidate()).is_some()) {
+                return Ok(Link { claimed, key, thread: thread.filter(|_| record.is_appended) });
+            }
+            // A record never changes its conversation, so an erased one passes the link on.
+            previous = record.conversation;
+        }
+    }
+
+    /// Returns the first conversation that any mail has proposed for the link.
+    pub(super) async fn record_link(
+        &self,
+        link: &Link<'_>,
+        record: IncomingEmailRecord,
+    ) -> Result<ConversationId, ApiError> {
+        let store = &self.context.store;
+        let now = self.context.clock.now();
+        let stored = store.record_incoming_email(&link.claimed.site, &link.key, record, now).await;
+        stored.map(|record| record.conversation).map_err(store_error_to_api_error)
+    }
+
+    /// May be repeated.
+    pub(super) async fn complete_link(
+        &self,
+        link: &Link<'_>,
+        conversation: ConversationId,
+    ) -> Result<(), ApiError> {
+        let Some(linked) = self.context.find_summary(conversation).await? else { return Ok(()) };
+        let context = &self.context;
+        let claimed = link.claimed;
+        record_activity(context, claimed.id, link_activity("continued_in", &linked)).await?;
+        record_activity(context, linked.id, link_activity("continued_from", claimed)).await?;
+        self.record_link(link, IncomingEmailRecord { conversation, is_appended: true })
+            .await
+            .map(drop)
+    }
+}
+
+fn link_activity(kind: &str, other: &ConversationSummary) -> Activity {
+    let other_id = other.id.to_string();
+    let reference = other.reference.to_string();
+    let id = format!("link:{other_id}").parse().expect("a word and a UUID are a valid id");
+    let text = format!("{} the conversation {reference}", kind.replace('_', " "));
+    let data = [("conversation_id", &*other_id), ("reference", &*reference)];
+    Activity::for_staff(id, kind, &data, &text)
+}

@@ -1,0 +1,313 @@
+//! Reads the new mails of the IMAP mailbox, one after another. The cursor moves only behind a mail
+//! that is handled or postponed. An outage makes the mails wait, but no single mail or site may
+//! hold up the others.
+
+use super::imap_account::ImapAccount;
+use super::imap_connection::{ImapConnection, ImapError, ListedEmail};
+use super::postponed_emails::{postpone_email, rewind_to_postponed_emails};
+use super::receiver::{EmailReceiver, ReceiveError};
+use super::store::PostponedEmail;
+use crate::channels::files::FileNeed;
+use frontdesk_core::email::incoming::{
+    EMAIL_BEGINNING_BYTES, MAX_INCOMING_EMAIL_BYTES, MailboxCursor, reconnect_delay,
+};
+use frontdesk_core::ids::SiteId;
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1::MailboxStatus;
+use frontdesk_rpc::{ApiError, EmailReceipt, RawEmail};
+use frontdesk_store::desk::DeskStoreError;
+use frontdesk_telemetry::{LogLimit, metric_catalog};
+use parking_lot::Mutex;
+use std::collections::HashMap;
+use std::convert::Infallible;
+use std::fmt::Display;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+const ALARM_AFTER: Duration = Duration::from_secs(15 * 60);
+/// After a connection of this age, the next attempt comes at once.
+const STABLE_CONNECTION_AGE: Duration = Duration::from_secs(30);
+const DESCRIBED_AT_ONCE: usize = 200;
+/// For one site in one round, so that new mails get their turn.
+const RETRIED_AT_ONCE: u32 = 200;
+/// The shortest time between two retries of postponed mails. Each retry downloads one mail per site,
+/// even if the site is still at its limit.
+const RETRY_INTERVAL: Duration = Duration::from_secs(60);
+/// After so many failures that only this mail explains, only its beginning is read.
+const FAULTS_BEFORE_SHORTENING: u32 = 6;
+const FAULTS_BEFORE_SKIPPING: u32 = 8;
+/// About a quarter of an hour.
+const OUTAGES_BEFORE_LEAVING_FILES: u32 = 25;
+
+#[derive(Debug, thiserror::Error)]
+enum MailboxError {
+    #[error(transparent)]
+    Imap(#[from] ImapError),
+    #[error("cannot keep the position in the mailbox: {0}")]
+    Cursor(#[from] DeskStoreError),
+    #[error("cannot append a mail: {0}")]
+    Append(ApiError),
+}
+
+enum EmailProgress {
+    Handled,
+    WaitsForLimit(SiteId),
+}
+
+/// The failed attempts at one mail.
+#[derive(Debug, Clone, Copy, Default)]
+struct EmailAttempts {
+    /// The server does not hand the mail over, or it meets a defect.
+    faults: u32,
+    /// A part of Frontdesk is away.
+    outages: u32,
+}
+
+pub(super) struct MailboxReader<'a> {
+    receiver: &'a EmailReceiver,
+    account: &'a ImapAccount,
+    status: &'a Mutex<MailboxStatus>,
+    /// By UID, until the mail is handled or postponed.
+    attempts: HashMap<u32, EmailAttempts>,
+    next_retry_at: Instant,
+    /// The first failure since all mails were last read.
+    away_since: Option<Instant>,
+    has_raised_alarm: bool,
+}
+
+pub(super) fn report_mailbox_away_time(time: Duration) {
+    metric_catalog::COURIER_MAILBOX_AWAY_SECONDS.set(time.as_secs_f64());
+}
+
+/// The UID lets the operator find the mail, which stays in the mailbox.
+fn log_rejected_email(uid: u32, reason: &dyn Display) {
+    static LOG_LIMIT: LogLimit = LogLimit::new();
+    if let Some(skipped_lines) = LOG_LIMIT.admit_line() {
+        tracing::warn!(
+            event = "email.incoming_rejected",
+            uid,
+            %reason,
+            skipped_lines,
+            "refused a mail, it stays in the mailbox"
+        );
+    }
+}
+
+impl<'a> MailboxReader<'a> {
+    pub(super) fn new(
+        receiver: &'a EmailReceiver,
+        account: &'a ImapAccount,
+        status: &'a Mutex<MailboxStatus>,
+    ) -> Self {
+        let attempts = HashMap::new();
+        let next_retry_at = Instant::now();
+        Self {
+            receiver,
+            account,
+            status,
+            attempts,
+            next_retry_at,
+            away_since: None,
+            has_raised_alarm: false,
+        }
+    }
+
+    /// Runs until it is dropped, which is safe at any point.
+    pub(super) async fn keep_reading(mut self) {
+        let mut failures = 0_u32;
+        loop {
+            let connected_at = Instant::now();
+            let Err(error) = self.read_until_failure().await;
+            let was_stable =
+                self.away_since.is_none() && connected_at.elapsed() > STABLE_CONNECTION_AGE;
+            failures = if was_stable { 1 } else { failures.saturating_add(1) };
+            self.report_failure(&error, failures);
+            sleep(reconnect_delay(failures, rand::random()).to_duration()).await;
+        }
+    }
+
+    fn report_failure(&mut self, error: &MailboxError, failures: u32) {
+        let away_time = self.away_since.get_or_insert_with(Instant::now).elapsed();
+        report_mailbox_away_time(away_time);
+        if failures > 1 {
+            self.status.lock().error = error.to_string();
+        }
+        if away_time >= ALARM_AFTER && !self.has_raised_alarm {
+            self.has_raised_alarm = true;
+            tracing::error!(
+                event = "email.mailbox_alarm",
+                %error,
+                "no mail was read for 15 minutes, new mails wait in the mailbox"
+            );
+        } else if failures == 2 {
+            // Servers end connections now and then, so the first failure is no news.
+            tracing::warn!(event = "email.mailbox_away", %error, "cannot read the mailbox, retrying");
+        }
+    }
+
+    async fn read_until_failure(&mut self) -> Result<Infallible, MailboxError> {
+        let mut connection = ImapConnection::open_mailbox(self.account).await?;
+        let mut cursor = self.load_cursor(&connection).await?;
+        let poll_time = Duration::from_secs(self.receiver.context.settings.imap_poll_secs.max(1));
+        loop {
+            if Instant::now() >= self.next_retry_at {
+                // Set first, so that a failing round does not hold up new mails.
+                self.next_retry_at = Instant::now() + RETRY_INTERVAL;
+                self.retry_postponed_emails(&mut connection).await?;
+            }
+            let uids = connection.list_uids_after(cursor.last_uid).await?;
+            for uids in uids.chunks(DESCRIBED_AT_ONCE) {
+                cursor = self.read_emails(&mut connection, uids, cursor).await?;
+            }
+            if uids.is_empty() {
+                self.report_progress();
+                metric_catalog::COURIER_MAILBOX_CHECKS.increment(1);
+                connection = connection.wait_for_email(poll_time).await?;
+            }
+        }
+    }
+
+    async fn load_cursor(
+        &mut self,
+        connection: &ImapConnection,
+    ) -> Result<MailboxCursor, MailboxError> {
+        let receiver = self.receiver;
+        let context = &receiver.context;
+        let name = self.account.mailbox_name();
+        let validity = connection.uid_validity;
+        let newest_uid = connection.newest_uid;
+        let mut stored = context.store.find_mailbox_cursor(&name).await?;
+        if let Some(outdated) = stored.filter(|cursor| cursor.uid_validity != validity) {
+            stored = Some(rewind_to_postponed_emails(&context.store, &name, outdated).await?);
+            self.attempts.clear();
+        }
+
+        let cursor =
+            MailboxCursor::resume_reading(stored, validity, newest_uid, context.clock.now());
+        if stored != Some(cursor) {
+            context.store.put_mailbox_cursor(&name, cursor).await?;
+            tracing::info!(after_uid = cursor.last_uid, "the mailbox is new or was renumbered");
+        }
+        Ok(cursor)
+    }
+
+    /// Reads the postponed mails of each site, oldest first, until its limit is reached again.
+    async fn retry_postponed_emails(
+        &mut self,
+        connection: &mut ImapConnection,
+    ) -> Result<(), MailboxError> {
+        let receiver = self.receiver;
+        let store = &receiver.context.store;
+        let name = self.account.mailbox_name();
+        let postponed = store.list_postponed_emails(&name, RETRIED_AT_ONCE).await?;
+        let uids_by_site: Vec<Vec<u32>> = postponed
+            .chunk_by(|one, next| one.site == next.site)
+            .map(|emails| emails.iter().map(|email| email.uid).collect())
+            .collect();
+        for uids in uids_by_site {
+            let removed_uids = connection.find_removed_uids(&uids).await?;
+            let listed_emails = connection.describe_emails(&uids).await?;
+            for uid in uids {
+                if !removed_uids.contains(&uid) {
+                    // The server has not answered for this mail. The next round asks again.
+                    let Some(listed) = listed_emails.get(&uid) else { continue };
+                    let progress = self.read_email(connection, uid, Some(listed)).await?;
+                    if matches!(progress, EmailProgress::WaitsForLimit(_)) {
+                        break;
+                    }
+                }
+                store.remove_postponed_emails(&name, uid..=uid).await?;
+            }
+        }
+        Ok(())
+    }
+
+    fn report_progress(&mut self) {
+        (self.away_since, self.has_raised_alarm) = (None, false);
+        let read_at = Some(timestamp_to_proto(self.receiver.context.clock.now()));
+        *self.status.lock() = MailboxStatus { read_at, ..MailboxStatus::default() };
+        report_mailbox_away_time(Duration::ZERO);
+    }
+
+    async fn read_emails(
+        &mut self,
+        connection: &mut ImapConnection,
+        uids: &[u32],
+        mut cursor: MailboxCursor,
+    ) -> Result<MailboxCursor, MailboxError> {
+        let receiver = self.receiver;
+        let context = &receiver.context;
+        let name = self.account.mailbox_name();
+        let listed_emails = connection.describe_emails(uids).await?;
+        for &uid in uids {
+            let listed = listed_emails.get(&uid);
+            let now = context.clock.now();
+            let arrived_at = listed.map_or(now, |listed| listed.arrived_at);
+            let is_old = cursor.is_old_email(uid, arrived_at);
+            if !is_old {
+                let progress = self.read_email(connection, uid, listed).await?;
+                if let EmailProgress::WaitsForLimit(site) = progress {
+                    let email = PostponedEmail { uid, site, handled_until: cursor.handled_until };
+                    postpone_email(&context.store, &name, email).await?;
+                }
+                self.report_progress();
+            }
+
+            cursor = cursor.after_email(uid, arrived_at, now);
+            if !is_old || uids.last() == Some(&uid) {
+                context.store.put_mailbox_cursor(&name, cursor).await?;
+            }
+        }
+        Ok(cursor)
+    }
+
+    async fn read_email(
+        &mut self,
+        connection: &mut ImapConnection,
+        uid: u32,
+        listed: Option<&ListedEmail>,
+    ) -> Result<EmailProgress, MailboxError> {
+        let attempts = self.attempts.entry(uid).or_default();
+        let EmailAttempts { faults, outages } = *attempts;
+        if faults >= FAULTS_BEFORE_SKIPPING {
+            log_rejected_email(uid, &"reading it has failed too often");
+            self.attempts.remove(&uid);
+            return Ok(EmailProgress::Handled);
+        }
+
+        let is_read_whole = faults < FAULTS_BEFORE_SHORTENING
+            && listed.is_none_or(|listed| listed.size_bytes <= MAX_INCOMING_EMAIL_BYTES);
+        let max_bytes =
+            if is_read_whole { MAX_INCOMING_EMAIL_BYTES } else { EMAIL_BEGINNING_BYTES };
+        // One byte more shows whether the mail goes on, whatever size the server has named.
+        let fetched = connection.fetch_email(uid, max_bytes + 1).await;
+        let bytes = fetched.inspect_err(|_| attempts.faults += 1)?;
+        let raw = if bytes.len() > max_bytes {
+            RawEmail::from_beginning(bytes)
+        } else {
+            RawEmail::from_bytes(bytes)
+        };
+
+        let has_waited = outages >= OUTAGES_BEFORE_LEAVING_FILES;
+        let file_need = if has_waited { FileNeed::Optional } else { FileNeed::Required };
+        let mut progress = EmailProgress::Handled;
+        match self.receiver.receive_raw_email(None, raw, file_need).await {
+            Ok(EmailReceipt::Rejected(reason)) => log_rejected_email(uid, &reason),
+            Ok(EmailReceipt::Robot) => tracing::info!(uid, "skipped the mail of a robot"),
+            Ok(_) => {}
+            // Waiting for one site's budget would hold up the other sites and all replies.
+            Err(ReceiveError::SiteLimit(site, _)) => progress = EmailProgress::WaitsForLimit(site),
+            Err(ReceiveError::Other(error)) => {
+                match error {
+                    ApiError::Unavailable { .. }
+                    | ApiError::OwnedByOtherNode
+                    | ApiError::RateLimited { .. } => attempts.outages += 1,
+                    _ => attempts.faults += 1,
+                }
+                return Err(MailboxError::Append(error));
+            }
+        }
+        self.attempts.remove(&uid);
+        Ok(progress)
+    }
+}

@@ -1,0 +1,111 @@
+//! Receives mail from an IMAP mailbox and from gateways, and appends it to conversations. A mail is
+//! appended once, however often it arrives.
+
+mod automatic_email;
+mod correspondents;
+mod email_append;
+mod email_headers;
+mod email_identity;
+mod html_text;
+mod imap_account;
+mod imap_connection;
+mod kept_out;
+#[cfg(test)]
+pub(crate) mod link_tests;
+mod linked_conversations;
+mod mailbox_reader;
+mod mime_parts;
+mod original_email;
+mod parsed_email;
+#[cfg(test)]
+mod parsing_tests;
+mod postponed_emails;
+mod receiver;
+mod sender_check;
+pub(crate) mod store;
+#[cfg(test)]
+mod store_tests;
+mod thread_search;
+mod threads;
+
+pub use parsed_email::fuzz_incoming_email;
+
+use crate::channels::files::FileNeed;
+use crate::follow::Subject;
+use crate::store::store_error_to_api_error;
+use crate::{CourierContext, CourierSettings, CourierStartError};
+use async_trait::async_trait;
+use frontdesk_core::ids::SiteId;
+use frontdesk_proto::v1::MailboxStatus;
+use frontdesk_rpc::{ApiError, EmailReceipt, IncomingEmail, RawEmail};
+use imap_account::ImapAccount;
+use imap_connection::ImapConnection;
+use mailbox_reader::{MailboxReader, report_mailbox_away_time};
+use parking_lot::Mutex;
+use receiver::{EmailReceiver, ReceiveError};
+use std::time::Duration;
+use tokio_util::sync::CancellationToken;
+
+pub(crate) struct IncomingEmailService {
+    receiver: EmailReceiver,
+    imap_account: Option<ImapAccount>,
+    mailbox_status: Mutex<MailboxStatus>,
+}
+
+impl IncomingEmailService {
+    pub(crate) fn new(context: &CourierContext) -> Result<Self, CourierStartError> {
+        let imap_account = ImapAccount::from_settings(&context.settings)
+            .map_err(CourierStartError::InvalidSetting)?;
+        Ok(Self {
+            receiver: EmailReceiver::new(context),
+            imap_account,
+            mailbox_status: Mutex::default(),
+        })
+    }
+}
+
+#[async_trait]
+impl Subject for IncomingEmailService {
+    async fn run_singleton(&self, stop: CancellationToken) {
+        let Some(account) = &self.imap_account else { return };
+        let reader = MailboxReader::new(&self.receiver, account, &self.mailbox_status);
+        stop.run_until_cancelled(reader.keep_reading()).await;
+        // Another courier reports about the mailbox from now on.
+        report_mailbox_away_time(Duration::ZERO);
+    }
+}
+
+#[async_trait]
+impl IncomingEmail for IncomingEmailService {
+    async fn receive_email(
+        &self,
+        site: &SiteId,
+        email: RawEmail,
+    ) -> Result<EmailReceipt, ApiError> {
+        let received = self.receiver.receive_raw_email(Some(site), email, FileNeed::Required).await;
+        received.map_err(|(ReceiveError::SiteLimit(_, error) | ReceiveError::Other(error))| error)
+    }
+
+    async fn describe_mailbox(&self, site: &SiteId) -> Result<MailboxStatus, ApiError> {
+        let Some(account) = &self.imap_account else { return Ok(MailboxStatus::default()) };
+        let store = &self.receiver.context.store;
+        let count = store.count_postponed_emails(&account.mailbox_name(), site).await;
+        let postponed_count = count.map_err(store_error_to_api_error)?;
+        let status = self.mailbox_status.lock().clone();
+        Ok(MailboxStatus { has_mailbox: true, postponed_count, ..status })
+    }
+}
+
+/// Opens the mailbox as the courier would, and describes the result. `None` if no mailbox is set.
+pub async fn examine_mailbox(settings: &CourierSettings) -> Option<Result<String, String>> {
+    let account = match ImapAccount::from_settings(settings).transpose()? {
+        Ok(account) => account,
+        Err(problem) => return Some(Err(problem)),
+    };
+    let name = account.mailbox_name();
+    Some(match ImapConnection::open_mailbox(&account).await {
+        Ok(connection) if connection.has_idle => Ok(format!("{name} announces new mails")),
+        Ok(_) => Ok(format!("{name} is asked every {} s", settings.imap_poll_secs)),
+        Err(error) => Err(format!("{name}: {error}")),
+    })
+}

@@ -1,0 +1,119 @@
+//! Ordinary and hostile mails through the parser.
+
+use super::automatic_email::EmailAuthor;
+use super::parsed_email::EmailOmission;
+use super::parsed_email::{ParsedEmail, parse_email};
+use frontdesk_core::email::incoming::MAX_INCOMING_EMAIL_BYTES;
+use frontdesk_rpc::RawEmail;
+
+const FROM: &str = "From: =?utf-8?q?Ada_L=C3=B6w?= <Ada@Customer.example>\r\n";
+
+fn parse_with_sender(rest: impl AsRef<[u8]>) -> ParsedEmail {
+    parse_email(&RawEmail::from_bytes([FROM.as_bytes(), rest.as_ref()].concat())).unwrap()
+}
+
+fn multipart(kind: &str, parts: &[&str]) -> String {
+    let parts: String = parts.iter().map(|part| format!("--{kind}\r\n{part}\r\n")).collect();
+    format!("Content-Type: multipart/{kind}; boundary={kind}\r\n\r\npreamble\r\n{parts}--{kind}--")
+}
+
+#[test]
+fn text_files_and_header_are_read() {
+    let plain = "Content-Type: text/plain; charset=ISO-8859-1\r\n\
+        Content-Transfer-Encoding: quoted-printable\r\n\r\nGr=F6=\r\n=DFe\r\n\r\n> old";
+    let texts = multipart("alternative", &[plain, "Content-Type: text/html\r\n\r\n<p>old</p>"]);
+    let file = "Content-Type: image/png; name=\"../a.pdf\"\r\n\
+        Content-Transfer-Encoding: BASE64\r\n\r\nJVBERi0x";
+    let email = parse_with_sender(format!(
+        "To: a@shop.example\r\nCc: B <b@shop.example>\r\nDelivered-To: c+1@shop.example\r\n\
+         Message-ID: <3@x>\r\nReferences: <1@x> <2@x>\r\nContent-Language: de-DE\r\n{}",
+        multipart("mixed", &[&texts, file])
+    ));
+    assert_eq!(email.from.unwrap().as_str(), "ada@customer.example");
+    assert_eq!([&email.sender_name, &email.language, &email.message_id], ["Ada Löw", "de", "3@x"]);
+
+    let recipients: Vec<_> = email.recipients.iter().map(|to| to.as_str()).collect();
+    assert_eq!(recipients, ["a@shop.example", "b@shop.example", "c+1@shop.example"]);
+    assert_eq!(email.references, ["2@x", "1@x"]);
+    assert_eq!([&email.whole_text, &email.reply_text], ["Größe\n\n> old", "Größe"]);
+    let [file] = &email.files[..] else { panic!("expected one file") };
+    assert_eq!((file.name.as_str(), file.media_type), ("a.pdf", "application/pdf"));
+    assert_eq!(&file.content[..], b"%PDF-1");
+    assert!(email.omissions.is_empty());
+}
+
+#[test]
+fn unknown_encodings_and_nul_bytes_leave_readable_text() {
+    for header in [
+        "Content-Type: text/plain; charset=x-martian",
+        "Content-Transfer-Encoding: x-uuencode",
+        "Content-Transfer-Encoding: base64",
+        "Content-Type: multipart/mixed; boundary=missing",
+    ] {
+        let email = parse_with_sender([header.as_bytes(), b"\r\n\r\nHe\0llo \xff!"].concat());
+        assert_eq!(email.whole_text, "Hello ÿ!", "{header}");
+    }
+}
+
+#[test]
+fn many_parts_and_deep_nesting_are_cut_short() {
+    let many = parse_with_sender(multipart("mixed", &vec!["\r\nword"; 10_000]));
+    assert_eq!(many.whole_text.lines().count(), 99);
+    let level = |n| format!("Content-Type: multipart/mixed; boundary=b{n}\r\n\r\n--b{n}\r\n");
+    let deep = parse_with_sender((0..2_000).map(level).collect::<String>());
+    for email in [many, deep] {
+        assert_eq!(Vec::from_iter(email.omissions), [EmailOmission::TooComplex]);
+    }
+    let attached = parse_with_sender("Content-Type: message/rfc822\r\n\r\n".repeat(50_000));
+    assert_eq!(attached.files[0].name, "mail.eml");
+}
+
+#[test]
+fn oversized_email_keeps_its_text_and_no_partial_file() {
+    let file =
+        format!("Content-Type: application/zip\r\n\r\n{}", "A".repeat(MAX_INCOMING_EMAIL_BYTES));
+    let email = parse_with_sender(multipart("mixed", &["\r\nSee the file", &file]));
+    assert_eq!((email.whole_text.as_str(), email.files.len()), ("See the file", 0));
+    assert_eq!(Vec::from_iter(email.omissions), [EmailOmission::TooLarge]);
+}
+
+#[test]
+fn content_identifies_an_email_without_message_id() {
+    let hash = |rest: &str| parse_with_sender(rest).content_hash;
+    assert_eq!(hash("Received: by a\r\n\r\nHello\r\n"), hash("Received: by b\n\nHello\n"));
+    assert_ne!(hash("\r\nHello"), hash("\r\nHallo"));
+    assert_ne!(hash("Date: 1\r\n\r\nHello"), hash("Date: 2\r\n\r\nHello"));
+}
+
+#[test]
+fn bounce_names_the_returned_email_and_the_reason() {
+    let status = "Content-Type: message/delivery-status\r\n\r\nAction: failed\r\nStatus: 5.1.1";
+    let returned = "Content-Type: text/rfc822-headers\r\n\r\nMessage-Id:\r\n <ours@shop.example>";
+    let report = multipart("report", &["\r\nSorry", status, returned]);
+    let email = parse_with_sender(report.replacen(';', "; report-type=delivery-status;", 1));
+    assert_eq!(email.author, EmailAuthor::MailServer);
+    assert_eq!(email.delivery_failure.as_deref(), Some("5.1.1"));
+    assert_eq!(email.references, ["ours@shop.example"]);
+}
+
+#[test]
+fn email_from_two_addresses_belongs_to_the_first() {
+    let raw = RawEmail::from_bytes(b"From: a@x.example, b@y.example\r\n\r\nHi".to_vec());
+    let email = parse_email(&raw).unwrap();
+    assert_eq!((email.from.unwrap().as_str(), email.has_several_senders), ("a@x.example", true));
+    assert!(parse_email(&RawEmail::from_bytes(Vec::new())).is_none());
+}
+
+#[test]
+fn original_lacks_the_secrets_of_our_email_in_every_encoding() {
+    let email = |mac: &str, plain: &str, html: &str| {
+        let plain = format!("Content-Transfer-Encoding: quoted-printable\r\n\r\n=F6 {plain}");
+        let html =
+            format!("Content-Type: text/html\r\nContent-Transfer-Encoding: base64\r\n\r\n{html}");
+        let texts = multipart("alternative", &[&html, &plain]);
+        format!("To: a+{}{}@shop.example\r\n{texts}", "0".repeat(32), mac.repeat(16))
+    };
+    let parsed = parse_with_sender(email("f", "/por=\r\ntal/#secret", "L3BvcnRhbC8jc2VjcmV0"));
+    let expected = email("x", "/portal/#removed", "L3BvcnRhbC8jcmVtb3ZlZA==");
+    assert_eq!(parsed.original.unwrap(), format!("{FROM}{expected}"));
+}

@@ -1,0 +1,316 @@
+//! Decides what becomes of a mail. An automatic reply never becomes a message, so it cannot fire a
+//! rule, wake a conversation or get an answer.
+//!
+//! After an error, the same mail may be received again. A refusal is a receipt and is final.
+
+use super::automatic_email::EmailAuthor;
+use super::correspondents::is_own_address;
+use super::email_identity::sender_visitor_id;
+use super::kept_out::{BLOCKED, NO_SENDER, TOO_MANY_EMAILS};
+use super::parsed_email::{ParsedEmail, parse_email};
+use super::sender_check::check_sender;
+use super::store::IncomingEmailRecord;
+use super::thread_search::FoundThread;
+use super::threads::EmailSender;
+use crate::CourierContext;
+use crate::budgets::CourierBudgets;
+use crate::channels::files::FileNeed;
+use crate::email::outgoing::EmailKey;
+use crate::email::record_activity;
+use crate::email::status::{EmailProblem, EmailStatus};
+use crate::store::store_error_to_api_error;
+use frontdesk_core::conversation::{ConversationSummary, SenderCheck};
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_core::limits::{LimitScope, Requester, Resource};
+use frontdesk_core::payment_cards::mask_card_numbers;
+use frontdesk_core::visitor_ids::email_visitor_id;
+use frontdesk_rpc::{ApiError, EmailReceipt, RawEmail, SiteConfig, with_deadline};
+use frontdesk_telemetry::metric_catalog;
+use std::sync::Arc;
+use tokio::sync::{OnceCell, Semaphore};
+use uuid::Uuid;
+
+pub(super) use crate::channels::conversations::CALL_DEADLINE;
+
+const MAX_PARSING_THREADS: usize = 2;
+
+pub(super) struct EmailReceiver {
+    pub(super) context: CourierContext,
+    ordinary_budgets: CourierBudgets,
+    forged_email_budgets: CourierBudgets,
+    email_key: OnceCell<EmailKey>,
+    parsing_places: Arc<Semaphore>,
+}
+
+/// A mail of a person to a site.
+pub(super) struct PersonalEmail<'a> {
+    pub(super) site: &'a SiteConfig,
+    pub(super) email: &'a ParsedEmail,
+    pub(super) from: &'a EmailAddress,
+    pub(super) sender: EmailSender<'a>,
+    pub(super) file_need: FileNeed,
+}
+
+/// The mail is not handled yet.
+#[derive(derive_more::From)]
+pub(super) enum ReceiveError {
+    /// Only mails to this site must wait.
+    SiteLimit(SiteId, ApiError),
+    #[from]
+    Other(ApiError),
+}
+
+fn rejection(reason: &str) -> EmailReceipt {
+    EmailReceipt::Rejected(reason.to_owned())
+}
+
+impl EmailReceiver {
+    pub(super) fn new(context: &CourierContext) -> Self {
+        Self {
+            context: context.clone(),
+            ordinary_budgets: CourierBudgets::new(&context.settings.limits),
+            forged_email_budgets: CourierBudgets::new(&context.settings.limits),
+            email_key: OnceCell::new(),
+            parsing_places: Arc::new(Semaphore::new(MAX_PARSING_THREADS)),
+        }
+    }
+
+    /// Mails that failed their check share no budget with others, not even that of the site.
+    pub(super) fn choose_budgets(&self, email: &ParsedEmail) -> &CourierBudgets {
+        let domain = email.from.as_ref().map_or("", EmailAddress::domain);
+        match check_sender(&email.headers, domain, false) {
+            SenderCheck::Failed => &self.forged_email_budgets,
+            SenderCheck::Verified | SenderCheck::Unverified => &self.ordinary_budgets,
+        }
+    }
+
+    /// Without `site`, the mail's recipients decide.
+    pub(super) async fn receive_raw_email(
+        &self,
+        site: Option<&SiteId>,
+        raw: RawEmail,
+        file_need: FileNeed,
+    ) -> Result<EmailReceipt, ReceiveError> {
+        let result = match self.parse_on_thread(raw).await {
+            Some(mut email) => self.receive_parsed_email(site, &mut email, file_need).await,
+            None => Ok(rejection("this is not a mail that can be read")),
+        };
+        let outcome = result.as_ref().map_or("postponed", <&str>::from);
+        metric_catalog::COURIER_INCOMING_EMAILS.with_labels([outcome]).increment(1);
+        result
+    }
+
+    /// A panic of the parser ends only its thread's task.
+    async fn parse_on_thread(&self, raw: RawEmail) -> Option<ParsedEmail> {
+        let place = self.parsing_places.clone().acquire_owned().await;
+        let parsing = tokio::task::spawn_blocking(move || {
+            let _place = place;
+            parse_email(&raw)
+        });
+        parsing.await.ok().flatten()
+    }
+
+    async fn receive_parsed_email(
+        &self,
+        site: Option<&SiteId>,
+        email: &mut ParsedEmail,
+        file_need: FileNeed,
+    ) -> Result<EmailReceipt, ReceiveError> {
+        let load_key = || EmailKey::load_from_store(&self.context.store);
+        let key = self.email_key.get_or_try_init(load_key).await?;
+        let mut threads = self.find_signed_threads(email, key).await?;
+        let site = match site {
+            Some(site) => {
+                let call = self.context.desk.find_site_config(site);
+                with_deadline(CALL_DEADLINE, "desk", call).await?
+            }
+            None => self.find_addressed_site(email, &threads).await?,
+        };
+
+        let Some(site) = site else { return Ok(self.reject_unknown_address(email).await?) };
+        threads.retain(|thread| thread.summary.site == site.id);
+        email.follow_reply_to(&site.email, &threads);
+        let answered = threads.first().map(|thread| thread.summary.id);
+        let received = self.receive_email_for_site(&site, email, key, threads, file_need).await;
+        if let Ok(receipt) = &received {
+            self.list_if_kept_out(&site, email, receipt, answered).await?;
+        }
+
+        received.map_err(|error| match error {
+            ApiError::RateLimited { .. } => ReceiveError::SiteLimit(site.id.clone(), error),
+            _ => ReceiveError::Other(error),
+        })
+    }
+
+    async fn receive_email_for_site(
+        &self,
+        site: &SiteConfig,
+        email: &ParsedEmail,
+        key: &EmailKey,
+        mut threads: Vec<FoundThread>,
+        file_need: FileNeed,
+    ) -> Result<EmailReceipt, ApiError> {
+        let answered = threads.first().map(|thread| &thread.summary);
+        if email.author == EmailAuthor::MailServer {
+            return self.record_bounce(email, key, answered).await;
+        }
+        let is_from_site =
+            email.from.as_ref().is_some_and(|from| is_own_address(&site.email, from));
+        if key.parse_message_id(&email.message_id).is_some()
+            || is_from_site && email.author != EmailAuthor::Person
+        {
+            return Ok(EmailReceipt::Robot);
+        }
+        if email.author == EmailAuthor::AutomaticReply {
+            self.record_rejection(email, answered, EmailProblem::AutomaticReply).await?;
+            return Ok(EmailReceipt::Robot);
+        }
+        let Some(from) = &email.from else {
+            self.record_rejection(email, answered, EmailProblem::OtherSender).await?;
+            return Ok(rejection(NO_SENDER));
+        };
+
+        let trusts_server = self.context.settings.trust_authentication_results;
+        let check = email.limit_check(check_sender(&email.headers, from.domain(), trusts_server));
+        let visitor = sender_visitor_id(&site.id, from, check);
+        let sender = EmailSender { address: from.as_str(), check, visitor };
+        let personal = PersonalEmail { site, email, from, sender, file_need };
+        let as_colleague = self.find_thread_of_colleague(&personal, key, &threads).await?;
+        threads.extend(as_colleague);
+        self.receive_personal_email(personal, threads).await
+    }
+
+    async fn receive_personal_email(
+        &self,
+        mut personal: PersonalEmail<'_>,
+        mut threads: Vec<FoundThread>,
+    ) -> Result<EmailReceipt, ApiError> {
+        let PersonalEmail { site, email, from, sender, .. } = personal;
+        let store = &self.context.store;
+        let email_id = email.email_id();
+        let known = store.find_incoming_email(&site.id, &email_id).await;
+        let known = known.map_err(store_error_to_api_error)?;
+        if known.is_some_and(|record| record.is_appended) {
+            return Ok(EmailReceipt::Duplicate);
+        }
+
+        let signed_count = threads.len();
+        let check_of = |thread: &FoundThread| sender.check_for_continuing(&thread.as_candidate());
+        if !threads.iter().any(|thread| check_of(thread).is_some()) {
+            threads.extend(self.find_unsigned_threads(&site.id, email, from).await?);
+        }
+
+        let is_claimed = |t: &&FoundThread| sender.needs_linked_conversation(&t.as_candidate());
+        let link = match threads.iter().find(is_claimed) {
+            Some(claimed) => Some(self.find_link(&claimed.summary, &sender).await?),
+            None => None,
+        };
+        let linked_thread = link.as_ref().and_then(|link| link.thread.as_ref());
+        let own_thread = threads.iter().find(|t| check_of(t).is_some()).or(linked_thread);
+        let new_link = link.as_ref().filter(|_| own_thread.is_none());
+        if known.is_none()
+            && let Some(rejection) = self.find_rejection(&personal, own_thread).await?
+        {
+            return Ok(rejection);
+        }
+
+        if own_thread.is_none() && new_link.is_none() {
+            let foreign_thread = threads[..signed_count].first().map(|thread| &thread.summary);
+            self.record_rejection(email, foreign_thread, EmailProblem::OtherSender).await?;
+        }
+
+        // The conversation is chosen for good before the append, so a repetition finds the same.
+        let new_id = || ConversationId::from_uuid(Uuid::now_v7());
+        let conversation = own_thread.map_or_else(new_id, |thread| thread.summary.id);
+        let mut record = IncomingEmailRecord { conversation, is_appended: false };
+        if let Some(link) = new_link {
+            record.conversation = self.record_link(link, record).await?;
+        }
+
+        let now = self.context.clock.now();
+        let record = store.record_incoming_email(&site.id, &email_id, record, now).await;
+        let record = record.map_err(store_error_to_api_error)?;
+        personal.sender.check =
+            email.limit_check(own_thread.and_then(check_of).unwrap_or(sender.check));
+
+        let claimed = new_link.map(|link| link.claimed);
+        let receipt = self.append_email(&personal, record.conversation, claimed).await?;
+        if let Some(link) = new_link {
+            self.complete_link(link, record.conversation).await?;
+        }
+        let appended = IncomingEmailRecord { is_appended: true, ..record };
+        let stored = store.record_incoming_email(&site.id, &email_id, appended, now).await;
+        stored.map(|_| receipt).map_err(store_error_to_api_error)
+    }
+
+    /// Checks blocks and limits. A site's limit is an error, because it is not the sender's fault.
+    async fn find_rejection(
+        &self,
+        personal: &PersonalEmail<'_>,
+        thread: Option<&FoundThread>,
+    ) -> Result<Option<EmailReceipt>, ApiError> {
+        let PersonalEmail { site, email, from, sender, .. } = *personal;
+        let address_owner = sender_visitor_id(&site.id, from, SenderCheck::Unverified);
+        let thread_visitor = thread.map(|thread| VisitorId::from_uuid(thread.summary.visitor.id));
+        let mut visitors = vec![address_owner, sender.visitor];
+        visitors.extend(thread_visitor);
+        visitors.extend(email.sent_by.as_ref().map(|address| email_visitor_id(&site.id, address)));
+        visitors.dedup();
+
+        for visitor in visitors {
+            if self.context.is_blocked(&site.id, visitor).await? {
+                return Ok(Some(rejection(BLOCKED)));
+            }
+        }
+
+        // Mail that anybody could have written must not use up the budget of a verified sender.
+        let spender = match (sender.check, &email.sent_by) {
+            (SenderCheck::Verified, _) => sender.visitor,
+            (_, Some(relay)) => email_visitor_id(&site.id, &format!("{from} by {relay}")),
+            _ => sender_visitor_id(&site.id, from, SenderCheck::Failed),
+        };
+        let requester = Requester::of_email(site.id.clone()).with_person(spender.as_uuid());
+        let budgets = self.choose_budgets(email);
+        let spent = match thread {
+            Some(thread) => {
+                let requester = requester.with_conversation(thread.summary.id);
+                budgets.spend_budget(Resource::EmailReplies, &requester, 1)
+            }
+            None => budgets.spend_budget(Resource::DailyEmailStarts, &requester, 1),
+        };
+
+        let Err(exceeded) = spent else { return Ok(None) };
+        if exceeded.limit.scope == LimitScope::Site {
+            return Err(exceeded.into());
+        }
+
+        let shown_in = match thread {
+            Some(thread) => Some(thread.summary.clone()),
+            None => self.list_latest_conversations(personal).await?.into_iter().next(),
+        };
+        self.record_rejection(email, shown_in.as_ref(), EmailProblem::TooManyEmails).await?;
+        Ok(Some(rejection(TOO_MANY_EMAILS)))
+    }
+
+    async fn record_rejection(
+        &self,
+        email: &ParsedEmail,
+        thread: Option<&ConversationSummary>,
+        problem: EmailProblem,
+    ) -> Result<(), ApiError> {
+        let Some(thread) = thread else { return Ok(()) };
+        let requester = Requester::of_email(thread.site.clone()).with_conversation(thread.id);
+        let budgets = self.choose_budgets(email);
+        if budgets.spend_budget(Resource::EmailRejectionNotices, &requester, 1).is_err() {
+            return Ok(());
+        }
+        // A sender's words must not be stored in the conversation of another person.
+        let is_senders_own = thread.is_address_verified && problem != EmailProblem::OtherSender;
+        let mut detail = Arc::from(if is_senders_own { email.subject.as_str() } else { "" });
+        mask_card_numbers(&mut detail);
+        let status =
+            EmailStatus::of_rejected_email(email.email_id()).with_problem(problem, &detail);
+        record_activity(&self.context, thread.id, status.to_activity()).await
+    }
+}

@@ -1,0 +1,28 @@
+-- `email` is a hash of the sender and the Message-ID.
+CREATE TABLE incoming_emails (
+    site text NOT NULL REFERENCES sites (id),
+    email text NOT NULL,
+    conversation uuid NOT NULL,
+    is_appended boolean NOT NULL,
+    received_at bigint NOT NULL,
+    PRIMARY KEY (site, email)
+);
+
+CREATE INDEX incoming_emails_by_age ON incoming_emails (site, received_at);
+
+-- `mailbox` names the account and the folder, without a password.
+CREATE TABLE mailbox_cursors (
+    mailbox text PRIMARY KEY,
+    uid_validity bigint NOT NULL,
+    last_uid bigint NOT NULL,
+    renumbered_until_uid bigint NOT NULL,
+    handled_until bigint NOT NULL
+);
+
+CREATE TABLE postponed_emails (
+    mailbox text NOT NULL,
+    uid bigint NOT NULL,
+    site text NOT NULL,
+    handled_until bigint NOT NULL,
+    PRIMARY KEY (mailbox, uid)
+);

@@ -1,0 +1,188 @@
+//! The tables that let the courier read each mail once. Repeating a change is harmless.
+//!
+//! A record has only a hash and a conversation's id, as the erased journal has. It outlasts an
+//! erasure, because a mail that is read again would otherwise bring the erased words back.
+
+use crate::store::CourierStore;
+use frontdesk_core::email::incoming::{EMAIL_MEMORY, MailboxCursor};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
+use frontdesk_core::time::Timestamp;
+use frontdesk_store::desk::{FeatureTables, PersonalData, Row, StoreResult};
+use frontdesk_store::sql;
+use std::ops::RangeInclusive;
+
+pub(crate) const TABLES: FeatureTables = FeatureTables {
+    schema: Some(frontdesk_store::schema!("email/incoming")),
+    personal_data: &[PersonalData::Kept {
+        tables: &["incoming_emails"],
+        reason: "the hashes keep an email that is read again from bringing erased words back",
+    }],
+};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct IncomingEmailRecord {
+    pub(crate) conversation: ConversationId,
+    /// Whether the conversation is known to have the mail.
+    pub(crate) is_appended: bool,
+}
+
+/// A mail that the cursor has passed. It waits until its site is below its limit.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct PostponedEmail {
+    pub(crate) uid: u32,
+    pub(crate) site: SiteId,
+    /// The cursor's time before this mail. After a renumbering, reading resumes from this time.
+    pub(crate) handled_until: Timestamp,
+}
+
+impl CourierStore {
+    /// Returns the stored record: the first conversation stays, and `is_appended` never becomes
+    /// false again. Also removes the site's records that are older than `EMAIL_MEMORY`.
+    pub(crate) async fn record_incoming_email(
+        &self,
+        site: &SiteId,
+        email: &ClientMsgId,
+        record: IncomingEmailRecord,
+        now: Timestamp,
+    ) -> StoreResult<IncomingEmailRecord> {
+        let oldest = now - EMAIL_MEMORY;
+        let delete =
+            sql!("DELETE FROM incoming_emails WHERE site = $1 AND received_at < $2", site, oldest);
+        self.execute(delete).await?;
+
+        let insert = sql!(
+            "INSERT INTO incoming_emails (site, email, conversation, is_appended, received_at)
+            VALUES ($1, $2, $3, $4, $5)
+            ON CONFLICT (site, email) DO UPDATE SET is_appended = incoming_emails.is_appended OR $4
+            RETURNING conversation, is_appended",
+            site,
+            email.as_str(),
+            record.conversation,
+            record.is_appended,
+            now,
+        );
+        self.fetch_one(insert, read_record).await
+    }
+
+    pub(crate) async fn find_incoming_email(
+        &self,
+        site: &SiteId,
+        email: &ClientMsgId,
+    ) -> StoreResult<Option<IncomingEmailRecord>> {
+        let select = sql!(
+            "SELECT conversation, is_appended FROM incoming_emails WHERE site = $1 AND email = $2",
+            site,
+            email.as_str(),
+        );
+        self.fetch_optional(select, read_record).await
+    }
+
+    pub(crate) async fn put_mailbox_cursor(
+        &self,
+        mailbox: &str,
+        cursor: MailboxCursor,
+    ) -> StoreResult<()> {
+        let insert = sql!(
+            "INSERT INTO mailbox_cursors
+                (mailbox, uid_validity, last_uid, renumbered_until_uid, handled_until)
+            VALUES ($1, $2, $3, $4, $5) ON CONFLICT (mailbox) DO UPDATE
+            SET uid_validity = $2, last_uid = $3, renumbered_until_uid = $4, handled_until = $5",
+            mailbox,
+            cursor.uid_validity,
+            cursor.last_uid,
+            cursor.renumbered_until_uid,
+            cursor.handled_until,
+        );
+        self.execute(insert).await
+    }
+
+    pub(crate) async fn find_mailbox_cursor(
+        &self,
+        mailbox: &str,
+    ) -> StoreResult<Option<MailboxCursor>> {
+        let select = sql!(
+            "SELECT uid_validity, last_uid, renumbered_until_uid, handled_until
+            FROM mailbox_cursors WHERE mailbox = $1",
+            mailbox,
+        );
+        self.fetch_optional(select, read_cursor).await
+    }
+
+    /// Changes nothing if the mailbox already has a postponed mail with this UID.
+    pub(crate) async fn add_postponed_email(
+        &self,
+        mailbox: &str,
+        email: PostponedEmail,
+    ) -> StoreResult<()> {
+        let insert = sql!(
+            "INSERT INTO postponed_emails (mailbox, uid, site, handled_until) VALUES ($1, $2, $3, $4)
+            ON CONFLICT DO NOTHING",
+            mailbox,
+            email.uid,
+            email.site,
+            email.handled_until,
+        );
+        self.execute(insert).await
+    }
+
+    pub(crate) async fn count_postponed_emails(
+        &self,
+        mailbox: &str,
+        site: &SiteId,
+    ) -> StoreResult<u32> {
+        let count = sql!(
+            "SELECT count(*) FROM postponed_emails WHERE mailbox = $1 AND site = $2",
+            mailbox,
+            site
+        );
+        self.fetch_one(count, Row::read).await
+    }
+
+    /// The first mails of each site.
+    pub(crate) async fn list_postponed_emails(
+        &self,
+        mailbox: &str,
+        limit_per_site: u32,
+    ) -> StoreResult<Vec<PostponedEmail>> {
+        let select = sql!(
+            "SELECT uid, site, handled_until FROM (
+                SELECT *, row_number() OVER (PARTITION BY site ORDER BY uid) AS place
+                FROM postponed_emails WHERE mailbox = $1
+            ) AS numbered WHERE place <= $2 ORDER BY site, uid",
+            mailbox,
+            limit_per_site,
+        );
+        self.fetch_all(select, read_postponed_email).await
+    }
+
+    pub(crate) async fn remove_postponed_emails(
+        &self,
+        mailbox: &str,
+        uids: RangeInclusive<u32>,
+    ) -> StoreResult<()> {
+        let delete = sql!(
+            "DELETE FROM postponed_emails WHERE mailbox = $1 AND uid BETWEEN $2 AND $3",
+            mailbox,
+            uids.start(),
+            uids.end(),
+        );
+        self.execute(delete).await
+    }
+}
+
+fn read_record(row: &mut Row) -> StoreResult<IncomingEmailRecord> {
+    Ok(IncomingEmailRecord { conversation: row.read()?, is_appended: row.read()? })
+}
+
+fn read_cursor(row: &mut Row) -> StoreResult<MailboxCursor> {
+    Ok(MailboxCursor {
+        uid_validity: row.read()?,
+        last_uid: row.read()?,
+        renumbered_until_uid: row.read()?,
+        handled_until: row.read()?,
+    })
+}
+
+fn read_postponed_email(row: &mut Row) -> StoreResult<PostponedEmail> {
+    Ok(PostponedEmail { uid: row.read()?, site: row.read()?, handled_until: row.read()? })
+}

@@ -1,0 +1,164 @@
+//! Finds the site of a mail and the conversations to which it refers. Finding one gives the sender
+//! no right: `threads.rs` decides that.
+
+use super::automatic_email::EmailAuthor;
+use super::email_identity::email_id_of_sender;
+use super::parsed_email::ParsedEmail;
+use super::receiver::{CALL_DEADLINE, EmailReceiver};
+use super::threads::{ThreadCandidate, ThreadEvidence};
+use crate::email::outgoing::{EmailKey, EmailRecipient};
+use crate::search::find_conversations_by_reference;
+use crate::store::store_error_to_api_error;
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_core::tickets::ConversationReference;
+use frontdesk_rpc::{ApiError, SiteConfig, with_deadline};
+use std::sync::Arc;
+
+/// For each kind of evidence. Each costs a call, and the sender chooses how many there are.
+const MAX_CANDIDATES: usize = 4;
+
+pub(super) struct FoundThread {
+    pub(super) summary: ConversationSummary,
+    evidence: ThreadEvidence,
+}
+
+impl FoundThread {
+    pub(super) fn has_address(&self, address: &EmailAddress) -> bool {
+        self.summary.email_address.iter().any(|own| own.eq_ignore_ascii_case(address.as_str()))
+    }
+
+    pub(super) fn as_candidate(&self) -> ThreadCandidate<'_> {
+        ThreadCandidate {
+            evidence: self.evidence,
+            visitor: VisitorId::from_uuid(self.summary.visitor.id),
+            email_address: self.summary.email_address.as_deref(),
+            is_address_verified: self.summary.is_address_verified,
+        }
+    }
+}
+
+impl EmailReceiver {
+    pub(super) async fn load_threads(
+        &self,
+        conversations: Vec<ConversationId>,
+        evidence: ThreadEvidence,
+    ) -> Result<Vec<FoundThread>, ApiError> {
+        let mut distinct = Vec::new();
+        for conversation in conversations {
+            if !distinct.contains(&conversation) && distinct.len() < MAX_CANDIDATES {
+                distinct.push(conversation);
+            }
+        }
+        let mut threads = Vec::new();
+        for conversation in distinct {
+            let summary = self.context.find_summary(conversation).await?;
+            threads.extend(summary.map(|summary| FoundThread { summary, evidence }));
+        }
+        Ok(threads)
+    }
+
+    /// By our Message-IDs, then by plus-addresses. They may belong to any site.
+    pub(super) async fn find_signed_threads(
+        &self,
+        email: &ParsedEmail,
+        key: &EmailKey,
+    ) -> Result<Vec<FoundThread>, ApiError> {
+        let by_id = email.references.iter().filter_map(|id| key.parse_message_id(id));
+        // Ignores the Message-ID of a transcript for a third party, who could forge `From` and pass
+        // as verified. Bounces may use it, because they never become messages.
+        let by_id = by_id.filter(|reference| {
+            reference.recipient == EmailRecipient::Visitor
+                || email.author == EmailAuthor::MailServer
+        });
+        let by_tag = email.recipients.iter().filter_map(|to| key.parse_plus_tag(to.plus_tag()?));
+        let conversations = by_id.map(|reference| reference.conversation).chain(by_tag).collect();
+        self.load_threads(conversations, ThreadEvidence::Signed).await
+    }
+
+    /// By the sender's own earlier mails, then by the reference in the subject.
+    pub(super) async fn find_unsigned_threads(
+        &self,
+        site: &SiteId,
+        email: &ParsedEmail,
+        from: &EmailAddress,
+    ) -> Result<Vec<FoundThread>, ApiError> {
+        let mut conversations = Vec::new();
+        for message_id in email.references.iter().take(MAX_CANDIDATES) {
+            let earlier_email = email_id_of_sender(from.as_str(), message_id.as_bytes());
+            let record = self.context.store.find_incoming_email(site, &earlier_email).await;
+            conversations.extend(record.map_err(store_error_to_api_error)?.map(|r| r.conversation));
+        }
+
+        let references: Vec<_> =
+            ConversationReference::find_in_text(&email.subject).take(MAX_CANDIDATES).collect();
+        for reference in references {
+            let call = find_conversations_by_reference(&self.context, site, reference);
+            conversations.extend(with_deadline(CALL_DEADLINE, "search", call).await?);
+        }
+
+        let mut threads = self.load_threads(conversations, ThreadEvidence::Unsigned).await?;
+        threads.retain(|thread| thread.summary.site == *site);
+        Ok(threads)
+    }
+
+    /// For a mailbox that several sites share. A mail to an address that two sites claim needs a
+    /// signed thread, so that no site can take the mail of another.
+    pub(super) async fn find_addressed_site(
+        &self,
+        email: &ParsedEmail,
+        signed_threads: &[FoundThread],
+    ) -> Result<Option<Arc<SiteConfig>>, ApiError> {
+        let call = self.context.desk.list_site_configs();
+        let sites = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let sites_of_threads: Vec<_> = signed_threads.iter().map(|t| &t.summary.site).collect();
+        Ok(choose_addressed_site(&sites, &email.recipients, &sites_of_threads).cloned())
+    }
+}
+
+fn choose_addressed_site<'s>(
+    sites: &'s [Arc<SiteConfig>],
+    recipients: &[EmailAddress],
+    sites_of_threads: &[&SiteId],
+) -> Option<&'s Arc<SiteConfig>> {
+    let owners_of = |to: &EmailAddress| -> Vec<_> {
+        sites.iter().filter(|site| site.email.find_incoming_address(to).is_some()).collect()
+    };
+    let owners: Vec<_> = recipients.iter().map(owners_of).collect();
+    let is_contested = owners.iter().any(|owners| owners.len() > 1);
+    let addressed = if is_contested { Vec::new() } else { owners.concat() };
+    let has_thread = |site: &&Arc<SiteConfig>| sites_of_threads.contains(&&site.id);
+    let site = addressed.iter().copied().find(has_thread).or(addressed.first().copied());
+    site.or_else(|| sites.iter().find(has_thread))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use frontdesk_core::email::{EmailSettings, IncomingAddress};
+    use frontdesk_fakes::TestSite;
+
+    fn site_with_addresses(id: &str, addresses: &[&str]) -> Arc<SiteConfig> {
+        let to_incoming = |to: &&str| IncomingAddress { address: to.parse().unwrap(), queue: None };
+        let addresses = addresses.iter().map(to_incoming).collect();
+        let email = Arc::new(EmailSettings { addresses, ..EmailSettings::default() });
+        Arc::new(SiteConfig { id: id.parse().unwrap(), email, ..TestSite::default().config })
+    }
+
+    #[test]
+    fn email_to_a_contested_address_needs_a_signed_thread() {
+        let sites = [
+            site_with_addresses("one", &["both@x.example", "one@x.example"]),
+            site_with_addresses("two", &["both@x.example"]),
+        ];
+        let choose = |recipients: &[&str], sites_of_threads: &[&SiteId]| {
+            let recipients: Vec<_> = recipients.iter().map(|to| to.parse().unwrap()).collect();
+            choose_addressed_site(&sites, &recipients, sites_of_threads).map(|s| s.id.as_str())
+        };
+        assert_eq!(choose(&["one@x.example"], &[]), Some("one"));
+        assert_eq!(choose(&["both@x.example"], &[]), None);
+        assert_eq!(choose(&["both@x.example", "one@x.example"], &[]), None);
+        assert_eq!(choose(&["both@x.example"], &[&sites[1].id]), Some("two"));
+    }
+}

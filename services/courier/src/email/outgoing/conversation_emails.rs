@@ -1,0 +1,326 @@
+//! Writes the mails of a conversation: unread answers, transcripts and templates of rules. It reads
+//! only messages, which the visitor may see, and never notes.
+
+use super::CALL_DEADLINE;
+use super::email_key::{EmailRecipient, EmailReference};
+use super::layout::{EmailLink, ShownMessage};
+use super::mailer::{EmailDraft, EmailFailure, Mailer, sender_address};
+use super::mime::{EmailAuthor, reply_subject};
+use super::plan::{PlannedContent, PlannedEmail, is_reply_to_email};
+use super::texts::{EmailTexts, fill_in_site, texts_for_language};
+use crate::channels::files::read_file;
+use crate::email::EMAIL_CHANNEL;
+use crate::email::status::{EmailKind, EmailProblem};
+use crate::event_pages::read_events_before;
+use frontdesk_core::conversation::email_facts::{CC, COLLEAGUE, SENT_BY, SUBJECT, TO};
+use frontdesk_core::conversation::{
+    Activity, Attachment, ConversationSummary, Event, EventBody, QuestionPart, SUBJECT_ATTRIBUTE,
+};
+use frontdesk_core::email::EmailClass;
+use frontdesk_core::email::copies::{recipients_of_copy, split_addresses};
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::ids::Seq;
+use frontdesk_core::messages::escape_markdown;
+use frontdesk_core::opening_hours::NamedTimeZone;
+use frontdesk_core::principal::ParticipantKind;
+use frontdesk_core::rules::{QuestionKind, fill_in_name};
+use frontdesk_core::site::SiteConfig;
+use frontdesk_rpc::{ApiError, with_deadline};
+
+/// A page has at most 200 events and about 256 KiB.
+const MAX_TRANSCRIPT_PAGES: usize = 4;
+/// In Base64 they take 9.6 MB, and Postfix accepts 10.24 MB by default.
+const MAX_ATTACHED_BYTES: u32 = 7_000_000;
+
+pub(super) struct ConversationEmails<'a> {
+    pub(super) mailer: &'a Mailer,
+    pub(super) site: &'a SiteConfig,
+    pub(super) summary: &'a ConversationSummary,
+}
+
+pub(super) fn asked_scale(event: &Event) -> Option<[&'static str; 2]> {
+    let EventBody::Message { question: Some(part), .. } = &event.body else { return None };
+    match &**part {
+        QuestionPart::Ask(ask) if ask.kind == QuestionKind::Stars => Some(["1", "5"]),
+        QuestionPart::Ask(ask) if ask.kind == QuestionKind::Score => Some(["0", "10"]),
+        _ => None,
+    }
+}
+
+impl ConversationEmails<'_> {
+    /// Returns the recipients in Cc who must still get their copy.
+    pub(super) async fn send_planned_email(
+        &self,
+        email: &PlannedEmail,
+    ) -> Result<Vec<EmailAddress>, EmailFailure> {
+        let own_address = self.summary.email_address.as_ref().and_then(|text| text.parse().ok());
+        let to: Option<EmailAddress> = match &email.content {
+            PlannedContent::Transcript(Some(address)) => address.parse().ok(),
+            _ => own_address.clone(),
+        };
+        let to = to.ok_or(EmailFailure::Impossible(EmailProblem::NoAddress))?;
+        let mut draft = self.draft_email(email).await?;
+        // A transcript for another address must not let its reader write as the verified visitor.
+        let is_for_visitor = own_address.as_ref() == Some(&to) && !draft.answer.is_copy;
+        draft.answer.cc.retain(|address| *address != to);
+
+        let recipient =
+            if is_for_visitor { EmailRecipient::Visitor } else { EmailRecipient::ThirdParty };
+        let id = self.message_id(email.kind, email.seq, recipient).await?;
+        let conversation = Some(self.summary.id);
+        let admitted =
+            self.mailer.admit_email(self.site, to, email.class, id, conversation).await?;
+        if is_for_visitor {
+            self.add_ways_to_answer(&mut draft).await?;
+        }
+        let cc = if is_for_visitor { draft.answer.cc.clone() } else { Vec::new() };
+        self.mailer.send_email(self.site, admitted, draft).await.map(|()| cc)
+    }
+
+    fn texts(&self) -> &'static EmailTexts {
+        texts_for_language(&self.summary.language)
+    }
+
+    async fn message_id(
+        &self,
+        kind: EmailKind,
+        seq: Seq,
+        recipient: EmailRecipient,
+    ) -> Result<String, EmailFailure> {
+        let email = EmailReference { conversation: self.summary.id, kind, seq, recipient };
+        Ok(self.mailer.email_key().await?.message_id(email, sender_address(self.site)?.domain()))
+    }
+
+    async fn draft_email(&self, email: &PlannedEmail) -> Result<EmailDraft, EmailFailure> {
+        let mut draft = match &email.content {
+            PlannedContent::Messages(events) => self.draft_answers(email, events).await?,
+            PlannedContent::Copy(sent) => self.draft_copy(email, sent).await?,
+            PlannedContent::Transcript(_) => self.draft_transcript(email.seq).await?,
+            PlannedContent::Template(name) => self.draft_template(name)?,
+        };
+        let texts = self.texts();
+        let reference = self.summary.reference;
+        draft.content.footer_lines.push(format!("{} {reference}", texts.reference));
+        if draft.content.signature.is_none() {
+            draft.content.footer_lines.push(fill_in_site(texts.why_sent, &self.site.title));
+        }
+        Ok(draft)
+    }
+
+    async fn draft_answers(
+        &self,
+        email: &PlannedEmail,
+        events: &[Event],
+    ) -> Result<EmailDraft, EmailFailure> {
+        let texts = self.texts();
+        let subject = fill_in_site(texts.answers_subject, &self.site.title);
+        let mut draft =
+            EmailDraft::automatic(texts, format!("{subject} [{}]", self.summary.reference));
+        draft.content.messages = events.iter().filter_map(|e| self.show_message(e, None)).collect();
+
+        // No mail has this id. All answers refer to it, so mail programs show one thread.
+        let thread_id = self.message_id(EmailKind::Answers, Seq::ZERO, EmailRecipient::Visitor);
+        draft.references.push(thread_id.await?);
+        let (earlier, _) = self.read_events_before(email.first_seq).await?;
+        let last_email = earlier.iter().rev().find_map(|event| match &event.body {
+            EventBody::Message { origin, .. } => {
+                origin.as_ref().filter(|o| &*o.channel == EMAIL_CHANNEL)
+            }
+            _ => None,
+        });
+
+        // A visitor may set the attribute too, and must not choose the subject of a stranger's mail.
+        let is_first = earlier.len() == 1 && events.iter().all(is_reply_to_email);
+        match self.summary.attributes.get(SUBJECT_ATTRIBUTE) {
+            Some(subject) if is_first => draft.subject = subject.to_string(),
+            Some(subject) if self.summary.is_address_verified => {
+                draft.subject = reply_subject(subject);
+            }
+            _ => {}
+        }
+        draft.content.heading =
+            if is_first { draft.subject.clone() } else { texts.answers_heading.into() };
+
+        // A reply from an unproven address starts a linked conversation, and rates nothing.
+        let scale =
+            events.iter().find_map(asked_scale).filter(|_| self.summary.is_address_verified);
+        if let Some([min, max]) = scale {
+            draft.content.reply_hint = texts.scale_hint.replace("{min}", min).replace("{max}", max);
+            if draft.content.messages.len() == 1 {
+                draft.content.heading = texts.survey_heading.into();
+            }
+        }
+
+        if let Some(last_email) = last_email {
+            draft.references.push(last_email.external_id.to_string());
+            let is_ours = |to: &EmailAddress| self.site.email.find_incoming_address(to).is_some();
+            draft.addressed = last_email.fact(TO).parse().ok().filter(is_ours);
+            // A spammer could otherwise send a subject to anybody in Reply-To.
+            let may_repeat =
+                email.class == EmailClass::Answer || last_email.fact(SENT_BY).is_empty();
+            if let Some(subject) = last_email.data.get(SUBJECT).filter(|_| may_repeat) {
+                draft.subject = reply_subject(subject);
+            }
+        }
+
+        if email.class == EmailClass::Answer {
+            draft.author = EmailAuthor::Person;
+            draft.content.signature = self.find_signature(events).await?;
+            if draft.content.signature.is_some() {
+                draft.answer.cc = recipients_of_copy(&earlier);
+            }
+        } else if !is_first && events.iter().any(is_reply_to_email) {
+            draft.author = EmailAuthor::AutoReply;
+        }
+        draft.answer.files = self.read_small_files(events).await?;
+        Ok(draft)
+    }
+
+    async fn draft_copy(
+        &self,
+        email: &PlannedEmail,
+        sent: &Activity,
+    ) -> Result<EmailDraft, EmailFailure> {
+        let [first_seq, seq] =
+            ["first_seq", "seq"].map(|key| Seq::new(sent.value(key).parse().unwrap_or_default()));
+        let (mut events, _) = self.read_events_before(seq.next()).await?;
+        events.retain(|event| event.seq >= first_seq && event.by.id != self.summary.visitor.id);
+        let mut draft =
+            self.draft_answers(&PlannedEmail { first_seq, ..email.clone() }, &events).await?;
+        // The id of the thread is the customer's secret.
+        draft.references.remove(0);
+        draft.reply_to = self.reply_address(&draft);
+        (draft.answer.cc, draft.answer.is_copy) = (split_addresses(sent.value(CC)), true);
+        Ok(draft)
+    }
+
+    /// `None` for the unread lines of a live chat, which are no letter.
+    async fn find_signature(&self, events: &[Event]) -> Result<Option<String>, ApiError> {
+        let writer = events.iter().rev().find_map(|event| match event.body {
+            EventBody::Message { delivery: Some(_), .. } => Some((event.by.agent_id()?, &event.by)),
+            _ => None,
+        });
+        let Some((id, writer)) = writer else { return Ok(None) };
+        let call = self.mailer.context.desk.read_email_signature(&self.site.id, id);
+        let own = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        Ok(Some(if own.is_empty() { escape_markdown(&writer.name) } else { own }))
+    }
+
+    /// The link in the mail leads to the files that do not fit.
+    async fn read_small_files(
+        &self,
+        events: &[Event],
+    ) -> Result<Vec<(Attachment, Vec<u8>)>, ApiError> {
+        let mut files = Vec::new();
+        let mut room = MAX_ATTACHED_BYTES;
+        for event in events {
+            let EventBody::Message { attachments, .. } = &event.body else { continue };
+            for file in attachments {
+                let Some(rest) = room.checked_sub(file.size) else { continue };
+                match read_file(&self.mailer.context, &self.site.id, file.id).await {
+                    Err(ApiError::NotFound(_)) => continue,
+                    bytes => files.push((file.clone(), Vec::from(bytes?))),
+                }
+                room = rest;
+            }
+        }
+        Ok(files)
+    }
+
+    fn reply_address(&self, draft: &EmailDraft) -> Option<EmailAddress> {
+        let of_queue = self.site.email.reply_address_for_queue(&self.summary.queue);
+        draft.addressed.as_ref().or(of_queue).cloned()
+    }
+
+    async fn draft_transcript(&self, request_seq: Seq) -> Result<EmailDraft, EmailFailure> {
+        let texts = self.texts();
+        let subject = fill_in_site(texts.transcript_subject, &self.site.title);
+        let mut draft = EmailDraft::automatic(texts, subject);
+        let mut events = Vec::<Event>::new();
+        let mut has_earlier = true;
+        for _ in 0..MAX_TRANSCRIPT_PAGES {
+            if has_earlier {
+                let end = events.first().map_or(request_seq, |event| event.seq);
+                let (earlier, has_more) = self.read_events_before(end).await?;
+                events = earlier.into_iter().chain(events).collect();
+                has_earlier = has_more;
+            }
+        }
+
+        if has_earlier {
+            draft.content.introduction = texts.transcript_shortened.into();
+        }
+
+        let zone_name = events.first().and_then(|event| match &event.body {
+            EventBody::Started { time_zone, .. } => time_zone.as_deref(),
+            _ => None,
+        });
+        let zone = zone_name.into_iter().chain(["UTC"]).find_map(NamedTimeZone::from_name);
+        let messages = events.iter().filter_map(|event| self.show_message(event, zone.as_ref()));
+        draft.content.messages = messages.collect();
+        let zone_line = zone.map(|zone| format!("{}: {}", texts.time_zone, zone.name()));
+        draft.content.footer_lines.extend(zone_line);
+        Ok(draft)
+    }
+
+    fn draft_template(&self, name: &str) -> Result<EmailDraft, EmailFailure> {
+        let template = self.site.email.templates.get(name);
+        let template = template.ok_or(EmailFailure::Impossible(EmailProblem::TemplateMissing))?;
+        let [subject, text] = [&template.subject, &template.text].map(|translations| {
+            let text = translations.text_for_language(&self.summary.language);
+            fill_in_name(&text, &self.summary.visitor.name).to_string()
+        });
+        let mut draft = EmailDraft::automatic(self.texts(), subject);
+        draft.content.introduction = text;
+        Ok(draft)
+    }
+
+    async fn add_ways_to_answer(&self, draft: &mut EmailDraft) -> Result<(), ApiError> {
+        let context = &self.mailer.context;
+        let id = self.summary.id;
+        let to = self.summary.email_address.as_deref().unwrap_or_default();
+        let call =
+            context.desk.create_conversation_link(&self.site.id, id, to, context.clock.now());
+        let secret = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let url = self.mailer.public_link(&format!("portal/#{secret}"))?;
+        draft.content.button = Some(EmailLink { label: self.texts().open_conversation, url });
+        let tag = self.mailer.email_key().await?.plus_tag(id);
+        // Without the tag, the Message-ID still finds the conversation.
+        draft.reply_to = self.reply_address(draft).map(|a| a.with_plus_tag(&tag).unwrap_or(a));
+        Ok(())
+    }
+
+    /// `None` unless the event is a public message. The time is shown only with a zone.
+    fn show_message(&self, event: &Event, zone: Option<&NamedTimeZone>) -> Option<ShownMessage> {
+        let (text, attachments) = match &event.body {
+            _ if self.summary.is_message_removed(event.seq) => return None,
+            EventBody::Message { text, attachments, .. } => (text, attachments.as_slice()),
+            EventBody::ContactProvided(contact) if !contact.text.is_empty() => {
+                (&contact.text, &[][..])
+            }
+            _ => return None,
+        };
+
+        let is_by_recipient = event.by.kind == ParticipantKind::Visitor;
+        let colleague = event.body.origin_fact(COLLEAGUE);
+        let author = match &*event.by.name {
+            _ if !colleague.is_empty() => colleague,
+            _ if is_by_recipient => self.texts().you,
+            "" => self.site.title.as_str(),
+            name => name,
+        };
+
+        let time = zone.and_then(|zone| zone.format_local_time(event.at)).unwrap_or_default();
+        Some(ShownMessage {
+            author: author.to_owned(),
+            time: time.rsplit_once(':').map(|(minute, _)| minute.to_owned()).unwrap_or_default(),
+            text: text.to_string(),
+            file_names: attachments.iter().map(|file| file.name.to_string()).collect(),
+            is_by_recipient,
+        })
+    }
+
+    async fn read_events_before(&self, end: Seq) -> Result<(Vec<Event>, bool), ApiError> {
+        read_events_before(&self.mailer.context, self.summary.id, end).await
+    }
+}

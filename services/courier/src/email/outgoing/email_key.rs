@@ -1,0 +1,194 @@
+//! Makes and verifies the secrets in mails: Message-IDs, reply addresses and links to unsubscribe.
+//! All are in lower case, because mail servers may change the case of an address.
+
+use crate::email::status::EmailKind;
+use crate::store::{CourierStore, store_error_to_api_error};
+use frontdesk_core::email::EmailAddressHash;
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::ids::{ConversationId, Seq, SiteId};
+use frontdesk_rpc::ApiError;
+use ring::hmac;
+use uuid::Uuid;
+
+const ID_CHARS: usize = 32;
+/// 64 bits. Each guess costs a mail, and a reply address has room for no more.
+const MAC_CHARS: usize = 16;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum EmailRecipient {
+    /// The conversation's own address.
+    Visitor,
+    /// Another address, which gets a transcript. Its Message-ID serves only to match a bounce.
+    ThirdParty,
+}
+
+impl EmailRecipient {
+    const ALL: [Self; 2] = [Self::Visitor, Self::ThirdParty];
+
+    fn id_prefix(self) -> &'static str {
+        match self {
+            Self::Visitor => "fd",
+            Self::ThirdParty => "fd-copy",
+        }
+    }
+}
+
+/// The mail that one of our Message-IDs names.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct EmailReference {
+    pub(crate) conversation: ConversationId,
+    pub(crate) kind: EmailKind,
+    pub(crate) seq: Seq,
+    pub(crate) recipient: EmailRecipient,
+}
+
+/// The same for all processes of a database.
+#[derive(Clone)]
+pub(crate) struct EmailKey {
+    /// Derived from the encryption key, so a reader of the database cannot forge a reply.
+    signing_key: hmac::Key,
+    /// Stored, so that an address stays unsubscribed after the encryption key is lost.
+    address_key: hmac::Key,
+}
+
+impl EmailKey {
+    pub(crate) fn from_secrets(signing: &[u8], address: &[u8]) -> Self {
+        let to_key = |secret| hmac::Key::new(hmac::HMAC_SHA256, secret);
+        Self { signing_key: to_key(signing), address_key: to_key(address) }
+    }
+
+    pub(crate) async fn load_from_store(store: &CourierStore) -> Result<Self, ApiError> {
+        let new_secret: [u8; 32] = rand::random();
+        let secret =
+            store.load_or_create_email_key(new_secret).await.map_err(store_error_to_api_error)?;
+        Ok(Self::from_secrets(&store.derive_secret("mail"), &secret))
+    }
+
+    /// Without angle brackets.
+    pub(crate) fn message_id(&self, email: EmailReference, domain: &str) -> String {
+        let kind = email.kind;
+        let conversation = email.conversation.as_uuid().simple();
+        let name = format!("{}.{kind}.{}.{conversation}", email.recipient.id_prefix(), email.seq);
+        format!("{name}.{}@{domain}", self.mac_text("message", &name))
+    }
+
+    /// `None` unless this key has made the id. Angle brackets are allowed.
+    pub(crate) fn parse_message_id(&self, id: &str) -> Option<EmailReference> {
+        let id = id.trim().trim_start_matches('<').split_once('@')?.0.to_ascii_lowercase();
+        let (name, mac) = id.rsplit_once('.')?;
+        self.verify_mac("message", name, mac)?;
+        let mut parts = name.split('.');
+        let prefix = parts.next()?;
+        let kind = parts.next()?;
+        let seq = parts.next()?;
+        let conversation = parts.next()?;
+        Some(EmailReference {
+            conversation: conversation.parse().ok()?,
+            kind: kind.parse().ok()?,
+            seq: Seq::new(seq.parse().ok()?),
+            recipient: EmailRecipient::ALL.into_iter().find(|known| known.id_prefix() == prefix)?,
+        })
+    }
+
+    pub(crate) fn plus_tag(&self, conversation: ConversationId) -> String {
+        let id = conversation.as_uuid().simple().to_string();
+        format!("{id}{}", self.mac_text("reply", &id))
+    }
+
+    /// `tag` is the part of an address between `+` and `@`.
+    pub(crate) fn parse_plus_tag(&self, tag: &str) -> Option<ConversationId> {
+        let tag = tag.to_ascii_lowercase();
+        let (id, mac) = tag.split_at_checked(ID_CHARS)?;
+        self.verify_mac("reply", id, mac)?;
+        id.parse().ok()
+    }
+
+    /// Ignores a plus tag and Gmail's dots, with which one could pass the limits for an address.
+    pub(super) fn hash_address(&self, site: &SiteId, address: &EmailAddress) -> EmailAddressHash {
+        let mut mailbox = address.without_plus_tag().to_string();
+        if address.domain() == "gmail.com" {
+            mailbox.retain(|character| character != '.');
+        }
+        let tag = hmac::sign(&self.address_key, format!("{site} {mailbox}").as_bytes());
+        std::array::from_fn(|index| tag.as_ref()[index])
+    }
+
+    pub(super) fn unsubscribe_token(&self, site: &SiteId, address: &EmailAddress) -> String {
+        let hash = Uuid::from_bytes(self.hash_address(site, address)).simple();
+        format!("{hash}{}", self.mac_text("unsubscribe", &format!("{site} {hash}")))
+    }
+
+    pub(super) fn parse_unsubscribe_token(
+        &self,
+        site: &SiteId,
+        token: &str,
+    ) -> Option<EmailAddressHash> {
+        let (hash, mac) = token.split_at_checked(ID_CHARS)?;
+        self.verify_mac("unsubscribe", &format!("{site} {hash}"), mac)?;
+        Uuid::try_parse(hash).ok().map(Uuid::into_bytes)
+    }
+
+    fn mac_bytes(&self, purpose: &str, text: &str) -> [u8; 16] {
+        let tag = hmac::sign(&self.signing_key, format!("{purpose} {text}").as_bytes());
+        std::array::from_fn(|index| tag.as_ref()[index])
+    }
+
+    fn mac_text(&self, purpose: &str, text: &str) -> String {
+        let mut mac = Uuid::from_bytes(self.mac_bytes(purpose, text)).simple().to_string();
+        mac.truncate(MAC_CHARS);
+        mac
+    }
+
+    /// Compares two keyed hashes, so the time reveals nothing about the right MAC.
+    fn verify_mac(&self, purpose: &str, text: &str, mac: &str) -> Option<()> {
+        let expected = self.mac_text(purpose, text);
+        (self.mac_bytes("compare", mac) == self.mac_bytes("compare", &expected)).then_some(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn stored_samples_of_tokens_stay_valid() {
+        let database = crate::store::TestStore::on_sqlite(crate::COURIER_SCHEMAS).await;
+        let store = CourierStore::from((**database).clone().with_encryption_secret("key"));
+        store.load_or_create_email_key([7; 32]).await.unwrap();
+        let key = EmailKey::load_from_store(&store).await.unwrap();
+        let id = "fd.answers.7.00000000000000000000000000000abc.4d58d01fdc1863b0@shop.example";
+        assert!(key.parse_message_id(id).is_some());
+        assert!(key.parse_plus_tag("00000000000000000000000000000abc953385797f0fcf4e").is_some());
+        let site = "demo".parse().unwrap();
+        let address = "ada@shop.example".parse().unwrap();
+        let token = key.unsubscribe_token(&site, &address);
+        assert_eq!(token, "9de6e7ccf841e816d5a4882f3f97cbcf57b6587e45f58b05");
+    }
+
+    #[test]
+    fn only_unchanged_tokens_of_this_key_are_accepted() {
+        let [key, other_key] = [b"one", b"two"].map(|key| EmailKey::from_secrets(key, b"stored"));
+        let conversation = ConversationId::from_uuid(Uuid::from_u128(0xabc));
+        let kind = EmailKind::AutoReply;
+        let recipient = EmailRecipient::ThirdParty;
+        let email = EmailReference { conversation, kind, seq: Seq::new(7), recipient };
+        let id = key.message_id(email, "shop.example");
+        assert_eq!(key.parse_message_id(&format!("<{id}>")), Some(email));
+        assert_eq!(key.parse_message_id(&id.replace(".7.", ".8.")), None);
+        assert_eq!(key.parse_message_id(&id.replace("fd-copy.", "fd.")), None);
+        assert_eq!(other_key.parse_message_id(&id), None);
+
+        let tag = key.plus_tag(conversation);
+        assert_eq!(key.parse_plus_tag(&tag.to_uppercase()), Some(conversation));
+        for forged in [&tag[..ID_CHARS], &tag.replacen("abc", "abd", 1), &"é".repeat(17), ""] {
+            assert_eq!(key.parse_plus_tag(forged), None);
+        }
+
+        let site = "one".parse().unwrap();
+        let other_site = "two".parse().unwrap();
+        let token = key.unsubscribe_token(&site, &"ada+shop@customer.example".parse().unwrap());
+        let hash = other_key.hash_address(&site, &"ada@customer.example".parse().unwrap());
+        assert_eq!(key.parse_unsubscribe_token(&site, &token), Some(hash));
+        assert_eq!(key.parse_unsubscribe_token(&other_site, &token), None);
+    }
+}

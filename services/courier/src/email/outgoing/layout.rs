@@ -1,0 +1,236 @@
+//! Writes the content of a mail as plain text and as HTML. The HTML loads nothing, and a
+//! customer's text never becomes markup or a link.
+
+use super::texts::EmailTexts;
+use crate::email::reply_marker_line;
+use frontdesk_core::messages::{markdown_to_html, markdown_to_text};
+use frontdesk_core::site::SiteConfig;
+use maud::{DOCTYPE, Markup, PreEscaped, html};
+
+const DEFAULT_COLOR: &str = "#0b6b63";
+// Many mail programs ignore style sheets, so each element has its own style.
+const BODY_STYLE: &str = "margin:0;padding:16px 12px 32px;background:#f4f5f7;color:#1c2024;\
+    font:15px/1.55 -apple-system,'Segoe UI',Roboto,Helvetica,Arial,sans-serif";
+const SMALL_STYLE: &str = "margin:6px 0;font-size:12px;color:#60646c";
+const PARAGRAPH_TAG: &str = r#"<p style="margin:6px 0">"#;
+const BUBBLE_STYLE: &str = "margin:4px 0 0;padding:10px 14px;border-radius:10px;\
+    overflow-wrap:anywhere;word-break:break-word";
+
+pub(super) struct EmailContent {
+    pub(super) texts: &'static EmailTexts,
+    pub(super) heading: String,
+    /// May be empty.
+    pub(super) introduction: String,
+    pub(super) messages: Vec<ShownMessage>,
+    pub(super) button: Option<EmailLink>,
+    pub(super) reply_hint: String,
+    pub(super) footer_lines: Vec<String>,
+    /// Markdown. A mail with a signature looks like a letter: it has no heading and no frame.
+    pub(super) signature: Option<String>,
+}
+
+pub(super) struct ShownMessage {
+    pub(super) author: String,
+    /// May be empty.
+    pub(super) time: String,
+    /// Markdown, unless the recipient has written it.
+    pub(super) text: String,
+    pub(super) file_names: Vec<String>,
+    pub(super) is_by_recipient: bool,
+}
+
+pub(super) struct EmailLink {
+    pub(super) label: &'static str,
+    pub(super) url: String,
+}
+
+/// The parts of a mail that depend on how it is sent.
+pub(super) struct EmailLayout<'a> {
+    pub(super) site: &'a SiteConfig,
+    pub(super) content: &'a EmailContent,
+    pub(super) can_be_answered: bool,
+    pub(super) unsubscribe_url: Option<&'a str>,
+}
+
+impl EmailContent {
+    pub(super) fn with_heading(texts: &'static EmailTexts, heading: String) -> Self {
+        let introduction = String::new();
+        let messages = Vec::new();
+        let footer_lines = Vec::new();
+        let button = None;
+        let reply_hint = texts.reply_hint.into();
+        let signature = None;
+        Self { texts, heading, introduction, messages, button, reply_hint, footer_lines, signature }
+    }
+}
+
+impl EmailLayout<'_> {
+    pub(super) fn to_plain_text(&self) -> String {
+        let content = self.content;
+        let texts = self.content.texts;
+        let mut blocks = Vec::new();
+        blocks.extend(self.can_be_answered.then(|| reply_marker_line(texts.reply_marker)));
+        let is_framed = content.signature.is_none();
+        blocks.extend(is_framed.then(|| content.heading.clone()));
+        blocks.push(content.introduction.clone());
+
+        for message in &content.messages {
+            let time = Some(&message.time).filter(|time| !time.is_empty());
+            let time = time.map(|time| format!(" ({time})")).unwrap_or_default();
+            let mut lines = Vec::from_iter(is_framed.then(|| format!("{}{time}:", message.author)));
+            let text = (!message.is_by_recipient).then(|| markdown_to_text(&message.text));
+            lines.extend(text.as_ref().unwrap_or(&message.text).lines().map(str::to_owned));
+            lines.extend(message.file_names.iter().map(|name| format!("[{}: {name}]", texts.file)));
+            blocks.push(lines.join("\n"));
+        }
+
+        blocks.extend(content.signature.as_deref().map(markdown_to_text));
+        blocks.extend(content.button.iter().map(|link| format!("{}:\n{}", link.label, link.url)));
+        blocks.extend((is_framed && self.can_be_answered).then(|| content.reply_hint.clone()));
+        let mut footer = vec![format!("-- \n{}", self.site.title)];
+        footer.extend(content.footer_lines.iter().cloned());
+        footer.extend(self.unsubscribe_url.map(|url| format!("{}: {url}", texts.unsubscribe)));
+        blocks.push(footer.join("\n"));
+        blocks.retain(|block| !block.is_empty());
+        blocks.join("\n\n") + "\n"
+    }
+
+    pub(super) fn to_html(&self) -> String {
+        let content = self.content;
+        let texts = self.content.texts;
+        if let Some(signature) = &content.signature {
+            return self.letter_to_html(signature).into_string();
+        }
+
+        let page = html! {
+            (DOCTYPE)
+            html lang=(texts.language) {
+                head {
+                    meta charset="utf-8";
+                    meta name="viewport" content="width=device-width,initial-scale=1";
+                    title { (content.heading) }
+                }
+                body style=(BODY_STYLE) {
+                    div style="max-width:560px;margin:0 auto" {
+                        @if self.can_be_answered {
+                            p style={ (SMALL_STYLE) ";margin-bottom:14px;text-align:center" } {
+                                (reply_marker_line(texts.reply_marker))
+                            }
+                        }
+                        (self.card_to_html())
+                        div style="padding:12px;text-align:center" {
+                            @for line in &content.footer_lines { p style=(SMALL_STYLE) { (line) } }
+                            @if let Some(url) = self.unsubscribe_url {
+                                p style=(SMALL_STYLE) {
+                                    a href=(url) target="_blank" style="color:#60646c" {
+                                        (texts.unsubscribe)
+                                    }
+                                }
+                            }
+                        }
+                    }
+                }
+            }
+        };
+        page.into_string()
+    }
+
+    fn letter_to_html(&self, signature: &str) -> Markup {
+        let content = self.content;
+        let texts = self.content.texts;
+        html! {
+            (DOCTYPE)
+            html lang=(texts.language) {
+                head { meta charset="utf-8"; title { (content.heading) } }
+                body style={ (BODY_STYLE) ";background:#ffffff" } {
+                    @if self.can_be_answered {
+                        p style=(SMALL_STYLE) { (reply_marker_line(texts.reply_marker)) }
+                    }
+                    @for message in &content.messages {
+                        div dir="auto" { (PreEscaped(markdown_to_html(&message.text))) }
+                        @for name in &message.file_names { p { (texts.file) ": " b { (name) } } }
+                    }
+                    div dir="auto" { (PreEscaped(markdown_to_html(signature))) }
+                    p style={ (SMALL_STYLE) ";padding-top:12px;border-top:1px solid #e0e1e6" } {
+                        (content.footer_lines.join(" · "))
+                        @if let Some(link) = &content.button {
+                            " · " a href=(link.url) target="_blank" { (link.label) }
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    fn card_to_html(&self) -> Markup {
+        let content = self.content;
+        let texts = self.content.texts;
+        let color = self.site.widget.color.as_deref().unwrap_or(DEFAULT_COLOR);
+        let card_style = format!(
+            "padding:24px 28px 28px;background:#ffffff;border:1px solid #e0e1e6;\
+             border-top:4px solid {color};border-radius:12px"
+        );
+
+        let button_style = format!(
+            "display:inline-block;padding:11px 20px;border-radius:8px;background:{color};\
+             color:{};font-weight:600;text-decoration:none",
+            readable_color_on(color)
+        );
+        html! {
+            div style=(card_style) {
+                p style="margin:0;font-size:14px;font-weight:600;color:#60646c" { (self.site.title) }
+                h1 style="margin:4px 0 16px;font-size:21px;line-height:1.3" { (content.heading) }
+                @if !content.introduction.is_empty() {
+                    p style="margin:0 0 16px" { (lines_to_html(&content.introduction)) }
+                }
+                @for message in &content.messages { (message_to_html(message, texts)) }
+                @if let Some(link) = &content.button {
+                    p style="margin:24px 0 0" {
+                        a href=(link.url) target="_blank" style=(button_style) { (link.label) }
+                    }
+                }
+                @if self.can_be_answered {
+                    p style="margin:14px 0 0;font-size:14px;color:#60646c" { (content.reply_hint) }
+                }
+            }
+        }
+    }
+}
+
+fn message_to_html(message: &ShownMessage, texts: &EmailTexts) -> Markup {
+    let fill =
+        if message.is_by_recipient { "border:1px solid #e0e1e6" } else { "background:#f0f1f4" };
+    html! {
+        p style="margin:14px 0 0;font-size:13px;color:#60646c" {
+            strong style="color:#1c2024" { (message.author) }
+            @if !message.time.is_empty() { " · " (message.time) }
+        }
+        div dir="auto" style={ (BUBBLE_STYLE) ";" (fill) } {
+            @if message.is_by_recipient {
+                (lines_to_html(&message.text))
+            } @else {
+                (PreEscaped(markdown_to_html(&message.text).replace("<p>", PARAGRAPH_TAG)))
+            }
+            @for name in &message.file_names {
+                div style="font-size:14px;color:#60646c" { (texts.file) ": " strong { (name) } }
+            }
+        }
+    }
+}
+
+fn lines_to_html(text: &str) -> Markup {
+    html! {
+        @for (index, line) in text.lines().enumerate() {
+            @if index > 0 { br; }
+            (line)
+        }
+    }
+}
+
+/// `background` is `#rrggbb`.
+fn readable_color_on(background: &str) -> &'static str {
+    let rgb = u32::from_str_radix(background.trim_start_matches('#'), 16).unwrap_or_default();
+    let [_, red, green, blue] = rgb.to_be_bytes().map(|part| (f64::from(part) / 255.0).powf(2.2));
+    let luminance = 0.2126 * red + 0.7152 * green + 0.0722 * blue;
+    if luminance > 0.18 { "#000000" } else { "#ffffff" }
+}

@@ -1,0 +1,218 @@
+//! The one way out for all mails: it checks the limits and the suppression list, adds the layout,
+//! and hands the mail to the SMTP server or to the mailbox of `frontdesk dev`.
+
+use super::dev_mailbox::DevMailbox;
+use super::email_key::EmailKey;
+use super::layout::{EmailContent, EmailLayout};
+use super::mime::{AnswerParts, ComposedEmail, EmailAuthor};
+use super::smtp::SmtpServer;
+use super::texts::EmailTexts;
+use crate::CourierContext;
+use crate::email::status::EmailProblem;
+use crate::store::store_error_to_api_error;
+use frontdesk_core::email::{EmailClass, EmailLimit};
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::ids::ConversationId;
+use frontdesk_core::problem;
+use frontdesk_core::site::SiteConfig;
+use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::{DeskStoreError, SentEmailRecord};
+use frontdesk_telemetry::metric_catalog;
+use std::time::Duration;
+use tokio::sync::{OnceCell, Semaphore};
+
+/// Nobody waits for the mail of a conversation, and some servers scan a mail before they answer.
+const BACKGROUND_DEADLINE: Duration = Duration::from_secs(60);
+const INTERACTIVE_DEADLINE: Duration = Duration::from_secs(10);
+pub(super) const NO_SMTP_SERVER: &str = "the operator has set no SMTP server (courier.smtp_url)";
+
+pub(super) enum EmailTransport {
+    Smtp(Box<SmtpServer>),
+    DevMailbox(DevMailbox),
+    Missing,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum EmailFailure {
+    #[error("{}", problem::site_without_sender())]
+    NoSender,
+    /// There is nothing to send, or nobody to send it to.
+    #[error("the mail cannot be sent: {0:?}")]
+    Impossible(EmailProblem),
+    #[error("{0}")]
+    LimitReached(EmailLimit),
+    /// A later attempt may succeed.
+    #[error("{0}")]
+    ServerAway(String),
+    #[error("{0}")]
+    Rejected(String),
+    /// Another role or the database has failed.
+    #[error(transparent)]
+    Api(#[from] ApiError),
+}
+
+impl From<DeskStoreError> for EmailFailure {
+    fn from(error: DeskStoreError) -> Self {
+        Self::Api(store_error_to_api_error(error))
+    }
+}
+
+/// A mail that the limits have counted. Only `Mailer::admit_email` makes one.
+pub(super) struct AdmittedEmail {
+    to: EmailAddress,
+    record: SentEmailRecord,
+}
+
+pub(super) struct EmailDraft {
+    pub(super) subject: String,
+    pub(super) reply_to: Option<EmailAddress>,
+    pub(super) references: Vec<String>,
+    pub(super) author: EmailAuthor,
+    pub(super) content: EmailContent,
+    /// The site's address to which the customer has written.
+    pub(super) addressed: Option<EmailAddress>,
+    pub(super) answer: AnswerParts,
+}
+
+impl EmailDraft {
+    /// The heading repeats the subject.
+    pub(super) fn automatic(texts: &'static EmailTexts, subject: String) -> Self {
+        let content = EmailContent::with_heading(texts, subject.clone());
+        Self {
+            subject,
+            reply_to: None,
+            references: Vec::new(),
+            author: EmailAuthor::Program,
+            content,
+            addressed: None,
+            answer: AnswerParts::default(),
+        }
+    }
+}
+
+pub(super) struct Mailer {
+    pub(super) context: CourierContext,
+    pub(super) transport: EmailTransport,
+    key: OnceCell<EmailKey>,
+    /// Two mails must not both take the last place below a limit.
+    admission_turn: Semaphore,
+}
+
+impl Mailer {
+    pub(super) fn new(context: CourierContext, transport: EmailTransport) -> Self {
+        Self { context, transport, key: OnceCell::new(), admission_turn: Semaphore::new(1) }
+    }
+
+    pub(super) async fn email_key(&self) -> Result<&EmailKey, ApiError> {
+        self.key.get_or_try_init(|| EmailKey::load_from_store(&self.context.store)).await
+    }
+
+    /// A link to a page of the gateway. `path` does not begin with a slash.
+    pub(super) fn public_link(&self, path: &str) -> Result<String, ApiError> {
+        let url = self.context.settings.url_for_links();
+        let url = url.ok_or_else(|| ApiError::unavailable("no public URL yet"))?;
+        Ok(format!("{}/{path}", url.trim_end_matches('/')))
+    }
+
+    /// Counts a mail against the limits. The same `message_id` counts only once.
+    pub(super) async fn admit_email(
+        &self,
+        site: &SiteConfig,
+        to: EmailAddress,
+        class: EmailClass,
+        message_id: String,
+        conversation: Option<ConversationId>,
+    ) -> Result<AdmittedEmail, EmailFailure> {
+        if let EmailTransport::Missing = self.transport {
+            return Err(EmailFailure::ServerAway(NO_SMTP_SERVER.into()));
+        }
+
+        let store = &self.context.store;
+        let site = site.id.clone();
+        let address = self.email_key().await?.hash_address(&site, &to);
+        if class.allows_unsubscribing() && store.is_email_address_suppressed(&site, address).await?
+        {
+            return Err(EmailFailure::Impossible(EmailProblem::Unsubscribed));
+        }
+
+        let at = self.context.clock.now();
+        let record = SentEmailRecord { site, message_id, class, address, conversation, at };
+        let _turn = self.admission_turn.acquire().await;
+        let counts = store.count_sent_emails(&record).await?;
+        if let Some(limit) = class.find_reached_limit(counts) {
+            return Err(EmailFailure::LimitReached(limit));
+        }
+        store.add_sent_email(&record).await?;
+        Ok(AdmittedEmail { to, record })
+    }
+
+    pub(super) async fn send_email(
+        &self,
+        site: &SiteConfig,
+        email: AdmittedEmail,
+        draft: EmailDraft,
+    ) -> Result<(), EmailFailure> {
+        let composed = self.compose_email(site, &email, draft).await?;
+        let message = composed.to_mime_message().map_err(EmailFailure::Rejected)?;
+        let SentEmailRecord { site, conversation, at, .. } = email.record;
+        match &self.transport {
+            EmailTransport::Smtp(server) => {
+                let deadline = conversation.map_or(INTERACTIVE_DEADLINE, |_| BACKGROUND_DEADLINE);
+                server.send_email(message, deadline).await
+            }
+            EmailTransport::DevMailbox(mailbox) => {
+                mailbox.add_email(site, conversation, at, composed);
+                Ok(())
+            }
+            EmailTransport::Missing => Err(EmailFailure::ServerAway(NO_SMTP_SERVER.into())),
+        }
+    }
+
+    async fn compose_email(
+        &self,
+        site: &SiteConfig,
+        email: &AdmittedEmail,
+        draft: EmailDraft,
+    ) -> Result<ComposedEmail, EmailFailure> {
+        let mut unsubscribe_url = None;
+        if email.record.class.allows_unsubscribing() {
+            let token = self.email_key().await?.unsubscribe_token(&site.id, &email.to);
+            let language = draft.content.texts.language;
+            let path = format!("v1/unsubscribe/{}/{token}?language={language}", site.id);
+            unsubscribe_url = Some(self.public_link(&path)?);
+        }
+
+        let layout = EmailLayout {
+            site,
+            content: &draft.content,
+            can_be_answered: draft.reply_to.is_some(),
+            unsubscribe_url: unsubscribe_url.as_deref(),
+        };
+        let text = layout.to_plain_text();
+        let html = Some(layout.to_html());
+        let addressed = draft.addressed.as_ref().filter(|_| !site.email.only_sender_address);
+        Ok(ComposedEmail {
+            from_name: site.email.sender_name.clone().unwrap_or_else(|| site.title.clone()),
+            from: addressed.unwrap_or(sender_address(site)?).clone(),
+            to: email.to.clone(),
+            bounces_to: draft.reply_to.clone().filter(|_| !site.email.only_sender_address),
+            reply_to: draft.reply_to,
+            subject: draft.subject,
+            message_id: email.record.message_id.clone(),
+            references: draft.references,
+            author: draft.author,
+            unsubscribe_url,
+            text,
+            html,
+            answer: draft.answer,
+        })
+    }
+}
+
+pub(super) fn sender_address(site: &SiteConfig) -> Result<&EmailAddress, EmailFailure> {
+    site.email.sender_address.as_ref().ok_or(EmailFailure::NoSender)
+}
+
+pub(super) fn count_email(kind: &'static str, state: &'static str) {
+    metric_catalog::COURIER_EMAILS.with_labels([kind, state]).increment(1);
+}

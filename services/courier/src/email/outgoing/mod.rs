@@ -1,0 +1,30 @@
+//! Sends mail: unread answers, transcripts, mails of rules, and links for the staff. `plan.rs`
+//! decides what is sent.
+
+mod conversation_emails;
+mod dev_mailbox;
+mod email_key;
+mod layout;
+mod mailer;
+mod mime;
+mod plan;
+#[cfg(test)]
+mod plan_tests;
+mod service;
+mod smtp;
+mod staff_emails;
+pub(crate) mod store;
+#[cfg(test)]
+mod store_tests;
+mod subscriber;
+mod texts;
+
+pub use smtp::check_smtp_server;
+
+pub(crate) use email_key::{EmailKey, EmailRecipient};
+pub(crate) use service::OutgoingEmailService;
+
+use std::time::Duration;
+
+/// For calls to other roles.
+const CALL_DEADLINE: Duration = Duration::from_secs(10);

@@ -1,0 +1,207 @@
+//! Decides which mails the new events of a conversation cause, and when. The same events always
+//! give the same mails, so a repeated mail has the same Message-ID.
+
+use super::conversation_emails::asked_scale;
+use crate::backoff::Backoff;
+use crate::email::EMAIL_CHANNEL;
+use crate::email::status::{EmailKind, EmailState, EmailStatus, finished_email};
+use frontdesk_core::conversation::email_facts::CC;
+use frontdesk_core::conversation::{
+    Activity, ConversationSummary, Event, EventBody, OPENING_MESSAGE_SEQ, is_messenger,
+};
+use frontdesk_core::email::copies::is_choice_of_copies;
+use frontdesk_core::email::transcript::{may_email_transcript, transcript_recipient};
+use frontdesk_core::email::{EmailClass, EmailSettings};
+use frontdesk_core::ids::Seq;
+use frontdesk_core::principal::{Participant, ParticipantKind};
+use frontdesk_core::time::{Millis, Timestamp};
+use std::sync::Arc;
+
+/// Collects the lines of one answer to a visitor who has written by mail or in a form.
+const REPLY_DELAY: Millis = Millis::from_secs(3);
+const RETRY_BACKOFF: Backoff =
+    Backoff { first: Millis::from_secs(5), longest: Millis::from_mins(10) };
+/// A mail fails for good if it cannot be sent for this long.
+pub(super) const EMAIL_PATIENCE: Millis = Millis::from_mins(3 * 24 * 60);
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum PlannedContent {
+    /// Events with a message, in their order.
+    Messages(Vec<Event>),
+    /// The status of the answer that the customer has got, which names the recipients in Cc.
+    Copy(Box<Activity>),
+    /// `None`: to the conversation's address.
+    Transcript(Option<Arc<str>>),
+    /// The name of a template.
+    Template(Arc<str>),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct PlannedEmail {
+    pub(super) kind: EmailKind,
+    pub(super) class: EmailClass,
+    /// As in `EmailStatus`.
+    pub(super) first_seq: Seq,
+    pub(super) seq: Seq,
+    pub(super) due_at: Timestamp,
+    pub(super) content: PlannedContent,
+}
+
+impl PlannedEmail {
+    /// True for answers of people, and for a mail that a key writes first. A visitor can cause the
+    /// other mails, so waiting would make a flood last longer.
+    pub(super) fn waits_for_limit(&self) -> bool {
+        self.class == EmailClass::Answer
+            || self.class == EmailClass::BotAnswer && self.first_seq == OPENING_MESSAGE_SEQ
+    }
+
+    pub(super) fn status_with_state(&self, state: EmailState) -> EmailStatus {
+        let status = EmailStatus::of_outgoing_email(self.kind, self.seq, state);
+        EmailStatus { first_seq: self.first_seq, ..status }
+    }
+}
+
+/// The mails that `events` cause and do not show as finished, ordered by `first_seq`.
+pub(super) fn plan_emails(
+    settings: &EmailSettings,
+    summary: &ConversationSummary,
+    events: &[Event],
+) -> Vec<PlannedEmail> {
+    if summary.erased {
+        return Vec::new();
+    }
+
+    let mut emails: Vec<PlannedEmail> =
+        events.iter().flat_map(|event| plan_emails_of_event(summary, event)).collect();
+    emails
+        .retain(|email| !events.iter().any(|e| finished_email(e) == Some((email.kind, email.seq))));
+    if summary.email_address.is_some() {
+        let choices = Vec::from_iter(events.iter().filter(|event| is_choice_of_copies(event)));
+        let have_same_readers =
+            |a: &&Event, b: &&Event| !choices.iter().any(|one| (a.seq..b.seq).contains(&one.seq));
+        for messages in unseen_messages(summary, events).chunk_by(have_same_readers) {
+            emails.extend(collect_messages(messages, settings.unread_after));
+        }
+    }
+    emails.sort_by_key(|email| email.first_seq);
+    emails
+}
+
+/// The time after `attempts` earlier failures. `jitter` is a random number.
+pub(super) fn email_retry_delay(attempts: u32, jitter: u64) -> Millis {
+    let delay = RETRY_BACKOFF.pause(attempts).get();
+    Millis::new(delay - jitter % (delay / 4))
+}
+
+/// Whether the event is an answer to a message that came by mail.
+pub(super) fn is_reply_to_email(event: &Event) -> bool {
+    matches!(&event.body, EventBody::Message { delivery: Some(d), .. } if &*d.channel == EMAIL_CHANNEL)
+}
+
+fn is_person_of_staff(participant: &Participant) -> bool {
+    matches!(participant.kind, ParticipantKind::Agent | ParticipantKind::Supervisor)
+}
+
+fn plan_emails_of_event(summary: &ConversationSummary, event: &Event) -> Vec<PlannedEmail> {
+    let seq = event.seq;
+    let due_at = event.at;
+    let email =
+        |kind, class, content| PlannedEmail { kind, class, first_seq: seq, seq, due_at, content };
+    let is_by_agent = is_person_of_staff(&event.by);
+    let class_unless_by_agent = |class| if is_by_agent { EmailClass::ByAgent } else { class };
+    let transcript = |to| {
+        let class = class_unless_by_agent(EmailClass::Requested);
+        email(EmailKind::Transcript, class, PlannedContent::Transcript(to))
+    };
+    match &event.body {
+        EventBody::RuleFired(fired) => {
+            let class = class_unless_by_agent(EmailClass::Unrequested);
+            let template = fired.email_template.clone().map(PlannedContent::Template);
+            let template = template.map(|content| email(EmailKind::Rule, class, content));
+            let to = summary.email_address.as_deref().unwrap_or_default();
+            let has_transcript = fired.sends_transcript() && may_email_transcript(summary, to);
+            template.into_iter().chain(has_transcript.then(|| transcript(None))).collect()
+        }
+        EventBody::Activity(sent)
+            if finished_email(event).is_some() && !sent.value(CC).is_empty() =>
+        {
+            vec![email(EmailKind::Copy, EmailClass::Answer, PlannedContent::Copy(sent.clone()))]
+        }
+        _ => Vec::from_iter(transcript_recipient(event).map(|to| transcript(Some(to.into())))),
+    }
+}
+
+/// Messages of the staff and of rules that the visitor has neither read nor got by mail.
+fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Vec<&'e Event> {
+    let with_messages = events
+        .iter()
+        .filter_map(finished_email)
+        .filter(|(kind, _)| matches!(kind, EmailKind::Answers | EmailKind::AutoReply));
+    let seen_seq = with_messages.map(|(_, seq)| seq).fold(summary.visitor_read_seq, Seq::max);
+    let mut messages = Vec::new();
+    let mut follow_up_time = None;
+    for event in events {
+        let is_by_staff = event.by.agent_id().is_some();
+        match &event.body {
+            // Such a rule has its own mail and its own limit.
+            EventBody::RuleFired(f) if f.email_template.is_some() || f.resolved_at.is_some() => {
+                follow_up_time = Some(event.at);
+            }
+            // A visitor who writes in the chat has its messages on the screen.
+            EventBody::Message { origin: None, .. }
+                if event.by.kind == ParticipantKind::Visitor =>
+            {
+                messages.clear();
+            }
+            EventBody::Message { origin: Some(_), .. } => {}
+            EventBody::Message { delivery: Some(way), .. } if is_messenger(&way.channel) => {}
+            EventBody::Message { .. } if summary.is_message_removed(event.seq) => {}
+            EventBody::Message { .. }
+                if event.seq > seen_seq && (is_by_staff || follow_up_time != Some(event.at)) =>
+            {
+                messages.push(event);
+            }
+            _ => {}
+        }
+    }
+    messages
+}
+
+/// A mail is due when the first of its messages is, and contains all messages until then.
+fn collect_messages(mut messages: &[&Event], unread_after: Millis) -> Vec<PlannedEmail> {
+    // A visitor could otherwise make rules write to any address, without a person noticing.
+    let may_begin = |event: &&Event| match event.body {
+        EventBody::Message { delivery: Some(_), .. } if event.by.is_assistant() => true,
+        _ => is_reply_to_email(event) || event.by.agent_id().is_some(),
+    };
+    let due_time = |event: &Event| match event.body {
+        EventBody::Message { delivery: Some(_), .. } => event.at + REPLY_DELAY,
+        _ => event.at + unread_after,
+    };
+
+    let mut emails = Vec::new();
+    while let Some(start) = messages.iter().position(may_begin) {
+        let first = messages[start];
+        let rest = &messages[start..];
+        let due_at = rest.iter().copied().map(due_time).fold(due_time(first), Timestamp::min);
+        let count = rest.iter().take_while(|event| event.at <= due_at).count().max(1);
+        let (collected, later) = rest.split_at(count);
+        let (kind, class) = if collected.iter().any(|event| is_person_of_staff(&event.by)) {
+            (EmailKind::Answers, EmailClass::Answer)
+        } else if collected.iter().any(|event| event.by.kind == ParticipantKind::Bot) {
+            (EmailKind::Answers, EmailClass::BotAnswer)
+        } else if collected.iter().any(|event| asked_scale(event).is_some()) {
+            // An acknowledgement may have used the hour's only automatic reply.
+            (EmailKind::AutoReply, EmailClass::BotAnswer)
+        } else {
+            (EmailKind::AutoReply, EmailClass::AutoReply)
+        };
+
+        let content = PlannedContent::Messages(collected.iter().copied().cloned().collect());
+        let first_seq = first.seq;
+        let seq = collected[count - 1].seq;
+        emails.push(PlannedEmail { kind, class, first_seq, seq, due_at, content });
+        messages = later;
+    }
+    emails
+}

@@ -1,0 +1,186 @@
+//! Tests which mails the events of a conversation cause.
+
+use super::plan::{PlannedEmail, email_retry_delay, plan_emails};
+use crate::email::status::{EmailKind, EmailProblem, EmailState};
+use frontdesk_core::conversation::{
+    AskedQuestion, Command, Conversation, ConversationSummary, Event, EventBody, FiredRule,
+    MessageDelivery, QuestionPart, StartRequest,
+};
+use frontdesk_core::email::copies::email_copies_activity;
+use frontdesk_core::email::transcript::decide_transcript_request;
+use frontdesk_core::email::{EmailClass, EmailSettings};
+use frontdesk_core::ids::Seq;
+use frontdesk_core::principal::ParticipantKind::{self, Agent, Bot, System, Visitor};
+use frontdesk_core::principal::{Origin, Participant, UserRole};
+use frontdesk_core::rules::{QuestionKind, RuleAction, RuleTrigger};
+use frontdesk_core::time::Timestamp;
+use frontdesk_fakes::{at_second, conversation_id, test_principal};
+use uuid::Uuid;
+
+/// A conversation whose visitor has left an address.
+struct EmailedChat {
+    summary: ConversationSummary,
+    events: Vec<Event>,
+    /// For the next messages.
+    delivery: Option<MessageDelivery>,
+}
+
+impl EmailedChat {
+    fn new() -> Self {
+        let start = Command::Start(Box::new(StartRequest {
+            attributes: [("email".into(), "ada@customer.example".into())].into(),
+            ..StartRequest::for_queue("sales".parse().unwrap())
+        }));
+        let visitor = Origin::Client(test_principal(UserRole::Visitor, Uuid::max()));
+        let (conversation, applied) =
+            Conversation::start_conversation(conversation_id(1), &visitor, &start, at_second(100))
+                .unwrap();
+        Self { summary: conversation.summary(), events: applied.events, delivery: None }
+    }
+
+    fn append_event(&mut self, kind: ParticipantKind, body: EventBody, secs: u64) -> Seq {
+        let last = self.events[self.events.len() - 1].clone();
+        let seq = last.seq.next();
+        let by = Participant { kind, ..last.by };
+        self.events.push(Event { seq, at: at_second(secs), by, body, ..last });
+        seq
+    }
+
+    fn write_at(&mut self, author: ParticipantKind, secs: u64) -> Seq {
+        let message = EventBody::Message {
+            client_msg_id: "m".parse().unwrap(),
+            text: "hello".into(),
+            attachments: vec![],
+            question: None,
+            origin: None,
+            delivery: self.delivery.clone(),
+        };
+        self.append_event(author, message, secs)
+    }
+
+    fn receive_email(&mut self) {
+        self.delivery = Some(MessageDelivery { channel: "email".into() });
+    }
+
+    fn planned_emails(&self) -> Vec<PlannedEmail> {
+        plan_emails(&EmailSettings::default(), &self.summary, &self.events)
+    }
+
+    fn planned_ranges(&self) -> Vec<(Seq, Seq, Timestamp)> {
+        self.planned_emails().iter().map(|m| (m.first_seq, m.seq, m.due_at)).collect()
+    }
+}
+
+#[test]
+fn unread_answers_of_ten_minutes_become_one_email_without_notes() {
+    let mut chat = EmailedChat::new();
+    let first = chat.write_at(Agent, 200);
+    let client_msg_id = "n".parse().unwrap();
+    let text = "psst".into();
+    chat.append_event(Agent, EventBody::Note { client_msg_id, text, mentions: vec![] }, 210);
+    let second = chat.write_at(Agent, 800);
+    let late = chat.write_at(Agent, 801);
+    let expected = [(first, second, at_second(800)), (late, late, at_second(1_401))];
+    assert_eq!(chat.planned_ranges(), expected);
+    assert!(!format!("{:?}", chat.planned_emails()).contains("psst"));
+    chat.receive_email();
+    let reply = chat.write_at(Agent, 900);
+    assert_eq!(chat.planned_ranges()[1], (late, reply, at_second(903)));
+}
+
+#[test]
+fn change_of_the_copies_begins_a_new_email() {
+    let mut chat = EmailedChat::new();
+    chat.write_at(Agent, 200);
+    let choice = email_copies_activity("c".parse().unwrap(), &[]).unwrap();
+    chat.append_event(Agent, EventBody::Activity(choice.into()), 200);
+    chat.write_at(Agent, 200);
+    assert_eq!(chat.planned_emails().len(), 2);
+}
+
+#[test]
+fn answers_that_the_visitor_has_seen_are_not_emailed() {
+    let mut chat = EmailedChat::new();
+    chat.summary.visitor_read_seq = chat.write_at(Agent, 200);
+    let unread = chat.write_at(Agent, 300);
+    assert_eq!(chat.planned_ranges(), [(unread, unread, at_second(900))]);
+    chat.write_at(Visitor, 302);
+    assert_eq!(chat.planned_ranges(), []);
+}
+
+#[test]
+fn email_stays_the_same_until_its_status_is_final() {
+    let mut chat = EmailedChat::new();
+    chat.write_at(Agent, 200);
+    let request = decide_transcript_request(&chat.summary, &[], UserRole::Agent, "");
+    chat.append_event(Agent, EventBody::Activity(request.unwrap().unwrap().into()), 201);
+    let planned = chat.planned_emails();
+    assert_eq!(planned.len(), 2);
+
+    for (state, remaining) in [(EmailState::Delayed, &planned[..]), (EmailState::Failed, &[])] {
+        for email in &planned {
+            let status = email.status_with_state(state);
+            let activity = status.with_problem(EmailProblem::Rejected, "550\r\nno").to_activity();
+            assert_eq!(activity.value("reason"), "550  no");
+            chat.append_event(System, EventBody::Activity(activity.into()), 900);
+        }
+        assert_eq!(chat.planned_emails(), remaining);
+    }
+}
+
+#[test]
+fn messages_of_rules_are_emailed_only_in_reply_to_an_email() {
+    let mut chat = EmailedChat::new();
+    chat.write_at(System, 200);
+    assert_eq!(chat.planned_emails(), []);
+    chat.receive_email();
+    chat.write_at(System, 300);
+    let actions = [RuleAction::Email("come-back".into())];
+    let fired = FiredRule::new("follow up".into(), RuleTrigger::Resolved, &actions);
+    chat.append_event(System, EventBody::RuleFired(Box::new(fired)), 900);
+    chat.write_at(System, 900);
+    let kinds: Vec<_> = chat.planned_emails().iter().map(|m| (m.kind, m.class)).collect();
+    let auto_reply = (EmailKind::AutoReply, EmailClass::AutoReply);
+    assert_eq!(kinds, [auto_reply, (EmailKind::Rule, EmailClass::Unrequested)]);
+}
+
+#[test]
+fn survey_does_not_count_as_the_hours_automatic_reply() {
+    let mut chat = EmailedChat::new();
+    chat.delivery = Some(MessageDelivery { channel: crate::email::EMAIL_CHANNEL.into() });
+    chat.write_at(System, 900);
+    let EventBody::Message { question, .. } = &mut chat.events.last_mut().unwrap().body else {
+        panic!("the last event is no message")
+    };
+    *question = Some(Box::new(QuestionPart::Ask(AskedQuestion {
+        question: "stars".parse().unwrap(),
+        kind: QuestionKind::Stars,
+        prompt: "How was it?".into(),
+        choices: vec![],
+        before_queue: false,
+    })));
+    assert_eq!(chat.planned_emails()[0].class, EmailClass::BotAnswer);
+}
+
+#[test]
+fn answers_of_a_bot_have_their_own_limits() {
+    let mut chat = EmailedChat::new();
+    chat.write_at(Bot, 200);
+    assert_eq!(chat.planned_emails()[0].class, EmailClass::BotAnswer);
+    assert!(!chat.planned_emails()[0].waits_for_limit());
+}
+
+#[test]
+fn first_email_of_a_key_waits_for_its_limit() {
+    let mut chat = EmailedChat::new();
+    chat.events.truncate(1);
+    chat.write_at(Bot, 100);
+    assert!(chat.planned_emails()[0].waits_for_limit());
+}
+
+#[test]
+fn retry_delay_doubles_up_to_ten_minutes() {
+    let delays = [0, 1, 7, u32::MAX].map(|attempts| email_retry_delay(attempts, 0).get() / 1_000);
+    assert_eq!(delays, [5, 10, 600, 600]);
+    assert_eq!(email_retry_delay(0, 1_249).get(), 3_751);
+}

@@ -1,0 +1,213 @@
+//! Starts outgoing mail from the settings, and answers the gateway's calls about it.
+
+use super::CALL_DEADLINE;
+use super::dev_mailbox::DevMailbox;
+use super::mailer::{EmailFailure, EmailTransport, Mailer};
+use super::smtp::SmtpServer;
+use super::staff_emails::PasswordResetRequest;
+use super::subscriber::EmailSubscriber;
+use crate::follow::{Subject, Subscriber};
+use crate::store::store_error_to_api_error;
+use crate::{CourierContext, CourierSettings, CourierStartError};
+use async_trait::async_trait;
+use frontdesk_core::email::EmailAddressHash;
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::problem;
+use frontdesk_core::site::SiteConfig;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{
+    ApiError, DevEmail, DevEmailDraft, OutgoingEmail, PasswordLinkEmail, SignInTimeAndAddress,
+    with_deadline,
+};
+use parking_lot::Mutex;
+use std::collections::VecDeque;
+use std::sync::Arc;
+use tokio::sync::Notify;
+use tokio_util::sync::CancellationToken;
+use url::Url;
+
+const MAX_WAITING_RESETS: usize = 256;
+
+pub(crate) struct OutgoingEmailService {
+    mailer: Arc<Mailer>,
+    /// A restart loses these requests. The caller must not wait for the mail, because the delay
+    /// would reveal whether an account exists.
+    waiting_resets: Mutex<VecDeque<PasswordResetRequest>>,
+    reset_added: Notify,
+}
+
+impl CourierSettings {
+    pub fn check_public_url(&self) -> Result<(), CourierStartError> {
+        let needs_url = !self.smtp_url.is_empty() && self.dev_url.is_none();
+        if is_page_url(&self.public_url) || self.public_url.is_empty() && !needs_url {
+            return Ok(());
+        }
+        Err(CourierStartError::InvalidSetting(
+            "courier.public_url: links in mails need an address such as https://chat.example.com"
+                .into(),
+        ))
+    }
+}
+
+impl OutgoingEmailService {
+    pub(crate) fn new(context: &CourierContext) -> Result<Self, CourierStartError> {
+        let settings = &context.settings;
+        let is_dev = context.settings.dev_url.is_some();
+        let server =
+            SmtpServer::from_settings(settings).map_err(CourierStartError::InvalidSetting)?;
+        settings.check_public_url()?;
+        let transport = match server {
+            Some(server) => EmailTransport::Smtp(Box::new(server)),
+            None if is_dev => EmailTransport::DevMailbox(DevMailbox::default()),
+            None => EmailTransport::Missing,
+        };
+        let mailer = Arc::new(Mailer::new(context.clone(), transport));
+        Ok(Self { mailer, waiting_resets: Mutex::default(), reset_added: Notify::new() })
+    }
+
+    fn dev_mailbox(&self) -> Result<&DevMailbox, ApiError> {
+        match &self.mailer.transport {
+            EmailTransport::DevMailbox(mailbox) => Ok(mailbox),
+            _ => Err(ApiError::NotFound("mailbox".into())),
+        }
+    }
+
+    async fn address_of_token(
+        &self,
+        site: &SiteId,
+        token: &str,
+    ) -> Result<EmailAddressHash, ApiError> {
+        let address = self.mailer.email_key().await?.parse_unsubscribe_token(site, token);
+        address.ok_or_else(|| ApiError::NotFound("link".into()))
+    }
+
+    async fn send_waiting_resets(&self) {
+        loop {
+            let next_request = self.waiting_resets.lock().pop_front();
+            match next_request {
+                Some(request) => self.mailer.send_password_resets(request).await,
+                None => self.reset_added.notified().await,
+            }
+        }
+    }
+}
+
+fn is_page_url(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_graphic())
+        && Url::parse(text).is_ok_and(|url| {
+            matches!(url.scheme(), "http" | "https")
+                && url.query().is_none()
+                && url.fragment().is_none()
+        })
+}
+
+fn failure_to_api_error(failure: EmailFailure) -> ApiError {
+    match failure {
+        EmailFailure::Api(error) => error,
+        EmailFailure::NoSender => ApiError::Conflict(problem::site_without_sender().into()),
+        other => ApiError::InvalidState(other.to_string()),
+    }
+}
+
+#[async_trait]
+impl Subject for OutgoingEmailService {
+    fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
+        if !site.email.sends_email() {
+            return Vec::new();
+        }
+        vec![Arc::new(EmailSubscriber(self.mailer.clone()))]
+    }
+
+    async fn run_singleton(&self, stop: CancellationToken) {
+        stop.run_until_cancelled(self.send_waiting_resets()).await;
+    }
+}
+
+#[async_trait]
+impl OutgoingEmail for OutgoingEmailService {
+    async fn check_mail_server(&self) -> Result<v1::GetMailServerStatusResponse, ApiError> {
+        let mut status = v1::GetMailServerStatusResponse::default();
+        match &self.mailer.transport {
+            EmailTransport::Smtp(server) => {
+                status.has_smtp_server = true;
+                status.smtp_error = server.check_connection().await.err().unwrap_or_default();
+            }
+            EmailTransport::DevMailbox(_) => status.uses_dev_mailbox = true,
+            EmailTransport::Missing => {}
+        }
+        Ok(status)
+    }
+
+    async fn has_email_transport(&self) -> Result<bool, ApiError> {
+        Ok(!matches!(self.mailer.transport, EmailTransport::Missing))
+    }
+
+    async fn send_test_email(
+        &self,
+        site: &SiteId,
+        to: EmailAddress,
+        language: &str,
+    ) -> Result<(), ApiError> {
+        self.mailer.send_test_email(site, to, language).await.map_err(failure_to_api_error)
+    }
+
+    async fn email_password_link(
+        &self,
+        site: &SiteId,
+        email: PasswordLinkEmail,
+    ) -> Result<(), ApiError> {
+        self.mailer.send_password_link(site, email).await.map_err(failure_to_api_error)
+    }
+
+    async fn request_password_reset(
+        &self,
+        to: EmailAddress,
+        language: &str,
+        origin: SignInTimeAndAddress,
+    ) -> Result<(), ApiError> {
+        let server = self.check_mail_server().await?;
+        let can_send =
+            server.uses_dev_mailbox || server.has_smtp_server && server.smtp_error.is_empty();
+        let mut waiting = self.waiting_resets.lock();
+        if !can_send || waiting.len() >= MAX_WAITING_RESETS {
+            return Err(ApiError::InvalidState("mail cannot be sent now".into()));
+        }
+        waiting.push_back(PasswordResetRequest { to, language: language.to_owned(), origin });
+        self.reset_added.notify_one();
+        Ok(())
+    }
+
+    async fn check_unsubscribe_token(&self, site: &SiteId, token: &str) -> Result<(), ApiError> {
+        self.address_of_token(site, token).await.map(drop)
+    }
+
+    async fn unsubscribe_email_address(&self, site: &SiteId, token: &str) -> Result<(), ApiError> {
+        let address = self.address_of_token(site, token).await?;
+        self.mailer
+            .context
+            .store
+            .suppress_email_address(site, address)
+            .await
+            .map_err(store_error_to_api_error)
+    }
+
+    async fn list_dev_emails(&self) -> Result<Vec<DevEmail>, ApiError> {
+        let mailbox = self.dev_mailbox()?;
+        let sessions = &self.mailer.context.sessions;
+        // The subscriber may not have seen an erasure yet.
+        for conversation in mailbox.conversation_ids() {
+            let call = sessions.read_conversation_summary(conversation, None);
+            if with_deadline(CALL_DEADLINE, "sessions", call).await?.erased {
+                mailbox.remove_conversation_emails(conversation);
+            }
+        }
+        Ok(mailbox.list_emails())
+    }
+
+    async fn encode_dev_email(&self, draft: DevEmailDraft) -> Result<(SiteId, Vec<u8>), ApiError> {
+        let call = self.mailer.context.desk.list_site_configs();
+        let sites = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        self.dev_mailbox()?.encode_draft(draft, &sites)
+    }
+}

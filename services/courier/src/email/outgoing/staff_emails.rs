@@ -1,0 +1,133 @@
+//! Mails to the staff: invitations, links for a new password, and test mails. They are tried once.
+//! A link's token is never stored or logged.
+
+use super::CALL_DEADLINE;
+use super::layout::EmailLink;
+use super::mailer::{AdmittedEmail, EmailDraft, EmailFailure, Mailer, count_email, sender_address};
+use super::texts::{fill_in_site, texts_for_language};
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use frontdesk_core::email::EmailClass;
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::identity::password_link::LinkPurpose;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_rpc::{ApiError, PasswordLinkEmail, SignInTimeAndAddress, with_deadline};
+use sha2::{Digest as _, Sha256};
+use std::sync::Arc;
+use uuid::Uuid;
+
+pub(super) struct PasswordResetRequest {
+    pub(super) to: EmailAddress,
+    pub(super) language: String,
+    pub(super) origin: SignInTimeAndAddress,
+}
+
+impl Mailer {
+    pub(super) async fn send_test_email(
+        &self,
+        site: &SiteId,
+        to: EmailAddress,
+        language: &str,
+    ) -> Result<(), EmailFailure> {
+        let site = self.load_site(site).await?;
+        let texts = texts_for_language(language);
+        let email = self.admit_staff_email(&site, to, EmailClass::Staff).await?;
+        let mut draft = EmailDraft::automatic(texts, fill_in_site(texts.test_subject, &site.title));
+        draft.content.introduction = texts.test_text.into();
+        self.send_staff_email(&site, email, draft).await
+    }
+
+    pub(super) async fn send_password_link(
+        &self,
+        site: &SiteId,
+        link: PasswordLinkEmail,
+    ) -> Result<(), EmailFailure> {
+        let site = self.load_site(site).await?;
+        let email = self.admit_staff_email(&site, link.to.clone(), EmailClass::Staff).await?;
+        self.send_staff_email(&site, email, self.draft_password_link(&site, &link)?).await
+    }
+
+    /// Nobody may learn the result, so a failure is only logged.
+    pub(super) async fn send_password_resets(&self, request: PasswordResetRequest) {
+        let call = self.context.desk.list_accounts_with_email(request.to.as_str());
+        let (accounts, mut failures) = match with_deadline(CALL_DEADLINE, "desk", call).await {
+            Ok(accounts) => (accounts, Vec::new()),
+            Err(error) => (Vec::new(), vec![EmailFailure::Api(error)]),
+        };
+        for account in accounts.iter().filter(|account| !account.disabled && !account.profile.bot) {
+            failures.extend(self.send_password_reset(account, &request).await.err());
+        }
+
+        for error in failures.iter().filter(|e| !matches!(e, EmailFailure::LimitReached(_))) {
+            tracing::warn!(
+                event = "email.password_reset_failed",
+                %error,
+                "failed to mail a link for a new password, the person must ask again"
+            );
+        }
+    }
+
+    async fn send_password_reset(
+        &self,
+        account: &AgentAccount,
+        request: &PasswordResetRequest,
+    ) -> Result<(), EmailFailure> {
+        let site = self.load_site(&account.site).await?;
+        let to = request.to.clone();
+        // Admitted first, because a new link ends the previous one.
+        let email = self.admit_staff_email(&site, to.clone(), EmailClass::PasswordReset).await?;
+        let token = URL_SAFE_NO_PAD.encode(rand::random::<[u8; 32]>());
+        let purpose = LinkPurpose::Reset;
+        let hash = Sha256::digest(token.as_bytes()).into();
+        let desk = &self.context.desk;
+        let origin = request.origin.clone();
+        let call = desk.create_requested_password_link(&site.id, &account.email, hash, origin);
+        with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let link = PasswordLinkEmail { to, purpose, token, language: request.language.clone() };
+        self.send_staff_email(&site, email, self.draft_password_link(&site, &link)?).await
+    }
+
+    fn draft_password_link(
+        &self,
+        site: &SiteConfig,
+        link: &PasswordLinkEmail,
+    ) -> Result<EmailDraft, ApiError> {
+        let texts = texts_for_language(&link.language);
+        let (subject, text) = match link.purpose {
+            LinkPurpose::Invitation => (texts.invitation_subject, texts.invitation_text),
+            LinkPurpose::Reset => (texts.reset_subject, texts.reset_text),
+        };
+        let url = self.public_link(&format!("#link={}", link.token))?;
+        let mut draft = EmailDraft::automatic(texts, fill_in_site(subject, &site.title));
+        draft.content.introduction = text.into();
+        draft.content.button = Some(EmailLink { label: texts.choose_password, url });
+        Ok(draft)
+    }
+
+    async fn load_site(&self, site: &SiteId) -> Result<Arc<SiteConfig>, ApiError> {
+        let site = with_deadline(CALL_DEADLINE, "desk", self.context.desk.find_site_config(site));
+        site.await?.ok_or_else(|| ApiError::NotFound("site".into()))
+    }
+
+    async fn admit_staff_email(
+        &self,
+        site: &SiteConfig,
+        to: EmailAddress,
+        class: EmailClass,
+    ) -> Result<AdmittedEmail, EmailFailure> {
+        let message_id = format!("{}@{}", Uuid::now_v7(), sender_address(site)?.domain());
+        self.admit_email(site, to, class, message_id, None).await
+    }
+
+    async fn send_staff_email(
+        &self,
+        site: &SiteConfig,
+        email: AdmittedEmail,
+        draft: EmailDraft,
+    ) -> Result<(), EmailFailure> {
+        let result = self.send_email(site, email, draft).await;
+        count_email("staff", if result.is_ok() { "sent" } else { "failed" });
+        result
+    }
+}

@@ -1,0 +1,55 @@
+//! The tables of the mail key and of the addresses that have unsubscribed. They contain keyed
+//! hashes, never an address or a text.
+
+use crate::store::CourierStore;
+use frontdesk_core::email::EmailAddressHash;
+use frontdesk_core::ids::SiteId;
+use frontdesk_store::desk::{FeatureTables, PersonalData, Row, StoreResult};
+use frontdesk_store::sql;
+
+pub(crate) const TABLES: FeatureTables = FeatureTables {
+    schema: Some(frontdesk_store::schema!("email/outgoing")),
+    personal_data: &[PersonalData::Kept {
+        tables: &["email_suppressions"],
+        reason: "an address that has unsubscribed must get no email after an erasure either",
+    }],
+};
+
+impl CourierStore {
+    /// The secret of this database for hashes of addresses. Stores `new_key` if there is none.
+    pub(crate) async fn load_or_create_email_key(&self, new_key: [u8; 32]) -> StoreResult<Vec<u8>> {
+        // The update changes nothing. It makes the statement return a key that exists already.
+        let insert = sql!(
+            "INSERT INTO email_key (id, secret) VALUES (1, $1)
+            ON CONFLICT (id) DO UPDATE SET secret = email_key.secret RETURNING secret",
+            new_key,
+        );
+        self.fetch_one(insert, Row::read).await
+    }
+
+    pub(crate) async fn suppress_email_address(
+        &self,
+        site: &SiteId,
+        address: EmailAddressHash,
+    ) -> StoreResult<()> {
+        let insert = sql!(
+            "INSERT INTO email_suppressions (site, address) VALUES ($1, $2) ON CONFLICT DO NOTHING",
+            site,
+            address,
+        );
+        self.execute(insert).await
+    }
+
+    pub(crate) async fn is_email_address_suppressed(
+        &self,
+        site: &SiteId,
+        address: EmailAddressHash,
+    ) -> StoreResult<bool> {
+        let select = sql!(
+            "SELECT EXISTS (SELECT 1 FROM email_suppressions WHERE site = $1 AND address = $2)",
+            site,
+            address,
+        );
+        self.fetch_one(select, Row::read).await
+    }
+}

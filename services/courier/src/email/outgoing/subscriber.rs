@@ -1,0 +1,181 @@
+//! Follows conversations and sends their mails. Nothing waits outside the journal: the cursor stays
+//! before the first event whose mail is not finished, and each result is recorded as an event.
+
+use super::CALL_DEADLINE;
+use super::conversation_emails::ConversationEmails;
+use super::mailer::{EmailFailure, EmailTransport, Mailer, count_email};
+use super::plan::{EMAIL_PATIENCE, PlannedEmail, email_retry_delay, plan_emails};
+use crate::email::record_activity;
+use crate::email::status::{EmailProblem, EmailState, EmailStatus, email_status_activity};
+use crate::event_pages::read_events_before;
+use crate::follow::{
+    BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
+};
+use async_trait::async_trait;
+use frontdesk_core::conversation::email_facts::CC;
+use frontdesk_core::conversation::{ConversationSummary, Event};
+use frontdesk_core::email::copies::join_addresses;
+use frontdesk_core::ids::Seq;
+use frontdesk_core::problem::Problem;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::{ApiError, with_deadline};
+use std::sync::Arc;
+
+/// For each site. Mail servers limit the connections of one client.
+const MAX_CONCURRENT_CONVERSATIONS: usize = 4;
+/// An answer that a limit holds back is tried again after this time.
+const LIMIT_PAUSE: Millis = Millis::from_mins(10);
+
+pub(super) struct EmailSubscriber(pub(super) Arc<Mailer>);
+
+#[async_trait]
+impl Subscriber for EmailSubscriber {
+    fn profile(&self) -> SubscriberProfile {
+        SubscriberProfile {
+            name: "email".into(),
+            kind: "email",
+            pace: Pace::ForEmail,
+            start: SubscriberStart::WhenAdded,
+            max_concurrency: MAX_CONCURRENT_CONVERSATIONS,
+        }
+    }
+
+    async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
+        if batch.summary.erased
+            && let EmailTransport::DevMailbox(mailbox) = &self.0.transport
+        {
+            mailbox.remove_conversation_emails(batch.summary.id);
+        }
+        if plan_emails(&batch.site.email, &batch.summary, &batch.events).is_empty() {
+            return BatchOutcome::done(batch);
+        }
+        self.send_due_emails(batch).await.unwrap_or_else(|error| BatchOutcome {
+            cursor: batch.cursor,
+            next: retry_later(batch, error.to_string()),
+        })
+    }
+}
+
+impl EmailSubscriber {
+    async fn send_due_emails(&self, batch: &EventBatch) -> Result<BatchOutcome, ApiError> {
+        let (summary, events) = self.read_current_state(batch).await?;
+        let writer = ConversationEmails { mailer: &self.0, site: &batch.site, summary: &summary };
+        let mut unfinished: Vec<(Seq, Timestamp)> = Vec::new();
+        let mut outage: Option<String> = None;
+        for email in plan_emails(&batch.site.email, &summary, &events) {
+            // The cursor must move on if a whole batch lies behind it.
+            let is_crowded = batch.has_more && email.first_seq == batch.cursor.next();
+            if email.due_at > batch.now && !is_crowded {
+                unfinished.push((email.first_seq, email.due_at));
+                continue;
+            }
+
+            let result = match &outage {
+                Some(reason) => Err(EmailFailure::ServerAway(reason.clone())),
+                None => writer.send_planned_email(&email).await,
+            };
+            if let Err(EmailFailure::ServerAway(reason)) = &result {
+                outage = Some(reason.clone());
+            }
+
+            let cc = result.as_ref().map(join_addresses).unwrap_or_default();
+            let status = status_of_attempt(&email, result.map(drop), batch.now)?;
+            if status.state == EmailState::Delayed {
+                unfinished.push((email.first_seq, batch.now + LIMIT_PAUSE));
+            }
+            self.record_status(&summary, status, &cc, &events).await?;
+        }
+
+        let (Some((first_seq, _)), Some(due_at)) =
+            (unfinished.first(), unfinished.iter().map(|(_, due_at)| *due_at).min())
+        else {
+            return Ok(BatchOutcome::done(batch));
+        };
+
+        let cursor = Seq::new(first_seq.get() - 1).min(batch.last_seq());
+        let next = match outage {
+            // The server's words may contain the address, so only the event has them.
+            Some(_) => retry_later(batch, "the SMTP server does not accept the mail yet".into()),
+            None if batch.has_more && cursor > batch.cursor => NextCall::At(batch.now),
+            None => NextCall::At(due_at),
+        };
+        Ok(BatchOutcome { cursor, next })
+    }
+
+    /// The batch may lack the visitor's read position, and the status of a mail that was just sent.
+    async fn read_current_state(
+        &self,
+        batch: &EventBatch,
+    ) -> Result<(ConversationSummary, Vec<Event>), ApiError> {
+        let context = &self.0.context;
+        let conversation = batch.summary.id;
+        let call = context.sessions.read_conversation_summary(conversation, None);
+        let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        let mut events = batch.events.clone();
+        if summary.head_seq > batch.last_seq() {
+            // The newest events, because a status is always appended at the end.
+            let (newest, _) = read_events_before(context, conversation, Seq::ZERO).await?;
+            events.extend(newest.into_iter().filter(|event| {
+                event.seq > batch.last_seq() && email_status_activity(event).is_some()
+            }));
+        }
+        Ok((summary, events))
+    }
+
+    async fn record_status(
+        &self,
+        summary: &ConversationSummary,
+        status: EmailStatus,
+        cc: &str,
+        events: &[Event],
+    ) -> Result<(), ApiError> {
+        count_email(status.kind.into(), status.state.into());
+        if events.iter().filter_map(email_status_activity).any(|known| known.id == status.id) {
+            return Ok(());
+        }
+
+        if let Some(problem @ (EmailProblem::ServerAway | EmailProblem::Rejected)) = status.problem
+        {
+            tracing::warn!(
+                event = "email.not_sent",
+                site = %summary.site,
+                conversation = %summary.id,
+                state = <&str>::from(status.state),
+                ?problem,
+                "failed to send a mail, the conversation shows the reason"
+            );
+        }
+
+        let mut activity = status.to_activity();
+        activity.data.extend((!cc.is_empty()).then(|| (CC.into(), cc.into())));
+        record_activity(&self.0.context, summary.id, activity).await
+    }
+}
+
+fn retry_later(batch: &EventBatch, error: String) -> NextCall {
+    NextCall::Retry {
+        at: batch.now + email_retry_delay(batch.attempts, rand::random()),
+        error: Problem::without_code(error),
+    }
+}
+
+fn status_of_attempt(
+    email: &PlannedEmail,
+    result: Result<(), EmailFailure>,
+    now: Timestamp,
+) -> Result<EmailStatus, ApiError> {
+    let Err(failure) = result else { return Ok(email.status_with_state(EmailState::Sent)) };
+    let (problem, reason, may_pass) = match failure {
+        EmailFailure::Api(error) => return Err(error),
+        EmailFailure::Impossible(problem) => (problem, String::new(), false),
+        EmailFailure::ServerAway(reason) => (EmailProblem::ServerAway, reason, true),
+        EmailFailure::NoSender => (EmailProblem::ServerAway, failure.to_string(), true),
+        EmailFailure::Rejected(reason) => (EmailProblem::Rejected, reason, false),
+        EmailFailure::LimitReached(limit) => {
+            (EmailProblem::TooManyEmails, limit.to_string(), email.waits_for_limit())
+        }
+    };
+    let is_delayed = may_pass && now.since(email.due_at) < EMAIL_PATIENCE;
+    let state = if is_delayed { EmailState::Delayed } else { EmailState::Failed };
+    Ok(email.status_with_state(state).with_problem(problem, &reason))
+}

@@ -1,0 +1,184 @@
+//! The words that Frontdesk adds to mails. `{site}` stands for the site's title.
+
+use frontdesk_core::language::Language;
+
+pub(super) struct EmailTexts {
+    pub(super) language: &'static str,
+    pub(super) reply_marker: &'static str,
+    pub(super) answers_subject: &'static str,
+    pub(super) answers_heading: &'static str,
+    pub(super) open_conversation: &'static str,
+    pub(super) reply_hint: &'static str,
+    pub(super) survey_heading: &'static str,
+    pub(super) scale_hint: &'static str,
+    pub(super) file: &'static str,
+    pub(super) you: &'static str,
+    pub(super) reference: &'static str,
+    pub(super) transcript_subject: &'static str,
+    pub(super) transcript_shortened: &'static str,
+    pub(super) time_zone: &'static str,
+    pub(super) why_sent: &'static str,
+    pub(super) unsubscribe: &'static str,
+    pub(super) invitation_subject: &'static str,
+    pub(super) invitation_text: &'static str,
+    pub(super) reset_subject: &'static str,
+    pub(super) reset_text: &'static str,
+    pub(super) choose_password: &'static str,
+    pub(super) test_subject: &'static str,
+    pub(super) test_text: &'static str,
+}
+
+/// English if there are no texts in the language.
+pub(super) fn texts_for_language(tag: &str) -> &'static EmailTexts {
+    match Language::from_tag(tag).as_ref().map(Language::as_str) {
+        Some("de") => &GERMAN,
+        Some("es") => &SPANISH,
+        Some("fr") => &FRENCH,
+        Some("zh") => &CHINESE,
+        _ => &ENGLISH,
+    }
+}
+
+pub(super) fn fill_in_site(text: &str, site_title: &str) -> String {
+    text.replace("{site}", site_title)
+}
+
+static ENGLISH: EmailTexts = EmailTexts {
+    language: "en",
+    reply_marker: "Please write your reply above this line",
+    answers_subject: "Your conversation with {site}",
+    answers_heading: "You have a new answer",
+    open_conversation: "Open the conversation",
+    reply_hint: "You can also reply to this mail.",
+    survey_heading: "Tell us what you think",
+    scale_hint: "You can also reply with just a number, from {min} (worst) to {max} (best).",
+    file: "File",
+    you: "You",
+    reference: "Reference",
+    transcript_subject: "Transcript of your conversation with {site}",
+    transcript_shortened: "The conversation is long, so this mail shows only its end.",
+    time_zone: "Time zone",
+    why_sent: "This address was given in a conversation with {site}.",
+    unsubscribe: "Stop automatic mails",
+    invitation_subject: "You are invited to the support team of {site}",
+    invitation_text: "Choose a password to start answering customers. The link works once and is \
+        valid for 7 days.",
+    reset_subject: "Choose a new password for {site}",
+    reset_text: "The link works once and is valid for 24 hours. If you did not ask for it, ignore \
+        this mail. Your password then stays the same.",
+    choose_password: "Choose a password",
+    test_subject: "Test mail from {site}",
+    test_text: "Your mail settings work. Customers see this sender and this design.",
+};
+
+static GERMAN: EmailTexts = EmailTexts {
+    language: "de",
+    reply_marker: "Bitte oberhalb dieser Zeile antworten",
+    answers_subject: "Ihr Gespräch mit {site}",
+    answers_heading: "Sie haben eine neue Antwort",
+    open_conversation: "Gespräch öffnen",
+    reply_hint: "Sie können auch auf diese E-Mail antworten.",
+    survey_heading: "Sagen Sie uns Ihre Meinung",
+    scale_hint: "Oder antworten Sie nur mit einer Zahl von {min} (schlecht) bis {max} (sehr gut).",
+    file: "Datei",
+    you: "Sie",
+    reference: "Referenz",
+    transcript_subject: "Verlauf Ihres Gesprächs mit {site}",
+    transcript_shortened: "Das Gespräch ist lang, daher zeigt diese E-Mail nur sein Ende.",
+    time_zone: "Zeitzone",
+    why_sent: "Diese Adresse wurde in einem Gespräch mit {site} angegeben.",
+    unsubscribe: "Automatische E-Mails abbestellen",
+    invitation_subject: "Einladung in das Support-Team von {site}",
+    invitation_text: "Wählen Sie ein Passwort, um Kunden zu antworten. Der Link funktioniert einmal \
+        und gilt 7 Tage.",
+    reset_subject: "Neues Passwort für {site} wählen",
+    reset_text: "Der Link funktioniert einmal und gilt 24 Stunden. Wenn Sie ihn nicht angefordert \
+        haben, ignorieren Sie diese E-Mail. Ihr Passwort bleibt dann unverändert.",
+    choose_password: "Passwort wählen",
+    test_subject: "Test-E-Mail von {site}",
+    test_text: "Ihre E-Mail-Einstellungen funktionieren. Kunden sehen diesen Absender und diese \
+        Gestaltung.",
+};
+
+static SPANISH: EmailTexts = EmailTexts {
+    language: "es",
+    reply_marker: "Escriba su respuesta encima de esta línea",
+    answers_subject: "Su conversación con {site}",
+    answers_heading: "Tiene una nueva respuesta",
+    open_conversation: "Abrir la conversación",
+    reply_hint: "También puede responder a este correo.",
+    survey_heading: "Díganos su opinión",
+    scale_hint: "También puede responder solo con un número, de {min} (peor) a {max} (mejor).",
+    file: "Archivo",
+    you: "Usted",
+    reference: "Referencia",
+    transcript_subject: "Transcripción de su conversación con {site}",
+    transcript_shortened: "La conversación es larga, así que este correo solo muestra el final.",
+    time_zone: "Zona horaria",
+    why_sent: "Esta dirección se indicó en una conversación con {site}.",
+    unsubscribe: "Dejar de recibir correos automáticos",
+    invitation_subject: "Invitación al equipo de soporte de {site}",
+    invitation_text: "Elija una contraseña para empezar a atender a los clientes. El enlace funciona \
+        una vez y es válido durante 7 días.",
+    reset_subject: "Elija una nueva contraseña para {site}",
+    reset_text: "El enlace funciona una vez y es válido durante 24 horas. Si no lo ha pedido, ignore \
+        este correo. Su contraseña no cambiará.",
+    choose_password: "Elegir una contraseña",
+    test_subject: "Correo de prueba de {site}",
+    test_text: "Su configuración de correo funciona. Los clientes ven este remitente y este diseño.",
+};
+
+static FRENCH: EmailTexts = EmailTexts {
+    language: "fr",
+    reply_marker: "Veuillez répondre au-dessus de cette ligne",
+    answers_subject: "Votre conversation avec {site}",
+    answers_heading: "Vous avez une nouvelle réponse",
+    open_conversation: "Ouvrir la conversation",
+    reply_hint: "Vous pouvez aussi répondre à cet e-mail.",
+    survey_heading: "Donnez-nous votre avis",
+    scale_hint: "Ou répondez par une simple note, de {min} (mauvais) à {max} (excellent).",
+    file: "Fichier",
+    you: "Vous",
+    reference: "Référence",
+    transcript_subject: "Transcription de votre conversation avec {site}",
+    transcript_shortened: "La conversation est longue : cet e-mail n’en montre que la fin.",
+    time_zone: "Fuseau horaire",
+    why_sent: "Cette adresse a été indiquée dans une conversation avec {site}.",
+    unsubscribe: "Ne plus recevoir d’e-mails automatiques",
+    invitation_subject: "Invitation à rejoindre l’équipe d’assistance de {site}",
+    invitation_text: "Choisissez un mot de passe pour commencer à répondre aux clients. Le lien \
+        fonctionne une fois et reste valable 7 jours.",
+    reset_subject: "Choisissez un nouveau mot de passe pour {site}",
+    reset_text: "Le lien fonctionne une fois et reste valable 24 heures. Si vous ne l’avez pas \
+        demandé, ignorez cet e-mail. Votre mot de passe restera le même.",
+    choose_password: "Choisir un mot de passe",
+    test_subject: "E-mail de test de {site}",
+    test_text: "Vos réglages d’e-mail fonctionnent. Les clients voient cet expéditeur et cette \
+        présentation.",
+};
+
+static CHINESE: EmailTexts = EmailTexts {
+    language: "zh",
+    reply_marker: "请在此行上方输入回复",
+    answers_subject: "您与 {site} 的对话",
+    answers_heading: "您有一条新回复",
+    open_conversation: "打开对话",
+    reply_hint: "您也可以直接回复此邮件。",
+    survey_heading: "期待您的评价",
+    scale_hint: "您也可以只回复一个数字：{min}（最差）到 {max}（最好）。",
+    file: "文件",
+    you: "您",
+    reference: "编号",
+    transcript_subject: "您与 {site} 的对话记录",
+    transcript_shortened: "对话较长，此邮件仅显示最后一部分。",
+    time_zone: "时区",
+    why_sent: "此地址是在与 {site} 的对话中提供的。",
+    unsubscribe: "退订自动邮件",
+    invitation_subject: "邀请您加入 {site} 的客服团队",
+    invitation_text: "设置密码后即可开始回复客户。链接只能使用一次，7 天内有效。",
+    reset_subject: "为 {site} 设置新密码",
+    reset_text: "链接只能使用一次，24 小时内有效。如果不是您本人申请的，请忽略此邮件，您的密码不会改变。",
+    choose_password: "设置密码",
+    test_subject: "来自 {site} 的测试邮件",
+    test_text: "您的邮件设置正常。客户将看到此发件人和此样式。",
+};

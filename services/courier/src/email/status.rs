@@ -1,0 +1,102 @@
+//! The status of a mail, as an activity for the staff.
+
+use super::EMAIL_CHANNEL;
+use frontdesk_core::channels::{clean_reason, delivery_activity};
+use frontdesk_core::conversation::{Activity, DELIVERY_ACTIVITY, Event};
+use frontdesk_core::ids::{ClientMsgId, Seq};
+use strum::{Display, EnumString, IntoStaticStr};
+
+pub(super) use frontdesk_core::channels::DeliveryState as EmailState;
+
+/// The names appear in activities, Message-IDs and metrics.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Display, EnumString, IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
+pub(crate) enum EmailKind {
+    /// Messages of the staff that the visitor has not read.
+    Answers,
+    /// The same answers, for the recipients in Cc.
+    Copy,
+    Transcript,
+    /// A template, sent by the rule action `email`.
+    Rule,
+    /// Messages of rules to a visitor who has written by mail.
+    AutoReply,
+    Incoming,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
+pub(super) enum EmailProblem {
+    /// The SMTP server is not set or cannot be reached, or has asked to try later.
+    ServerAway,
+    /// A mail server has refused the mail for good.
+    Rejected,
+    TooManyEmails,
+    Unsubscribed,
+    NoAddress,
+    TemplateMissing,
+    /// An incoming mail was written by a robot.
+    AutomaticReply,
+    /// An incoming mail is not from the conversation's visitor.
+    OtherSender,
+}
+
+/// `kind` and `seq` identify an outgoing mail within its conversation.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct EmailStatus {
+    /// A status is recorded only once for each id.
+    pub(super) id: ClientMsgId,
+    pub(super) kind: EmailKind,
+    pub(super) state: EmailState,
+    pub(super) problem: Option<EmailProblem>,
+    /// The first message in the mail, if known; otherwise `seq`.
+    pub(super) first_seq: Seq,
+    /// The last message in the mail, or the event that has caused it. 0 for an incoming mail.
+    pub(super) seq: Seq,
+    /// Details, such as the words of a mail server. May contain an address.
+    pub(super) reason: String,
+}
+
+impl EmailStatus {
+    pub(super) fn of_outgoing_email(kind: EmailKind, seq: Seq, state: EmailState) -> Self {
+        let id = format!("mail:{kind}.{seq}.{state}");
+        let id = id.parse().expect("three words and a number are a valid id");
+        Self { id, kind, state, problem: None, first_seq: seq, seq, reason: String::new() }
+    }
+
+    pub(super) fn of_rejected_email(email: ClientMsgId) -> Self {
+        let status = Self::of_outgoing_email(EmailKind::Incoming, Seq::ZERO, EmailState::Rejected);
+        Self { id: email, ..status }
+    }
+
+    pub(super) fn with_problem(self, problem: EmailProblem, reason: &str) -> Self {
+        Self { problem: Some(problem), reason: clean_reason(reason), ..self }
+    }
+
+    pub(super) fn to_activity(&self) -> Activity {
+        let data = [
+            ("channel", EMAIL_CHANNEL),
+            ("content", self.kind.into()),
+            ("state", self.state.into()),
+            ("problem", self.problem.map_or("", Into::into)),
+            ("first_seq", &self.first_seq.to_string()),
+            ("seq", &self.seq.to_string()),
+            ("reason", &self.reason),
+        ];
+        let text = format!("mail {} {}", self.state, self.reason);
+        Activity::for_staff(self.id.clone(), DELIVERY_ACTIVITY, &data, text.trim_end())
+    }
+}
+
+/// `None` unless the event is the status of a mail.
+pub(super) fn email_status_activity(event: &Event) -> Option<&Activity> {
+    delivery_activity(event, EMAIL_CHANNEL)
+}
+
+/// The kind and the `seq` of the mail that the event shows as sent or as given up.
+pub(super) fn finished_email(event: &Event) -> Option<(EmailKind, Seq)> {
+    let is_final = |status: &&Activity| status.value("state") != <&str>::from(EmailState::Delayed);
+    let status = email_status_activity(event).filter(is_final)?;
+    let seq = Seq::new(status.value("seq").parse().ok()?);
+    Some((status.value("content").parse().ok()?, seq))
+}

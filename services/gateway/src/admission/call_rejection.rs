@@ -1,0 +1,50 @@
+//! A refused request, with the reason by which clients tell its causes apart.
+
+use frontdesk_proto::client_errors::{error_to_client_error, grpc_status_with_body};
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, WEAK_PASSWORD_PROBLEM};
+use std::collections::BTreeMap;
+use tonic::Status;
+
+#[derive(Debug)]
+pub(crate) struct CallRejection {
+    pub(crate) error: ApiError,
+    /// `Error.reason` of the schema.
+    pub(crate) reason: Option<&'static str>,
+    /// `Error.details` of the schema.
+    pub(crate) details: BTreeMap<String, String>,
+}
+
+impl CallRejection {
+    pub(crate) fn with_reason(reason: &'static str, error: ApiError) -> Self {
+        Self { reason: Some(reason), ..error.into() }
+    }
+
+    pub(crate) fn to_client_error(&self) -> v1::Error {
+        if let ApiError::Internal(_) = self.error {
+            tracing::error!(
+                event = "gateway.http_request_failed",
+                error = %self.error,
+                "request failed with an internal error"
+            );
+        }
+        let mut error = error_to_client_error(&self.error);
+        error.reason = self.reason.map_or(error.reason, str::to_owned);
+        error.details.extend(self.details.clone());
+        error
+    }
+}
+
+impl<E: Into<ApiError>> From<E> for CallRejection {
+    fn from(error: E) -> Self {
+        let error = error.into();
+        let is_weak = error.to_string().ends_with(WEAK_PASSWORD_PROBLEM);
+        Self { error, reason: is_weak.then_some("weak_password"), details: BTreeMap::new() }
+    }
+}
+
+impl From<CallRejection> for Status {
+    fn from(rejection: CallRejection) -> Self {
+        grpc_status_with_body(&rejection.error, rejection.to_client_error())
+    }
+}

@@ -1,0 +1,94 @@
+//! `POST /v1/email`: a mail server hands over one mail. It must get a success only after the mail is
+//! stored, and 413 or 422 only if another attempt cannot help.
+
+use crate::admission::http_error::{HttpError, json_response};
+use crate::admission::peer_address::PeerAddress;
+use crate::api::ApiState;
+use crate::deps::with_deadline;
+use crate::identity::http_callers::authenticate_request;
+use crate::identity::tokens::VerifiedToken;
+use crate::pages::files::upload_body::unfinished_upload_error;
+use axum::Extension;
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::Response;
+use frontdesk_core::email::incoming::MAX_INCOMING_EMAIL_BYTES;
+use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_rpc::{ApiError, EmailReceipt, RECEIVE_EMAIL_DEADLINE, RawEmail};
+use futures::StreamExt as _;
+use serde_json::json;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// Bytes beyond `MAX_INCOMING_EMAIL_BYTES` are read, but not kept.
+const MAX_BODY_BYTES: usize = 100 * 1024 * 1024;
+const BODY_DEADLINE: Duration = Duration::from_secs(300);
+
+pub(crate) async fn serve_incoming_email(
+    State(shared): State<Arc<ApiState>>,
+    Extension(peer): Extension<PeerAddress>,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Response, HttpError> {
+    let VerifiedToken { principal: caller, basis, .. } =
+        authenticate_request(&shared, peer, &headers).await?;
+    basis.check_scope(ApiKeyScope::Email)?;
+
+    // The caller can write in the name of any address, which no person may.
+    if basis.api_key_id().is_none() {
+        let reason = "only an API key with the scope `email` may do this";
+        return Err(ApiError::Forbidden(reason.into()).into());
+    }
+    let media_type = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
+    if !media_type.is_some_and(|value| value.to_ascii_lowercase().starts_with("message/rfc822")) {
+        let error = ApiError::InvalidArgument("the Content-Type must be message/rfc822".into());
+        return Err(HttpError::with_status(StatusCode::UNSUPPORTED_MEDIA_TYPE, error));
+    }
+
+    let requester = peer.signed_in_requester(&caller);
+    let _place = shared.limiter.hold(Resource::EmailUploads, &requester, 1)?;
+    let reading = timeout(BODY_DEADLINE, read_email_body(&shared, &requester, body));
+    let email = reading.await.map_err(|_| unfinished_upload_error())??;
+    let call = shared.deps.courier.incoming_email.receive_email(&caller.site, email);
+    let receipt = with_deadline(RECEIVE_EMAIL_DEADLINE, "courier", call).await?;
+    let outcome: &str = (&receipt).into();
+    let answer = match receipt {
+        EmailReceipt::Started(id) | EmailReceipt::Continued(id) => {
+            json!({ "outcome": outcome, "conversationId": id })
+        }
+        EmailReceipt::Duplicate | EmailReceipt::Bounce | EmailReceipt::Robot => {
+            json!({ "outcome": outcome })
+        }
+        EmailReceipt::Rejected(reason) => {
+            let error = ApiError::InvalidArgument(reason);
+            return Err(HttpError::with_status(StatusCode::UNPROCESSABLE_ENTITY, error));
+        }
+    };
+    Ok(json_response(StatusCode::OK, &answer))
+}
+
+async fn read_email_body(
+    shared: &ApiState,
+    requester: &Requester,
+    body: Body,
+) -> Result<RawEmail, HttpError> {
+    let mut chunks = body.into_data_stream();
+    let mut bytes = Vec::new();
+    let mut size = 0;
+    while let Some(chunk) = chunks.next().await {
+        let chunk = chunk.map_err(|_| unfinished_upload_error())?;
+        shared.limiter.spend(Resource::EmailUploadBytes, requester, chunk.len() as u64)?;
+        size += chunk.len();
+        if size > MAX_BODY_BYTES {
+            let error = ApiError::InvalidArgument("the mail is larger than 100 MiB".into());
+            return Err(HttpError::with_status(StatusCode::PAYLOAD_TOO_LARGE, error));
+        }
+        if bytes.len() <= MAX_INCOMING_EMAIL_BYTES {
+            bytes.extend_from_slice(&chunk);
+        }
+    }
+    Ok(RawEmail::from_bytes(bytes))
+}

@@ -1,0 +1,87 @@
+//! The request to mail a conversation's transcript. The courier sends the mail, and limits how
+//! many an address gets.
+
+use super::conversation_editor::ConversationEditor;
+use super::{RequestAnswer, RequestExecution, RequestResult, submit_command_envelope};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::visitor_blocks::check_visitor_not_blocked;
+use crate::live::connection::ConnectedClient;
+use frontdesk_core::audit::AuditAction;
+use frontdesk_core::conversation::{Command, CommandEnvelope, Event};
+use frontdesk_core::email::transcript::{decide_transcript_request, transcript_recipient};
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::limits::Resource;
+use frontdesk_core::principal::{Audience, Origin, UserRole};
+use frontdesk_proto::convert::event_from_proto;
+use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_rpc::ApiError;
+use std::sync::Arc;
+
+pub(super) fn request_transcript_email(
+    client: &Arc<ConnectedClient>,
+    request: v1::EmailTranscript,
+) -> RequestResult {
+    let client = client.clone();
+    let id = request.conversation_id.parse()?;
+    Ok(RequestExecution::ordered(async move {
+        submit_transcript_request(&client, id, &request.email).await
+    }))
+}
+
+async fn submit_transcript_request(
+    client: &ConnectedClient,
+    id: ConversationId,
+    email: &str,
+) -> RequestAnswer {
+    let shared = &client.shared;
+    let principal = client.principal();
+    if principal.role == UserRole::Visitor {
+        shared.limiter.spend(Resource::EmailRequests, &client.requester, 1)?;
+        check_visitor_not_blocked(shared, principal).await?;
+    }
+
+    // A caller who may not read the conversation gets the same answer as for every other request.
+    let summary = client.load_conversation_summary(id).await?;
+    if client.principal().role.may_supervise() {
+        let editor = ConversationEditor::of_client(client);
+        editor.admit_change(id, AuditAction::EMAIL_TRANSCRIPT, serde_json::json!({})).await?;
+    }
+
+    let site = shared.deps.find_site(&principal.site).await?;
+    if !site.is_some_and(|site| site.email.sends_email()) {
+        return Err(ApiError::InvalidState("the site sends no mail".into()));
+    }
+
+    let earlier = if summary.has_activities { load_requests(client, id).await? } else { vec![] };
+    if let Some(request) =
+        decide_transcript_request(&summary, &earlier, principal.role, email.trim())?
+    {
+        // The visitor is never the author of an event that the visitor may not see.
+        let origin = match principal.role {
+            UserRole::Visitor => Origin::System,
+            UserRole::Agent | UserRole::Supervisor | UserRole::Administrator => {
+                Origin::Client(principal.clone())
+            }
+        };
+        let command = Command::RecordActivity(Box::new(request));
+        submit_command_envelope(client, CommandEnvelope { conversation: id, origin, command })
+            .await?;
+    }
+    Ok(Some(Frame::Done(v1::Done {})))
+}
+
+async fn load_requests(
+    client: &ConnectedClient,
+    id: ConversationId,
+) -> Result<Vec<Event>, ApiError> {
+    let mut requests = Vec::new();
+    let mut next_page = Some(Seq::ZERO);
+    while let Some(after) = next_page {
+        let call = client.shared.deps.sessions.scan_event_page(id, Audience::Internal, after);
+        let page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        let events = page.events.into_iter().flat_map(|event| event_from_proto(event, Seq::ZERO));
+        requests.extend(events.filter(|event| transcript_recipient(event).is_some()));
+        next_page = page.next_page;
+    }
+    Ok(requests)
+}

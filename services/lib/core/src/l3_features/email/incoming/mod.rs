@@ -1,0 +1,14 @@
+//! The limits of an incoming mail, and the place up to which a mailbox was read.
+
+mod mailbox_cursor;
+
+pub use mailbox_cursor::{MailboxCursor, reconnect_delay};
+
+use crate::time::Millis;
+
+/// Frontdesk reads only the beginning of a larger mail.
+pub const MAX_INCOMING_EMAIL_BYTES: usize = 25 * 1024 * 1024;
+/// The beginning that is read of a mail that is too large. It usually has the whole text.
+pub const EMAIL_BEGINNING_BYTES: usize = 512 * 1024;
+/// A mail that arrives again within this time is recognised.
+pub const EMAIL_MEMORY: Millis = Millis::from_mins(90 * 24 * 60);

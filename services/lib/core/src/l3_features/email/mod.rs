@@ -1,0 +1,14 @@
+//! The types of mail that several roles share: addresses, settings, limits and requests for a
+//! transcript. The courier makes all other decisions about mail.
+
+pub mod copies;
+pub mod incoming;
+mod limits;
+mod settings;
+pub mod transcript;
+
+pub use limits::{
+    EmailAddressHash, EmailClass, EmailLimit, EmailLimitScope, SENT_EMAIL_RETENTION,
+    SentEmailCounts,
+};
+pub use settings::{EmailSettings, EmailTemplate, IncomingAddress};

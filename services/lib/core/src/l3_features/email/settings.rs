@@ -1,0 +1,86 @@
+//! The section `email` of a site's configuration. Mail servers are the operator's settings instead.
+
+use crate::email_address::EmailAddress;
+use crate::ids::QueueId;
+use crate::localized_text::LocalizedText;
+use crate::setting_schema::{DurationText, Format, MapKeys, MaxBytes};
+use crate::time::Millis;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(title = "Mail")]
+pub struct EmailSettings {
+    /// The address from which mails come. The site sends no mail if it is absent.
+    pub sender_address: Option<EmailAddress>,
+    /// The site's title if absent.
+    #[schemars(transform = Format::DisplayName)]
+    pub sender_name: Option<String>,
+    /// Answers come from `sender_address`, and not from the address to which the customer has
+    /// written. Some SMTP servers allow only one sender.
+    pub only_sender_address: bool,
+    /// An answer is mailed if the visitor has not read it after this time.
+    #[serde(with = "DurationText")]
+    #[schemars(extend("x-range" = ["1s", "1day"]))]
+    pub unread_after: Millis,
+    /// The addresses at which the site receives mail.
+    #[schemars(length(max = 32))]
+    pub addresses: Vec<IncomingAddress>,
+    /// The mails that the action `email` sends, by name.
+    #[schemars(transform = MapKeys(Format::Id, 64))]
+    pub templates: BTreeMap<Arc<str>, EmailTemplate>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Incoming address", extend("x-key" = "address"))]
+pub struct IncomingAddress {
+    /// Must not contain `+`.
+    pub address: EmailAddress,
+    /// The queue for mail to this address. The routes choose it if absent.
+    pub queue: Option<QueueId>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Mail template")]
+pub struct EmailTemplate {
+    /// By language.
+    #[schemars(transform = MaxBytes(200))]
+    pub subject: LocalizedText,
+    /// By language. `{name}` stands for the customer's name.
+    #[schemars(transform = MaxBytes(8 * 1024))]
+    pub text: LocalizedText,
+}
+
+impl Default for EmailSettings {
+    fn default() -> Self {
+        Self {
+            sender_address: None,
+            sender_name: None,
+            only_sender_address: false,
+            unread_after: Millis::from_mins(10),
+            addresses: Vec::new(),
+            templates: BTreeMap::new(),
+        }
+    }
+}
+
+impl EmailSettings {
+    pub fn sends_email(&self) -> bool {
+        self.sender_address.is_some()
+    }
+
+    /// Ignores a plus tag.
+    pub fn find_incoming_address(&self, to: &EmailAddress) -> Option<&IncomingAddress> {
+        let mailbox = to.without_plus_tag();
+        self.addresses.iter().find(|incoming| incoming.address == mailbox)
+    }
+
+    /// The address for replies to a conversation of this queue. `None`: the site receives no mail.
+    pub fn reply_address_for_queue(&self, queue: &QueueId) -> Option<&EmailAddress> {
+        let of_queue = self.addresses.iter().find(|a| a.queue.as_ref() == Some(queue));
+        of_queue.or(self.addresses.first()).map(|incoming| &incoming.address)
+    }
+}

@@ -1,0 +1,57 @@
+//! Requests to mail a transcript. The gateway records each as an activity, and the courier sends
+//! the mail.
+
+use crate::conversation::{Activity, CommandError, ConversationSummary, Event, EventBody};
+use crate::email_address::EmailAddress;
+use crate::principal::{ParticipantKind, UserRole};
+
+const ACTIVITY_KIND: &str = "transcript_requested";
+const RECIPIENT_KEY: &str = "email";
+/// For one conversation.
+const MAX_REQUESTS: usize = 5;
+
+/// `None` unless the event is a request for a transcript.
+pub fn transcript_recipient(event: &Event) -> Option<&str> {
+    let EventBody::Activity(activity) = &event.body else { return None };
+    (&*activity.kind == ACTIVITY_KIND).then(|| activity.value(RECIPIENT_KEY))
+}
+
+/// A transcript contains the visitor's own words. It goes to an address that no JWT has named only
+/// if a person has had the conversation, so that nobody can mail advertising unseen.
+pub fn may_email_transcript(summary: &ConversationSummary, to: &str) -> bool {
+    let last_agent = summary.last_agent.as_ref().map(|agent| agent.kind);
+    matches!(last_agent, Some(ParticipantKind::Agent | ParticipantKind::Supervisor))
+        || summary.customer.as_ref().is_some_and(|c| c.email.eq_ignore_ascii_case(to))
+}
+
+/// The activity to record. `None` if the request repeats the last of the `earlier_requests`. An
+/// empty `email` means the conversation's address.
+pub fn decide_transcript_request(
+    summary: &ConversationSummary,
+    earlier_requests: &[Event],
+    requester: UserRole,
+    email: &str,
+) -> Result<Option<Activity>, CommandError> {
+    let given = if email.is_empty() { summary.email_address.as_deref() } else { Some(email) };
+    let given = given.ok_or(CommandError::Invalid("an e-mail address is required"))?;
+    let address: EmailAddress =
+        given.parse().map_err(|_| CommandError::Invalid("the e-mail address is invalid"))?;
+    let to = address.as_str();
+    if requester == UserRole::Visitor && !may_email_transcript(summary, to) {
+        return Err(CommandError::InvalidState("no agent has had the conversation yet"));
+    }
+
+    let last_request = earlier_requests.last().filter(|last| last.seq > summary.public_head_seq);
+    if last_request.and_then(transcript_recipient) == Some(to) {
+        return Ok(None);
+    }
+    if earlier_requests.len() >= MAX_REQUESTS {
+        return Err(CommandError::InvalidState("the transcript was requested too often"));
+    }
+
+    // Simultaneous requests get the same id, so they cannot pass the limit together.
+    let id = format!("transcript:{}", earlier_requests.len());
+    let id = id.parse().expect("a word and a digit are a valid id");
+    let text = format!("transcript requested for {to}");
+    Ok(Some(Activity::for_staff(id, ACTIVITY_KIND, &[(RECIPIENT_KEY, to)], &text)))
+}

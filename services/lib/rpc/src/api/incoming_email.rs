@@ -1,0 +1,78 @@
+//! The courier's calls for incoming mail.
+
+use super::courier::{courier_owner_route, courier_singleton_route};
+use crate::calls::role_calls;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+use frontdesk_core::email::incoming::{EMAIL_BEGINNING_BYTES, MAX_INCOMING_EMAIL_BYTES};
+use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_proto::v1;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::time::Duration;
+
+/// Storing ten large files may take long.
+pub const RECEIVE_EMAIL_DEADLINE: Duration = Duration::from_secs(120);
+
+/// A mail as its sender wrote it, of at most `MAX_INCOMING_EMAIL_BYTES`.
+#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[debug("RawEmail {{ size: {}, .. }}", bytes.len())]
+pub struct RawEmail {
+    #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
+    pub bytes: Vec<u8>,
+    /// Whether `bytes` are only the beginning of the mail.
+    pub is_cut_off: bool,
+}
+
+pub(super) fn encode_base64<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&BASE64.encode(bytes))
+}
+
+pub(super) fn decode_base64<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Vec<u8>, D::Error> {
+    BASE64.decode(String::deserialize(deserializer)?).map_err(serde::de::Error::custom)
+}
+
+impl RawEmail {
+    /// Keeps only the beginning of a mail that is too large.
+    pub fn from_bytes(bytes: Vec<u8>) -> Self {
+        if bytes.len() > MAX_INCOMING_EMAIL_BYTES {
+            return Self::from_beginning(bytes);
+        }
+        Self { bytes, is_cut_off: false }
+    }
+
+    pub fn from_beginning(mut bytes: Vec<u8>) -> Self {
+        bytes.truncate(EMAIL_BEGINNING_BYTES);
+        bytes.shrink_to_fit();
+        Self { bytes, is_cut_off: true }
+    }
+}
+
+/// The final result of receiving a mail. Its names appear in metrics and in the HTTP API.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr)]
+#[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
+pub enum EmailReceipt {
+    Started(ConversationId),
+    Continued(ConversationId),
+    /// The mail was received before.
+    Duplicate,
+    /// One of our mails has come back.
+    Bounce,
+    /// An automatic reply, a report of a mail server, or our own mail. It became no message.
+    Robot,
+    /// The reason is for the sender, and reveals nothing about a conversation.
+    Rejected(String),
+}
+
+role_calls! {
+    "frontdesk.internal.v1.IncomingEmail", ToCluster;
+    pub trait IncomingEmail {
+        /// Gives a mail to a site, whatever its recipients are. Repeating it is harmless.
+        async fn receive_email(&site: SiteId, email: RawEmail) -> EmailReceipt
+            => courier_owner_route(site).with_deadline(RECEIVE_EMAIL_DEADLINE);
+
+        async fn describe_mailbox(&site: SiteId) -> v1::MailboxStatus => courier_singleton_route();
+    }
+}

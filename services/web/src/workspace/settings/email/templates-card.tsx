@@ -1,0 +1,50 @@
+// The mails that rules send.
+
+import { AddNamedButton, Card, LocalizedTextField, RemoveItemButton } from "../kit";
+import { toUniqueName } from "../queues/queue-edits";
+import { createEmailTemplate, inOneLanguage } from "../rules/rule-templates";
+import { useDocument } from "../settings-store";
+import { t as common } from "../texts";
+import { t } from "./texts";
+
+const PATH = ["email", "templates"];
+
+export function TemplatesCard() {
+  const document = useDocument();
+  const names = Object.keys(document.draft.email?.templates ?? {});
+  const add = (title: string) => {
+    const taken = names.map((name) => ({ name }));
+    document.set(
+      [...PATH, toUniqueName(title, "email", taken)],
+      inOneLanguage(createEmailTemplate("newEmail"), document.draft),
+    );
+  };
+  const addButton = <AddNamedButton title={t("addTemplate")} add={add} />;
+  return (
+    <Card title={common("field.templates")} description={t("templatesHelp")} actions={addButton}>
+      {names.map((name) => (
+        <TemplateFields key={name} name={name} />
+      ))}
+    </Card>
+  );
+}
+
+function TemplateFields({ name }: { name: string }) {
+  const document = useDocument();
+  const bind = (field: string) => document.bind<Record<string, string>>([...PATH, name, field]);
+  return (
+    <section class="email-template" aria-label={name}>
+      <header>
+        <h3>{name}</h3>
+        <RemoveItemButton name={name} remove={() => document.set([...PATH, name], undefined)} />
+      </header>
+      <LocalizedTextField label={common("field.subject")} {...bind("subject")} />
+      <LocalizedTextField
+        label={common("field.text")}
+        help={t("textHelp", { name: "{name}" })}
+        multiline
+        {...bind("text")}
+      />
+    </section>
+  );
+}

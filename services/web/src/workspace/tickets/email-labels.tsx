@@ -1,0 +1,49 @@
+// Labels on messages that came by mail or went out by mail.
+
+import type { MessageOrigin } from "@frontdesk/client";
+import { MailIcon, TriangleAlertIcon } from "lucide-preact";
+import type { AnswerEmail } from "./email-status";
+import { t } from "./texts";
+
+export function IncomingEmailHeading({ origin }: { origin: MessageOrigin }) {
+  const subject = [origin.data?.colleague, origin.data?.subject].filter(Boolean).join(" · ");
+  return (
+    <span class="message-kind-label email-heading" title={origin.sender}>
+      <MailIcon />
+      {subject && <span class="visually-hidden">{t("byEmail")}: </span>}
+      <span dir="auto">{subject || t("byEmail")}</span>
+    </span>
+  );
+}
+
+export function OriginWarnings({ origin }: { origin: MessageOrigin }) {
+  const senderText = t.optional(`sender.${origin.senderCheck}`, { address: origin.sender ?? "" });
+  const omitted = origin.data?.omissions?.split(" ") ?? [];
+  const omissions = omitted.flatMap((one) => t.optional(`omission.${one}`) ?? []);
+  const isSuspect = origin.mayBeRobot && !origin.data?.machine && !origin.data?.sent_at;
+  const hints = new Set(isSuspect ? [t("mayBeRobot"), ...omissions] : omissions);
+  if (!senderText && hints.size === 0) return null;
+  const isForged = origin.senderCheck === "SENDER_CHECK_FAILED";
+  return (
+    <ul class="email-warnings">
+      {senderText && (
+        <li data-forged={isForged}>
+          {isForged && <TriangleAlertIcon />} {senderText}
+        </li>
+      )}
+      {[...hints].map((text) => (
+        <li key={text}>{text}</li>
+      ))}
+    </ul>
+  );
+}
+
+export function OutgoingEmailLabel({ outcome, cc }: AnswerEmail) {
+  if (!outcome) return null;
+  return (
+    <span class="email-outcome" data-outcome={outcome}>
+      <MailIcon /> {t(`outcome.${outcome}`)}
+      {cc && ` · ${t("sentWithCopy", { addresses: cc.replaceAll(" ", ", ") })}`}
+    </span>
+  );
+}

@@ -1,0 +1,72 @@
+// Finds out what became of the mails of a conversation, and describes activities. Pure.
+
+import type { ConversationEvent } from "@frontdesk/client/staff";
+import { t } from "./texts";
+
+export type EmailOutcome = "sent" | "delayed" | "failed";
+
+/** A mail with the staff's messages from `firstSeq` to `seq`. */
+export interface AnswerEmail {
+  firstSeq: number;
+  seq: number;
+  outcome: EmailOutcome | undefined;
+  cc: string | undefined;
+}
+
+const OUTCOMES = new Map<string | undefined, EmailOutcome>([
+  ["sent", "sent"],
+  ["delayed", "delayed"],
+  ["failed", "failed"],
+  ["bounced", "failed"],
+  ["rejected", "failed"],
+]);
+
+/** Undefined for other events. */
+export function getEmailStatus({ activity }: ConversationEvent) {
+  const isStatus = activity?.kind === "delivery" && activity.data?.channel === "email";
+  return isStatus ? activity.data : undefined;
+}
+
+export function getEmailOutcome(event: ConversationEvent): EmailOutcome | undefined {
+  const status = getEmailStatus(event);
+  // Few customers in a messenger have an address, so a rule that finds none is no failure.
+  const isSkipped = status?.content === "rule" && status.problem === "no_address";
+  return isSkipped ? undefined : OUTCOMES.get(status?.state);
+}
+
+/** Each in its latest state. The newest comes last. */
+export function listAnswerEmails(events: readonly ConversationEvent[]): AnswerEmail[] {
+  const emails = new Map<number, AnswerEmail>();
+  for (const event of events) {
+    const status = getEmailStatus(event);
+    if (status?.content !== "answers") continue;
+    const seq = Number(status.seq);
+    // A bounce names only the last message of its mail.
+    const firstSeq = emails.get(seq)?.firstSeq ?? Number(status.first_seq);
+    emails.set(seq, {
+      firstSeq,
+      seq,
+      outcome: getEmailOutcome(event),
+      cc: status.cc ?? emails.get(seq)?.cc,
+    });
+  }
+  return [...emails.values()];
+}
+
+/** A delayed mail is replaced by a later one that also carries its messages. */
+export function findEmailOfMessage(emails: readonly AnswerEmail[], messageSeq: number) {
+  return emails.findLast(({ seq, firstSeq }) => firstSeq <= messageSeq && messageSeq <= seq);
+}
+
+/** A kind needs only the text `activity.KIND[.STATE]`, with the keys of its data as placeholders. */
+export function activityText(event: ConversationEvent): string | undefined {
+  const { activity } = event;
+  const status = getEmailStatus(event);
+  const find = (end = "") => t.optional(`activity.${activity?.kind}${end}`, activity?.data);
+  const state = activity?.data?.state ?? activity?.data?.reason;
+  if (!status) return activity && (find(`.${state}`) ?? find() ?? activity.text);
+  const email = t.optional(`emailKind.${status.content}`) ?? t("email");
+  const text = t.optional(`emailState.${status.state}`, { email }) ?? email;
+  const reason = t.optional(`emailProblem.${status.problem}`);
+  return reason ? t("withReason", { text, reason }) : text;
+}
