@@ -16,7 +16,7 @@ use frontdesk_rpc::{
 };
 use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites, MAX_SPREAD_WAIT};
 use frontdesk_runtime::{Supervisor, with_clone};
-use frontdesk_store::desk::Versioned;
+use frontdesk_store::desk::{DeskStoreError, Versioned};
 use parking_lot::Mutex;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -143,7 +143,7 @@ impl Follower {
         }
     }
 
-    /// A site that cannot be read does not hold up the others. Returns the first error.
+    /// A site that cannot be read does not hold up the others. An error is worth a retry.
     async fn refresh_sites(&self) -> Result<(), ApiError> {
         let store = &self.context.store;
         let versions = store.list_site_versions().await.map_err(store_error_to_api_error)?;
@@ -156,7 +156,16 @@ impl Follower {
             if self.owns_site(&id) && running_version != Some(version) {
                 match store.find_site(&id).await {
                     Ok(found) => found.into_iter().for_each(|site| self.start_or_update_site(site)),
-                    Err(error) => result = result.and(Err(store_error_to_api_error(error))),
+                    Err(error @ DeskStoreError::Unavailable(_)) => {
+                        result = result.and(Err(store_error_to_api_error(error)));
+                    }
+                    // A retry would not help, and every saved setting would wait for it.
+                    Err(error) => tracing::error!(
+                        event = "courier.site_unreadable",
+                        site = %id,
+                        %error,
+                        "cannot read a site's settings, trying again at the next change"
+                    ),
                 }
             }
         }

@@ -11,7 +11,7 @@ use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::NewSignIn;
 use frontdesk_runtime::changes::ChangeTopic;
-use frontdesk_store::desk::{DeskStoreError, StoreResult};
+use frontdesk_store::desk::{DeskStoreError, Statement, StoreResult};
 use frontdesk_store::sql;
 use serde_json::json;
 
@@ -52,7 +52,7 @@ async fn end_own_sign_in(
         account,
         id.0
     );
-    call.desk.store.execute(delete.changing(call.site(), ChangeTopic::Accounts)).await?;
+    call.desk.store.end_sign_ins(call.site(), delete).await?;
     Ok(v1::EndOwnSignInResponse {})
 }
 
@@ -97,7 +97,13 @@ impl DeskStore {
                 WHERE account = $1 ORDER BY id DESC LIMIT 1 OFFSET {MAX_OPEN_SIGN_INS})",
             account,
         );
-        match self.execute(trim.or_missing("sign-in").changing(site, ChangeTopic::Accounts)).await {
+        self.end_sign_ins(site, trim).await
+    }
+
+    /// Announces a change only if a sign-in has ended, because each change costs all gateways work.
+    async fn end_sign_ins(&self, site: &SiteId, delete: Statement) -> StoreResult<()> {
+        match self.execute(delete.or_missing("sign-in").changing(site, ChangeTopic::Accounts)).await
+        {
             Err(DeskStoreError::Missing(_)) => Ok(()),
             ended => ended,
         }

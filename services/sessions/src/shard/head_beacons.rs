@@ -17,7 +17,10 @@ impl Shard {
         let mut beacons = std::mem::take(&mut self.remaining_beacons);
         beacons.retain(|id, remaining| {
             self.send_head_beacon(*id);
-            *remaining -= 1;
+            // A conversation that waits for its load has sent none.
+            let awaits_load = self.unpublished_after.contains_key(id)
+                || self.unpublished_in_loads.contains_key(id);
+            *remaining -= u8::from(!awaits_load);
             *remaining > 0
         });
         self.remaining_beacons = beacons;

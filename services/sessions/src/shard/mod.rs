@@ -124,6 +124,8 @@ pub(crate) struct Shard {
     /// The last published event of conversations whose later events may be durable but not in
     /// memory. This happens after a failed load or a late append.
     unpublished_after: HashMap<ConversationId, Seq>,
+    /// The same for loads in flight, which a restart drops.
+    unpublished_in_loads: HashMap<ConversationId, Seq>,
     /// The last durable event of conversations that are being loaded again, or that have left memory
     /// while gateways follow them.
     durable_heads: HashMap<ConversationId, Seq>,
@@ -176,6 +178,7 @@ impl Shard {
             cursor_saves: FuturesUnordered::new(),
             cursor_failure_logged: false,
             unpublished_after: HashMap::new(),
+            unpublished_in_loads: HashMap::new(),
             durable_heads: HashMap::new(),
             load_failure_logged: false,
             outgoing_batches: OutgoingBatches::default(),

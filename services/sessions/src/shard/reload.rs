@@ -36,6 +36,8 @@ impl Shard {
         let last_published = self.unpublished_after.remove(&id);
         unsettled_appends.last_published =
             unsettled_appends.last_published.into_iter().chain(last_published).min();
+        self.unpublished_in_loads.extend(unsettled_appends.last_published.map(|seq| (id, seq)));
+
         let journal = self.deps.journal.clone();
         let site = waiting_requests.front().and_then(|request| request.site().cloned());
         self.sites_of_loads.extend(site.clone().map(|site| (id, site)));
@@ -135,6 +137,7 @@ impl Shard {
             load_result;
         self.quarantine.begin_work(id);
         self.sites_of_loads.remove(&id);
+        self.unpublished_in_loads.remove(&id);
         if result.is_ok() && std::mem::take(&mut self.load_failure_logged) {
             info!(shard = self.id.get(), "conversations can be loaded again");
         }

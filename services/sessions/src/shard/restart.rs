@@ -2,7 +2,7 @@
 //! that no client has to reconnect. No conversation in memory is trusted afterwards.
 
 use super::Shard;
-use super::active_conversation::{EventEncoder, UncommittedPool};
+use super::active_conversation::{ActiveConversation, EventEncoder, UncommittedPool};
 use super::head_beacons::BEACONS_PER_CHANGE;
 use super::outgoing::OutgoingBatches;
 use frontdesk_core::ids::{ConversationId, Seq};
@@ -25,6 +25,7 @@ impl Shard {
     fn forget_conversations(&mut self) {
         let (conversations, waiting_requests) = self.actors.remove_all_actors();
         self.deps.metrics.conversations_in_memory.decrement(conversations.len() as f64);
+        conversations.iter().for_each(|active| self.remember_durable_head(active));
         for request in waiting_requests {
             self.reject_request(
                 request,
@@ -36,11 +37,21 @@ impl Shard {
         self.late_appends.extend(std::mem::take(&mut self.appends_in_flight));
         self.loads_in_flight.clear();
         self.sites_of_loads.clear();
+        for (id, last_published) in std::mem::take(&mut self.unpublished_in_loads) {
+            self.mark_unpublished(id, last_published);
+        }
 
         self.unsubmitted_conversations.clear();
         self.spare_boxes = UncommittedPool::default();
         self.event_encoder = EventEncoder::default();
         self.outgoing_batches = OutgoingBatches::default();
+    }
+
+    /// The next load then publishes the events that were in flight, if the journal has them.
+    fn remember_durable_head(&mut self, active: &ActiveConversation) {
+        if let Some(conversation) = active.conversation.as_ref().filter(|_| !active.is_durable()) {
+            self.mark_unpublished(conversation.id(), active.last_durable_seq());
+        }
     }
 
     /// The panic may have come between a commit and its publish. The next sweep therefore loads the
@@ -49,7 +60,7 @@ impl Shard {
         let followed: Vec<ConversationId> = self.attached_gateways.keys().copied().collect();
         for id in followed {
             self.mark_unpublished(id, Seq::new(u32::MAX));
-            self.remaining_beacons.insert(id, 2 * BEACONS_PER_CHANGE);
+            self.remaining_beacons.insert(id, BEACONS_PER_CHANGE);
         }
     }
 }
