@@ -7,7 +7,7 @@ import { json } from "node:stream/consumers";
 const SCALAR_TYPES = { string: "string", integer: "number", boolean: "boolean" };
 const declarations = new Map();
 
-/** A schema with the title "Mail template" becomes the type `DocumentEmailTemplate`. */
+/** A schema with the title "Mail template" becomes the type `DocumentMailTemplate`. */
 function toType(schema) {
   if (!schema.title) return toTypeExpression(schema);
   const words = schema.title.split(" ").map((word) => word[0].toUpperCase() + word.slice(1));

@@ -4,7 +4,7 @@
 
 #![no_main]
 
-use frontdesk_fuzz::fuzz_target::FuzzTarget;
+use frontdesk_fuzz::FuzzTarget;
 use frontdesk_fuzz::{all_fuzz_targets, escape_input, read_saved_inputs};
 use libfuzzer_sys::fuzz_target;
 use std::collections::BTreeSet;

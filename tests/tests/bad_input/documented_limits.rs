@@ -213,7 +213,7 @@ async fn open_file_limit_is_raised_to_the_hard_limit() {
     let server_command = frontdesk_dev_command(folder.path(), "127.0.0.1:0", &[]);
     let mut limited_command = Command::new("sh");
     limited_command.args(["-c", "ulimit -Sn 512 && ulimit -Hn 2048 && exec \"$@\"", "sh"]);
-    limited_command.arg(server_command.get_binary()).args(server_command.get_args());
+    limited_command.arg(server_command.get_program()).args(server_command.get_args());
 
     for (name, value) in server_command.get_envs() {
         match value {

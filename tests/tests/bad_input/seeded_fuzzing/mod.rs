@@ -6,7 +6,7 @@
 mod damaged_inputs;
 
 use damaged_inputs::DamagedInputs;
-use frontdesk_fuzz::fuzz_target::FuzzTarget;
+use frontdesk_fuzz::FuzzTarget;
 use frontdesk_fuzz::{all_fuzz_targets, escape_input, read_saved_inputs, unescape_input};
 use frontdesk_tests::dialogue_corpus::repository_path;
 use std::panic::{AssertUnwindSafe, catch_unwind};
