@@ -39,7 +39,7 @@ stage() { # name, command…
 # The Rust tests of each suite, as filters of nextest.
 declare -A filters=(
   [seeds]='test(/routing_beats_taking_turns|^known_bugs::|^faults::(spike_slows|same_seed)/)'
-  [faults]='binary(cluster) & test(/^(faults|rolling_restart|shift_change|courier_kills|unreliable_surroundings)::/)'
+  [faults]='binary(cluster) & test(/^(faults|rolling_restart|shift_change|courier_kills|task_panics|unreliable_surroundings)::/)'
   [upgrade]='binary(cluster) & test(/^upgrade::/)'
   [mail-servers]='binary(single_server) & test(/::(answers_by_email|over_imap|portal|to_staff|to_visitors)::/)'
   [partitions]='binary(cluster) & test(/^network_partitions::/)'

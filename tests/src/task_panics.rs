@@ -6,6 +6,7 @@ use crate::http_client::TestHttpClient;
 use crate::test_connection::{TestConnection, message_texts, new_uuid};
 use bytes::Bytes;
 use frontdesk_client::Transport;
+use frontdesk_proto::v1::{WatchBoard, WatchInbox};
 use http::Method;
 use serde::Deserialize;
 use std::time::Duration;
@@ -63,16 +64,30 @@ pub struct OngoingChat {
     gateway: TestGateway,
     visitor: TestConnection,
     agent: TestConnection,
+    /// Some tasks run only while somebody watches.
+    watcher: TestConnection,
     id: String,
     acknowledged: Vec<String>,
 }
 
 impl OngoingChat {
     pub async fn start(gateway: &TestGateway) -> Self {
+        gateway.apply_document("queues: [{name: general, wrap_up: 0s}]");
+        let mut watcher = gateway.connect_supervisor(Transport::Grpc).await;
+        watcher.request_or_panic(WatchBoard { enabled: true }).await;
+        watcher.request_or_panic(WatchInbox { enabled: true }).await;
+
         let mut agent = gateway.connect_online_agent(Transport::Grpc, 0).await;
         let (visitor, id) = gateway.start_chat(Transport::Grpc, "Hello").await;
         agent.wait_for_offer_and_accept(&id).await;
-        Self { gateway: gateway.clone(), visitor, agent, id, acknowledged: vec!["Hello".into()] }
+        Self {
+            gateway: gateway.clone(),
+            visitor,
+            agent,
+            watcher,
+            id,
+            acknowledged: vec!["Hello".into()],
+        }
     }
 
     /// In time, the task runs again, this chat goes on, and a new one gets its agent.
@@ -91,6 +106,7 @@ impl OngoingChat {
         let new_chat = with_timeout(RECOVERY_TIME, step, recovery).await;
 
         self.agent.resolve_conversation(&new_chat).await;
+        self.watcher.request_or_panic(WatchInbox { enabled: true }).await;
         process.get("/readyz").await.expect_ok();
     }
 

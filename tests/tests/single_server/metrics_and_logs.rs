@@ -206,6 +206,7 @@ async fn check_debug_pages(server: &TestServer, conversation_id: &str) {
         "readers",
         "slow-clients",
         "slow-commits",
+        "supervisor",
         "tasks",
         "threads",
         "top",

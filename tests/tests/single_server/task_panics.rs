@@ -7,19 +7,30 @@ use frontdesk_tests::task_panics::{
 };
 use frontdesk_tests::test_connection::message_texts;
 
-async fn start_server() -> TestServer {
+fn server_options() -> ServerOptions {
     let options = ServerOptions::default().with_setting("telemetry.admin_token", ADMIN_TOKEN);
-    PANIC_LOG_LINES.into_iter().fold(options, ServerOptions::expect_log_event).start_server().await
+    PANIC_LOG_LINES.into_iter().fold(options, ServerOptions::expect_log_event)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn service_returns_after_a_panic_of_each_task_that_restarts() {
-    let server = start_server().await;
+    let backups = tempfile::tempdir().unwrap();
+    let server = server_options()
+        .with_setting("backup.folder", backups.path().display())
+        .start_server()
+        .await;
     let process = server.operator_http_client();
     let mut chat = OngoingChat::start(&server).await;
     let mut tasks = list_supervised_tasks(&process).await;
     tasks.retain(|task| !task.is_vital());
-    for name in ["routing.router", "sessions.shard", "courier.sites"] {
+    for name in [
+        "routing.router",
+        "sessions.shard",
+        "courier.sites",
+        "desk.retention",
+        "backup.schedule",
+        "gateway.board",
+    ] {
         assert!(tasks.iter().any(|task| task.name == name), "{name} is not in {tasks:?}");
     }
 
@@ -32,7 +43,7 @@ async fn service_returns_after_a_panic_of_each_task_that_restarts() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn panic_of_each_vital_task_ends_the_process_and_loses_nothing() {
-    let mut server = start_server().await;
+    let mut server = server_options().start_server().await;
     let mut tasks = list_supervised_tasks(&server.operator_http_client()).await;
     tasks.retain(|task| task.is_vital());
     assert!(tasks.iter().any(|task| task.name == "gateway.dispatch"), "{tasks:?}");
@@ -50,7 +61,7 @@ async fn panic_of_each_vital_task_ends_the_process_and_loses_nothing() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn panic_cannot_be_injected_without_the_admin_token() {
-    let server = start_server().await;
+    let server = server_options().start_server().await;
 
     let answer =
         server.operator_http_client().post_json("/admin/panic/gateway.dispatch", &()).await;

@@ -26,7 +26,7 @@ impl OverloadGuard {
         Self { started_at: Instant::now(), throttle: Mutex::new(throttle) }
     }
 
-    pub(crate) fn check_room(&self, site: &SiteId, step: ArrivalStep) -> Result<(), ApiError> {
+    pub(crate) fn check_capacity(&self, site: &SiteId, step: ArrivalStep) -> Result<(), ApiError> {
         static LOG_LIMIT: LogLimit = LogLimit::new();
         let wait = self.throttle.lock().find_wait(site, step, self.started_at.elapsed());
         let Some(wait) = wait else { return Ok(()) };

@@ -77,7 +77,7 @@ fn admit_new_visitor(
     site: &SiteConfig,
     proof: Option<&v1::ProofOfWork>,
 ) -> Result<Uuid, ApiError> {
-    shared.overload.check_room(&site.id, ArrivalStep::Token)?;
+    shared.overload.check_capacity(&site.id, ArrivalStep::Token)?;
     let network = peer.anonymous_requester();
     let (id, requester) = match site.proof_of_work_bits {
         Some(_) => (verify_proof(&shared.token_issuer, site, proof, shared.now())?, network),

@@ -19,7 +19,7 @@ use std::sync::Arc;
 /// The longest name of the DNS, and a port.
 const MAX_HOST_BYTES: usize = 260;
 
-fn routes_of_all_rooms(shared: &Arc<ApiState>) -> RouteList {
+fn routes_of_all_layers(shared: &Arc<ApiState>) -> RouteList {
     api::routes(shared.clone())
         .merge(pages::routes(shared.pages.clone()))
         .merge(live::routes(shared.live.clone()))
@@ -28,7 +28,7 @@ fn routes_of_all_rooms(shared: &Arc<ApiState>) -> RouteList {
 }
 
 pub(crate) fn build_http_router(shared: &Arc<ApiState>) -> Router {
-    let router = routes_of_all_rooms(shared)
+    let router = routes_of_all_layers(shared)
         .router
         .fallback(unknown_paths::serve_unknown_path)
         .layer(from_fn(unknown_paths::show_page_if_not_found))

@@ -1,6 +1,6 @@
 //! Tests of the HTTP routes.
 
-use super::routes_of_all_rooms;
+use super::routes_of_all_layers;
 use crate::openapi_document;
 use crate::settings::DemoSettings;
 use crate::testing::{
@@ -50,7 +50,7 @@ async fn openapi_describes_exactly_the_served_routes() {
         }
     }
     let fixture = GatewayFixture::start().await;
-    let served = routes_of_all_rooms(&fixture.gateway.shared).endpoints.into_iter();
+    let served = routes_of_all_layers(&fixture.gateway.shared).endpoints.into_iter();
     let served = served.map(|(m, p)| (m.to_string(), p.replace("{*path}", "{path}")));
     let methods = fixture.gateway.shared.methods.iter();
     let served = served.chain(methods.map(|m| (m.verb.to_string(), m.http_path.clone()))).collect();
@@ -333,7 +333,7 @@ async fn pages_are_compressed_have_strict_csp_and_revalidate() {
 #[tokio::test]
 async fn every_answer_has_security_headers() {
     let fixture = start_with_demo().await;
-    let routes = routes_of_all_rooms(&fixture.gateway.shared)
+    let routes = routes_of_all_layers(&fixture.gateway.shared)
         .endpoints
         .into_iter()
         .chain([(Method::GET, "/nothing")]);
@@ -364,7 +364,7 @@ async fn only_allowed_pages_may_call_api_routes() {
     let fixture = GatewayFixture::start().await;
     let token = format!("Bearer {}", fixture.new_visitor_token());
     let mut open_paths = Vec::new();
-    for (method, path) in routes_of_all_rooms(&fixture.gateway.shared).endpoints {
+    for (method, path) in routes_of_all_layers(&fixture.gateway.shared).endpoints {
         let path = path.replace("{id}", &Uuid::now_v7().to_string()).replace("{key}", SITE_KEY);
         let headers =
             [("origin", "https://evil.example"), ("access-control-request-method", "POST")];

@@ -77,7 +77,7 @@ pub(crate) struct Router {
     list_queues_at: Option<Timestamp>,
     last_turn_at: Timestamp,
     /// Sites whose matching panics.
-    quarantine: Quarantine<SiteId>,
+    pub(crate) quarantine: Quarantine<SiteId>,
 }
 
 impl Router {

@@ -1,11 +1,13 @@
-//! Tests routing after the clock or the journal has gone back.
+//! Tests routing after the clock or the journal has gone back, and after a panic.
 
 use super::fixture::*;
+use crate::router::{Router, RouterMessage, start_router};
 use frontdesk_core::conversation::Offer;
 use frontdesk_core::queue::SiteQueues;
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::Routing as _;
 use frontdesk_runtime::clock::Clock as _;
+use std::time::Duration;
 
 /// Waits for an offer other than this one, for two minutes at most.
 async fn wait_for_next_offer(fixture: &RoutingFixture, previous: &Offer) -> Offer {
@@ -58,4 +60,30 @@ async fn full_mailbox_of_one_site_does_not_reject_another_site() {
     assert_eq!(accepted, crate::router::MAILBOX_CAPACITY);
     let answer = routing.list_guest_conversations(&"quiet".parse().unwrap(), agent_id(1)).await;
     assert_eq!(answer, Ok(vec![]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn site_gets_no_offers_for_a_while_after_its_third_panic() {
+    let fixture = RoutingFixture::new();
+    let mut router = Router::new(fixture.routing_deps(), Duration::from_secs(10));
+    for _ in 0..2 {
+        router.quarantine.begin_work(demo_site());
+        router.quarantine.blame_panic();
+    }
+    router.quarantine.begin_work(demo_site());
+    let (_mailbox, messages) = frontdesk_rpc::fair_channel(1);
+    let (control, control_messages) = tokio::sync::mpsc::channel(1);
+    let _tasks = start_router(router, messages, control_messages);
+
+    control.try_send(RouterMessage::Query(Box::new(|_| panic!("a planned panic")))).unwrap();
+    fixture.advance_seconds(1).await;
+    fixture.connect_agent(ANN, 1);
+    fixture.open_conversation(1);
+    for _ in 0..29 {
+        fixture.advance_seconds(10).await;
+        assert_eq!(fixture.open_offer(1), None);
+    }
+
+    fixture.advance_seconds(25).await;
+    assert!(fixture.open_offer(1).is_some());
 }

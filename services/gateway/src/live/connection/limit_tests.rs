@@ -164,7 +164,7 @@ async fn slow_routing_stops_new_chats_but_not_running_ones() {
     let id = fixture.connect(token.clone()).await.start_conversation().await;
     let overload = &fixture.gateway.shared.overload;
     let site = "demo".parse().unwrap();
-    while overload.check_room(&site, ArrivalStep::Start).is_ok() {
+    while overload.check_capacity(&site, ArrivalStep::Start).is_ok() {
         overload.record_delay(TimedRequest::AcceptOffer, Duration::from_secs(3_600));
         (0..100).for_each(|_| overload.count_start(&site));
         tokio::time::sleep(Duration::from_millis(50)).await;

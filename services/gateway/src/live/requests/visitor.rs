@@ -30,7 +30,7 @@ pub(super) fn start_conversation(
     client.require_visitor()?;
     let new_conversation = NewConversation::from_request(client, request)?;
     if let Err(rejection) =
-        client.shared.overload.check_room(&client.principal().site, ArrivalStep::Start)
+        client.shared.overload.check_capacity(&client.principal().site, ArrivalStep::Start)
     {
         // The chat may run already, if the answer to an earlier start was lost.
         let client = client.clone();

@@ -287,7 +287,9 @@ mod tests {
 
     #[tokio::test]
     async fn page_rows_have_the_same_fields() {
-        frontdesk_runtime::tasks::spawn("test.page", async {}).await.unwrap();
+        let supervisor = frontdesk_runtime::Supervisor::new();
+        supervisor.spawn_vital("test.page", std::future::pending());
+
         for (name, page) in &DebugPages::default().0 {
             let rows = (page.load_rows)(None).await.unwrap();
             let rows = rows.as_array().unwrap();
