@@ -115,16 +115,17 @@ class RenderedSettings(unittest.TestCase):
 
     def test_role_reads_only_its_own_settings(self):
         """A changed setting of one role does not replace the pods of other roles."""
-        allowed_sections = {"gateway.rs": {"gateway"}, "sessions.rs": {"sessions"}, "desk.rs": {"desk"}}
-        allowed_sections["queueing_and_routing.rs"] = {"queueing", "routing"}
-        allowed_sections["courier.rs"] = allowed_sections["assistant.rs"] = {"courier"}
+        roles = ("gateway", "sessions", "queueing", "routing", "desk", "courier")
+        allowed_sections = {f"run_{role}": {role} for role in roles} | {"run_assistant": {"courier"}}
         # Only gateways read these settings there.
-        allowed_sections["process_info.rs"] = {"gateway"}
+        allowed_sections["collect_process_info"] = {"gateway"}
         all_used_sections = set()
         for file in (chart.REPOSITORY_FOLDER / "services/node/src/cluster").glob("*.rs"):
-            used_sections = re.findall(r"settings\s*\.(gateway|sessions|queueing|routing|desk|courier)\b", file.read_text())
-            self.assertLessEqual(set(used_sections), allowed_sections.get(file.name, set()), file.name)
-            all_used_sections |= set(used_sections)
+            for function in re.split(r"\bfn ", file.read_text()):
+                name = re.match(r"\w*", function)[0]
+                used_sections = set(re.findall(rf"settings\s*\.({'|'.join(roles)})\b", function))
+                self.assertLessEqual(used_sections, allowed_sections.get(name, set()), name)
+                all_used_sections |= used_sections
         self.assertEqual(all_used_sections, {"gateway", "sessions", "queueing", "routing", "desk", "courier"})
 
     def test_defaults_in_templates_match_the_binary(self):

@@ -80,7 +80,7 @@ def test_tasks_work_from_a_generated_client(call):
     query = {"started_from": start, "started_before": NOW, "include_messages": True}
     expect_soon("text='Asked yesterday'", call, "conversations_read", "list_conversations", **query)
     expect_soon("conversation_count=1", call, "reports", "get_statistics", from_=start)
-    for kind, phase in [("FORM", "INBOX"), ("MAIL", "SNOOZED")]:
+    for kind, phase in [("FORM", "INBOX"), ("EMAIL", "SNOOZED")]:
         body = {"kind": f"FIRST_MESSAGE_KIND_{kind}", "customer": ADA, "text": "Hello"}
         assert call("conversations_write", "create_conversation", body=body).phase.endswith(phase)
     note = {"text": "Shipped"}

@@ -124,13 +124,14 @@ const expectedPrototype = (value: unknown) =>
 
 /**
  * All values within a value, with their names. Leaves out maps, because their names can be
- * anything, and activities, whose `kind` is any text.
+ * anything, activities, whose `kind` is any text, and causes, whose `code` is any text.
  */
 function* nestedValues(value: unknown, depth: number): Generator<[string, unknown, number]> {
   if (typeof value !== "object" || value === null) return;
   for (const [name, one] of Object.entries(value)) {
     yield [name, one, depth];
-    const isFreeForm = /^(activity|attributes|data|fields|queueTitles|skills|toSkills)$/.test(name);
+    const isFreeForm =
+      /^(activity|attributes|cause|details|data|fields|queueTitles|skills|toSkills)$/.test(name);
     const isTranslatedText = name === "text" && typeof one === "object";
     if (!isFreeForm && !isTranslatedText) yield* nestedValues(one, depth + 1);
   }
