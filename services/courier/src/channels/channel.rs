@@ -56,6 +56,7 @@ pub(super) struct Channel {
 pub(super) struct ChannelMemory {
     pub(super) pull_hint: watch::Sender<String>,
     token_renewal: tokio::sync::Mutex<()>,
+    new_token: tokio::sync::Notify,
     noted_at: Mutex<BTreeMap<ChannelEntry, Timestamp>>,
 }
 
@@ -166,9 +167,9 @@ impl Channel {
             Err(error @ PlatformError::Later(..)) => return Err(error),
             Err(error) => return Err(PlatformError::Broken(error.to_string())),
         };
-        Ok(self
-            .write_entry(ChannelEntry::Token, &platform.token, platform.now + renew_after)
-            .await?)
+        self.write_entry(ChannelEntry::Token, &platform.token, platform.now + renew_after).await?;
+        self.memory.new_token.notify_one();
+        Ok(())
     }
 
     /// Runs an operation of the adapter. Never returns `RenewToken`.
@@ -279,8 +280,13 @@ impl Channel {
         let clock = &self.context.clock;
         let (token, renew_at) = self.read_entry(ChannelEntry::Token).await?;
         let until_renewal = Some(renew_at.since(clock.now())).filter(|time| *time > Millis::ZERO);
-        sleep(until_renewal.unwrap_or(CHECK_WHILE_BROKEN).min(CHECK_WHILE_BROKEN).to_duration())
-            .await;
+        let pause = until_renewal.unwrap_or(CHECK_WHILE_BROKEN).min(CHECK_WHILE_BROKEN);
+        // A new token has its own time for the renewal.
+        if tokio::time::timeout(pause.to_duration(), self.memory.new_token.notified()).await.is_ok()
+        {
+            return Ok(());
+        }
+
         let is_due = !token.is_empty() && renew_at <= clock.now()
             || !self.read_entry(ChannelEntry::Fault).await?.0.is_empty()
             || self.read_entry(ChannelEntry::Account).await?.1 + CHECK_WHILE_WORKING <= clock.now();
