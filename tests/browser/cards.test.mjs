@@ -26,7 +26,7 @@ test("the demo shop's card shows orders once the visitor signs in, and never mar
   await expectAccessible(sam);
   for (const [json, text] of [
     [{ sections: [{ title: "<b>Order</b>" }] }, "<b>Order</b>"],
-    [{ error: "the receiver did not answer within the time limit" }, "within 3 seconds"],
+    [{ error: "too late", errorCause: { code: "receiver_timed_out" } }, "within 3 seconds"],
   ]) {
     await sam.page.route("**/v1/customers/*/cards/*", (route) => route.fulfill({ json }));
     await click(card, "Load again");

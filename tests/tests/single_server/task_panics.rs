@@ -1,7 +1,7 @@
 //! Makes every long-lived task of one server panic. The list comes from its supervisor.
 
 use frontdesk_client::Transport;
-use frontdesk_tests::server::{ServerOptions, TestServer};
+use frontdesk_tests::server::ServerOptions;
 use frontdesk_tests::task_panics::{
     ADMIN_TOKEN, OngoingChat, PANIC_LOG_LINES, RECOVERY_TIME, list_supervised_tasks,
 };
