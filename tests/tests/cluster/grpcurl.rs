@@ -17,9 +17,9 @@ async fn documented_commands_work_only_with_credentials() {
     let anonymous = shortcuts.lines().filter(|line| !line.contains(" -cert "));
     let anonymous = Vec::from_iter(anonymous).join("\n");
     let answer_fields = ["summaries", "voters", "queues", "explanation"];
-    assert_eq!(calls.lines().count(), answer_fields.len());
+    assert_eq!(calls.trim().lines().count(), answer_fields.len());
 
-    for (call, field) in calls.lines().zip(answer_fields) {
+    for (call, field) in calls.trim().lines().zip(answer_fields) {
         let answer = run_in_shell(&format!("{shortcuts}\n{call}"), folder.path(), &[]);
         assert!(answer.contains(field), "{call}: {answer}");
 
