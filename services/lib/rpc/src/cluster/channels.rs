@@ -5,6 +5,7 @@ use crate::calls::{RpcMethod, SharedStreams, call_once};
 use crate::tls::TlsIdentity;
 use bytes::Bytes;
 use frontdesk_proto::ApiError;
+use frontdesk_runtime::tasks;
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 use std::collections::HashMap;
@@ -12,6 +13,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpStream;
+use tokio_util::task::AbortOnDropHandle;
 use tonic::transport::{Channel, Endpoint, Uri};
 use tower::service_fn;
 
@@ -101,11 +103,14 @@ impl ChannelPool {
     }
 }
 
+/// A channel polls this only while a caller waits. Without its own task, the handshake would stall
+/// when the last caller gives up, and the other side would log a failure.
 async fn connect_with_tls(
     tls: TlsIdentity,
     address: Uri,
 ) -> io::Result<TokioIo<tokio_rustls::client::TlsStream<TcpStream>>> {
-    tls.handshake_as_client(connect_with_tcp(address).await?).await.map(TokioIo::new)
+    let connecting = async move { tls.handshake_as_client(connect_with_tcp(address).await?).await };
+    AbortOnDropHandle::new(tasks::spawn("cluster.connect", connecting)).await?.map(TokioIo::new)
 }
 
 /// The error names the address, which the system's error does not.
@@ -130,4 +135,25 @@ fn configure_endpoint(address: &str) -> Result<Endpoint, ApiError> {
         .initial_stream_window_size(WINDOW_BYTES)
         .initial_connection_window_size(WINDOW_BYTES)
         .tcp_nodelay(true))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tls::create_local_ca_and_certificate;
+
+    #[tokio::test]
+    async fn handshake_finishes_after_its_caller_has_given_up() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = create_local_ca_and_certificate(folder.path()).unwrap();
+        let tls = TlsIdentity::load_certificates(files).unwrap();
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = format!("http://{}", listener.local_addr().unwrap()).parse().unwrap();
+
+        let mut connecting = Box::pin(connect_with_tls(tls.clone(), address));
+        assert!(futures::poll!(&mut connecting).is_pending());
+
+        let (stream, _) = listener.accept().await.unwrap();
+        assert!(tls.handshake_as_server(stream).await.is_ok());
+    }
 }
