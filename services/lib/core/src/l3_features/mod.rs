@@ -7,6 +7,7 @@ pub mod channels;
 pub mod customer_cards;
 pub mod customers;
 pub mod email;
+pub mod health;
 pub mod identity;
 pub mod push;
 pub mod reviews;

@@ -10,6 +10,7 @@ mod changes;
 mod customers;
 mod encryption;
 mod feature_tables;
+mod health;
 mod inbox;
 mod reports;
 pub mod search_index;
@@ -50,6 +51,7 @@ pub(crate) const SHARED_TABLES: &[FeatureTables] = &[
     sites::TABLES,
     changes::TABLES,
     customers::TABLES,
+    health::TABLES,
     inbox::TABLES,
     reports::TABLES,
     sent_emails::TABLES,

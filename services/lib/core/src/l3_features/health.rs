@@ -1,0 +1,192 @@
+//! The health of everything that can fail without anybody watching: connections to the outside,
+//! and work in the background. An entry must never name a customer.
+
+use crate::ids::SiteId;
+use crate::text::cut_to_bytes;
+use crate::time::{Millis, Timestamp};
+use serde::{Deserialize, Serialize};
+
+/// So many failures in a row mean that a connection is broken, whatever their reason.
+pub const FAILURES_UNTIL_BROKEN: u32 = 3;
+/// A connection that breaks again and again causes one notice in this time.
+const NOTICE_PAUSE: Millis = Millis::from_mins(6 * 60);
+const MAX_WORDS_BYTES: usize = 500;
+/// Error codes and ports are shorter.
+const MIN_PHONE_DIGITS: usize = 9;
+
+/// The names are stored, and appear in the API and in metrics.
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    strum::Display,
+    strum::IntoStaticStr,
+    strum::VariantArray,
+)]
+#[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
+pub enum HealthKind {
+    Mailbox,
+    MailServer,
+    Messenger,
+    Model,
+    Webhook,
+    Card,
+    Push,
+    Backup,
+    Retention,
+    Flood,
+}
+
+impl HealthKind {
+    /// The consequence of a failure, and the remedy.
+    pub fn advice(self) -> &'static str {
+        match self {
+            Self::Mailbox => "Emails wait in the mailbox. Check the IMAP server and its password.",
+            Self::MailServer => {
+                "Emails are not sent. Check the SMTP server, then send a test email."
+            }
+            Self::Messenger => "Replies do not arrive. Check the account, then test the channel.",
+            Self::Model => "Frontdesk works without this model. Check its address, key and credit.",
+            Self::Webhook => "Events do not arrive. Check the receiver, then retry the deliveries.",
+            Self::Card => "Agents do not see this card. Check the shop's endpoint.",
+            Self::Push => {
+                "Notifications do not arrive. Check that the server reaches the push service."
+            }
+            Self::Backup => "New data has no backup. Check the folder or the bucket.",
+            Self::Retention => "Expired data is not erased. Check the database and the file store.",
+            Self::Flood => {
+                "More arrives than a limit allows. Block the sender, or raise the limit."
+            }
+        }
+    }
+
+    /// Nothing reports the end of a flood, and a push service may never be used again. Their
+    /// entries go after this time without a report.
+    fn lifetime(self) -> Option<Millis> {
+        match self {
+            Self::Flood => Some(Millis::from_mins(60)),
+            Self::Push => Some(Millis::from_mins(3 * 24 * 60)),
+            _ => None,
+        }
+    }
+}
+
+/// The thing that works or fails.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct HealthSubject {
+    /// `None` if all sites share it. The administrators of every site then see it.
+    pub site: Option<SiteId>,
+    pub kind: HealthKind,
+    /// Empty for the only one of its kind. It must come from a bounded set, such as the settings.
+    pub name: String,
+}
+
+impl HealthSubject {
+    pub fn of_site(site: &SiteId, kind: HealthKind, name: &str) -> Self {
+        Self { site: Some(site.clone()), kind, name: name.into() }
+    }
+
+    pub fn of_server(kind: HealthKind) -> Self {
+        Self { site: None, kind, name: String::new() }
+    }
+
+    pub fn title(&self) -> String {
+        let kind = self.kind.to_string().replace('_', " ");
+        format!("{kind} {}", self.name).trim_end().to_owned()
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct HealthEntry {
+    pub subject: HealthSubject,
+    /// In a row. 0 while it works.
+    pub failures: u32,
+    /// The first of these failures, or the time since which it works.
+    pub since: Timestamp,
+    /// The last failure, or else `since`.
+    pub reported_at: Timestamp,
+    /// The other side's words about the last failure.
+    pub words: String,
+}
+
+impl HealthEntry {
+    pub fn is_broken(&self) -> bool {
+        self.failures >= FAILURES_UNTIL_BROKEN
+    }
+
+    pub fn has_expired(&self, now: Timestamp) -> bool {
+        self.subject.kind.lifetime().is_some_and(|lifetime| self.reported_at + lifetime <= now)
+    }
+
+    pub fn needs_notice(&self, last_notice_at: Option<Timestamp>, now: Timestamp) -> bool {
+        let is_news = |at: Timestamp| at < self.since && at + NOTICE_PAUSE <= now;
+        self.is_broken() && last_notice_at.is_none_or(is_news)
+    }
+}
+
+/// Makes one short line. Servers quote their recipient, so addresses and phone numbers are hidden.
+pub fn clean_health_words(words: &str) -> String {
+    let line = cut_to_bytes(words, 2 * MAX_WORDS_BYTES).replace(char::is_control, " ");
+    let hidden: Vec<_> = line.split_whitespace().map(hide_recipient).collect();
+    cut_to_bytes(&hidden.join(" "), MAX_WORDS_BYTES).to_owned()
+}
+
+fn hide_recipient(word: &str) -> &str {
+    let mut digit_runs = word.split(|letter: char| !letter.is_ascii_digit());
+    if word.contains('@') {
+        "[address]"
+    } else if digit_runs.any(|digits| digits.len() >= MIN_PHONE_DIGITS) {
+        "[number]"
+    } else {
+        word
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at_hour(hour: u64) -> Timestamp {
+        Timestamp::ZERO + Millis::from_mins(hour * 60)
+    }
+
+    fn failing_entry(kind: HealthKind, failures: u32) -> HealthEntry {
+        let subject = HealthSubject::of_server(kind);
+        let since = at_hour(10);
+        HealthEntry { subject, failures, since, reported_at: since, words: "no".into() }
+    }
+
+    #[test]
+    fn outage_causes_one_notice_and_flapping_causes_few() {
+        let broken = failing_entry(HealthKind::Mailbox, FAILURES_UNTIL_BROKEN);
+
+        assert!(!failing_entry(HealthKind::Mailbox, 1).needs_notice(None, at_hour(11)));
+        assert!(broken.needs_notice(None, at_hour(10)));
+        assert!(!broken.needs_notice(Some(at_hour(10)), at_hour(99)));
+        assert!(!broken.needs_notice(Some(at_hour(9)), at_hour(11)));
+        assert!(broken.needs_notice(Some(at_hour(9)), at_hour(15)));
+    }
+
+    #[test]
+    fn flood_ends_by_itself_and_an_outage_does_not() {
+        assert!(!failing_entry(HealthKind::Flood, 3).has_expired(at_hour(10)));
+        assert!(failing_entry(HealthKind::Flood, 3).has_expired(at_hour(11)));
+        assert!(!failing_entry(HealthKind::Mailbox, 3).has_expired(at_hour(9_999)));
+    }
+
+    #[test]
+    fn words_keep_codes_and_lose_recipients() {
+        let words =
+            clean_health_words("550 5.7.1 <ada@example.org>:\r\n131042\0for +4915112345678");
+
+        assert_eq!(words, "550 5.7.1 [address] 131042 for [number]");
+        assert!(clean_health_words(&"@ ".repeat(9_999)).len() <= MAX_WORDS_BYTES);
+    }
+}

@@ -1,0 +1,183 @@
+//! The list behind the page Health. A report never fails the work that it describes: it is dropped
+//! while the database is away, and the next one replaces it.
+
+use super::{DeskDatabase, DeskStoreError, FeatureTables, Row, StoreResult, as_name};
+use crate::sql;
+use frontdesk_core::health::{
+    FAILURES_UNTIL_BROKEN, HealthEntry, HealthSubject, clean_health_words,
+};
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::time::Timestamp;
+
+pub(super) const TABLES: FeatureTables =
+    FeatureTables { schema: Some(crate::schema!("health")), personal_data: &[] };
+
+const COLUMNS: &str = "scope, kind, name, failures, since, reported_at, words";
+const IS_SUBJECT: &str = "scope = $1 AND kind = $2 AND name = $3";
+
+impl DeskDatabase {
+    /// For a failure that will not pass by itself. `words` must hold no secret.
+    pub async fn report_broken(&self, subject: &HealthSubject, words: &str, now: Timestamp) {
+        self.add_failures(subject, FAILURES_UNTIL_BROKEN, words, now).await;
+    }
+
+    /// For a failure that may pass. Returns whether the subject is broken now, after several in a row.
+    pub async fn report_failure(
+        &self,
+        subject: &HealthSubject,
+        words: &str,
+        now: Timestamp,
+    ) -> bool {
+        self.add_failures(subject, 1, words, now).await
+    }
+
+    /// Costs one read while nothing changes, so every success may call it.
+    pub async fn report_working(&self, subject: &HealthSubject, now: Timestamp) {
+        let known = self.find_health_entry(subject).await;
+        if known.is_ok_and(|entry| entry.is_some_and(|entry| entry.failures == 0)) {
+            return;
+        }
+
+        let upsert = sql!(
+            "INSERT INTO health_entries ({COLUMNS}) VALUES ($1, $2, $3, 0, $4, $4, '')
+            ON CONFLICT (scope, kind, name)
+            DO UPDATE SET failures = 0, since = $4, reported_at = $4, words = ''",
+            scope_of(subject),
+            as_name(&subject.kind),
+            subject.name,
+            now,
+        );
+        self.execute(upsert).await.unwrap_or_else(|error| log_lost_report(&error));
+    }
+
+    async fn add_failures(
+        &self,
+        subject: &HealthSubject,
+        failures: u32,
+        words: &str,
+        now: Timestamp,
+    ) -> bool {
+        let upsert = sql!(
+            "INSERT INTO health_entries AS known ({COLUMNS}) VALUES ($1, $2, $3, $4, $5, $5, $6)
+            ON CONFLICT (scope, kind, name) DO UPDATE SET
+                failures = least(known.failures + $4, {FAILURES_UNTIL_BROKEN}),
+                since = CASE WHEN known.failures = 0 THEN $5 ELSE known.since END,
+                reported_at = $5,
+                words = $6
+            RETURNING {COLUMNS}",
+            scope_of(subject),
+            as_name(&subject.kind),
+            subject.name,
+            failures,
+            now,
+            clean_health_words(words),
+        );
+        let stored = self.fetch_one(upsert, read_health_entry).await;
+        stored.inspect_err(log_lost_report).is_ok_and(|entry| entry.is_broken())
+    }
+
+    /// For a subject that was removed, or whose settings are new.
+    pub async fn remove_health_entry(&self, subject: &HealthSubject) -> StoreResult<()> {
+        let delete = sql!(
+            "DELETE FROM health_entries WHERE {IS_SUBJECT}",
+            scope_of(subject),
+            as_name(&subject.kind),
+            subject.name,
+        );
+        self.execute(delete).await
+    }
+
+    pub async fn find_health_entry(
+        &self,
+        subject: &HealthSubject,
+    ) -> StoreResult<Option<HealthEntry>> {
+        let select = sql!(
+            "SELECT {COLUMNS} FROM health_entries WHERE {IS_SUBJECT}",
+            scope_of(subject),
+            as_name(&subject.kind),
+            subject.name,
+        );
+        self.fetch_optional(select, read_health_entry).await
+    }
+
+    /// The site's own entries and the shared ones, the worst first.
+    pub async fn list_health_entries(&self, site: &SiteId) -> StoreResult<Vec<HealthEntry>> {
+        let select = sql!(
+            "SELECT {COLUMNS} FROM health_entries WHERE scope IN ($1, '')
+            ORDER BY failures DESC, kind, name, scope",
+            site,
+        );
+        self.fetch_all(select, read_health_entry).await
+    }
+
+    /// Covers all sites.
+    pub async fn list_broken_health_entries(&self) -> StoreResult<Vec<HealthEntry>> {
+        let select = sql!(
+            "SELECT {COLUMNS} FROM health_entries WHERE failures >= {FAILURES_UNTIL_BROKEN}
+            ORDER BY scope, kind, name"
+        );
+        self.fetch_all(select, read_health_entry).await
+    }
+}
+
+fn scope_of(subject: &HealthSubject) -> &str {
+    subject.site.as_ref().map_or("", SiteId::as_str)
+}
+
+fn read_health_entry(row: &mut Row) -> StoreResult<HealthEntry> {
+    let site = row.read::<String>()?.parse().ok();
+    Ok(HealthEntry {
+        subject: HealthSubject { site, kind: row.read_name()?, name: row.read()? },
+        failures: row.read()?,
+        since: row.read()?,
+        reported_at: row.read()?,
+        words: row.read()?,
+    })
+}
+
+fn log_lost_report(error: &DeskStoreError) {
+    tracing::debug!(%error, "failed to store a health report, waiting for the next");
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::conformance::desk::{TestDatabase, site_id};
+    use frontdesk_core::health::HealthKind;
+
+    crate::test_on_both_databases!(&[];
+        only_failures_in_a_row_break_a_connection,
+        site_sees_its_own_and_the_shared_entries
+    );
+
+    async fn only_failures_in_a_row_break_a_connection(desk: &mut TestDatabase<DeskDatabase>) {
+        let model = HealthSubject::of_site(&site_id("one"), HealthKind::Model, "chat");
+        let at = Timestamp::from_millis;
+
+        assert!(!desk.report_failure(&model, "slow", at(1)).await);
+        desk.report_working(&model, at(2)).await;
+        assert!(!desk.report_failure(&model, "slow", at(3)).await);
+        assert!(!desk.report_failure(&model, "slow", at(4)).await);
+        assert!(desk.report_failure(&model, "no credit", at(5)).await);
+
+        let entry = desk.find_health_entry(&model).await.unwrap().unwrap();
+        assert_eq!((entry.since, entry.words.as_str()), (at(3), "no credit"));
+        assert_eq!(desk.list_broken_health_entries().await, Ok(vec![entry]));
+
+        desk.report_working(&model, at(6)).await;
+        assert_eq!(desk.list_broken_health_entries().await, Ok(vec![]));
+    }
+
+    async fn site_sees_its_own_and_the_shared_entries(desk: &mut TestDatabase<DeskDatabase>) {
+        let shared = HealthSubject::of_server(HealthKind::Backup);
+        let [own, foreign] = ["one", "two"]
+            .map(|site| HealthSubject::of_site(&site_id(site), HealthKind::Webhook, "crm"));
+
+        for subject in [&shared, &own, &foreign] {
+            desk.report_broken(subject, "no", Timestamp::ZERO).await;
+        }
+
+        let entries = desk.list_health_entries(&site_id("one")).await.unwrap();
+        assert_eq!(Vec::from_iter(entries.into_iter().map(|entry| entry.subject)), [shared, own]);
+    }
+}
