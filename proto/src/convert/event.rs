@@ -7,6 +7,7 @@ use super::consent::{consent_from_proto, consent_to_proto};
 use super::customer::{customer_from_proto, customer_to_proto};
 use super::enums::{WireEnum as _, required_enum};
 use super::fast_encoding::encode_event_into;
+use super::intent::{intent_from_proto, intent_to_proto};
 use super::rules;
 use super::skills_and_invitations::{skills_from_proto, skills_to_proto};
 use super::tickets;
@@ -84,18 +85,25 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
             time_zone: time_zone.as_deref().unwrap_or_default().to_owned(),
             consent: consent.as_deref().map(consent_to_proto),
         }),
-        EventBody::Message { client_msg_id, text, attachments, question, origin, delivery } => {
-            ProtoEventBody::Message(v1::Message {
-                client_msg_id: client_msg_id.as_str().to_owned(),
-                text: text.to_string(),
-                attachments: attachments.iter().map(attachment_to_proto).collect(),
-                origin: origin.as_deref().map(|origin| Box::new(origin_to_proto(origin))),
-                delivery: delivery
-                    .as_ref()
-                    .map(|d| Box::new(v1::MessageDelivery { channel: d.channel.to_string() })),
-                ..rules::question_part_to_proto(question.as_deref())
-            })
-        }
+        EventBody::Message {
+            client_msg_id,
+            text,
+            attachments,
+            question,
+            origin,
+            delivery,
+            intent,
+        } => ProtoEventBody::Message(v1::Message {
+            client_msg_id: client_msg_id.as_str().to_owned(),
+            text: text.to_string(),
+            attachments: attachments.iter().map(attachment_to_proto).collect(),
+            origin: origin.as_deref().map(|origin| Box::new(origin_to_proto(origin))),
+            delivery: delivery
+                .as_ref()
+                .map(|d| Box::new(v1::MessageDelivery { channel: d.channel.to_string() })),
+            intent: intent_to_proto(*intent).into(),
+            ..rules::question_part_to_proto(question.as_deref())
+        }),
         EventBody::Note { client_msg_id, text, mentions } => ProtoEventBody::Note(v1::Note {
             client_msg_id: client_msg_id.as_str().to_owned(),
             text: text.to_string(),
@@ -243,6 +251,7 @@ fn event_body_from_proto(
         },
         ProtoEventBody::Message(b) => EventBody::Message {
             question: rules::question_part_from_proto(&b)?,
+            intent: intent_from_proto(b.intent()),
             origin: b.origin.map(|origin| Box::new(origin_from_proto(*origin))),
             delivery: b.delivery.map(|d| MessageDelivery { channel: d.channel.into() }),
             client_msg_id: parse_field(&b.client_msg_id, "message.client_msg_id")?,

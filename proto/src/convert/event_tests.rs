@@ -44,6 +44,7 @@ fn common_event_bodies() -> Vec<EventBody> {
             attachments: vec![file],
             question: None,
             origin: None,
+            intent: frontdesk_core::conversation::MessageIntent::Thanks,
             delivery: Some(MessageDelivery { channel: "email".into() }),
         },
         EventBody::Activity(Box::new(activity.clone())),

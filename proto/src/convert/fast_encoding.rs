@@ -11,7 +11,7 @@ use super::timestamp_to_proto;
 use crate::{protobuf_time, v1};
 use bytes::{BufMut, BytesMut};
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::conversation::{Event, EventBody};
+use frontdesk_core::conversation::{Event, EventBody, MessageIntent};
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::Participant;
 use frontdesk_core::time::Timestamp;
@@ -42,6 +42,7 @@ pub fn encode_event_into(event: &Event, out: &mut BytesMut) {
             question: None,
             origin: None,
             delivery: None,
+            intent: MessageIntent::Question,
         } if attachments.is_empty() => Some((MESSAGE_BODY_TAG, client_msg_id, text)),
         EventBody::Note { client_msg_id, text, mentions } if mentions.is_empty() => {
             Some((NOTE_BODY_TAG, client_msg_id, text))
@@ -337,6 +338,7 @@ mod tests {
                     question: None,
                     origin: None,
                     delivery: None,
+                    intent: MessageIntent::Question,
                 };
 
                 let note = |mentions| {

@@ -16,6 +16,7 @@ mod event;
 mod failure;
 mod fast_encoding;
 mod field_encoding;
+mod intent;
 #[cfg(feature = "next-format")]
 pub mod next_format;
 mod rules;

@@ -53,6 +53,7 @@ impl EmailedChat {
             attachments: vec![],
             question: None,
             origin: None,
+            intent: Default::default(),
             delivery: self.delivery.clone(),
         };
         self.append_event(author, message, secs)

@@ -1,5 +1,6 @@
 //! The assistant's own few sentences, and the few phrases that it understands without an article.
 
+use super::intent::{MessageIntent, classify_text};
 use crate::rules::BuiltInText;
 use crate::text::fold_words;
 
@@ -68,8 +69,6 @@ pub(crate) const REPLY_FOR_PERSON: BuiltInText = [
 ];
 
 /// These lists have folded phrases without spaces.
-const HELLOS: &str = "hi hithere hey hello goodmorning hallo gutentag gutenmorgen hola \
-    buenosdias bonjour salut 你好 您好 在吗";
 pub(crate) const THANKS: &str = "yes thanks yesthanks thankyou ja danke jadanke vielendank si \
     gracias oui merci 有 谢谢";
 const REQUESTS_FOR_PERSON: &str = "no agent human person nein mensch \
@@ -94,5 +93,5 @@ fn fold_letters(text: &str) -> String {
 }
 
 pub fn is_only_hello(text: &str) -> bool {
-    is_one_of(text, HELLOS)
+    classify_text(text, &[]) == MessageIntent::Greeting
 }

@@ -7,6 +7,7 @@ use super::event::{
     Attachment, Consent, EventBody, OfferOutcome, QueuedReason, ReleasedReason, ResolvedReason,
 };
 use super::input_checks::{check_message_content, check_start_request};
+use super::intent::MessageIntent;
 use super::rule_reaction::events_for_macro;
 use super::snooze::WakeReason;
 use super::state::{Conversation, ConversationPhase, Offer};
@@ -292,6 +293,7 @@ impl Conversation {
             question: None,
             origin: None,
             delivery: None,
+            intent: MessageIntent::Question,
         }])
     }
 

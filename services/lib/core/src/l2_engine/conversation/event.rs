@@ -4,6 +4,7 @@ use super::activity::Activity;
 use super::alarm::RaisedAlarm;
 use super::channels::{MessageDelivery, MessageOrigin};
 use super::customer::SignedCustomer;
+use super::intent::MessageIntent;
 use super::questions::QuestionPart;
 use super::rule_state::FiredRule;
 use super::snooze::{WakeReason, WakesOn};
@@ -148,6 +149,7 @@ pub enum EventBody {
         origin: Option<Box<MessageOrigin>>,
         /// `None`: the visitor reads it in the chat.
         delivery: Option<MessageDelivery>,
+        intent: MessageIntent,
     },
     /// A note that only staff can see.
     Note {
@@ -326,7 +328,15 @@ impl EventBody {
         let client_msg_id = id;
         let attachments = Vec::new();
         let question = part.map(Box::new);
-        Self::Message { client_msg_id, text, attachments, question, origin: None, delivery: None }
+        Self::Message {
+            client_msg_id,
+            text,
+            attachments,
+            question,
+            origin: None,
+            delivery: None,
+            intent: MessageIntent::Question,
+        }
     }
 
     pub fn audience(&self) -> Audience {

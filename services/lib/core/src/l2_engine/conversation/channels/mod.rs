@@ -7,6 +7,7 @@ pub(super) mod write_first;
 use super::command::{CommandError, StartRequest};
 use super::event::{Attachment, ContactDetails, Event, EventBody};
 use super::input_checks::{check_contact_details, check_message_content};
+use super::intent::MessageIntent;
 use super::is_messenger;
 use super::state::Conversation;
 use crate::ids::{ClientMsgId, Seq};
@@ -88,6 +89,7 @@ impl ReceivedMessage {
             question: None,
             origin: Some(Box::new(self.origin.clone())),
             delivery: None,
+            intent: MessageIntent::Question,
         })
     }
 

@@ -221,8 +221,7 @@ impl HistoricMessage {
             self.agent.as_ref().ok_or(CommandError::Invalid("a note needs an agent"))?;
             return Ok(EventBody::Note { client_msg_id, text, mentions: Vec::new() });
         }
-        let (attachments, question, origin, delivery) = Default::default();
-        Ok(EventBody::Message { client_msg_id, text, attachments, question, origin, delivery })
+        Ok(EventBody::text_message(client_msg_id, text, None))
     }
 }
 

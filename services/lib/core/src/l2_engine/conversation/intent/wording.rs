@@ -1,0 +1,113 @@
+//! Reads a text without its conversation. One unknown word or sign makes it a question.
+
+use super::MessageIntent;
+use super::phrases::{COURTESIES, EMOJI_LABELS, FRIENDLY_EMOJIS, GREETINGS, NEUTRAL_SIGNS, THANKS};
+use crate::text::fold_words;
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+/// A longer text is a question, and is not read.
+const MAX_COURTESY_BYTES: usize = 200;
+
+/// By their folded words. A courtesy has no intent of its own.
+static PHRASES: LazyLock<BTreeMap<Vec<String>, Option<MessageIntent>>> = LazyLock::new(|| {
+    let lists = [
+        (COURTESIES, None),
+        (GREETINGS, Some(MessageIntent::Greeting)),
+        (THANKS, Some(MessageIntent::Thanks)),
+    ];
+    let phrases = lists.into_iter().flat_map(|(list, intent)| {
+        list.split(',').map(move |phrase| (split_words(phrase), intent))
+    });
+    phrases.collect()
+});
+
+/// Folds the words. Chinese has no spaces, so each of its characters counts as a word.
+fn split_words(text: &str) -> Vec<String> {
+    let folded = fold_words(text);
+    let runs = folded.split(|c: char| !c.is_alphanumeric());
+    let words = runs.flat_map(|run| run.split_inclusive(|c| matches!(c, '\u{4e00}'..='\u{9fff}')));
+    words.map(str::to_owned).collect()
+}
+
+/// The intents of the phrases that make up the text. `None` if a word is left over.
+fn read_phrases(text: &str, names: &[&str]) -> Option<Vec<MessageIntent>> {
+    let words = split_words(text);
+    let mut rest = words.as_slice();
+    let mut intents = Vec::new();
+
+    while let Some(word) = rest.first() {
+        let mut lengths = (1..=rest.len()).rev();
+        let phrase = lengths.find_map(|length| Some((length, *PHRASES.get(&rest[..length])?)));
+        let is_name = || names.iter().any(|name| split_words(name).contains(word));
+        let (length, intent) = phrase.or_else(|| is_name().then_some((1, None)))?;
+        intents.extend(intent);
+        rest = &rest[length..];
+    }
+    Some(intents)
+}
+
+fn is_harmless(c: char) -> bool {
+    // Folding splits the voicing marks from Japanese letters.
+    c.is_alphanumeric()
+        || c.is_whitespace()
+        || matches!(c, '\u{3099}' | '\u{309a}')
+        || NEUTRAL_SIGNS.contains(c)
+        || FRIENDLY_EMOJIS.contains(c)
+}
+
+/// `names` are those of the customer and the agent, which may stand in a salutation or a signature.
+pub(crate) fn classify_text(text: &str, names: &[&str]) -> MessageIntent {
+    if text.len() > MAX_COURTESY_BYTES {
+        return MessageIntent::Question;
+    }
+    let text = EMOJI_LABELS.iter().find_map(|label| text.strip_prefix(label)).unwrap_or(text);
+    let Some(intents) = read_phrases(text, names) else { return MessageIntent::Question };
+
+    let folded = fold_words(text);
+    let is_hello = !intents.is_empty() && !intents.contains(&MessageIntent::Thanks);
+    if !folded.chars().all(|c| is_harmless(c) || is_hello && matches!(c, '?' | '¿')) {
+        MessageIntent::Question
+    } else if intents.contains(&MessageIntent::Thanks) {
+        MessageIntent::Thanks
+    } else if is_hello {
+        MessageIntent::Greeting
+    } else if folded.contains(|c| FRIENDLY_EMOJIS.contains(c)) {
+        MessageIntent::Reaction
+    } else {
+        MessageIntent::Question
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn assert_intent(intent: MessageIntent, texts: &str) {
+        for text in texts.split('|') {
+            assert_eq!(classify_text(text, &["Ada Byron", "Robin"]), intent, "{text}");
+        }
+    }
+
+    #[test]
+    fn courtesies_are_known_in_many_wordings() {
+        assert_intent(MessageIntent::Greeting, "Hi|hello team 👋|¡Buenos días!|您好，在吗|Hello?");
+        assert_intent(MessageIntent::Reaction, "👍🏽|[Reaction] ❤️|ok 🙏");
+        assert_intent(
+            MessageIntent::Thanks,
+            "Thanks!|ok thx :)|Hi Robin,\nthank you so much for your help.\nBest regards\nAda|\
+             Vielen Dank für die schnelle Antwort|Merci beaucoup, bonne journée|好的，谢谢您！|\
+             Спасибо большое|ありがとうございます|감사합니다|شكراً",
+        );
+    }
+
+    #[test]
+    fn any_further_word_or_doubt_makes_a_question() {
+        assert_intent(
+            MessageIntent::Question,
+            "|ok|Robin|?|Thanks?|thanks :(|Thanks for nothing|no thanks|yes, thanks|Hi, help|\
+             Thanks, and please cancel it|Danke, aber es ist kaputt|谢谢，我要退款|不是很好|\
+             thanks 10533|[Reaction] 👎|great 😡|[Sticker]|[Call]|not great|hire",
+        );
+    }
+}
