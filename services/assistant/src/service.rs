@@ -10,6 +10,7 @@ use frontdesk_core::sorted_questions::Accuracy;
 use frontdesk_rpc::{ApiError, Assistant, Desk};
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::outbound::OutboundClient;
+use frontdesk_runtime::tasks::spawn_blocking;
 use std::sync::Arc;
 
 pub struct AssistantService {
@@ -56,7 +57,7 @@ impl Assistant for AssistantService {
 
     async fn group_questions(&self, questions: Vec<String>) -> Result<Vec<u32>, ApiError> {
         let group = move || crate::matcher::groups::group_by_likeness(&questions);
-        tokio::task::spawn_blocking(group).await.map_err(crate::site_matchers::task_failure)
+        spawn_blocking(group).await.map_err(crate::site_matchers::task_failure)
     }
 
     async fn match_held_out_questions(

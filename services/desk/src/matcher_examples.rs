@@ -4,6 +4,7 @@ use crate::articles::ArticleCache;
 use crate::error::DeskError;
 use frontdesk_core::article_matcher::{ArticleMatcherExamples, collect_examples};
 use frontdesk_core::ids::SiteId;
+use frontdesk_runtime::tasks::spawn_blocking;
 
 pub(crate) async fn collect_matcher_examples(
     articles: &ArticleCache,
@@ -17,7 +18,7 @@ pub(crate) async fn collect_matcher_examples(
     }
     let loaded = articles.load_site_articles(site).await?;
     let sorted = articles.store.list_sorted_examples(site).await?;
-    let examples = tokio::task::spawn_blocking(move || collect_examples(&loaded.articles, sorted));
+    let examples = spawn_blocking(move || collect_examples(&loaded.articles, sorted));
     let examples = examples.await.map_err(|error| DeskError::Internal(error.to_string()))?;
     Ok(ArticleMatcherExamples { revision, examples })
 }

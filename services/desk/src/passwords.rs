@@ -8,6 +8,7 @@ use crate::settings::DeskSettings;
 use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{PasswordHasher, PasswordVerifier};
 use argon2::{Algorithm, Argon2, Params, Version};
+use frontdesk_runtime::tasks::spawn_blocking;
 use frontdesk_telemetry::metric_catalog;
 use rand::RngExt;
 use std::sync::Arc;
@@ -94,7 +95,7 @@ impl PasswordChecker {
     pub(crate) async fn hash_password(&self, password: &Password) -> Result<String, DeskError> {
         let argon2 = self.argon2.clone();
         let password = password.clone();
-        let hashed = tokio::task::spawn_blocking(move || {
+        let hashed = spawn_blocking(move || {
             let hash: PasswordHash = argon2.hash_password(password.0.as_bytes())?;
             Ok::<_, argon2::password_hash::Error>(hash.to_string())
         });
@@ -120,7 +121,7 @@ impl PasswordChecker {
         let hash = hash.unwrap_or_else(|| self.decoy_hash.clone());
         let argon2 = self.argon2.clone();
         let password = Password::from_typed_text(password);
-        let checked = tokio::task::spawn_blocking(move || {
+        let checked = spawn_blocking(move || {
             // Held until the work is done, even if the caller has given up.
             let _permits = (admission_permit, running_permit);
             let began = Instant::now();

@@ -9,6 +9,7 @@ use frontdesk_core::problem;
 use frontdesk_core::search::MAX_FILTER_BYTES;
 use frontdesk_core::site::{SiteConfig, agents};
 use frontdesk_rpc::{ApiError, MAX_PASSWORD_BYTES, WEAK_PASSWORD_PROBLEM};
+use frontdesk_runtime::tasks::spawn_blocking;
 
 const MIN_PASSWORD_BYTES: usize = 10;
 /// The time of a rating grows faster than the square of this length.
@@ -64,7 +65,7 @@ pub(crate) async fn check_new_password(typed: &str, email: &str) -> Result<Passw
     let email = normalize_email(email)?;
     let contains_email = typed.to_lowercase().contains(&email);
     let start: String = typed.chars().take(MAX_RATED_PASSWORD_CHARS).collect();
-    let rating = tokio::task::spawn_blocking(move || {
+    let rating = spawn_blocking(move || {
         let words = email.split('@').chain(email.split(['@', '.'])).chain(["frontdesk"]);
         zxcvbn::zxcvbn(&start, &words.collect::<Vec<_>>()).score()
     });

@@ -4,6 +4,7 @@ use crate::admission::AdmissionState;
 use crate::admission::health::grpc_health_service;
 use crate::admission::listener;
 use crate::admission::media_types::accept_grpc_and_grpc_web;
+use crate::admission::peer_address::PeerAddress;
 use crate::api::{self, ApiState};
 use crate::deps::GatewayDeps;
 use crate::identity::IdentityState;
@@ -16,8 +17,8 @@ use crate::live::transports::grpc::GrpcChatService;
 use crate::pages::PagesState;
 use crate::routes;
 use crate::settings::{GatewaySettings, TokenKey};
-use axum::Router;
 use axum::middleware::{from_fn, map_request};
+use axum::{Extension, Router};
 use frontdesk_proto::FILE_DESCRIPTOR_SET;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_rpc::tls::{TlsError, TlsFiles, TlsIdentity};
@@ -103,7 +104,7 @@ impl Gateway {
     }
 
     /// Like `start`, but the caller listens and serves the routes, for example on a simulated
-    /// network. WebSockets need a real socket.
+    /// network. WebSockets need a real socket. All clients have the same address.
     pub fn start_without_listener(
         settings: GatewaySettings,
         deps: GatewayDeps,
@@ -111,6 +112,7 @@ impl Gateway {
         let token_issuer = TokenIssuer::new(&settings.token_keys)?;
         let local_addr = settings.listen;
         let (shared, router) = start_tasks(settings, deps, token_issuer)?;
+        let router = router.layer(Extension(PeerAddress::default()));
         Ok((RunningGateway { local_addr, tls: None, shared }, router))
     }
 }

@@ -5,8 +5,7 @@ use frontdesk_store::desk::Schema;
 /// In the order of their creation.
 pub(crate) fn all_desk_schemas() -> Vec<Schema> {
     [
-        frontdesk_desk::DESK_SCHEMAS,
-        frontdesk_courier::COURIER_SCHEMAS,
+        frontdesk_wiring::schemas_of_roles().as_slice(),
         #[cfg(feature = "next-format")]
         &[Schema::new("next-format", "CREATE TABLE next_format (id bigint PRIMARY KEY);")],
     ]

@@ -10,4 +10,5 @@ mod wiring;
 
 pub use one_process::{AllRoles, OneProcessError, OneProcessParts, RoleSettings, start_all_roles};
 pub use peers::Peers;
+pub use roles::schemas_of_roles;
 pub use wiring::Wiring;

@@ -6,8 +6,10 @@ use frontdesk_assistant::AssistantService;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::Epoch;
 use frontdesk_core::presence::NodeRole;
-use frontdesk_courier::{COURIER_TABLES, CourierDeps, CourierSettings, CourierStartError};
-use frontdesk_desk::{DeskDeps, DeskService, RunningDesk};
+use frontdesk_courier::{
+    COURIER_SCHEMAS, COURIER_TABLES, CourierDeps, CourierSettings, CourierStartError,
+};
+use frontdesk_desk::{DESK_SCHEMAS, DeskDeps, DeskService, RunningDesk};
 use frontdesk_gateway::{
     AttachmentBlobs, DirectDeliveryFallbackBus, GatewayDeps, ReadinessCheck, count_presence_rejoins,
 };
@@ -19,10 +21,15 @@ use frontdesk_runtime::outbound::OutboundClient;
 use frontdesk_runtime::with_clone;
 use frontdesk_sessions::{SessionsDeps, SessionsService, SessionsSettings, SessionsStartError};
 use frontdesk_store::attachments::AttachmentStore;
-use frontdesk_store::desk::DeskDatabase;
+use frontdesk_store::desk::{DeskDatabase, Schema};
 use frontdesk_store::journal::Journal;
 use std::sync::Arc;
 use tokio::sync::watch;
+
+/// The tables that the roles keep in the desk's database, in the order of their creation.
+pub fn schemas_of_roles() -> Vec<Schema> {
+    [DESK_SCHEMAS, COURIER_SCHEMAS].concat()
+}
 
 impl Wiring {
     /// `shards` is empty in a cluster, whose presence group assigns them later.

@@ -14,13 +14,14 @@ use frontdesk_core::sorted_questions::TestedQuestion;
 use frontdesk_core::stable_hash::hash_bytes;
 use frontdesk_core::text::fold_words;
 use frontdesk_rpc::{ApiError, Desk};
+use frontdesk_runtime::tasks::spawn_blocking;
 use frontdesk_runtime::{Job, with_clone};
 use hashlink::LruCache;
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Mutex;
-use tokio::task::{JoinError, spawn_blocking};
+use tokio::task::JoinError;
 use tokio::time::Instant;
 
 const MAX_CACHED_SITES: usize = 32;

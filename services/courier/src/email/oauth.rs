@@ -3,7 +3,7 @@
 
 use crate::CourierSettings;
 use frontdesk_core::text::cut_to_bytes;
-use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
+use frontdesk_runtime::outbound::{OutboundClient, OutboundError, fetch_response};
 use parking_lot::Mutex;
 use reqwest::Method;
 use serde_json::Value;
@@ -71,7 +71,7 @@ impl EmailTokens {
     async fn ask_provider(&self) -> Result<Value, OutboundError> {
         let request = self.client.start_request(Method::POST, self.endpoint.clone())?;
         let request = request.header("content-type", "application/x-www-form-urlencoded");
-        let mut answer = request.body(self.form.clone()).send().await?;
+        let mut answer = fetch_response(request.body(self.form.clone())).await?;
         let mut body = Vec::new();
         while body.len() < MAX_ANSWER_BYTES
             && let Some(chunk) = answer.chunk().await?

@@ -9,7 +9,7 @@ use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{WebhookConfig, WebhookSecrets, parse_webhook_url};
 use frontdesk_runtime::clock::Clock;
-use frontdesk_runtime::outbound::{OutboundClient, OutboundError, read_answer};
+use frontdesk_runtime::outbound::{OutboundClient, OutboundError, fetch_response, read_answer};
 use frontdesk_store::desk::{DeskDatabase, UnreadableSecret};
 use parking_lot::Mutex;
 use reqwest::{Method, RequestBuilder, Response};
@@ -133,7 +133,7 @@ impl WebhookSender {
 }
 
 pub(crate) async fn send_request(request: RequestBuilder) -> Result<(), DeliveryError> {
-    let answer = request.send().await.map_err(OutboundError::from)?;
+    let answer = fetch_response(request).await?;
     let status = answer.status();
     discard_body(answer).await;
     if status.is_success() { Ok(()) } else { Err(OutboundError::Status(status.as_u16()).into()) }

@@ -2,6 +2,7 @@
 //! the chats of all sites would wait for it.
 
 use crate::error::DeskError;
+use frontdesk_runtime::tasks::spawn_blocking;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 
@@ -21,7 +22,7 @@ impl DocumentWorker {
     ) -> Result<T, DeskError> {
         let permit = self.0.clone().acquire_owned().await;
         let permit = permit.map_err(|error| DeskError::Internal(error.to_string()))?;
-        let finished = tokio::task::spawn_blocking(move || {
+        let finished = spawn_blocking(move || {
             // Held until the work is done, even if the caller has given up.
             let _permit = permit;
             work()

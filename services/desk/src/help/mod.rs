@@ -14,6 +14,7 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1::{self, HelpOutcome};
 use frontdesk_rpc::{ApiError, SiteConfig};
+use frontdesk_runtime::tasks::spawn_blocking;
 use frontdesk_store::desk::FeatureTables;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -51,7 +52,7 @@ impl HelpLibraries {
         let latest = self.articles.load_site_articles(site).await?;
         let entry = self.libraries.lock().entry(site.clone()).or_default().clone();
         let mut cached = entry.lock_owned().await;
-        let answer = tokio::task::spawn_blocking(move || {
+        let answer = spawn_blocking(move || {
             let (revision, library) = &mut *cached;
             if *revision != latest.revision {
                 library.replace_articles(&latest.articles);

@@ -13,6 +13,7 @@ use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::time::{Millis, TimeRange};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{AgentAccount, ApiError, ConversationPageStart, SiteConfig};
+use frontdesk_runtime::tasks::spawn_blocking;
 use std::collections::{BTreeMap, BTreeSet};
 
 const RECORDS_PER_PAGE: u32 = 500;
@@ -61,8 +62,7 @@ pub(super) async fn replay_chats(
         next_page = page.next_page;
     }
 
-    let compared =
-        tokio::task::spawn_blocking(move || build_comparison(&scenario, &episodes)).await;
+    let compared = spawn_blocking(move || build_comparison(&scenario, &episodes)).await;
     Ok(compared.map_err(|error| ApiError::Internal(error.to_string()))?)
 }
 

@@ -13,6 +13,7 @@ use frontdesk_core::statistics::{
 use frontdesk_proto::convert::millis_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{AgentAccount, ApiError, QueueDayCounts};
+use frontdesk_runtime::tasks::spawn_blocking;
 use frontdesk_store::desk::damaged_report_error;
 use std::collections::{BTreeMap, HashMap};
 
@@ -48,7 +49,7 @@ pub(super) async fn get_statistics(
     let accounts = call.desk.list_accounts(call.site()).await?;
     let group_by = request.group_by.clone();
     let convert = move || Some((report_to_proto(&tables, &request, &accounts)?, accounts));
-    let converted = tokio::task::spawn_blocking(convert).await;
+    let converted = spawn_blocking(convert).await;
     let converted = converted.map_err(|error| ApiError::Internal(error.to_string()))?;
     let (mut report, accounts) = converted.ok_or_else(damaged_report_error)?;
     name_and_sort_groups(&call, &mut report, &group_by, &accounts).await?;

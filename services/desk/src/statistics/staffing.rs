@@ -9,6 +9,7 @@ use frontdesk_core::planning::staffing::{ChatLoad, StaffingGoal, StaffingPlan};
 use frontdesk_proto::protobuf_time::ProtoDuration;
 use frontdesk_proto::v1::{self, PlanStaffingRequest, StaffingRow, StatisticsRow};
 use frontdesk_rpc::ApiError;
+use frontdesk_runtime::tasks::spawn_blocking;
 
 const HOUR_SECONDS: f64 = 3_600.0;
 const WEEK_SECONDS: f64 = 7.0 * 24.0 * HOUR_SECONDS;
@@ -47,7 +48,7 @@ pub(super) async fn plan_staffing(
     let plan = move || {
         Vec::from_iter(measure_loads(&hours).into_iter().map(|row| plan_row(row, goal, factor)))
     };
-    let rows = tokio::task::spawn_blocking(plan).await;
+    let rows = spawn_blocking(plan).await;
     let rows = rows.map_err(|error| ApiError::Internal(error.to_string()))?;
     Ok(v1::PlanStaffingResponse { rows })
 }

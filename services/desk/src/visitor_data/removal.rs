@@ -94,9 +94,19 @@ impl VisitorDataService {
         self.finish_removal(self.desk.store.fetch_one(insert, Row::read_json).await?).await
     }
 
-    /// The random order keeps removals that always fail from holding up the others.
+    /// A random page keeps removals that always fail from holding up the others.
     pub(super) async fn resume_pending_removals(&self) -> Result<(), DeskError> {
-        let select = sql!("SELECT removal FROM pending_removals ORDER BY random() LIMIT 100");
+        let count = sql!("SELECT count(*) FROM pending_removals");
+        let pending: i64 = self.desk.store.fetch_one(count, Row::read).await?;
+        if pending == 0 {
+            return Ok(());
+        }
+
+        let skipped: i64 = rand::random_range(0..pending) / 100 * 100;
+        let select = sql!(
+            "SELECT removal FROM pending_removals ORDER BY conversation, seq LIMIT 100 OFFSET $1",
+            skipped
+        );
         for removal in self.desk.store.fetch_all(select, Row::read_json).await? {
             if let Err(error) = self.finish_removal(removal).await {
                 tracing::warn!(

@@ -6,6 +6,7 @@ pub mod clock;
 mod expiring_cache;
 pub mod outbound;
 mod pacing;
+pub mod simulation;
 pub mod supervision;
 pub mod tasks;
 

@@ -12,6 +12,8 @@ use async_imap::types::{Fetch, UnsolicitedResponse};
 use async_imap::{Authenticator, Client, Session};
 use frontdesk_core::time::Timestamp;
 use frontdesk_runtime::outbound::trusted_certificates::load_trusted_roots;
+use frontdesk_runtime::simulation::simulated_surroundings;
+use frontdesk_runtime::tasks::spawn_blocking;
 use futures::TryStreamExt as _;
 use futures::future::OptionFuture;
 use rustls::ClientConfig;
@@ -88,7 +90,7 @@ async fn start_tls(
 ) -> Result<Box<dyn ImapTransport>, ImapError> {
     let failure = |reason: &dyn Display| ImapError::new("start TLS", reason);
     let ca_file = account.ca_file.clone();
-    let roots = tokio::task::spawn_blocking(move || load_trusted_roots(ca_file.as_deref())).await;
+    let roots = spawn_blocking(move || load_trusted_roots(ca_file.as_deref())).await;
     let roots = roots.map_err(|e| failure(&e))?.map_err(|e| failure(&e))?;
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let config = ClientConfig::builder_with_provider(provider)
@@ -102,6 +104,11 @@ async fn start_tls(
 }
 
 async fn connect_transport(account: &ImapAccount) -> Result<Box<dyn ImapTransport>, ImapError> {
+    if let Some(surroundings) = simulated_surroundings() {
+        let stream = surroundings.connect(&account.host, account.port);
+        return Ok(Box::new(stream.map_err(|error| ImapError::new("connect", error))?));
+    }
+
     let connecting = async { Ok(TcpStream::connect((account.host.as_str(), account.port)).await?) };
     let socket = run_step("connect", STEP_DEADLINE, connecting).await?;
     match account.encryption {

@@ -26,6 +26,7 @@ use frontdesk_core::limits::{LimitScope, Requester, Resource};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::visitor_ids::email_visitor_id;
 use frontdesk_rpc::{ApiError, EmailReceipt, RawEmail, SiteConfig, with_deadline};
+use frontdesk_runtime::tasks::spawn_blocking;
 use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
 use tokio::sync::{OnceCell, Semaphore};
@@ -104,7 +105,7 @@ impl EmailReceiver {
     /// A panic of the parser ends only its thread's task.
     async fn parse_on_thread(&self, raw: RawEmail) -> Option<ParsedEmail> {
         let place = self.parsing_places.clone().acquire_owned().await;
-        let parsing = tokio::task::spawn_blocking(move || {
+        let parsing = spawn_blocking(move || {
             let _place = place;
             parse_email(&raw)
         });

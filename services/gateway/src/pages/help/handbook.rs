@@ -16,6 +16,7 @@ use frontdesk_core::ids::ArticleId;
 use frontdesk_core::language::Language;
 use frontdesk_core::limits::Resource;
 use frontdesk_rpc::ApiError;
+use frontdesk_runtime::tasks::spawn_blocking;
 use std::sync::{Arc, LazyLock};
 
 const MAX_PATH_PARTS: usize = 4;
@@ -47,7 +48,7 @@ pub(crate) async fn serve_handbook_page(
     shared.limiter.spend(Resource::HelpRequests, &peer.anonymous_requester(), 1)?;
     let query = parameters.choose_query(&path.join("/"));
     let root = "../".repeat(path.len());
-    let page = tokio::task::spawn_blocking(move || {
+    let page = spawn_blocking(move || {
         let content = HANDBOOK.answer_visitor(&query, "en");
         let home = &format!("{root}docs/");
         let site = None;

@@ -9,13 +9,14 @@ pub mod trusted_certificates;
 pub use network_range::{InvalidNetworkRange, NetworkRange};
 pub use speech::request_transcription;
 
+use crate::simulation::simulated_surroundings;
 use frontdesk_core::models::ModelAccess;
 use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::webhooks::{MAX_WEBHOOK_CONCURRENCY, is_public_address};
 use name_lookups::NameLookups;
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use reqwest::redirect::Policy;
-use reqwest::{Client, ClientBuilder, Method, Proxy, RequestBuilder};
+use reqwest::{Client, ClientBuilder, Method, Proxy, RequestBuilder, Response};
 use rustls::ClientConfig;
 use rustls::crypto::ring;
 use std::error::Error;
@@ -168,12 +169,24 @@ impl OutboundClient {
     }
 }
 
+/// Sends a request of an [`OutboundClient`]. Any status is a success.
+pub async fn fetch_response(request: RequestBuilder) -> Result<Response, OutboundError> {
+    let Some(surroundings) = simulated_surroundings() else { return Ok(request.send().await?) };
+
+    let request = request.build()?;
+    let limit = request.timeout().copied().unwrap_or(REQUEST_TIMEOUT);
+    match tokio::time::timeout(limit, surroundings.answer_request(request)).await {
+        Ok(answer) => answer.map_err(|error| OutboundError::Unreachable(error.to_string())),
+        Err(_) => Err(OutboundError::TimedOut),
+    }
+}
+
 /// Sends the request, and returns the body of a successful answer.
 pub async fn read_answer(
     request: RequestBuilder,
     max_bytes: usize,
 ) -> Result<Vec<u8>, OutboundError> {
-    let mut answer = request.send().await?;
+    let mut answer = fetch_response(request).await?;
     let mut body = Vec::new();
     if !answer.status().is_success() {
         return Err(OutboundError::Status(answer.status().as_u16()));

@@ -12,6 +12,7 @@ mod tests;
 pub use panics::install_panic_logger;
 pub use task_statistics::TaskGroupStatistics;
 
+use crate::simulation::{simulated_surroundings, wait_for_simulated_work};
 use parking_lot::Mutex;
 use pin_project_lite::pin_project;
 use std::cell::Cell;
@@ -42,6 +43,19 @@ where
     F::Output: Send + 'static,
 {
     tokio::spawn(wrap_with_measurement(name, task))
+}
+
+/// Runs work that would hold up other tasks on another thread. A simulation has only one thread.
+pub fn spawn_blocking<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> JoinHandle<T> {
+    if simulated_surroundings().is_none() {
+        return tokio::task::spawn_blocking(work);
+    }
+    spawn("simulation.blocking_work", async move {
+        wait_for_simulated_work().await;
+        work()
+    })
 }
 
 /// Like `spawn`, for a task that belongs to a `JoinSet`.

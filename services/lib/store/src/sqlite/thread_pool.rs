@@ -1,6 +1,7 @@
 //! Runs blocking work on a few threads, each with a connection of its own. The queue is bounded. If
 //! it is full, more work is refused at once.
 
+use frontdesk_runtime::simulation::{simulated_surroundings, wait_for_simulated_work};
 use frontdesk_runtime::supervision::spawn_vital_thread;
 use parking_lot::Mutex;
 use rusqlite::Connection;
@@ -34,11 +35,18 @@ pub(super) enum ThreadPriority {
     Background,
 }
 
+#[derive(Debug)]
+enum DatabaseWorker {
+    Threads(SyncSender<DatabaseTask>),
+    /// In a simulation, the caller does the work.
+    Caller(Box<Connection>),
+}
+
 /// The threads and their queue.
 #[derive(Debug)]
 pub(super) struct DatabaseThreadPool {
     /// `None` once stopped.
-    task_sender: Mutex<Option<SyncSender<DatabaseTask>>>,
+    worker: Mutex<Option<DatabaseWorker>>,
     threads: Mutex<Vec<JoinHandle<()>>>,
 }
 
@@ -50,6 +58,11 @@ impl DatabaseThreadPool {
         connections: Vec<Connection>,
         max_queued_tasks: usize,
     ) -> std::io::Result<Self> {
+        if simulated_surroundings().is_some() {
+            let worker = connections.into_iter().next().map(Box::new).map(DatabaseWorker::Caller);
+            return Ok(Self { worker: Mutex::new(worker), threads: Mutex::default() });
+        }
+
         let (task_sender, receiver) = sync_channel(max_queued_tasks);
         let receiver = Arc::new(Mutex::new(receiver));
         let threads = connections
@@ -66,7 +79,8 @@ impl DatabaseThreadPool {
                 })
             })
             .collect::<std::io::Result<Vec<_>>>()?;
-        Ok(Self { task_sender: Mutex::new(Some(task_sender)), threads: Mutex::new(threads) })
+        let worker = Mutex::new(Some(DatabaseWorker::Threads(task_sender)));
+        Ok(Self { worker, threads: Mutex::new(threads) })
     }
 
     /// Queues work before this returns. The future resolves when the work is done.
@@ -83,9 +97,13 @@ impl DatabaseThreadPool {
             // The caller may have stopped waiting.
             let _ = reply.send(work(connection));
         });
-        let queued = match &*self.task_sender.lock() {
+        let queued = match &mut *self.worker.lock() {
             None => Err(DatabaseTaskError::Stopped),
-            Some(tasks) => tasks.try_send(task).map_err(|e| match e {
+            Some(DatabaseWorker::Caller(connection)) => {
+                task(connection.as_mut());
+                Ok(())
+            }
+            Some(DatabaseWorker::Threads(tasks)) => tasks.try_send(task).map_err(|e| match e {
                 TrySendError::Full(_) => DatabaseTaskError::QueueFull,
                 TrySendError::Disconnected(_) => DatabaseTaskError::Stopped,
             }),
@@ -93,13 +111,14 @@ impl DatabaseThreadPool {
 
         async move {
             queued?;
+            wait_for_simulated_work().await;
             Ok(answer.await.map_err(|_| DatabaseTaskError::Stopped)??)
         }
     }
 
     /// Completes all waiting work and ends the threads. Blocks until they have ended.
     pub(super) fn finish_tasks_and_stop(&self) {
-        self.task_sender.lock().take();
+        self.worker.lock().take();
         let threads = std::mem::take(&mut *self.threads.lock());
         for thread in threads {
             if thread.join().is_err() {

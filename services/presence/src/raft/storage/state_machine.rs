@@ -10,6 +10,7 @@ use crate::raft::types::{LogId, RaftSnapshot, RaftSnapshotMeta, StoredMembership
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::presence::{PresenceReply, PresenceState};
 use frontdesk_rpc::learn_active_format;
+use frontdesk_runtime::tasks::spawn_blocking;
 use futures::{Stream, StreamExt};
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
@@ -130,7 +131,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
 
     async fn build_snapshot(&mut self) -> io::Result<RaftSnapshot> {
         let state = std::mem::take(&mut self.state);
-        let encoded = tokio::task::spawn_blocking(move || encode_json(&state));
+        let encoded = spawn_blocking(move || encode_json(&state));
         let snapshot: SnapshotBytes = encoded.await.map_err(io::Error::other)??.into();
         let meta = self.meta.clone();
         self.writer.write_durably(StorageChange::Snapshot(meta.clone(), snapshot.clone())).await?;
