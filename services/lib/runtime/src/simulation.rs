@@ -20,8 +20,11 @@ pub trait Surroundings: Send + Sync {
 
     fn answer_request(&self, request: Request) -> BoxFuture<'static, io::Result<Response>>;
 
-    /// A connection to a mail server, without TLS.
-    fn connect(&self, host: &str, port: u16) -> io::Result<DuplexStream>;
+    /// Has neither TLS nor a login.
+    fn connect_smtp(&self) -> DuplexStream;
+
+    /// Has no TLS.
+    fn connect_imap(&self) -> DuplexStream;
 }
 
 /// Call it before a database is opened, and run the roles on this thread alone.

@@ -105,8 +105,7 @@ async fn start_tls(
 
 async fn connect_transport(account: &ImapAccount) -> Result<Box<dyn ImapTransport>, ImapError> {
     if let Some(surroundings) = simulated_surroundings() {
-        let stream = surroundings.connect(&account.host, account.port);
-        return Ok(Box::new(stream.map_err(|error| ImapError::new("connect", error))?));
+        return Ok(Box::new(surroundings.connect_imap()));
     }
 
     let connecting = async { Ok(TcpStream::connect((account.host.as_str(), account.port)).await?) };

@@ -11,6 +11,7 @@ mod plan;
 #[cfg(test)]
 mod plan_tests;
 mod service;
+mod simulated_smtp;
 mod smtp;
 mod staff_emails;
 pub(crate) mod store;

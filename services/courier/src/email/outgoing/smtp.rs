@@ -2,6 +2,7 @@
 //! machine.
 
 use super::mailer::EmailFailure;
+use super::simulated_smtp::SimulatedSmtp;
 use crate::CourierSettings;
 use crate::email::oauth::EmailTokens;
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
@@ -63,7 +64,14 @@ impl SmtpServer {
         deadline: Duration,
     ) -> Result<(), EmailFailure> {
         let transport = self.build_transport().await.map_err(EmailFailure::ServerAway)?;
-        match tokio::time::timeout(deadline, transport.send(message)).await {
+        let sending = async {
+            match SimulatedSmtp::connect() {
+                Some(simulated) => simulated.send(message).await,
+                None => transport.send(message).await,
+            }
+        };
+
+        match tokio::time::timeout(deadline, sending).await {
             Ok(sent) => sent.map(drop).inspect_err(|_| self.forget_token()).map_err(classify_error),
             Err(_) => {
                 Err(EmailFailure::ServerAway("the SMTP server did not answer in time".into()))
@@ -74,7 +82,14 @@ impl SmtpServer {
     /// Connects and signs in.
     pub(super) async fn check_connection(&self) -> Result<(), String> {
         let transport = self.build_transport().await?;
-        let checked = tokio::time::timeout(CHECK_DEADLINE, transport.test_connection()).await;
+        let checking = async {
+            match SimulatedSmtp::connect() {
+                Some(simulated) => simulated.greet().await.map(|_| true),
+                None => transport.test_connection().await,
+            }
+        };
+
+        let checked = tokio::time::timeout(CHECK_DEADLINE, checking).await;
         match checked.map(|result| result.inspect_err(|_| self.forget_token())) {
             Ok(Ok(true)) => Ok(()),
             Ok(Err(error)) => Err(error.to_string()),
