@@ -1,9 +1,12 @@
-//! The origin of a message, in both directions.
+//! The origin and the delivery of a message, in both directions.
 
-use super::enums::WireEnum as _;
-use super::{string_map_from_proto, string_map_to_proto};
+use super::enums::{WireEnum as _, required_enum};
+use super::{ConvertError, string_map_from_proto, string_map_to_proto};
 use crate::v1;
-use frontdesk_core::conversation::{MessageOrigin, SenderCheck};
+use frontdesk_core::conversation::{
+    DeliveryResult, MessageDelivery, MessageOrigin, Recipients, SenderCheck,
+};
+use frontdesk_core::ids::Seq;
 
 pub(super) fn origin_to_proto(origin: &MessageOrigin) -> v1::MessageOrigin {
     v1::MessageOrigin {
@@ -26,4 +29,39 @@ pub(super) fn origin_from_proto(origin: v1::MessageOrigin) -> MessageOrigin {
         may_be_robot: origin.may_be_robot,
         data: string_map_from_proto(origin.data),
     }
+}
+
+pub(super) fn delivery_to_proto(delivery: &MessageDelivery) -> v1::MessageDelivery {
+    let has_recipients = *delivery.recipients != Recipients::default();
+    let recipients = has_recipients.then(|| recipients_to_proto(&delivery.recipients));
+    v1::MessageDelivery { channel: delivery.channel.to_string(), recipients }
+}
+
+pub(super) fn delivery_from_proto(delivery: v1::MessageDelivery) -> MessageDelivery {
+    let recipients = recipients_from_proto(&delivery.recipients.unwrap_or_default());
+    MessageDelivery { channel: delivery.channel.into(), recipients: Box::new(recipients) }
+}
+
+pub(super) fn recipients_to_proto(recipients: &Recipients) -> v1::Recipients {
+    v1::Recipients {
+        to: recipients.to.as_ref().map(ToString::to_string).unwrap_or_default(),
+        copies: recipients.copies.iter().map(ToString::to_string).collect(),
+    }
+}
+
+pub(super) fn recipients_from_proto(recipients: &v1::Recipients) -> Recipients {
+    let copies = recipients.copies.iter().filter_map(|copy| copy.parse().ok()).collect();
+    Recipients { to: recipients.to.parse().ok(), copies }
+}
+
+pub(super) fn result_to_proto(result: DeliveryResult) -> v1::DeliveryReported {
+    let outcome = result.outcome.to_proto().into();
+    v1::DeliveryReported { first_seq: result.first_seq.get(), seq: result.seq.get(), outcome }
+}
+
+pub(super) fn result_from_proto(
+    result: v1::DeliveryReported,
+) -> Result<DeliveryResult, ConvertError> {
+    let outcome = required_enum(result.outcome(), "delivery_reported.outcome")?;
+    Ok(DeliveryResult { first_seq: Seq::new(result.first_seq), seq: Seq::new(result.seq), outcome })
 }

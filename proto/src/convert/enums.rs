@@ -4,8 +4,8 @@
 use super::ConvertError;
 use crate::v1;
 use frontdesk_core::conversation::{
-    CustomerState, ErasedReason, OfferOutcome, QueuedReason, ReleasedReason, ResolvedReason,
-    SenderCheck, UnservedReason, WakeReason, WakesOn,
+    CustomerState, DeliveryOutcome, ErasedReason, OfferOutcome, QueuedReason, ReleasedReason,
+    ResolvedReason, SenderCheck, UnservedReason, WakeReason, WakesOn,
 };
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::presence::AgentStatus;
@@ -64,6 +64,7 @@ wire_enum!(ApiKeyScope: Read, Send, Configure, Email, ConversationsRead, Convers
 );
 wire_enum!(Audience: Public, Internal);
 wire_enum!(CustomerState: InProgress, YourTurn, Resolved);
+wire_enum!(DeliveryOutcome: Sent, Overdue, Failed);
 wire_enum!(ErasedReason: Request, Retention);
 wire_enum!(FieldKind: Text, Number, Date, Choice);
 wire_enum!(OfferOutcome: Declined, Expired, Withdrawn);

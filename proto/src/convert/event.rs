@@ -2,7 +2,7 @@
 
 use super::activity::{activity_from_proto, activity_to_proto};
 use super::alarm;
-use super::channels::{origin_from_proto, origin_to_proto};
+use super::channels::{self, origin_from_proto, origin_to_proto};
 use super::consent::{consent_from_proto, consent_to_proto};
 use super::customer::{customer_from_proto, customer_to_proto};
 use super::enums::{WireEnum as _, required_enum};
@@ -18,7 +18,7 @@ use super::{
 use crate::protobuf_time;
 use crate::v1::{self, event::Body as ProtoEventBody};
 use bytes::{Bytes, BytesMut};
-use frontdesk_core::conversation::{Attachment, ContactDetails, Event, EventBody, MessageDelivery};
+use frontdesk_core::conversation::{Attachment, ContactDetails, Event, EventBody};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::Participant;
 use prost::Message as _;
@@ -98,9 +98,7 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
             text: text.to_string(),
             attachments: attachments.iter().map(attachment_to_proto).collect(),
             origin: origin.as_deref().map(|origin| Box::new(origin_to_proto(origin))),
-            delivery: delivery
-                .as_ref()
-                .map(|d| Box::new(v1::MessageDelivery { channel: d.channel.to_string() })),
+            delivery: delivery.as_ref().map(|d| Box::new(channels::delivery_to_proto(d))),
             intent: intent_to_proto(*intent).into(),
             ..rules::question_part_to_proto(question.as_deref())
         }),
@@ -170,6 +168,12 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
         }
         EventBody::DueTimesChanged { due_times, paused_for } => {
             ProtoEventBody::DueTimesChanged(tickets::due_times_to_proto(due_times, *paused_for))
+        }
+        EventBody::DeliveryReported(result) => {
+            ProtoEventBody::DeliveryReported(channels::result_to_proto(*result))
+        }
+        EventBody::RecipientsChanged(recipients) => {
+            ProtoEventBody::RecipientsChanged(channels::recipients_to_proto(recipients))
         }
         EventBody::TargetMissed { target } => {
             ProtoEventBody::TargetMissed(v1::TargetMissed { target: target.to_proto().into() })
@@ -253,7 +257,7 @@ fn event_body_from_proto(
             question: rules::question_part_from_proto(&b)?,
             intent: intent_from_proto(b.intent()),
             origin: b.origin.map(|origin| Box::new(origin_from_proto(*origin))),
-            delivery: b.delivery.map(|d| MessageDelivery { channel: d.channel.into() }),
+            delivery: b.delivery.map(|d| channels::delivery_from_proto(*d)),
             client_msg_id: parse_field(&b.client_msg_id, "message.client_msg_id")?,
             text: b.text.into(),
             attachments: b
@@ -324,6 +328,12 @@ fn event_body_from_proto(
         ProtoEventBody::DueTimesChanged(b) => {
             let (due_times, paused_for) = tickets::due_times_from_proto(b)?;
             EventBody::DueTimesChanged { due_times, paused_for }
+        }
+        ProtoEventBody::DeliveryReported(b) => {
+            EventBody::DeliveryReported(channels::result_from_proto(b)?)
+        }
+        ProtoEventBody::RecipientsChanged(b) => {
+            EventBody::RecipientsChanged(Box::new(channels::recipients_from_proto(&b)))
         }
         ProtoEventBody::TargetMissed(b) => {
             EventBody::TargetMissed { target: required_enum(b.target(), "target")? }

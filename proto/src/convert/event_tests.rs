@@ -45,7 +45,10 @@ fn common_event_bodies() -> Vec<EventBody> {
             question: None,
             origin: None,
             intent: frontdesk_core::conversation::MessageIntent::Thanks,
-            delivery: Some(MessageDelivery { channel: "email".into() }),
+            delivery: Some(MessageDelivery {
+                channel: "email".into(),
+                recipients: recipients().into(),
+            }),
         },
         EventBody::Activity(Box::new(activity.clone())),
         EventBody::Activity(Box::new(Activity { audience: Audience::Public, ..activity })),
@@ -130,6 +133,12 @@ fn staff_event_bodies() -> Vec<EventBody> {
         EventBody::AssigneeChanged { assignee: Some(agent.clone()) },
         EventBody::AssigneeChanged { assignee: None },
         EventBody::QueueChanged { queue: queue() },
+        EventBody::RecipientsChanged(recipients().into()),
+        EventBody::DeliveryReported(DeliveryResult {
+            first_seq: Seq::new(3),
+            seq: Seq::new(4),
+            outcome: DeliveryOutcome::Overdue,
+        }),
         EventBody::TransferReturned { to_agent: agent.clone() },
         EventBody::Snoozed { assignee: None, until: Some(at), wakes_on: WakesOn::Time },
         EventBody::Snoozed { assignee: Some(agent.clone()), until: None, wakes_on: WakesOn::Reply },
@@ -142,6 +151,13 @@ fn staff_event_bodies() -> Vec<EventBody> {
         EventBody::GuestLeft { agent, dismissed: false },
         EventBody::PriorityChanged { extra_priority_minutes: -15 },
     ]
+}
+
+fn recipients() -> Recipients {
+    Recipients {
+        to: "ada@example.com".parse().ok(),
+        copies: vec!["ivo@example.com".parse().unwrap()],
+    }
 }
 
 #[test]

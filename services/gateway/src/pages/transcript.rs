@@ -323,6 +323,9 @@ fn describe_event(body: &EventBody, author: &str) -> String {
             fields.sort();
             format!("{author} set the fields {}", fields.join(", "))
         }
+        // The activity before it says more.
+        EventBody::DeliveryReported(_) => return None,
+        EventBody::RecipientsChanged(b) => format!("replies go to {} {}", b.to, b.copies.join(" ")),
         EventBody::TargetMissed(b) => {
             let target = b.target().as_str_name().trim_start_matches("TARGET_").to_lowercase();
             format!("the target {target}_within was missed")

@@ -122,6 +122,10 @@ pub(crate) fn format_event(event: &Event, own_id: &str) -> String {
             }
             None => "nothing is due".to_owned(),
         },
+        Body::DeliveryReported(d) => {
+            format!("reply {}: {}", d.seq, enum_value_label(d.outcome().as_str_name()))
+        }
+        Body::RecipientsChanged(r) => format!("replies go to {} {}", r.to, r.copies.join(" ")),
         Body::TargetMissed(m) => {
             format!("missed the target: {}", enum_value_label(m.target().as_str_name()))
         }

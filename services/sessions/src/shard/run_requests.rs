@@ -229,7 +229,8 @@ fn requires_absent_visitor(pending_command: &PendingCommand) -> bool {
 /// Only the journal knows the ids of activities, and it refuses an append that has an id twice.
 fn repeats_activity_in(events: &[EncodedEvent], request: &ShardRequest) -> bool {
     let ShardRequest::Command(pending_command) = request else { return false };
-    matches!(pending_command.envelope.command, Command::RecordActivity(_)) && {
+    let command = &pending_command.envelope.command;
+    matches!(command, Command::RecordActivity(_) | Command::RecordDelivery(_)) && {
         let key = pending_command.dedup_key();
         events.iter().any(|event| event.record.dedup_key == key)
     }

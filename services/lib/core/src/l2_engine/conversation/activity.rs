@@ -1,7 +1,6 @@
 //! Things that happened and change no state. The conversation stores an activity without looking at
 //! its kind, so a new kind needs no code here.
 
-use super::is_messenger;
 use super::state::Conversation;
 use crate::ids::{AttachmentId, ClientMsgId, ConversationId, Seq};
 use crate::principal::Audience;
@@ -66,14 +65,6 @@ impl Activity {
     /// An activity with the id `of:SEQ:…` has content of that message, and is removed with it.
     pub fn source_message(&self) -> Option<Seq> {
         self.id.as_str().strip_prefix("of:")?.split_once(':')?.0.parse().ok().map(Seq::new)
-    }
-
-    /// The staff must then find another way to the customer, so the conversation opens again.
-    pub(super) fn reports_lost_answer(&self) -> bool {
-        let has_failed = self.value("state") == "failed" && is_messenger(self.value("channel"));
-        &*self.kind == DELIVERY_ACTIVITY
-            && self.value("content") == "answers"
-            && (has_failed || self.value("problem") == "rejected")
     }
 
     /// Empty if the key is absent.

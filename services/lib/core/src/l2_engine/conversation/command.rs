@@ -3,13 +3,14 @@
 use super::AssistantReply;
 use super::activity::Activity;
 use super::alarm::DueQueueAlarm;
-use super::channels::ReceivedMessage;
 use super::channels::write_first::StaffOpening;
+use super::channels::{AddressCorrection, DeliveryReport, ReceivedMessage};
 use super::customer::{CustomerSignIn, SignedCustomer};
 use super::event::{Attachment, ContactDetails, ErasedReason, OfferOutcome, UnservedReason};
 use super::import::ConversationHistory;
 use super::inbox::AssignRequest;
 use super::snooze::SnoozeRequest;
+use crate::email_address::EmailAddress;
 use crate::ids::{AgentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq};
 use crate::principal::{Audience, Origin, Participant};
 use crate::rules::AnswerInput;
@@ -259,6 +260,12 @@ pub enum Command {
     ProvideContact(ContactDetails),
     /// From another role, in its own name or in that of the staff. No frame of a client leads here.
     RecordActivity(Box<Activity>),
+    /// From the courier. A reply that has not reached the customer brings the conversation back.
+    RecordDelivery(Box<DeliveryReport>),
+    /// Staff only. Replaces the recipients in Cc.
+    SetEmailCopies { addresses: Vec<EmailAddress> },
+    /// From desk. Changes nothing unless the conversation's address was removed.
+    CorrectAddress(Box<AddressCorrection>),
     /// From desk, in the visitor's name. Starts the conversation with its whole history.
     Import(Box<ConversationHistory>),
     /// From queueing, when the queue does not serve the conversation.
@@ -314,6 +321,7 @@ impl Command {
             | Self::Whisper { client_msg_id, .. } => Some(client_msg_id),
             Self::ReceiveMessage(received) => Some(&received.client_msg_id),
             Self::RecordActivity(activity) => Some(&activity.id),
+            Self::RecordDelivery(report) => Some(&report.activity.id),
             _ => None,
         }
     }

@@ -226,11 +226,10 @@ impl Conversation {
             }
             Command::RecordActivity(activity) if self.has_removed_source_of(activity) => vec![],
             Command::RecordActivity(activity) if self.ignores_pages_in(activity) => vec![],
-            Command::RecordActivity(activity) if activity.reports_lost_answer() => {
-                [vec![EventBody::Activity(activity.clone())], self.events_for_reopen_in_inbox()]
-                    .concat()
-            }
             Command::RecordActivity(activity) => vec![EventBody::Activity(activity.clone())],
+            Command::RecordDelivery(report) => self.events_for_delivery_report(report),
+            Command::SetEmailCopies { addresses } => self.events_for_copies(addresses)?,
+            Command::CorrectAddress(correction) => self.events_for_address_correction(correction),
             Command::HandleUnserved { queue, reason: unserved_reason, action, opens_at } => {
                 self.events_for_unserved_conversation(queue, *unserved_reason, action, *opens_at)
             }

@@ -35,8 +35,12 @@ pub struct CustomerSignIn {
 }
 
 impl Conversation {
-    /// The visitor's e-mail address, as it was given. It can be parsed as a `EmailAddress`.
+    /// The visitor's address, as it was given or corrected. It can be parsed as a `EmailAddress`.
     pub(super) fn visitor_address(&self) -> Option<&Arc<str>> {
+        if let Some(corrected) = self.corrected_address() {
+            return Some(corrected).filter(|address| !address.is_empty());
+        }
+
         let candidates = [
             self.contact_details.as_ref().map(|contact| &contact.email),
             self.customer.as_ref().map(|customer| &customer.email),

@@ -5,6 +5,7 @@
 //! readers can continue after their last event.
 
 use super::activity::Activity;
+use super::channels::Recipients;
 use super::command::CommandError;
 use super::event::{ContactDetails, ErasedReason, Event, EventBody, ResolvedReason};
 use super::state::Conversation;
@@ -141,7 +142,10 @@ impl Event {
                 attributes.clear();
                 *page = empty_text();
             }
-            EventBody::Message { text, attachments, question, origin, .. } => {
+            EventBody::Message { text, attachments, question, origin, delivery, .. } => {
+                if let Some(delivery) = delivery {
+                    *delivery.recipients = Recipients::default();
+                }
                 *origin = None;
                 *text = empty_text();
                 attachments.clear();
@@ -159,6 +163,7 @@ impl Event {
                 activity.data.clear();
                 activity.text = empty_text();
             }
+            EventBody::RecipientsChanged(recipients) => **recipients = Recipients::default(),
             EventBody::TagsChanged { tags } => tags.clear(),
             EventBody::FieldsChanged { values } => values.clear(),
             EventBody::Rated { comment, .. } => *comment = empty_text(),
@@ -169,6 +174,7 @@ impl Event {
             | EventBody::MovedToInbox { .. }
             | EventBody::AssigneeChanged { .. }
             | EventBody::QueueChanged { .. }
+            | EventBody::DeliveryReported(_)
             | EventBody::Offered { .. }
             | EventBody::Assigned { .. }
             | EventBody::Released { .. }

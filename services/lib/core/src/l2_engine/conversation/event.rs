@@ -2,7 +2,7 @@
 
 use super::activity::Activity;
 use super::alarm::RaisedAlarm;
-use super::channels::{MessageDelivery, MessageOrigin};
+use super::channels::{DeliveryResult, MessageDelivery, MessageOrigin, Recipients};
 use super::customer::SignedCustomer;
 use super::intent::MessageIntent;
 use super::questions::QuestionPart;
@@ -283,6 +283,10 @@ pub enum EventBody {
     AlarmRaised(RaisedAlarm),
     RuleFired(Box<FiredRule>),
     Activity(Box<Activity>),
+    /// Concerns only the customer. The fate of a copy is an activity.
+    DeliveryReported(DeliveryResult),
+    /// Contains all recipients of the next reply by email.
+    RecipientsChanged(Box<Recipients>),
     /// No agent took a transfer in time. The conversation waits for the agent who transferred it.
     TransferReturned {
         to_agent: Participant,
@@ -349,6 +353,8 @@ impl EventBody {
             | Self::Transferred { .. }
             | Self::AssigneeChanged { .. }
             | Self::QueueChanged { .. }
+            | Self::DeliveryReported(_)
+            | Self::RecipientsChanged(_)
             | Self::TagsChanged { .. }
             | Self::FieldsChanged { .. }
             | Self::DueTimesChanged { .. }

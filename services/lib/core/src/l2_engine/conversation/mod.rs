@@ -60,7 +60,9 @@ pub use assistant_reply::{
 pub use assistant_texts::{asks_for_person, is_only_hello};
 pub use channels::write_first::{SUBJECT_ATTRIBUTE, StaffOpening};
 pub use channels::{
-    MessageDelivery, MessageOrigin, OPENING_MESSAGE_SEQ, ReceivedMessage, SenderCheck,
+    AddressCorrection, DeliveryOutcome, DeliveryReport, DeliveryResult, MAX_COPIES,
+    MessageDelivery, MessageOrigin, OPENING_MESSAGE_SEQ, ReceivedMessage, Recipients,
+    SENDING_PATIENCE, SenderCheck,
 };
 pub use command::{
     AcceptedInvitation, Command, CommandEnvelope, CommandError, CommandOutcome, StartRequest,

@@ -103,6 +103,7 @@ impl Conversation {
             Command::SetTags { .. }
             | Command::ChangeTags { .. }
             | Command::SetFields { .. }
+            | Command::SetEmailCopies { .. }
             | Command::RecordActivity(_) => {
                 forbid_unless(!is_visitor, "only the staff may do this")
             }
@@ -154,6 +155,8 @@ impl Conversation {
             | Command::EndQuickReplies
             | Command::ReplyAsAssistant { .. }
             | Command::IdentifyCustomer(_)
+            | Command::RecordDelivery(_)
+            | Command::CorrectAddress(_)
             | Command::ResolveBlocked
             | Command::Erase { .. }
             | Command::RemoveMessage { .. }

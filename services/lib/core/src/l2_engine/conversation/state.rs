@@ -237,6 +237,7 @@ impl Conversation {
             EventBody::Started { .. }
             | EventBody::Note { .. }
             | EventBody::FieldsChanged { .. }
+            | EventBody::DeliveryReported(_)
             | EventBody::DueTimesChanged { .. }
             | EventBody::TargetMissed { .. }
             | EventBody::Whisper { .. }
@@ -248,6 +249,8 @@ impl Conversation {
             | EventBody::MessageRemoved { .. }
             | EventBody::AlarmRaised(_) => {}
             EventBody::Activity(activity) => self.count_activity(activity),
+            // An activity will report the fate of a reply to a removed address.
+            EventBody::RecipientsChanged(_) => self.has_activities = true,
             // An activity will report the fate of the rule's mail.
             EventBody::RuleFired(fired) => {
                 self.has_activities |= fired.email_template.is_some() || fired.sends_transcript();

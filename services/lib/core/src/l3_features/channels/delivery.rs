@@ -1,6 +1,8 @@
 //! Whether a message has arrived, as activities for the staff. Mail and messengers share them.
 
-use crate::conversation::{Activity, DELIVERY_ACTIVITY, Event, EventBody};
+use crate::conversation::{
+    Activity, DELIVERY_ACTIVITY, DeliveryOutcome, DeliveryResult, Event, EventBody,
+};
 use crate::ids::{ClientMsgId, Seq};
 use crate::time::Timestamp;
 
@@ -25,6 +27,8 @@ pub enum DeliveryState {
     Sending,
     /// Not sent yet. Frontdesk tries again.
     Delayed,
+    /// Still not sent, so the conversation returns to the team. Frontdesk tries again.
+    Overdue,
     /// Leaves when the customer writes again.
     Waiting,
     /// The SMTP server or the platform has accepted it.
@@ -37,6 +41,21 @@ pub enum DeliveryState {
     Bounced,
     /// An incoming mail did not become a message.
     Rejected,
+}
+
+impl DeliveryState {
+    /// The meaning of this state for the conversation, if the recipient is its customer.
+    pub fn to_result(self, first_seq: Seq, seq: Seq) -> Option<DeliveryResult> {
+        let outcome = match self {
+            Self::Sent => DeliveryOutcome::Sent,
+            Self::Overdue | Self::Waiting => DeliveryOutcome::Overdue,
+            Self::Failed | Self::Bounced => DeliveryOutcome::Failed,
+            Self::Sending | Self::Delayed | Self::Delivered | Self::Read | Self::Rejected => {
+                return None;
+            }
+        };
+        Some(DeliveryResult { first_seq, seq, outcome })
+    }
 }
 
 /// Makes one short line of words that may come from a hostile server.
@@ -89,7 +108,7 @@ impl DeliveryRecord {
         id.parse().expect("two words and four numbers are a valid id")
     }
 
-    pub fn to_activity(&self, channel: &str) -> Activity {
+    pub(super) fn to_activity(&self, channel: &str) -> Activity {
         let data = [
             ("channel", channel),
             ("content", if self.is_by_person { "answers" } else { "auto-reply" }),

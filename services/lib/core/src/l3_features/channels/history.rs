@@ -2,7 +2,9 @@
 
 use super::parts::{QuestionButton, question_buttons};
 use super::{ChannelLimits, DeliveryRecord, DeliveryState, delivery_activity};
-use crate::conversation::{Event, EventBody, FILES_OF_KEY, MessageOrigin, WRITTEN_AT_KEY};
+use crate::conversation::{
+    DeliveryReport, Event, EventBody, FILES_OF_KEY, MessageOrigin, WRITTEN_AT_KEY,
+};
 use crate::ids::{ClientMsgId, Seq};
 use crate::time::Timestamp;
 
@@ -84,6 +86,17 @@ impl ChannelHistory {
         activities.filter_map(DeliveryRecord::from_activity).collect()
     }
 
+    pub fn report_of_record(&self, record: &DeliveryRecord) -> DeliveryReport {
+        let seqs = record.first_seq..=record.seq;
+        let mut messages =
+            self.events.iter().filter(|one| seqs.contains(&one.seq) && one.body.awaits_delivery());
+        DeliveryReport {
+            activity: record.to_activity(&self.channel),
+            result: record.state.to_result(record.first_seq, record.seq),
+            is_automatic: !record.is_by_person && messages.all(|one| one.by.agent_id().is_none()),
+        }
+    }
+
     pub(super) fn window_end(&self, opened_at: Timestamp, is_person: bool) -> Option<Timestamp> {
         let window = self.limits.window_for_people.filter(|_| is_person).or(self.limits.window);
         window.map(|window| opened_at + window)
@@ -104,6 +117,7 @@ impl ChannelHistory {
     pub fn records_for_receipt(
         &self,
         state: DeliveryState,
+        problem: &str,
         reason: &str,
         is_meant: impl Fn(&DeliveryRecord) -> bool,
     ) -> Vec<DeliveryRecord> {
@@ -114,7 +128,6 @@ impl ChannelHistory {
                 && records.iter().all(|known| known.seq != part.seq || known.state < state)
         };
         let parts = records.iter().filter(|part| part.sent_at.is_some() && is_meant(part));
-        let problem = if has_failed { "rejected" } else { "" };
         parts.filter(rises).map(|part| part.with_state(state, problem, reason)).collect()
     }
 }

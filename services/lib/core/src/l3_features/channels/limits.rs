@@ -10,6 +10,8 @@ pub struct ChannelLimits {
     pub window: Option<Millis>,
     /// A longer window for people.
     pub window_for_people: Option<Millis>,
+    /// The platform takes a few late messages, so a person's reply is worth a try.
+    pub tries_after_window: bool,
     /// The parts that may follow one message of the customer.
     pub allowance: Option<u32>,
     /// A question that exceeds one of these three is sent with numbers.
@@ -29,6 +31,7 @@ impl ChannelLimits {
             text,
             window: None,
             window_for_people: None,
+            tries_after_window: false,
             allowance: None,
             max_buttons: 0,
             max_label_chars: usize::MAX,

@@ -1,9 +1,9 @@
 //! Decides the next step in the delivery of a conversation's answers. Each step ends with a record,
 //! so a retry repeats no earlier part.
 
-use super::DeliveryState::{Failed, Sending, Sent, Waiting};
+use super::DeliveryState::{Failed, Overdue, Sending, Sent, Waiting};
 use super::{CHANNEL_PATIENCE, ChannelHistory, DeliveryRecord, PlannedPartContent};
-use crate::conversation::{ECHO_PREFIX, Event, EventBody};
+use crate::conversation::{Event, EventBody, SENDING_PATIENCE};
 use crate::ids::Seq;
 use crate::principal::ParticipantKind;
 use crate::time::Timestamp;
@@ -31,6 +31,8 @@ pub struct PlannedPart {
     pub reply_to_id: String,
     /// A failure after this time is final.
     pub expires_at: Timestamp,
+    /// The window has closed. If the platform rejects the part, it waits for the customer.
+    pub is_late: bool,
 }
 
 impl PlannedPart {
@@ -78,12 +80,32 @@ impl ChannelHistory {
         parts.map(|part| part.record.with_state(Failed, problem, "")).collect()
     }
 
+    /// One record for each answer that `delayed` has held up for too long, also behind another one.
+    pub fn records_of_overdue_answers(
+        &self,
+        cursor: Seq,
+        delayed: &DeliveryRecord,
+        now: Timestamp,
+    ) -> Vec<DeliveryRecord> {
+        let records = self.delivery_records(Seq::ZERO);
+        let mut answers = self.unfinished_answers(cursor, &records);
+        answers.retain(|answer| {
+            now.since(answer.at) >= SENDING_PATIENCE
+                && !records.iter().any(|known| known.seq == answer.seq && known.state == Overdue)
+        });
+
+        let parts = answers.into_iter().filter_map(|one| self.plan_next_part(&[one], &[], one.at));
+        parts
+            .map(|part| part.record.with_state(Overdue, &delayed.problem, &delayed.reason))
+            .collect()
+    }
+
     fn unfinished_answers(&self, cursor: Seq, records: &[DeliveryRecord]) -> Vec<&Event> {
         let mut answers: Vec<&Event> = Vec::new();
         for event in self.events.iter().filter(|event| event.seq > cursor) {
             match &event.body {
-                EventBody::Message { client_msg_id: id, delivery: Some(way), .. }
-                    if *way.channel == self.channel && !id.as_str().starts_with(ECHO_PREFIX) =>
+                EventBody::Message { delivery: Some(way), .. }
+                    if *way.channel == self.channel && event.body.awaits_delivery() =>
                 {
                     answers.push(event)
                 }
@@ -135,18 +157,38 @@ impl ChannelHistory {
         };
 
         let record = part.record.clone();
+        let waiting = self.find_event(&record.with_state(Waiting, problem, "").activity_id());
+        let may_try_late = self.limits.tries_after_window && record.is_by_person;
         let (state, afterwards) = match problem {
             "" if self.limits.allowance.is_none() => return DeliveryStep::Send(part.into()),
             // Such platforms refuse a repeated id, so a retry must have the same content.
             "" => (Sending, DeliveryStep::Send(part.into())),
+            "window_closed" if may_try_late && waiting.is_none() => {
+                return DeliveryStep::Send(PlannedPart { is_late: true, ..part }.into());
+            }
             _ if part.record.is_by_person && now < part.expires_at => {
-                (Waiting, DeliveryStep::WaitUntil(part.expires_at))
+                let is_hidden = waiting.is_some_and(|it| self.was_put_away(record.seq, it.seq));
+                (
+                    if is_hidden { Overdue } else { Waiting },
+                    DeliveryStep::WaitUntil(part.expires_at),
+                )
             }
             // An automatic message would be out of place later.
             _ => (Failed, DeliveryStep::Done),
         };
         let record = record.with_state(state, problem, "");
         self.find_event(&record.activity_id()).map_or(DeliveryStep::Record(record), |_| afterwards)
+    }
+
+    /// Whether a resolve or a snooze has undone the `notice` that this reply waits. Its author may
+    /// not have seen the notice, so the conversation comes back once, unless a template has followed.
+    fn was_put_away(&self, reply: Seq, notice: Seq) -> bool {
+        let puts_away = |event: &Event| {
+            matches!(event.body, EventBody::Resolved { .. } | EventBody::Snoozed { .. })
+        };
+        let mut later = self.events.iter().filter(|event| event.seq > reply);
+        let next = later.find(|event| puts_away(event) || event.body.awaits_delivery());
+        next.is_some_and(|event| puts_away(event) && event.seq > notice)
     }
 
     fn plan_next_part(
@@ -191,6 +233,7 @@ impl ChannelHistory {
             customer_wrote_at: answered.written_at,
             reply_to_id: answered.external_id.into(),
             expires_at: last.at + CHANNEL_PATIENCE,
+            is_late: false,
         })
     }
 }

@@ -2,7 +2,14 @@
 //! there. Rules must never keep answering a robot.
 
 mod answers;
+mod delivery;
+mod recipients;
 pub(super) mod write_first;
+
+pub use delivery::{
+    DeliveryOutcome, DeliveryReport, DeliveryResult, MessageDelivery, SENDING_PATIENCE,
+};
+pub use recipients::{AddressCorrection, MAX_COPIES, Recipients};
 
 use super::command::{CommandError, StartRequest};
 use super::event::{Attachment, ContactDetails, Event, EventBody};
@@ -46,12 +53,6 @@ pub struct MessageOrigin {
     pub data: BTreeMap<Arc<str>, Arc<str>>,
 }
 
-/// Where a message must go. An event never changes, so activities say whether it has arrived.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct MessageDelivery {
-    pub channel: Arc<str>,
-}
-
 /// A message of the conversation's visitor.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReceivedMessage {
@@ -66,7 +67,7 @@ pub struct ReceivedMessage {
     pub contact: Option<ContactDetails>,
 }
 
-/// Only a conversation that has received a message has this state.
+/// Only a conversation that has received a message, or has chosen recipients, has this state.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct ChannelState {
     /// The sender of the message that has started the conversation. Nobody else can read it.
@@ -77,6 +78,8 @@ pub(super) struct ChannelState {
     unanswered_messages: u8,
     /// Anybody may have written it.
     last_message: Seq,
+    #[serde(default)]
+    recipients: recipients::ChosenRecipients,
 }
 
 impl ReceivedMessage {
@@ -130,7 +133,7 @@ impl Conversation {
     /// An answer goes where the visitor's last message came from.
     pub(super) fn delivery_for_answer(&self) -> Option<MessageDelivery> {
         let channel = self.channel_state.as_ref()?.reply_channel.clone()?;
-        Some(MessageDelivery { channel })
+        Some(self.delivery_on_channel(channel))
     }
 
     /// Whether the courier must learn of this event at once, because the visitor has probably left
@@ -141,6 +144,7 @@ impl Conversation {
     }
 
     pub(super) fn update_channel_state(&mut self, event: &Event) {
+        self.update_recipients(event);
         let EventBody::Message { origin, .. } = &event.body else { return };
         self.remember_way_of_first_message(event);
         self.channel_state.iter_mut().for_each(|state| state.last_message = event.seq);
@@ -174,7 +178,8 @@ impl Conversation {
     }
 
     pub(super) fn is_in_messenger(&self) -> bool {
-        self.delivery_for_answer().is_some_and(|way| is_messenger(&way.channel))
+        let channel = self.channel_state.as_ref().and_then(|state| state.reply_channel.as_deref());
+        channel.is_some_and(is_messenger)
     }
 
     pub(super) fn must_not_write_automatically(&self, action: &RuleAction) -> bool {

@@ -1,7 +1,7 @@
 //! Starts a conversation with a message of the staff. Nobody waits for an answer yet, so no rule
 //! runs, and the conversation is snoozed until the customer replies.
 
-use super::{MessageDelivery, OPENING_MESSAGE_SEQ};
+use super::OPENING_MESSAGE_SEQ;
 use crate::conversation::command_rules::events_for_start;
 use crate::conversation::{
     AppliedCommand, CommandError, CommandOutcome, Conversation, Event, EventBody, QueuedReason,
@@ -54,7 +54,7 @@ impl StaffOpening {
         bodies.push(EventBody::Snoozed { assignee, until: None, wakes_on: WakesOn::Reply });
         for mut body in bodies {
             if let (EventBody::Message { delivery, .. }, None) = (&mut body, &start.customer) {
-                *delivery = start.channel.clone().map(|channel| MessageDelivery { channel });
+                *delivery = start.channel.clone().map(|channel| state.delivery_on_channel(channel));
             }
             let by =
                 if matches!(body, EventBody::CustomerIdentified(_)) { &visitor } else { author };

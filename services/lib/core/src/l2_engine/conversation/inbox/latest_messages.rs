@@ -53,6 +53,8 @@ impl LatestMessages {
             }
             (EventBody::Message { .. } | EventBody::Note { .. } | EventBody::Whisper { .. }, _) => {
             }
+            // A reply must not go to recipients whom its author has not seen.
+            (EventBody::RecipientsChanged(_), _) => {}
             _ => return,
         }
 

@@ -51,7 +51,7 @@ fn deliver(chat: &mut ChatWithRules) -> Vec<String> {
             }
         };
         steps.extend((record.state != DeliveryState::Sending).then(|| record.state.to_string()));
-        let command = Command::RecordActivity(record.to_activity("sms").into());
+        let command = Command::RecordDelivery(history.report_of_record(&record).into());
         assert!(!chat.run_command(&Origin::System, &command).is_empty(), "{record:?}");
     }
 }

@@ -1,0 +1,90 @@
+//! The way of a reply that leaves Frontdesk, and its result. A reply that has not reached the
+//! customer must never leave its conversation resolved or snoozed.
+
+use super::Recipients;
+use crate::conversation::{Activity, Conversation, ECHO_PREFIX, EventBody, is_messenger};
+use crate::ids::Seq;
+use crate::time::Millis;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// A conversation returns to the team if its reply has not left after this time.
+pub const SENDING_PATIENCE: Millis = Millis::from_mins(15);
+
+/// Where a message must go, as its author saw it. Later events say whether it has arrived.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct MessageDelivery {
+    pub channel: Arc<str>,
+    /// Empty in a messenger, where only the sender of the conversation can be reached.
+    pub recipients: Box<Recipients>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum DeliveryOutcome {
+    /// A bounce or a receipt may still turn it into `Failed`.
+    Sent,
+    /// It cannot leave in time, but may leave later.
+    Overdue,
+    Failed,
+}
+
+/// The fate of the replies from `first_seq` to `seq` on their way to the customer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeliveryResult {
+    pub first_seq: Seq,
+    pub seq: Seq,
+    pub outcome: DeliveryOutcome,
+}
+
+/// One step in the delivery to one recipient.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeliveryReport {
+    /// Describes the step for the staff. Its id makes the report safe to repeat.
+    pub activity: Activity,
+    /// `None` for a copy, and for a step that decides nothing.
+    pub result: Option<DeliveryResult>,
+    /// The message is one of a rule or of the assistant.
+    pub is_automatic: bool,
+}
+
+impl MessageDelivery {
+    pub fn on_channel(channel: impl Into<Arc<str>>) -> Self {
+        Self { channel: channel.into(), recipients: Box::default() }
+    }
+}
+
+impl EventBody {
+    /// Whether the courier must carry this message. An echo has come from the messenger.
+    pub fn awaits_delivery(&self) -> bool {
+        let Self::Message { client_msg_id, delivery: Some(_), .. } = self else { return false };
+        !client_msg_id.as_str().starts_with(ECHO_PREFIX)
+    }
+
+    pub fn reports_undelivered_reply(&self) -> bool {
+        matches!(self, Self::DeliveryReported(result) if result.outcome != DeliveryOutcome::Sent)
+    }
+}
+
+impl Conversation {
+    pub(super) fn delivery_on_channel(&self, channel: Arc<str>) -> MessageDelivery {
+        if is_messenger(&channel) {
+            return MessageDelivery::on_channel(channel);
+        }
+        MessageDelivery { channel, recipients: Box::new(self.current_recipients()) }
+    }
+
+    /// A lost survey or notice is no reason to call the team, but a lost answer of the assistant is.
+    pub(in crate::l2_engine::conversation) fn events_for_delivery_report(
+        &self,
+        report: &DeliveryReport,
+    ) -> Vec<EventBody> {
+        let mut bodies = vec![EventBody::Activity(Box::new(report.activity.clone()))];
+        let result = report.result.filter(|_| !report.is_automatic || self.is_with_assistant());
+        bodies.extend(result.map(EventBody::DeliveryReported));
+        if bodies.iter().any(EventBody::reports_undelivered_reply) {
+            bodies.extend(self.events_for_reopen_in_inbox());
+        }
+        bodies
+    }
+}

@@ -1,0 +1,106 @@
+//! The addresses to which a reply goes by email. As in an email client, the staff chooses the copies
+//! again after each incoming email. A forged email can therefore add no reader by its `Cc`.
+
+use crate::conversation::{CommandError, Conversation, Event, EventBody};
+use crate::email_address::EmailAddress;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+pub const MAX_COPIES: usize = 20;
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Recipients {
+    /// The customer's address, if there is one.
+    pub to: Option<EmailAddress>,
+    pub copies: Vec<EmailAddress>,
+}
+
+/// The staff has changed the addresses in a customer's record.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AddressCorrection {
+    pub removed: Vec<EmailAddress>,
+    /// Also takes the place of an address that an earlier correction has removed.
+    pub replacement: Option<EmailAddress>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct ChosenRecipients {
+    /// Overrules the customer's own address. Empty if the staff has removed that.
+    address: Option<Arc<str>>,
+    copies: Vec<EmailAddress>,
+}
+
+impl Conversation {
+    /// Empty if the staff has removed the address without a replacement.
+    pub(in crate::l2_engine::conversation) fn corrected_address(&self) -> Option<&Arc<str>> {
+        self.channel_state.as_ref()?.recipients.address.as_ref()
+    }
+
+    pub(super) fn current_recipients(&self) -> Recipients {
+        let to = self.visitor_address().and_then(|address| address.parse().ok());
+        let chosen = self.channel_state.iter().flat_map(|state| &state.recipients.copies);
+        let copies = chosen.filter(|copy| Some(*copy) != to.as_ref()).cloned().collect();
+        Recipients { to, copies }
+    }
+
+    pub(in crate::l2_engine::conversation) fn events_for_copies(
+        &self,
+        addresses: &[EmailAddress],
+    ) -> Result<Vec<EventBody>, CommandError> {
+        if addresses.len() > MAX_COPIES {
+            return Err(CommandError::Invalid("more than 20 addresses are in Cc"));
+        }
+
+        let mut copies = Vec::new();
+        for address in addresses {
+            if !copies.contains(address) {
+                copies.push(address.clone());
+            }
+        }
+        Ok(self.events_for_recipients(Recipients { copies, ..self.current_recipients() }))
+    }
+
+    /// A conversation that never had an address gets none, because its visitor may be anybody.
+    pub(in crate::l2_engine::conversation) fn events_for_address_correction(
+        &self,
+        correction: &AddressCorrection,
+    ) -> Vec<EventBody> {
+        let mut recipients = self.current_recipients();
+        let is_affected = match &recipients.to {
+            Some(address) => correction.removed.contains(address),
+            None => self.corrected_address().is_some(),
+        };
+        if is_affected {
+            recipients.to.clone_from(&correction.replacement);
+        }
+        self.events_for_recipients(recipients)
+    }
+
+    fn events_for_recipients(&self, mut recipients: Recipients) -> Vec<EventBody> {
+        recipients.copies.retain(|copy| Some(copy) != recipients.to.as_ref());
+        if recipients == self.current_recipients() {
+            return vec![];
+        }
+        vec![EventBody::RecipientsChanged(Box::new(recipients))]
+    }
+
+    pub(super) fn update_recipients(&mut self, event: &Event) {
+        if let EventBody::RecipientsChanged(new) = &event.body {
+            let is_corrected = new.to != self.current_recipients().to;
+            let chosen = &mut self.channel_state.get_or_insert_default().recipients;
+            chosen.copies.clone_from(&new.copies);
+            if is_corrected {
+                chosen.address = Some(new.to.as_ref().map_or("", EmailAddress::as_str).into());
+            }
+        }
+
+        let Some(state) = &mut self.channel_state else { return };
+        match &event.body {
+            EventBody::Message { origin: Some(_), .. } => state.recipients.copies.clear(),
+            EventBody::ContactProvided(contact) if !contact.email.is_empty() => {
+                state.recipients.address = None;
+            }
+            _ => {}
+        }
+    }
+}
