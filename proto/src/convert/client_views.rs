@@ -7,7 +7,7 @@ use super::tickets;
 use super::{participant_to_proto, string_map_to_proto, timestamp_to_proto};
 use crate::v1;
 use frontdesk_core::conversation::{
-    AlarmInputs, ConversationPhase, ConversationSummary, Offer, VisitorConnection,
+    AlarmInputs, ConversationPhase, ConversationSummary, Offer, Turn, VisitorConnection,
 };
 use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::principal::{Audience, Participant};
@@ -21,6 +21,17 @@ pub fn phase_to_client_phase(phase: &ConversationPhase) -> v1::ConversationPhase
         ConversationPhase::Inbox => v1::ConversationPhase::Inbox,
         ConversationPhase::Snoozed(_) => v1::ConversationPhase::Snoozed,
         ConversationPhase::Resolved { .. } => v1::ConversationPhase::Resolved,
+    }
+}
+
+fn turn_to_proto(turn: Turn) -> v1::Turn {
+    match turn {
+        Turn::NothingAsked => v1::Turn::NothingAsked,
+        Turn::Assistant { .. } => v1::Turn::Assistant,
+        Turn::Team { .. } => v1::Turn::Team,
+        Turn::Sending { .. } => v1::Turn::Sending,
+        Turn::Customer => v1::Turn::Customer,
+        Turn::Closed { .. } => v1::Turn::Closed,
     }
 }
 
@@ -59,7 +70,9 @@ pub fn summary_to_conversation_state(
     let strings = |v: &[std::sync::Arc<str>]| v.iter().map(ToString::to_string).collect();
     let ticket = Some(&summary.ticket).filter(|_| is_staff);
     let last_message = summary.last_customer_message.as_ref().filter(|_| is_staff);
-    let due_times = ticket.iter().flat_map(|ticket| &ticket.due_times);
+    let request = Some(&summary.request).filter(|_| is_staff);
+    let due_times = request.iter().flat_map(|request| &request.clocks().due_times);
+    let outcome = request.and_then(|request| request.outcome());
     v1::ConversationState {
         conversation_id: summary.id.to_string(),
         phase: phase.into(),
@@ -113,8 +126,10 @@ pub fn summary_to_conversation_state(
         preview: String::new(),
         messages: Vec::new(),
         has_more_messages: false,
-        with_assistant: summary.alarm_tracker.assistant.is_some(),
-        in_quick_replies: summary.alarm_tracker.quick_replies.is_some(),
+        turn: request.map_or(0, |request| turn_to_proto(request.turn()).into()),
+        outcome: outcome.map_or(0, |outcome| outcome.to_proto().into()),
+        with_assistant: summary.request.is_with_assistant(),
+        in_quick_replies: summary.is_in_quick_replies(),
         flagged_by_rule: summary
             .alarm_tracker
             .flagged_by_rule

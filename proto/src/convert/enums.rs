@@ -4,8 +4,8 @@
 use super::ConvertError;
 use crate::v1;
 use frontdesk_core::conversation::{
-    CustomerState, DeliveryOutcome, ErasedReason, OfferOutcome, QueuedReason, ReleasedReason,
-    ResolvedReason, SenderCheck, UnservedReason, WakeReason, WakesOn,
+    CustomerState, DeliveryOutcome, ErasedReason, OfferOutcome, Outcome, QueuedReason,
+    ReleasedReason, SenderCheck, UnservedReason, WakeReason, WakesOn,
 };
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::presence::AgentStatus;
@@ -75,10 +75,8 @@ wire_enum!(SenderCheck: Verified, Unverified, Failed);
 wire_enum!(Target: Answer, Reply, Resolve);
 wire_enum!(UnservedReason: OutOfHours, QueueFull, WaitedTooLong);
 wire_enum!(WakesOn: Time, Reply);
-wire_enum!(ResolvedReason: ByVisitor, ByAgent, ByRule, VisitorLost, Blocked, Erased;
-    OutOfHours = Unserved(UnservedReason::OutOfHours),
-    QueueFull = Unserved(UnservedReason::QueueFull),
-    WaitedTooLong = Unserved(UnservedReason::WaitedTooLong)
+wire_enum!(Outcome: Answered, ClosedWithoutReply, Confirmed, Withdrawn, Expired, Unconfirmed,
+    Missed, ByRule, Discarded, Blocked, Erased, Imported
 );
 wire_enum!(QueuedReason: Started, Reopened, Transferred, AgentLost, ContactProvided, Released,
     TransferReturned, Alarm, Rule, QuickReplies, VisitorLeft, Moved;

@@ -239,7 +239,7 @@ mod tests {
                 Command::Typing { typing: false, text: None },
                 Command::Typing { typing: true, text: Some(text.as_str().into()) },
                 Command::RecordActivity(Box::new(activity)),
-                Command::Resolve,
+                Command::RESOLVE,
             ] {
                 let conversation = ConversationId::from_uuid(uuid);
                 let envelope = CommandEnvelope { conversation, origin: origin.clone(), command };
@@ -257,7 +257,7 @@ mod tests {
         let whole = command_envelope_to_proto(&CommandEnvelope {
             conversation,
             origin,
-            command: Command::Resolve,
+            command: Command::RESOLVE,
         });
 
         let short_id = Bytes::from_static(&[7; 15]);

@@ -157,8 +157,8 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
         EventBody::TagsChanged { tags } => ProtoEventBody::TagsChanged(v1::TagsChanged {
             tags: tags.iter().map(ToString::to_string).collect(),
         }),
-        EventBody::Resolved { reason } => {
-            ProtoEventBody::Resolved(v1::Resolved { reason: reason.to_proto().into() })
+        EventBody::Resolved { outcome } => {
+            ProtoEventBody::Resolved(v1::Resolved { outcome: outcome.to_proto().into() })
         }
         EventBody::Snoozed { assignee, until, wakes_on } => {
             ProtoEventBody::Snoozed(tickets::snoozed_to_proto(assignee.as_ref(), *until, *wakes_on))
@@ -178,7 +178,9 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
         EventBody::TargetMissed { target } => {
             ProtoEventBody::TargetMissed(v1::TargetMissed { target: target.to_proto().into() })
         }
-        EventBody::Reopened => ProtoEventBody::Reopened(v1::Reopened {}),
+        EventBody::Reopened { continues } => {
+            ProtoEventBody::Reopened(v1::Reopened { continues: *continues })
+        }
         EventBody::Rated { score, comment } => ProtoEventBody::Rated(v1::Rated {
             score: u32::from(*score),
             comment: comment.to_string(),
@@ -319,7 +321,7 @@ fn event_body_from_proto(
             EventBody::TagsChanged { tags: b.tags.into_iter().map(Into::into).collect() }
         }
         ProtoEventBody::Resolved(b) => {
-            EventBody::Resolved { reason: required_enum(b.reason(), "resolved.reason")? }
+            EventBody::Resolved { outcome: required_enum(b.outcome(), "resolved.outcome")? }
         }
         ProtoEventBody::Snoozed(b) => tickets::snoozed_event_from_proto(b)?,
         ProtoEventBody::FieldsChanged(b) => {
@@ -338,7 +340,7 @@ fn event_body_from_proto(
         ProtoEventBody::TargetMissed(b) => {
             EventBody::TargetMissed { target: required_enum(b.target(), "target")? }
         }
-        ProtoEventBody::Reopened(_) => EventBody::Reopened,
+        ProtoEventBody::Reopened(b) => EventBody::Reopened { continues: b.continues },
         ProtoEventBody::Rated(b) => EventBody::Rated {
             score: u8::try_from(b.score).map_err(|_| ConvertError::InvalidField("rated.score"))?,
             comment: b.comment.into(),

@@ -3,8 +3,8 @@
 
 use super::*;
 use frontdesk_core::conversation::{
-    Activity, Consent, ErasedReason, OfferOutcome, QueuedReason, RaisedAlarm, ReleasedReason,
-    ResolvedReason, UnservedReason, WakesOn,
+    Activity, Consent, ErasedReason, OfferOutcome, Outcome, QueuedReason, RaisedAlarm,
+    ReleasedReason, UnservedReason, WakesOn,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, VisitorId};
 use frontdesk_core::principal::Audience;
@@ -79,10 +79,10 @@ fn common_event_bodies() -> Vec<EventBody> {
             warm: false,
         },
         EventBody::TagsChanged { tags: vec!["a".into(), "b".into()] },
-        EventBody::Resolved { reason: ResolvedReason::Unserved(UnservedReason::QueueFull) },
+        EventBody::Resolved { outcome: Outcome::Missed },
         EventBody::MessageRemoved { seq: Seq::new(2), audience: Audience::Internal },
         EventBody::Erased { reason: ErasedReason::Retention },
-        EventBody::Reopened,
+        EventBody::Reopened { continues: true },
         EventBody::Rated { score: 5, comment: text.clone() },
         EventBody::ContactProvided(ContactDetails {
             email: "a@b.example".into(),

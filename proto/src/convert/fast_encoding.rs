@@ -346,15 +346,19 @@ mod tests {
                     let text = text.clone();
                     EventBody::Note { client_msg_id, text, mentions }
                 };
-                [message, note(vec![]), note(vec![by.clone()]), EventBody::Reopened].map(|body| {
-                    Event {
-                        conversation: conversation_id(3),
-                        seq: Seq::new(seq),
-                        previous_public_seq: Seq::ZERO,
-                        at: Timestamp::from_millis(at),
-                        by: by.clone(),
-                        body,
-                    }
+                [
+                    message,
+                    note(vec![]),
+                    note(vec![by.clone()]),
+                    EventBody::Reopened { continues: true },
+                ]
+                .map(|body| Event {
+                    conversation: conversation_id(3),
+                    seq: Seq::new(seq),
+                    previous_public_seq: Seq::ZERO,
+                    at: Timestamp::from_millis(at),
+                    by: by.clone(),
+                    body,
                 })
             },
         )

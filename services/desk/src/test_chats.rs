@@ -38,7 +38,7 @@ impl TestChats {
     }
 
     pub(crate) fn resolve_conversation(&self, id: ConversationId, visitor: VisitorId) {
-        self.apply_visitor_command(id, visitor, &Command::Resolve);
+        self.apply_visitor_command(id, visitor, &Command::RESOLVE);
     }
 
     pub(crate) fn rate_conversation(&self, id: ConversationId, visitor: VisitorId) {

@@ -116,7 +116,7 @@ fn sample_link_requests() -> Vec<u8> {
 
 fn sample_resolve_command() -> Vec<u8> {
     let conversation = SAMPLE_ID.parse().expect("the id is missing");
-    let command = conversation::Command::Resolve;
+    let command = conversation::Command::RESOLVE;
     encode_command_envelope(&CommandEnvelope { conversation, origin: Origin::System, command })
         .to_vec()
 }

@@ -46,7 +46,7 @@ impl Subscriber for AssistantSubject {
 
     async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
         let EventBatch { site, summary, .. } = batch;
-        let Some(turn) = summary.alarm_tracker.assistant.as_ref().and_then(|s| s.open_turn) else {
+        let Some(turn) = summary.request.assistant_turn() else {
             return BatchOutcome::done(batch);
         };
 

@@ -36,7 +36,7 @@ async fn codes_expire_and_a_week_ends_a_conversation_but_not_the_check_for_repea
     };
     let (old, _) = write(0, "first").await;
     let ada = visitor_origin(&site, old.visitor, "");
-    roles.sessions.apply_command(old.conversation, &ada, &Command::Resolve).unwrap();
+    roles.sessions.apply_command(old.conversation, &ada, &Command::RESOLVE).unwrap();
     assert_eq!(write(7 * DAY - 1, "first").await, (old, 1));
     for (id, count) in [("first", 0), ("second", 1), ("first", 1)] {
         let (new, stored) = write(7 * DAY, id).await;

@@ -37,7 +37,7 @@ impl AssigneeOfResolvedChat {
     fn start_and_resolve(&self, n: u128, minute: u64) {
         let visitor = Origin::Client(test_principal(UserRole::Visitor, Uuid::max()));
         self.clock.set(at_minute(minute));
-        for command in [Command::Start(Box::new(start_request("sales"))), Command::Resolve] {
+        for command in [Command::Start(Box::new(start_request("sales"))), Command::RESOLVE] {
             self.roles.sessions.apply_command(conversation_id(n), &visitor, &command).unwrap();
         }
     }

@@ -185,11 +185,11 @@ impl QueueingFixture {
     }
 
     pub(super) fn resolve_conversation(&self, n: u128, at: u64) -> Summary {
-        self.apply_command(n, &Command::Resolve, at_second(at))
+        self.apply_command(n, &Command::RESOLVE, at_second(at))
     }
 
     pub(super) fn resolve_as_visitor(&self, n: u128, at: u64) {
-        self.apply_as(&visitor(n), n, &Command::Resolve, at_second(at));
+        self.apply_as(&visitor(n), n, &Command::RESOLVE, at_second(at));
     }
 
     pub(super) fn record_finished_chat(&self, n: u128, [opened, accepted, resolved]: [u64; 3]) {

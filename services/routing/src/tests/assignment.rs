@@ -169,7 +169,7 @@ async fn next_offer_follows_wrap_up_time() {
     fixture.open_conversation(2);
     fixture.let_tasks_run().await;
     assert_eq!(fixture.summary_of(2).phase, ConversationPhase::Waiting);
-    fixture.send_client_command(UserRole::Agent, ANN, 1, Command::Resolve);
+    fixture.send_client_command(UserRole::Agent, ANN, 1, Command::RESOLVE);
     fixture.let_tasks_run().await;
     assert!(matches!(fixture.agent_view(ANN).reservations[0].state, ReservationState::WrapUp(_)));
     fixture.advance_seconds(WRAP_UP_SECS - 1).await;
@@ -182,7 +182,7 @@ async fn next_offer_follows_wrap_up_time() {
 async fn visitor_leaving_during_offer_causes_no_wrap_up() {
     let fixture = RoutingFixture::with_offer_to_ann(1).await;
     fixture.take_notices();
-    fixture.send_client_command(UserRole::Visitor, 1, 1, Command::Resolve);
+    fixture.send_client_command(UserRole::Visitor, 1, 1, Command::RESOLVE);
     fixture.let_tasks_run().await;
     assert_eq!(fixture.used_slots(ANN), 0);
     let notices = fixture.take_notices();
@@ -245,7 +245,7 @@ async fn reconciler_finds_missed_resolve() {
     fixture.open_conversation(1);
     fixture.let_tasks_run().await;
     fixture.accept_offer(1, ANN).await.unwrap();
-    fixture.send_client_command(UserRole::Visitor, 1, 1, Command::Resolve);
+    fixture.send_client_command(UserRole::Visitor, 1, 1, Command::RESOLVE);
     fixture.let_tasks_run().await;
     assert_eq!(fixture.agent_view(ANN).reservations[0].state, ReservationState::Active);
     fixture.advance_seconds(11).await;

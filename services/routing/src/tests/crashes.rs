@@ -121,9 +121,9 @@ async fn run_events(events: &[CrashTestEvent]) {
             Decline(id) => answer_offer(&fixture, *id, false).await,
             VisitorResolves(id) | Reopen(id) if !opened.contains(id) => {}
             VisitorResolves(id) => {
-                fixture.send_client_command(UserRole::Visitor, *id, *id, Command::Resolve)
+                fixture.send_client_command(UserRole::Visitor, *id, *id, Command::RESOLVE)
             }
-            AgentResolves(id) => send_as_assigned_agent(&fixture, *id, Command::Resolve),
+            AgentResolves(id) => send_as_assigned_agent(&fixture, *id, Command::RESOLVE),
             AgentTransfers(id) => {
                 let target = TransferTarget::Queue(frontdesk_fakes::queue_id("sales"));
                 let transfer = Command::Transfer { target, note: "".into(), warm: false };

@@ -55,7 +55,7 @@ async fn rejection_waits_for_commit_of_earlier_events() {
     let visitor = test_visitor(1);
     fixture.submit_command(id, &visitor, start_command()).await.unwrap();
     fixture.journal.hold_appends(true);
-    let resolved = fixture.submit_command(id, &visitor, Command::Resolve);
+    let resolved = fixture.submit_command(id, &visitor, Command::RESOLVE);
     let mut sent = fixture.submit_command(id, &visitor, message_command("m1"));
     run_ready_tasks().await;
     assert!((&mut sent).now_or_never().is_none());
@@ -114,7 +114,7 @@ async fn observers_are_notified_after_commit() {
     fixture.send_message(id, &visitor, "m2").await;
     run_ready_tasks().await;
     assert_eq!(fixture.observer.observed_summaries().len(), 2);
-    fixture.submit_command(id, &visitor, Command::Resolve).await.unwrap();
+    fixture.submit_command(id, &visitor, Command::RESOLVE).await.unwrap();
     run_ready_tasks().await;
     assert_eq!(fixture.observer.observed_summaries().len(), 3);
 }
@@ -133,7 +133,7 @@ async fn only_own_visitor_can_repeat_start() {
     assert!(matches!(other, Err(ApiError::NotFound(_))));
     assert_eq!(fixture.stored_event_count(id), 2);
     let unknown_result =
-        fixture.submit_command(conversation_id(2), Origin::System, Command::Resolve).await;
+        fixture.submit_command(conversation_id(2), Origin::System, Command::RESOLVE).await;
     assert!(matches!(unknown_result, Err(ApiError::NotFound(_))));
 }
 
@@ -180,7 +180,7 @@ async fn loads_of_a_busy_site_do_not_delay_another_site() {
     let shard = ShardId::of_conversation(conversation_id(0));
     let mut ids = (0..).map(conversation_id).filter(|id| ShardId::of_conversation(*id) == shard);
     let mut load_next = |visitor: &Principal| {
-        fixture.submit_command(ids.next().unwrap(), visitor, Command::Resolve)
+        fixture.submit_command(ids.next().unwrap(), visitor, Command::RESOLVE)
     };
     fixture.journal.lock_state().load_delay = std::time::Duration::from_millis(10);
     let busy_replies: Vec<_> = (0..1_000).map(|_| load_next(&test_visitor(1))).collect();
@@ -220,7 +220,7 @@ async fn rejected_notice_of_an_ending_is_repeated() {
     let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     run_ready_tasks().await;
     *fixture.observer.next_rejection.lock().unwrap() = Some(ApiError::unavailable("it is busy"));
-    fixture.submit_command(id, &visitor, Command::Resolve).await.unwrap();
+    fixture.submit_command(id, &visitor, Command::RESOLVE).await.unwrap();
     tokio::time::sleep(std::time::Duration::from_secs(10)).await;
     let observed = fixture.observer.observed_summaries();
     assert_eq!(observed.iter().filter(|summary| !summary.phase.is_live()).count(), 1);

@@ -53,6 +53,6 @@ async fn skipped_chat_advances_the_page_and_appears_after_its_end() {
     let list = || fixture.sessions.list_statistics_records(&visitor.site, FIRST_PAGE, 1, true);
     let page = list().await.unwrap();
     assert_eq!((page.records.len(), page.next_page.unwrap().after_id), (0, Some(id)));
-    fixture.submit_command(id, &visitor, Command::Resolve).await.unwrap();
+    fixture.submit_command(id, &visitor, Command::RESOLVE).await.unwrap();
     assert_eq!(list().await.unwrap().records.len(), 1);
 }

@@ -206,7 +206,7 @@ async fn lists_omit_changed_conversations_and_sort_newest_first() {
     assert_eq!(list(of_agent(7, false)).await, [first, second]);
     assert_eq!(list(of_agent(8, true)).await, []);
 
-    fixture.submit_command(second, &test_visitor(2), Command::Resolve).await.unwrap();
+    fixture.submit_command(second, &test_visitor(2), Command::RESOLVE).await.unwrap();
     assert_eq!(list(of_agent(7, false)).await, [first]);
     assert_eq!(list(of_agent(7, true)).await.len(), 2);
 }

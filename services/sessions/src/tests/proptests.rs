@@ -84,7 +84,7 @@ fn command_for_action(visitor: &Principal, action: &RandomAction) -> (Origin, Co
             (if *by_agent { agent } else { visitor }, message_command(&format!("m{key}")))
         }
         RandomAction::AddNote { key } => (agent, note_command(&format!("n{key}"))),
-        RandomAction::Resolve => (agent, Command::Resolve),
+        RandomAction::Resolve => (agent, Command::RESOLVE),
         RandomAction::Reopen => (visitor, Command::Reopen),
         RandomAction::OfferToAgent { offer: n } => {
             let agent = Participant::agent_participant(agent_id, "Ana");

@@ -61,7 +61,7 @@ async fn stored_command_is_not_repeated() {
     fixture.submit_command(id, &visitor, start_command()).await.unwrap();
     fixture.journal.hold_appends(true);
     fixture.journal.lock_state().faults = [AppendFault::UnknownButStored, AppendFault::None].into();
-    let resolved = fixture.submit_command(id, &visitor, Command::Resolve);
+    let resolved = fixture.submit_command(id, &visitor, Command::RESOLVE);
     run_ready_tasks().await;
 
     let reopened = fixture.submit_command(id, &visitor, Command::Reopen);
@@ -148,7 +148,7 @@ async fn late_retry_returns_original_seq() {
     assert_eq!(fixture.submit_command(id, &visitor, message_command("m0")).await, retried);
 
     // A retry also succeeds when the sender may no longer write.
-    fixture.submit_command(id, &visitor, Command::Resolve).await.unwrap();
+    fixture.submit_command(id, &visitor, Command::RESOLVE).await.unwrap();
     assert_eq!(fixture.submit_command(id, &visitor, message_command("m0")).await, retried);
     let new = fixture.submit_command(id, &visitor, message_command("new")).await;
     assert!(matches!(new, Err(ApiError::InvalidState(_))));

@@ -30,7 +30,7 @@ pub(crate) async fn change_conversations(
         let command = match random(10) {
             0 | 1 => Command::Unassign { agent: None },
             2 => Command::Snooze(SnoozeRequest { wakes_on: WakesOn::Time, until, seen_seq: None }),
-            3 => Command::Resolve,
+            3 => Command::RESOLVE,
             4 | 5 => Command::Reopen,
             action => {
                 let id = Uuid::from_u128(0xa000 + random(2) as u128);

@@ -48,7 +48,7 @@ async fn plain_messages_reach_only_prompt_subscribers_at_once() {
     }
     assert!(lazy.has_reached(start));
 
-    let resolve = test.apply_command(id, &Command::Resolve, test.now());
+    let resolve = test.apply_command(id, &Command::RESOLVE, test.now());
     send_notice(&follower, resolve).await;
     test.wait_until(async || prompt.has_reached(resolve) && lazy.has_reached(resolve)).await;
     assert_eq!(prompt.handled_seqs(id), seqs_from(1, resolve));
@@ -113,7 +113,7 @@ async fn backlog_is_complete_when_the_catch_up_ends() {
     let start_long_chat = |_| {
         let id = test.start_chat(long_ago).conversation;
         test.send_message(id, long_ago);
-        test.apply_command(id, &Command::Resolve, long_ago)
+        test.apply_command(id, &Command::RESOLVE, long_ago)
     };
     *test.roles.sessions.page_length.lock() = 70;
 
@@ -253,7 +253,7 @@ async fn spike_delays_only_lists_and_search_and_costs_no_email() {
     follower.notice_new_heads(&demo_site(), [short, long].repeat(200)).await.unwrap();
     test.wait_until(async || lazy.has_reached(short)).await;
 
-    let end = test.apply_command(short.conversation, &Command::Resolve, test.now());
+    let end = test.apply_command(short.conversation, &Command::RESOLVE, test.now());
     send_notice(&follower, end).await;
     test.wait_until(async || lists.has_reached(long) && search.has_reached(end)).await;
     test.let_time_pass(SETTLING_TIME).await;
@@ -283,7 +283,7 @@ async fn only_pages_of_plain_messages_are_skipped() {
     let id = test.start_chat(test.now()).conversation;
     let follower = test.start_follower().await;
     test.let_time_pass(SETTLING_TIME).await;
-    for (command, pages) in [(new_message("Bye"), 2), (Command::Resolve, 5)] {
+    for (command, pages) in [(new_message("Bye"), 2), (Command::RESOLVE, 5)] {
         prompt.batches.lock().clear();
         let _ = [(); 45].map(|()| test.send_message(id, test.now()));
         let last = send_notice(&follower, test.apply_command(id, &command, test.now())).await;

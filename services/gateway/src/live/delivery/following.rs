@@ -249,7 +249,7 @@ mod tests {
         let visitor = new_reader(UserRole::Visitor, Uuid::now_v7()).principal.clone();
         let reader = new_reader(UserRole::Supervisor, Uuid::now_v7());
         let [live, resolved, new] = [(); 3].map(|()| sessions.start_conversation(&visitor));
-        sessions.apply_command(resolved, &Origin::Client(visitor), &Command::Resolve).unwrap();
+        sessions.apply_command(resolved, &Origin::Client(visitor), &Command::RESOLVE).unwrap();
         let others = std::iter::repeat_with(|| ConversationId::from_uuid(Uuid::now_v7()));
         for id in [live, resolved].into_iter().chain(others).take(MAX_FOLLOWED_CONVERSATIONS) {
             shared.registry.add_follower(id, &reader, Seq::ZERO).unwrap();

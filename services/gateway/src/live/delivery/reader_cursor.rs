@@ -66,7 +66,7 @@ mod tests {
         let token = fixture.token_for(UserRole::Visitor, visitor.id);
         let id = fixture.sessions.start_conversation(&visitor);
         let mut client = fixture.connect_with_json(token.clone()).await;
-        fixture.sessions.apply_command(id, &Origin::Client(visitor), &Command::Resolve).unwrap();
+        fixture.sessions.apply_command(id, &Origin::Client(visitor), &Command::RESOLVE).unwrap();
         let request = v1::GetHistory { conversation_id: id.to_string(), ..Default::default() };
         let Frame::History(history) = client.send_and_wait(Request::GetHistory(request)).await
         else {

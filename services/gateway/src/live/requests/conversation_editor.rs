@@ -31,7 +31,7 @@ impl ConversationChange {
     }
 
     pub(crate) fn resolve() -> Self {
-        Self::new(Command::Resolve, AuditAction::RESOLVE)
+        Self::new(Command::RESOLVE, AuditAction::RESOLVE)
     }
 
     pub(crate) fn snooze(request: SnoozeRequest) -> Self {

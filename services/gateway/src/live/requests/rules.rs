@@ -85,7 +85,11 @@ async fn load_question_kind(
 pub(super) fn run_macro(client: &ConnectedClient, r: v1::RunMacro) -> RequestResult {
     client.require_agent_or_supervisor()?;
     let client_msg_id = parse_reply_id("client_msg_id", &r.client_msg_id)?;
-    let command = Command::RunMacro { client_msg_id: client_msg_id.clone(), name: r.name.into() };
+    let command = Command::RunMacro {
+        client_msg_id: client_msg_id.clone(),
+        name: r.name.into(),
+        seen_seq: None,
+    };
     let id = r.conversation_id.parse()?;
     Ok(RequestExecution::Concurrent(submit_for_sent(client, id, client_msg_id, command)))
 }

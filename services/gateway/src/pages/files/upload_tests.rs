@@ -125,7 +125,7 @@ async fn upload_is_removed_when_its_chat_ends_meanwhile() {
     let resolving = async {
         sleep(2 * SECOND).await;
         let origin = Origin::Client(visitor.principal.clone());
-        fixture.sessions.apply_command(visitor.conversation, &origin, &Command::Resolve).unwrap();
+        fixture.sessions.apply_command(visitor.conversation, &origin, &Command::RESOLVE).unwrap();
     };
     assert_eq!(tokio::join!(visitor.upload(5, 1), resolving).0, StatusCode::CONFLICT);
     assert_eq!(stored_files(&fixture), (vec![AttachmentState::Pending], 0));

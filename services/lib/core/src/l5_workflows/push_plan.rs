@@ -150,8 +150,7 @@ impl PushPlanner<'_> {
     }
 
     fn waits_for_agent(&self) -> bool {
-        self.summary.phase == ConversationPhase::Waiting
-            && self.summary.alarm_tracker.quick_replies.is_none()
+        self.summary.phase == ConversationPhase::Waiting && !self.summary.is_in_quick_replies()
     }
 
     fn may_settle_itself(&self, push: &PlannedPush) -> bool {

@@ -2,10 +2,10 @@
 
 use super::{wire_enum, wire_oneof, wire_struct, wire_tuple};
 use frontdesk_core::conversation::{
-    AlarmTracker, AssistantState, AttentionRequest, AttentionRequestKind, ContactStatus,
-    ConversationPhase, ConversationSummary, ImportMark, MessagePreview, MessageRemovals, Offer,
-    PendingTransfer, QueueArrival, QuickReplyHold, RaisedAlarmWithTime, SignedCustomer, Snooze,
-    TicketState, VisitorConnection,
+    AlarmTracker, AttentionRequest, AttentionRequestKind, AutomationHold, AutomationStep,
+    ContactStatus, ConversationPhase, ConversationSummary, Exchange, ImportMark, MessagePreview,
+    MessageRemovals, Offer, PendingTransfer, QueueArrival, RaisedAlarmWithTime, RequestClocks,
+    RequestParts, SignedCustomer, Snooze, TicketState, VisitorConnection,
 };
 use frontdesk_core::principal::Participant;
 use frontdesk_core::time::Timestamp;
@@ -16,6 +16,7 @@ wire_struct!(ConversationSummary {
     site,
     visitor,
     phase,
+    request,
     queue,
     waiting_since,
     arrival,
@@ -65,35 +66,43 @@ wire_struct!(Snooze { since, until, wakes_on });
 wire_struct!(QueueArrival { at, reason });
 wire_enum!(ContactStatus { NotRequested, Requested, Provided });
 wire_struct!(AlarmTracker {
-    unanswered_since,
-    answered_at,
-    was_put_aside,
     abandoned_at,
     pending_transfer,
     last_visitor_action_at,
     was_served,
     raised_alarms,
-    quick_replies,
-    assistant,
     flagged_by_rule,
     visitor_connection
 });
 wire_struct!(PendingTransfer { from_agent, from_queue, at });
 wire_struct!(RaisedAlarmWithTime { alarm, at });
-wire_oneof!(QuickReplyHold in quick_reply_hold { UntilVisitorActs, Until(value) });
-wire_struct!(AssistantState { open_turn, asked_at, turns });
-wire_oneof!(VisitorConnection in visitor_connection { Connected, Disconnected { since } });
-wire_struct!(TicketState {
+wire_struct!(RequestParts {
+    first_seq,
     opened_at,
-    due_times,
-    paused_for,
-    import,
-    missed_targets,
-    has_met_targets,
-    fields,
-    removals,
-    page_activities
+    first_reply_at,
+    last_reply_at,
+    clocks,
+    exchange,
+    hold,
+    outcome
 });
+wire_struct!(RequestClocks { started_at, due_times, paused_for, missed_targets });
+wire_oneof!(Exchange in exchange {
+    Silent,
+    Greeted { since },
+    Asked { since, seq },
+    Sending { since, seq, reply },
+    Replied { since, seq },
+});
+wire_struct!(AutomationHold { step, until, turns, has_skipped_question });
+wire_oneof!(AutomationStep in automation_step {
+    QuickReplies,
+    Thinking { turn },
+    Suggested,
+    Settled,
+});
+wire_oneof!(VisitorConnection in visitor_connection { Connected, Disconnected { since } });
+wire_struct!(TicketState { import, has_met_targets, fields, removals, page_activities });
 wire_struct!(ImportMark { seq, fingerprint, history_ended_at });
 wire_struct!(MessageRemovals { removed, preview, rating, contact });
 wire_tuple!((Participant, Timestamp) = ParticipantHold { agent, until });

@@ -5,7 +5,8 @@ use bytes::Bytes;
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
-    Consent, ErasedReason, QueuedReason, RaisedAlarm, UnservedReason, WakesOn,
+    Consent, ErasedReason, Outcome, QueuedReason, RaisedAlarm, Request, RequestParts,
+    UnservedReason, WakesOn,
 };
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{
@@ -72,7 +73,7 @@ wire_values! {
         |levels| BTreeMap::<SkillId, SkillLevel>::from_wire(levels).ok().map(Self::from_iter);
 
     AgentStatus, Audience, ErasedReason, ParticipantKind, QueuedReason, Target, UnservedReason,
-    WakesOn as i32:
+    Outcome, WakesOn as i32:
         |value| value.to_proto().into(),
         |number| number.try_into().ok().and_then(Self::from_proto);
     Timestamp as ProtoTimestamp:
@@ -84,6 +85,9 @@ wire_values! {
     Principal as internal::Principal:
         |principal| convert::principal_to_proto(principal),
         |principal| convert::principal_from_proto(&principal).ok();
+    Request as Option<internal::RequestParts>:
+        |request| RequestParts::to_wire(request.as_parts()),
+        |parts| RequestParts::from_wire(parts).ok().map(Self::from);
     Consent as v1::Consent:
         |consent| convert::consent_to_proto(consent),
         |consent| convert::consent_from_proto(&consent).ok();

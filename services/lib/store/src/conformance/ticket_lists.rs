@@ -32,8 +32,9 @@ fn mixed_summary(n: u64) -> ConversationSummary {
         summary.site = "two".parse().expect("a site");
     }
     let due = DueTime { at: Timestamp::from_millis(15 + n % 9), target: Target::Resolve };
-    summary.ticket.due_times.extend((!n.is_multiple_of(3)).then_some(due));
-    ConversationSummary { last_agent: Some(agent), ..summary }
+    let mut request = summary.request.as_parts().clone();
+    request.clocks.due_times.extend((!n.is_multiple_of(3)).then_some(due));
+    ConversationSummary { last_agent: Some(agent), request: request.into(), ..summary }
 }
 
 async fn read_in_pages(journal: &dyn Journal, filter: &TicketFilter) -> Vec<TicketPosition> {

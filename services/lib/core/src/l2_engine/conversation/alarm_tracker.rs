@@ -2,11 +2,8 @@
 //! state and are computed from its events.
 
 use super::alarm::RaisedAlarm;
-use super::assistant::AssistantState;
-use super::event::{Event, EventBody, QueuedReason, ResolvedReason};
-use super::questions::QuestionPart;
-use super::rule_state::QuickReplyHold;
-use super::snooze::WakesOn;
+use super::event::{Event, EventBody, QueuedReason};
+use super::request::{Outcome, Request};
 use super::state::{Conversation, ConversationPhase};
 use super::summary::ConversationSummary;
 use super::unserved::ContactStatus;
@@ -49,15 +46,6 @@ pub enum VisitorConnection {
 /// The times and raised alarms on which the alarm rules of the queue depend.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AlarmTracker {
-    /// When the visitor wrote the oldest message that the staff has not answered.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub unanswered_since: Option<Timestamp>,
-    /// When the staff last wrote to the visitor, since the start or reopening.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub answered_at: Option<Timestamp>,
-    /// Whether the conversation was snoozed or in the inbox since the start or reopening.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub was_put_aside: bool,
     /// When the visitor left, or was lost, before an agent had the conversation.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub abandoned_at: Option<Timestamp>,
@@ -71,12 +59,6 @@ pub struct AlarmTracker {
     /// Alarms whose cause still exists, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub raised_alarms: Vec<RaisedAlarmWithTime>,
-    /// Set while the conversation is in the quick replies, and therefore not in its queue.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub quick_replies: Option<QuickReplyHold>,
-    /// Set while the assistant has the conversation.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub assistant: Option<Box<AssistantState>>,
     /// The rule that has marked the conversation on the board, until the staff writes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub flagged_by_rule: Option<Arc<str>>,
@@ -94,7 +76,6 @@ impl AlarmTracker {
     }
 
     fn end_live_phase(&mut self) {
-        self.was_put_aside = true;
         self.pending_transfer = None;
         self.raised_alarms.clear();
     }
@@ -141,6 +122,7 @@ pub struct AlarmInputs {
     pub has_email_address: bool,
     /// The next wake time or due time.
     pub next_timer_at: Option<Timestamp>,
+    pub request: Request,
     pub alarm_tracker: AlarmTracker,
 }
 
@@ -164,19 +146,20 @@ impl AlarmInputs {
             contact_status: summary.contact_status,
             has_email_address: summary.email_address.is_some(),
             next_timer_at: summary.next_timer_at(),
+            request: summary.request.clone(),
             alarm_tracker: summary.alarm_tracker.clone(),
         }
     }
 
     /// When the cause of such an alarm began. `None` if there is no cause.
     pub fn alarm_cause_since(&self, kind: AlarmKind) -> Option<Timestamp> {
-        let waits = self.phase.is_in_queue() && self.alarm_tracker.quick_replies.is_none();
+        let waits = self.phase.is_in_queue() && !self.request.is_with_automation();
         match (kind, self.phase) {
             (AlarmKind::AnswerOverdue, _) if waits => Some(self.waiting_since),
             (AlarmKind::LongWait, _) if waits => Some(self.arrived_at),
             // Time before the assignment does not count as a delay of the agent.
             (AlarmKind::Unanswered, ConversationPhaseKind::Assigned { since }) => {
-                self.alarm_tracker.unanswered_since.map(|written_at| written_at.max(since))
+                self.request.unanswered_since().map(|written_at| written_at.max(since))
             }
             (AlarmKind::Abandoned, ConversationPhaseKind::Resolved) => {
                 self.alarm_tracker.abandoned_at
@@ -195,7 +178,7 @@ impl AlarmInputs {
     /// Whether the conversation must outlast its visitor's absence, whatever the site's settings
     /// are. The visitor was promised an answer, or the staff has put the conversation aside.
     pub fn outlasts_visitor(&self) -> bool {
-        self.contact_status == ContactStatus::Provided || self.alarm_tracker.was_put_aside
+        self.contact_status == ContactStatus::Provided
     }
 
     /// Whether this rule of the current queue was applied already.
@@ -244,23 +227,11 @@ impl Conversation {
         }
 
         match &event.body {
-            EventBody::Message { question, .. }
-                if is_by_visitor
-                    && !question.as_deref().is_some_and(QuestionPart::is_clicked_answer) =>
-            {
-                tracker.unanswered_since.get_or_insert(event.at);
-            }
             EventBody::Message { .. } if event.by.agent_id().is_some() => {
-                tracker.unanswered_since = None;
-                tracker.answered_at = Some(event.at);
                 tracker.was_served |= !self.phase.is_live();
                 tracker.forget_alarms_of_kind(AlarmKind::Unanswered);
             }
-            EventBody::Snoozed { wakes_on, .. } => {
-                tracker.end_live_phase();
-                tracker.unanswered_since.take_if(|_| *wakes_on == WakesOn::Reply);
-            }
-            EventBody::MovedToInbox { .. } => tracker.end_live_phase(),
+            EventBody::Snoozed { .. } | EventBody::MovedToInbox { .. } => tracker.end_live_phase(),
             EventBody::Assigned { .. } | EventBody::AssigneeChanged { assignee: Some(_) } => {
                 tracker.was_served = true;
                 tracker.pending_transfer = None;
@@ -274,16 +245,15 @@ impl Conversation {
                 });
             }
             EventBody::TransferReturned { .. } => tracker.pending_transfer = None,
-            EventBody::Resolved { reason } => {
-                tracker.unanswered_since = None;
+            EventBody::Resolved { outcome } => {
                 tracker.pending_transfer = None;
-                let gave_up =
-                    matches!(reason, ResolvedReason::ByVisitor | ResolvedReason::VisitorLost);
-                let was_waiting =
-                    self.phase.is_live() && !tracker.was_served && tracker.quick_replies.is_none();
+                let gave_up = matches!(outcome, Outcome::Withdrawn | Outcome::Expired);
+                let was_waiting = self.phase.is_live()
+                    && !tracker.was_served
+                    && !self.request.is_with_automation();
                 tracker.abandoned_at = (gave_up && was_waiting).then_some(event.at);
             }
-            EventBody::Reopened
+            EventBody::Reopened { continues: false }
             | EventBody::Queued { reason: QueuedReason::ContactProvided, .. } => {
                 **tracker = AlarmTracker {
                     last_visitor_action_at: tracker.last_visitor_action_at,

@@ -3,11 +3,12 @@
 //! beginning, and must never speak after a hand-over.
 
 use super::activity::Activity;
+use super::assistant_reply::NEEDS_NO_ACTION;
 use super::command::Command;
-use super::event::{Event, EventBody, ResolvedReason};
+use super::event::{Event, EventBody};
 use super::questions::{AskedQuestion, OfferedChoice, QuestionPart};
+use super::request::Closer;
 use super::rule_reaction::RuleReaction;
-use super::rule_state::QuickReplyHold;
 use super::snooze::{WakeReason, WakesOn};
 use super::state::{Conversation, ConversationPhase};
 use super::{
@@ -20,90 +21,50 @@ use crate::rules::{
     AssistantSettings, BuiltInText, PERSON_CHOICE, QuestionKind, Rule, RuleActionKind,
     TALK_TO_A_PERSON, built_in_text,
 };
-use crate::time::{Millis, Timestamp};
-use serde::{Deserialize, Serialize};
+use crate::time::Timestamp;
 use std::sync::Arc;
 
-/// Leaves time to ring a person within 20 s.
-const REPLY_PATIENCE: Millis = Millis::from_secs(17);
-/// An answered mail or messenger chat is resolved after this time without a reply.
-const EMAIL_SILENCE: Millis = Millis::from_mins(3 * 24 * 60);
 /// A customer who needs more turns needs a person.
 const MAX_TURNS: u8 = 6;
 const HELPED_CHOICE: &str = "helped";
 /// In `MessageOrigin::data`: the first message of this conversation replies to another conversation.
 pub const CONTINUES_CONVERSATION: &str = "continues_conversation";
 
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AssistantState {
-    /// The event that has asked for a reply. `None` while it is the customer's turn.
-    pub open_turn: Option<Seq>,
-    pub asked_at: Timestamp,
-    pub turns: u8,
-}
-
 impl Conversation {
     pub(super) fn is_with_assistant(&self) -> bool {
-        self.alarm_tracker.assistant.is_some()
+        self.request.is_with_assistant()
     }
 
     pub(super) fn waits_for_assistant(&self, now: Timestamp) -> bool {
-        let state = self.alarm_tracker.assistant.as_ref();
-        state
-            .is_some_and(|state| state.open_turn.is_some() && now < state.asked_at + REPLY_PATIENCE)
+        self.request.assistant_turn().is_some() && self.request.automation_deadline() > Some(now)
     }
 
     /// The messages follow in `react_for_assistant`. A repeated or outdated reply changes nothing.
-    pub(super) fn events_for_assistant_reply(&self, turn: Seq, now: Timestamp) -> Vec<EventBody> {
-        if self.alarm_tracker.assistant.as_ref().and_then(|state| state.open_turn) != Some(turn) {
+    pub(super) fn events_for_assistant_reply(
+        &self,
+        turn: Seq,
+        reply: &AssistantReply,
+        now: Timestamp,
+    ) -> Vec<EventBody> {
+        if self.request.assistant_turn() != Some(turn) {
             return vec![];
         }
         // An agent may already be writing the answer to such a mail.
         let is_late = !self.phase.is_live() && !self.waits_for_assistant(now);
-        vec![self.assistant_step(if is_late { ASSISTANT_HANDED_OVER } else { ASSISTANT_REPLIED })]
+        vec![match reply {
+            _ if is_late => self.assistant_step(ASSISTANT_HANDED_OVER, &[]),
+            AssistantReply::Answer { needs_no_action: true, .. } => {
+                self.assistant_step(ASSISTANT_REPLIED, &[(NEEDS_NO_ACTION, "true")])
+            }
+            _ => self.assistant_step(ASSISTANT_REPLIED, &[]),
+        }]
     }
 
     /// Public, because the widget shows whose turn it is.
-    fn assistant_step(&self, kind: &str) -> EventBody {
+    fn assistant_step(&self, kind: &str, data: &[(&str, &str)]) -> EventBody {
         let step =
-            Activity::for_staff(self.next_rule_message_id(), kind, &[], &kind.replace('_', " "));
+            Activity::for_staff(self.next_rule_message_id(), kind, data, &kind.replace('_', " "));
         EventBody::Activity(Box::new(Activity { audience: Audience::Public, ..step }))
-    }
-
-    pub(super) fn update_assistant_state(&mut self, event: &Event) {
-        let tracker = &mut *self.alarm_tracker;
-        let kind = match &event.body {
-            EventBody::Activity(activity) => &*activity.kind,
-            EventBody::Resolved { .. } => return tracker.assistant = None,
-            _ => return,
-        };
-        match kind {
-            ASSISTANT_ASKED => {
-                let state = tracker.assistant.get_or_insert_default();
-                // A second line does not put off the person.
-                if state.open_turn.replace(event.seq).is_none() {
-                    state.asked_at = event.at;
-                }
-                state.turns = state.turns.saturating_add(1);
-                let hold = QuickReplyHold::Until(state.asked_at + REPLY_PATIENCE);
-                tracker.quick_replies = self.phase.is_live().then_some(hold);
-                self.close_open_question();
-            }
-            ASSISTANT_REPLIED => {
-                tracker.assistant.iter_mut().for_each(|state| state.open_turn = None);
-                tracker.unanswered_since = None;
-            }
-            ASSISTANT_HANDED_OVER => {
-                // The team's SLA targets leave out the time in which the customer had an answer.
-                if tracker.assistant.take().is_some_and(|state| state.open_turn.is_none()) {
-                    self.ticket.opened_at = event.at;
-                }
-                if tracker.answered_at.is_none() {
-                    tracker.unanswered_since.get_or_insert(event.at);
-                }
-            }
-            _ => {}
-        }
     }
 }
 
@@ -129,9 +90,9 @@ fn undoes_emailed_answer(activity: &Activity) -> bool {
 
 /// A rule that decides the next step comes before the assistant.
 fn overrules_assistant(rule: &&Rule) -> bool {
-    use RuleActionKind::{Ask, MoveToQueue, Notify, Resolve, Snooze};
+    use RuleActionKind::{Ask, Discard, MoveToQueue, Notify, Resolve, Snooze};
     let mut kinds = rule.actions.iter().map(|action| action.action_kind());
-    kinds.any(|kind| matches!(kind, Ask | MoveToQueue | Notify | Resolve | Snooze))
+    kinds.any(|kind| matches!(kind, Ask | Discard | MoveToQueue | Notify | Resolve | Snooze))
 }
 
 impl RuleReaction<'_> {
@@ -170,7 +131,7 @@ impl RuleReaction<'_> {
         if choice == Some(HELPED_CHOICE) {
             self.record_step(ASSISTANT_CONFIRMED);
             self.write_as_assistant(self.built_in(&assistant_texts::GLAD_TO_HELP), None);
-            self.append_as_system([EventBody::Resolved { reason: ResolvedReason::ByRule }]);
+            self.append_as_system(self.conversation.events_for_close(Closer::Confirmation));
         } else if choice != Some(PERSON_CHOICE) && !is_for_team && self.suits_assistant(message) {
             self.record_step(ASSISTANT_ASKED);
         } else {
@@ -193,7 +154,7 @@ impl RuleReaction<'_> {
             Command::ReplyAsAssistant { reply, .. } if is_in_messenger => {
                 self.reply_in_chat(reply);
                 if self.conversation.is_with_assistant() {
-                    self.snooze_until_reply();
+                    self.append_as_system([self.conversation.event_for_assistant_wait(self.now)]);
                 }
             }
             Command::ReplyAsAssistant { reply, .. } => self.reply_by_email(reply),
@@ -202,7 +163,7 @@ impl RuleReaction<'_> {
                 self.append_as_system(self.conversation.event_for_waking(WakeReason::Time));
             }
             _ if events.iter().chain(&self.events).any(ends_assistance) => {
-                self.hand_over_to_team(matches!(command, Command::EndQuickReplies))
+                self.hand_over_to_team(false)
             }
             _ => {}
         }
@@ -240,13 +201,13 @@ impl RuleReaction<'_> {
             && !assistant_texts::asks_for_person(text)
             && settings.serves_queue(&conversation.queue)
             && conversation.involved_staff().guests().is_empty()
-            && conversation.alarm_tracker.answered_at.is_none()
-            && conversation.alarm_tracker.assistant.as_ref().is_none_or(|s| s.turns < MAX_TURNS)
+            && conversation.request.last_reply_at().is_none()
+            && conversation.request.assistant_turn_count() < MAX_TURNS
     }
 
     fn reply_in_chat(&mut self, reply: &AssistantReply) {
         match reply {
-            AssistantReply::Answer { text, source, needs_person } => {
+            AssistantReply::Answer { text, source, needs_person, .. } => {
                 let text = format!("{text}\n\n{}", source.markdown_link());
                 self.write_as_assistant(text.into(), None);
                 if *needs_person {
@@ -269,10 +230,11 @@ impl RuleReaction<'_> {
         }
     }
 
-    /// A mail gets one reply at most, so no robot can keep the assistant writing.
+    /// A mail gets one reply at most, so no robot can keep the assistant writing. It has no button
+    /// that confirms the answer, so the team gets it in any case.
     fn reply_by_email(&mut self, reply: &AssistantReply) {
         match reply {
-            AssistantReply::Answer { text, source, needs_person } => {
+            AssistantReply::Answer { text, source, needs_person, .. } => {
                 let end = if *needs_person {
                     assistant_texts::HANDING_OVER
                 } else {
@@ -281,10 +243,7 @@ impl RuleReaction<'_> {
                 let text =
                     format!("{text}\n\n{}\n\n{}", source.markdown_link(), self.built_in(&end));
                 self.write_as_assistant(text.into(), None);
-                if *needs_person {
-                    return self.hand_over_to_team(false);
-                }
-                self.snooze_until_reply();
+                self.hand_over_to_team(false);
             }
             AssistantReply::Offer(articles) => {
                 let links: Vec<_> = articles.iter().map(CitedArticle::markdown_link).collect();
@@ -302,9 +261,22 @@ impl RuleReaction<'_> {
         }
     }
 
-    fn snooze_until_reply(&mut self) {
-        let until = Some(self.now + EMAIL_SILENCE);
-        self.append_as_system(self.conversation.events_for_snooze(WakesOn::Reply, until));
+    /// After its deadline, automation gives the request to the team, unless silence may end it.
+    pub(super) fn end_overdue_automation(&mut self) {
+        let conversation = &*self.conversation;
+        if conversation.request.automation_deadline().is_none_or(|until| self.now < until) {
+            return;
+        }
+        if !conversation.is_with_assistant() {
+            return self.leave_quick_replies();
+        }
+
+        let tells_customer = conversation.phase.is_live() || conversation.is_in_messenger();
+        if conversation.request.assistant_turn().is_none() {
+            self.append_as_system(self.conversation.events_for_close(Closer::Silence));
+        }
+        self.hand_over_to_team(tells_customer);
+        self.append_as_system(self.conversation.event_for_waking(WakeReason::Time));
     }
 
     /// A chat joins its queue as a new arrival, so the opening hours and limits of the queue hold.
@@ -315,8 +287,18 @@ impl RuleReaction<'_> {
         if tells_customer {
             self.write_as_assistant(self.built_in(&assistant_texts::HANDING_OVER), None);
         }
+
+        let conversation = &*self.conversation;
+        let is_waiting_for_customer =
+            conversation.phase.snooze().is_some_and(|snooze| snooze.wakes_on == WakesOn::Reply);
+        let arrival = match conversation.is_in_quick_replies() {
+            true => Some(conversation.event_for_joining_queue()),
+            false => {
+                conversation.event_for_waking(WakeReason::Time).filter(|_| is_waiting_for_customer)
+            }
+        };
         self.record_step(ASSISTANT_HANDED_OVER);
-        self.leave_quick_replies();
+        self.append_as_system(arrival);
     }
 
     fn ask_as_assistant(&mut self, prompt: &BuiltInText, mut choices: Vec<OfferedChoice>) {
@@ -340,7 +322,7 @@ impl RuleReaction<'_> {
     }
 
     fn record_step(&mut self, kind: &str) {
-        self.append_as_system([self.conversation.assistant_step(kind)]);
+        self.append_as_system([self.conversation.assistant_step(kind, &[])]);
     }
 
     fn append_as_system(&mut self, bodies: impl IntoIterator<Item = EventBody>) {

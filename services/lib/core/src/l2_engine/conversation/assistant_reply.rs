@@ -9,6 +9,8 @@ pub const ASSISTANT_ASKED: &str = "assistant_asked";
 pub const ASSISTANT_REPLIED: &str = "assistant_replied";
 pub const ASSISTANT_CONFIRMED: &str = "assistant_confirmed";
 pub const ASSISTANT_HANDED_OVER: &str = "assistant_handed_over";
+/// In the data of `ASSISTANT_REPLIED`: the answer is complete without the team.
+pub(super) const NEEDS_NO_ACTION: &str = "needs_no_action";
 
 /// A proposal. The conversation drops it if the assistant's turn has ended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,6 +22,8 @@ pub enum AssistantReply {
         source: CitedArticle,
         /// A model or a look-up has failed, so the text may not be enough.
         needs_person: bool,
+        /// The article has this mark, so the customer's silence may end the request.
+        needs_no_action: bool,
     },
     Offer(Vec<CitedArticle>),
     /// The customer has only said hello.

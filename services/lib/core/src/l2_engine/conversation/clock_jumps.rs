@@ -1,10 +1,8 @@
 //! Keeps a conversation going after the clock was set back. A time from the wrong clock must never
 //! make an offer, a wait or an alarm last for hours.
 
-use super::rule_state::QuickReplyHold;
 use super::state::{Conversation, ConversationPhase, Offer};
 use crate::presence::limits::MAX_RESERVATION_TIME;
-use crate::protocol_limits::QUICK_REPLY_PATIENCE;
 use crate::time::Timestamp;
 
 impl Offer {
@@ -26,7 +24,7 @@ impl Conversation {
         let limit = |past: &mut Timestamp| *past = now.min(*past);
         limit(&mut self.waiting_since);
         limit(&mut self.arrival.at);
-        limit(&mut self.ticket.opened_at);
+        self.request.set_time_back(now);
         match &mut self.phase {
             ConversationPhase::Assigned { since, .. } => limit(since),
             ConversationPhase::Snoozed(snooze) => limit(&mut snooze.since),
@@ -39,12 +37,7 @@ impl Conversation {
 
         let alarms = &mut *self.alarm_tracker;
         limit(&mut alarms.last_visitor_action_at);
-        alarms.answered_at.iter_mut().for_each(limit);
-        alarms.unanswered_since.iter_mut().chain(&mut alarms.abandoned_at).for_each(limit);
-        alarms.assistant.iter_mut().for_each(|state| limit(&mut state.asked_at));
-        if let Some(QuickReplyHold::Until(end)) = &mut alarms.quick_replies {
-            *end = (now + QUICK_REPLY_PATIENCE).min(*end);
-        }
+        alarms.abandoned_at.iter_mut().for_each(limit);
         if let Some(transfer) = &mut alarms.pending_transfer {
             limit(&mut transfer.at);
         }

@@ -128,7 +128,12 @@ pub enum Command {
         previous_message: Option<ClientMsgId>,
     },
     /// The assigned agent only. Runs the rule with this name and the trigger `hand`.
-    RunMacro { client_msg_id: ClientMsgId, name: Arc<str> },
+    RunMacro {
+        client_msg_id: ClientMsgId,
+        name: Arc<str>,
+        /// As in `Resolve`. It counts only if the macro resolves or snoozes.
+        seen_seq: Option<Seq>,
+    },
     /// From the courier, when the delayed rule with this name is due.
     FireDelayedRule {
         name: Arc<str>,
@@ -161,7 +166,10 @@ pub enum Command {
         text: Option<Arc<str>>,
     },
     /// From the visitor, the assigned agent or a supervisor.
-    Resolve,
+    Resolve {
+        /// The last event that the sender has seen. A later message of the customer stops the staff.
+        seen_seq: Option<Seq>,
+    },
     /// From the gateway, after the staff has blocked the visitor.
     ResolveBlocked,
     /// The visitor makes the conversation live. The staff moves it to the inbox.
@@ -209,7 +217,7 @@ pub enum Command {
     Wake,
     /// Staff only. An empty value clears its field.
     SetFields { values: FieldValues },
-    /// From queueing, when a wake time or a due time has come.
+    /// From queueing, when a wake time, a due time or a deadline has come.
     CheckTimers,
     /// From queueing, when a visitor who can be reached later has left.
     HandleAbsentVisitor {
@@ -284,8 +292,6 @@ pub enum Command {
         /// Identifies the transfer. Nothing happens if there was another one since.
         transferred_at: Timestamp,
     },
-    /// From queueing, when the visitor has clicked no quick reply in time.
-    EndQuickReplies,
     /// From the courier. `turn` is the event that has asked for the reply.
     ReplyAsAssistant { turn: Seq, reply: Box<AssistantReply> },
     /// From the gateway. Gives an open, anonymous conversation to the customer who has signed in.
@@ -306,6 +312,9 @@ pub enum Command {
 }
 
 impl Command {
+    /// Resolves without asking whether the sender has seen all messages.
+    pub const RESOLVE: Self = Self::Resolve { seen_seq: None };
+
     pub fn send_text(client_msg_id: ClientMsgId, text: Arc<str>) -> Self {
         let attachments = Vec::new();
         Self::Send { client_msg_id, text, attachments, previous_message: None, seen_seq: None }

@@ -3,11 +3,10 @@
 
 use super::ECHO_PREFIX;
 use super::command::{Command, CommandError, CommandOutcome, StartRequest};
-use super::event::{
-    Attachment, Consent, EventBody, OfferOutcome, QueuedReason, ReleasedReason, ResolvedReason,
-};
+use super::event::{Attachment, Consent, EventBody, OfferOutcome, QueuedReason, ReleasedReason};
 use super::input_checks::{check_message_content, check_start_request};
 use super::intent::MessageIntent;
+use super::request::Closer;
 use super::rule_reaction::events_for_macro;
 use super::snooze::WakeReason;
 use super::state::{Conversation, ConversationPhase, Offer};
@@ -106,6 +105,7 @@ impl Conversation {
             self.authorize_command(principal, command)?;
         }
         self.check_ticket_policy(origin, &by, command, rules)?;
+        self.check_closing_command(&by, command, rules)?;
 
         let mut event_bodies = self.events_for_command(&by, command, rules, now)?;
         if let (Origin::Client(sender), Some(first)) = (origin, event_bodies.first())
@@ -130,7 +130,7 @@ impl Conversation {
     fn length_limit_forbids_command(&self, origin: &Origin, command: &Command) -> bool {
         self.head_seq.get() >= MAX_CONVERSATION_EVENTS
             && matches!(origin, Origin::Client(_))
-            && !matches!(command, Command::Resolve)
+            && !matches!(command, Command::Resolve { .. })
     }
 
     fn events_for_command(
@@ -153,14 +153,15 @@ impl Conversation {
                 self.check_message_order(by, previous_message.as_ref())?;
                 self.events_for_answer(client_msg_id, answer)?
             }
-            Command::RunMacro { client_msg_id, name } => {
+            Command::RunMacro { client_msg_id, name, .. } => {
                 events_for_macro(rules, client_msg_id, name)?
             }
             Command::FireDelayedRule { name, chat_count } => {
                 self.events_for_delayed_rule(rules, name, *chat_count, now)?
             }
-            Command::EndQuickReplies => self.events_for_quick_reply_timeout(now),
-            Command::ReplyAsAssistant { turn, .. } => self.events_for_assistant_reply(*turn, now),
+            Command::ReplyAsAssistant { turn, reply } => {
+                self.events_for_assistant_reply(*turn, reply, now)
+            }
             Command::Note { client_msg_id, text, mentions } => {
                 self.events_for_note(client_msg_id, text, mentions)?
             }
@@ -169,11 +170,11 @@ impl Conversation {
             }
             Command::MarkRead { seq } => self.check_read_seq(by, *seq)?,
             Command::Typing { .. } => vec![],
-            Command::Resolve if by.id == self.visitor.id => {
-                self.events_for_resolve(ResolvedReason::ByVisitor)
+            Command::Resolve { .. } if by.id == self.visitor.id => {
+                self.events_for_close(Closer::Customer)
             }
-            Command::Resolve => self.events_for_resolve(ResolvedReason::ByAgent),
-            Command::ResolveBlocked => self.events_for_resolve(ResolvedReason::Blocked),
+            Command::Resolve { .. } => self.events_for_close(Closer::Staff),
+            Command::ResolveBlocked => self.events_for_close(Closer::Block),
             Command::Reopen if by.id == self.visitor.id => self.events_for_reopen(),
             Command::Reopen => self.events_for_reopen_in_inbox(),
             Command::Rate { score, comment } => self.events_for_rating(*score, comment)?,
@@ -304,19 +305,15 @@ impl Conversation {
         Ok(vec![])
     }
 
-    pub(super) fn events_for_resolve(&self, reason: ResolvedReason) -> Vec<EventBody> {
-        match &self.phase {
-            ConversationPhase::Resolved { .. } => vec![],
-            _ => self.withdraw_offer_before(EventBody::Resolved { reason }),
-        }
-    }
-
     pub(super) fn events_for_reopen(&self) -> Vec<EventBody> {
         if !self.is_resolved() {
             return vec![];
         }
         let queue = self.queue.clone();
-        vec![EventBody::Reopened, EventBody::Queued { queue, reason: QueuedReason::Reopened }]
+        vec![
+            EventBody::Reopened { continues: false },
+            EventBody::Queued { queue, reason: QueuedReason::Reopened },
+        ]
     }
 
     pub(super) fn events_for_rating(

@@ -7,7 +7,8 @@
 use super::activity::Activity;
 use super::channels::Recipients;
 use super::command::CommandError;
-use super::event::{ContactDetails, ErasedReason, Event, EventBody, ResolvedReason};
+use super::event::{ContactDetails, ErasedReason, Event, EventBody};
+use super::request::Closer;
 use super::state::Conversation;
 use super::summary::ConversationSummary;
 use crate::ids::Seq;
@@ -42,7 +43,7 @@ impl Conversation {
         if self.erased {
             return vec![];
         }
-        let mut bodies = self.events_for_resolve(ResolvedReason::Erased);
+        let mut bodies = self.events_for_close(Closer::Erasure);
         bodies.push(EventBody::Erased { reason });
         bodies
     }
@@ -179,7 +180,7 @@ impl Event {
             | EventBody::Assigned { .. }
             | EventBody::Released { .. }
             | EventBody::Resolved { .. }
-            | EventBody::Reopened
+            | EventBody::Reopened { .. }
             | EventBody::Snoozed { .. }
             | EventBody::DueTimesChanged { .. }
             | EventBody::TargetMissed { .. }

@@ -6,6 +6,7 @@ use super::channels::{DeliveryResult, MessageDelivery, MessageOrigin, Recipients
 use super::customer::SignedCustomer;
 use super::intent::MessageIntent;
 use super::questions::QuestionPart;
+use super::request::Outcome;
 use super::rule_state::FiredRule;
 use super::snooze::{WakeReason, WakesOn};
 use crate::ids::{AttachmentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq, SiteId};
@@ -89,22 +90,6 @@ pub enum ReleasedReason {
     TakenOver,
     /// A supervisor returned it to the queue.
     Forced,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ResolvedReason {
-    ByVisitor,
-    ByAgent,
-    /// A rule or an answer to a question has ended it.
-    ByRule,
-    /// Its queue does not serve it and asks the visitor for contact details.
-    Unserved(UnservedReason),
-    /// The visitor had no connection for a long time.
-    VisitorLost,
-    /// The staff blocked the visitor.
-    Blocked,
-    /// The conversation was erased.
-    Erased,
 }
 
 /// Why a conversation was erased.
@@ -219,9 +204,12 @@ pub enum EventBody {
         tags: Vec<Arc<str>>,
     },
     Resolved {
-        reason: ResolvedReason,
+        outcome: Outcome,
     },
-    Reopened,
+    Reopened {
+        /// The kept request goes on. Otherwise a new one begins.
+        continues: bool,
+    },
     /// The conversation is put aside. Its agent no longer has it, and its guests have left.
     Snoozed {
         assignee: Option<Participant>,
@@ -372,7 +360,7 @@ impl EventBody {
             | Self::Assigned { .. }
             | Self::Released { .. }
             | Self::Resolved { .. }
-            | Self::Reopened
+            | Self::Reopened { .. }
             | Self::Snoozed { .. }
             | Self::Rated { .. }
             | Self::ContactRequested { .. }

@@ -30,6 +30,7 @@ mod openings;
 mod permissions;
 mod questions;
 mod recent_messages;
+mod request;
 mod rule_actions;
 mod rule_causes;
 mod rule_reaction;
@@ -52,7 +53,7 @@ pub use alarm_tracker::{
     VisitorConnection,
 };
 pub use apply_command::AppliedCommand;
-pub use assistant::{AssistantState, CONTINUES_CONVERSATION};
+pub use assistant::CONTINUES_CONVERSATION;
 pub use assistant_reply::{
     ASSISTANT_ASKED, ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, AssistantReply,
     CitedArticle,
@@ -73,7 +74,7 @@ pub use delayed_rules::count_chats_up_to;
 pub use erase::MessageRemovals;
 pub use event::{
     Attachment, Consent, ContactDetails, ErasedReason, Event, EventBody, OfferOutcome,
-    QueuedReason, ReleasedReason, ResolvedReason, UnservedReason,
+    QueuedReason, ReleasedReason, UnservedReason,
 };
 pub use guests::{AttentionRequest, AttentionRequestKind};
 pub use import::*;
@@ -83,7 +84,10 @@ pub use intent::MessageIntent;
 pub use messenger_facts::{BUTTON_KEY, ECHO_PREFIX, FILES_OF_KEY, WRITTEN_AT_KEY, is_messenger};
 pub use openings::{ConversationOpening, PendingOpenings, may_open_conversation};
 pub use questions::{AskedQuestion, OfferedChoice, QuestionPart};
-pub use rule_state::{FiredRule, QuickReplyHold};
+pub use request::{
+    AutomationHold, AutomationStep, Exchange, Outcome, Request, RequestClocks, RequestParts, Turn,
+};
+pub use rule_state::FiredRule;
 pub use snooze::{CustomerState, Snooze, SnoozeRequest, WakeReason, WakesOn};
 pub use state::{Conversation, ConversationPhase, Offer};
 pub use summary::ConversationSummary;

@@ -75,7 +75,7 @@ impl Conversation {
                     "only the assigned agent or a guest may do this",
                 )
             }
-            Command::Resolve => {
+            Command::Resolve { .. } => {
                 forbid_unless(is_visitor || may_manage || self.is_resolved(), ONLY_IN_CHARGE)
             }
             Command::Reopen => forbid_unless(is_visitor || may_manage, ONLY_IN_CHARGE),
@@ -152,7 +152,6 @@ impl Conversation {
             | Command::CheckTimers
             | Command::HandleAbsentVisitor { .. }
             | Command::ReturnTransfer { .. }
-            | Command::EndQuickReplies
             | Command::ReplyAsAssistant { .. }
             | Command::IdentifyCustomer(_)
             | Command::RecordDelivery(_)

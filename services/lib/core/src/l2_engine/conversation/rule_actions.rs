@@ -49,8 +49,7 @@ impl Conversation {
             .then_some(EventBody::PriorityChanged { extra_priority_minutes })
     }
 
-    /// Only an agent may decide that an unanswered message needs no answer, or that a conversation
-    /// stays snoozed without an end.
+    /// Only an agent may snooze a conversation without an end.
     pub(super) fn events_for_snooze_action(
         &self,
         time: Option<Millis>,
@@ -58,11 +57,11 @@ impl Conversation {
         now: Timestamp,
     ) -> Vec<EventBody> {
         match (time, source) {
-            (Some(time), _) => self.events_for_snooze(WakesOn::Time, Some(now + time)),
-            (None, ActionSource::Macro(_)) => self.events_for_snooze(WakesOn::Reply, None),
-            (None, _) if self.alarm_tracker.unanswered_since.is_some() => vec![],
+            (Some(time), _) => self.events_for_snooze(WakesOn::Time, Some(now + time), now),
+            (None, ActionSource::Macro(_)) => self.events_for_snooze(WakesOn::Reply, None, now),
+            (None, _) if self.request.unanswered_since().is_some() => vec![],
             (None, _) => {
-                self.events_for_snooze(WakesOn::Reply, Some(now + ABSENT_VISITOR_SNOOZE_TIME))
+                self.events_for_snooze(WakesOn::Reply, Some(now + ABSENT_VISITOR_SNOOZE_TIME), now)
             }
         }
     }

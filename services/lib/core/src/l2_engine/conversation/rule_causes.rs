@@ -1,6 +1,6 @@
 //! Decides which events are causes for rules.
 
-use super::{Event, EventBody, QuestionPart, ResolvedReason};
+use super::{Event, EventBody, QuestionPart};
 use crate::principal::ParticipantKind;
 use crate::rules::{ResolvingSide, RuleCause};
 
@@ -15,7 +15,7 @@ impl<'e> RuleCause<'e> {
                 Some(QuestionPart::Ask(_)) | None => Some(Self::Message(text)),
             },
             (EventBody::Resolved { .. }, Visitor) => Some(Self::Resolved(ResolvingSide::Visitor)),
-            (EventBody::Resolved { reason: ResolvedReason::ByAgent }, Agent | Supervisor) => {
+            (EventBody::Resolved { outcome }, Agent | Supervisor) if outcome.is_by_staff() => {
                 Some(Self::Resolved(ResolvingSide::Agent))
             }
             (EventBody::Rated { .. }, Visitor) => Some(Self::Rated),

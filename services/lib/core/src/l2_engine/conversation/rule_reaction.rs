@@ -5,13 +5,13 @@
 
 use super::command::{AcceptedInvitation, Command, CommandError};
 use super::delayed_rules::find_delayed_rule;
-use super::event::{Event, EventBody, ResolvedReason};
+use super::event::{Event, EventBody};
 use super::is_only_hello;
 use super::questions::QuestionPart;
+use super::request::Closer;
 use super::rule_actions::ActionSource;
 use super::rule_state::FiredRule;
 use super::state::{Conversation, ConversationPhase};
-use super::unserved::ContactStatus;
 use crate::conversation::assistant_texts::HANDING_OVER;
 use crate::ids::{ClientMsgId, Seq};
 use crate::localized_text::LocalizedText;
@@ -99,6 +99,11 @@ impl<'a> RuleReaction<'a> {
 
     /// Adds the reaction to `events`, which the command has caused and which are applied already.
     pub(super) fn react_to_command(mut self, command: &Command, events: &mut Vec<Event>) {
+        if matches!(command, Command::CheckTimers) {
+            self.end_overdue_automation();
+            events.append(&mut self.events);
+        }
+
         let Some(first_event) = events.first() else { return };
         if let Command::RunMacro { name, .. } = command
             && let Some(rule) = find_macro(self.engine, name)
@@ -220,18 +225,19 @@ impl<'a> RuleReaction<'a> {
                 action => !self.events_for_action(source, action).is_empty(),
             };
 
-            // A visitor who has left contact details was promised an answer.
-            let ends_callback = rule.trigger == RuleTrigger::Late
-                && rule.actions.contains(&RuleAction::Resolve)
-                && self.conversation.contact_status == ContactStatus::Provided;
             if !self.conversation.has_fired_late_rule(&rule.name)
-                && !ends_callback
+                && !self.would_resolve_question(rule)
                 && actions.iter().copied().any(has_effect)
             {
                 self.append_event(source, FiredRule::from_rule(rule).into_event());
                 actions.into_iter().for_each(|action| self.run_action_of_rule(rule, action));
             }
         }
+    }
+
+    /// Such a rule does not fire at all, because its message would announce an end that never comes.
+    fn would_resolve_question(&self, rule: &Rule) -> bool {
+        rule.actions.contains(&RuleAction::Resolve) && self.conversation.request.has_open_question()
     }
 
     /// A mail has no buttons. A visitor who starts with a question needs none, unless the rule is
@@ -354,12 +360,15 @@ impl<'a> RuleReaction<'a> {
                 return conversation.events_for_snooze_action(*time, source, self.now);
             }
             RuleAction::Resolve => {
-                return conversation.events_for_resolve(match source {
-                    ActionSource::Alarm => ResolvedReason::VisitorLost,
-                    ActionSource::Macro(_) => ResolvedReason::ByAgent,
-                    ActionSource::Rule(_) | ActionSource::Answer => ResolvedReason::ByRule,
+                return conversation.events_for_close(match source {
+                    ActionSource::Macro(_) => Closer::Staff,
+                    ActionSource::Answer if !conversation.request.has_open_question() => {
+                        Closer::Confirmation
+                    }
+                    _ => Closer::Rule,
                 });
             }
+            RuleAction::Discard => return conversation.events_for_close(Closer::Discard),
         };
         event.into_iter().collect()
     }

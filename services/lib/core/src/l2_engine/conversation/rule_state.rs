@@ -1,14 +1,13 @@
-//! The part of a conversation's state that rules and questions add: the open question, the quick
-//! replies, the mark on the board and the facts for delayed rules. It is computed from the events.
+//! The part of a conversation's state that rules and questions add: the open question, the mark
+//! on the board and the facts for delayed rules. It is computed from the events.
 
+use super::ASSISTANT_ASKED;
 use super::event::{Event, EventBody, QueuedReason};
 use super::questions::{AskedQuestion, QuestionPart};
 use super::rule_reaction::is_rule_message_id;
 use super::state::Conversation;
-use super::unserved::ContactStatus;
 use crate::conversation::email_facts::sender_attributes;
 use crate::ids::{ClientMsgId, QuestionId, Seq};
-use crate::protocol_limits::QUICK_REPLY_PATIENCE;
 use crate::rules::{
     AGREEING_CHOICE, GivenAnswer, QuestionKind, ResolvingSide, Rule, RuleAction, RuleActionKind,
     RuleCause, RuleFacts, RuleTrigger,
@@ -69,16 +68,6 @@ impl FiredRule {
     }
 }
 
-/// How long a conversation stays in the quick replies. Meanwhile it is not in its queue.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum QuickReplyHold {
-    /// The visitor has asked nothing, so no agent is needed yet.
-    UntilVisitorActs,
-    /// The visitor expects a reply, and gets an agent even without a click.
-    Until(Timestamp),
-}
-
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct RuleState {
     open_question: Option<(Seq, AskedQuestion)>,
@@ -131,10 +120,6 @@ impl Conversation {
         self.rule_state.as_ref().is_some_and(|state| state.fired_delayed_rules.contains(name))
     }
 
-    pub(super) fn is_in_quick_replies(&self) -> bool {
-        self.alarm_tracker.quick_replies.is_some()
-    }
-
     pub fn is_flagged_by_rule(&self) -> bool {
         self.alarm_tracker.flagged_by_rule.is_some()
     }
@@ -166,13 +151,6 @@ impl Conversation {
         EventBody::Queued { queue: self.queue.clone(), reason: QueuedReason::QuickReplies }
     }
 
-    pub(super) fn events_for_quick_reply_timeout(&self, now: Timestamp) -> Vec<EventBody> {
-        match self.alarm_tracker.quick_replies {
-            Some(QuickReplyHold::Until(end)) if end <= now => vec![self.event_for_joining_queue()],
-            _ => vec![],
-        }
-    }
-
     /// Must be called after `update_alarm_tracker`.
     pub(super) fn update_rule_state(&mut self, event: &Event) {
         if event.by.agent_id().is_some() && removes_flag(event) {
@@ -200,25 +178,22 @@ impl Conversation {
                     state.open_question.take_if(|(ask_seq, _)| *ask_seq == *seq);
                 }
             }
-            EventBody::ContactProvided(_) if self.is_in_quick_replies() => {
-                let end = event.at + QUICK_REPLY_PATIENCE;
-                self.alarm_tracker.quick_replies = Some(QuickReplyHold::Until(end));
+            EventBody::Activity(step) if &*step.kind == ASSISTANT_ASKED => {
+                self.close_open_question()
             }
             EventBody::Queued { reason: QueuedReason::QuickReplies, .. }
             | EventBody::MovedToInbox { reason: QueuedReason::VisitorLeft, .. }
             | EventBody::Assigned { .. } => {
-                self.alarm_tracker.quick_replies = None;
                 if let Some(state) = &mut self.rule_state {
                     state.open_question.take_if(|(_, ask)| ask.kind == QuestionKind::Choice);
                     state.fired_late_rules.clear();
                 }
             }
             EventBody::Resolved { .. }
-            | EventBody::Reopened
+            | EventBody::Reopened { .. }
             | EventBody::Queued { reason: QueuedReason::ContactProvided, .. }
             | EventBody::Erased { .. } => {
                 self.rule_state = self.rule_state_for_next_phase(event);
-                self.alarm_tracker.quick_replies = None;
                 self.alarm_tracker.flagged_by_rule = None;
             }
             _ => {}
@@ -245,25 +220,9 @@ impl Conversation {
     }
 
     fn apply_question_part(&mut self, part: &QuestionPart, event: &Event) {
-        let tracker = &mut self.alarm_tracker;
         let open_question = match part {
-            QuestionPart::Ask(ask) => {
-                if ask.before_queue {
-                    let expects_reply = tracker.unanswered_since.is_some()
-                        || ask.kind.has_written_answer()
-                        || self.contact_status == ContactStatus::Provided;
-                    tracker.quick_replies = Some(match expects_reply {
-                        true => QuickReplyHold::Until(event.at + QUICK_REPLY_PATIENCE),
-                        false => QuickReplyHold::UntilVisitorActs,
-                    });
-                }
-                Some((event.seq, ask.clone()))
-            }
+            QuestionPart::Ask(ask) => Some((event.seq, ask.clone())),
             QuestionPart::Answer(answer) => {
-                // A visitor who makes a choice has seen the way to a person.
-                if tracker.quick_replies.is_some() && answer.choice().is_some() {
-                    tracker.unanswered_since = None;
-                }
                 self.rule_state.get_or_insert_default().remember_agreement(answer);
                 None
             }

@@ -70,26 +70,6 @@ impl ConversationPhase {
 }
 
 impl Conversation {
-    /// Empty if the conversation cannot be snoozed, or is already snoozed like this.
-    pub(super) fn events_for_snooze(
-        &self,
-        wakes_on: WakesOn,
-        until: Option<Timestamp>,
-    ) -> Vec<EventBody> {
-        match &self.phase {
-            _ if self.is_in_quick_replies() => vec![],
-            ConversationPhase::Resolved { .. } => vec![],
-            ConversationPhase::Snoozed(now) if (now.wakes_on, now.until) == (wakes_on, until) => {
-                vec![]
-            }
-            _ => self.withdraw_offer_before(self.event_for_snooze(wakes_on, until)),
-        }
-    }
-
-    fn event_for_snooze(&self, wakes_on: WakesOn, until: Option<Timestamp>) -> EventBody {
-        EventBody::Snoozed { assignee: self.assignee().cloned(), until, wakes_on }
-    }
-
     pub(super) fn events_for_snooze_request(
         &self,
         request: &SnoozeRequest,
@@ -99,14 +79,12 @@ impl Conversation {
             return Err(CommandError::InvalidState("the visitor is in the quick replies"));
         }
 
-        let mut bodies = self.events_for_snooze(request.wakes_on, request.until);
+        let mut bodies = self.events_for_snooze(request.wakes_on, request.until, now);
         if self.is_resolved() {
             bodies = self.events_for_reopen_in_inbox();
-            bodies.push(self.event_for_snooze(request.wakes_on, request.until));
+            bodies.extend(self.event_for_snooze(request.wakes_on, request.until, now));
         }
 
-        let has_unseen_message = self.alarm_tracker.unanswered_since.is_some()
-            && request.seen_seq.is_some_and(|seen| seen < self.public_head_seq);
         match request.until {
             _ if bodies.is_empty() => Ok(bodies),
             None if request.wakes_on == WakesOn::Time => {
@@ -114,9 +92,6 @@ impl Conversation {
             }
             Some(until) if until <= now || until > now + MAX_SNOOZE_TIME => {
                 Err(CommandError::Invalid("until is not within the next 365 days"))
-            }
-            _ if has_unseen_message => {
-                Err(CommandError::InvalidState("the visitor has written in the meantime"))
             }
             _ => Ok(bodies),
         }

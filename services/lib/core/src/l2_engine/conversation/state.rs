@@ -9,6 +9,7 @@ use super::event::{
 use super::guests::InvolvedStaff;
 use super::inbox::LatestMessages;
 use super::recent_messages::RecentMessageIds;
+use super::request::Request;
 use super::rule_reaction::is_rule_message_id;
 use super::rule_state::RuleState;
 use super::snooze::Snooze;
@@ -91,6 +92,7 @@ pub struct Conversation {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) consent: Option<Box<Consent>>,
     pub(super) phase: ConversationPhase,
+    pub(super) request: Box<Request>,
     pub(super) queue: QueueId,
     pub(super) waiting_since: Timestamp,
     pub(super) arrival: QueueArrival,
@@ -170,7 +172,8 @@ impl Conversation {
                 ..AlarmTracker::default()
             }
             .into(),
-            ticket: Box::new(TicketState { opened_at: event.at, ..TicketState::default() }),
+            request: Box::new(Request::begin_at(event)),
+            ticket: Box::default(),
             extra_priority_minutes: 0,
             contact_details: None,
             channel_state: None,
@@ -226,8 +229,8 @@ impl Conversation {
         self.update_involved_staff(event);
         self.update_alarm_tracker(event);
         self.update_rule_state(event);
-        self.update_assistant_state(event);
         self.update_ticket_state(event);
+        self.request.apply_event(event);
         self.update_message_removals(event);
         self.apply_event_body(event);
     }
@@ -321,11 +324,15 @@ impl Conversation {
                 let snooze = Snooze { since: event.at, until: *until, wakes_on: *wakes_on };
                 self.phase = ConversationPhase::Snoozed(Box::new(snooze));
             }
-            EventBody::Reopened => {
-                // The next episode gets its own rating, even if it is the same.
-                self.rating = None;
+            EventBody::Reopened { continues } => {
                 self.phase = ConversationPhase::Waiting;
-                self.restart_wait(event.at);
+                if !continues || event.by.id == self.visitor.id {
+                    // The customer may rate again, even with the same score.
+                    self.rating = None;
+                    self.restart_wait(event.at);
+                } else {
+                    self.restart_wait(self.waiting_since);
+                }
             }
             EventBody::CustomerIdentified(customer) => self.apply_customer(&event.by, customer),
             EventBody::Erased { .. } => self.erase_content(),

@@ -5,6 +5,7 @@ use super::customer::SignedCustomer;
 use super::event::Consent;
 use super::guests::AttentionRequest;
 use super::inbox::MessagePreview;
+use super::request::Request;
 use super::state::{Conversation, ConversationPhase};
 use super::ticket::TicketState;
 use super::unserved::{ContactStatus, QueueArrival};
@@ -25,6 +26,8 @@ pub struct ConversationSummary {
     pub site: SiteId,
     pub visitor: Participant,
     pub phase: ConversationPhase,
+    /// The stored summary of a live conversation may have an older turn.
+    pub request: Request,
     pub queue: QueueId,
     /// Kept through transfers and the loss of an agent.
     pub waiting_since: Timestamp,
@@ -127,6 +130,7 @@ impl Conversation {
             site: self.site.clone(),
             visitor: self.visitor.clone(),
             phase: self.phase.clone(),
+            request: Request::clone(&self.request),
             queue: self.queue.clone(),
             waiting_since: self.waiting_since,
             arrival: self.arrival,
@@ -194,7 +198,7 @@ impl ConversationSummary {
 
     /// Whether the staff has neither read nor answered the customer's last message.
     pub fn is_unread(&self) -> bool {
-        self.alarm_tracker.unanswered_since.is_some()
+        self.request.unanswered_since().is_some()
             && self
                 .last_customer_message
                 .as_ref()

@@ -2,9 +2,7 @@
 //! visitors. It never ends a conversation that an agent has or is offered.
 
 use super::command::{CommandError, UnservedAction};
-use super::event::{
-    ContactDetails, Event, EventBody, QueuedReason, ResolvedReason, UnservedReason,
-};
+use super::event::{ContactDetails, Event, EventBody, QueuedReason, UnservedReason};
 use super::input_checks::check_contact_details;
 use super::state::{Conversation, ConversationPhase};
 use crate::ids::QueueId;
@@ -67,10 +65,7 @@ impl Conversation {
                 }]
             }
             UnservedAction::ResolveWithForm => {
-                vec![
-                    contact_requested,
-                    EventBody::Resolved { reason: ResolvedReason::Unserved(reason) },
-                ]
+                vec![contact_requested, EventBody::Resolved { outcome: super::Outcome::Missed }]
             }
             UnservedAction::OfferCallback if self.contact_status == ContactStatus::NotRequested => {
                 vec![contact_requested]
@@ -117,7 +112,7 @@ impl Conversation {
                 self.contact_status = ContactStatus::Provided;
                 self.contact_details = Some(Box::new(contact.clone()));
             }
-            EventBody::Assigned { .. } | EventBody::Reopened
+            EventBody::Assigned { .. } | EventBody::Reopened { .. }
                 if self.contact_status == ContactStatus::Requested =>
             {
                 self.contact_status = ContactStatus::NotRequested;

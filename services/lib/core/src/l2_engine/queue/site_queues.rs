@@ -148,7 +148,7 @@ impl SiteQueues {
         let entry = WaitingConversation::from_summary(summary, priority_and_weight);
         let key = entry.order_key();
         let (phase, offer_state) = match &summary.phase {
-            ConversationPhase::Waiting if summary.alarm_tracker.quick_replies.is_some() => {
+            ConversationPhase::Waiting if summary.is_in_quick_replies() => {
                 (KnownPhase::InQuickReplies, None)
             }
             ConversationPhase::Waiting => {
@@ -305,7 +305,7 @@ impl SiteQueues {
             .is_some_and(|queued| queued.offer_state == OfferState::Offered);
         let known = self.conversations.get_mut(&listed.id)?;
         let agrees = match (&known.phase, &listed.phase) {
-            (known_phase, _) if listed.alarm_tracker.quick_replies.is_some() => {
+            (known_phase, _) if listed.is_in_quick_replies() => {
                 *known_phase == KnownPhase::InQuickReplies
             }
             (KnownPhase::Waiting { queue, .. }, ConversationPhase::Waiting) => {

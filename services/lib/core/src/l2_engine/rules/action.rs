@@ -25,8 +25,10 @@ pub enum RuleAction {
     Notify,
     /// Sends the visitor a text, by language. `{name}` stands for the visitor's name.
     Message(LocalizedText),
-    /// Ends the conversation.
+    /// Ends the conversation. Only a macro ends one that has an unanswered question.
     Resolve,
+    /// Ends the conversation even if it has an unanswered question. Reports count it as discarded.
+    Discard,
     /// Asks the question with this name.
     Ask(QuestionId),
     /// Adds a tag.
@@ -108,6 +110,7 @@ pub enum RuleActionKind {
     Transcript,
     Webhook,
     Snooze,
+    Discard,
 }
 
 impl RuleActionKind {
@@ -127,6 +130,7 @@ impl RuleAction {
             Self::Notify => RuleActionKind::Notify,
             Self::Message(_) => RuleActionKind::Message,
             Self::Resolve => RuleActionKind::Resolve,
+            Self::Discard => RuleActionKind::Discard,
             Self::Ask(_) => RuleActionKind::Ask,
             Self::Tag(_) => RuleActionKind::Tag,
             Self::Invite(_) => RuleActionKind::Invite,

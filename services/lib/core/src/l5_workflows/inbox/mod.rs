@@ -76,8 +76,7 @@ impl ListTerm {
 }
 
 fn needs_attention(summary: &ConversationSummary) -> bool {
-    let ticket = &summary.ticket;
-    ticket.due_times.iter().any(|due| ticket.missed_targets.contains(&due.target))
+    summary.request.clocks().is_overdue()
         || summary.alarm_tracker.flagged_by_rule.is_some()
         || !AlarmInputs::inputs_from_summary(summary).alarm_kinds_for_supervisors().is_empty()
 }
@@ -123,7 +122,7 @@ impl InboxRow {
             true => (Uuid::nil(), Vec::new()),
             false => (summary.visitor.id, terms_of_summary(summary)),
         };
-        let due_at = summary.ticket.earliest_due_time();
+        let due_at = summary.request.clocks().earliest_due_time();
         Self {
             conversation: summary.id,
             head: summary.head_seq,
@@ -139,7 +138,7 @@ impl InboxRow {
             terms,
             started_at: summary.started_at,
             active_at: summary.last_activity_at(),
-            unanswered_since: summary.alarm_tracker.unanswered_since,
+            unanswered_since: summary.request.unanswered_since(),
             waiting_since: customer_waiting_since(summary),
             due_at,
             wakes_at: summary.phase.snooze().and_then(|snooze| snooze.until),
@@ -152,7 +151,7 @@ pub fn customer_waiting_since(summary: &ConversationSummary) -> Option<Timestamp
     match summary.phase {
         ConversationPhase::Waiting | ConversationPhase::Offered(_) => Some(summary.waiting_since),
         ConversationPhase::Snoozed(_) | ConversationPhase::Resolved { .. } => None,
-        _ => summary.alarm_tracker.unanswered_since,
+        _ => summary.request.unanswered_since(),
     }
 }
 

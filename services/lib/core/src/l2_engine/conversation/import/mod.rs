@@ -7,8 +7,7 @@ use super::command_rules::events_for_start;
 use super::input_checks::check_message_content;
 use super::{
     Activity, AppliedCommand, CommandError, CommandOutcome, Conversation, ConversationSummary,
-    Event, EventBody, MAX_SNOOZE_TIME, QuestionPart, QueuedReason, ResolvedReason, StartRequest,
-    WakesOn,
+    Event, EventBody, MAX_SNOOZE_TIME, Outcome, QuestionPart, QueuedReason, StartRequest, WakesOn,
 };
 use crate::ids::{ClientMsgId, ConversationId, Seq};
 use crate::principal::{Origin, Participant};
@@ -21,7 +20,7 @@ use std::sync::Arc;
 pub const MAX_IMPORTS_PER_REQUEST: usize = 100;
 /// In one call, and therefore in one append.
 pub const MAX_IMPORTED_MESSAGES: usize = 5_000;
-const IMPORT_ACTIVITY: &str = "imported";
+pub(super) const IMPORT_ACTIVITY: &str = "imported";
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConversationHistory {
@@ -190,9 +189,7 @@ impl ConversationHistory {
 
     fn event_for_state(&self, now: Timestamp) -> Option<EventBody> {
         if self.resolved_at.is_some() {
-            let gave_up = self.was_live && self.assignee.is_none();
-            let reason = if gave_up { ResolvedReason::ByVisitor } else { ResolvedReason::ByAgent };
-            return Some(EventBody::Resolved { reason });
+            return Some(EventBody::Resolved { outcome: Outcome::Imported });
         }
         let until = Some(self.snoozed_until.filter(|at| *at > now)?.min(now + MAX_SNOOZE_TIME));
         Some(EventBody::Snoozed { assignee: self.assignee.clone(), until, wakes_on: WakesOn::Time })
@@ -237,12 +234,11 @@ impl Conversation {
         let history_ended_at = self.last_event_at;
         self.ticket.import = Some(Box::new(ImportMark { seq, fingerprint, history_ended_at }));
         self.visitor_read_seq = self.public_head_seq;
-        if self.is_resolved() || self.alarm_tracker.unanswered_since.is_none() {
+        if self.request.unanswered_since().is_none() {
             self.agent_read_seq = seq;
         }
 
-        // No SLA target counts the time in the other system, and no delayed rule follows its end.
-        self.ticket.opened_at = event.at;
+        // No delayed rule follows an end in the other system.
         self.rule_state = None;
         if let Some(channel) = mark.data.get("reply_channel") {
             let address = self.visitor_address().cloned();

@@ -8,8 +8,9 @@ pub use latest_messages::{MessagePreview, UNSEEN_MESSAGE};
 
 use super::command::CommandError;
 use super::command_rules::offer_ended_event;
-use super::event::{EventBody, OfferOutcome, QueuedReason, ReleasedReason, ResolvedReason};
+use super::event::{EventBody, OfferOutcome, QueuedReason, ReleasedReason};
 use super::questions::QuestionPart;
+use super::request::Closer;
 use super::snooze::{WakeReason, WakesOn};
 use super::state::{Conversation, ConversationPhase};
 use super::summary::ConversationSummary;
@@ -67,8 +68,8 @@ impl ConversationSummary {
     pub(super) fn bot_done_at(&self) -> Option<Timestamp> {
         let is_done = self.phase == ConversationPhase::Inbox
             && self.assignee.as_ref()?.kind == ParticipantKind::Bot
-            && self.alarm_tracker.answered_at.is_some()
-            && self.alarm_tracker.unanswered_since.is_none();
+            && self.request.last_reply_at().is_some()
+            && self.request.unanswered_since().is_none();
         is_done.then(|| self.last_event_at + BOT_FOLLOW_UP_TIME)
     }
 }
@@ -173,7 +174,10 @@ impl Conversation {
     /// Opens a resolved or snoozed conversation without making it live.
     pub(super) fn events_for_reopen_in_inbox(&self) -> Vec<EventBody> {
         match self.is_resolved() {
-            true => vec![EventBody::Reopened, self.event_for_inbox(QueuedReason::Reopened)],
+            true => vec![
+                EventBody::Reopened { continues: true },
+                self.event_for_inbox(QueuedReason::Reopened),
+            ],
             false => self.event_for_waking(WakeReason::Staff).into_iter().collect(),
         }
     }
@@ -185,13 +189,14 @@ impl Conversation {
         now: Timestamp,
     ) -> Vec<EventBody> {
         let tracker = &self.alarm_tracker;
-        let last_action_at = tracker.answered_at.max(Some(tracker.last_visitor_action_at));
+        let last_action_at = self.request.last_reply_at().max(Some(tracker.last_visitor_action_at));
         match self.phase {
             _ if !self.phase.is_live() || last_action_at > Some(quiet_since) => vec![],
             ConversationPhase::Assigned { since, .. }
-                if tracker.unanswered_since.is_none() && tracker.answered_at >= Some(since) =>
+                if self.request.unanswered_since().is_none()
+                    && self.request.last_reply_at() >= Some(since) =>
             {
-                self.events_for_snooze(WakesOn::Reply, Some(now + ABSENT_VISITOR_SNOOZE_TIME))
+                self.events_for_snooze(WakesOn::Reply, Some(now + ABSENT_VISITOR_SNOOZE_TIME), now)
             }
             _ => self.withdraw_offer_before(self.event_for_inbox(QueuedReason::VisitorLeft)),
         }
@@ -200,12 +205,12 @@ impl Conversation {
     /// Waits once for the customer's reply, and resolves the conversation if none has come.
     pub(super) fn events_for_done_bot(&self, now: Timestamp) -> Vec<EventBody> {
         let has_waited = self.arrival.reason == QueuedReason::Woken(WakeReason::Time)
-            && self.alarm_tracker.answered_at < Some(self.arrival.at);
+            && self.request.last_reply_at() < Some(self.arrival.at);
         match self.summary().bot_done_at().filter(|at| *at <= now) {
             None => vec![],
-            Some(_) if has_waited => self.events_for_resolve(ResolvedReason::VisitorLost),
+            Some(_) if has_waited => self.events_for_close(Closer::Silence),
             Some(_) => {
-                self.events_for_snooze(WakesOn::Reply, Some(now + ABSENT_VISITOR_SNOOZE_TIME))
+                self.events_for_snooze(WakesOn::Reply, Some(now + ABSENT_VISITOR_SNOOZE_TIME), now)
             }
         }
     }

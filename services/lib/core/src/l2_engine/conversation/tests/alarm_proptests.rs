@@ -55,9 +55,9 @@ fn any_alarm_test_step() -> impl Strategy<Value = AlarmTestStep> {
     let client = prop_oneof![
         3 => messages_from(visitor_origin()),
         3 => messages_from(agent_origin(ANN)),
-        1 => Just((visitor_origin(), Command::Resolve)),
+        1 => Just((visitor_origin(), Command::RESOLVE)),
         1 => Just((visitor_origin(), Command::Reopen)),
-        1 => Just((agent_origin(ANN), Command::Resolve)),
+        1 => Just((agent_origin(ANN), Command::RESOLVE)),
         1 => Just((visitor_origin(), contact_command("a@b.example"))),
         2 => Just((agent_origin(ANN), transfer_to_queue("night"))),
     ];

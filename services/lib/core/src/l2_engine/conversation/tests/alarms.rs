@@ -112,7 +112,7 @@ fn late_alarm_is_raised_once_per_wait() {
     conversation.offer_and_accept(1, ANN, 171);
     conversation.run_command(&Origin::System, &Command::AgentLost { agent: agent_id(ANN) }, 300);
     assert_eq!(conversation.run_as_system(&late, 301), []);
-    conversation.run_command(&visitor_origin(), &Command::Resolve, 310);
+    conversation.run_command(&visitor_origin(), &Command::RESOLVE, 310);
     conversation.run_command(&visitor_origin(), &Command::Reopen, 400);
     assert_eq!(conversation.run_as_system(&late, 460), [], "the alarm belongs to an earlier wait");
     let again = raise_alarm_command(AlarmKind::AnswerOverdue, 400, 60, &[RuleAction::Notify]);
@@ -137,7 +137,7 @@ fn unanswered_alarm_counts_from_first_unanswered_message() {
 
     conversation.run_command(&agent_origin(ANN), &send_command("a1", "here!"), 190);
     assert_eq!(conversation.shown_alarms(), []);
-    assert_eq!(conversation.summary().alarm_tracker.unanswered_since, None);
+    assert_eq!(conversation.summary().request.unanswered_since(), None);
     conversation.run_command(&visitor_origin(), &send_command("v3", "ah"), 200);
     let next = raise_alarm_command(AlarmKind::Unanswered, 200, 60, &notify);
     assert_eq!(conversation.run_as_system(&next, 260).len(), 1);
@@ -182,7 +182,7 @@ fn visitor_with_contact_details_is_not_resolved_as_lost() {
 #[test]
 fn abandoned_alarm_is_raised_once_and_only_if_unserved() {
     let (mut conversation, _) = new_conversation();
-    conversation.run_command(&visitor_origin(), &Command::Resolve, 130);
+    conversation.run_command(&visitor_origin(), &Command::RESOLVE, 130);
     let abandoned = raise_alarm_command(AlarmKind::Abandoned, 130, 0, &[RuleAction::Notify]);
     let events = conversation.run_as_system(&abandoned, 131);
     assert_eq!(
@@ -191,7 +191,7 @@ fn abandoned_alarm_is_raised_once_and_only_if_unserved() {
     );
     assert_eq!(conversation.run_as_system(&abandoned, 132), []);
     let mut served = conversation_with_ann();
-    served.run_command(&visitor_origin(), &Command::Resolve, 130);
+    served.run_command(&visitor_origin(), &Command::RESOLVE, 130);
     assert_eq!(served.run_as_system(&abandoned, 131), []);
 }
 

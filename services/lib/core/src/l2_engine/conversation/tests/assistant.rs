@@ -88,7 +88,7 @@ fn customer_or_rule_gets_a_person_who_still_owes_the_first_answer() {
         assert_eq!(chat.send_as_visitor(text)[1..4], HAND_OVER);
         let summary = chat.conversation.summary();
         let episodes = chat.episodes();
-        assert!(summary.is_unread() && summary.alarm_tracker.answered_at.is_none());
+        assert!(summary.is_unread() && summary.request.last_reply_at().is_none());
         assert_eq!((episodes[0].left_bots_at, episodes[0].requeues.len()), (Some(at_secs(200)), 0));
     }
     assert!(is_queued(&start_chat(vec![keyword_rule("money", vec![ask_action("code")])])));

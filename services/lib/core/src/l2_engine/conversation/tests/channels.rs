@@ -96,10 +96,10 @@ fn answer_goes_to_the_channel_of_the_last_message() {
 #[test]
 fn email_reopens_a_resolved_conversation_and_its_repetition_does_not() {
     let mut chat = ChatWithRules::start(vec![], None);
-    chat.run_command(&visitor_origin(), &Command::Resolve);
+    chat.run_command(&visitor_origin(), &Command::RESOLVE);
     let events = chat.run_command(&visitor_origin(), &email_command("m1"));
     assert_eq!([&events[0], &events[events.len() - 1]], ["Reopened", "Where is my parcel?"]);
-    chat.run_command(&visitor_origin(), &Command::Resolve);
+    chat.run_command(&visitor_origin(), &Command::RESOLVE);
     assert!(chat.run_command(&visitor_origin(), &email_command("m1")).is_empty());
     assert!(chat.try_command(&supervisor_origin(), &email_command("m2")).is_err());
 }

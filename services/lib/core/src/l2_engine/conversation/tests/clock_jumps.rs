@@ -54,7 +54,7 @@ proptest! {
             let Ok(applied) = conversation.apply_command(origin, command, now) else { continue };
             prop_assert!(applied.events.iter().all(|event| !event.at.is_far_ahead_of(now)));
             let waits = [conversation.waiting_since, conversation.arrival.at];
-            let mut waits = waits.into_iter().chain(conversation.alarm_tracker.unanswered_since);
+            let mut waits = waits.into_iter().chain(conversation.request.unanswered_since());
             prop_assert!(waits.all(|since| since <= conversation.last_event_at()));
         }
     }

@@ -60,7 +60,7 @@ fn only_an_open_anonymous_conversation_moves() {
     assert_eq!(of_stranger, Err(CommandError::NotFound));
 
     let mut resolved = conversation.clone();
-    result(&mut resolved, &visitor_origin(), &Command::Resolve).unwrap();
+    result(&mut resolved, &visitor_origin(), &Command::RESOLVE).unwrap();
     assert_rejected!(result(&mut resolved, &Origin::System, &sign_in), InvalidState);
 
     result(&mut conversation, &Origin::System, &sign_in).unwrap();

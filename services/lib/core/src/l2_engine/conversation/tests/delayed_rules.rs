@@ -35,7 +35,7 @@ fn fire_command(name: &str, chat_count: u32) -> Command {
 fn resolved_chat(rules: Vec<Rule>) -> ChatWithRules {
     let mut chat = ChatWithRules::start(rules, None);
     chat.assign_to_agent(ANN);
-    chat.run_command(&agent_origin(ANN), &Command::Resolve);
+    chat.run_command(&agent_origin(ANN), &Command::RESOLVE);
     chat
 }
 
@@ -70,7 +70,7 @@ fn delayed_rule_fires_once_when_it_is_due() {
     assert!(propose_at(&mut chat, NEXT_DAY).is_empty());
 
     chat.run_command(&visitor_origin(), &Command::Reopen);
-    chat.run_command(&visitor_origin(), &Command::Resolve);
+    chat.run_command(&visitor_origin(), &Command::RESOLVE);
     assert!(propose_at(&mut chat, NEXT_DAY + DAY_SECS).is_empty());
 }
 
@@ -80,7 +80,7 @@ fn delay_counts_from_the_last_end() {
     chat.now_secs = 500;
     chat.run_command(&visitor_origin(), &Command::Reopen);
     assert!(propose_at(&mut chat, NEXT_DAY).is_empty());
-    chat.run_command(&visitor_origin(), &Command::Resolve);
+    chat.run_command(&visitor_origin(), &Command::RESOLVE);
     assert!(chat.try_command(&Origin::System, &fire_command("later", 1)).is_err());
     assert_eq!(propose_at(&mut chat, NEXT_DAY + DAY_SECS), ["rule later"]);
 }
@@ -166,7 +166,7 @@ fn rating_on_the_next_day_belongs_to_the_last_episode_and_its_agent() {
     chat.run_command(&visitor_origin(), &Command::Rate { score: 1, comment: "".into() });
     chat.run_command(&visitor_origin(), &Command::Reopen);
     chat.assign_to_agent(BOB);
-    chat.run_command(&agent_origin(BOB), &Command::Resolve);
+    chat.run_command(&agent_origin(BOB), &Command::RESOLVE);
     let episodes = chat.episodes();
     assert_eq!(propose_at(&mut chat, NEXT_DAY), ["rule later", "stars?"]);
     assert_eq!(chat.episodes(), episodes);
@@ -208,7 +208,7 @@ fn answers_and_alarms_record_their_actions_for_the_courier() {
     assert_eq!(last_fired_rule(&chat).webhook.as_deref(), Some("newsletter"));
 
     let mut chat = ChatWithRules::start(vec![], None);
-    chat.run_command(&visitor_origin(), &Command::Resolve);
+    chat.run_command(&visitor_origin(), &Command::RESOLVE);
     let alarm = Command::RaiseAlarm(DueQueueAlarm {
         kind: AlarmKind::Abandoned,
         queue: queue_id("sales"),
@@ -241,7 +241,7 @@ proptest! {
         let rules: Vec<_> = afters.iter().enumerate().map(to_rule).collect();
         let mut chat = ChatWithRules::start(rules.clone(), None);
         let steps = commands.into_iter().map(|(origin, command, _)| (origin, command));
-        let steps = steps.zip(pauses).chain([((visitor_origin(), Command::Resolve), 30)]);
+        let steps = steps.zip(pauses).chain([((visitor_origin(), Command::RESOLVE), 30)]);
         let mut fired = Vec::new();
         for ((origin, command), pause) in steps {
             chat.now_secs += pause;

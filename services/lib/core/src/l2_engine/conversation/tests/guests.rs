@@ -61,7 +61,7 @@ fn invited_agent_may_read_join_write_and_leave() {
 fn guest_lacks_rights_of_assigned_agent() {
     let mut conversation = conversation_with_guest_bob();
     let to_sales = transfer_to_queue("sales");
-    for command in [to_sales, Command::Resolve, invite_command(SUE), leave_command(Some(ANN))] {
+    for command in [to_sales, Command::RESOLVE, invite_command(SUE), leave_command(Some(ANN))] {
         let rejected = conversation.try_command(&agent_origin(BOB), &command, 130);
         assert!(matches!(rejected, Err(CommandError::Forbidden(_))), "{command:?}: {rejected:?}");
     }
@@ -153,7 +153,7 @@ fn guests_stay_through_transfer_until_resolve() {
     conversation.offer_and_accept(2, BOB, 133);
     assert_eq!(guest_ids(&conversation), [] as [u128; 0], "the assigned agent is not a guest");
     conversation.run_command(&supervisor_origin(), &Command::Join, 134);
-    conversation.run_command(&agent_origin(BOB), &Command::Resolve, 140);
+    conversation.run_command(&agent_origin(BOB), &Command::RESOLVE, 140);
     assert_eq!(guest_ids(&conversation), [] as [u128; 0]);
     for command in [Command::Join, invite_command(ANN)] {
         assert_rejected!(
@@ -307,7 +307,7 @@ fn attention_requests_stay_until_answered() {
 
     conversation.run_command(&agent_origin(BOB), &Command::Join, 124);
     assert_eq!(attention_requests(&conversation).len(), 1);
-    conversation.run_command(&agent_origin(ANN), &Command::Resolve, 125);
+    conversation.run_command(&agent_origin(ANN), &Command::RESOLVE, 125);
     assert_eq!(attention_requests(&conversation), [], "resolving clears all requests");
 }
 

@@ -31,7 +31,7 @@ fn second_pick_fails_and_the_courier_overrules_nobody() {
 
 #[test]
 fn email_returns_to_the_assignee_unread() {
-    for put_aside in [Command::Resolve, snooze_command(WakesOn::Reply, None)] {
+    for put_aside in [Command::RESOLVE, snooze_command(WakesOn::Reply, None)] {
         let mut chat = chat_in_inbox();
         chat.run_command(&agent_origin(ANN), &send_command("a", "Yes?"));
         assert!(!chat.conversation.summary().is_unread());

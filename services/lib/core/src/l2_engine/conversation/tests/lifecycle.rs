@@ -156,7 +156,7 @@ fn lost_agent_returns_conversation_to_its_place() {
 fn resolve_withdraws_offer_and_reopen_restarts_wait() {
     let (mut conversation, _) = new_conversation();
     conversation.offer_to_agent(1, ANN, 105);
-    let step = conversation.try_command(&visitor_origin(), &Command::Resolve, 106).unwrap();
+    let step = conversation.try_command(&visitor_origin(), &Command::RESOLVE, 106).unwrap();
     assert_eq!(step.events.len(), 2);
     assert!(matches!(conversation.phase(), ConversationPhase::Resolved { .. }));
     assert_rejected!(
@@ -212,7 +212,7 @@ fn full_conversation_acknowledges_repetitions_and_resolves() {
         InvalidState
     );
     conversation.run_command(&Origin::System, &Command::AgentLost { agent: agent_id(ANN) }, 123);
-    conversation.run_command(&visitor_origin(), &Command::Resolve, 124);
+    conversation.run_command(&visitor_origin(), &Command::RESOLVE, 124);
     assert!(matches!(conversation.phase(), ConversationPhase::Resolved { .. }));
 }
 
@@ -248,7 +248,7 @@ fn supervisor_reads_everything_but_writes_only_as_guest() {
         conversation.try_command(&supervisor_origin(), &send_command("m1", "hello"), 121),
         Forbidden
     );
-    conversation.run_command(&supervisor_origin(), &Command::Resolve, 122);
+    conversation.run_command(&supervisor_origin(), &Command::RESOLVE, 122);
 }
 
 #[test]

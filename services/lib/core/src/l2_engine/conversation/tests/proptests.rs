@@ -250,7 +250,7 @@ proptest! {
                 let is_staff = matches!(origin, Origin::Client(p) if p.role != UserRole::Visitor);
                 assert!(!is_staff && !matches!(command, Command::ReceiveMessage(_) | Command::CheckTimers));
             }
-            if let Command::AgentLost { .. } | Command::Snooze(_) | Command::Resolve | Command::Reopen = command {
+            if let Command::AgentLost { .. } | Command::Snooze(_) | Command::Resolve { .. } | Command::Reopen = command {
                 assert_eq!(before.assignee(), after.assignee());
             }
             if let ConversationPhase::Assigned { .. } | ConversationPhase::Inbox = summary.phase {

@@ -41,7 +41,7 @@ fn chat_in_quick_replies_disturbs_no_agent_and_is_not_abandoned() {
     assert_eq!(chat.answer_question("hours"), ["hours", "9 to 5", again.as_str()]);
     assert!(!is_queued(&chat) && due_actions(&chat, 9_999).is_empty());
     assert!(chat.try_command(&Origin::System, &offer_command(1, ANN, at_secs(130))).is_err());
-    chat.run_command(&visitor_origin(), &Command::Resolve);
+    chat.run_command(&visitor_origin(), &Command::RESOLVE);
     assert_eq!(chat.conversation.summary().alarm_tracker.abandoned_at, None);
     assert_eq!(chat.episodes(), []);
 }
@@ -139,7 +139,7 @@ fn each_survey_belongs_to_its_episode_and_agent() {
     for (agent, score) in [(ANN, "9"), (BOB, "3")] {
         chat.run_command(&visitor_origin(), &Command::Reopen);
         chat.assign_to_agent(agent);
-        chat.run_command(&agent_origin(agent), &Command::Resolve);
+        chat.run_command(&agent_origin(agent), &Command::RESOLVE);
         assert_eq!(chat.answer_question("4"), ["4/5", "Rated", "score?"]);
         chat.answer_question(score);
         assert!(chat.conversation.is_resolved());
@@ -171,7 +171,7 @@ fn erasure_removes_answers_and_keeps_scores() {
     ];
     let mut chat = ChatWithRules::start(rules, None);
     chat.answer_question("secret@b.example");
-    chat.run_command(&visitor_origin(), &Command::Resolve);
+    chat.run_command(&visitor_origin(), &Command::RESOLVE);
     chat.run_command(&visitor_origin(), &chat.answer_for_open_question("7", "secret"));
     chat.run_command(&Origin::System, &Command::Erase { reason: ErasedReason::Request });
     chat.events = chat.events.iter().cloned().map(Event::with_content_erased).collect();

@@ -44,7 +44,7 @@ fn any_command() -> impl Strategy<Value = Command> {
         2 => (0..60u8).prop_map(|id| note_command(&format!("m{id}"))),
         2 => (0..40u32).prop_map(|seq| Command::MarkRead { seq: Seq::new(seq) }),
         1 => any::<bool>().prop_map(|typing| Command::Typing { typing, text: None }),
-        2 => Just(Command::Resolve),
+        2 => Just(Command::RESOLVE),
         2 => Just(Command::Reopen),
         1 => (0..7u8, "[a-z]{0,2}")
             .prop_map(|(score, c)| Command::Rate { score, comment: Arc::from(c) }),

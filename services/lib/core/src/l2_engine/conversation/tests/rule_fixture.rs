@@ -86,7 +86,7 @@ pub(super) fn answer_command(id: &str, ask_seq: Seq, value: &str, comment: &str)
 }
 
 pub(super) fn macro_command(id: &str, name: &str) -> Command {
-    Command::RunMacro { client_msg_id: id.parse().unwrap(), name: name.into() }
+    Command::RunMacro { client_msg_id: id.parse().unwrap(), name: name.into(), seen_seq: None }
 }
 
 /// A short description of an event, for comparisons.

@@ -155,7 +155,7 @@ fn resolving_by_a_bot_or_a_rule_fires_nothing() {
     let mut chat = ChatWithRules::start(rules, None);
     chat.assign_to_agent(ANN);
     let bot = Principal { is_bot: true, ..principal_with_id(SITE, UserRole::Agent, ANN) };
-    assert_eq!(chat.run_command(&Origin::Client(bot), &Command::Resolve), ["resolved ByAgent"]);
+    assert_eq!(chat.run_command(&Origin::Client(bot), &Command::RESOLVE), ["resolved ByAgent"]);
 }
 
 #[test]

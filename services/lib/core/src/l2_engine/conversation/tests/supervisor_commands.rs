@@ -14,7 +14,7 @@ fn whisper_is_internal_and_stored_once() {
     for origin in [agent_origin(ANN), visitor_origin()] {
         assert_rejected!(conversation.try_command(&origin, &whisper_command("w2"), 122), Forbidden);
     }
-    conversation.run_command(&agent_origin(ANN), &Command::Resolve, 130);
+    conversation.run_command(&agent_origin(ANN), &Command::RESOLVE, 130);
     assert_rejected!(
         conversation.try_command(&supervisor_origin(), &whisper_command("w3"), 131),
         InvalidState

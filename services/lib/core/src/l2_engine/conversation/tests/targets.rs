@@ -31,7 +31,7 @@ fn chat_with_targets(secs: [u64; 3], shift: Option<&str>, rules: Vec<Rule>) -> C
 }
 
 fn due_secs(chat: &ChatWithRules) -> Vec<(Target, u64)> {
-    let due_times = chat.conversation.summary().ticket.due_times;
+    let due_times = chat.conversation.summary().request.clocks().due_times;
     due_times.iter().map(|due| (due.target, due.at.as_millis() / 1_000)).collect()
 }
 
@@ -54,7 +54,7 @@ fn due_times_follow_the_turns() {
     chat.now_secs = 210;
     assert_eq!(chat.send_as_visitor("Well?"), ["Well?"]);
     assert_eq!(due_secs(&chat), [(Target::Reply, 260), (Target::Resolve, 1_000)]);
-    assert_eq!(chat.run_command(&agent_origin(ANN), &Command::Resolve), ["resolved ByAgent"]);
+    assert_eq!(chat.run_command(&agent_origin(ANN), &Command::RESOLVE), ["resolved ByAgent"]);
     assert_eq!(due_secs(&chat), []);
 
     chat.now_secs = 5_000;
@@ -134,7 +134,7 @@ proptest! {
         for (origin, command, time) in &commands {
             chat.now_secs = 1_000 + time;
             if chat.try_command(origin, command).is_ok() && *command == Command::CheckTimers {
-                prop_assert!(chat.conversation.summary().ticket.missed_targets.len() <= 3);
+                prop_assert!(chat.conversation.summary().request.clocks().missed_targets.len() <= 3);
             }
             let is_running = chat.conversation.phase().customer_state() == CustomerState::InProgress;
             let has_resolve_target = due_secs(&chat).iter().any(|due| due.0 == Target::Resolve);

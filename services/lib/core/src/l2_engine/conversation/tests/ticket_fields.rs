@@ -67,16 +67,16 @@ fn fields_are_checked_merged_and_cleared() {
 fn required_field_stops_only_the_staff_from_resolving() {
     let mut chat = chat_with_fields();
     for (origin, command) in [
-        (agent_origin(ANN), Command::Resolve),
+        (agent_origin(ANN), Command::RESOLVE),
         (agent_origin(ANN), macro_command("m", "done")),
-        (supervisor_origin(), Command::Resolve),
+        (supervisor_origin(), Command::RESOLVE),
     ] {
         let result = chat.try_command(&origin, &command);
         assert_eq!(result, Err(CommandError::InvalidState("a required field is empty")));
     }
     chat.run_command(&agent_origin(ANN), &fields_command(&[("order", "17")]));
-    assert_eq!(chat.run_command(&agent_origin(ANN), &Command::Resolve), ["resolved ByAgent"]);
-    let by_visitor = chat_with_fields().run_command(&visitor_origin(), &Command::Resolve);
+    assert_eq!(chat.run_command(&agent_origin(ANN), &Command::RESOLVE), ["resolved ByAgent"]);
+    let by_visitor = chat_with_fields().run_command(&visitor_origin(), &Command::RESOLVE);
     assert_eq!(by_visitor, ["resolved ByVisitor"]);
 }
 

@@ -114,7 +114,7 @@ fn invalid_or_unneeded_contact_details_are_rejected() {
     );
 
     let (mut resolved, _) = new_conversation();
-    resolved.run_command(&visitor_origin(), &Command::Resolve, 101);
+    resolved.run_command(&visitor_origin(), &Command::RESOLVE, 101);
     assert_rejected!(provide(&mut resolved, &contact_command("a@b.example")), InvalidState);
     let (mut conversation, _) = new_conversation();
     for bad in ["", "nobody", "@", "a@", "a b@c.example", "a@.example", &"a".repeat(300)] {

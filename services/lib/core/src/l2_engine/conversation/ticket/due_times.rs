@@ -4,15 +4,19 @@
 //! configuration therefore reaches a conversation when its clocks next change. On a site without
 //! targets a command must cost nothing here.
 
-use crate::conversation::event::{Event, EventBody, ResolvedReason};
+use crate::conversation::event::{Event, EventBody};
+use crate::conversation::request::Outcome;
 use crate::conversation::snooze::{WakeReason, WakesOn};
-use crate::conversation::state::Conversation;
+use crate::conversation::state::{Conversation, ConversationPhase};
 use crate::ids::QueueId;
 use crate::opening_hours::{OpeningHours, open_time_since};
 use crate::principal::Participant;
 use crate::rules::RuleEngine;
 use crate::tickets::{DueTime, QueueTargets, Target};
 use crate::time::{Millis, Timestamp};
+
+/// A resolve that is undone within this time has never paused a clock.
+const UNDO_TOLERANCE: Millis = Millis::from_mins(1);
 
 /// Everything in a conversation on which its due times depend.
 #[derive(Debug, PartialEq, Eq)]
@@ -23,6 +27,7 @@ pub(in crate::l2_engine::conversation) struct TargetClocks {
     is_answered: bool,
     unanswered_since: Option<Timestamp>,
     customer_turn_since: Option<Timestamp>,
+    resolved_at: Option<Timestamp>,
 }
 
 impl TargetClocks {
@@ -66,7 +71,7 @@ impl Conversation {
         engine: Option<&RuleEngine>,
     ) -> Option<TargetClocks> {
         let has_targets = engine.is_some_and(|engine| !engine.ticket_policy().targets.is_empty());
-        (has_targets || !self.ticket.due_times.is_empty()).then(|| self.current_clocks())
+        (has_targets || !self.request.clocks().due_times.is_empty()).then(|| self.current_clocks())
     }
 
     fn current_clocks(&self) -> TargetClocks {
@@ -74,10 +79,14 @@ impl Conversation {
         let customer_turn = self.phase.snooze().filter(|now| now.wakes_on == WakesOn::Reply);
         TargetClocks {
             queue: self.queue.clone(),
-            opened_at: is_running.then_some(self.ticket.opened_at),
-            is_answered: self.alarm_tracker.answered_at.is_some(),
-            unanswered_since: self.alarm_tracker.unanswered_since,
+            opened_at: is_running.then_some(self.request.clocks().started_at),
+            is_answered: self.request.last_reply_at().is_some(),
+            unanswered_since: self.request.unanswered_since(),
             customer_turn_since: customer_turn.map(|snooze| snooze.since),
+            resolved_at: match self.phase {
+                ConversationPhase::Resolved { at } => Some(at),
+                _ => None,
+            },
         }
     }
 
@@ -96,14 +105,19 @@ impl Conversation {
         let targets = engine.and_then(|engine| engine.ticket_policy().targets.get(&self.queue));
         let hours = targets.and_then(|targets| engine?.calendars().get(targets.hours.as_ref()?));
         let hours = hours.map(|hours| &**hours);
-        let finished_turn = before
-            .and_then(|before| before.customer_turn_since)
+        let kept = self.request.clocks();
+        let pause_start = before.and_then(|before| {
+            let resolved_at = before.resolved_at.filter(|at| now.since(*at) > UNDO_TOLERANCE);
+            before.customer_turn_since.or(resolved_at)
+        });
+        let finished_pause = pause_start
             .filter(|since| clocks.customer_turn_since != Some(*since))
-            .map_or(Millis::ZERO, |since| open_time_since(hours, since, now));
-        let paused_for = Millis::new(self.ticket.paused_for.get() + finished_turn.get());
+            .map_or(Millis::ZERO, |since| open_time_since(hours, since.max(kept.started_at), now));
+        let paused_for = Millis::new(kept.paused_for.get() + finished_pause.get());
+
         let due_times = targets.map(|targets| clocks.compute_due_times(targets, hours, paused_for));
         let due_times = due_times.unwrap_or_default();
-        if due_times == self.ticket.due_times && paused_for == self.ticket.paused_for {
+        if due_times == kept.due_times && paused_for == kept.paused_for {
             return None;
         }
         let body = EventBody::DueTimesChanged { due_times, paused_for };
@@ -115,11 +129,10 @@ impl Conversation {
         now: Timestamp,
     ) -> Vec<EventBody> {
         let wake_time = self.phase.snooze().and_then(|snooze| snooze.until);
-        let woken = wake_time.filter(|at| *at <= now).and(self.event_for_waking(WakeReason::Time));
-        if woken.is_some() && self.is_with_assistant() {
-            return self.events_for_resolve(ResolvedReason::VisitorLost);
-        }
-        let missed = self.ticket.unmissed_due_times().filter(|due| due.at <= now);
+        // `end_overdue_automation` decides what follows the assistant's wait.
+        let is_due = wake_time.is_some_and(|at| at <= now) && !self.is_with_assistant();
+        let woken = self.event_for_waking(WakeReason::Time).filter(|_| is_due);
+        let missed = self.request.clocks().unmissed_due_times().filter(|due| due.at <= now);
         let missed = missed.map(|due| EventBody::TargetMissed { target: due.target });
         woken.into_iter().chain(missed).chain(self.events_for_done_bot(now)).collect()
     }
@@ -135,9 +148,13 @@ impl DueTime {
             _ if event.at > self.at => Some(false),
             EventBody::TargetMissed { target } if *target == self.target => Some(false),
             EventBody::Message { .. } if !is_for_resolving => event.by.agent_id().map(|_| true),
-            EventBody::Resolved { reason: ResolvedReason::ByAgent | ResolvedReason::ByRule } => {
-                is_for_resolving.then_some(true)
-            }
+            EventBody::Resolved {
+                outcome:
+                    Outcome::Answered
+                    | Outcome::ClosedWithoutReply
+                    | Outcome::Confirmed
+                    | Outcome::ByRule,
+            } => is_for_resolving.then_some(true),
             _ => None,
         }
     }
