@@ -157,3 +157,16 @@ test("the next sign-in on the telephone gets pushes again by itself", async () =
   await frontdesk.callAs("supervisor", "PostToRoom", { roomId, text: "Coffee?" });
   await expectNotifications("Sam has written to you: ");
 });
+
+test("an agent whose device is dropped goes off call, is told, and can test the new one", async () => {
+  const findText = (text) => phone.waitForSelector(`::-p-text(${text})`);
+  service.dropDevices();
+  await mentionAlex("Are you there?");
+  await expectEventually(async () => (await readAlex()).onCall, undefined);
+
+  await unlockPhone();
+  await findText("has dropped this device");
+  await expectEventually(async () => (await readAlex()).onCall, true);
+  await chooseInMenu("Send a test push");
+  await findText("The test push has arrived");
+});

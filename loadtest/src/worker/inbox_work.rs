@@ -78,7 +78,7 @@ async fn work_on_new_conversation([first, second]: &[InboxAgent; 2]) -> Result<(
     for _ in 0..2 {
         loser.call(v1::ReopenConversationRequest { conversation_id: id() }).await?;
         count(CountedEvent::ConversationReopened);
-        loser.call(v1::ResolveConversationRequest { conversation_id: id() }).await?;
+        loser.call(v1::ResolveConversationRequest { conversation_id: id(), seen_seq: 0 }).await?;
     }
 
     let events = loser.call(v1::GetConversationRequest { conversation_id: id() }).await?.events;

@@ -264,7 +264,7 @@ impl VirtualUser {
             conversation.is_sending = false;
             let conversation_id = conversation.conversation_id.clone();
             self.submit_request(
-                Request::Resolve(ResolveConversation { conversation_id }),
+                Request::Resolve(ResolveConversation { conversation_id, seen_seq: 0 }),
                 UnansweredRequest::ResolveConversation,
             );
         }

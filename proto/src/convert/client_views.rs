@@ -83,6 +83,10 @@ pub fn summary_to_conversation_state(
         rating: summary.rating.filter(|_| is_staff).map_or(0, u32::from),
         last_customer_message: last_message.map(|last| last.text.to_string()).unwrap_or_default(),
         last_customer_message_at: last_message.map(|last| timestamp_to_proto(last.at)),
+        reply_window_closes_at: summary
+            .reply_window_closes_at
+            .filter(|_| is_staff)
+            .map(timestamp_to_proto),
         unread: is_staff && summary.is_unread(),
         head_seq: head.get(),
         started_at: Some(timestamp_to_proto(summary.started_at)),

@@ -9,7 +9,6 @@ use crate::error::DeskError;
 use crate::identity_secrets::{delete_identity_secret, store_identity_secret};
 use crate::inbox::build_inbox_push;
 use crate::matcher_examples::collect_matcher_examples;
-use crate::push::store::delete_endpoint_statement;
 use crate::service_parts::DeskService;
 use crate::sign_in::without_site::MAX_TRIED_ACCOUNTS;
 use crate::validate;
@@ -420,12 +419,11 @@ impl Desk for DeskService {
         Ok(found.map_err(DeskError::from)?)
     }
 
-    async fn remove_push_subscription(
+    async fn end_push_subscription(
         &self,
         site: &SiteId,
         endpoint: &str,
-    ) -> Result<(), ApiError> {
-        let delete = delete_endpoint_statement(site, endpoint);
-        Ok(self.store.execute(delete).await.map_err(DeskError::from)?)
+    ) -> Result<Option<AgentId>, ApiError> {
+        Ok(self.store.mark_push_endpoint_gone(site, endpoint).await.map_err(DeskError::from)?)
     }
 }

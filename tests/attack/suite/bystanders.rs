@@ -246,7 +246,10 @@ impl BystanderChat {
     }
 
     async fn resolve(mut self) -> Result<(), Rejection> {
-        self.connection.request(ResolveConversation { conversation_id: self.id }).await.map(drop)
+        self.connection
+            .request(ResolveConversation { conversation_id: self.id, seen_seq: 0 })
+            .await
+            .map(drop)
     }
 }
 

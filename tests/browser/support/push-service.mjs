@@ -43,7 +43,7 @@ export async function startPushService() {
     response.writeHead(201).end();
   });
   server.unref();
-  return { url, requests };
+  return { url, requests, dropDevices: () => keysByChannel.clear() };
 }
 
 async function checkProof(authorization, subscribedKey, audience) {

@@ -133,8 +133,11 @@ impl TestConnection {
 
     /// Resolves a conversation.
     pub async fn resolve_conversation(&mut self, conversation: &str) {
-        self.request_or_panic(ResolveConversation { conversation_id: conversation.to_owned() })
-            .await;
+        self.request_or_panic(ResolveConversation {
+            conversation_id: conversation.to_owned(),
+            seen_seq: 0,
+        })
+        .await;
     }
 
     pub async fn subscribe_to_conversation(&mut self, conversation: &str) -> ConversationState {

@@ -50,7 +50,7 @@ async fn assert_next_requests_see(cluster: &TestCluster, administrator: &TestCal
     assert_eq!(goals, json!([word]));
     visitor.wait_for_message(word).await;
 
-    let resolve = ResolveConversation { conversation_id: chat.conversation_id };
+    let resolve = ResolveConversation { conversation_id: chat.conversation_id, seen_seq: 0 };
     request_with_retries(&mut visitor, resolve).await;
 }
 

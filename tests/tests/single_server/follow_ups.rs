@@ -144,7 +144,14 @@ async fn rules_call_a_webhook_for_returning_customers_and_a_macro_snoozes() {
     visitor.send_message(&id, "My lamp flickers").await;
     let conversation_id = id.clone();
     let name = "your turn".to_owned();
-    agent.request_or_panic(RunMacro { conversation_id, client_msg_id: new_uuid(), name }).await;
+    agent
+        .request_or_panic(RunMacro {
+            conversation_id,
+            client_msg_id: new_uuid(),
+            name,
+            seen_seq: 0,
+        })
+        .await;
     assert_eq!(visitor.subscribe_to_conversation(&id).await.phase(), ConversationPhase::Snoozed);
     wait_for_mailbox_text(&server, "My lamp flickers").await;
     visitor.send_message(&id, "It still does").await;

@@ -96,8 +96,12 @@ async fn chat_goes_from_invitation_to_survey_and_is_erased() {
     visitor.wait_for_message("One moment.").await;
     let list = agent.request_or_panic(ListMacros { conversation_id: id.clone() }).await;
     assert_eq!((list.macros.len(), &*list.macros[0].text), (1, "Refunded, Ada."));
-    let run =
-        RunMacro { conversation_id: id.clone(), client_msg_id: new_uuid(), name: "refund".into() };
+    let run = RunMacro {
+        conversation_id: id.clone(),
+        client_msg_id: new_uuid(),
+        name: "refund".into(),
+        seen_seq: 0,
+    };
     assert!(!agent.request_or_panic(run.clone()).await.duplicate);
     assert!(agent.request_or_panic(run).await.duplicate);
     answer_question(&mut visitor, "stars", "4", "").await;

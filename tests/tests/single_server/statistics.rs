@@ -25,7 +25,9 @@ async fn serve_one_of_two_visitors(
 ) -> (TestConnection, TestConnection, String) {
     let (mut leaving_visitor, abandoned_id) =
         server.start_chat(Transport::WebSocketJson, "Never mind").await;
-    leaving_visitor.request_or_panic(ResolveConversation { conversation_id: abandoned_id }).await;
+    leaving_visitor
+        .request_or_panic(ResolveConversation { conversation_id: abandoned_id, seen_seq: 0 })
+        .await;
     let (visitor, id) = server.start_chat(Transport::Grpc, "Hello").await;
     let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
     agent.wait_for_offer_and_accept(&id).await;

@@ -141,7 +141,7 @@ async fn assignee_fills_in_the_required_field_before_resolving_a_snoozed_chat() 
         |minutes| SetPriority { conversation_id: id.clone(), extra_priority_minutes: minutes };
     assert_eq!(agent.request_rejection(priority(241)).await, ErrorCode::PermissionDenied);
     agent.request_or_panic(priority(240)).await;
-    let resolve = ResolveConversation { conversation_id: id.clone() };
+    let resolve = ResolveConversation { conversation_id: id.clone(), seen_seq: 0 };
     assert_eq!(agent.request_rejection(resolve).await, ErrorCode::FailedPrecondition);
     let order = |value: &str| SetFields {
         conversation_id: id.clone(),

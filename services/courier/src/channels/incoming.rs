@@ -12,7 +12,7 @@ use frontdesk_core::channels::{ALIAS_ACTIVITY, CHANNEL_PATIENCE};
 use frontdesk_core::conversation::{
     Activity, BUTTON_KEY, Command, ContactDetails, ConversationPhase, ConversationSummary,
     MAX_EMAIL_BYTES, MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MessageOrigin, ReceivedMessage,
-    SenderCheck, StaffOpening, StartRequest, WRITTEN_AT_KEY,
+    SenderCheck, StaffOpening, StartRequest, WINDOW_KEY, WRITTEN_AT_KEY,
 };
 use frontdesk_core::customers::{CustomerAddress, CustomerFacts};
 use frontdesk_core::files::file_name::changes_text_direction;
@@ -244,6 +244,8 @@ impl Channel {
     fn describe_origin(&self, message: &IncomingMessage) -> MessageOrigin {
         let time =
             message.sent_at.map(|at| (WRITTEN_AT_KEY.into(), at.as_millis().to_string().into()));
+        let limits = self.adapter.limits(&self.setup());
+        let window = limits.window_for_people.or(limits.window);
         MessageOrigin {
             channel: self.config.name.as_str().into(),
             external_id: message.id.as_str().into(),
@@ -255,6 +257,7 @@ impl Channel {
             may_be_robot: false,
             data: time
                 .into_iter()
+                .chain(window.map(|time| (WINDOW_KEY.into(), time.get().to_string().into())))
                 .chain([("kind".into(), self.config.kind.as_str().into())])
                 .collect(),
         }

@@ -15,7 +15,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::principal::Origin;
 use frontdesk_core::problem::Problem;
-use frontdesk_core::rules::{DelayState, Rule, SiteRules};
+use frontdesk_core::rules::{DelayState, Rule, RuleTrigger, SiteRules};
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, Sessions, count_visitor_chats, with_deadline};
@@ -42,14 +42,16 @@ impl Subject for DelayedRuleService {
 struct DelayedRuleSubscriber {
     sessions: Arc<dyn Sessions>,
     /// No rule applies to a conversation that ended earlier.
-    first_in_force_at: Timestamp,
+    start: SubscriberStart,
 }
 
 impl DelayedRuleSubscriber {
-    /// `None` if the site has no delayed rule.
+    /// `None` if the site has no rule on resolve.
     fn for_rules(sessions: &Arc<dyn Sessions>, rules: &SiteRules) -> Option<Self> {
-        let first_in_force_at = rules.delayed_rules().map(|rule| rule.in_force_since).min()?;
-        Some(Self { sessions: sessions.clone(), first_in_force_at })
+        let first_in_force_at = rules.delayed_rules().map(|rule| rule.in_force_since).min();
+        let start = first_in_force_at.map_or(SubscriberStart::WhenAdded, SubscriberStart::At);
+        let has_rule = rules.enabled_rules().any(|rule| rule.trigger == RuleTrigger::Resolved);
+        has_rule.then(|| Self { sessions: sessions.clone(), start })
     }
 
     /// `attempts` is the number of earlier failures in a row.
@@ -65,6 +67,16 @@ impl DelayedRuleSubscriber {
         else {
             return NextCall::OnNewEvents;
         };
+
+        if let Some(due_at) = summary.resolve_rules_due_at {
+            if now < due_at {
+                return NextCall::At(due_at);
+            }
+            let proposal = self.submit_proposal(summary, Command::FireResolveRules);
+            if let Err(error) = with_deadline(SESSIONS_DEADLINE, "sessions", proposal).await {
+                return retry_after_failure(summary, &error, attempts, now);
+            }
+        }
 
         let mut later_times = Vec::new();
         for rule in rules.delayed_rules() {
@@ -93,6 +105,14 @@ impl DelayedRuleSubscriber {
             None => 1,
         };
         let command = Command::FireDelayedRule { name: rule.name.clone(), chat_count };
+        self.submit_proposal(summary, command).await
+    }
+
+    async fn submit_proposal(
+        &self,
+        summary: &ConversationSummary,
+        command: Command,
+    ) -> Result<(), ApiError> {
         let envelope =
             CommandEnvelope { conversation: summary.id, origin: Origin::System, command };
         self.sessions.submit_command(envelope).await.map(drop)
@@ -128,7 +148,7 @@ impl Subscriber for DelayedRuleSubscriber {
             name: "delayed-rules".into(),
             kind: "rules",
             pace: Pace::Lazy,
-            start: SubscriberStart::At(self.first_in_force_at),
+            start: self.start,
             max_concurrency: MAX_CONCURRENT_PROPOSALS,
         }
     }

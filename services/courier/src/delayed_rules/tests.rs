@@ -65,10 +65,11 @@ impl AssigneeOfResolvedChat {
 }
 
 #[test]
-fn only_sites_with_delayed_rules_are_followed() {
+fn only_sites_with_rules_on_resolve_are_followed() {
     let at_once = Rule { after: None, ..delayed_rule("at once", 0) };
     let disabled = Rule { disabled: true, ..delayed_rule("off", DAY) };
-    assert!(AssigneeOfResolvedChat::new(vec![at_once, disabled]).subscriber().is_none());
+    assert!(AssigneeOfResolvedChat::new(vec![at_once]).subscriber().is_some());
+    assert!(AssigneeOfResolvedChat::new(vec![disabled]).subscriber().is_none());
 
     let rules = [7, 5].map(|m| Rule { in_force_since: at_minute(m), ..delayed_rule("r", DAY) });
     let profile = AssigneeOfResolvedChat::new(rules.into()).subscriber().unwrap().profile();

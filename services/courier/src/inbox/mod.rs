@@ -3,8 +3,8 @@
 
 use crate::CourierContext;
 use crate::follow::{
-    BatchOutcome, EventBatch, Pace, Subject, Subscriber, SubscriberProfile, SubscriberStart,
-    WriteGroup,
+    BatchOutcome, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
+    SubscriberStart, WriteGroup,
 };
 use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
@@ -12,6 +12,7 @@ use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::inbox::InboxRow;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
+use frontdesk_core::work_alerts::next_alert_at;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::{ReportShare, inbox_row_statements, report_share_statements};
 use std::sync::Arc;
@@ -44,7 +45,7 @@ impl InboxWriter {
         // A conversation must be listed even while these two fail.
         let linked = crate::customers::link_conversation(&self.context, batch).await;
         let counted = crate::reports::count_conversation(&self.context, batch).await;
-        let mut row = InboxRow::of_summary(&batch.summary);
+        let mut row = InboxRow::of_summary(&batch.summary, batch.now);
         // Plain messages of a live chat store no summary.
         if let Some(last) = batch.events.last().filter(|last| last.seq > row.head) {
             (row.head, row.active_at) = (last.seq, last.at);
@@ -80,7 +81,11 @@ impl Subscriber for InboxWriter {
 
     async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
         match self.write_batch(batch).await {
-            Ok(()) => BatchOutcome::skipping_plain_messages(batch),
+            Ok(()) => {
+                let next = next_alert_at(&batch.summary, batch.now)
+                    .map_or(NextCall::OnNewEvents, NextCall::At);
+                BatchOutcome { next, ..BatchOutcome::skipping_plain_messages(batch) }
+            }
             failed => BatchOutcome::done_or_retried(batch, failed),
         }
     }

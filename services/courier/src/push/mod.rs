@@ -29,7 +29,8 @@ const CALL_DEADLINE: Duration = Duration::from_secs(5);
 const MAX_CONCURRENT_CONVERSATIONS: usize = 32;
 /// A busy site asks `presence` once in this time, and not for each message.
 const AGENT_LIST_LIFETIME: Duration = Duration::from_secs(1);
-/// Anybody can start conversations, so a whole queue's devices ring only once in this time.
+/// Anybody can start conversations, so a whole queue's devices ring only once in this time for each
+/// occasion.
 const QUEUE_PUSH_INTERVAL: Duration = Duration::from_secs(60);
 
 type AgentList = Arc<[Arc<AgentView>]>;
@@ -67,7 +68,7 @@ struct PushSubscriber {
     subject: PushSubject,
     key: PushKey,
     cached_agents: Mutex<Option<(Instant, AgentList)>>,
-    last_queue_pushes: Mutex<HashMap<QueueId, Instant>>,
+    last_queue_pushes: Mutex<HashMap<(QueueId, PushOccasion), Instant>>,
 }
 
 #[async_trait]
@@ -122,6 +123,13 @@ impl PushSubscriber {
         Ok(agents)
     }
 
+    /// Saves the look-ups for the pushes of a flood.
+    fn is_queue_resting(&self, push: &PlannedPush) -> bool {
+        let PushRecipients::Queue(queue) = &push.recipients else { return false };
+        let last_push = self.last_queue_pushes.lock().get(&(queue.clone(), push.occasion)).copied();
+        last_push.is_some_and(|at| at.elapsed() < QUEUE_PUSH_INTERVAL)
+    }
+
     /// Returns whether the recipients may get a push now.
     fn take_turn(&self, batch: &EventBatch, push: &PlannedPush) -> bool {
         let queue = match &push.recipients {
@@ -136,9 +144,10 @@ impl PushSubscriber {
         };
 
         let mut last_pushes = self.last_queue_pushes.lock();
-        let is_due = last_pushes.get(queue).is_none_or(|at| at.elapsed() >= QUEUE_PUSH_INTERVAL);
+        let key = (queue.clone(), push.occasion);
+        let is_due = last_pushes.get(&key).is_none_or(|at| at.elapsed() >= QUEUE_PUSH_INTERVAL);
         if is_due {
-            last_pushes.insert(queue.clone(), Instant::now());
+            last_pushes.insert(key, Instant::now());
         }
         is_due
     }

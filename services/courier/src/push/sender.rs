@@ -8,6 +8,7 @@ use crate::signed_requests::{DeliveryError, send_request};
 use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
 use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::health::{HealthKind, HealthSubject};
 use frontdesk_core::ids::{AgentId, SiteId, VisitorId};
 use frontdesk_core::push::{PushKey, PushRecipients, PushSubscription};
 use frontdesk_core::push_plan::{PUSH_LIFETIME, PlannedPush};
@@ -21,6 +22,13 @@ use std::time::Duration;
 /// For the name and for the text. JSON needs up to 6 bytes for each, and a push holds 3,993.
 const MAX_TEXT_CHARS: usize = 250;
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// One working service must not hide a broken one. Agents choose endpoints, so the names are fixed.
+fn push_service_name(device: &PushSubscription) -> &'static str {
+    let host = device.endpoint.split('/').nth(2).unwrap_or_default();
+    let known = ["apple.com", "googleapis.com", "mozilla.com", "windows.com"];
+    known.into_iter().find(|domain| host.ends_with(domain)).unwrap_or_default()
+}
 
 struct OutgoingPush<'a> {
     site: &'a SiteConfig,
@@ -37,6 +45,10 @@ impl PushSubscriber {
         batch: &EventBatch,
         push: &PlannedPush,
     ) -> Result<(), ApiError> {
+        if self.is_queue_resting(push) {
+            return Ok(());
+        }
+
         let desk = &self.context.desk;
         let site = &batch.site.id;
         let devices = desk.list_push_subscriptions(site, push.recipients.clone(), batch.now);
@@ -69,9 +81,8 @@ impl PushSubscriber {
         let record = record.map_err(store_error_to_api_error)?;
         let customer = record.as_ref().map_or(&*visitor.name, |record| record.display_name());
         let shorten = |text: &str| text.chars().take(MAX_TEXT_CHARS).collect::<String>();
-        let occasion: &str = push.occasion.into();
         let payload = serde_json::json!({
-            "occasion": occasion,
+            "occasion": push.occasion,
             "conversationId": batch.summary.id.to_string(),
             "visitorId": visitor.id.to_string(),
             "name": shorten(push.author.as_deref().unwrap_or(customer)),
@@ -110,24 +121,49 @@ impl StaffPushes for PushSubject {
         futures::future::join_all(devices.iter().map(|to| self.deliver_push(&push, to))).await;
         Ok(())
     }
+
+    async fn send_test_push(
+        &self,
+        site: &SiteId,
+        device: PushSubscription,
+    ) -> Result<Option<String>, ApiError> {
+        let config = self.context.desk.find_site_config(site);
+        let config = with_deadline(CALL_DEADLINE, "desk", config).await?;
+        let Some(site @ SiteConfig { push_key: Some(key), .. }) = config.as_deref() else {
+            return Ok(Some("the site has no push key".into()));
+        };
+
+        let payload = serde_json::json!({ "occasion": "test", "href": "#/inbox" }).to_string();
+        let expires_at = self.context.clock.now() + PUSH_LIFETIME;
+        let push = OutgoingPush { site, key, topic: "test".into(), expires_at, payload };
+        Ok(self.deliver_push(&push, &device).await.err().map(|error| error.to_string()))
+    }
 }
 
 impl PushSubject {
-    async fn deliver_push(&self, push: &OutgoingPush<'_>, device: &PushSubscription) {
+    /// An error is already logged and reported.
+    async fn deliver_push(
+        &self,
+        push: &OutgoingPush<'_>,
+        device: &PushSubscription,
+    ) -> Result<(), DeliveryError> {
         let mut result = self.post_push(push, device).await;
         if let Err(DeliveryError::Outbound(Status(500..) | Unreachable(_))) = result {
             tokio::time::sleep(RETRY_PAUSE).await;
             result = self.post_push(push, device).await;
         }
 
-        let desk = &self.context.desk;
         let site = &push.site.id;
-        let outcome = match result {
-            Ok(()) => "sent",
+        let now = self.context.clock.now();
+        let health = HealthSubject::of_site(site, HealthKind::Push, push_service_name(device));
+        let outcome = match &result {
+            Ok(()) => {
+                self.context.store.report_working(&health, now).await;
+                "sent"
+            }
             Err(DeliveryError::Outbound(Status(404 | 410))) => {
-                // If this fails, the next push gets the same answer.
-                let removal = desk.remove_push_subscription(site, &device.endpoint);
-                let _ = with_deadline(CALL_DEADLINE, "desk", removal).await;
+                // If this fails, the agent stays on call until the grace period ends.
+                let _ = with_deadline(CALL_DEADLINE, "desk", self.drop_device(site, device)).await;
                 "gone"
             }
             Err(error) => {
@@ -137,10 +173,21 @@ impl PushSubject {
                     %error,
                     "failed to send a push, one device misses it"
                 );
+                self.context.store.report_failure(&health, &error.to_string(), now).await;
                 "failed"
             }
         };
         metric_catalog::COURIER_PUSHES.with_labels([outcome]).increment(1);
+        result
+    }
+
+    /// The agent may be on call with this very device. A working one turns On call on again.
+    async fn drop_device(&self, site: &SiteId, device: &PushSubscription) -> Result<(), ApiError> {
+        if let Some(agent) = self.context.desk.end_push_subscription(site, &device.endpoint).await?
+        {
+            self.context.presence.set_on_call(site, agent, false).await?;
+        }
+        Ok(())
     }
 
     async fn post_push(

@@ -1,6 +1,7 @@
 //! Lists of conversations. The courier's rows only name the conversations. Everything that a page
 //! shows comes from `sessions`, so an outdated row never shows erased or forbidden content.
 
+mod alerts;
 mod push;
 mod request;
 mod store;
@@ -41,6 +42,7 @@ const MAX_BYTES_WITH_MESSAGES: usize = 1024 * 1024;
 
 fn add_handlers(handlers: &mut Handlers) {
     handlers.add(list_conversations);
+    handlers.add(alerts::list_alerts);
     views::add_handlers(handlers);
 }
 

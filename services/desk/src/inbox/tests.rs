@@ -1,5 +1,6 @@
 //! Compares the lists with their definitions on both databases, and tests saved views.
 
+use super::alerts::AlertReader;
 use super::request::parse_filter;
 use super::store::InboxList;
 use crate::store::TestStore;
@@ -12,6 +13,7 @@ use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_core::time::Timestamp;
+use frontdesk_core::work_alerts::AlertKind;
 use frontdesk_fakes::test_principal;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, ForwardedCall};
@@ -23,6 +25,7 @@ use uuid::Uuid;
 
 frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     lists_agree_with_their_definitions,
+    alert_keeps_its_time_and_reaches_the_responsible_people,
     count_stops_after_a_thousand_resolved_conversations,
     changes_survive_an_earlier_clock_and_a_late_writer,
 );
@@ -70,9 +73,40 @@ async fn add_summaries(desk: &TestStore, count: u64) -> Vec<ConversationSummary>
 }
 
 async fn write_rows(desk: &TestStore, summaries: &[ConversationSummary], now_ms: u64) {
-    let rows: Vec<_> = summaries.iter().map(InboxRow::of_summary).collect();
+    let rows: Vec<_> =
+        summaries.iter().map(|one| InboxRow::of_summary(one, Timestamp::ZERO)).collect();
     let statements = inbox_row_statements(&SITE.id, &rows, Timestamp::from_millis(now_ms));
     desk.transaction(statements).await.unwrap();
+}
+
+async fn alert_keeps_its_time_and_reaches_the_responsible_people(desk: &mut TestStore) {
+    // Only the second is in sales, and only the third is mine.
+    let summaries = add_summaries(desk, 3).await;
+    let raise = async |alert: Option<AlertKind>| {
+        let now = Timestamp::ZERO;
+        let rows = summaries.iter().map(|one| InboxRow { alert, ..InboxRow::of_summary(one, now) });
+        let statements = inbox_row_statements(&SITE.id, &Vec::from_iter(rows), now);
+        desk.transaction(statements).await.unwrap();
+    };
+    let sales = ["sales".parse().unwrap()];
+    let list = async |agent: AgentId, is_supervisor: bool| {
+        let reader = AlertReader { agent, queues: &sales, is_supervisor };
+        desk.find_alerts(&SITE.id, &reader).await.unwrap()
+    };
+
+    raise(Some(AlertKind::MissedTarget)).await;
+    let colleague = AgentId::from_uuid(Uuid::nil());
+    let mine = list(me(), false).await;
+    assert_eq!(mine.total_size, 2);
+    assert_eq!(list(colleague, false).await.total_size, 1);
+    assert_eq!(list(colleague, true).await.total_size, 3);
+
+    raise(Some(AlertKind::MissedTarget)).await;
+    assert_eq!(list(me(), false).await, mine);
+    raise(Some(AlertKind::WindowClosing)).await;
+    assert_ne!(list(me(), false).await.alerts[0].raised_at, mine.alerts[0].raised_at);
+    raise(None).await;
+    assert_eq!(list(me(), true).await.total_size, 0);
 }
 
 fn open_list(store: &TestStore, request: Value) -> InboxList<'_> {

@@ -1,6 +1,6 @@
 //! The site's key for Web Push, and the subscriptions of the staff's browsers.
 
-pub(crate) mod store;
+mod store;
 
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
@@ -27,6 +27,7 @@ fn add_handlers(handlers: &mut Handlers) {
     handlers.add(ensure_push_key);
     handlers.add(set_own_push_subscription);
     handlers.add(delete_own_push_subscription);
+    handlers.add(send_test_push);
 }
 
 /// Also replaces a key that has become unreadable. Pages then subscribe again by themselves.
@@ -76,13 +77,17 @@ async fn set_own_push_subscription(
     let store = &call.desk.store;
     let site = call.site();
     let account = call.author.id;
+    if store.is_push_endpoint_gone(site, &subscription.endpoint).await? {
+        return Ok(v1::SetOwnPushSubscriptionResponse { gone: true });
+    }
+
     let known = store.find_push_subscriptions(site, PushRecipients::Agent(account), call.author.at);
     // A page repeats its subscription whenever it loads.
     if !known.await?.contains(&subscription) {
         call.audit(account, json!({ "push_service": url.host_str() })).await?;
     }
     store.put_push_subscription(site, account, sign_in, &subscription).await?;
-    Ok(v1::SetOwnPushSubscriptionResponse {})
+    Ok(v1::SetOwnPushSubscriptionResponse { gone: false })
 }
 
 fn decode_key(field: &str, text: &str, length: usize) -> Result<Vec<u8>, ApiError> {
@@ -104,4 +109,19 @@ async fn delete_own_push_subscription(
     );
     call.desk.store.execute(delete).await?;
     Ok(v1::DeleteOwnPushSubscriptionResponse {})
+}
+
+async fn send_test_push(
+    call: Call,
+    _: v1::SendTestPushRequest,
+) -> Result<v1::SendTestPushResponse, DeskError> {
+    let store = &call.desk.store;
+    let sign_in = call.sign_in.unwrap_or_default();
+    let device =
+        store.find_subscription_of_sign_in(call.site(), call.author.id, sign_in, call.author.at);
+    let error = match device.await? {
+        Some(device) => call.courier.pushes.send_test_push(call.site(), device).await?,
+        None => Some("this sign-in has no subscription".into()),
+    };
+    Ok(v1::SendTestPushResponse { error: error.unwrap_or_default() })
 }

@@ -6,6 +6,8 @@ CREATE TABLE push_subscriptions (
     endpoint text NOT NULL,
     public_key bytea NOT NULL,
     auth_secret bytea NOT NULL,
+    -- The push service has ended it. The row stays, because the browser may not know.
+    is_gone boolean NOT NULL DEFAULT false,
     PRIMARY KEY (account, sign_in),
     FOREIGN KEY (account, sign_in) REFERENCES sign_ins (account, id) ON DELETE CASCADE
 );

@@ -1,12 +1,13 @@
 //! The statements about subscriptions. No list may contain one whose sign-in has ended.
 
+use crate::inbox::raise_feature_revision;
 use crate::store::DeskStore;
 use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::push::{PushRecipients, PushSubscription};
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::{Statement, StoreResult};
+use frontdesk_store::desk::{Row, StoreResult};
 use frontdesk_store::sql;
 
 const MAX_DEVICES_OF_ACCOUNT: u32 = 10;
@@ -16,7 +17,7 @@ const SELECT_SUBSCRIPTIONS: &str =
     "SELECT p.endpoint, p.public_key, p.auth_secret, a.profile FROM push_subscriptions p
     JOIN sign_ins s ON s.account = p.account AND s.id = p.sign_in
     JOIN accounts a ON a.id = p.account AND a.generation = s.generation
-    WHERE p.site = $1 AND s.expires_at > $2";
+    WHERE p.site = $1 AND s.expires_at > $2 AND NOT p.is_gone";
 
 impl DeskStore {
     /// Takes the endpoint from any other sign-in, because a browser has one user at a time.
@@ -30,7 +31,7 @@ impl DeskStore {
         let insert = sql!(
             "INSERT INTO push_subscriptions (site, account, sign_in, endpoint, public_key, auth_secret)
             VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT (account, sign_in)
-            DO UPDATE SET endpoint = $4, public_key = $5, auth_secret = $6",
+            DO UPDATE SET endpoint = $4, public_key = $5, auth_secret = $6, is_gone = false",
             site,
             account,
             sign_in.0,
@@ -46,7 +47,11 @@ impl DeskStore {
             site,
             account,
         );
-        let take_endpoint = delete_endpoint_statement(site, &new.endpoint);
+        let take_endpoint = sql!(
+            "DELETE FROM push_subscriptions WHERE site = $1 AND endpoint = $2",
+            site,
+            new.endpoint
+        );
         self.transaction(vec![take_endpoint, insert, trim]).await.map(drop)
     }
 
@@ -63,11 +68,7 @@ impl DeskStore {
             PushRecipients::Queue(_) => sql!("{SELECT_SUBSCRIPTIONS}", site, now),
         };
         let found = self.fetch_all(select, |row| {
-            let endpoint = row.read()?;
-            let public_key = row.read()?;
-            let auth_secret = row.read()?;
-            let queues = row.read_json::<AgentProfile>()?.queues;
-            Ok((PushSubscription { endpoint, public_key, auth_secret }, queues))
+            Ok((read_subscription(row)?, row.read_json::<AgentProfile>()?.queues))
         });
 
         let mut found = found.await?;
@@ -76,10 +77,61 @@ impl DeskStore {
         }
         Ok(found.into_iter().map(|(device, _)| device).take(MAX_DEVICES_FOR_PUSH).collect())
     }
+
+    pub(super) async fn find_subscription_of_sign_in(
+        &self,
+        site: &SiteId,
+        account: AgentId,
+        sign_in: SignInId,
+        now: Timestamp,
+    ) -> StoreResult<Option<PushSubscription>> {
+        let select = sql!(
+            "{SELECT_SUBSCRIPTIONS} AND a.id = $3 AND s.id = $4",
+            site,
+            now,
+            account,
+            sign_in.0
+        );
+        self.fetch_optional(select, read_subscription).await
+    }
+
+    pub(super) async fn is_push_endpoint_gone(
+        &self,
+        site: &SiteId,
+        endpoint: &str,
+    ) -> StoreResult<bool> {
+        let select = sql!(
+            "SELECT is_gone FROM push_subscriptions WHERE site = $1 AND endpoint = $2",
+            site,
+            endpoint
+        );
+        Ok(self.fetch_optional(select, Row::read).await?.unwrap_or(false))
+    }
+
+    /// Returns the device's agent, unless no subscription has the endpoint.
+    pub(crate) async fn mark_push_endpoint_gone(
+        &self,
+        site: &SiteId,
+        endpoint: &str,
+    ) -> StoreResult<Option<AgentId>> {
+        let mark = sql!(
+            "UPDATE push_subscriptions SET is_gone = true WHERE site = $1 AND endpoint = $2
+            RETURNING account",
+            site,
+            endpoint
+        );
+        let agent = self.fetch_optional(mark, Row::read).await?;
+        self.execute(raise_feature_revision(site, "push")).await?;
+        Ok(agent)
+    }
 }
 
-pub(crate) fn delete_endpoint_statement(site: &SiteId, endpoint: &str) -> Statement {
-    sql!("DELETE FROM push_subscriptions WHERE site = $1 AND endpoint = $2", site, endpoint)
+fn read_subscription(row: &mut Row) -> StoreResult<PushSubscription> {
+    Ok(PushSubscription {
+        endpoint: row.read()?,
+        public_key: row.read()?,
+        auth_secret: row.read()?,
+    })
 }
 
 #[cfg(test)]
@@ -108,11 +160,14 @@ mod tests {
             expires_at: Timestamp::from_millis(99),
         };
 
-        for endpoint in ["laptop", "telephone", "telephone"].map(String::from) {
+        for endpoint in ["laptop", "telephone", "telephone", "lost"].map(String::from) {
             let device = PushSubscription { endpoint, public_key: vec![4], auth_secret: vec![1] };
             let sign_in = desk.add_sign_in(&new).await.unwrap();
             desk.put_push_subscription(&kim.site, kim.id, sign_in, &device).await.unwrap();
         }
+
+        assert_eq!(desk.mark_push_endpoint_gone(&kim.site, "lost").await, Ok(Some(kim.id)));
+        assert_eq!(desk.is_push_endpoint_gone(&kim.site, "lost").await, Ok(true));
 
         let count = async |recipients: PushRecipients, now: u64| {
             let now = Timestamp::from_millis(now);

@@ -142,7 +142,7 @@ impl ChatHandler for AgentChatHandler {
                 })
             }),
             ("/resolve", _) => self.request_in_current_chat(|conversation_id| {
-                Request::Resolve(ResolveConversation { conversation_id })
+                Request::Resolve(ResolveConversation { conversation_id, seen_seq: 0 })
             }),
             // A mistyped `/note` must not reach the customer.
             _ if line.starts_with('/') => {

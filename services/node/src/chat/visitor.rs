@@ -140,9 +140,10 @@ impl ChatHandler for VisitorChatHandler {
         match line.split_once(' ').unwrap_or((line, "")) {
             ("", _) => ChatAction::Send(vec![]),
             ("/quit", _) => ChatAction::Quit,
-            ("/resolve", _) => {
-                ChatAction::Send(vec![Request::Resolve(ResolveConversation { conversation_id })])
-            }
+            ("/resolve", _) => ChatAction::Send(vec![Request::Resolve(ResolveConversation {
+                conversation_id,
+                seen_seq: 0,
+            })]),
             ("/reopen", _) => {
                 ChatAction::Send(vec![Request::Reopen(ReopenConversation { conversation_id })])
             }

@@ -7,7 +7,7 @@ use frontdesk_tests::caller::all_methods;
 use http::Method;
 
 const READ_CONVERSATIONS: &str =
-    "GetConversation ListEvents ListConversations ListViews ListReviews";
+    "GetConversation ListEvents ListConversations ListViews ListAlerts ListReviews";
 const WRITE_CONVERSATIONS: &str = "CreateConversation CreateMessage CreateNote UpdateConversation \
     PickConversation AssignConversation UnassignConversation SnoozeConversation \
     ResolveConversation ReopenConversation BatchUpdateConversations CreateView UpdateView DeleteView";
@@ -47,6 +47,7 @@ fn few_methods_are_open_to_agents_and_their_bots() {
     assert_only(sending, |method| method.rules.scope() == ApiKeyScope::Send);
     let own = "ChangeOwnProfile ChangeOwnPassword ListOwnSignIns EndOwnSignIn GetOwnTwoFactor \
                SetUpOwnTwoFactor RemoveOwnTwoFactor EnsurePushKey SetOwnPushSubscription \
+               SendTestPush \
                DeleteOwnPushSubscription SetOnCall GetOwnEmailSignature SetOwnEmailSignature \
                SetEmailCopies OfferCall GetCallRelay";
     let all = format!(

@@ -49,8 +49,10 @@ async fn resolve_once_assigned(mut session: ClientSession) -> turmoil::Result {
         let v1::Event { body, conversation_id, .. } = push.event.unwrap_or_default();
         match body {
             Some(Body::Assigned(_)) => {
-                session
-                    .queue_request(Request::Resolve(v1::ResolveConversation { conversation_id }))?;
+                session.queue_request(Request::Resolve(v1::ResolveConversation {
+                    conversation_id,
+                    seen_seq: 0,
+                }))?;
             }
             Some(Body::Resolved(_)) => return Ok(()),
             _ => {}

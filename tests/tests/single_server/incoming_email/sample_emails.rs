@@ -165,6 +165,12 @@ async fn rules_see_subject_and_sender_and_answer_no_machine_or_old_email() {
     let id = poster.post_sample("started", "first-mail").await;
     poster.post_sample("continued", "menu-choice-by-mail").await;
     supervisor.connect().await.resolve_conversation(&id).await;
+    wait_until("the survey follows the time for Undo", || async {
+        let events =
+            supervisor.caller.call_json("ListEvents", json!({ "conversationId": id })).await;
+        events.to_string().contains("QUESTION_KIND_STARS").then_some(())
+    })
+    .await;
     poster.post_sample("continued", "rating-by-mail").await;
     let lines = supervisor.read_lines(&id).await;
     assert!(!lines.iter().any(|line| line == "reopened" || line.contains("Choose")), "{lines:?}");

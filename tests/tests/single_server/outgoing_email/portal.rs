@@ -113,7 +113,14 @@ async fn link_answers_questions_but_cannot_change_the_address() {
     portal.subscribe_to_conversation(&id).await;
     let conversation_id = id.clone();
     let client_msg_id = new_uuid();
-    agent.request_or_panic(RunMacro { conversation_id, client_msg_id, name: "form".into() }).await;
+    agent
+        .request_or_panic(RunMacro {
+            conversation_id,
+            client_msg_id,
+            name: "form".into(),
+            seen_seq: 0,
+        })
+        .await;
 
     let ask_seq = visitor.wait_for_message("Your address?").await.seq;
     let answer = Answer { ask_seq, value: "eve@customer.test".into(), ..Answer::default() };

@@ -226,7 +226,7 @@ impl Chat {
 
     /// Resolves the conversation for everybody.
     pub async fn resolve(&self) -> Result<(), ClientError> {
-        let request = ResolveConversation { conversation_id: self.id().to_owned() };
+        let request = ResolveConversation { conversation_id: self.id().to_owned(), seen_seq: 0 };
         self.client.request(request).await.map(drop)
     }
 }

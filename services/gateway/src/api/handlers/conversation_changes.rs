@@ -77,14 +77,20 @@ async fn change_several(
     if !(1..=MAX_BATCH_CONVERSATIONS).contains(&request.conversation_ids.len()) {
         return Err(ApiError::invalid_field("conversation_ids", "must have 1 to 100 ids"));
     }
+    if ![0, request.conversation_ids.len()].contains(&request.seen_seqs.len()) {
+        return Err(ApiError::invalid_field("seen_seqs", "must have one for each conversation"));
+    }
 
     let change = request.change.ok_or_else(|| ApiError::invalid_field("change", "is missing"))?;
     let call = &call;
     let change = &change;
     let started_at = Instant::now();
-    let results = iter(request.conversation_ids).map(|conversation_id: String| async move {
+    let seen_seqs = &request.seen_seqs;
+    let ids = iter(request.conversation_ids).enumerate();
+    let results = ids.map(|(nth, conversation_id): (usize, String)| async move {
+        let change = with_seen_seq(change.clone(), seen_seqs.get(nth).copied());
         let result = match started_at.elapsed() < COMMAND_DEADLINE {
-            true => apply_change(call, &conversation_id, change.clone()).await,
+            true => apply_change(call, &conversation_id, change).await,
             false => Err(ApiError::unavailable("the earlier changes took too long")),
         };
         let error = result.as_ref().err().map(error_to_client_error);
@@ -92,6 +98,15 @@ async fn change_several(
     });
     let results = results.buffered(MAX_PARALLEL_CHANGES).collect().await;
     Ok(v1::BatchUpdateConversationsResponse { results })
+}
+
+fn with_seen_seq(mut change: Change, seen_seq: Option<u32>) -> Change {
+    match (&mut change, seen_seq) {
+        (Change::Resolve(resolve), Some(seq)) => resolve.seen_seq = seq,
+        (Change::Snooze(snooze), Some(seq)) => snooze.seen_seq = seq,
+        _ => {}
+    }
+    change
 }
 
 async fn apply_change(call: &Call, id: &str, change: Change) -> Result<(), ApiError> {
@@ -114,7 +129,7 @@ async fn apply_change(call: &Call, id: &str, change: Change) -> Result<(), ApiEr
             let snooze = snooze.map_err(|error| ApiError::invalid_field("until", error))?;
             ConversationChange::snooze(snooze)
         }
-        Change::Resolve(_) => ConversationChange::resolve(),
+        Change::Resolve(resolve) => ConversationChange::resolve(resolve.seen_seq),
         Change::Reopen(_) => ConversationChange::reopen(),
     };
 

@@ -13,7 +13,7 @@ use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{
     Command, CommandError, ConversationSummary, MAX_MENTIONS, SnoozeRequest,
 };
-use frontdesk_core::ids::{AgentId, ConversationId};
+use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::principal::{Participant, Principal};
 use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_rpc::ApiError;
@@ -30,8 +30,9 @@ impl ConversationChange {
         Self { commands: vec![command], action, details: json!({}) }
     }
 
-    pub(crate) fn resolve() -> Self {
-        Self::new(Command::RESOLVE, AuditAction::RESOLVE)
+    pub(crate) fn resolve(seen_seq: u32) -> Self {
+        let seen_seq = (seen_seq != 0).then_some(Seq::new(seen_seq));
+        Self::new(Command::Resolve { seen_seq }, AuditAction::RESOLVE)
     }
 
     pub(crate) fn snooze(request: SnoozeRequest) -> Self {

@@ -103,7 +103,7 @@ fn execute_request(client: &Arc<ConnectedClient>, request: Request) -> RequestEx
             submit_and_answer_done(client, &r.conversation_id, command)
         }
         Request::Resolve(r) => {
-            submit_change(client, &r.conversation_id, ConversationChange::resolve())
+            submit_change(client, &r.conversation_id, ConversationChange::resolve(r.seen_seq))
         }
         Request::Subscribe(r) => common::subscribe_to_conversation(client, r),
         Request::Unsubscribe(r) => {

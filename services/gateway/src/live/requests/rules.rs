@@ -88,7 +88,7 @@ pub(super) fn run_macro(client: &ConnectedClient, r: v1::RunMacro) -> RequestRes
     let command = Command::RunMacro {
         client_msg_id: client_msg_id.clone(),
         name: r.name.into(),
-        seen_seq: None,
+        seen_seq: (r.seen_seq != 0).then_some(Seq::new(r.seen_seq)),
     };
     let id = r.conversation_id.parse()?;
     Ok(RequestExecution::Concurrent(submit_for_sent(client, id, client_msg_id, command)))

@@ -11,3 +11,4 @@ pub mod search;
 pub mod sorted_questions;
 pub mod statistics;
 pub mod visited_pages;
+pub mod work_alerts;

@@ -1,14 +1,20 @@
 //! Decides which events of a conversation cause a push. A device must show every push, or iOS ends
 //! its subscription. So nothing is sent that is already settled, and no push takes another back.
 
-use crate::conversation::{ConversationPhase, ConversationSummary, Event, EventBody};
+use crate::conversation::{
+    ASSISTANT_HANDED_OVER, ConversationPhase, ConversationSummary, DeliveryOutcome, Event,
+    EventBody,
+};
 use crate::ids::{AgentId, Seq};
 use crate::messages::markdown_to_text;
+use crate::opening_hours::OpeningState;
 use crate::presence::AgentView;
 use crate::principal::{Participant, ParticipantKind};
 use crate::push::PushRecipients;
 use crate::site::SiteConfig;
 use crate::time::{Millis, Timestamp};
+use crate::work_alerts::{AlertKind, current_alert, next_alert_at};
+use serde::Serialize;
 use std::sync::Arc;
 
 /// A connected agent has this long to react in the workspace. A connection alone proves nothing,
@@ -19,14 +25,16 @@ pub const PUSH_LIFETIME: Millis = Millis::from_mins(10);
 /// No event reports that the last agent of a queue has left.
 const WAITING_CHECK_INTERVAL: Millis = Millis::from_secs(30);
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
-#[strum(serialize_all = "snake_case")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize)]
+#[serde(rename_all = "snake_case")]
 pub enum PushOccasion {
     Offer,
     Message,
     Mention,
     /// A customer waits, and nobody is online.
     Waiting,
+    #[serde(untagged)]
+    Alert(AlertKind),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -63,10 +71,13 @@ impl PushPlanner<'_> {
         }
         if events.is_empty() {
             plan.pushes.extend(self.waiting_push());
+            // The timer of a live chat only looks for agents, again and again.
+            plan.pushes.extend(self.alert_push(|_| !self.summary.phase.is_live()));
         }
 
         for event in events {
             let mut pushes = self.pushes_for_event(event);
+            pushes.extend(self.alert_push(|kind| may_raise_alert(event, kind)));
             pushes.retain(|push| push.expires_at > self.now && !plan.pushes.contains(push));
             let due_at = event.at + TIME_TO_REACT;
             if due_at > self.now && pushes.iter().any(|push| self.may_settle_itself(push)) {
@@ -78,8 +89,40 @@ impl PushPlanner<'_> {
 
         if self.waits_for_agent() && self.waiting_push().is_none() {
             plan.plan_again_at = Some(self.now + WAITING_CHECK_INTERVAL);
+        } else {
+            let next_alert = next_alert_at(self.summary, self.now);
+            plan.plan_again_at = next_alert.into_iter().chain(self.alert_postponed_until()).min();
         }
         plan
+    }
+
+    fn alert_push(&self, is_new: impl Fn(AlertKind) -> bool) -> Option<PlannedPush> {
+        let kind = current_alert(self.summary, self.now).filter(|kind| is_new(*kind))?;
+        let assignee =
+            self.summary.assignee.as_ref().filter(|one| one.kind != ParticipantKind::Bot);
+        let recipients = match assignee.and_then(Participant::agent_id) {
+            Some(agent) => PushRecipients::Agent(agent),
+            None => {
+                PushRecipients::Queue(self.site.queue_or_default(&self.summary.queue)?.id.clone())
+            }
+        };
+        self.alert_postponed_until().is_none().then(|| PlannedPush {
+            occasion: PushOccasion::Alert(kind),
+            recipients,
+            author: None,
+            text: Arc::default(),
+            expires_at: self.now + PUSH_LIFETIME,
+        })
+    }
+
+    /// An email at night wakes nobody. Its push follows when the queue opens.
+    fn alert_postponed_until(&self) -> Option<Timestamp> {
+        current_alert(self.summary, self.now).filter(|kind| *kind == AlertKind::Unassigned)?;
+        let queue = self.site.queue_or_default(&self.summary.queue)?;
+        match self.site.opening_hours_of_queue(queue)?.opening_state(self.now) {
+            OpeningState::Closed { until } => until,
+            OpeningState::Open { .. } => None,
+        }
     }
 
     fn pushes_for_event(&self, event: &Event) -> Vec<PlannedPush> {
@@ -165,6 +208,20 @@ impl PushPlanner<'_> {
 
     fn is_agent_connected(&self, id: AgentId) -> bool {
         self.agents.iter().any(|agent| agent.id == id && !agent.gateways.is_empty())
+    }
+}
+
+/// Notes, tags and the like must not repeat the push of an alert that lasts.
+fn may_raise_alert(event: &Event, kind: AlertKind) -> bool {
+    match &event.body {
+        EventBody::Message { intent, .. } => kind == AlertKind::Unassigned && !intent.is_aside(),
+        EventBody::Activity(activity) => &*activity.kind == ASSISTANT_HANDED_OVER,
+        EventBody::TargetMissed { .. }
+        | EventBody::ContactProvided(_)
+        | EventBody::MovedToInbox { .. }
+        | EventBody::AssigneeChanged { assignee: None } => true,
+        EventBody::DeliveryReported(result) => result.outcome != DeliveryOutcome::Sent,
+        _ => false,
     }
 }
 

@@ -265,6 +265,8 @@ role_calls! {
             now: Timestamp,
         ) -> Vec<PushSubscription> => any_desk_route();
 
-        async fn remove_push_subscription(&site: SiteId, &endpoint: str) -> () => any_desk_route();
+        /// The push service has dropped the device. Returns its agent.
+        async fn end_push_subscription(&site: SiteId, &endpoint: str) -> Option<AgentId>
+            => any_desk_route();
     }
 }

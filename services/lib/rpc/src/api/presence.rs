@@ -105,7 +105,7 @@ pub trait Presence: Send + Sync + 'static {
         propose_and_return_agent(self, PresenceAction::SetStatus { key, status, reason }).await
     }
 
-    /// Sets `AgentView::on_call` of a connected agent.
+    /// Sets `AgentView::on_call`. Only a connected agent can go on call.
     async fn set_on_call(
         &self,
         site: &SiteId,

@@ -3,6 +3,7 @@
 use super::courier::any_courier_route;
 use crate::calls::role_calls;
 use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_core::push::PushSubscription;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -26,6 +27,10 @@ role_calls! {
     "frontdesk.internal.v1.StaffPushes", ToCluster;
     pub trait StaffPushes {
         async fn push_staff_alert(&site: SiteId, agent: AgentId, alert: StaffAlert) -> ()
+            => any_courier_route().with_deadline(PUSH_DEADLINE);
+
+        /// Returns the reason if the push service has not accepted it.
+        async fn send_test_push(&site: SiteId, device: PushSubscription) -> Option<String>
             => any_courier_route().with_deadline(PUSH_DEADLINE);
     }
 }

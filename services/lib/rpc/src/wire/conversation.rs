@@ -38,6 +38,8 @@ wire_struct!(ConversationSummary {
     last_agent,
     rating,
     last_customer_message,
+    reply_window_closes_at,
+    resolve_rules_due_at,
     tags,
     attributes,
     customer,

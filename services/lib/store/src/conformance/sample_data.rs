@@ -157,6 +157,8 @@ pub(crate) fn waiting_summary(
         assignee: None,
         rating: None,
         last_customer_message: None,
+        reply_window_closes_at: None,
+        resolve_rules_due_at: None,
         transfer_note: None,
         transfer_skills: Default::default(),
         guests: Vec::new(),

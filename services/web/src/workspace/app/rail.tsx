@@ -9,6 +9,7 @@ import { lazyComponent } from "../navigation/lazy";
 import { navigate, useCurrentPageTitle, useRoute } from "../navigation/router";
 import { MissedOffersMenu } from "../offers/missed-offers-menu";
 import type { Feature, RailCount } from "../store/feature";
+import type { StaffStore } from "../store/staff-store";
 import { useWorkspace } from "../store/use-workspace";
 import { AgentStatusMenu } from "./agent-status-menu";
 import { useWaitingCount } from "./banners";
@@ -25,14 +26,9 @@ const ShortcutSheet = lazyComponent(() => import("../search/shortcut-sheet"));
 export function Rail() {
   const store = useWorkspace();
   const route = useRoute();
-  const unread = store.chats.own.filter((chat) => chat.unreadCount > 0).length;
-  const mine = store.views.find((view) => view.viewId === "mine")?.unresolvedCount ?? 0;
   const waiting = useWaitingCount(store.isSupervisor);
   const counts: Record<string, RailCount> = {
-    inbox:
-      unread > 0
-        ? { kind: "unread", count: unread, urgentCount: unread }
-        : { kind: "open", count: mine },
+    inbox: countInboxWork(store),
     reviews: { kind: "unread", count: store.unreadReviews },
     live: { kind: "waiting", count: waiting },
     settings: { kind: "unsaved", count: store.unsavedSettingsCount },
@@ -64,6 +60,14 @@ export function Rail() {
       <AgentStatusMenu />
     </nav>
   );
+}
+
+function countInboxWork({ alerts, chats, views }: StaffStore): RailCount {
+  const unread = chats.own.filter((chat) => chat.unreadCount > 0 && !alerts.includes(chat.id));
+  const count = alerts.count + unread.length;
+  if (count > 0)
+    return { kind: alerts.count > 0 ? "waiting" : "unread", count, urgentCount: count };
+  return { kind: "open", count: views.find((view) => view.viewId === "mine")?.unresolvedCount };
 }
 
 const COUNT_TONES = { unread: "accent", open: "neutral", waiting: "warning", unsaved: "warning" };

@@ -115,11 +115,13 @@ interface MacroDialogProps extends ChatProps {
 export function MacroDialog({ store, chat, macro, close }: MacroDialogProps) {
   // A second attempt has the same id, so the macro runs once.
   const [clientMsgId] = useState(createRandomId);
+  // The dialog covers the messages that arrive while it is open.
+  const [seenSeq] = useState(chat.seenSeq);
   const submit = async () => {
-    const runMacro = { conversationId: chat.id, clientMsgId, name: macro.name };
+    const runMacro = { conversationId: chat.id, clientMsgId, name: macro.name, seenSeq };
     const hasRun = await store.actions.trySend({ runMacro });
     if (hasRun) countUse(store, macro);
-    return hasRun;
+    return hasRun || chat.seenSeq > seenSeq;
   };
   return (
     <FormDialog

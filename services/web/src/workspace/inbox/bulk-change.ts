@@ -4,6 +4,7 @@ import type { ApiRequest } from "@frontdesk/client/api";
 import type { ConversationState } from "@frontdesk/client/staff";
 import { requestErrorText } from "../problems/request-error-texts";
 import type { StaffStore } from "../store/staff-store";
+import { t as common } from "../texts";
 import { listStaff } from "./conditions";
 import { t } from "./texts";
 import type { ConversationList } from "./use-conversation-list";
@@ -19,10 +20,15 @@ export async function changeRows(
   ids: string[],
   change: BulkChange,
 ): Promise<string[]> {
+  const seenSeqOf = (id: string) => {
+    const row = list.rows.find(({ conversationId }) => conversationId === id);
+    return Math.max(row?.headSeq ?? 1, store.chats.get(id)?.seenSeq ?? 1);
+  };
+  const seenSeqs = ids.map(seenSeqOf);
   const result = predictResult(store, change);
   for (const id of ids) list.expected.set(id, result);
   store.notifyChange();
-  const { changed, reason } = await sendInBatches(store, ids, change);
+  const { changed, reason } = await sendInBatches(store, ids, seenSeqs, change);
   const rejected = ids.filter((id) => !changed.includes(id));
   const undo = { label: t("undo"), run: () => changeRows(store, list, changed, { reopen: {} }) };
   if (reason) store.showToast(t("notChanged", { count: rejected.length, reason }));
@@ -35,15 +41,24 @@ export async function changeRows(
   return rejected;
 }
 
-async function sendInBatches(store: StaffStore, ids: string[], change: BulkChange) {
+async function sendInBatches(
+  store: StaffStore,
+  ids: string[],
+  seenSeqs: number[],
+  change: BulkChange,
+) {
   const changed: string[] = [];
   let reason = "";
   try {
     for (let start = 0; start < ids.length; start += MAX_BATCH_SIZE) {
-      const conversationIds = ids.slice(start, start + MAX_BATCH_SIZE);
-      const answer = await store.call("BatchUpdateConversations", { conversationIds, ...change });
+      const answer = await store.call("BatchUpdateConversations", {
+        ...change,
+        conversationIds: ids.slice(start, start + MAX_BATCH_SIZE),
+        seenSeqs: seenSeqs.slice(start, start + MAX_BATCH_SIZE),
+      });
       for (const { conversationId = "", error } of answer.results ?? []) {
-        if (error) reason = rejectionText(change, error.code);
+        if (error?.reason === "unseen_messages") reason = common("unseenMessage");
+        else if (error) reason = rejectionText(change, error.code);
         else changed.push(conversationId);
       }
     }

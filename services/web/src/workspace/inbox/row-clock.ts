@@ -1,7 +1,7 @@
 // Chooses the one time that a row shows: the one on which the agent must act first.
 
 import { type ConversationState, parseTimestampMs } from "@frontdesk/client/staff";
-import { AlarmClockIcon, HourglassIcon, TimerIcon } from "lucide-preact";
+import { AlarmClockIcon, HourglassIcon, LockIcon, TimerIcon } from "lucide-preact";
 import { formatElapsedTime, shortWaitText } from "../durations";
 import {
   formatMoment,
@@ -13,6 +13,8 @@ import {
 } from "../tickets/ticket-texts";
 import { t } from "./texts";
 
+const WINDOW_WARNING_MS = 2 * 3_600_000;
+
 interface RowClock {
   text: string;
   meaning: string;
@@ -23,6 +25,8 @@ interface RowClock {
 export function chooseRowClock(row: ConversationState, now: number): RowClock {
   const { snoozed, waitingSince, dueTimes: [due] = [] } = row;
   const tone = due && getDueTone(due, now);
+  const windowClock = describeReplyWindow(row, now);
+  if (windowClock && (windowClock.tone === "warning" || !(due ?? snoozed))) return windowClock;
   if (snoozed && !tone)
     return {
       text: shortSnoozedText(snoozed, now),
@@ -44,4 +48,14 @@ export function chooseRowClock(row: ConversationState, now: number): RowClock {
       Icon: HourglassIcon,
     };
   return { text: formatElapsedTime(now - sinceMs), meaning: formatMoment(sinceMs, now) };
+}
+
+/** The window matters only while the customer waits. */
+function describeReplyWindow(row: ConversationState, now: number): RowClock | undefined {
+  if (!row.replyWindowClosesAt || !(row.waitingSince || row.snoozed?.until)) return undefined;
+  const leftMs = Date.parse(row.replyWindowClosesAt) - now;
+  const meaning = t("replyWindow");
+  if (leftMs <= 0) return { text: t("windowClosed"), meaning, Icon: LockIcon, tone: "bad" };
+  const tone = leftMs <= WINDOW_WARNING_MS ? "warning" : undefined;
+  return { text: t("windowLeft", { time: shortWaitText(leftMs) }), meaning, Icon: TimerIcon, tone };
 }

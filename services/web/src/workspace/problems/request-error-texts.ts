@@ -22,10 +22,7 @@ const SPECIFIC_ERROR_TEXTS: Partial<Record<RequestKind, Partial<Record<ErrorCode
   setPriority: { ERROR_CODE_FAILED_PRECONDITION: t("priorityFailed") },
   resolve: { ERROR_CODE_FAILED_PRECONDITION: t("requiredFieldsMissing") },
   runMacro: { ERROR_CODE_FAILED_PRECONDITION: t("macroFailed") },
-  snooze: {
-    ERROR_CODE_FAILED_PRECONDITION: t("snoozeFailed"),
-    ERROR_CODE_INVALID_ARGUMENT: t("snoozeTimeRejected"),
-  },
+  snooze: { ERROR_CODE_INVALID_ARGUMENT: t("snoozeTimeRejected") },
   setFields: { ERROR_CODE_INVALID_ARGUMENT: t("fieldRejected") },
   emailTranscript: {
     ERROR_CODE_FAILED_PRECONDITION: t("noMoreTranscripts"),
@@ -37,9 +34,14 @@ const SPECIFIC_ERROR_TEXTS: Partial<Record<RequestKind, Partial<Record<ErrorCode
   },
 };
 
+export function isAboutUnseenMessage(error: unknown): boolean {
+  return error instanceof Rejected && error.reason === "unseen_messages";
+}
+
 export function requestErrorText(error: unknown, kind?: RequestKind): string {
   if (error instanceof ConnectionLostError) return t("notConnected");
   if (error instanceof HttpError && error.status === 0) return t("notConnected");
+  if (isAboutUnseenMessage(error)) return t("unseenMessage");
   const code = error instanceof Rejected ? error.code : "ERROR_CODE_UNSPECIFIED";
   if (code === "ERROR_CODE_UNSPECIFIED") return t("failed");
   const specific = kind && SPECIFIC_ERROR_TEXTS[kind]?.[code];

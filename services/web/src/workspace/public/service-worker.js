@@ -24,6 +24,7 @@ async function showPush(data) {
   const renotify = tag !== "" && !hasPageAlerted;
   const pictures = { icon: "icons/192.png", badge: "icons/badge.png" };
   await self.registration.showNotification(title, { body, tag, renotify, ...pictures });
+  if (push.occasion === "test") new BroadcastChannel("frontdesk:test-push").postMessage("");
 }
 
 async function readJson(source) {

@@ -4,6 +4,7 @@
 import { HttpError } from "@frontdesk/client/api";
 import { findServiceWorker, installServiceWorker } from "../notifications/service-worker";
 import { requestErrorText } from "../problems/request-error-texts";
+import { ALERT_TITLES } from "../store/alert-list";
 import type { StaffStore } from "../store/staff-store";
 import { t as common } from "../texts";
 import { t } from "./texts";
@@ -11,6 +12,7 @@ import { type PushChoice, readPushChoice, savePushChoice } from "./use-push";
 
 /** Chromium never answers if it cannot reach its push service. */
 const SUBSCRIBE_TIMEOUT_MS = 20_000;
+const TEST_TIMEOUT_MS = 15_000;
 
 /** Says why this browser cannot get pushes. */
 export function findPushObstacle(): string | undefined {
@@ -78,12 +80,36 @@ export async function stopPush(store: StaffStore): Promise<void> {
   ]);
 }
 
+/** Waits until the worker has got the push, and says what has happened. */
+export async function testPush(store: StaffStore): Promise<void> {
+  const channel = new BroadcastChannel("frontdesk:test-push");
+  const arrival = new Promise<boolean>((resolve) => {
+    channel.onmessage = () => resolve(true);
+    setTimeout(() => resolve(false), TEST_TIMEOUT_MS);
+  });
+  await store.attempt(async () => {
+    const { error: reason = "" } = await store.call("SendTestPush", {});
+    store.showToast(!reason && (await arrival) ? t("testArrived") : t("testFailed", { reason }));
+  });
+  channel.close();
+}
+
 async function setOnCall(store: StaffStore, onCall: boolean): Promise<void> {
   store.ownStatus.applyAgentState(await store.call("SetOnCall", { onCall }));
   store.notifyChange();
 }
 
+/** Takes turns with other calls and tabs, so that none ends the subscription of another. */
 async function subscribeDevice(store: StaffStore): Promise<void> {
+  await navigator.locks.request("frontdesk:push-subscription", async () => {
+    if (await registerSubscription(store)) return;
+    store.showToast(t("lost"), { label: t("test"), run: () => testPush(store) });
+    if (!(await registerSubscription(store))) throw new DOMException("the endpoint is gone");
+  });
+}
+
+/** False if the push service has ended the subscription. The browser then forgets it too. */
+async function registerSubscription(store: StaffStore): Promise<boolean> {
   const { publicKey = "" } = await store.call("EnsurePushKey", {});
   const deadline = AbortSignal.timeout(SUBSCRIBE_TIMEOUT_MS);
   const subscription = await new Promise<PushSubscription>((resolve, reject) => {
@@ -92,11 +118,13 @@ async function subscribeDevice(store: StaffStore): Promise<void> {
   });
   await storeWorkerTexts(store);
   const { endpoint, keys } = subscription.toJSON();
-  await store.call("SetOwnPushSubscription", {
+  const { gone } = await store.call("SetOwnPushSubscription", {
     endpoint,
     publicKey: keys?.p256dh,
     authSecret: keys?.auth,
   });
+  if (gone) await subscription.unsubscribe();
+  return !gone;
 }
 
 async function subscribeBrowser(applicationServerKey: string): Promise<PushSubscription> {
@@ -113,6 +141,8 @@ async function subscribeBrowser(applicationServerKey: string): Promise<PushSubsc
 /** The worker fills in the placeholders, while no page is open. */
 async function storeWorkerTexts({ features }: StaffStore): Promise<void> {
   const texts = {
+    ...ALERT_TITLES,
+    test: t("testArrived"),
     offer: common("isWaiting"),
     waiting: common("isWaiting"),
     message: "{name}",

@@ -1,9 +1,9 @@
 // The switches for pushes and On call in the agent's menu.
 
 import { useId, useState } from "preact/hooks";
-import { Switch } from "../kit";
+import { Button, Switch } from "../kit";
 import { useWorkspace } from "../store/use-workspace";
-import { choosePush, endOnCall, findPushObstacle } from "./device-push";
+import { choosePush, endOnCall, findPushObstacle, testPush } from "./device-push";
 import { t } from "./texts";
 import { readPushChoice } from "./use-push";
 
@@ -38,6 +38,9 @@ export default function PushSwitches() {
       <p id={hintId} class="caption" role="status" style={{ minHeight: "2lh" }}>
         {pending ? t("pending") : (obstacle ?? t("onCallHint"))}
       </p>
+      {readPushChoice(store) !== "" && (
+        <Button onClick={() => change({}, () => testPush(store))}>{t("test")}</Button>
+      )}
     </>
   );
 }

@@ -1,6 +1,6 @@
 // The small part of Web Push that every page needs. The rest loads only on devices that use it.
 
-import { useEffect } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { readStoredText, writeStoredText } from "../../ui/browser-storage";
 import { navigate, notificationHref } from "../navigation/router";
 import { closeWorkerNotifications } from "../notifications/service-worker";
@@ -24,11 +24,17 @@ export function savePushChoice(store: StaffStore, choice: PushChoice): void {
 export function usePush(store: StaffStore): void {
   const openId = document.hidden ? undefined : store.chats.selected?.id;
   useEffect(() => void (openId && closeWorkerNotifications(openId)), [openId]);
+  // It rises when a push service drops a device, which may be this one.
+  const [revision, setRevision] = useState<number>();
+  useEffect(
+    () => store.onFrame(({ inbox }) => inbox && setRevision(inbox.featureRevisions?.push)),
+    [],
+  );
   useEffect(() => {
     if (!store.welcome || !readPushChoice(store)) return;
     // The next connection tries again.
     import("./device-push").then(({ restorePush }) => restorePush(store)).catch(() => {});
-  }, [store.welcome, store.agentState.status === "AGENT_STATUS_OFFLINE"]);
+  }, [store.welcome, store.agentState.status === "AGENT_STATUS_OFFLINE", revision]);
   useEffect(() => {
     const open = ({ data }: MessageEvent) => navigate(notificationHref(data.tag));
     navigator.serviceWorker?.addEventListener("message", open, { signal: store.ended });

@@ -137,6 +137,11 @@ export class StaffChat {
     return getCustomerName(this.visitor, this.visitor.name || this.ticket.emailAddress);
   }
 
+  /** The last event that the agent can have seen. Never 0, which would turn the server's check off. */
+  get seenSeq(): number {
+    return Math.max(1, this.events.at(-1)?.seq ?? this.#serverStateSeq);
+  }
+
   get isResolved(): boolean {
     return this.phase === "CONVERSATION_PHASE_RESOLVED";
   }

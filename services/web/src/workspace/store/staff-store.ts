@@ -32,6 +32,7 @@ import { conversationHref, navigate, routeHref } from "../navigation/router";
 import { Notifier } from "../notifications/notifier";
 import { requestErrorText } from "../problems/request-error-texts";
 import { t } from "../texts";
+import { AlertList } from "./alert-list";
 import { StoredDrafts } from "./chat-drafts";
 import type { Feature } from "./feature";
 import { FollowedChats } from "./followed-chats";
@@ -45,6 +46,7 @@ import { StaffRequestList, staffRequestTitle } from "./staff-requests";
 import type { StaffSession } from "./staff-session";
 
 const CONNECTION_WARNING_DELAY_MS = 2_000;
+/** Shorter than the server's `UNDO_TIME`, for which rules on resolve wait. */
 const TOAST_DURATION_MS = 7_000;
 const MAX_SIGN_OUT_DELAY_MS = 2_000;
 
@@ -64,6 +66,7 @@ export class StaffStore extends ObservableStore {
     onChange: () => this.notifyChange(),
   });
   readonly actions = new StaffActions(this);
+  readonly alerts = new AlertList(this);
   readonly chats = new FollowedChats(this);
   readonly features: readonly Feature[];
   readonly ownStatus = new OwnAgentStatus();
@@ -359,6 +362,7 @@ export class StaffStore extends ObservableStore {
       if (inbox.definitionsTag !== this.#definitionsTag) void this.reloadTeam();
       this.#definitionsTag = inbox.definitionsTag;
       this.inboxChangedAt = inbox.changedAt;
+      void this.alerts.reloadIfChanged();
       this.#refreshIfVisible();
     }
     this.#receiveStaffRequest(frame);

@@ -140,6 +140,8 @@ pub enum Command {
         /// The value of the condition `chats`.
         chat_count: u32,
     },
+    /// From the courier, at `ConversationSummary::resolve_rules_due_at`.
+    FireResolveRules,
     /// Staff only. The visitor never sees a note.
     Note {
         client_msg_id: ClientMsgId,

@@ -156,6 +156,7 @@ impl Conversation {
             Command::RunMacro { client_msg_id, name, .. } => {
                 events_for_macro(rules, client_msg_id, name)?
             }
+            Command::FireResolveRules => self.events_for_resolve_rules(now)?,
             Command::FireDelayedRule { name, chat_count } => {
                 self.events_for_delayed_rule(rules, name, *chat_count, now)?
             }

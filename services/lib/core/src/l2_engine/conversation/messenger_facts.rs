@@ -4,6 +4,8 @@
 pub const ECHO_PREFIX: &str = "echo:";
 /// Keys of `MessageOrigin::data`. The platform's time of the message, in milliseconds.
 pub const WRITTEN_AT_KEY: &str = "written_at";
+/// The time in which a person may reply, in milliseconds. Absent if the messenger has no window.
+pub const WINDOW_KEY: &str = "window";
 /// The `seq` of the question whose button was pressed, a space, and the button's value.
 pub const BUTTON_KEY: &str = "button";
 /// The message only brings the files of the message with this `seq`.

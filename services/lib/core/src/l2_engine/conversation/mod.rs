@@ -31,6 +31,7 @@ mod permissions;
 mod questions;
 mod recent_messages;
 mod request;
+mod resolve_rules;
 mod rule_actions;
 mod rule_causes;
 mod rule_reaction;
@@ -81,7 +82,9 @@ pub use import::*;
 pub use inbox::{AssignRequest, MessagePreview, UNSEEN_MESSAGE};
 pub use input_checks::is_valid_channel_name;
 pub use intent::MessageIntent;
-pub use messenger_facts::{BUTTON_KEY, ECHO_PREFIX, FILES_OF_KEY, WRITTEN_AT_KEY, is_messenger};
+pub use messenger_facts::{
+    BUTTON_KEY, ECHO_PREFIX, FILES_OF_KEY, WINDOW_KEY, WRITTEN_AT_KEY, is_messenger,
+};
 pub use openings::{ConversationOpening, PendingOpenings, may_open_conversation};
 pub use questions::{AskedQuestion, OfferedChoice, QuestionPart};
 pub use request::{

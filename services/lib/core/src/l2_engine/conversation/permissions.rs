@@ -147,6 +147,7 @@ impl Conversation {
             | Command::AssignInTurn { .. }
             | Command::EndOffer { .. }
             | Command::HandleUnserved { .. }
+            | Command::FireResolveRules
             | Command::FireDelayedRule { .. }
             | Command::RaiseAlarm(_)
             | Command::CheckTimers

@@ -18,8 +18,9 @@ use crate::localized_text::LocalizedText;
 use crate::messages::escape_markdown;
 use crate::principal::Participant;
 use crate::rules::{
-    ANYTHING_ELSE, GivenAnswer, PERSON_CHOICE, PriorityChange, Question, QuestionKind, Rule,
-    RuleAction, RuleActionKind, RuleCause, RuleEngine, RuleTrigger, built_in_text, fill_in_name,
+    ANYTHING_ELSE, GivenAnswer, PERSON_CHOICE, PriorityChange, Question, QuestionKind,
+    ResolvingSide, Rule, RuleAction, RuleActionKind, RuleCause, RuleEngine, RuleTrigger,
+    built_in_text, fill_in_name,
 };
 use crate::time::Timestamp;
 use std::sync::Arc;
@@ -104,6 +105,11 @@ impl<'a> RuleReaction<'a> {
             events.append(&mut self.events);
         }
 
+        if matches!(command, Command::FireResolveRules) {
+            events.extend(self.fire_held_resolve_rules());
+            return;
+        }
+
         let Some(first_event) = events.first() else { return };
         if let Command::RunMacro { name, .. } = command
             && let Some(rule) = find_macro(self.engine, name)
@@ -120,7 +126,13 @@ impl<'a> RuleReaction<'a> {
         // All rules are selected before any action, so that none depends on what another does.
         let causes =
             events.iter().filter(|e| !e.body.is_old_email()).filter_map(RuleCause::from_event);
-        let rules: Vec<&Rule> = causes.flat_map(|cause| self.select_rules(cause)).collect();
+        let mut rules: Vec<&Rule> = causes.flat_map(|cause| self.select_rules(cause)).collect();
+        // A macro has no Undo.
+        if matches!(command, Command::Resolve { .. })
+            && self.conversation.resolve_rules_due_at().is_some()
+        {
+            rules.retain(|rule| rule.trigger != RuleTrigger::Resolved);
+        }
         if let Command::RaiseAlarm(alarm) = command {
             self.record_courier_actions(alarm.kind.as_str(), RuleTrigger::Alarm, &alarm.actions);
             self.run_actions(ActionSource::Alarm, &alarm.actions);
@@ -139,6 +151,14 @@ impl<'a> RuleReaction<'a> {
         }
         self.react_for_assistant(command, events);
         events.append(&mut self.events);
+    }
+
+    fn fire_held_resolve_rules(mut self) -> Vec<Event> {
+        if self.conversation.are_resolve_rules_due(self.now) {
+            let rules = self.select_rules(RuleCause::Resolved(ResolvingSide::Agent));
+            self.fire_rules(&rules);
+        }
+        self.events
     }
 
     fn react_to_answer(&mut self, answer: &GivenAnswer, rules: &[&Rule]) {

@@ -75,6 +75,9 @@ pub(super) struct RuleState {
     fired_late_rules: Vec<Arc<str>>,
     /// Set while the conversation is resolved, if a person has ended it.
     pub(super) resolved_by: Option<ResolvingSide>,
+    /// The rules on resolve have not fired yet, because of a possible Undo.
+    #[serde(default)]
+    pub(super) holds_resolve_rules: bool,
     /// Each fires once in a conversation, even if it ends again.
     fired_delayed_rules: Vec<Arc<str>>,
     /// Questions whose last answer is the choice `yes`.

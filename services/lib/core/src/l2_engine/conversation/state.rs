@@ -229,6 +229,7 @@ impl Conversation {
         self.update_involved_staff(event);
         self.update_alarm_tracker(event);
         self.update_rule_state(event);
+        self.update_held_resolve_rules(event);
         self.update_ticket_state(event);
         self.request.apply_event(event);
         self.update_message_removals(event);

@@ -84,6 +84,12 @@ pub struct ConversationSummary {
     /// The stored summary of a live conversation may have an older one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_customer_message: Option<MessagePreview>,
+    /// The end of the messenger's reply window.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reply_window_closes_at: Option<Timestamp>,
+    /// Set while the rules on resolve wait for a possible Undo.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resolve_rules_due_at: Option<Timestamp>,
     /// Sorted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<Arc<str>>,
@@ -152,6 +158,8 @@ impl Conversation {
             last_agent: self.last_agent.as_deref().cloned(),
             rating: self.rating.as_ref().map(|rating| rating.0),
             last_customer_message: self.latest_messages.of_customer.clone(),
+            reply_window_closes_at: self.reply_window_closes_at(),
+            resolve_rules_due_at: self.resolve_rules_due_at(),
             tags: self.tags.to_vec(),
             attributes: self.attributes.clone(),
             customer: self.customer.clone(),

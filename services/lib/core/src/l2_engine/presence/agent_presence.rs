@@ -138,10 +138,15 @@ impl AgentPresence {
         Ok(())
     }
 
-    pub(super) fn set_on_call(&mut self, on_call: bool) -> Result<(), PresenceRejection> {
-        if self.connections.is_empty() {
+    pub(super) fn set_on_call(
+        &mut self,
+        on_call: bool,
+        now: Timestamp,
+    ) -> Result<(), PresenceRejection> {
+        if on_call && self.connections.is_empty() {
             return Err(PresenceRejection::NotConnected);
         }
+        self.grace_until = self.grace_until.map(|end| end.min(now + DISCONNECT_GRACE));
         Arc::make_mut(&mut self.view).on_call = on_call;
         self.update_derived_fields();
         Ok(())

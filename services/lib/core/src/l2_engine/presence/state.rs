@@ -217,7 +217,7 @@ impl PresenceState {
                 })?
             }
             PresenceAction::SetOnCall { key, on_call } => {
-                self.change_agent(key, changed_agents, |agent| agent.set_on_call(on_call))?
+                self.change_agent(key, changed_agents, |agent| agent.set_on_call(on_call, now))?
             }
             PresenceAction::Reserve { key, conversation, weight, expires_at, queue_limit } => self
                 .change_agent(key, changed_agents, |agent| {

@@ -2,9 +2,7 @@
 
 use super::parts::{QuestionButton, question_buttons};
 use super::{ChannelLimits, DeliveryRecord, DeliveryState, delivery_activity};
-use crate::conversation::{
-    DeliveryReport, Event, EventBody, FILES_OF_KEY, MessageOrigin, WRITTEN_AT_KEY,
-};
+use crate::conversation::{DeliveryReport, Event, EventBody, FILES_OF_KEY, MessageOrigin};
 use crate::ids::{ClientMsgId, Seq};
 use crate::time::Timestamp;
 
@@ -49,8 +47,7 @@ impl ChannelHistory {
     pub(super) fn customer_messages(&self) -> impl Iterator<Item = CustomerMessage<'_>> {
         let own = self.received_messages().filter(|(_, o)| !o.data.contains_key(FILES_OF_KEY));
         own.map(|(event, origin)| {
-            let told = origin.data.get(WRITTEN_AT_KEY).and_then(|millis| millis.parse().ok());
-            let written_at = told.map_or(event.at, Timestamp::from_millis).min(event.at);
+            let written_at = origin.written_at(event.at);
             let external_id = &*origin.external_id;
             let sender = &*origin.sender;
             CustomerMessage { seq: event.seq, written_at, external_id, sender }

@@ -11,6 +11,7 @@ use crate::conversation::{AlarmInputs, ConversationPhase, ConversationSummary};
 use crate::ids::{AgentId, ConversationId, QueueId, Seq, VisitorId};
 use crate::stable_hash::hash_bytes;
 use crate::time::Timestamp;
+use crate::work_alerts::{AlertKind, current_alert};
 use serde::Serialize;
 use uuid::Uuid;
 
@@ -104,10 +105,11 @@ pub struct InboxRow {
     pub waiting_since: Option<Timestamp>,
     pub due_at: Option<Timestamp>,
     pub wakes_at: Option<Timestamp>,
+    pub alert: Option<AlertKind>,
 }
 
 impl InboxRow {
-    pub fn of_summary(summary: &ConversationSummary) -> Self {
+    pub fn of_summary(summary: &ConversationSummary, now: Timestamp) -> Self {
         let phase = match summary.phase {
             _ if summary.erased => ListedPhase::Erased,
             ConversationPhase::Waiting => ListedPhase::Waiting,
@@ -142,6 +144,7 @@ impl InboxRow {
             waiting_since: customer_waiting_since(summary),
             due_at,
             wakes_at: summary.phase.snooze().and_then(|snooze| snooze.until),
+            alert: current_alert(summary, now),
         }
     }
 }

@@ -46,19 +46,22 @@ pub fn inbox_row_statements(site: &SiteId, rows: &[InboxRow], now: Timestamp) ->
     let put_rows = sql!(
         "INSERT INTO inbox (site, conversation, head, visitor, phase, is_unresolved, queue, assignee,
             flags, terms, started_at, active_at, unanswered_since, waiting_since, due_at, wakes_at,
-            changed_at)
+            changed_at, alert, alerted_at)
         SELECT site, unnest($2::uuid[]), unnest($3::bigint[]), unnest($4::uuid[]),
             unnest($5::text[]), unnest($6::boolean[]), unnest($7::text[]), unnest($8::uuid[]),
             unnest($9::bigint[]), unnest($10::text[]), unnest($11::bigint[]), unnest($12::bigint[]),
             unnest($13::bigint[]), unnest($14::bigint[]), unnest($15::bigint[]),
-            unnest($16::bigint[]), changed_at - unnest($17::bigint[])
+            unnest($16::bigint[]), changed_at - unnest($17::bigint[]), unnest($18::text[]),
+            changed_at - unnest($17::bigint[])
         FROM inbox_clocks WHERE site = $1
         ON CONFLICT (conversation) DO UPDATE SET head = excluded.head, visitor = excluded.visitor,
             phase = excluded.phase, is_unresolved = excluded.is_unresolved, queue = excluded.queue,
             assignee = excluded.assignee, flags = excluded.flags, terms = excluded.terms,
             active_at = excluded.active_at, unanswered_since = excluded.unanswered_since,
             waiting_since = excluded.waiting_since, due_at = excluded.due_at,
-            wakes_at = excluded.wakes_at, changed_at = excluded.changed_at
+            wakes_at = excluded.wakes_at, changed_at = excluded.changed_at, alert = excluded.alert,
+            alerted_at = CASE WHEN inbox.alert = excluded.alert AND inbox.queue = excluded.queue
+                THEN inbox.alerted_at ELSE excluded.alerted_at END
         WHERE inbox.head <= excluded.head",
         site,
         ids,
@@ -76,7 +79,8 @@ pub fn inbox_row_statements(site: &SiteId, rows: &[InboxRow], now: Timestamp) ->
         as_list(rows.iter().map(|row| row.waiting_since)),
         as_list(rows.iter().map(|row| row.due_at)),
         as_list(rows.iter().map(|row| row.wakes_at)),
-        as_list((0..count).rev())
+        as_list((0..count).rev()),
+        as_list(rows.iter().map(|row| as_name(&row.alert)))
     );
 
     let add_terms = sql!(

@@ -24,10 +24,15 @@ CREATE TABLE inbox (
     waiting_since bigint,
     due_at bigint,
     wakes_at bigint,
+    alert text,
+    -- The `changed_at` of the write that has set `alert`.
+    alerted_at bigint,
     changed_at bigint NOT NULL
 );
 
 CREATE INDEX inbox_changes ON inbox (site, changed_at);
+CREATE INDEX inbox_alerts ON inbox (site, alerted_at, queue, assignee, alert, conversation)
+    WHERE alert IS NOT NULL;
 CREATE INDEX inbox_of_visitor ON inbox (visitor, site);
 -- Has every column that a list needs, because the rows are scattered over the table.
 CREATE INDEX inbox_unresolved ON inbox (site, flags, started_at, terms, conversation, active_at,

@@ -1,7 +1,7 @@
 // Resolves and snoozes a conversation. Each returns false after it has said why it could not.
 
 import { ConnectionLostError, isMessageRequest } from "@frontdesk/client/staff";
-import { requestErrorText } from "../../problems/request-error-texts";
+import { isAboutUnseenMessage, requestErrorText } from "../../problems/request-error-texts";
 import type { ChatProps } from "../../store/chat-props";
 import { reopenConversation } from "../../store/conversation-updates";
 import { snoozedText } from "../../tickets/ticket-texts";
@@ -36,13 +36,20 @@ function offerUndo(props: ChatProps, text: string): void {
   props.store.showToast(text, { label: t("undo"), run });
 }
 
-/** Does not wait for the server. It is never repeated: later it could hide an unseen message. */
-export async function resolveConversation(props: ChatProps): Promise<boolean> {
+/** Does not wait for the server. A message after `seenSeq` brings the conversation back. */
+export async function resolveConversation(
+  props: ChatProps,
+  seenSeq = props.chat.seenSeq,
+): Promise<boolean> {
   const { store, chat } = props;
   if (!(await waitForOwnMessages(props))) return false;
-  void store.actions
-    .sendOrShowError({ resolve: { conversationId: chat.id } })
-    .then((reply) => reply && offerUndo(props, t("resolvedWith", { name: chat.visitorName })));
+  void store.client.sendRequest({ resolve: { conversationId: chat.id, seenSeq } }).then(
+    () => offerUndo(props, t("resolvedWith", { name: chat.visitorName })),
+    (error) => {
+      store.actions.showRequestError("resolve", error);
+      if (isAboutUnseenMessage(error)) store.openConversation(chat.id);
+    },
+  );
   return true;
 }
 

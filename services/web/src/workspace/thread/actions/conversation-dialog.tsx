@@ -45,7 +45,7 @@ export default function ConversationDialog({
 
 function SnoozeOneDialog(props: ChatDialogProps) {
   // The dialog covers the messages that arrive while it is open.
-  const [seenSeq] = useState(props.chat.events.at(-1)?.seq ?? 0);
+  const [seenSeq] = useState(props.chat.seenSeq);
   const snooze = async (until?: string) =>
     (await snoozeConversation(props, until, seenSeq)) && props.onDone?.();
   return <SnoozeDialog onSnooze={snooze} close={props.close} />;

@@ -11,11 +11,13 @@ import { resolveConversation } from "./conversation-changes";
 export function ResolveDialog({ store, chat, close, onDone }: ChatDialogProps) {
   const [fields] = useState(() => findMissingFields(store.welcome?.fields, chat.ticket.fields));
   const [values, setValues] = useState<Record<string, string>>({});
+  // The dialog covers the messages that arrive while it is open.
+  const [seenSeq] = useState(chat.seenSeq);
   const isComplete = Object.values(values).filter(Boolean).length === fields.length;
   const submit = async () => {
     if (!(await store.actions.trySend({ setFields: { conversationId: chat.id, values } })))
       return false;
-    if (await resolveConversation({ store, chat })) onDone?.();
+    if (await resolveConversation({ store, chat }, seenSeq)) onDone?.();
     return true;
   };
   return (

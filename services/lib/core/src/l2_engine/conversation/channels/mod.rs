@@ -16,11 +16,13 @@ use super::event::{Attachment, ContactDetails, Event, EventBody};
 use super::input_checks::{check_contact_details, check_message_content};
 use super::intent::MessageIntent;
 use super::is_messenger;
+use super::messenger_facts::{FILES_OF_KEY, WINDOW_KEY, WRITTEN_AT_KEY};
 use super::state::Conversation;
 use crate::ids::{ClientMsgId, Seq};
 use crate::principal::ParticipantKind;
 use crate::protocol_limits::MAX_UNANSWERED_MESSAGES;
 use crate::rules::RuleAction;
+use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -53,6 +55,19 @@ pub struct MessageOrigin {
     pub data: BTreeMap<Arc<str>, Arc<str>>,
 }
 
+impl MessageOrigin {
+    /// The reply window begins then. A platform may deliver late, and its clock may be ahead.
+    pub(crate) fn written_at(&self, received_at: Timestamp) -> Timestamp {
+        let told = self.data.get(WRITTEN_AT_KEY).and_then(|millis| millis.parse().ok());
+        told.map_or(received_at, Timestamp::from_millis).min(received_at)
+    }
+
+    fn window_closes_at(&self, received_at: Timestamp) -> Option<Timestamp> {
+        let window = self.data.get(WINDOW_KEY).filter(|_| !self.data.contains_key(FILES_OF_KEY))?;
+        Some(self.written_at(received_at) + Millis::new(window.parse().ok()?))
+    }
+}
+
 /// A message of the conversation's visitor.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReceivedMessage {
@@ -78,6 +93,7 @@ pub(super) struct ChannelState {
     unanswered_messages: u8,
     /// Anybody may have written it.
     last_message: Seq,
+    window_closes_at: Option<Timestamp>,
     #[serde(default)]
     recipients: recipients::ChosenRecipients,
 }
@@ -155,6 +171,7 @@ impl Conversation {
                 state.opening_sender = Some(origin.sender.clone());
             }
             state.reply_channel = Some(origin.channel.clone());
+            state.window_closes_at = state.window_closes_at.max(origin.window_closes_at(event.at));
             // An automatic answer to a forged message would reach somebody who has not written.
             let is_suspect = origin.may_be_robot || origin.sender_check == SenderCheck::Failed;
             let added = if is_suspect { u8::MAX } else { 1 };
@@ -175,6 +192,10 @@ impl Conversation {
         let unanswered = self.channel_state.as_ref().map_or(0, |state| state.unanswered_messages);
         // People write a line at a time in a messenger.
         unanswered > MAX_UNANSWERED_MESSAGES * if self.is_in_messenger() { 4 } else { 1 }
+    }
+
+    pub(super) fn reply_window_closes_at(&self) -> Option<Timestamp> {
+        self.channel_state.as_ref()?.window_closes_at.filter(|_| self.is_in_messenger())
     }
 
     pub(super) fn is_in_messenger(&self) -> bool {

@@ -84,6 +84,7 @@ fn lost_answer_reopens_the_conversation_and_a_lost_survey_does_not() {
     reply(&mut chat, "Done");
     for is_resolved in [false, true] {
         chat.run_command(&supervisor_origin(), &Command::RESOLVE);
+        chat.pass_undo_time();
         chat.now_secs += 7 * 86_400;
         assert!(deliver(&mut chat).contains(&"failed".into()));
         assert_eq!(chat.conversation.is_resolved(), is_resolved);
@@ -135,6 +136,7 @@ fn only_a_fitting_answer_leaves_the_conversation_resolved() {
         let mut chat = start(vec![asking_rule(RuleTrigger::Resolved, question)], "Hello");
         reply(&mut chat, "Done");
         chat.run_command(&supervisor_origin(), &Command::RESOLVE);
+        chat.pass_undo_time();
         chat.run_command(&visitor_origin(), &command);
         assert_eq!(chat.conversation.is_resolved(), is_answer, "{command:?}");
     }

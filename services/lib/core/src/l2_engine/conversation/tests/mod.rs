@@ -25,6 +25,7 @@ mod proptests;
 mod pushes;
 mod questions;
 mod random_commands;
+mod resolve_rules;
 mod rule_fixture;
 mod rule_proptests;
 mod rules;

@@ -1,11 +1,15 @@
 //! Tests which events cause a push, and when.
 
+use super::channels::received_email;
+use super::rule_fixture::*;
 use super::*;
 use crate::presence::{AgentStatus, AgentView};
 use crate::push::PushRecipients;
 use crate::push_plan::{PushOccasion, PushPlan, PushPlanner};
+use crate::rules::{RuleEngine, RuleTrigger};
 use crate::site::SiteConfig;
 use crate::test_support::agent_view;
+use crate::work_alerts::{AlertKind, current_alert};
 
 /// Ann is connected if she has a status.
 fn plan_at(secs: u64, chat: &Conversation, events: &[Event], ann: Option<AgentStatus>) -> PushPlan {
@@ -68,4 +72,35 @@ fn waiting_customer_is_pushed_once_when_nobody_is_online() {
         let alone = plan_at(135, &chat, &events, Some(AgentStatus::Away));
         assert_eq!((occasions(&alone), alone.plan_again_at), (vec![PushOccasion::Waiting], None));
     }
+}
+
+/// Starts at 100 s, with a window of an hour and a survey.
+pub(super) fn messenger_conversation() -> ChatWithRules {
+    let start = Some(StartRequest { first_message: None, ..start_request() });
+    let text = "Where is my parcel?".into();
+    let mut message = ReceivedMessage { text, start, contact: None, ..received_email("first") };
+    message.origin.channel = "qq".into();
+    message.origin.data = [(WINDOW_KEY.into(), "3600000".into())].into();
+
+    let rules = rules_with_questions(vec![asking_rule(RuleTrigger::Resolved, "stars")]);
+    let engine = RuleEngine::new(rules, BTreeMap::new());
+    ChatWithRules::start_with_command(engine, &Command::ReceiveMessage(message.into()))
+}
+
+#[test]
+fn unassigned_conversation_is_pushed_once_and_again_before_its_window_closes() {
+    let mut chat = messenger_conversation();
+    let first = plan_at(105, &chat.conversation, &chat.events, Some(AgentStatus::Online));
+    assert_eq!(serde_json::json!(occasions(&first)), serde_json::json!(["unassigned"]));
+    assert_eq!(first.plan_again_at, Some(at_secs(2_800)));
+
+    let note = chat.try_command(&supervisor_origin(), &mention_command("note", &[])).unwrap();
+    assert!(plan_at(200, &chat.conversation, &note.events, None).pushes.is_empty());
+
+    let warning = plan_at(2_800, &chat.conversation, &[], None);
+    assert_eq!(occasions(&warning), [PushOccasion::Alert(AlertKind::WindowClosing)]);
+    assert_eq!(warning.plan_again_at, None);
+
+    chat.run_command(&supervisor_origin(), &send_command("reply", "On its way"));
+    assert_eq!(current_alert(&chat.conversation.summary(), at_secs(2_800)), None);
 }

@@ -163,6 +163,12 @@ impl ChatWithRules {
         self.try_command(origin, command).unwrap().events.iter().map(describe_event).collect()
     }
 
+    /// Fires the rules that have waited for an Undo, as the courier does.
+    pub(super) fn pass_undo_time(&mut self) -> Vec<String> {
+        self.now_secs += super::super::resolve_rules::UNDO_TIME.to_duration().as_secs();
+        self.run_command(&Origin::System, &Command::FireResolveRules)
+    }
+
     pub(super) fn send_as_visitor(&mut self, text: &str) -> Vec<String> {
         self.run_command(&visitor_origin(), &send_command(&format!("m{}", self.events.len()), text))
     }

@@ -57,6 +57,18 @@ fn expired_grace_drops_offers_and_keeps_chats() {
 }
 
 #[test]
+fn disconnected_agent_who_is_taken_off_call_gets_the_short_grace() {
+    let mut log = PresenceLogFixture::with_online_agent(3);
+    log.apply_action(0, PresenceAction::SetOnCall { key: agent_key(0), on_call: true });
+    log.disconnect_agent(0, 0);
+
+    log.apply_action(1_000, PresenceAction::SetOnCall { key: agent_key(0), on_call: false });
+    assert!(!log.agent_view().is_online());
+    log.expire_agents(31_000);
+    assert_eq!(log.agent_view().status, AgentStatus::Offline);
+}
+
+#[test]
 fn agent_on_call_gets_offers_for_ten_minutes_without_a_connection() {
     let mut log = PresenceLogFixture::with_online_agent(3);
     log.apply_action(0, PresenceAction::SetOnCall { key: agent_key(0), on_call: true });
