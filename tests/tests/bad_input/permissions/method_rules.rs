@@ -108,7 +108,9 @@ fn changes_and_reads_of_messages_are_audited() {
         "ListQuestions",
     ];
 
-    let all = format!("{without_effect} {harmless} {searches} {COPILOT} {USE_ROOMS} TestModel");
+    let all = format!(
+        "{without_effect} {harmless} {searches} {COPILOT} {USE_ROOMS} TestModel SendTestPush"
+    );
     assert_only(&all, |method| {
         let needs_entry =
             method.verb != Method::GET || shows_messages.contains(&method.descriptor.name());
