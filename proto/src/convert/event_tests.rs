@@ -3,8 +3,9 @@
 
 use super::*;
 use frontdesk_core::conversation::{
-    Activity, Consent, ErasedReason, OfferOutcome, Outcome, QueuedReason, RaisedAlarm,
-    ReleasedReason, UnservedReason, WakesOn,
+    Activity, Consent, DeliveryOutcome, DeliveryResult, ErasedReason, MessageDelivery,
+    OfferOutcome, Outcome, QueuedReason, RaisedAlarm, Recipients, ReleasedReason, UnservedReason,
+    WakesOn,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, VisitorId};
 use frontdesk_core::principal::Audience;

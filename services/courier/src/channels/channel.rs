@@ -1,6 +1,7 @@
 //! One channel of a site: its token, its state, and its timers. Every call to a platform passes
 //! `call_platform`, which keeps secrets out of errors.
 
+use super::account_health::RecentReplies;
 use super::conversations::hash_fields;
 use super::{Adapter, ChannelSetup, Platform, PlatformError, PlatformResult, SettingType};
 use crate::CourierContext;
@@ -21,8 +22,6 @@ use tokio::time::{sleep, timeout};
 pub(super) const UNREADABLE_SECRETS: &str = "cannot read the channel's settings: enter them again";
 const CHECK_WHILE_BROKEN: Millis = Millis::from_secs(30);
 const CHECK_WHILE_WORKING: Millis = Millis::from_mins(60);
-/// Longer than the pause between two retries.
-const ALARM_TIME: Millis = Millis::from_secs(100);
 const TEST_DEADLINE: Duration = Duration::from_secs(20);
 const MIN_PULL_PAUSE: Millis = Millis::new(100);
 
@@ -34,8 +33,8 @@ pub(super) enum ChannelEntry {
     Cursor,
     /// With the time of the last successful test.
     Account,
-    /// With the time since which the channel is broken.
-    Fault,
+    /// With the time of its last failure. Health has the words.
+    FailedStep,
     LastReceived,
     LastRejected,
 }
@@ -55,6 +54,7 @@ pub(super) struct Channel {
 #[derive(Default)]
 pub(super) struct ChannelMemory {
     pub(super) pull_hint: watch::Sender<String>,
+    pub(super) recent_replies: Mutex<RecentReplies>,
     token_renewal: tokio::sync::Mutex<()>,
     new_token: tokio::sync::Notify,
     noted_at: Mutex<BTreeMap<ChannelEntry, Timestamp>>,
@@ -99,7 +99,7 @@ impl Channel {
     /// Has the values on which the entry depends. After a change of one, the entry is unreadable and
     /// counts as absent, also if a late call with the old values writes it.
     fn entry_context(&self, entry: ChannelEntry) -> String {
-        let needs_secrets = matches!(entry, ChannelEntry::Token | ChannelEntry::Fault);
+        let needs_secrets = matches!(entry, ChannelEntry::Token | ChannelEntry::FailedStep);
         let settings = self.adapter.profile().settings.iter().filter(|(name, setting, _)| {
             *setting == SettingType::Required
                 || name.ends_with("url")
@@ -111,7 +111,10 @@ impl Channel {
         format!("{name} of channel {} of {} {hash}", self.config.name, self.site.id)
     }
 
-    async fn read_entry(&self, entry: ChannelEntry) -> Result<(String, Timestamp), ApiError> {
+    pub(super) async fn read_entry(
+        &self,
+        entry: ChannelEntry,
+    ) -> Result<(String, Timestamp), ApiError> {
         let store = &self.context.store;
         let found =
             store.find_channel_entry((&self.site.id, &self.config.name, entry.into())).await?;
@@ -122,7 +125,7 @@ impl Channel {
         Ok(readable.unwrap_or_default())
     }
 
-    async fn write_entry(
+    pub(super) async fn write_entry(
         &self,
         entry: ChannelEntry,
         text: &str,
@@ -219,44 +222,18 @@ impl Channel {
         clean_reason(if words.trim().is_empty() { "the platform gives no reason" } else { &words })
     }
 
-    /// For a failed send or pull, which may keep failing although the test passes.
-    pub(super) async fn mark_broken(&self, words: &str) -> Result<(), ApiError> {
-        self.memory.noted_at.lock().insert(ChannelEntry::Fault, self.context.clock.now());
-        self.store_fault(words, true).await
-    }
-
-    /// An administrator who tests a channel sees the fault, so the log does not need it.
-    async fn store_fault(&self, words: &str, is_logged: bool) -> Result<(), ApiError> {
-        let (known, since) = self.read_entry(ChannelEntry::Fault).await?;
-        if known == words {
-            return Ok(());
-        } else if known.is_empty() && is_logged {
-            tracing::error!(
-                event = "channel.broken",
-                site = %self.site.id,
-                channel = self.config.name,
-                "a channel is broken and its messages wait; `ctl channels list` shows the reason"
-            );
-        }
-        let since = if known.is_empty() { self.context.clock.now() } else { since };
-        self.write_entry(ChannelEntry::Fault, words, since).await
-    }
-
-    /// Only a successful test ends the alarm. A routine test overlooks a passing failure.
+    /// A routine test overlooks a passing failure.
     pub(super) async fn test_connection(&self, is_routine: bool) -> Result<(), ApiError> {
         let test =
             self.call_platform(|platform| async move { self.adapter.connect(&platform).await });
         let silence = PlatformError::Later("the platform does not answer".into(), None);
         let account = match timeout(TEST_DEADLINE, test).await.unwrap_or(Err(silence)) {
             Err(PlatformError::Later(..)) if is_routine => return Ok(()),
-            Err(error) => return self.store_fault(&error.to_string(), is_routine).await,
+            Err(error) => return self.note_failed_test(&error.to_string()).await,
             Ok(account) => clean_reason(&account),
         };
         self.write_entry(ChannelEntry::Account, &account, self.context.clock.now()).await?;
-        let failed_at = self.memory.noted_at.lock().get(&ChannelEntry::Fault).copied();
-        if !is_routine || failed_at.is_none_or(|at| at + ALARM_TIME < self.context.clock.now()) {
-            self.write_entry(ChannelEntry::Fault, "", Timestamp::ZERO).await?;
-        }
+        self.note_passed_test(is_routine).await?;
 
         // A retry from here resets the age of a failure, which the operator's alert needs.
         if is_routine {
@@ -287,8 +264,9 @@ impl Channel {
             return Ok(());
         }
 
+        self.note_time_without_receipts().await?;
         let is_due = !token.is_empty() && renew_at <= clock.now()
-            || !self.read_entry(ChannelEntry::Fault).await?.0.is_empty()
+            || self.find_outage().await?.is_some()
             || self.read_entry(ChannelEntry::Account).await?.1 + CHECK_WHILE_WORKING <= clock.now();
         if is_due { self.test_connection(true).await } else { Ok(()) }
     }
@@ -339,7 +317,11 @@ impl Channel {
 
     pub(super) async fn describe(&self) -> Result<v1::SiteChannel, ApiError> {
         let to_time = |at: Timestamp| (at != Timestamp::ZERO).then(|| timestamp_to_proto(at));
-        let (error, broken_since) = self.read_entry(ChannelEntry::Fault).await?;
+        let (error, broken_since) = self
+            .find_outage()
+            .await?
+            .map(|outage| (outage.words, outage.since))
+            .unwrap_or_default();
         let mut settings = self.values.clone();
         let hidden = self.adapter.profile().settings.iter().filter(|(_, s, _)| s.is_hidden());
         let stored_secrets =

@@ -4,7 +4,7 @@ use super::files::StoredFiles;
 use crate::CourierContext;
 use crate::event_pages::read_events;
 use frontdesk_core::conversation::{
-    Activity, Command, CommandOutcome, ConversationSummary, EventBody, StartRequest,
+    Activity, Command, CommandOutcome, ConversationSummary, DeliveryReport, EventBody, StartRequest,
 };
 use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
@@ -144,7 +144,22 @@ pub(crate) async fn record_activity(
     conversation: ConversationId,
     activity: Activity,
 ) -> Result<(), ApiError> {
-    let command = Command::RecordActivity(Box::new(activity));
+    submit_unless_erased(context, conversation, Command::RecordActivity(Box::new(activity))).await
+}
+
+pub(crate) async fn report_delivery(
+    context: &CourierContext,
+    conversation: ConversationId,
+    report: DeliveryReport,
+) -> Result<(), ApiError> {
+    submit_unless_erased(context, conversation, Command::RecordDelivery(Box::new(report))).await
+}
+
+async fn submit_unless_erased(
+    context: &CourierContext,
+    conversation: ConversationId,
+    command: Command,
+) -> Result<(), ApiError> {
     match context.submit_command(conversation, Origin::System, command).await {
         Err(error) if error.is_retryable() => Err(error),
         // An erased conversation accepts no more events.

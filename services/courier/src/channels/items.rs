@@ -83,8 +83,8 @@ pub(crate) enum ReceiptState {
     Sent,
     Delivered,
     Read,
-    /// With the platform's words.
-    Failed(String),
+    /// Classified like an answer with the same code.
+    Failed(super::PlatformError),
 }
 
 /// One call's worth of a message. It keeps the adapter's limits.

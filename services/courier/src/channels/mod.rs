@@ -1,6 +1,7 @@
 //! The channel engine. Mail shares `conversations` and `files`. The other modules carry
 //! the messengers, each of which is one small file in `adapters`.
 
+mod account_health;
 mod adapter;
 mod adapters;
 mod channel;

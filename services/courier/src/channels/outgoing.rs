@@ -1,6 +1,7 @@
 //! Sends the answers of one channel. Nothing waits outside the journal: the cursor stays until all
 //! answers after it are finished, and each step is recorded as an event.
 
+use super::account_health::FailedStep;
 use super::channel::{Channel, subscriber_name};
 use super::conversations::hash_fields;
 use super::downloads::LATE_FILES_KEY;
@@ -20,7 +21,7 @@ use frontdesk_core::channels::{
     ChannelConfig, ChannelHistory, DeliveryRecord, DeliveryState, DeliveryStep, PlannedPart,
     PlannedPartContent, match_template,
 };
-use frontdesk_core::conversation::{Command, Event, EventBody};
+use frontdesk_core::conversation::{Command, Event, EventBody, SENDING_PATIENCE};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::messages::markdown_to_text;
@@ -33,9 +34,10 @@ use frontdesk_telemetry::metric_catalog;
 const EVENTS_PER_PAGE: u32 = 200;
 /// A platform that stays away for so long raises the alarm.
 const LONG_OUTAGE: Millis = Millis::from_mins(5);
-const LONGEST_PAUSE: Millis = Millis::from_mins(60);
 /// Then other conversations get their turn.
 const LONGEST_TURN: Millis = Millis::from_mins(1);
+const CHANNEL_BROKEN: &str = "channel_broken";
+const WINDOW_CLOSED: &str = "window_closed";
 const NO_TEMPLATE: &str = "the text fits no approved template";
 
 pub(super) struct ChannelSubscriber(pub(super) ChannelEngine, pub(super) ChannelConfig);
@@ -79,6 +81,16 @@ pub(super) fn part_id(conversation: ConversationId, record: &DeliveryRecord) -> 
     hash_fields(&[format!("{conversation} {} {}", record.first_seq, record.part).as_bytes()])
 }
 
+pub(super) fn problem_of_error(error: &PlatformError) -> &'static str {
+    match error {
+        PlatformError::Later(..) => "platform_away",
+        PlatformError::Broken(_) | PlatformError::RenewToken(_) => CHANNEL_BROKEN,
+        PlatformError::WindowClosed(_) => WINDOW_CLOSED,
+        PlatformError::Never(words) if words == NO_TEMPLATE => "template_missing",
+        PlatformError::Never(_) => "rejected",
+    }
+}
+
 impl Channel {
     /// Reaches back to `cursor` and to a message of the customer. Empty before the conversation starts.
     pub(super) async fn read_history(
@@ -115,10 +127,11 @@ impl Channel {
     pub(super) async fn record_delivery(
         &self,
         conversation: ConversationId,
+        history: &ChannelHistory,
         record: &DeliveryRecord,
     ) -> Result<(), ApiError> {
         metric_catalog::COURIER_CHANNEL_DELIVERIES.with_labels([record.state.into()]).increment(1);
-        let command = Command::RecordActivity(record.to_activity(&self.config.name).into());
+        let command = Command::RecordDelivery(history.report_of_record(record).into());
         self.context.submit_command(conversation, Origin::System, command).await.map(drop)
     }
 
@@ -131,7 +144,7 @@ impl Channel {
                 DeliveryStep::Done => break (history, NextCall::OnNewEvents),
                 DeliveryStep::WaitUntil(time) => break (history, NextCall::At(time)),
                 _ if now.since(batch.now) > LONGEST_TURN => return Ok(NextCall::At(now)),
-                DeliveryStep::Record(record) => self.record_delivery(id, &record).await?,
+                DeliveryStep::Record(record) => self.record_delivery(id, &history, &record).await?,
                 DeliveryStep::Send(part) => {
                     if let Some(retry) = self.deliver_part(batch, &history, &part).await? {
                         break (history, retry);
@@ -166,53 +179,90 @@ impl Channel {
         {
             let reason = rejection.to_string();
             let failure = part.record.with_state(DeliveryState::Failed, "allowance_used", &reason);
-            return self.record_delivery(id, &failure).await.map(|()| None);
+            return self.record_delivery(id, history, &failure).await.map(|()| None);
+        }
+
+        if let Some(words) = self.find_reason_to_hold_replies().await? {
+            return self.record_failure(batch, history, part, PlatformError::Broken(words)).await;
         }
 
         let told = match self.send_part(id, history.recipient(), part).await {
             Ok(told) => told,
-            Err(error) => return self.record_failure(batch, part, error).await,
+            Err(error) => {
+                let error = self.judge_failure(batch, part, error).await?;
+                return self.record_failure(batch, history, part, error).await;
+            }
         };
         if is_automatic_sms {
             let segments = estimate_sms_segments(&part.content);
             budgets.spend_budget_afterwards(Resource::AutomaticSms, &requester, segments);
         }
-        self.record_delivery(id, &part.record_of_success(&told, now)).await.map(|()| None)
+        // A failure of this must not repeat the part.
+        let _again_with_the_next_reply = self.note_accepted_reply().await;
+        self.record_delivery(id, history, &part.record_of_success(&told, now)).await.map(|()| None)
     }
 
-    /// Returns the retry, unless the failure is final.
-    async fn record_failure(
+    /// Tells Health. While the account is broken, a rejected reply of a person waits for the repair.
+    async fn judge_failure(
         &self,
         batch: &EventBatch,
         part: &PlannedPart,
         error: PlatformError,
+    ) -> Result<PlatformError, ApiError> {
+        let now = self.context.clock.now();
+        let is_long = batch.failing_since.is_some_and(|since| now.since(since) > LONG_OUTAGE);
+        match &error {
+            PlatformError::Broken(words) => self.mark_broken(words).await?,
+            PlatformError::Later(words, _) if is_long => self.mark_broken(words).await?,
+            PlatformError::Never(words) if words != NO_TEMPLATE && !part.is_late => {
+                // Replies that have waited must not break a repaired account again.
+                if batch.attempts == 0 {
+                    let id = batch.summary.id;
+                    self.note_failed_reply(id, &part.record, FailedStep::Answer, &error).await?;
+                }
+                if part.record.is_by_person && self.find_outage().await?.is_some() {
+                    return Ok(PlatformError::Broken(words.clone()));
+                }
+            }
+            _ => {}
+        }
+        Ok(error)
+    }
+
+    /// Returns the retry, unless the failure is final or the part waits for the customer.
+    async fn record_failure(
+        &self,
+        batch: &EventBatch,
+        history: &ChannelHistory,
+        part: &PlannedPart,
+        error: PlatformError,
     ) -> Result<Option<NextCall>, ApiError> {
-        let words = error.to_string();
         let now = self.context.clock.now();
         let shortest = Backoff::USUAL.pause(batch.attempts);
         let growing = Millis::new(rand::random_range(shortest.get()..shortest.get() * 5 / 4));
-        let (problem, pause) = match error {
-            PlatformError::Later(_, asked) => ("platform_away", asked.max(Some(growing))),
-            PlatformError::Broken(_) | PlatformError::RenewToken(_) => {
-                ("channel_broken", Some(growing))
-            }
-            PlatformError::WindowClosed(_) => ("window_closed", None),
-            PlatformError::Never(_) if words == NO_TEMPLATE => ("template_missing", None),
-            PlatformError::Never(_) => ("rejected", None),
+        let pause = match error {
+            _ if part.is_late || now >= part.expires_at => None,
+            PlatformError::Later(_, asked) => asked.max(Some(growing)),
+            PlatformError::Broken(_) | PlatformError::RenewToken(_) => Some(growing),
+            PlatformError::WindowClosed(_) | PlatformError::Never(_) => None,
+        };
+        let (state, problem) = match pause {
+            Some(_) => (DeliveryState::Delayed, problem_of_error(&error)),
+            None if part.is_late => (DeliveryState::Waiting, WINDOW_CLOSED),
+            None => (DeliveryState::Failed, problem_of_error(&error)),
         };
 
-        let is_long = batch.failing_since.is_some_and(|since| now.since(since) > LONG_OUTAGE);
-        if problem == "channel_broken" || pause.is_some() && is_long {
-            self.mark_broken(&words).await?;
+        let record = part.record.with_state(state, problem, &error.to_string());
+        self.record_delivery(batch.summary.id, history, &record).await?;
+        if pause.is_some() {
+            for overdue in history.records_of_overdue_answers(batch.cursor, &record, now) {
+                self.record_delivery(batch.summary.id, history, &overdue).await?;
+            }
         }
-        let pause = pause.filter(|_| now < part.expires_at);
-        let state = if pause.is_some() { DeliveryState::Delayed } else { DeliveryState::Failed };
-        self.record_delivery(batch.summary.id, &part.record.with_state(state, problem, &words))
-            .await?;
 
         // The platform's words may name the customer, so the cursor does not get them.
         Ok(pause.map(|pause| NextCall::Retry {
-            at: now + pause.min(LONGEST_PAUSE),
+            at: now + pause.min(SENDING_PATIENCE),
             error: Problem::without_code(problem),
         }))
     }

@@ -1,8 +1,9 @@
 //! Matches receipts and echoes with the parts that Frontdesk has sent. Both may arrive before the
 //! platform has answered the call, or instead of that answer.
 
+use super::account_health::FailedStep;
 use super::channel::Channel;
-use super::outgoing::part_id;
+use super::outgoing::{part_id, problem_of_error};
 use super::{IncomingMessage, ReceiptState, ReceiptTarget};
 use frontdesk_core::channels::{
     ChannelHistory, DeliveryRecord, DeliveryState, DeliveryStep, PlannedPart, PlannedPartContent,
@@ -40,7 +41,7 @@ impl Channel {
             match self.part_under_way(&history).filter(|_| !is_known) {
                 Some(part) if has_arrived(&part) => {
                     let record = part.record_of_success(external_id, self.context.clock.now());
-                    self.record_delivery(conversation, &record).await?;
+                    self.record_delivery(conversation, &history, &record).await?;
                     return self.read_latest_history(conversation).await;
                 }
                 Some(_) if Instant::now() < deadline => tokio::time::sleep(LOOK_AGAIN_AFTER).await,
@@ -65,14 +66,23 @@ impl Channel {
         };
         let has_arrived = |part: &PlannedPart| is_meant(&part.record);
         let history = self.wait_for_part(id, deadline, &is_meant, &has_arrived, "").await?;
-        let (state, reason) = match state {
+
+        let (state, failure) = match state {
             ReceiptState::Sent => return Ok(()),
-            ReceiptState::Delivered => (DeliveryState::Delivered, ""),
-            ReceiptState::Read => (DeliveryState::Read, ""),
-            ReceiptState::Failed(reason) => (DeliveryState::Failed, reason.as_str()),
+            ReceiptState::Delivered => (DeliveryState::Delivered, None),
+            ReceiptState::Read => (DeliveryState::Read, None),
+            ReceiptState::Failed(error) => (DeliveryState::Failed, Some(error)),
         };
-        for record in history.records_for_receipt(state, reason, is_meant) {
-            self.record_delivery(id, &record).await?;
+        let problem = failure.map_or("", problem_of_error);
+        let reason = failure.map(ToString::to_string).unwrap_or_default();
+        for record in history.records_for_receipt(state, problem, &reason, is_meant) {
+            match failure {
+                Some(error) => {
+                    self.note_failed_reply(id, &record, FailedStep::Receipt, error).await?
+                }
+                None => self.note_delivered_reply().await?,
+            }
+            self.record_delivery(id, &history, &record).await?;
         }
         Ok(())
     }

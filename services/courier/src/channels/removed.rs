@@ -1,7 +1,7 @@
 //! Marks the answers of a removed channel as failed, so that the staff finds another way.
 
 use super::channel::subscriber_name;
-use super::conversations::record_activity;
+use super::conversations::report_delivery;
 use super::{ChannelLimits, TextLimit};
 use crate::CourierContext;
 use crate::event_pages::read_events;
@@ -67,7 +67,7 @@ async fn fail_answers(
     }
 
     for record in history.records_of_failure(cursor, "channel_removed") {
-        record_activity(context, id, record.to_activity(channel)).await?;
+        report_delivery(context, id, history.report_of_record(&record)).await?;
     }
     Ok(())
 }

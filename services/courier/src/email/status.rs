@@ -1,8 +1,11 @@
 //! The status of a mail, as an activity for the staff.
 
 use super::EMAIL_CHANNEL;
+use crate::channels::conversations::hash_fields;
 use frontdesk_core::channels::{clean_reason, delivery_activity};
-use frontdesk_core::conversation::{Activity, DELIVERY_ACTIVITY, Event};
+use frontdesk_core::conversation::email_facts::CC;
+use frontdesk_core::conversation::{Activity, DELIVERY_ACTIVITY, DeliveryReport, Event};
+use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, Seq};
 use strum::{Display, EnumString, IntoStaticStr};
 
@@ -14,7 +17,7 @@ pub(super) use frontdesk_core::channels::DeliveryState as EmailState;
 pub(crate) enum EmailKind {
     /// Messages of the staff that the visitor has not read.
     Answers,
-    /// The same answers, for the recipients in Cc.
+    /// The same answers, for one recipient in Cc.
     Copy,
     Transcript,
     /// A template, sent by the rule action `email`.
@@ -27,8 +30,12 @@ pub(crate) enum EmailKind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
 pub(super) enum EmailProblem {
-    /// The SMTP server is not set or cannot be reached, or has asked to try later.
+    /// The SMTP server is not set or cannot be reached, or rejects the operator's account.
     ServerAway,
+    /// The SMTP server does not take this email yet, but may take others.
+    Deferred,
+    /// The address was removed before the email left.
+    RecipientChanged,
     /// A mail server has refused the mail for good.
     Rejected,
     TooManyEmails,
@@ -41,7 +48,7 @@ pub(super) enum EmailProblem {
     OtherSender,
 }
 
-/// `kind` and `seq` identify an outgoing mail within its conversation.
+/// `kind`, `seq` and `copy_to` identify an outgoing mail within its conversation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct EmailStatus {
     /// A status is recorded only once for each id.
@@ -53,6 +60,8 @@ pub(super) struct EmailStatus {
     pub(super) first_seq: Seq,
     /// The last message in the mail, or the event that has caused it. 0 for an incoming mail.
     pub(super) seq: Seq,
+    /// The recipient of a copy, if known.
+    pub(super) copy_to: Option<EmailAddress>,
     /// Details, such as the words of a mail server. May contain an address.
     pub(super) reason: String,
 }
@@ -61,12 +70,27 @@ impl EmailStatus {
     pub(super) fn of_outgoing_email(kind: EmailKind, seq: Seq, state: EmailState) -> Self {
         let id = format!("mail:{kind}.{seq}.{state}");
         let id = id.parse().expect("three words and a number are a valid id");
-        Self { id, kind, state, problem: None, first_seq: seq, seq, reason: String::new() }
+        Self {
+            id,
+            kind,
+            state,
+            problem: None,
+            first_seq: seq,
+            seq,
+            copy_to: None,
+            reason: String::new(),
+        }
     }
 
     pub(super) fn of_rejected_email(email: ClientMsgId) -> Self {
         let status = Self::of_outgoing_email(EmailKind::Incoming, Seq::ZERO, EmailState::Rejected);
         Self { id: email, ..status }
+    }
+
+    /// Gives each copy of one email its own id. An erasure keeps ids, so `mark` must name nobody.
+    pub(super) fn with_mark(self, mark: &str) -> Self {
+        let id = format!("{}.{:.16}", self.id.as_str(), hash_fields(&[mark.as_bytes()]));
+        Self { id: id.parse().expect("it has at most 60 bytes"), ..self }
     }
 
     pub(super) fn with_problem(self, problem: EmailProblem, reason: &str) -> Self {
@@ -82,9 +106,17 @@ impl EmailStatus {
             ("first_seq", &self.first_seq.to_string()),
             ("seq", &self.seq.to_string()),
             ("reason", &self.reason),
+            (CC, self.copy_to.as_ref().map_or("", EmailAddress::as_str)),
         ];
         let text = format!("mail {} {}", self.state, self.reason);
         Activity::for_staff(self.id.clone(), DELIVERY_ACTIVITY, &data, text.trim_end())
+    }
+
+    /// Only the answers to the customer change the conversation.
+    pub(super) fn to_report(&self, is_automatic: bool) -> DeliveryReport {
+        let result = self.state.to_result(self.first_seq, self.seq);
+        let result = result.filter(|_| self.kind == EmailKind::Answers);
+        DeliveryReport { activity: self.to_activity(), result, is_automatic }
     }
 }
 
@@ -93,10 +125,22 @@ pub(super) fn email_status_activity(event: &Event) -> Option<&Activity> {
     delivery_activity(event, EMAIL_CHANNEL)
 }
 
-/// The kind and the `seq` of the mail that the event shows as sent or as given up.
-pub(super) fn finished_email(event: &Event) -> Option<(EmailKind, Seq)> {
-    let is_final = |status: &&Activity| status.value("state") != <&str>::from(EmailState::Delayed);
-    let status = email_status_activity(event).filter(is_final)?;
-    let seq = Seq::new(status.value("seq").parse().ok()?);
-    Some((status.value("content").parse().ok()?, seq))
+/// The email that the event shows as sent or as given up, without its problem.
+pub(super) fn finished_email(event: &Event) -> Option<EmailStatus> {
+    let status = email_status_activity(event)?;
+    let state = status
+        .value("state")
+        .parse::<EmailState>()
+        .ok()
+        .filter(|state| *state >= EmailState::Sent)?;
+    let seq_of = |key| status.value(key).parse().ok().map(Seq::new);
+    Some(EmailStatus {
+        first_seq: seq_of("first_seq")?,
+        copy_to: status.value(CC).parse().ok(),
+        ..EmailStatus::of_outgoing_email(
+            status.value("content").parse().ok()?,
+            seq_of("seq")?,
+            state,
+        )
+    })
 }

@@ -1,6 +1,7 @@
 //! The calls that read and change customers. A change that loses a race reads the records again.
 
 use super::edits::{apply_edits, check_limits};
+use super::reply_addresses::correct_reply_addresses;
 use super::{
     DEFAULT_PAGE_LIMIT, EXTERNAL_ID_PREFIX, MAX_PAGE_LIMIT, NO_CUSTOMER, find_queue_limit,
     list_latest_conversations, load_visible_customer, may_see_customer, parse_customer_id,
@@ -9,7 +10,7 @@ use super::{
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
 use crate::validate::check_filter_text;
-use frontdesk_core::customers::CustomerRecord;
+use frontdesk_core::customers::{CustomerEdit, CustomerRecord};
 use frontdesk_core::ids::CustomerId;
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::visitor_ids::derive_visitor_id;
@@ -200,7 +201,15 @@ async fn try_edits(
         record.merge_with(site, holder.clone());
         replaced.push(holder);
     }
-    try_replacing(call, &replaced, record).await
+
+    // A CRM that sends all its addresses every night must not load all conversations.
+    let mut edits = replaced[0].edits.iter().chain(&record.edits);
+    let has_lost_address = edits.any(|edit| matches!(edit, CustomerEdit::RemovedAddress(_)));
+    let stored = try_replacing(call, &replaced, record.clone()).await?;
+    if stored.is_some() && has_lost_address {
+        correct_reply_addresses(call, &record, request).await?;
+    }
+    Ok(stored)
 }
 
 async fn try_replacing(

@@ -55,7 +55,7 @@ pub(super) fn apply_edits(
     Ok(())
 }
 
-fn address_from_proto(given: &v1::CustomerAddress) -> CustomerAddress {
+pub(super) fn address_from_proto(given: &v1::CustomerAddress) -> CustomerAddress {
     let email = CustomerAddress::email(&given.address, given.verified);
     if given.channel.is_empty() || given.channel == email.channel {
         return email;

@@ -3,6 +3,7 @@
 
 mod api;
 mod edits;
+mod reply_addresses;
 #[cfg(test)]
 mod tests;
 

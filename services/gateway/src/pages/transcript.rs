@@ -323,8 +323,10 @@ fn describe_event(body: &EventBody, author: &str) -> String {
             fields.sort();
             format!("{author} set the fields {}", fields.join(", "))
         }
-        // The activity before it says more.
-        EventBody::DeliveryReported(_) => return None,
+        EventBody::DeliveryReported(b) if b.outcome() == v1::DeliveryOutcome::Sent => {
+            "the reply was sent".to_owned()
+        }
+        EventBody::DeliveryReported(_) => "the reply has not arrived".to_owned(),
         EventBody::RecipientsChanged(b) => format!("replies go to {} {}", b.to, b.copies.join(" ")),
         EventBody::TargetMissed(b) => {
             let target = b.target().as_str_name().trim_start_matches("TARGET_").to_lowercase();

@@ -8,7 +8,7 @@ use http::Method;
 
 const READ_CONVERSATIONS: &str =
     "GetConversation ListEvents ListConversations ListViews ListAlerts ListReviews";
-const WRITE_CONVERSATIONS: &str = "CreateConversation CreateMessage CreateNote UpdateConversation \
+const WRITE_CONVERSATIONS: &str = "CreateConversation CreateMessage ResendMessage CreateNote UpdateConversation \
     PickConversation AssignConversation UnassignConversation SnoozeConversation \
     ResolveConversation ReopenConversation BatchUpdateConversations CreateView UpdateView DeleteView";
 const WRITE_ARTICLES: &str = "ListArticles GetArticle CreateArticle UpdateArticle \

@@ -162,7 +162,7 @@ fn read_item(item: &Value) -> ChannelItem {
             state: match field("state").as_str() {
                 "delivered" => ReceiptState::Delivered,
                 "read" => ReceiptState::Read,
-                "failed" => ReceiptState::Failed(field("reason")),
+                "failed" => ReceiptState::Failed(PlatformError::Never(field("reason"))),
                 _ => ReceiptState::Sent,
             },
         },

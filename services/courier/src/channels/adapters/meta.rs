@@ -3,7 +3,7 @@
 use super::json::{first_text, join_texts};
 use crate::channels::{
     ChannelItem, ChannelSetup, Hook, HookRejection, HookRequest, PlatformAnswer, PlatformError,
-    PlatformResult, SettingType, is_same_secret,
+    PlatformRequest, PlatformResult, SettingType, is_same_secret,
 };
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::encode_hex;
@@ -54,12 +54,31 @@ pub(super) fn receive_signed(
     Ok(Hook::of_items(read_events(&body)))
 }
 
+/// Meta rejects a call with a wrong proof. Without it, a wrong app secret would pass every test,
+/// while Frontdesk rejects all messages.
+pub(super) fn prove_app_secret(
+    channel: &ChannelSetup,
+    request: PlatformRequest,
+) -> PlatformRequest {
+    let key = hmac::Key::new(hmac::HMAC_SHA256, channel.setting("app_secret").as_bytes());
+    let proof = encode_hex(hmac::sign(&key, channel.setting("access_token").as_bytes()).as_ref());
+    request.query(&[("appsecret_proof", &proof)])
+}
+
 /// Most errors have the status 400, so the code and the subcode decide.
 pub(super) fn classify_graph_answer(answer: &PlatformAnswer) -> PlatformResult<()> {
     let error = &answer.json["error"];
-    let Some(code) = error["code"].as_i64() else { return answer.classify_by_status("") };
+    if !error["code"].is_i64() {
+        return answer.classify_by_status("");
+    }
+    Err(classify_graph_error(error, matches!(answer.status, 429 | 500..)))
+}
+
+/// For answers and for receipts. `may_pass` decides about an unknown code.
+pub(super) fn classify_graph_error(error: &Value, may_pass: bool) -> PlatformError {
     let words = describe_graph_error(error);
-    Err(match (code, error["error_subcode"].as_i64().unwrap_or_default()) {
+    let Some(code) = error["code"].as_i64() else { return PlatformError::Never(words) };
+    match (code, error["error_subcode"].as_i64().unwrap_or_default()) {
         (131_047, _) | (_, 2_018_065 | 2_018_278 | 2_534_022) => PlatformError::WindowClosed(words),
         // The app is not approved for late replies. This error has no subcode.
         (10, _) if words.contains("Human Agent") => PlatformError::WindowClosed(words),
@@ -75,12 +94,12 @@ pub(super) fn classify_graph_answer(answer: &PlatformAnswer) -> PlatformResult<(
         }
         // Outages.
         (1 | 2 | 1_200 | 131_000 | 131_016 | 131_057, _) => PlatformError::Later(words, None),
-        _ if matches!(answer.status, 429 | 500..) => PlatformError::Later(words, None),
+        _ if may_pass => PlatformError::Later(words, None),
         _ => PlatformError::Never(words),
-    })
+    }
 }
 
-pub(super) fn describe_graph_error(error: &Value) -> String {
+fn describe_graph_error(error: &Value) -> String {
     let summary = first_text([&error["message"], &error["title"]]);
     join_texts([&summary.into(), &error["error_data"]["details"]], ": ")
 }

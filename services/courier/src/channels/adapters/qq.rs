@@ -25,6 +25,7 @@ const OP_ACKNOWLEDGE: u8 = 12;
 const OP_ADDRESS_CHECK: u8 = 13;
 const TEXT_MESSAGE: u8 = 0;
 const MEDIA_MESSAGE: u8 = 7;
+const REPLY_WINDOW: Millis = Millis::from_mins(60);
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(40);
 
 pub(super) struct Qq;
@@ -46,7 +47,8 @@ impl Adapter for Qq {
 
     fn limits(&self, _channel: &ChannelSetup) -> ChannelLimits {
         ChannelLimits {
-            window: Some(Millis::from_mins(60)),
+            window: Some(REPLY_WINDOW),
+            tries_after_window: true,
             // Documents from before June 2026 say 5.
             allowance: Some(4),
             files: &[("", 10 * 1024 * 1024)],
@@ -91,8 +93,11 @@ impl Adapter for Qq {
             }
             _ => return Err(PlatformError::Never("QQ takes only texts and files".into())),
         };
-        message["msg_id"] = json!(part.reply_to);
-        message["msg_seq"] = json!(part.reply_number);
+        // A message without these is no reply. QQ allows a bot only a few of them.
+        if part.since_customer_wrote < REPLY_WINDOW {
+            message["msg_id"] = json!(part.reply_to);
+            message["msg_seq"] = json!(part.reply_number);
+        }
         let request = PlatformRequest::post(format!("{user_url}/messages")).json(&message);
         Ok(json_text(&call_as_bot(platform, request).await?["id"]))
     }

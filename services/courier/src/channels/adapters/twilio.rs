@@ -96,13 +96,8 @@ impl Adapter for Twilio {
 
     fn classify(&self, answer: &PlatformAnswer) -> PlatformResult<()> {
         let words = json_text(&answer.json["message"]);
-        match answer.json["code"].as_u64() {
-            // The account is suspended, or does not have the number.
-            Some(20_005 | 21_659 | 21_660) => Err(PlatformError::Broken(words)),
-            // The number's queue is full.
-            Some(21_611) => Err(PlatformError::Later(words, None)),
-            _ => answer.classify_by_status(&words),
-        }
+        let known = answer.json["code"].as_u64().and_then(|code| classify_code(code, &words));
+        known.map_or_else(|| answer.classify_by_status(&words), Err)
     }
 
     async fn connect(&self, platform: &Platform) -> PlatformResult<String> {
@@ -170,6 +165,19 @@ impl Adapter for Twilio {
             cursor: cursor.to_string(),
             has_more: next_page.is_some(),
         })
+    }
+}
+
+/// For answers and for receipts.
+fn classify_code(code: u64, words: &str) -> Option<PlatformError> {
+    match code {
+        // The account is suspended, or does not have the number.
+        20_005 | 21_659 | 21_660 | 30_002 => Some(PlatformError::Broken(words.into())),
+        // The number is not verified or not registered, or its campaign is suspended.
+        30_032..=30_034 => Some(PlatformError::Broken(words.into())),
+        // The number's queue is full.
+        21_611 => Some(PlatformError::Later(words.into(), None)),
+        _ => None,
     }
 }
 
@@ -257,7 +265,9 @@ fn read_state(request: &HookRequest) -> Option<ReceiptState> {
         "delivered" => Some(ReceiptState::Delivered),
         "failed" | "undelivered" => {
             let code = form_value(request, "ErrorCode");
-            Some(ReceiptState::Failed(format!("Twilio error {code}")))
+            let words = format!("Twilio error {code}");
+            let known = code.parse().ok().and_then(|code| classify_code(code, &words));
+            Some(ReceiptState::Failed(known.unwrap_or(PlatformError::Never(words))))
         }
         _ => None,
     }

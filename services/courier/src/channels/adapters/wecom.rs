@@ -227,7 +227,11 @@ fn read_system_event(event: &Value) -> Option<ChannelItem> {
                 _ => "WeCom could not deliver the message",
             };
             let of = ReceiptTarget::PartId(json_text(&event["fail_msgid"]));
-            let state = ReceiptState::Failed(format!("{reason} (fail_type {code})"));
+            let words = format!("{reason} (fail_type {code})");
+            let state = ReceiptState::Failed(match code {
+                4..=6 => PlatformError::WindowClosed(words),
+                _ => PlatformError::Never(words),
+            });
             Some(ChannelItem::Receipt { customer, of, state })
         }
         _ => None,

@@ -99,7 +99,7 @@ impl Adapter for WhatsApp {
     async fn connect(&self, platform: &Platform) -> PlatformResult<String> {
         let request = PlatformRequest::get(number_url(platform, ""))
             .query(&[("fields", "verified_name,display_phone_number")]);
-        let number = call_api(platform, request).await?;
+        let number = call_api(platform, meta::prove_app_secret(platform, request)).await?;
         // Without this subscription, the address check succeeds but no message arrives.
         call_api(platform, PlatformRequest::post(account_url(platform, "/subscribed_apps")))
             .await?;

@@ -1,7 +1,7 @@
 //! Reads the body of WhatsApp's webhook. It never rewrites a customer's number or id.
 
 use super::json::{first_text, join_texts, json_list};
-use super::meta::describe_graph_error;
+use super::meta::classify_graph_error;
 use crate::channels::{
     ChannelItem, IncomingFile, IncomingMessage, ReceiptState, ReceiptTarget, json_text,
     unsupported_text,
@@ -138,7 +138,7 @@ fn read_status(change: &Value, status: &Value) -> Option<ChannelItem> {
         "sent" => ReceiptState::Sent,
         "delivered" => ReceiptState::Delivered,
         "read" | "played" => ReceiptState::Read,
-        "failed" => ReceiptState::Failed(describe_graph_error(&status["errors"][0])),
+        "failed" => ReceiptState::Failed(classify_graph_error(&status["errors"][0], false)),
         _ => return None,
     };
     let of = match status["biz_opaque_callback_data"].as_str() {

@@ -3,8 +3,8 @@
 use super::automatic_email::EmailAuthor;
 use super::parsed_email::ParsedEmail;
 use super::receiver::{CALL_DEADLINE, EmailReceiver};
+use crate::channels::conversations::report_delivery;
 use crate::email::outgoing::EmailKey;
-use crate::email::record_activity;
 use crate::email::status::{EmailKind, EmailProblem, EmailState, EmailStatus, finished_email};
 use crate::event_pages::read_events_before;
 use crate::quoted_text::clean_email_line;
@@ -98,16 +98,23 @@ impl EmailReceiver {
         };
 
         let (events, _) = read_events_before(&self.context, thread.id, Seq::ZERO).await?;
-        let last = events
+        let finished = Vec::from_iter(events.iter().filter_map(finished_email));
+        let last = finished
             .iter()
-            .filter_map(finished_email)
-            .rfind(|(kind, _)| !matches!(kind, EmailKind::Copy | EmailKind::Incoming));
+            .rfind(|sent| !matches!(sent.kind, EmailKind::Copy | EmailKind::Incoming))
+            .map(|sent| (sent.kind, sent.seq));
         let references = email.references.iter().filter_map(|id| key.parse_message_id(id));
         let returned = references.filter(|r| r.conversation == thread.id).map(|r| (r.kind, r.seq));
         let (kind, seq) = returned.chain(last).next().unwrap_or((EmailKind::Answers, Seq::ZERO));
-        let status = EmailStatus::of_outgoing_email(kind, seq, EmailState::Bounced)
+
+        let mut status = EmailStatus::of_outgoing_email(kind, seq, EmailState::Bounced)
             .with_problem(EmailProblem::Rejected, reason);
-        record_activity(&self.context, thread.id, status.to_activity()).await?;
+        let sent = finished.iter().find(|sent| sent.kind == kind && sent.seq == seq);
+        status.first_seq = sent.map_or(seq, |sent| sent.first_seq);
+        if kind == EmailKind::Copy {
+            status = status.with_mark(email.email_id().as_str());
+        }
+        report_delivery(&self.context, thread.id, status.to_report(false)).await?;
         Ok(EmailReceipt::Bounce)
     }
 }

@@ -12,12 +12,11 @@ use crate::channels::files::read_file;
 use crate::email::EMAIL_CHANNEL;
 use crate::email::status::{EmailKind, EmailProblem};
 use crate::event_pages::read_events_before;
-use frontdesk_core::conversation::email_facts::{CC, COLLEAGUE, SENT_BY, SUBJECT, TO};
+use frontdesk_core::conversation::email_facts::{COLLEAGUE, SENT_BY, SUBJECT, TO};
 use frontdesk_core::conversation::{
-    Activity, Attachment, ConversationSummary, Event, EventBody, QuestionPart, SUBJECT_ATTRIBUTE,
+    Attachment, ConversationSummary, Event, EventBody, QuestionPart, SUBJECT_ATTRIBUTE,
 };
 use frontdesk_core::email::EmailClass;
-use frontdesk_core::email::copies::{recipients_of_copy, split_addresses};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::messages::escape_markdown;
@@ -48,21 +47,24 @@ pub(super) fn asked_scale(event: &Event) -> Option<[&'static str; 2]> {
 }
 
 impl ConversationEmails<'_> {
-    /// Returns the recipients in Cc who must still get their copy.
     pub(super) async fn send_planned_email(
         &self,
         email: &PlannedEmail,
-    ) -> Result<Vec<EmailAddress>, EmailFailure> {
-        let own_address = self.summary.email_address.as_ref().and_then(|text| text.parse().ok());
+    ) -> Result<(), EmailFailure> {
+        if email.is_cancelled {
+            return Err(EmailFailure::Impossible(EmailProblem::RecipientChanged));
+        }
+
+        let own_address: Option<EmailAddress> =
+            self.summary.email_address.as_ref().and_then(|text| text.parse().ok());
         let to: Option<EmailAddress> = match &email.content {
             PlannedContent::Transcript(Some(address)) => address.parse().ok(),
-            _ => own_address.clone(),
+            _ => email.recipients().map_or(&own_address, |stored| &stored.to).clone(),
         };
         let to = to.ok_or(EmailFailure::Impossible(EmailProblem::NoAddress))?;
         let mut draft = self.draft_email(email).await?;
         // A transcript for another address must not let its reader write as the verified visitor.
-        let is_for_visitor = own_address.as_ref() == Some(&to) && !draft.answer.is_copy;
-        draft.answer.cc.retain(|address| *address != to);
+        let is_for_visitor = own_address.as_ref() == Some(&to) && email.copy_to.is_none();
 
         let recipient =
             if is_for_visitor { EmailRecipient::Visitor } else { EmailRecipient::ThirdParty };
@@ -73,8 +75,7 @@ impl ConversationEmails<'_> {
         if is_for_visitor {
             self.add_ways_to_answer(&mut draft).await?;
         }
-        let cc = if is_for_visitor { draft.answer.cc.clone() } else { Vec::new() };
-        self.mailer.send_email(self.site, admitted, draft).await.map(|()| cc)
+        self.mailer.send_email(self.site, admitted, draft).await
     }
 
     fn texts(&self) -> &'static EmailTexts {
@@ -93,8 +94,10 @@ impl ConversationEmails<'_> {
 
     async fn draft_email(&self, email: &PlannedEmail) -> Result<EmailDraft, EmailFailure> {
         let mut draft = match &email.content {
+            PlannedContent::Messages(_) if email.copy_to.is_some() => {
+                self.draft_copy(email).await?
+            }
             PlannedContent::Messages(events) => self.draft_answers(email, events).await?,
-            PlannedContent::Copy(sent) => self.draft_copy(email, sent).await?,
             PlannedContent::Transcript(_) => self.draft_transcript(email.seq).await?,
             PlannedContent::Template(name) => self.draft_template(name)?,
         };
@@ -166,9 +169,7 @@ impl ConversationEmails<'_> {
         if email.class == EmailClass::Answer {
             draft.author = EmailAuthor::Person;
             draft.content.signature = self.find_signature(events).await?;
-            if draft.content.signature.is_some() {
-                draft.answer.cc = recipients_of_copy(&earlier);
-            }
+            draft.answer.cc = email.recipients().map(|all| all.copies.clone()).unwrap_or_default();
         } else if !is_first && events.iter().any(is_reply_to_email) {
             draft.author = EmailAuthor::AutoReply;
         }
@@ -176,21 +177,12 @@ impl ConversationEmails<'_> {
         Ok(draft)
     }
 
-    async fn draft_copy(
-        &self,
-        email: &PlannedEmail,
-        sent: &Activity,
-    ) -> Result<EmailDraft, EmailFailure> {
-        let [first_seq, seq] =
-            ["first_seq", "seq"].map(|key| Seq::new(sent.value(key).parse().unwrap_or_default()));
-        let (mut events, _) = self.read_events_before(seq.next()).await?;
-        events.retain(|event| event.seq >= first_seq && event.by.id != self.summary.visitor.id);
-        let mut draft =
-            self.draft_answers(&PlannedEmail { first_seq, ..email.clone() }, &events).await?;
+    async fn draft_copy(&self, email: &PlannedEmail) -> Result<EmailDraft, EmailFailure> {
+        let mut draft = self.draft_answers(email, email.messages()).await?;
         // The id of the thread is the customer's secret.
         draft.references.remove(0);
         draft.reply_to = self.reply_address(&draft);
-        (draft.answer.cc, draft.answer.is_copy) = (split_addresses(sent.value(CC)), true);
+        draft.answer.copy_to.clone_from(&email.copy_to);
         Ok(draft)
     }
 

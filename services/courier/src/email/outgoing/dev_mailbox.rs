@@ -2,7 +2,6 @@
 //! mails of a customer who answers them.
 
 use super::mime::{AnswerParts, ComposedEmail, EmailAuthor, reply_subject};
-use frontdesk_core::email::copies::join_addresses;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::site::SiteConfig;
@@ -61,14 +60,10 @@ impl DevMailbox {
             number: *number,
             at: *at,
             from: format!("{} <{}>", email.from_name, email.from),
-            to: if email.answer.is_copy {
-                join_addresses(&email.answer.cc)
-            } else {
-                email.to.to_string()
-            },
+            to: email.recipient().to_string(),
             subject: email.subject.clone(),
             html: email.html.clone().unwrap_or_default(),
-            can_be_answered: email.reply_to.is_some() && !email.answer.is_copy,
+            can_be_answered: email.reply_to.is_some() && email.answer.copy_to.is_none(),
         };
         self.0.lock().newest_first.iter().map(describe).collect()
     }

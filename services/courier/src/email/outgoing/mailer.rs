@@ -10,9 +10,10 @@ use super::texts::EmailTexts;
 use crate::CourierContext;
 use crate::email::status::EmailProblem;
 use crate::store::store_error_to_api_error;
-use frontdesk_core::email::{EmailClass, EmailLimit};
+use frontdesk_core::email::{EmailClass, EmailLimit, FailureBlame, SmtpFailure};
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::ids::ConversationId;
+use frontdesk_core::health::{HealthKind, HealthSubject};
+use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::problem;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_rpc::ApiError;
@@ -41,9 +42,12 @@ pub(super) enum EmailFailure {
     Impossible(EmailProblem),
     #[error("{0}")]
     LimitReached(EmailLimit),
-    /// A later attempt may succeed.
+    /// No email can leave now. A later attempt may succeed.
     #[error("{0}")]
     ServerAway(String),
+    /// A later attempt may succeed, and other emails may leave now.
+    #[error("{0}")]
+    Deferred(String),
     #[error("{0}")]
     Rejected(String),
     /// Another role or the database has failed.
@@ -66,6 +70,8 @@ pub(super) struct AdmittedEmail {
 pub(super) struct EmailDraft {
     pub(super) subject: String,
     pub(super) reply_to: Option<EmailAddress>,
+    /// `reply_to` if absent.
+    pub(super) bounces_to: Option<EmailAddress>,
     pub(super) references: Vec<String>,
     pub(super) author: EmailAuthor,
     pub(super) content: EmailContent,
@@ -81,6 +87,7 @@ impl EmailDraft {
         Self {
             subject,
             reply_to: None,
+            bounces_to: None,
             references: Vec::new(),
             author: EmailAuthor::Program,
             content,
@@ -124,6 +131,13 @@ impl Mailer {
         conversation: Option<ConversationId>,
     ) -> Result<AdmittedEmail, EmailFailure> {
         if let EmailTransport::Missing = self.transport {
+            if conversation.is_some() {
+                let now = self.context.clock.now();
+                self.context
+                    .store
+                    .report_broken(&mail_server_of(&site.id), NO_SMTP_SERVER, now)
+                    .await;
+            }
             return Err(EmailFailure::ServerAway(NO_SMTP_SERVER.into()));
         }
 
@@ -158,7 +172,8 @@ impl Mailer {
         match &self.transport {
             EmailTransport::Smtp(server) => {
                 let deadline = conversation.map_or(INTERACTIVE_DEADLINE, |_| BACKGROUND_DEADLINE);
-                server.send_email(message, deadline).await
+                let result = server.send_email(message, deadline).await;
+                self.judge_attempt(&site, result, composed.answer.copy_to.is_some()).await
             }
             EmailTransport::DevMailbox(mailbox) => {
                 mailbox.add_email(site, conversation, at, composed);
@@ -166,6 +181,42 @@ impl Mailer {
             }
             EmailTransport::Missing => Err(EmailFailure::ServerAway(NO_SMTP_SERVER.into())),
         }
+    }
+
+    /// Tells Health. Several rejections in a row mean a broken account, so the emails then wait.
+    async fn judge_attempt(
+        &self,
+        site: &SiteId,
+        result: Result<(), SmtpFailure>,
+        is_copy: bool,
+    ) -> Result<(), EmailFailure> {
+        let store = &self.context.store;
+        let subject = mail_server_of(site);
+        let now = self.context.clock.now();
+        let Err(failure) = result else {
+            store.report_working(&subject, now).await;
+            return Ok(());
+        };
+
+        let is_broken = match failure.blame() {
+            FailureBlame::Account => {
+                store.report_broken(&subject, &failure.words, now).await;
+                return Err(EmailFailure::ServerAway(failure.words));
+            }
+            FailureBlame::Server => {
+                store.report_failure(&subject, &failure.words, now).await;
+                return Err(EmailFailure::ServerAway(failure.words));
+            }
+            FailureBlame::Message => {
+                !is_copy && store.report_failure(&subject, &failure.words, now).await
+            }
+            // Any visitor can type addresses that do not exist.
+            FailureBlame::Recipient => false,
+        };
+        Err(match failure.is_permanent() && !is_broken {
+            true => EmailFailure::Rejected(failure.words),
+            false => EmailFailure::Deferred(failure.words),
+        })
     }
 
     async fn compose_email(
@@ -195,7 +246,10 @@ impl Mailer {
             from_name: site.email.sender_name.clone().unwrap_or_else(|| site.title.clone()),
             from: addressed.unwrap_or(sender_address(site)?).clone(),
             to: email.to.clone(),
-            bounces_to: draft.reply_to.clone().filter(|_| !site.email.only_sender_address),
+            bounces_to: draft
+                .bounces_to
+                .or(draft.reply_to.clone())
+                .filter(|_| !site.email.only_sender_address),
             reply_to: draft.reply_to,
             subject: draft.subject,
             message_id: email.record.message_id.clone(),
@@ -207,6 +261,10 @@ impl Mailer {
             answer: draft.answer,
         })
     }
+}
+
+fn mail_server_of(site: &SiteId) -> HealthSubject {
+    HealthSubject::of_site(site, HealthKind::MailServer, "")
 }
 
 pub(super) fn sender_address(site: &SiteConfig) -> Result<&EmailAddress, EmailFailure> {

@@ -23,8 +23,8 @@ pub(super) enum EmailAuthor {
 #[derive(Clone, Default)]
 pub(super) struct AnswerParts {
     pub(super) cc: Vec<EmailAddress>,
-    /// The people in `cc` get a mail of their own, which lacks the customer's secret links.
-    pub(super) is_copy: bool,
+    /// Each person in `cc` gets an email of their own, which lacks the customer's secret links.
+    pub(super) copy_to: Option<EmailAddress>,
     pub(super) files: Vec<(Attachment, Vec<u8>)>,
 }
 
@@ -50,6 +50,10 @@ pub(super) struct ComposedEmail {
 }
 
 impl ComposedEmail {
+    pub(super) fn recipient(&self) -> &EmailAddress {
+        self.answer.copy_to.as_ref().unwrap_or(&self.to)
+    }
+
     pub(super) fn to_mime_message(&self) -> Result<Message, String> {
         let name = Some(single_line(&self.from_name)).filter(|name| !name.is_empty());
         let from = to_smtp_address(&self.from)?;
@@ -57,7 +61,7 @@ impl ComposedEmail {
         let reply_to = self.reply_to.as_ref().map(to_smtp_address).transpose()?;
         let bounce_address = to_smtp_address(self.bounces_to.as_ref().unwrap_or(&self.from))?;
         let cc = self.answer.cc.iter().map(to_smtp_address).collect::<Result<Vec<_>, _>>()?;
-        let recipients = if self.answer.is_copy { cc.clone() } else { vec![to.clone()] };
+        let recipients = vec![to_smtp_address(self.recipient())?];
         let envelope = Envelope::new(Some(bounce_address), recipients);
         let mut builder = Message::builder()
             .envelope(envelope.map_err(|error| error.to_string())?)

@@ -5,13 +5,13 @@ use super::conversation_emails::asked_scale;
 use crate::backoff::Backoff;
 use crate::email::EMAIL_CHANNEL;
 use crate::email::status::{EmailKind, EmailState, EmailStatus, finished_email};
-use frontdesk_core::conversation::email_facts::CC;
 use frontdesk_core::conversation::{
-    Activity, ConversationSummary, Event, EventBody, OPENING_MESSAGE_SEQ, is_messenger,
+    ConversationSummary, Event, EventBody, OPENING_MESSAGE_SEQ, Recipients, is_messenger,
 };
-use frontdesk_core::email::copies::is_choice_of_copies;
+use frontdesk_core::email::copies::was_removed_from_copy;
 use frontdesk_core::email::transcript::{may_email_transcript, transcript_recipient};
 use frontdesk_core::email::{EmailClass, EmailSettings};
+use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::{Participant, ParticipantKind};
 use frontdesk_core::time::{Millis, Timestamp};
@@ -28,8 +28,6 @@ pub(super) const EMAIL_PATIENCE: Millis = Millis::from_mins(3 * 24 * 60);
 pub(super) enum PlannedContent {
     /// Events with a message, in their order.
     Messages(Vec<Event>),
-    /// The status of the answer that the customer has got, which names the recipients in Cc.
-    Copy(Box<Activity>),
     /// `None`: to the conversation's address.
     Transcript(Option<Arc<str>>),
     /// The name of a template.
@@ -45,6 +43,10 @@ pub(super) struct PlannedEmail {
     pub(super) seq: Seq,
     pub(super) due_at: Timestamp,
     pub(super) content: PlannedContent,
+    /// Each recipient in Cc has an email of its own.
+    pub(super) copy_to: Option<EmailAddress>,
+    /// Its recipient was removed after it was written.
+    pub(super) is_cancelled: bool,
 }
 
 impl PlannedEmail {
@@ -55,13 +57,30 @@ impl PlannedEmail {
             || self.class == EmailClass::BotAnswer && self.first_seq == OPENING_MESSAGE_SEQ
     }
 
+    pub(super) fn messages(&self) -> &[Event] {
+        match &self.content {
+            PlannedContent::Messages(messages) => messages,
+            PlannedContent::Transcript(_) | PlannedContent::Template(_) => &[],
+        }
+    }
+
+    /// `None` unless it has replies that were written as an email.
+    pub(super) fn recipients(&self) -> Option<&Recipients> {
+        self.messages().iter().find_map(stored_recipients)
+    }
+
     pub(super) fn status_with_state(&self, state: EmailState) -> EmailStatus {
-        let status = EmailStatus::of_outgoing_email(self.kind, self.seq, state);
-        EmailStatus { first_seq: self.first_seq, ..status }
+        let mut status = EmailStatus::of_outgoing_email(self.kind, self.seq, state);
+        let mut copies = self.recipients().into_iter().flat_map(|all| &all.copies);
+        if let Some(place) = copies.position(|copy| Some(copy) == self.copy_to.as_ref()) {
+            status = status.with_mark(&place.to_string());
+        }
+        EmailStatus { first_seq: self.first_seq, copy_to: self.copy_to.clone(), ..status }
     }
 }
 
-/// The mails that `events` cause and do not show as finished, ordered by `first_seq`.
+/// The mails that `events` cause and do not show as finished, ordered by `first_seq`. Copies come
+/// last, so that they hold up nothing else.
 pub(super) fn plan_emails(
     settings: &EmailSettings,
     summary: &ConversationSummary,
@@ -73,18 +92,89 @@ pub(super) fn plan_emails(
 
     let mut emails: Vec<PlannedEmail> =
         events.iter().flat_map(|event| plan_emails_of_event(summary, event)).collect();
+    let finished = Vec::from_iter(events.iter().filter_map(finished_email));
+    emails.retain(|email| !finished.iter().any(|it| it.kind == email.kind && it.seq == email.seq));
+    emails.extend(plan_answers(settings, summary, events, &finished));
+    emails.extend(plan_copies(summary, events, &finished));
+    emails.sort_by_key(|email| (email.copy_to.is_some(), email.first_seq));
     emails
-        .retain(|email| !events.iter().any(|e| finished_email(e) == Some((email.kind, email.seq))));
-    if summary.email_address.is_some() {
-        let choices = Vec::from_iter(events.iter().filter(|event| is_choice_of_copies(event)));
-        let have_same_readers =
-            |a: &&Event, b: &&Event| !choices.iter().any(|one| (a.seq..b.seq).contains(&one.seq));
-        for messages in unseen_messages(summary, events).chunk_by(have_same_readers) {
-            emails.extend(collect_messages(messages, settings.unread_after));
+}
+
+fn plan_answers(
+    settings: &EmailSettings,
+    summary: &ConversationSummary,
+    events: &[Event],
+    finished: &[EmailStatus],
+) -> Vec<PlannedEmail> {
+    let address: Option<EmailAddress> =
+        summary.email_address.as_ref().and_then(|text| text.parse().ok());
+    let mut messages = unseen_messages(summary, events);
+    messages.retain(|message| {
+        (address.is_some() || stored_recipients(message).is_some())
+            && !is_finished(message, None, finished)
+    });
+
+    let groups = messages.chunk_by(|one, next| have_same_recipients(one, next));
+    let mut emails =
+        Vec::from_iter(groups.flat_map(|group| collect_messages(group, settings.unread_after)));
+    for email in &mut emails {
+        email.is_cancelled = email.recipients().is_some_and(|stored| stored.to != address);
+    }
+    emails
+}
+
+/// Only the replies of people go to the recipients in Cc.
+fn plan_copies(
+    summary: &ConversationSummary,
+    events: &[Event],
+    finished: &[EmailStatus],
+) -> Vec<PlannedEmail> {
+    let replies = Vec::from_iter(events.iter().filter(|event| {
+        is_person_of_staff(&event.by)
+            && stored_recipients(event).is_some()
+            && !summary.is_message_removed(event.seq)
+    }));
+
+    let mut emails = Vec::new();
+    for group in replies.chunk_by(|one, next| have_same_recipients(one, next)) {
+        for address in stored_recipients(group[0]).into_iter().flat_map(|all| &all.copies) {
+            let mut unsent = group.to_vec();
+            unsent.retain(|reply| !is_finished(reply, Some(address), finished));
+            for email in collect_messages(&unsent, REPLY_DELAY) {
+                let later = events.iter().filter(|event| event.seq > email.seq);
+                let is_cancelled = was_removed_from_copy(later, address);
+                let copy_to = Some(address.clone());
+                emails.push(PlannedEmail { kind: EmailKind::Copy, copy_to, is_cancelled, ..email });
+            }
         }
     }
-    emails.sort_by_key(|email| email.first_seq);
     emails
+}
+
+/// `None` for a line of a live chat, which goes to the address that the visitor has by then.
+fn stored_recipients(event: &Event) -> Option<&Recipients> {
+    let EventBody::Message { delivery: Some(way), .. } = &event.body else { return None };
+    Some(&*way.recipients)
+}
+
+fn have_same_recipients(one: &Event, other: &Event) -> bool {
+    stored_recipients(one).zip(stored_recipients(other)).is_none_or(|(one, other)| one == other)
+}
+
+/// For one recipient in Cc, or else for the customer.
+fn is_finished(message: &Event, copy_to: Option<&EmailAddress>, finished: &[EmailStatus]) -> bool {
+    let is_for_recipient = |status: &EmailStatus| match copy_to {
+        Some(_) => status.copy_to.as_ref() == copy_to,
+        None => matches!(status.kind, EmailKind::Answers | EmailKind::AutoReply),
+    };
+    finished.iter().any(|status| {
+        is_for_recipient(status) && (status.first_seq..=status.seq).contains(&message.seq)
+    })
+}
+
+/// The time until the next attempt for one email that the server has deferred for `age`.
+pub(super) fn deferred_email_delay(age: Millis) -> Millis {
+    age.clamp(RETRY_BACKOFF.first, RETRY_BACKOFF.longest)
 }
 
 /// The time after `attempts` earlier failures. `jitter` is a random number.
@@ -105,8 +195,16 @@ fn is_person_of_staff(participant: &Participant) -> bool {
 fn plan_emails_of_event(summary: &ConversationSummary, event: &Event) -> Vec<PlannedEmail> {
     let seq = event.seq;
     let due_at = event.at;
-    let email =
-        |kind, class, content| PlannedEmail { kind, class, first_seq: seq, seq, due_at, content };
+    let email = |kind, class, content| PlannedEmail {
+        kind,
+        class,
+        first_seq: seq,
+        seq,
+        due_at,
+        content,
+        copy_to: None,
+        is_cancelled: false,
+    };
     let is_by_agent = is_person_of_staff(&event.by);
     let class_unless_by_agent = |class| if is_by_agent { EmailClass::ByAgent } else { class };
     let transcript = |to| {
@@ -122,26 +220,17 @@ fn plan_emails_of_event(summary: &ConversationSummary, event: &Event) -> Vec<Pla
             let has_transcript = fired.sends_transcript() && may_email_transcript(summary, to);
             template.into_iter().chain(has_transcript.then(|| transcript(None))).collect()
         }
-        EventBody::Activity(sent)
-            if finished_email(event).is_some() && !sent.value(CC).is_empty() =>
-        {
-            vec![email(EmailKind::Copy, EmailClass::Answer, PlannedContent::Copy(sent.clone()))]
-        }
         _ => Vec::from_iter(transcript_recipient(event).map(|to| transcript(Some(to.into())))),
     }
 }
 
-/// Messages of the staff and of rules that the visitor has neither read nor got by mail.
+/// Messages of the staff and of rules that were written as an email, or are unread in the chat.
 fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Vec<&'e Event> {
-    let with_messages = events
-        .iter()
-        .filter_map(finished_email)
-        .filter(|(kind, _)| matches!(kind, EmailKind::Answers | EmailKind::AutoReply));
-    let seen_seq = with_messages.map(|(_, seq)| seq).fold(summary.visitor_read_seq, Seq::max);
-    let mut messages = Vec::new();
+    let mut messages: Vec<&Event> = Vec::new();
     let mut follow_up_time = None;
     for event in events {
         let is_by_staff = event.by.agent_id().is_some();
+        let is_unseen = event.seq > summary.visitor_read_seq || event.body.awaits_delivery();
         match &event.body {
             // Such a rule has its own mail and its own limit.
             EventBody::RuleFired(f) if f.email_template.is_some() || f.resolved_at.is_some() => {
@@ -151,13 +240,13 @@ fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Ve
             EventBody::Message { origin: None, .. }
                 if event.by.kind == ParticipantKind::Visitor =>
             {
-                messages.clear();
+                messages.retain(|message| message.body.awaits_delivery());
             }
             EventBody::Message { origin: Some(_), .. } => {}
             EventBody::Message { delivery: Some(way), .. } if is_messenger(&way.channel) => {}
             EventBody::Message { .. } if summary.is_message_removed(event.seq) => {}
             EventBody::Message { .. }
-                if event.seq > seen_seq && (is_by_staff || follow_up_time != Some(event.at)) =>
+                if is_unseen && (is_by_staff || follow_up_time != Some(event.at)) =>
             {
                 messages.push(event);
             }
@@ -200,7 +289,16 @@ fn collect_messages(mut messages: &[&Event], unread_after: Millis) -> Vec<Planne
         let content = PlannedContent::Messages(collected.iter().copied().cloned().collect());
         let first_seq = first.seq;
         let seq = collected[count - 1].seq;
-        emails.push(PlannedEmail { kind, class, first_seq, seq, due_at, content });
+        emails.push(PlannedEmail {
+            kind,
+            class,
+            first_seq,
+            seq,
+            due_at,
+            content,
+            copy_to: None,
+            is_cancelled: false,
+        });
         messages = later;
     }
     emails

@@ -4,9 +4,8 @@ use super::plan::{PlannedEmail, email_retry_delay, plan_emails};
 use crate::email::status::{EmailKind, EmailProblem, EmailState};
 use frontdesk_core::conversation::{
     AskedQuestion, Command, Conversation, ConversationSummary, Event, EventBody, FiredRule,
-    MessageDelivery, QuestionPart, StartRequest,
+    MessageDelivery, QuestionPart, Recipients, StartRequest,
 };
-use frontdesk_core::email::copies::email_copies_activity;
 use frontdesk_core::email::transcript::decide_transcript_request;
 use frontdesk_core::email::{EmailClass, EmailSettings};
 use frontdesk_core::ids::Seq;
@@ -60,7 +59,21 @@ impl EmailedChat {
     }
 
     fn receive_email(&mut self) {
-        self.delivery = Some(MessageDelivery { channel: "email".into() });
+        self.choose_copies(&[]);
+    }
+
+    fn choose_copies(&mut self, names: &[&str]) {
+        let copies = names.iter().map(|name| format!("{name}@customer.example").parse().unwrap());
+        let to = "ada@customer.example".parse().ok();
+        let recipients = Box::new(Recipients { to, copies: copies.collect() });
+        self.append_event(Agent, EventBody::RecipientsChanged(recipients.clone()), 200);
+        self.delivery = Some(MessageDelivery { channel: "email".into(), recipients });
+    }
+
+    fn record_state(&mut self, email: &PlannedEmail, state: EmailState) {
+        let activity = email.status_with_state(state).to_activity();
+        assert!(self.events.iter().all(|event| event.body.client_msg_id() != Some(&activity.id)));
+        self.append_event(System, EventBody::Activity(activity.into()), 900);
     }
 
     fn planned_emails(&self) -> Vec<PlannedEmail> {
@@ -90,13 +103,47 @@ fn unread_answers_of_ten_minutes_become_one_email_without_notes() {
 }
 
 #[test]
-fn change_of_the_copies_begins_a_new_email() {
+fn change_of_the_copies_begins_a_new_email_and_cancels_the_removed_copy() {
     let mut chat = EmailedChat::new();
+    chat.choose_copies(&["ivo"]);
     chat.write_at(Agent, 200);
-    let choice = email_copies_activity("c".parse().unwrap(), &[]).unwrap();
-    chat.append_event(Agent, EventBody::Activity(choice.into()), 200);
+    chat.choose_copies(&[]);
     chat.write_at(Agent, 200);
-    assert_eq!(chat.planned_emails().len(), 2);
+
+    let planned = Vec::from_iter(chat.planned_emails().iter().map(|it| (it.kind, it.is_cancelled)));
+
+    let answers = (EmailKind::Answers, false);
+    assert_eq!(planned, [answers, answers, (EmailKind::Copy, true)]);
+}
+
+#[test]
+fn each_recipient_finishes_alone() {
+    let mut chat = EmailedChat::new();
+    chat.choose_copies(&["ivo", "kim"]);
+    chat.write_at(Agent, 200);
+    chat.write_at(Agent, 300);
+    let mut planned = chat.planned_emails();
+    assert_eq!(planned.len(), 6);
+
+    while let Some(last) = planned.pop() {
+        chat.record_state(&last, EmailState::Overdue);
+        assert!(chat.planned_emails().contains(&last));
+        chat.record_state(&last, EmailState::Failed);
+        assert_eq!(chat.planned_emails(), planned);
+    }
+}
+
+#[test]
+fn reply_goes_neither_to_a_removed_address_nor_to_its_replacement() {
+    for address in [None, Some("eve@customer.example".into())] {
+        let mut chat = EmailedChat::new();
+        chat.receive_email();
+        chat.write_at(Agent, 200);
+
+        chat.summary.email_address = address;
+
+        assert!(chat.planned_emails()[0].is_cancelled);
+    }
 }
 
 #[test]
@@ -148,7 +195,7 @@ fn messages_of_rules_are_emailed_only_in_reply_to_an_email() {
 #[test]
 fn survey_does_not_count_as_the_hours_automatic_reply() {
     let mut chat = EmailedChat::new();
-    chat.delivery = Some(MessageDelivery { channel: crate::email::EMAIL_CHANNEL.into() });
+    chat.receive_email();
     chat.write_at(System, 900);
     let EventBody::Message { question, .. } = &mut chat.events.last_mut().unwrap().body else {
         panic!("the last event is no message")

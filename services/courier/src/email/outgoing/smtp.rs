@@ -1,10 +1,10 @@
 //! Hands mails to the operator's SMTP server. It never sends a password without TLS, except to this
 //! machine.
 
-use super::mailer::EmailFailure;
 use super::simulated_smtp::SimulatedSmtp;
 use crate::CourierSettings;
 use crate::email::oauth::EmailTokens;
+use frontdesk_core::email::SmtpFailure;
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::{Certificate, Tls, TlsParameters};
 use lettre::transport::smtp::{self, AsyncSmtpTransportBuilder, PoolConfig};
@@ -17,8 +17,6 @@ use url::Url;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
 const CHECK_DEADLINE: Duration = Duration::from_secs(10);
-/// These refusals are about the operator's login, not about the mail.
-const LOGIN_REJECTIONS: [u16; 4] = [530, 534, 535, 538];
 
 pub(super) struct SmtpServer {
     builder: AsyncSmtpTransportBuilder,
@@ -62,8 +60,8 @@ impl SmtpServer {
         &self,
         message: Message,
         deadline: Duration,
-    ) -> Result<(), EmailFailure> {
-        let transport = self.build_transport().await.map_err(EmailFailure::ServerAway)?;
+    ) -> Result<(), SmtpFailure> {
+        let transport = self.build_transport().await.map_err(SmtpFailure::without_answer)?;
         let sending = async {
             match SimulatedSmtp::connect() {
                 Some(simulated) => simulated.send(message).await,
@@ -72,10 +70,8 @@ impl SmtpServer {
         };
 
         match tokio::time::timeout(deadline, sending).await {
-            Ok(sent) => sent.map(drop).inspect_err(|_| self.forget_token()).map_err(classify_error),
-            Err(_) => {
-                Err(EmailFailure::ServerAway("the SMTP server did not answer in time".into()))
-            }
+            Ok(sent) => sent.map(drop).inspect_err(|_| self.forget_token()).map_err(read_failure),
+            Err(_) => Err(SmtpFailure::without_answer("the SMTP server did not answer in time")),
         }
     }
 
@@ -133,18 +129,14 @@ fn choose_tls(url: &Url, ca_file: Option<&Path>) -> Result<Tls, String> {
     }
 }
 
-fn classify_error(error: smtp::Error) -> EmailFailure {
-    let is_login_rejection =
-        error.status().is_some_and(|c| LOGIN_REJECTIONS.contains(&u16::from(c)));
-    match error.is_permanent() && !is_login_rejection {
-        true => EmailFailure::Rejected(error.to_string()),
-        false => EmailFailure::ServerAway(error.to_string()),
-    }
+fn read_failure(error: smtp::Error) -> SmtpFailure {
+    SmtpFailure { code: error.status().map(u16::from), words: error.to_string() }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use frontdesk_core::email::FailureBlame;
     use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
     use tokio::net::TcpListener;
 
@@ -153,7 +145,7 @@ mod tests {
     }
 
     /// Sends a mail to a server that answers `RCPT` with this line.
-    async fn send_to_rejecting_server(query: &str, rejection: &str) -> Result<(), EmailFailure> {
+    async fn send_to_rejecting_server(query: &str, rejection: &str) -> Result<(), SmtpFailure> {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("smtp://{}{query}", listener.local_addr().unwrap());
         let server = server_with_url(url).unwrap().unwrap();
@@ -178,12 +170,15 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_a_final_rejection_of_the_email_is_permanent() {
-        let rejected = send_to_rejecting_server("", "550 no such user").await;
-        assert!(matches!(rejected, Err(EmailFailure::Rejected(text)) if text.contains("no such")));
-        for temporary in ["451 later", "530 sign in first"] {
-            let rejected = send_to_rejecting_server("", temporary).await;
-            assert!(matches!(rejected, Err(EmailFailure::ServerAway(_))), "{rejected:?}");
+    async fn rejection_keeps_its_code_and_its_words() {
+        for (answer, blame, is_permanent) in [
+            ("550 5.1.1 no such user", FailureBlame::Recipient, true),
+            ("451 later", FailureBlame::Message, false),
+            ("530 sign in first", FailureBlame::Account, true),
+        ] {
+            let failure = send_to_rejecting_server("", answer).await.unwrap_err();
+            assert_eq!((failure.blame(), failure.is_permanent()), (blame, is_permanent));
+            assert!(failure.words.contains(&answer[4..]), "{failure:?}");
         }
     }
 
@@ -191,7 +186,7 @@ mod tests {
     async fn required_tls_is_never_skipped() {
         let rejected = send_to_rejecting_server("?tls=required", "550 no").await;
         assert!(
-            matches!(rejected, Err(EmailFailure::ServerAway(text)) if text.contains("STARTTLS"))
+            matches!(rejected, Err(SmtpFailure { code: None, words }) if words.contains("STARTTLS"))
         );
         for query in ["", "?tls=opportunistic"] {
             let rejection = server_with_url(format!("smtp://a:hunter2@mail.example{query}")).err();

@@ -35,6 +35,10 @@ impl Mailer {
         let email = self.admit_staff_email(&site, to, EmailClass::Staff).await?;
         let mut draft = EmailDraft::automatic(texts, fill_in_site(texts.test_subject, &site.title));
         draft.content.introduction = texts.test_text.into();
+
+        // Some servers accept the site's sender, but not the addresses from which replies come.
+        draft.addressed = site.email.reply_address_for_queue(&site.default_queue).cloned();
+        draft.bounces_to = draft.addressed.as_ref().and_then(|ours| ours.with_plus_tag("test"));
         self.send_staff_email(&site, email, draft).await
     }
 

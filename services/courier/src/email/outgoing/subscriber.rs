@@ -4,17 +4,19 @@
 use super::CALL_DEADLINE;
 use super::conversation_emails::ConversationEmails;
 use super::mailer::{EmailFailure, EmailTransport, Mailer, count_email};
-use super::plan::{EMAIL_PATIENCE, PlannedEmail, email_retry_delay, plan_emails};
-use crate::email::record_activity;
-use crate::email::status::{EmailProblem, EmailState, EmailStatus, email_status_activity};
+use super::plan::{
+    EMAIL_PATIENCE, PlannedEmail, deferred_email_delay, email_retry_delay, plan_emails,
+};
+use crate::channels::conversations::report_delivery;
+use crate::email::status::{
+    EmailKind, EmailProblem, EmailState, EmailStatus, email_status_activity,
+};
 use crate::event_pages::read_events_before;
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
 use async_trait::async_trait;
-use frontdesk_core::conversation::email_facts::CC;
-use frontdesk_core::conversation::{ConversationSummary, Event};
-use frontdesk_core::email::copies::join_addresses;
+use frontdesk_core::conversation::{ConversationSummary, Event, SENDING_PATIENCE};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::problem::Problem;
 use frontdesk_core::time::{Millis, Timestamp};
@@ -71,23 +73,32 @@ impl EmailSubscriber {
             }
 
             let result = match &outage {
-                Some(reason) => Err(EmailFailure::ServerAway(reason.clone())),
-                None => writer.send_planned_email(&email).await,
+                Some(reason) if !email.is_cancelled => {
+                    Err(EmailFailure::ServerAway(reason.clone()))
+                }
+                _ => writer.send_planned_email(&email).await,
             };
             if let Err(EmailFailure::ServerAway(reason)) = &result {
                 outage = Some(reason.clone());
             }
 
-            let cc = result.as_ref().map(join_addresses).unwrap_or_default();
-            let status = status_of_attempt(&email, result.map(drop), batch.now)?;
-            if status.state == EmailState::Delayed {
-                unfinished.push((email.first_seq, batch.now + LIMIT_PAUSE));
+            let mut status = status_of_attempt(&email, result, batch.now)?;
+            let is_deferred = status.problem == Some(EmailProblem::Deferred);
+            // A copy must not hide the replies in the next batch.
+            if is_deferred && is_crowded && email.copy_to.is_some() {
+                let failed = email.status_with_state(EmailState::Failed);
+                status = failed.with_problem(EmailProblem::Deferred, &status.reason);
             }
-            self.record_status(&summary, status, &cc, &events).await?;
+            if status.state < EmailState::Sent {
+                let age = batch.now.since(email.due_at);
+                let pause = if is_deferred { deferred_email_delay(age) } else { LIMIT_PAUSE };
+                unfinished.push((email.first_seq, batch.now + pause));
+            }
+            self.record_status(&summary, &email, status, &events).await?;
         }
 
         let (Some((first_seq, _)), Some(due_at)) =
-            (unfinished.first(), unfinished.iter().map(|(_, due_at)| *due_at).min())
+            (unfinished.iter().min(), unfinished.iter().map(|(_, due_at)| *due_at).min())
         else {
             return Ok(BatchOutcome::done(batch));
         };
@@ -125,8 +136,8 @@ impl EmailSubscriber {
     async fn record_status(
         &self,
         summary: &ConversationSummary,
+        email: &PlannedEmail,
         status: EmailStatus,
-        cc: &str,
         events: &[Event],
     ) -> Result<(), ApiError> {
         count_email(status.kind.into(), status.state.into());
@@ -146,9 +157,8 @@ impl EmailSubscriber {
             );
         }
 
-        let mut activity = status.to_activity();
-        activity.data.extend((!cc.is_empty()).then(|| (CC.into(), cc.into())));
-        record_activity(&self.0.context, summary.id, activity).await
+        let is_automatic = email.messages().iter().all(|message| message.by.agent_id().is_none());
+        report_delivery(&self.0.context, summary.id, status.to_report(is_automatic)).await
     }
 }
 
@@ -169,13 +179,18 @@ fn status_of_attempt(
         EmailFailure::Api(error) => return Err(error),
         EmailFailure::Impossible(problem) => (problem, String::new(), false),
         EmailFailure::ServerAway(reason) => (EmailProblem::ServerAway, reason, true),
+        EmailFailure::Deferred(reason) => (EmailProblem::Deferred, reason, true),
         EmailFailure::NoSender => (EmailProblem::ServerAway, failure.to_string(), true),
         EmailFailure::Rejected(reason) => (EmailProblem::Rejected, reason, false),
         EmailFailure::LimitReached(limit) => {
             (EmailProblem::TooManyEmails, limit.to_string(), email.waits_for_limit())
         }
     };
-    let is_delayed = may_pass && now.since(email.due_at) < EMAIL_PATIENCE;
-    let state = if is_delayed { EmailState::Delayed } else { EmailState::Failed };
+
+    let state = match now.since(email.due_at) {
+        age if !may_pass || age >= EMAIL_PATIENCE => EmailState::Failed,
+        age if age >= SENDING_PATIENCE && email.kind == EmailKind::Answers => EmailState::Overdue,
+        _ => EmailState::Delayed,
+    };
     Ok(email.status_with_state(state).with_problem(problem, &reason))
 }

@@ -2,7 +2,7 @@
 //! which the live frames use too.
 
 use super::Handlers;
-use super::conversations::state_with_customer_name;
+use super::conversations::{read_events, state_with_customer_name};
 use crate::api::calls::Call;
 use crate::deps::{COMMAND_DEADLINE, with_deadline};
 use crate::identity::queue_limit::load_readable_summary;
@@ -10,8 +10,11 @@ use crate::live::requests::common::parse_reply_id;
 use crate::live::requests::conversation_editor::ConversationChange;
 use crate::live::requests::guests::notify_mentioned_agents;
 use crate::live::requests::message_files::MessageFiles;
-use frontdesk_core::conversation::{Command, CommandError, CommandOutcome, MAX_TEXT_BYTES};
-use frontdesk_core::email::copies::email_copies_activity;
+use frontdesk_core::channels::TEMPLATE_PREFIX;
+use frontdesk_core::conversation::{
+    Command, CommandError, CommandOutcome, MAX_COPIES, MAX_TEXT_BYTES,
+};
+use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
 use frontdesk_core::principal::Origin;
 use frontdesk_proto::client_errors::error_to_client_error;
@@ -52,6 +55,7 @@ pub(super) fn add_handlers(Handlers { signed_in, .. }: &mut Handlers) {
     signed_in.add(|call: Call, request: v1::CreateMessageRequest| async move {
         create_message(&call, request).await
     });
+    signed_in.add(resend_message);
     signed_in.add(create_note);
     signed_in.add(set_email_copies);
 }
@@ -192,6 +196,33 @@ pub(super) async fn create_message(
     sent
 }
 
+async fn resend_message(
+    call: Call,
+    request: v1::ResendMessageRequest,
+) -> Result<v1::Sent, ApiError> {
+    let v1::ResendMessageRequest { conversation_id, seq } = request;
+    let summary =
+        load_readable_summary(&call.deps, call.caller(), conversation_id.parse()?).await?;
+    let page = read_events(&call, summary.id, seq.saturating_sub(1), 1).await?;
+    let found = page.into_iter().filter_map(|push| push.event).find(|event| {
+        event.seq == seq
+            && event.by.as_ref().is_some_and(|by| by.kind() != v1::ParticipantKind::Visitor)
+    });
+    let Some(v1::event::Body::Message(reply)) = found.and_then(|event| event.body) else {
+        return Err(ApiError::NotFound("message".into()));
+    };
+
+    let kind = if reply.client_msg_id.starts_with(TEMPLATE_PREFIX) { TEMPLATE_PREFIX } else { "" };
+    let request = v1::CreateMessageRequest {
+        conversation_id,
+        text: reply.text,
+        attachment_ids: reply.attachments.into_iter().map(|file| file.id).collect(),
+        seen_seq: 0,
+        request_id: format!("{kind}again:{seq}"),
+    };
+    create_message(&call, request).await
+}
+
 async fn create_note(call: Call, request: v1::CreateNoteRequest) -> Result<v1::Sent, ApiError> {
     let id = request.conversation_id.parse()?;
     let client_msg_id = message_id(&request.request_id)?;
@@ -206,12 +237,18 @@ async fn create_note(call: Call, request: v1::CreateNoteRequest) -> Result<v1::S
 async fn set_email_copies(
     call: Call,
     request: v1::SetEmailCopiesRequest,
-) -> Result<v1::Sent, ApiError> {
+) -> Result<v1::ConversationState, ApiError> {
     let id = request.conversation_id.parse()?;
     admit_change(&call, id).await?;
-    let choice = email_copies_activity(message_id("")?, &request.addresses);
-    let choice = choice.map_err(|reason| ApiError::invalid_field("addresses", reason))?;
-    submit_for_sent(&call, id, Command::RecordActivity(Box::new(choice))).await
+    let parsed: Option<Vec<EmailAddress>> =
+        request.addresses.iter().map(|text| text.trim().parse().ok()).collect();
+    let Some(addresses) = parsed.filter(|all| all.len() <= MAX_COPIES) else {
+        return Err(ApiError::invalid_field("addresses", "must be at most 20 e-mail addresses"));
+    };
+
+    submit_command(&call, id, Command::SetEmailCopies { addresses }).await?;
+    let summary = load_readable_summary(&call.deps, call.caller(), id).await?;
+    Ok(state_with_customer_name(&call, summary).await)
 }
 
 fn message_id(request_id: &str) -> Result<ClientMsgId, ApiError> {

@@ -75,7 +75,7 @@ async fn list_events(
     Ok(v1::ListEventsResponse { events, next_page_token })
 }
 
-async fn read_events(
+pub(super) async fn read_events(
     call: &Call,
     id: ConversationId,
     after: u32,

@@ -10,7 +10,7 @@ mod plan;
 pub use delivery::*;
 pub use history::{ALIAS_ACTIVITY, ChannelHistory, ReplyAllowance};
 pub use limits::{ChannelLimits, TextLimit};
-pub use parts::{PlannedPartContent, QuestionButton, match_template};
+pub use parts::{PlannedPartContent, QuestionButton, TEMPLATE_PREFIX, match_template};
 pub use plan::{DeliveryStep, PlannedPart};
 
 use crate::ids::QueueId;

@@ -6,6 +6,9 @@ use crate::ids::Seq;
 use crate::messages::markdown_to_text;
 use crate::rules::QuestionKind;
 
+/// Begins the client message id of a filled template.
+pub const TEMPLATE_PREFIX: &str = "template:";
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PlannedPartContent {
     Text(String),
@@ -62,7 +65,7 @@ impl ChannelLimits {
             let EventBody::Message { client_msg_id, text, attachments, .. } = &event.body else {
                 continue;
             };
-            if self.has_templates && client_msg_id.as_str().starts_with("template:") {
+            if self.has_templates && client_msg_id.as_str().starts_with(TEMPLATE_PREFIX) {
                 return vec![PlannedPartContent::Template(text.to_string())];
             }
 

@@ -8,10 +8,6 @@ pub fn join_addresses<'a>(addresses: impl IntoIterator<Item = &'a EmailAddress>)
     Vec::from_iter(addresses.into_iter().map(EmailAddress::as_str)).join(" ")
 }
 
-pub fn split_addresses(text: &str) -> Vec<EmailAddress> {
-    text.split(' ').flat_map(str::parse).collect()
-}
-
 /// Whether the staff has taken this address out of Cc in the `later` events of a reply. An incoming
 /// email begins a new choice, which says nothing about earlier replies.
 pub fn was_removed_from_copy<'e>(

@@ -5,6 +5,7 @@ pub mod copies;
 pub mod incoming;
 mod limits;
 mod settings;
+mod smtp_failure;
 pub mod transcript;
 
 pub use limits::{
@@ -12,3 +13,4 @@ pub use limits::{
     SentEmailCounts,
 };
 pub use settings::{EmailSettings, EmailTemplate, IncomingAddress};
+pub use smtp_failure::{FailureBlame, SmtpFailure};

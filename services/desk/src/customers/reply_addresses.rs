@@ -1,0 +1,71 @@
+//! Carries a corrected address from a customer's record into their conversations. A removed address
+//! must get no further reply, and its links must open nothing.
+
+use super::edits::address_from_proto;
+use super::{find_queue_limit, list_latest_conversations};
+use crate::api::Call;
+use crate::error::DeskError;
+use frontdesk_core::conversation::{AddressCorrection, Command};
+use frontdesk_core::customers::{CustomerAddress, CustomerRecord};
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::principal::Origin;
+use frontdesk_proto::v1;
+use frontdesk_rpc::CommandEnvelope;
+
+/// The latest ones of each visitor.
+const MAX_CORRECTED_CONVERSATIONS: u32 = 100;
+
+/// `record` has the changes of `request`. Safe to repeat.
+pub(super) async fn correct_reply_addresses(
+    call: &Call,
+    record: &CustomerRecord,
+    request: &v1::UpdateCustomerRequest,
+) -> Result<(), DeskError> {
+    let Some(correction) = plan_correction(record, request) else { return Ok(()) };
+    let limit = find_queue_limit(call).await?;
+    for visitor in &record.visitors {
+        let latest = list_latest_conversations(
+            &*call.sessions,
+            call.site(),
+            *visitor,
+            MAX_CORRECTED_CONVERSATIONS,
+        );
+        for summary in latest.await? {
+            let address =
+                summary.email_address.as_ref().and_then(|text| text.parse::<EmailAddress>().ok());
+            if summary.erased || address.is_some_and(|own| !correction.removed.contains(&own)) {
+                continue;
+            }
+
+            // The next reply has a link, which must not open a hidden conversation to the caller.
+            let mut correction = Box::new(correction.clone());
+            if limit.as_ref().is_some_and(|own| !own.allow_assigning(&call.caller, &summary)) {
+                correction.replacement = None;
+            }
+            let command = Command::CorrectAddress(correction);
+            let envelope =
+                CommandEnvelope { conversation: summary.id, origin: Origin::System, command };
+            call.sessions.submit_command(envelope).await?;
+        }
+    }
+    Ok(())
+}
+
+/// An added address comes first, then a verified one. `None` if no conversation can be affected.
+fn plan_correction(
+    record: &CustomerRecord,
+    request: &v1::UpdateCustomerRequest,
+) -> Option<AddressCorrection> {
+    let kept = email_addresses(record.addresses.iter().cloned());
+    let added = email_addresses(request.add_addresses.iter().map(address_from_proto));
+    let mut removed = email_addresses(request.remove_addresses.iter().map(address_from_proto));
+    removed.retain(|address| !kept.contains(address));
+
+    let is_needed = !(added.is_empty() && removed.is_empty());
+    let replacement = added.into_iter().chain(kept).next();
+    is_needed.then_some(AddressCorrection { removed, replacement })
+}
+
+fn email_addresses(addresses: impl Iterator<Item = CustomerAddress>) -> Vec<EmailAddress> {
+    addresses.filter(CustomerAddress::is_email).filter_map(|one| one.address.parse().ok()).collect()
+}

@@ -1,0 +1,83 @@
+//! Decides whom a failure of SMTP concerns. One recipient must never hold up the others, and a
+//! problem of the operator's account must never cost a reply.
+
+const CLOSING_CONNECTION: u16 = 421;
+const LOGIN_REJECTIONS: [u16; 6] = [432, 454, 530, 534, 535, 538];
+/// Enhanced status codes without their class: a bad sender, a sending quota, a forbidden sender.
+const ACCOUNT_STATUSES: [&str; 5] = ["1.7", "1.8", "4.5", "2.252", "7.60"];
+/// Servers give these the same codes as spam.
+const ACCOUNT_PHRASES: [&str; 4] =
+    ["sender address", "relay access", "relaying denied", "client host rejected"];
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum FailureBlame {
+    Recipient,
+    /// Also for an unknown cause.
+    Message,
+    Account,
+    Server,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SmtpFailure {
+    /// `None` if the server has not answered.
+    pub code: Option<u16>,
+    pub words: String,
+}
+
+impl SmtpFailure {
+    pub fn without_answer(words: impl Into<String>) -> Self {
+        Self { code: None, words: words.into() }
+    }
+
+    pub fn is_permanent(&self) -> bool {
+        self.code >= Some(500)
+    }
+
+    pub fn blame(&self) -> FailureBlame {
+        let Some(code) = self.code.filter(|code| *code != CLOSING_CONNECTION) else {
+            return FailureBlame::Server;
+        };
+        let words = self.words.to_ascii_lowercase();
+        let status = words
+            .split_whitespace()
+            .find_map(|word| word.strip_prefix("4.").or(word.strip_prefix("5.")))
+            .unwrap_or_default();
+
+        if LOGIN_REJECTIONS.contains(&code)
+            || ACCOUNT_STATUSES.contains(&status)
+            || ACCOUNT_PHRASES.iter().any(|phrase| words.contains(phrase))
+        {
+            FailureBlame::Account
+        } else if matches!(code, 450 | 551) || status.starts_with("1.") || status.starts_with("2.")
+        {
+            FailureBlame::Recipient
+        } else {
+            FailureBlame::Message
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::FailureBlame::{Account, Message, Recipient, Server};
+    use super::*;
+
+    #[test]
+    fn answer_blames_the_right_unit() {
+        for (code, words, blame) in [
+            (550, "5.1.1 <sender@example.com>: no such user", Recipient),
+            (552, "5.2.2 mailbox full", Recipient),
+            (450, "greylisted", Recipient),
+            (552, "5.3.4 message too big", Message),
+            (554, "no", Message),
+            (535, "5.7.8 wrong password", Account),
+            (553, "5.7.1 <help+1@shop.example>: Sender address rejected", Account),
+            (550, "5.4.5 Daily user sending limit exceeded", Account),
+            (421, "4.3.2 shutting down", Server),
+        ] {
+            let failure = SmtpFailure { code: Some(code), words: words.into() };
+            assert_eq!(failure.blame(), blame, "{words}");
+        }
+    }
+}
