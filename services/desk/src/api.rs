@@ -58,7 +58,7 @@ impl<State: Send + Sync + 'static> Handlers<'_, State> {
 #[derive(Deref)]
 pub(crate) struct CallTo<State> {
     #[deref]
-    call: Call,
+    pub(crate) call: Call,
     pub(crate) feature: Arc<State>,
 }
 
@@ -78,7 +78,7 @@ pub(crate) struct Call {
     /// The caller as the audit log names them, with the time of the call.
     pub(crate) author: AuditAuthor,
     audit_action: Option<AuditAction>,
-    /// For a secret that the call creates. A repetition of the call has the same bytes.
+    /// For an id or a secret that the call creates. A repetition of the call has the same bytes.
     pub(crate) random_bytes: [u8; 32],
 }
 

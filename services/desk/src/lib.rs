@@ -36,6 +36,7 @@ mod models;
 mod passwords;
 mod push;
 mod questions;
+mod request_ids;
 mod reviews;
 mod rooms;
 mod rule_results;
@@ -115,6 +116,7 @@ features! {
     mail_server,
     models,
     questions: &service.articles,
+    request_ids,
     reviews,
     rooms,
     rule_results: statistics,

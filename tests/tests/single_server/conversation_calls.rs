@@ -118,3 +118,27 @@ async fn conversation_of_a_disabled_assignee_goes_to_an_online_colleague() {
     let mine = kim.wait_for_list(json!({ "assignee": "me" }), 1).await;
     assert_eq!(json!(mine.conversations[0].conversation_id), id);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn known_request_id_with_other_content_is_a_conflict() {
+    let server = TestServer::start().await;
+    let (alex, _) = sign_in_agent(&server, 0).await;
+    let id = submit_form(&alex, "").await;
+    let room = alex.call_json("EnsureRoom", json!({ "name": "All" })).await;
+    let customer = json!({ "email": "bob@customer.test" });
+
+    for (method, mut request) in [
+        ("CreateConversation", json!({ "kind": "FIRST_MESSAGE_KIND_FORM", "customer": customer })),
+        ("CreateMessage", json!({ "conversationId": id })),
+        ("CreateNote", json!({ "conversationId": id })),
+        ("PostToRoom", json!({ "roomId": room["roomId"] })),
+    ] {
+        request["requestId"] = method.into();
+        let card = "Card 4111111111111111";
+        for (text, status) in [(card, 200), ("Another text", 409), (card, 200)] {
+            request["text"] = text.into();
+            let answer = alex.call_over_http(method, request.clone()).await;
+            assert_eq!(answer.status.as_u16(), status, "{method}: {}", answer.body_text());
+        }
+    }
+}

@@ -2,10 +2,11 @@
 
 use crate::CourierContext;
 use crate::follow::{EventBatch, Subject};
+use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
 use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::ids::Seq;
-use frontdesk_core::statistics::{RecordBuilder, compute_shares};
+use frontdesk_core::statistics::FigureCounter;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::{DeskStoreError, ReportShare, StoreResult};
 use std::time::Duration;
@@ -19,6 +20,8 @@ const URGENT_STALE_PERIODS: usize = 1_000;
 const CHECK_INTERVAL: Duration = Duration::from_secs(20);
 /// Counting reads all events. So the later messages of a live chat count with its next other event.
 const LONG_CHAT_EVENTS: u32 = 50;
+/// Most live chats have no more. Writing them again is cheaper than reading them first.
+const MAX_UNCOMPARED_SHARES: usize = 2;
 
 /// The shares follow from all events, so no stored state can drift. The caller stores them.
 pub(crate) async fn count_conversation(
@@ -32,10 +35,10 @@ pub(crate) async fn count_conversation(
     }
 
     let conversation = batch.summary.id;
-    let mut builder = RecordBuilder::new(conversation);
+    let mut counter = FigureCounter::new(conversation);
     let mut head = Seq::ZERO;
     if batch.earlier_events.len() == batch.cursor.get() as usize {
-        batch.earlier_events.iter().for_each(|event| builder.apply_event(event));
+        batch.earlier_events.iter().for_each(|event| counter.apply_event(event));
         head = batch.cursor;
     }
 
@@ -43,7 +46,7 @@ pub(crate) async fn count_conversation(
         let page = context.sessions.follow_event_page(conversation, head).await?;
         for followed in page.events {
             let event = followed.into_event()?;
-            builder.apply_event(&event);
+            counter.apply_event(&event);
             head = event.seq;
         }
         if !page.has_more {
@@ -51,12 +54,17 @@ pub(crate) async fn count_conversation(
         }
     }
 
-    batch.events.iter().filter(|event| event.seq > head).for_each(|e| builder.apply_event(e));
+    batch.events.iter().filter(|event| event.seq > head).for_each(|e| counter.apply_event(e));
     let site = &batch.site.id;
     let head = head.max(batch.last_seq());
     let share =
         |(began_at, cells)| ReportShare { site: site.clone(), conversation, head, began_at, cells };
-    Ok(compute_shares(&builder.into_record(), &batch.site).into_iter().map(share).collect())
+    let mut shares = counter.into_shares(&batch.site);
+    if shares.len() > MAX_UNCOMPARED_SHARES {
+        let compared = context.store.drop_unchanged_shares(site, conversation, &mut shares).await;
+        compared.map_err(store_error_to_api_error)?;
+    }
+    Ok(shares.into_iter().map(share).collect())
 }
 
 pub(crate) struct ReportSumRenewal(pub(crate) CourierContext);

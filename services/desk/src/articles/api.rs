@@ -14,7 +14,6 @@ use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::Row;
 use frontdesk_store::sql;
 use serde_json::json;
-use sha2::{Digest as _, Sha256};
 use uuid::Uuid;
 
 const MAX_ARTICLES: u32 = 10_000;
@@ -23,7 +22,7 @@ const MAX_PAGE_SIZE: usize = 500;
 pub(crate) fn add_handlers(handlers: &mut Handlers<ArticleCache>) {
     handlers.add(list_articles);
     handlers.add(get_article);
-    handlers.add(create_article);
+    handlers.add_idempotent(create_article);
     handlers.add(update_article);
     handlers.add(delete_article);
     handlers.add(list_article_versions);
@@ -62,12 +61,7 @@ async fn create_article(
     call: CallTo<ArticleCache>,
     request: v1::CreateArticleRequest,
 ) -> Result<v1::Article, DeskError> {
-    let seed = match request.request_id.as_bytes() {
-        [] => call.random_bytes.as_slice(),
-        request_id => request_id,
-    };
-    let hash = Sha256::digest([call.caller.id.as_bytes().as_slice(), seed].concat());
-    let id = ArticleId::from_uuid(Uuid::from_bytes(std::array::from_fn(|n| hash[n])));
+    let id = ArticleId::from_uuid(Uuid::from_bytes(std::array::from_fn(|n| call.random_bytes[n])));
     if let Some(created) = call.desk.store.find_article(call.site(), id).await? {
         return Ok(article_to_proto(&created, true));
     }

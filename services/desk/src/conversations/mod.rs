@@ -35,7 +35,7 @@ const MAX_SUBJECT_BYTES: usize = 200;
 const MAX_BYTES_OF_ATTRIBUTES: usize = 64 * 1024;
 
 fn add_handlers(handlers: &mut Handlers) {
-    handlers.add(create_conversation);
+    handlers.add_idempotent(create_conversation);
 }
 
 /// The customer, as the new conversation knows them.
@@ -50,7 +50,7 @@ async fn create_conversation(
     call: Call,
     request: CreateConversationRequest,
 ) -> Result<v1::ConversationState, DeskError> {
-    let id = ConversationId::from_uuid(derive_id(&call, &request, "conversation"));
+    let id = ConversationId::from_uuid(derive_id(&call, "conversation"));
     let read_summary = || call.sessions.read_conversation_summary(id, None);
     let mut summary = match read_summary().await {
         Err(ApiError::NotFound(_)) => {
@@ -77,11 +77,8 @@ async fn create_conversation(
 }
 
 /// The same for each repetition of the call. No visitor can take it first, because it is no UUIDv7.
-fn derive_id(call: &Call, request: &CreateConversationRequest, purpose: &str) -> Uuid {
-    let key = request.request_id.as_bytes();
-    let key = if key.is_empty() { call.random_bytes.as_slice() } else { key };
-    let scope = format!("{purpose} {} {} ", call.site(), call.caller.id);
-    let hash = Sha256::digest([scope.as_bytes(), key].concat());
+fn derive_id(call: &Call, purpose: &str) -> Uuid {
+    let hash = Sha256::digest([purpose.as_bytes(), call.random_bytes.as_slice()].concat());
     uuid::Builder::from_custom_bytes(std::array::from_fn(|index| hash[index])).into_uuid()
 }
 
@@ -151,7 +148,7 @@ async fn choose_visitor(
             .ok_or_else(|| ApiError::invalid_field("customer", "needs an id or an address"))?;
         let id = match kind {
             Email => email_visitor_id(call.site(), address.as_str()),
-            _ => VisitorId::from_uuid(derive_id(call, request, "visitor")),
+            _ => VisitorId::from_uuid(derive_id(call, "visitor")),
         };
         if kind == Email {
             reject_hidden_customer(call, id).await?;

@@ -22,7 +22,7 @@ use serde_json::json;
 use std::sync::Arc;
 
 pub(crate) fn add_handlers(handlers: &mut Handlers) {
-    handlers.add(create_customer);
+    handlers.add_idempotent(create_customer);
     handlers.add(get_customer);
     handlers.add(list_customers);
     handlers.add(update_customer);
@@ -74,10 +74,7 @@ async fn create_customer(
     request: v1::CreateCustomerRequest,
 ) -> Result<v1::Customer, DeskError> {
     // A repetition finds the record by this visitor, who never writes.
-    let visitor = derive_visitor_id(&match request.request_id.as_str() {
-        "" => format!("call/{:?}", call.random_bytes),
-        id => format!("request/{}/{id}", call.caller.id),
-    });
+    let visitor = derive_visitor_id(&format!("call/{:?}", call.random_bytes));
     let [name, external_id, phone, note] =
         [request.name, request.external_id, request.phone, request.note]
             .map(|text| Some(text).filter(|text| !text.is_empty()));

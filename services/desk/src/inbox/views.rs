@@ -8,7 +8,6 @@ use frontdesk_proto::v1::{self, ListConversationsRequest, ListOrder, ListedState
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::{Row, StoreResult, Value, as_json};
 use frontdesk_store::sql;
-use sha2::{Digest as _, Sha256};
 use uuid::Uuid;
 
 /// For each account, and shared. Counting one takes about a millisecond for 10,000 open
@@ -27,7 +26,7 @@ const BUILT_IN_VIEWS: [(&str, ListedState, &str, &str, ListOrder); 5] = [
 
 pub(super) fn add_handlers(handlers: &mut Handlers) {
     handlers.add(list_views);
-    handlers.add(create_view);
+    handlers.add_idempotent(create_view);
     handlers.add(update_view);
     handlers.add(delete_view);
 }
@@ -76,11 +75,6 @@ async fn create_view(call: Call, request: v1::CreateViewRequest) -> Result<v1::V
         return Err(DeskError::Forbidden("only a supervisor may share a view".into()));
     }
 
-    let seed = match request.request_id.as_bytes() {
-        [] => call.random_bytes.as_slice(),
-        request_id => request_id,
-    };
-    let hash = Sha256::digest([call.caller.id.as_bytes().as_slice(), seed].concat());
     let query = check_query(&call, &request.query.unwrap_or_default()).await?;
     let insert = sql!(
         "INSERT INTO saved_views (site, id, account, name, query)
@@ -89,7 +83,7 @@ async fn create_view(call: Call, request: v1::CreateViewRequest) -> Result<v1::V
             WHERE site = $1 AND id <> $2 AND account IS NOT DISTINCT FROM $3)
         ON CONFLICT (site, id) DO UPDATE SET name = saved_views.name RETURNING {VIEW_COLUMNS}",
         call.site(),
-        Uuid::from_bytes(std::array::from_fn(|n| hash[n])),
+        Uuid::from_bytes(std::array::from_fn(|n| call.random_bytes[n])),
         (!request.shared).then_some(call.caller.id),
         normalize_name(&request.name)?,
         query

@@ -8,14 +8,14 @@ use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::principal::{Audience, Participant};
-use frontdesk_core::statistics::RecordBuilder;
+use frontdesk_core::statistics::{ShareStarts, replying_person};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::{event_from_proto, participant_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::{Statement, as_json, as_list};
 use frontdesk_store::sql;
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 use uuid::Uuid;
 
 const MAX_COMMENTS: usize = 50;
@@ -23,7 +23,7 @@ const MAX_COMMENT_CHARS: usize = 2_000;
 
 #[derive(Default)]
 struct ReviewableParts {
-    /// The people who have replied, each with the beginning of that episode.
+    /// The author of each reply, with the beginning of its share in the reports.
     agents: Vec<(Timestamp, Participant)>,
     /// The places for comments. An erased conversation has none.
     seqs: HashSet<u32>,
@@ -42,30 +42,25 @@ async fn read_parts(call: &Call, id: ConversationId) -> Result<ReviewableParts, 
         return Ok(ReviewableParts::default());
     }
 
-    let mut record = RecordBuilder::new(id);
-    let mut authors = HashMap::new();
+    let mut share_starts = ShareStarts::default();
+    let mut agents = Vec::new();
     let mut seqs = HashSet::from([0]);
     let mut next_page = Some(Seq::ZERO);
     while let Some(after) = next_page {
         let page = call.sessions.scan_event_page(id, Audience::Internal, after).await?;
         for event in page.events.into_iter().flat_map(|one| event_from_proto(one, Seq::ZERO)) {
-            record.apply_event(&event);
+            let began_at = share_starts.start_for_event(event.at);
             seqs.extend(has_content(&event).then_some(event.seq.get()));
-            authors.insert(event.by.id, event.by);
+            agents.extend(replying_person(&event).map(|_| (began_at, event.by)));
         }
         next_page = page.next_page;
     }
 
-    let mut agents = Vec::new();
-    for episode in record.into_record().episodes {
-        let people = episode.staff_messages.iter().filter_map(|(id, _)| authors.get(&id.as_uuid()));
-        agents.extend(people.map(|agent| (episode.began_at, agent.clone())));
-    }
     Ok(ReviewableParts { agents, seqs })
 }
 
 impl ReviewableParts {
-    /// Returns the reviewed agent, with the last episode in which they have replied.
+    /// Returns the reviewed agent, with the last share in which they have replied.
     fn check_request(
         mut self,
         request: &v1::SetReviewRequest,

@@ -1,4 +1,4 @@
--- `began_at` names the episode in `report_shares`. `score` is 0 to 10,000. `review` is a `Review`
+-- `began_at` names the row in `report_shares`. `score` is 0 to 10,000. `review` is a `Review`
 -- as JSON, without its comments, so the row has no data of the customer.
 CREATE TABLE reviews (
     site text NOT NULL REFERENCES sites (id),
@@ -13,7 +13,7 @@ CREATE TABLE reviews (
     review text NOT NULL
 );
 CREATE INDEX reviews_of_conversation ON reviews (site, conversation, saved_at, id, agent);
-CREATE INDEX reviews_by_episode ON reviews (site, began_at, conversation, agent, score);
+CREATE INDEX reviews_by_share ON reviews (site, began_at, conversation, agent, score);
 CREATE INDEX reviews_by_time ON reviews (site, saved_at, id, agent);
 CREATE INDEX reviews_unread ON reviews (site, agent) WHERE is_unread;
 

@@ -69,7 +69,7 @@ impl DeskStore {
                 SELECT DISTINCT site, began_at, conversation FROM reviews
                 WHERE site = $1 AND (began_at, conversation) < ($2, $3) AND began_at >= $4
                 ORDER BY began_at DESC, conversation DESC LIMIT 1000
-            ) AS episodes JOIN reviews USING (site, began_at, conversation)
+            ) AS reviewed JOIN reviews USING (site, began_at, conversation)
             LEFT JOIN report_shares USING (site, began_at, conversation)",
             site,
             before.0,

@@ -19,7 +19,6 @@ use frontdesk_store::desk::{
     CustomerExport, DeskStoreError, FeatureTables, PersonalData, Row, StoreResult, as_json,
 };
 use frontdesk_store::{schema, sql};
-use sha2::{Digest as _, Sha256};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -50,7 +49,7 @@ fn add_handlers(handlers: &mut Handlers) {
     handlers.add(ensure_room);
     handlers.add(delete_room);
     handlers.add(read_room);
-    handlers.add(post_to_room);
+    handlers.add_idempotent(post_to_room);
     handlers.add(delete_room_message);
 }
 
@@ -197,13 +196,6 @@ async fn store_room_message(
     text: &str,
     addressees: &BTreeSet<AgentId>,
 ) -> StoreResult<u32> {
-    let seed = Some(request.request_id.as_bytes()).filter(|id| !id.is_empty());
-    let seed = seed.unwrap_or(call.random_bytes.as_slice());
-    let id = Sha256::digest(
-        [call.author.id.as_bytes().as_slice(), room.as_bytes().as_slice(), seed].concat(),
-    )
-    .to_vec();
-
     let words = request.text.split(|c: char| !c.is_ascii_hexdigit() && c != '-');
     let count =
         sql!("UPDATE rooms SET last_seq = last_seq + 1 WHERE id = $1 RETURNING last_seq", room);
@@ -213,7 +205,7 @@ async fn store_room_message(
         SELECT site, id, last_seq, $2::bytea, $3::uuid, $4::text, $5::bigint, $6::text, $7::text,
             $8::text FROM rooms WHERE id = $1",
         room,
-        id,
+        call.random_bytes,
         call.author.id,
         call.author.name,
         call.author.at,

@@ -9,7 +9,7 @@ use frontdesk_core::conversation::{EventBody, QuestionPart};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::rules::QuestionKind;
-use frontdesk_core::statistics::{CountStatistic, DurationStatistic, StatisticsRow};
+use frontdesk_core::statistics::{CountStatistic, DurationStatistic, SHARE_SPAN, StatisticsRow, SumPeriod};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::{event_from_proto, millis_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
@@ -23,7 +23,7 @@ const MAX_PAGE_SIZE: u32 = 100;
 /// A read has 1,000 shares. The page of a rare figure ends after these, also if it is not full.
 const MAX_READS_PER_PAGE: usize = 50;
 
-struct CountedEpisode {
+struct CountedShare {
     conversation: ConversationId,
     began_at: Timestamp,
     figures: StatisticsRow,
@@ -33,8 +33,8 @@ pub(super) async fn list_counted_conversations(
     call: CallTo<StatisticsService>,
     request: v1::ListCountedConversationsRequest,
 ) -> Result<v1::ListCountedConversationsResponse, DeskError> {
-    let (episodes, next_page_token) = find_counted_episodes(&call, &request).await?;
-    let ids = Vec::from_iter(episodes.iter().map(|episode| episode.conversation));
+    let (found, next_page_token) = find_counted_shares(&call, &request).await?;
+    let ids = Vec::from_iter(found.iter().map(|share| share.conversation));
     if request.include_surveys {
         call.audit(call.site(), json!({ "conversations": ids })).await?;
     }
@@ -43,26 +43,26 @@ pub(super) async fn list_counted_conversations(
     call.desk.store.apply_customer_names(call.site(), &mut summaries).await?;
 
     let mut conversations = Vec::new();
-    for episode in &episodes {
-        let Some(summary) = summaries.iter().find(|one| one.id == episode.conversation) else {
+    for share in &found {
+        let Some(summary) = summaries.iter().find(|one| one.id == share.conversation) else {
             continue;
         };
 
         let mut counted = v1::CountedConversation {
             conversation: Some(summary_to_list_entry(summary)),
-            began_at: Some(timestamp_to_proto(episode.began_at)),
-            iqs: episode.figures.internal_quality_score(),
+            began_at: Some(timestamp_to_proto(share.began_at)),
+            iqs: share.figures.internal_quality_score(),
             ..Default::default()
         };
         for (name, statistic) in DurationStatistic::with_names() {
-            let times = episode.figures.duration_distribution(statistic, request.business_hours);
+            let times = share.figures.duration_distribution(statistic, request.business_hours);
             if times.count > 0 {
                 counted.durations.insert(name.into(), millis_to_proto(times.mean));
             }
         }
 
         if request.include_surveys {
-            add_survey_results(&call, episode, &mut counted).await?;
+            add_survey_results(&call, share, &mut counted).await?;
         }
         conversations.push(counted);
     }
@@ -84,10 +84,10 @@ fn parse_share_position(token: &str) -> Option<(Timestamp, Uuid)> {
 }
 
 /// Returns a page, and the token of the next.
-async fn find_counted_episodes(
+async fn find_counted_shares(
     call: &CallTo<StatisticsService>,
     request: &v1::ListCountedConversationsRequest,
-) -> Result<(Vec<CountedEpisode>, String), DeskError> {
+) -> Result<(Vec<CountedShare>, String), DeskError> {
     let size = resolve_page_limit(request.page_size, DEFAULT_PAGE_SIZE, MAX_PAGE_SIZE)?;
     let (from, to) =
         call.feature.parse_statistics_period(request.from.as_ref(), request.to.as_ref())?;
@@ -102,7 +102,7 @@ async fn find_counted_episodes(
     // This refuses an unknown name also in a period without conversations.
     is_wanted(&StatisticsRow::default())?;
 
-    let mut episodes = Vec::new();
+    let mut found = Vec::new();
     let mut position = (to, Uuid::nil());
     if !request.page_token.is_empty() {
         let invalid = || ApiError::invalid_field("page_token", "is not from an earlier page");
@@ -115,28 +115,28 @@ async fn find_counted_episodes(
             _ => call.desk.store.list_report_shares(call.site(), from, position).await?,
         };
         if shares.is_empty() {
-            return Ok((episodes, String::new()));
+            return Ok((found, String::new()));
         }
 
         for (began_at, conversation, cells) in shares {
             let figures =
                 table.read_single_share(began_at, &cells).ok_or_else(damaged_report_error)?;
             if is_wanted(&figures)? {
-                if episodes.len() == size as usize {
+                if found.len() == size as usize {
                     break 'page;
                 }
-                episodes.push(CountedEpisode { conversation, began_at, figures });
+                found.push(CountedShare { conversation, began_at, figures });
             }
             position = (began_at, conversation.as_uuid());
         }
     }
-    Ok((episodes, format!("{}_{}", position.0.as_millis(), position.1)))
+    Ok((found, format!("{}_{}", position.0.as_millis(), position.1)))
 }
 
 /// Comments come from the journal, so an erasure reaches them.
 async fn add_survey_results(
     call: &Call,
-    episode: &CountedEpisode,
+    share: &CountedShare,
     counted: &mut v1::CountedConversation,
 ) -> Result<(), ApiError> {
     let to_result = |score: u8, comment: &str| v1::SurveyResult {
@@ -144,20 +144,17 @@ async fn add_survey_results(
         comment: comment.into(),
     };
 
+    let share_end = SumPeriod::containing(share.began_at, SHARE_SPAN).end();
     let mut next_page = Some(Seq::ZERO);
     while let Some(after) = next_page {
         let page =
-            call.sessions.scan_event_page(episode.conversation, Audience::Internal, after).await?;
+            call.sessions.scan_event_page(share.conversation, Audience::Internal, after).await?;
         for event in page.events {
             let event = event_from_proto(event, Seq::ZERO)
                 .map_err(|error| ApiError::Internal(error.to_string()))?;
             match &event.body {
-                _ if event.at < episode.began_at => {}
-                EventBody::Reopened
-                    if event.at > episode.began_at && event.by.agent_id().is_none() =>
-                {
-                    return Ok(());
-                }
+                _ if event.at < share.began_at => {}
+                _ if event.at >= share_end => return Ok(()),
                 EventBody::Rated { score, comment } => {
                     counted.rating = Some(to_result(*score, comment))
                 }

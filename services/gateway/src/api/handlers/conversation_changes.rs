@@ -16,7 +16,9 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
-use frontdesk_core::principal::Origin;
+use frontdesk_core::principal::{Audience, Origin};
+use frontdesk_core::payment_cards::mask_card_numbers;
+use frontdesk_core::problem;
 use frontdesk_proto::client_errors::error_to_client_error;
 use frontdesk_proto::convert::{
     field_values_from_proto, snooze_request_from_proto, timestamp_to_proto,
@@ -53,7 +55,8 @@ pub(super) fn add_handlers(Handlers { signed_in, .. }: &mut Handlers) {
 
     signed_in.add(change_several);
     signed_in.add(|call: Call, request: v1::CreateMessageRequest| async move {
-        create_message(&call, request).await
+        let sent = create_message(&call, request.clone()).await?;
+        check_repetition(&call, &sent, Audience::Public, &request.text, &request.attachment_ids).await.map(|()| sent)
     });
     signed_in.add(resend_message);
     signed_in.add(create_note);
@@ -230,6 +233,7 @@ async fn create_note(call: Call, request: v1::CreateNoteRequest) -> Result<v1::S
     let text = request.text.as_str().into();
     let note = Command::Note { client_msg_id, text, mentions: mentions.clone() };
     let sent = submit_for_sent(&call, id, note).await?;
+    check_repetition(&call, &sent, Audience::Internal, &request.text, &[]).await?;
     notify_mentioned_agents(&call, call.caller(), &mentions, &sent, &request.text);
     Ok(sent)
 }
@@ -249,6 +253,32 @@ async fn set_email_copies(
     submit_command(&call, id, Command::SetEmailCopies { addresses }).await?;
     let summary = load_readable_summary(&call.deps, call.caller(), id).await?;
     Ok(state_with_customer_name(&call, summary).await)
+}
+
+/// Rejects a known request id whose message or note has other content. A removed one has none left
+/// to compare, and passes.
+async fn check_repetition(call: &Call, sent: &v1::Sent, audience: Audience, text: &str, attachment_ids: &[String]) -> Result<(), ApiError> {
+    if !sent.duplicate {
+        return Ok(());
+    }
+
+    let id = sent.conversation_id.parse()?;
+    let before = Seq::new(sent.seq.saturating_sub(1));
+    let scan = call.deps.sessions.scan_event_page(id, Audience::Internal, before);
+    let page = with_deadline(COMMAND_DEADLINE, "sessions", scan).await?;
+    let conflict = || ApiError::Conflict(problem::used_for_other_content("request_id").into());
+    let (first_text, files) = match page.events.into_iter().next().and_then(|event| event.body) {
+        Some(v1::event::Body::Message(first)) if audience == Audience::Public => (first.text, first.attachments),
+        Some(v1::event::Body::Note(first)) if audience == Audience::Internal => (first.text, Vec::new()),
+        _ => return Err(conflict()),
+    };
+
+    let mut masked = Arc::<str>::from(text);
+    mask_card_numbers(&mut masked);
+    let is_removed = first_text.is_empty() && files.is_empty();
+    let is_same = [text, &*masked].contains(&first_text.as_str())
+        && files.iter().map(|file| &file.id).eq(attachment_ids);
+    if is_same || is_removed { Ok(()) } else { Err(conflict()) }
 }
 
 fn message_id(request_id: &str) -> Result<ClientMsgId, ApiError> {

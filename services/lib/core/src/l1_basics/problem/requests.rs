@@ -3,6 +3,7 @@
 problems! {
     in_use(object) {
         in_use(object) = "{object} is already in use";
+        used_for_other_content(object) = "this {object} was already used with other content";
     }
     stale_version() {
         stale_configuration(current, expected) =

@@ -7,7 +7,7 @@ mod filter;
 
 pub use filter::{InboxFilter, InboxReader};
 
-use crate::conversation::{AlarmInputs, ConversationPhase, ConversationSummary};
+use crate::conversation::{AlarmInputs, ConversationPhase, ConversationSummary, Outcome};
 use crate::ids::{AgentId, ConversationId, QueueId, Seq, VisitorId};
 use crate::stable_hash::hash_bytes;
 use crate::time::Timestamp;
@@ -73,6 +73,11 @@ impl ListTerm {
     /// All nine digits for facts are taken, so this is a third value of the fact about targets.
     pub fn needs_attention() -> Self {
         ListFact::HasMetTargets.with_value("attention")
+    }
+
+    /// A further value of the same fact.
+    pub fn of_outcome(outcome: Outcome) -> Self {
+        ListFact::HasMetTargets.with_value(outcome.as_str())
     }
 }
 
@@ -175,6 +180,7 @@ fn terms_of_summary(summary: &ConversationSummary) -> Vec<ListTerm> {
     terms.extend((minutes != 0).then(|| ListFact::Priority.with_value(minutes)));
     terms.extend(summary.ticket.has_met_targets.map(|met| ListFact::HasMetTargets.with_value(met)));
     terms.extend(needs_attention(summary).then(ListTerm::needs_attention));
+    terms.extend(summary.request.outcome().map(ListTerm::of_outcome));
     terms.sort_unstable();
     terms.dedup();
     terms

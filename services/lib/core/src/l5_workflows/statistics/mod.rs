@@ -1,17 +1,18 @@
 //! The figures of reports. They are computed only from the events of conversations, so they can be
 //! computed again at any time. `services/docs/guides/reports.md` defines each figure, and only
-//! `definitions` computes it.
+//! `figure_counter` computes it.
 //!
-//! An *episode* begins when a conversation starts or its customer reopens it, and ends when it is
-//! resolved. It continues if the staff reopen it, or if a visitor who was turned away leaves an
-//! address. All its figures count for the time at which it began.
+//! Each figure counts at the time of its event. The figures of one conversation in one quarter of
+//! an hour are a *share*. A `StatisticsTable` adds up shares, and the stored sums of periods.
 //!
-//! Events make a `ConversationRecord`. Each of its episodes makes a *share*: what it adds to the
-//! figures. A `StatisticsTable` adds up shares, and the stored sums of periods.
+//! Plans and estimates read a `ConversationRecord` instead. Its *episodes* are the customer's visits
+//! to the queues: one begins when a conversation starts or its customer reopens it.
 
 mod agent_presence;
 mod cells;
 mod definitions;
+mod figure_counter;
+mod ledger;
 mod periods;
 mod record;
 mod record_builder;
@@ -23,12 +24,13 @@ mod tests;
 
 pub(crate) use agent_presence::merge_close_ranges;
 pub use agent_presence::{ABSENT_AFTER, AgentActivity, AgentConcurrency};
-pub use definitions::{CountStatistic, DurationStatistic, compute_shares};
+pub use definitions::{CountStatistic, DurationStatistic};
+pub use figure_counter::{FigureCounter, replying_person};
+pub use ledger::{SHARE_SPAN, ShareStarts};
 pub use periods::{SUM_SPANS, SumPeriod, SumSource, grouping_code, plan_reads, stored_groupings};
 pub use record::{
     AssignmentPeriod, ConversationRecord, Episode, EpisodeEnd, EpisodeStart,
-    MAX_FIRST_MESSAGE_BYTES, RecordedOffer, RecordedOfferOutcome, RepeatedWait, RoutingFacts,
-    StaffAnswer,
+    MAX_FIRST_MESSAGE_BYTES, RecordedOffer, RecordedOfferOutcome, RoutingFacts,
 };
 pub use record_builder::RecordBuilder;
 pub use review_cells::{list_replying_agents, write_review_cell};

@@ -1,4 +1,4 @@
-//! The figures of a group of episodes, and what follows from them.
+//! The figures of a group of shares, and what follows from them.
 //!
 //! A stored count is its code and its value. A stored bucket of durations is its code, their number
 //! and their sum. Counts and means are therefore exact, and percentiles are close.

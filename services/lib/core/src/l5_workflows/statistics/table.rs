@@ -13,7 +13,7 @@ use uuid::Uuid;
 const QUARTER_HOUR_MILLIS: u64 = 15 * 60_000;
 /// The figures of a group are collected, and added up at this size. Their sum has a few kilobytes.
 const MAX_COLLECTED_BYTES: usize = 64 * 1_024;
-/// Shorter figures are about one episode, so adding them up gains nothing.
+/// Shorter figures are about one share, so adding them up gains nothing.
 const MIN_COMPACTED_BYTES: usize = 96;
 
 /// The dimensions by which statistics can be grouped. Their positions are stored.
@@ -33,11 +33,9 @@ pub enum Dimension {
     /// 0 to 3, in the hour of UTC. It lets hourly sums serve time zones such as India's.
     #[strum(disabled)]
     QuarterHour,
-    /// The hour in which the episode began.
     Hour,
-    /// The same without its day, from `00` to `23`.
+    /// The hour without its day, from `00` to `23`.
     HourOfDay,
-    /// The day on which the episode began.
     Day,
     /// From `1` for Monday to `7`.
     Weekday,
@@ -141,7 +139,7 @@ impl StatisticsTable {
         self.dimensions.iter().all(|one| matches!(one, Dimension::Agent | Dimension::Queue))
     }
 
-    /// Adds the share of an episode, or the sums of a period, that began at `at`.
+    /// Adds a share, or the sums of a period, that began at `at`.
     pub fn add_cells(&mut self, at: Timestamp, mut cells: &[u8]) -> Option<()> {
         let mut time_keys = <[Option<Vec<u8>>; 4]>::default();
         let mut key = Vec::new();

@@ -89,7 +89,29 @@ pub fn damaged_report_error() -> DeskStoreError {
 }
 
 impl DeskDatabase {
-    /// Adds the episodes that began in the range. Stops when a table has more than `max_rows`.
+    /// Keeps only the shares that must be written, so that the sums of the past stay usable.
+    pub async fn drop_unchanged_shares(
+        &self,
+        site: &SiteId,
+        conversation: ConversationId,
+        shares: &mut BTreeMap<Timestamp, Vec<u8>>,
+    ) -> StoreResult<()> {
+        let select = sql!(
+            "SELECT began_at, cells FROM report_shares
+            WHERE site = $1 AND began_at = ANY($2) AND conversation = $3",
+            site,
+            as_list(shares.keys()),
+            conversation
+        );
+        let stored: Vec<(Timestamp, Vec<u8>)> =
+            self.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await?;
+
+        let stored = BTreeMap::from_iter(stored);
+        shares.retain(|began_at, cells| stored.get(began_at) != Some(&*cells));
+        Ok(())
+    }
+
+    /// Adds the shares that began in the range. Stops when a table has more than `max_rows`.
     pub async fn fill_report_tables(
         &self,
         site: &SiteId,

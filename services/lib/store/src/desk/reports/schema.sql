@@ -1,4 +1,5 @@
--- What an episode adds to the figures. `head` is the last event that was counted.
+-- What a conversation adds to the figures in a quarter of an hour. `began_at` is the time of its
+-- first event in that quarter. `head` is the last event that was counted.
 CREATE TABLE report_shares (
     site text NOT NULL,
     began_at bigint NOT NULL,

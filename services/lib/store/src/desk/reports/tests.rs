@@ -6,7 +6,9 @@ use frontdesk_core::site::SiteConfig;
 use frontdesk_core::statistics::Dimension::{
     self, Agent, Day, HourOfDay, OnlyArrivals, Queue, Tag,
 };
-use frontdesk_core::statistics::{Episode, RecordBuilder, compute_shares};
+use frontdesk_core::statistics::FigureCounter;
+use frontdesk_core::conversation::{Event, EventBody, QueuedReason};
+use frontdesk_core::principal::Participant;
 
 crate::test_on_both_databases!(&[]; sums_equal_their_shares);
 
@@ -22,12 +24,27 @@ fn generate_shares(head: u32) -> Vec<ReportShare> {
         let began_at =
             START + Millis::from_mins((if number < 230 { number % 23 } else { 7 }) * 2_413);
         let agent = Uuid::from_u128((number % 3 + 1).into()).to_string().parse().unwrap();
-        let first_response = Some((began_at + Millis::new(number * u64::from(head)), agent));
-        let episode = Episode::new(began_at, format!("q{}", number % 2).parse().unwrap());
-        let mut record = RecordBuilder::new(conversation).into_record();
-        record.episodes.push(Episode { first_response, ..episode });
-        record.tags = (0..number % 4).map(|tag| tag.to_string().into()).collect();
-        let cells = compute_shares(&record, &SiteConfig::default()).remove(&began_at).unwrap();
+        let agent = Participant::agent_participant(agent, "");
+        let queue = format!("q{}", number % 2).parse().unwrap();
+        let tags = (0..number % 4).map(|tag| tag.to_string().into()).collect();
+
+        let mut counter = FigureCounter::new(conversation);
+        for (millis, body) in [
+            (0, EventBody::Queued { queue, reason: QueuedReason::Started }),
+            (0, EventBody::TagsChanged { tags }),
+            (number * u64::from(head), EventBody::Assigned { agent }),
+        ] {
+            counter.apply_event(&Event {
+                conversation,
+                seq: Seq::new(1),
+                previous_public_seq: Seq::ZERO,
+                at: began_at + Millis::new(millis),
+                by: Participant::system_participant(),
+                body,
+            });
+        }
+
+        let cells = counter.into_shares(&SiteConfig::default()).remove(&began_at).unwrap();
         ReportShare { site: site_id("one"), conversation, head: Seq::new(head), began_at, cells }
     };
     (1..=1_250).map(share).collect()
@@ -78,6 +95,12 @@ async fn sums_equal_their_shares(desk: &mut TestDatabase<DeskDatabase>) {
     let first = desk.list_report_shares(&site_id("one"), START, (END, Uuid::nil())).await.unwrap();
     let position = (first[999].0, first[999].1.as_uuid());
     assert_eq!(desk.list_report_shares(&site_id("one"), START, position).await.unwrap().len(), 250);
+
+    for (share, left) in [(&old[0], 1), (&new[0], 2)] {
+        let mut cells = BTreeMap::from([(share.began_at, share.cells.clone()), (END, vec![])]);
+        desk.drop_unchanged_shares(&share.site, share.conversation, &mut cells).await.unwrap();
+        assert_eq!(cells.len(), left);
+    }
 
     for shares in [&new, &new, &old] {
         store_shares(desk, shares).await;
