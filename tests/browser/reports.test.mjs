@@ -147,7 +147,7 @@ for (const dimension of Object.keys(LABELS)) {
     await groupBy(page, dimension);
     const [, ...lines] = parseCsv(await downloadCsv(page), ",");
     const figures = lines.map(([label, ...cells]) => [label, toNumbers(cells)]);
-    const withChats = figures.filter(([, [chats]]) => chats > 0);
+    const withChats = figures.filter(([, values]) => values.some(Boolean));
     assert.deepEqual(new Map(withChats), await readCtlFigures(dimension));
 
     const shownRows = await page
@@ -189,6 +189,23 @@ test("a filter goes along to the ratings, where a comment opens its conversation
   await expectEventually(() => page.locator(".counted-rows q").allTextContents(), ["Worth 2"]);
   await page.getByRole("link", { name: "Worth 2" }).click();
   await page.getByRole("log").getByText("Done").waitFor();
+});
+
+test("outcomes are counted, lead to their conversations, and filter the inbox", async () => {
+  const { page } = supervisor;
+  await openReport("/outcomes");
+  await expectTile("Withdrawn", "1");
+  await expectTile("Answered", "3");
+  assert.match(await downloadCsv(page), /^Queue,Replies,Answered,.*\r\ngeneral,1,1,0,0,1,/s);
+  await expectGoodPage(supervisor, "report-outcomes");
+
+  await findTile("Answered").click();
+  await expectEventually(() => page.locator(".counted-rows a").count(), 3);
+
+  await page.goto(`${frontdesk.workspace}#/inbox/any?outcome=OUTCOME_WITHDRAWN`);
+  await expectEventually(() => page.locator(".conversation-row").count(), 1);
+  await page.getByRole("link", { name: "Missed" }).click();
+  await page.getByText("No question was missed").waitFor();
 });
 
 test("a staffing plan follows its goal", async () => {

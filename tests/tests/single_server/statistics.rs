@@ -56,12 +56,18 @@ async fn statistics_count_conversations_and_work() {
     };
     let unserved_row = find_row(false);
     let agent_row = find_row(true);
-    for name in ["arrivals", "abandoned"] {
-        assert_eq!(unserved_row["counts"][name], 1, "{name}");
+    for (name, count) in [("arrivals", 2), ("abandoned", 1), ("outcome_withdrawn", 1)] {
+        assert_eq!(unserved_row["counts"][name], count, "{name}");
     }
     for (name, count) in [("served", 1), ("staff_messages", 1), ("resolved", 1), ("requeued", 0)] {
         assert_eq!(agent_row["counts"][name], count, "{name}");
     }
+    assert_eq!(agent_row["counts"]["outcome_closed_without_reply"], 1);
+    server
+        .supervisor()
+        .await
+        .wait_for_list(serde_json::json!({ "outcome": "OUTCOME_WITHDRAWN" }), 1)
+        .await;
     assert_eq!(agent_row["durations"]["handling"]["count"], 1);
     assert_eq!((&agent_row["rating"], &agent_row["concurrency"]), (&5.0.into(), &1.0.into()));
     let id = agent_row["key"][1].as_str().expect("the id is missing");

@@ -65,8 +65,8 @@ export function otherFactsOfEvent(event: ConversationEvent): ChatFacts {
   if (event.contactProvided) return { contactRequest: undefined, contact: event.contactProvided };
   if (event.assigned) return { contactRequest: undefined };
   if (event.rated) return { rating: event.rated.score };
-  if (event.resolved) return { resolvedReason: event.resolved.reason };
-  if (event.queued || event.movedToInbox) return { resolvedReason: undefined };
+  if (event.resolved) return { outcome: event.resolved.outcome };
+  if (event.queued || event.movedToInbox) return { outcome: undefined };
   return event.reopened ? { contactRequest: undefined, rating: undefined } : {};
 }
 

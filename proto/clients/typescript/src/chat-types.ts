@@ -8,9 +8,9 @@ import type {
   ContactProvided,
   ContactRequested,
   ConversationEvent,
+  Outcome,
   Participant,
   QueuePosition,
-  ResolvedReason,
 } from "./generated/schema.js";
 
 /** A message as a page shows it. An own message appears before the server has stored it. */
@@ -92,7 +92,7 @@ export interface ChatState {
   /** The stored rating, 1 to 5. Reopening the chat removes it. */
   readonly rating?: number | undefined;
   /** Set while the chat is resolved. */
-  readonly resolvedReason?: ResolvedReason | undefined;
+  readonly outcome?: Outcome | undefined;
 }
 
 /** A message to send. It needs a text or a file. */

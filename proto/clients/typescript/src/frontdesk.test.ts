@@ -134,7 +134,7 @@ describe("a chat", () => {
     await vi.advanceTimersByTimeAsync(6_000);
     expect(chat.state).toMatchObject({ unread: 0, typing: undefined });
     expect(hasOpenChat("pk")).toBe(true);
-    tab.pushEvent(4, { resolved: { reason: "RESOLVED_REASON_BY_AGENT" } });
+    tab.pushEvent(4, { resolved: { outcome: "OUTCOME_ANSWERED" } });
     expect([chat.state.phase, hasOpenChat("pk")]).toEqual(["resolved", false]);
   });
 

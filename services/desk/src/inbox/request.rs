@@ -2,11 +2,12 @@
 
 use super::store::ListPosition;
 use crate::api::parse_optional;
+use frontdesk_core::conversation::Outcome;
 use frontdesk_core::ids::{AgentId, PriorityId};
 use frontdesk_core::inbox::{InboxFilter, ListFact, ListTerm, ListedPhase};
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::stable_hash::hash_bytes;
-use frontdesk_proto::convert::timestamp_from_proto;
+use frontdesk_proto::convert::{WireEnum as _, timestamp_from_proto};
 use frontdesk_proto::v1::{
     ConversationPhase, ListConversationsRequest, ListOrder, ListedState, SlaState,
 };
@@ -53,6 +54,7 @@ pub(super) fn parse_filter(
         minutes.filter(|n| *n != 0).map(|minutes| ListFact::Priority.with_value(minutes)),
         (!request.queue.is_empty()).then(|| ListFact::Queue.with_value(&request.queue)),
         (!request.channel.is_empty()).then(|| ListFact::Channel.with_value(&request.channel)),
+        Outcome::from_proto(request.outcome()).map(ListTerm::of_outcome),
         request.needs_attention.then(ListTerm::needs_attention),
         matches!(request.sla(), SlaState::Met | SlaState::Missed)
             .then(|| ListFact::HasMetTargets.with_value(request.sla() == SlaState::Met)),
@@ -76,8 +78,9 @@ pub(super) fn parse_filter(
 fn find_excluded_phases(request: &ListConversationsRequest) -> Result<Vec<ListedPhase>, ApiError> {
     let names_phase = |phase: ConversationPhase| request.phases.contains(&i32::from(phase));
     let has_order = request.order() != ListOrder::Unspecified;
-    let names_resolved =
-        request.state() == ListedState::Resolved || names_phase(ConversationPhase::Resolved);
+    let names_resolved = request.state() == ListedState::Resolved
+        || Outcome::from_proto(request.outcome()).is_some()
+        || names_phase(ConversationPhase::Resolved);
     if has_order && (names_resolved || request.changed_since.is_some()) {
         let reason = "cannot be chosen for resolved conversations, or with changed_since";
         return Err(ApiError::invalid_field("order", reason));

@@ -302,13 +302,15 @@ fn describe_event(body: &EventBody, author: &str) -> String {
             format!("{author} transferred the conversation to {}", b.to_queue)
         }
         EventBody::TagsChanged(b) => format!("{author} set the tags {}", b.tags.join(", ")),
-        EventBody::Resolved(b) if b.reason() == v1::ResolvedReason::VisitorLost => {
-            "the conversation was resolved because the visitor had left".to_owned()
-        }
-        EventBody::Resolved(b) if b.reason() == v1::ResolvedReason::Blocked => {
-            "the conversation was resolved because the visitor was blocked".to_owned()
-        }
-        EventBody::Resolved(_) => format!("{author} resolved the conversation"),
+        EventBody::Resolved(b) => match b.outcome() {
+            v1::Outcome::Expired | v1::Outcome::Unconfirmed | v1::Outcome::Missed => {
+                "the conversation was resolved because the visitor had left".to_owned()
+            }
+            v1::Outcome::Blocked => {
+                "the conversation was resolved because the visitor was blocked".to_owned()
+            }
+            _ => format!("{author} resolved the conversation"),
+        },
         EventBody::CustomerIdentified(_) => "the visitor is signed in".to_owned(),
         EventBody::Activity(b) if b.text.is_empty() => format!("{} (erased)", b.kind),
         EventBody::Activity(b) => b.text.clone(),

@@ -2,7 +2,7 @@
 //! reach the terminal.
 
 use frontdesk_proto::v1::event::Body;
-use frontdesk_proto::v1::{Event, Participant, ParticipantKind, ResolvedReason, WakesOn};
+use frontdesk_proto::v1::{Event, Outcome, Participant, ParticipantKind, WakesOn};
 use serde_json::json;
 
 /// Prints a remark about the connection or the conversation.
@@ -83,17 +83,11 @@ pub(crate) fn format_event(event: &Event, own_id: &str) -> String {
             format!("{author} transferred the chat to {recipient}{}: {}", skills.concat(), t.note)
         }
         Body::TagsChanged(t) => format!("tags: {}", t.tags.join(", ")),
-        Body::Resolved(c) => match c.reason() {
-            ResolvedReason::OutOfHours
-            | ResolvedReason::QueueFull
-            | ResolvedReason::WaitedTooLong => {
-                format!(
-                    "resolved ({}): type /contact EMAIL [message] to get an answer later",
-                    c.reason().as_str_name().trim_start_matches("RESOLVED_REASON_").to_lowercase()
-                )
+        Body::Resolved(c) => match c.outcome() {
+            Outcome::Blocked => "resolved: the visitor was blocked".to_owned(),
+            Outcome::Expired | Outcome::Unconfirmed | Outcome::Missed => {
+                "resolved: the visitor had left".to_owned()
             }
-            ResolvedReason::Blocked => "resolved: the visitor was blocked".to_owned(),
-            ResolvedReason::VisitorLost => "resolved: the visitor was disconnected".to_owned(),
             _ => format!("{author} resolved the chat"),
         },
         Body::CustomerIdentified(_) => "the visitor is signed in".to_owned(),

@@ -101,6 +101,9 @@ fn print_statistics_table(dimensions: &[String], answer: &GetStatisticsResponse)
         "SERVED",
         "ABANDONED",
         "UNSERVED",
+        "ANSWERED",
+        "NO REPLY",
+        "MISSED",
         "WAIT P50",
         "WAIT P95",
         "FIRST RESPONSE P50",
@@ -131,6 +134,9 @@ fn print_statistics_table(dimensions: &[String], answer: &GetStatisticsResponse)
         };
         let mut cells = format_dimension_cells(dimensions, row, answer);
         cells.extend(["arrivals", "served", "abandoned", "unserved"].map(count));
+        cells.extend(
+            ["outcome_answered", "outcome_closed_without_reply", "outcome_missed"].map(count),
+        );
         cells.extend([
             duration_cell("wait", |d| d.p50),
             duration_cell("wait", |d| d.p95),

@@ -84,10 +84,9 @@ export function writeTranscript(chat: ChatSnapshot, texts: WidgetTexts, language
 }
 
 /** Whether the team had the chat, and the visitor may rate and continue it. */
-export function wasServed({ events, resolvedReason }: ChatState): boolean {
+export function wasServed({ events, outcome }: ChatState): boolean {
   return (
-    resolvedReason !== "RESOLVED_REASON_BLOCKED" &&
-    events.some((event) => event.assigned || event.movedToInbox)
+    outcome !== "OUTCOME_BLOCKED" && events.some((event) => event.assigned || event.movedToInbox)
   );
 }
 
@@ -105,7 +104,7 @@ export function findContactReason(state: ChatState): ContactReason | undefined {
   const asksForAddress = ["QUESTION_KIND_EMAIL", "QUESTION_KIND_PHONE"].includes(
     `${question?.kind}`,
   );
-  if (asksForAddress || state.inQuickReplies || state.resolvedReason === "RESOLVED_REASON_BLOCKED")
+  if (asksForAddress || state.inQuickReplies || state.outcome === "OUTCOME_BLOCKED")
     return undefined;
   const isUnstaffed = phase === "waiting" && queuePosition && !queuePosition.hasAgentsOnline;
   if (isUnstaffed && !contact && contactRequest?.reason !== "UNSERVED_REASON_OUT_OF_HOURS")

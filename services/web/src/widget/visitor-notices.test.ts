@@ -36,17 +36,13 @@ describe("visitorNoticeText", () => {
     ).toBe("Pia (Bot) joined the chat");
   });
 
-  it("describes the end, except where a form explains it", () => {
-    expect(noticeTextOf({ resolved: { reason: "RESOLVED_REASON_VISITOR_LOST" } })).toMatch(
-      /you were away/,
-    );
-    expect(noticeTextOf({ resolved: { reason: "RESOLVED_REASON_BY_AGENT" }, by: agent })).toBe(
+  it("describes the end, but not the verdict of the team", () => {
+    expect(noticeTextOf({ resolved: { outcome: "OUTCOME_EXPIRED" } })).toMatch(/you were away/);
+    expect(noticeTextOf({ resolved: { outcome: "OUTCOME_ANSWERED" }, by: agent })).toBe(
       "Alex ended the chat",
     );
-    expect(noticeTextOf({ resolved: { reason: "RESOLVED_REASON_QUEUE_FULL" } })).toBeUndefined();
-    expect(noticeTextOf({ resolved: { reason: "RESOLVED_REASON_NEW" as never } })).toBe(
-      "The chat ended",
-    );
+    expect(noticeTextOf({ resolved: { outcome: "OUTCOME_DISCARDED" } })).toBe("The chat ended");
+    expect(noticeTextOf({ resolved: { outcome: "OUTCOME_NEW" as never } })).toBe("The chat ended");
   });
 });
 

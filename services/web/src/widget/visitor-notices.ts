@@ -6,7 +6,6 @@ import {
   parseDurationMs,
   parseTimestampMs,
   type QueuePosition,
-  type ResolvedReason,
 } from "@frontdesk/client";
 import type { WidgetHome } from "@frontdesk/client/api";
 import { emptyStars, filledStars, formatFutureTime } from "../ui/format";
@@ -15,12 +14,6 @@ import { fillPlaceholders, type WidgetTexts } from "./widget-texts";
 
 /** Far more than two lines of the preview show. */
 const MAX_FIRST_LINE_LENGTH = 1_000;
-/** For these reasons the form below shows the explanation. */
-const UNSERVED_REASONS: readonly ResolvedReason[] = [
-  "RESOLVED_REASON_OUT_OF_HOURS",
-  "RESOLVED_REASON_QUEUE_FULL",
-  "RESOLVED_REASON_WAITED_TOO_LONG",
-];
 
 /** The name of somebody who writes to the visitor. A bot is named as one. */
 export function staffName(participant: Participant | undefined, texts: WidgetTexts): string {
@@ -66,15 +59,22 @@ export function visitorNoticeText(
   return event.resolved ? chatEndedText(event, texts) : undefined;
 }
 
-function chatEndedText(event: ConversationEvent, texts: WidgetTexts): string | undefined {
-  const reason = event.resolved?.reason;
-  if (reason === "RESOLVED_REASON_BY_VISITOR") return texts.endedByYou;
-  if (reason === "RESOLVED_REASON_BLOCKED") return texts.visitorBlocked;
-  if (reason === "RESOLVED_REASON_VISITOR_LOST") return texts.endedWhileAway;
-  if (reason === "RESOLVED_REASON_BY_AGENT") {
-    return fillPlaceholders(texts.endedByAgent, { name: staffName(event.by, texts) });
+/** The visitor reads who has ended the chat, but not how the team counts that. */
+function chatEndedText(event: ConversationEvent, texts: WidgetTexts): string {
+  switch (event.resolved?.outcome) {
+    case "OUTCOME_WITHDRAWN":
+      return texts.endedByYou;
+    case "OUTCOME_BLOCKED":
+      return texts.visitorBlocked;
+    case "OUTCOME_EXPIRED":
+    case "OUTCOME_MISSED":
+      return texts.endedWhileAway;
+    case "OUTCOME_ANSWERED":
+    case "OUTCOME_CLOSED_WITHOUT_REPLY":
+      return fillPlaceholders(texts.endedByAgent, { name: staffName(event.by, texts) });
+    default:
+      return texts.endedBySystem;
   }
-  return reason && UNSERVED_REASONS.includes(reason) ? undefined : texts.endedBySystem;
 }
 
 /** The expected waiting time, as far as it is known. */

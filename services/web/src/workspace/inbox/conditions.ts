@@ -6,6 +6,7 @@ import { channelTitle, listChannelNames } from "../channels/site-channels";
 import { PAGE_LANGUAGE } from "../page-language";
 import { customerCache } from "../store/customer-name";
 import type { StaffStore } from "../store/staff-store";
+import { OUTCOMES, outcomeName } from "../tickets/outcomes";
 import { titleOf } from "../tickets/ticket-texts";
 import type { Condition, ConditionName } from "./list-query";
 import { t } from "./texts";
@@ -35,6 +36,7 @@ export function offerConditions(store: StaffStore, rows: ConversationState[]): C
     assignee: ["me", "none", ...colleagues],
     tags: listTags(rows),
     ratings: ["1", "2", "3", "4", "5", "0"],
+    outcome: [...OUTCOMES],
     startedFrom: [0, 7, 30].map(midnight),
     startedBefore: [0, 7, 30].map(midnight),
   };
@@ -54,6 +56,8 @@ function valueText(store: StaffStore, [name, value]: Condition): string | undefi
   switch (name) {
     case "queue":
       return store.queueTitle(value);
+    case "outcome":
+      return outcomeName(value);
     case "channel":
       return channelTitle(value);
     case "priority":

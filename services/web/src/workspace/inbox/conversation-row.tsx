@@ -14,6 +14,7 @@ import { Avatar, Badge, RatingBadge } from "../kit";
 import { useCustomerName } from "../store/customer-name";
 import { useStaffStore } from "../store/use-workspace";
 import { alarmName } from "../thread/staff-notices";
+import { outcomeName } from "../tickets/outcomes";
 import { priorityText } from "../tickets/ticket-texts";
 import { getListedState } from "./current-rows";
 import type { ListQuery } from "./list-query";
@@ -114,6 +115,8 @@ function RowBadges({ conversation: row, isCurrent, query }: ConversationRowProps
   const { rating = 0, extraPriorityMinutes: minutes = 0 } = row;
   const isResolved = row.phase === "CONVERSATION_PHASE_RESOLVED";
   const alarm = !isResolved && (row.alarms?.map(alarmName).at(-1) ?? row.flaggedByRule);
+  const isUsualEnd = row.outcome === "OUTCOME_ANSWERED" || row.outcome === "OUTCOME_IMPORTED";
+  const outcome = isResolved && !isUsualEnd && !query?.outcome && outcomeName(row.outcome);
   const hasLeft =
     row.phase === "CONVERSATION_PHASE_ASSIGNED" && chat?.hasVisitorLeft(store.serverTimeMs());
   return (
@@ -124,7 +127,10 @@ function RowBadges({ conversation: row, isCurrent, query }: ConversationRowProps
         </Badge>
       )}
       {!!alarm && <Badge tone="bad">{alarm}</Badge>}
-      {isResolved && !query?.state && <Badge>{t("value.state.LISTED_STATE_RESOLVED")}</Badge>}
+      {isResolved && !query?.state && !query?.outcome && (
+        <Badge>{t("value.state.LISTED_STATE_RESOLVED")}</Badge>
+      )}
+      {!!outcome && <Badge>{outcome}</Badge>}
       {minutes !== 0 && !isResolved && (
         <Badge tone={minutes > 0 ? "warning" : "neutral"}>
           <FlagIcon /> {priorityText(store.welcome, minutes)}

@@ -46,6 +46,7 @@ function describeEvents(row: ConversationState, chat: StaffChat): Partial<Conver
     lastCustomerMessage: written ? words?.slice(0, MAX_PREVIEW_LENGTH) : row.lastCustomerMessage,
     unread: waitingSince !== undefined && (last?.seq ?? 0) > readSeq,
     ...(!isUnchanged && {
+      outcome: chat.events.findLast((event) => event.resolved)?.resolved?.outcome,
       lastEventAt: new Date(chat.lastEventAt).toJSON(),
       waitingSince: waitingSince ? new Date(waitingSince).toJSON() : undefined,
     }),
@@ -62,6 +63,7 @@ export function stillMatches(row: ConversationState, query: ListQuery, ownId = "
   const assignee = query.assignee === "me" ? ownId : query.assignee;
   return (
     (!query.state || query.state === getListedState(row)) &&
+    (!query.outcome || getListedState(row) === "LISTED_STATE_RESOLVED") &&
     (!assignee || assignee === (row.assignee?.id ?? "none")) &&
     (!query.queue || query.queue === row.queue) &&
     (query.tags ?? []).every((tag) => row.tags?.includes(tag))

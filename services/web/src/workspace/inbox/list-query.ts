@@ -6,6 +6,7 @@ import type { ListConversationsRequest } from "@frontdesk/client/api";
 const NAMES = [
   "state",
   "phases",
+  "outcome",
   "assignee",
   "mentioned",
   "queue",
@@ -54,7 +55,8 @@ function parseValues(name: ConditionName, values: string[]): unknown {
 }
 
 /** The server lists resolved conversations only by their start. */
-export function canBeSorted({ state, phases }: ListQuery): boolean {
+export function canBeSorted({ state, phases, outcome }: ListQuery): boolean {
+  if (outcome) return false;
   return state !== "LISTED_STATE_RESOLVED" && !phases?.includes("CONVERSATION_PHASE_RESOLVED");
 }
 

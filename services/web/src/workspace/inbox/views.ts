@@ -1,4 +1,4 @@
-// The views of the inbox, with their titles. The server has all but the two that have no count.
+// The views of the inbox, with their titles. The server has all but the three that have no count.
 
 import type { View } from "@frontdesk/client/api";
 import {
@@ -9,6 +9,7 @@ import {
   CircleDashedIcon,
   CircleUserRoundIcon,
   LayersIcon,
+  MessageCircleOffIcon,
   UsersRoundIcon,
 } from "lucide-preact";
 import { readStoredText, writeStoredText } from "../../ui/browser-storage";
@@ -30,6 +31,7 @@ const BUILT_IN_VIEWS = [
   { id: "snoozed", Icon: AlarmClockIcon, keys: "g z" },
   { id: "all", Icon: LayersIcon, keys: "g a" },
   { id: "resolved", Icon: CircleCheckIcon, keys: "g e", query: { state: "LISTED_STATE_RESOLVED" } },
+  { id: "missed", Icon: MessageCircleOffIcon, query: { outcome: "OUTCOME_MISSED" } },
   // Links from other pages add their own conditions to this one.
   { id: "any", Icon: LayersIcon, query: {}, isUnlisted: true },
 ] as const;

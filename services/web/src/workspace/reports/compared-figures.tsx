@@ -6,7 +6,13 @@ import { lazyComponent } from "../navigation/lazy";
 import { useStaffStore } from "../store/use-workspace";
 import { FigureTiles } from "./figure-tiles";
 import { conversationsHref } from "./report-address";
-import { describeChange, FIGURES, type FigureName, formatFigure } from "./report-figures";
+import {
+  describeChange,
+  FIGURES,
+  type FigureName,
+  figureTitle,
+  formatFigure,
+} from "./report-figures";
 import {
   groupName,
   listGroups,
@@ -27,7 +33,7 @@ export function ComparedTotals({ report, names }: { report: ComparedReport; name
     const value = figure.read(report.present.data?.rows?.[0] ?? {});
     const before = data && !isLoading ? figure.read(data.rows?.[0] ?? {}) : undefined;
     return {
-      title: t(`figure.${name}`),
+      title: figureTitle(name),
       value: formatFigure(figure.unit, value),
       href: conversationsHref(figure.list),
       hint: t.optional(`meaning.${name}`),
@@ -59,10 +65,10 @@ export function PlotCard({ report: { scope, present, before }, name, actions }: 
     </span>
   );
   return (
-    <Card title={t(`figure.${name}`)} description={legend} actions={actions}>
+    <Card title={figureTitle(name)} description={legend} actions={actions}>
       <div class="report-plot">
         <ReportPlot
-          title={t(`figure.${name}`)}
+          title={figureTitle(name)}
           unit={unit}
           present={listGroups(present.data, dimension, scope.period).map(toPoint)}
           before={listGroups(before.data, dimension, earlier).map(toPoint)}

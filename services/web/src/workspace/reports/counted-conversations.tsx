@@ -19,11 +19,13 @@ import { conversationHref, currentRoute, routeHref } from "../navigation/router"
 import { PAGE_LANGUAGE } from "../page-language";
 import { getCustomerName } from "../store/customer-name";
 import { useStaffStore } from "../store/use-workspace";
+import { OUTCOMES } from "../tickets/outcomes";
 import { changeQuery, type ReportScope, readChoice, reportHref } from "./report-address";
 import {
   ASSISTANT_FIGURES,
   COUNTED_LISTS,
   type CountedListName,
+  figureTitle,
   formatFigure,
   parseSeconds,
 } from "./report-figures";
@@ -49,6 +51,10 @@ const LIST_FAMILIES: (readonly CountedListName[])[] = [
   SURVEY_LISTS,
   ["reviews"],
   ASSISTANT_FIGURES,
+  ["replies"],
+  OUTCOMES.slice(0, 4),
+  OUTCOMES.slice(4, 8),
+  OUTCOMES.slice(8),
 ];
 
 export function CountedConversationsPage({ scope }: { scope: ReportScope }) {
@@ -62,7 +68,7 @@ export function CountedConversationsPage({ scope }: { scope: ReportScope }) {
   const names = filters.map((filter) => groupName(filter, store, data));
   return (
     <Page
-      title={t(`figure.${list}`)}
+      title={figureTitle(list)}
       description={[periodName(scope.period), ...names].join(" · ")}
       back={{ href: reportHref(""), label: t("title") }}
     >
@@ -89,7 +95,7 @@ export function CountedList({ title, list, request, totals }: CountedListProps) 
       value,
       label: (
         <span>
-          {t(`figure.${value}`)} {count}
+          {figureTitle(value)} {count}
         </span>
       ),
     };
@@ -201,6 +207,7 @@ function CountedValue({ counted, figure }: { counted: CountedConversation; figur
     );
   const list = figure === "resolution" || figure === "handling" ? figure : "firstResponse";
   const seconds = parseSeconds(durations[COUNTED_LISTS[list][0]] ?? durations.abandoned_after);
+  if (seconds === undefined) return null;
   return (
     <div class="counted-time">
       {formatFigure("seconds", seconds)}

@@ -2,9 +2,17 @@
 
 import type { StatisticsRow } from "@frontdesk/client/api";
 import { PAGE_LANGUAGE } from "../page-language";
+import { OUTCOMES, outcomeName } from "../tickets/outcomes";
 import { t } from "./texts";
 
 export type FigureUnit = "count" | "seconds" | "rating" | "nps" | "share" | "score";
+
+type OutcomeFigure = (typeof OUTCOMES)[number];
+
+function forEachOutcome<Value>(create: (outcome: OutcomeFigure) => Value) {
+  const entries = OUTCOMES.map((outcome) => [outcome, create(outcome)] as const);
+  return Object.fromEntries(entries) as Record<OutcomeFigure, Value>;
+}
 
 /** The lists of conversations. Each has those with the first figure and without the second. */
 export const COUNTED_LISTS = {
@@ -31,6 +39,8 @@ export const COUNTED_LISTS = {
   confirmed: ["assistant_confirmed"],
   left: ["assistant_left"],
   handedOver: ["assistant_handed_over"],
+  replies: ["staff_messages"],
+  ...forEachOutcome((outcome) => [outcome.toLowerCase()] as const),
 } as const;
 export type CountedListName = keyof typeof COUNTED_LISTS;
 
@@ -66,7 +76,7 @@ function meanFigure(name: MeanName, unit: FigureUnit, list: CountedListName): Re
 }
 
 /** In the order of the columns of the table and of the CSV file. */
-export const FIGURES = {
+const OVERVIEW_FIGURES = {
   arrivals: countFigure("arrivals"),
   firstResponse: durationFigure("firstResponse", "p50"),
   resolution: durationFigure("resolution", "p50"),
@@ -82,6 +92,11 @@ export const FIGURES = {
   rating: meanFigure("rating", "rating", "ratings"),
   ratings: countFigure("ratings"),
   npsAnswers: countFigure("npsAnswers"),
+};
+export const FIGURES = {
+  ...OVERVIEW_FIGURES,
+  ...forEachOutcome((outcome) => countFigure(outcome, outcome === "OUTCOME_MISSED" ? -1 : 0)),
+  replies: countFigure("replies"),
   withAssistant: countFigure("withAssistant"),
   confirmed: countFigure("confirmed", 1),
   left: countFigure("left"),
@@ -90,10 +105,11 @@ export const FIGURES = {
 export type FigureName = keyof typeof FIGURES;
 /** These have a tab of their own. */
 export const ASSISTANT_FIGURES = ["withAssistant", "confirmed", "left", "handedOver"] as const;
-export const FIGURE_NAMES = Object.keys(FIGURES).slice(
-  0,
-  -ASSISTANT_FIGURES.length,
-) as FigureName[];
+export const FIGURE_NAMES = Object.keys(OVERVIEW_FIGURES) as FigureName[];
+
+export function figureTitle(name: FigureName | CountedListName): string {
+  return outcomeName(name) ?? t.optional(`figure.${name}`) ?? name;
+}
 
 const POINTS = { share: 100, rating: 10, nps: 1, score: 100 };
 

@@ -66,6 +66,7 @@ export function listGroups(
   });
   if (dimension === "day") return listDays(period).map(toGroup);
   if (dimension === "hour_of_day") return HOUR_KEYS.map(toGroup);
-  const count = ({ row }: ReportGroup) => row.counts?.arrivals ?? 0;
+  const count = ({ row }: ReportGroup) =>
+    row.counts?.[dimension === "agent" ? "served" : "arrivals"] ?? 0;
   return [...rows.keys()].map(toGroup).sort((a, b) => count(b) - count(a));
 }

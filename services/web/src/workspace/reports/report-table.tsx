@@ -7,7 +7,7 @@ import { Button, Card, LoadFailure, Loading, Segments, Table } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import { useStaffStore } from "../store/use-workspace";
 import { changeQuery, conversationsHref, GROUP_DIMENSIONS, readChoice } from "./report-address";
-import { FIGURE_NAMES, FIGURES, formatFigure } from "./report-figures";
+import { FIGURES, type FigureName, figureTitle, formatFigure } from "./report-figures";
 import { groupName, listGroups, type ReportGroup, timeDimensionOf } from "./report-groups";
 import type { ReportPeriod } from "./report-period";
 import { formatCsv } from "./spreadsheet-csv";
@@ -21,9 +21,11 @@ const DIMENSIONS = [...GROUP_DIMENSIONS, "day", "hour_of_day"] as const;
 interface GroupTableProps {
   dimension: (typeof DIMENSIONS)[number];
   groups: (ReportGroup & { label: string })[];
+  names: FigureName[];
 }
 
-export function ReportTable({ report: { scope, present } }: { report: ComparedReport }) {
+export function ReportTable({ report, names }: { report: ComparedReport; names: FigureName[] }) {
+  const { scope, present } = report;
   const store = useStaffStore();
   const dimension = readChoice("by", DIMENSIONS);
   const isLoaded = [...GROUP_DIMENSIONS, timeDimensionOf(scope.period)].includes(dimension);
@@ -44,7 +46,7 @@ export function ReportTable({ report: { scope, present } }: { report: ComparedRe
       />
       <Button
         disabled={isLoading || !data}
-        onClick={() => downloadCsv({ dimension, groups }, scope.period)}
+        onClick={() => downloadCsv({ dimension, groups, names }, scope.period)}
       >
         <DownloadIcon /> {t("downloadCsv")}
       </Button>
@@ -56,16 +58,16 @@ export function ReportTable({ report: { scope, present } }: { report: ComparedRe
       {own.isLoading ? (
         <Loading />
       ) : (
-        data && <GroupTable key={dimension} {...{ dimension, groups }} />
+        data && <GroupTable key={dimension} {...{ dimension, groups, names }} />
       )}
     </Card>
   );
 }
 
-function GroupTable({ dimension, groups }: GroupTableProps) {
+function GroupTable({ dimension, groups, names }: GroupTableProps) {
   const [rowCount, setRowCount] = useState(ROWS_PER_STEP);
-  const figures = FIGURE_NAMES.map((name) => ({
-    title: t(`figure.${name}`),
+  const figures = names.map((name) => ({
+    title: figureTitle(name),
     hint: t.optional(`meaning.${name}`),
   }));
   return (
@@ -74,7 +76,7 @@ function GroupTable({ dimension, groups }: GroupTableProps) {
         {groups.slice(0, rowCount).map(({ label, filter, row }) => (
           <tr key={filter}>
             <th scope="row">{label}</th>
-            {FIGURE_NAMES.map((name) => {
+            {names.map((name) => {
               const { unit, list, read } = FIGURES[name];
               const isEmpty = read(row) === (unit === "count" ? 0 : undefined);
               return (
@@ -95,15 +97,15 @@ function GroupTable({ dimension, groups }: GroupTableProps) {
   );
 }
 
-function downloadCsv({ dimension, groups }: GroupTableProps, period: ReportPeriod): void {
-  const titles = FIGURE_NAMES.map((name) => {
-    const title = t(`figure.${name}`);
+function downloadCsv({ dimension, groups, names }: GroupTableProps, period: ReportPeriod): void {
+  const titles = names.map((name) => {
+    const title = figureTitle(name);
     return FIGURES[name].unit === "seconds" ? t("inSeconds", { title }) : title;
   });
   const lines = groups.map(({ key, label, row }) => {
     // A spreadsheet recognises days and hours in this form.
     const times: Record<string, string> = { day: key, hour_of_day: `${key}:00` };
-    return [times[dimension] ?? label, ...FIGURE_NAMES.map((name) => FIGURES[name].read(row))];
+    return [times[dimension] ?? label, ...names.map((name) => FIGURES[name].read(row))];
   });
   const csv = formatCsv([[t(`dimension.${dimension}`), ...titles], ...lines], PAGE_LANGUAGE);
   const name = `frontdesk_${dimension}_${period.firstDay}_${period.lastDay}.csv`;

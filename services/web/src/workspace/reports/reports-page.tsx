@@ -5,6 +5,7 @@ import { useMemo } from "preact/hooks";
 import { Card, EmptyState, LoadFailure, Loading, Page, Tabs } from "../kit";
 import { usePageTitle, useRoute } from "../navigation/router";
 import { useStaffStore, useTeam } from "../store/use-workspace";
+import { OUTCOMES } from "../tickets/outcomes";
 import { ComparedTotals, PlotCard } from "./compared-figures";
 import { CountedConversationsPage, CountedList, SURVEY_LISTS } from "./counted-conversations";
 import { GoalsView } from "./goals/goals-view";
@@ -17,7 +18,7 @@ import {
   readChoice,
   reportHref,
 } from "./report-address";
-import { ASSISTANT_FIGURES, FIGURE_NAMES } from "./report-figures";
+import { ASSISTANT_FIGURES, FIGURE_NAMES, figureTitle } from "./report-figures";
 import { ReportTable } from "./report-table";
 import { ReportToolbar } from "./report-toolbar";
 import { StaffingView } from "./staffing-view";
@@ -26,8 +27,21 @@ import { type ComparedReport, useComparedReport, useReport } from "./use-report"
 import { WeekGrid } from "./week-grid";
 import "./reports.css";
 
-const TABS = ["overview", "ratings", "assistant", "goals", "staffing", "replay"] as const;
-const MEASURED_VIEWS = { overview: Overview, ratings: Ratings, assistant: AssistantReport };
+const TABS = [
+  "overview",
+  "outcomes",
+  "ratings",
+  "assistant",
+  "goals",
+  "staffing",
+  "replay",
+] as const;
+const MEASURED_VIEWS = {
+  overview: Overview,
+  outcomes: Outcomes,
+  ratings: Ratings,
+  assistant: AssistantReport,
+};
 const isMeasured = (tab: string): tab is keyof typeof MEASURED_VIEWS => tab in MEASURED_VIEWS;
 /** Both lists fill two rows. */
 const TILES = FIGURE_NAMES.filter((name) => name !== "iqs").slice(0, 8);
@@ -88,24 +102,28 @@ function MeasuredView({ scope, tab }: { scope: ReportScope; tab: keyof typeof ME
 
 function Overview({ report }: { report: ComparedReport }) {
   const hasReviews = report.present.data?.rows?.[0]?.iqs !== undefined;
+  // Arrivals count for no agent.
+  const isOfAgent = report.scope.filters.some((filter) => /^agent=./.test(filter));
+  const volume = isOfAgent ? "replies" : "arrivals";
+  const otherTiles = (hasReviews ? TILES_WITH_IQS : TILES).slice(1);
   const plotted = readChoice("plot", ["firstResponse", ...FIGURE_NAMES]);
   const choice = (
     <QuerySelect
       name="plot"
       label={t("show")}
       value={plotted}
-      options={FIGURE_NAMES.slice(1).map((name) => [name, t(`figure.${name}`)])}
+      options={FIGURE_NAMES.slice(1).map((name) => [name, figureTitle(name)])}
     />
   );
   return (
     <>
-      <ComparedTotals report={report} names={hasReviews ? TILES_WITH_IQS : TILES} />
+      <ComparedTotals report={report} names={[volume, ...otherTiles]} />
       <div class="report-plots">
-        <PlotCard report={report} name="arrivals" />
+        <PlotCard report={report} name={volume} />
         <PlotCard report={report} name={plotted} actions={choice} />
       </div>
-      <ReportTable report={report} />
-      <BusyHours scope={report.scope} />
+      <ReportTable report={report} names={FIGURE_NAMES} />
+      {!isOfAgent && <BusyHours scope={report.scope} />}
     </>
   );
 }
@@ -124,6 +142,15 @@ function BusyHours({ scope }: { scope: ReportScope }) {
       <LoadFailure {...hours} />
       <WeekGrid label={t("busyHours")} cells={cells.filter(({ value }) => value > 0)} />
     </Card>
+  );
+}
+
+function Outcomes({ report }: { report: ComparedReport }) {
+  return (
+    <>
+      <ComparedTotals report={report} names={OUTCOMES.slice(0, 8)} />
+      <ReportTable report={report} names={["replies", ...OUTCOMES]} />
+    </>
   );
 }
 

@@ -69,7 +69,9 @@ function withNote(text: string, note: string | undefined): string {
 function lifecycleEventText(event: ConversationEvent): string | undefined {
   if (event.resolved) {
     const name = event.by?.name || t("anAgent");
-    return t.optional(`resolved.${event.resolved.reason}`) ?? t("endedChat", { name });
+    const { outcome } = event.resolved;
+    if (outcome === "OUTCOME_CLOSED_WITHOUT_REPLY") return t("endedWithoutReply", { name });
+    return t.optional(`resolved.${outcome}`) ?? t("endedChat", { name });
   }
   // `by` may still have a name that the visitor has typed.
   if (event.customerIdentified)

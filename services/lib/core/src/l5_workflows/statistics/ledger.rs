@@ -14,7 +14,7 @@ use std::ops::Range;
 /// The hours and days of all time zones begin at a multiple of this.
 pub const SHARE_SPAN: Millis = Millis::from_mins(15);
 /// For so long, an Undo or a changed rating takes figures back.
-pub(super) const CORRECTION_PERIOD: Millis = Millis::from_mins(60);
+const CORRECTION_PERIOD: Millis = Millis::from_mins(60);
 
 /// Names the shares of a conversation. A share begins with the first event of its `SHARE_SPAN`.
 #[derive(Debug, Default)]
@@ -71,7 +71,12 @@ impl FigureLedger {
         self.queue = queue.cloned();
     }
 
-    pub(super) fn add_in_queue(&mut self, queue: Option<&QueueId>, person: Option<AgentId>, figure: Figure) {
+    pub(super) fn add_in_queue(
+        &mut self,
+        queue: Option<&QueueId>,
+        person: Option<AgentId>,
+        figure: Figure,
+    ) {
         self.entries.push(LedgerEntry {
             at: self.now,
             share: self.share,
@@ -85,7 +90,11 @@ impl FigureLedger {
         self.add_in_queue(None, person, figure);
     }
 
-    pub(super) fn add_counts(&mut self, person: Option<AgentId>, counts: &[(CountStatistic, u64)]) -> EntryRange {
+    pub(super) fn add_counts(
+        &mut self,
+        person: Option<AgentId>,
+        counts: &[(CountStatistic, u64)],
+    ) -> EntryRange {
         let first = self.next_position();
         for (statistic, count) in counts {
             self.add_figure(person, Figure::Count(*statistic, *count));
@@ -93,7 +102,11 @@ impl FigureLedger {
         first..self.next_position()
     }
 
-    pub(super) fn count_one(&mut self, person: Option<AgentId>, statistic: CountStatistic) -> EntryRange {
+    pub(super) fn count_one(
+        &mut self,
+        person: Option<AgentId>,
+        statistic: CountStatistic,
+    ) -> EntryRange {
         self.add_counts(person, &[(statistic, 1)])
     }
 
@@ -113,11 +126,19 @@ impl FigureLedger {
         true
     }
 
-    pub(super) fn write_shares(&self, common_key: &[u8], site: &SiteConfig) -> BTreeMap<Timestamp, Vec<u8>> {
+    pub(super) fn write_shares(
+        &self,
+        common_key: &[u8],
+        site: &SiteConfig,
+    ) -> BTreeMap<Timestamp, Vec<u8>> {
         let mut cells = BTreeMap::<_, CellValues>::new();
         for entry in &self.entries {
             let Some(queue) = &entry.queue else { continue };
-            entry.add_to_cell(cells.entry((entry.share, queue, entry.person)).or_default(), queue, site);
+            entry.add_to_cell(
+                cells.entry((entry.share, queue, entry.person)).or_default(),
+                queue,
+                site,
+            );
         }
 
         let mut shares = BTreeMap::<Timestamp, Vec<u8>>::new();
@@ -142,7 +163,8 @@ impl LedgerEntry {
         // The milliseconds by the clock, and those in which the queue was open.
         let measure = |from: Timestamp, to: Timestamp| {
             let hours = site.find_queue(queue).and_then(|queue| site.opening_hours_of_queue(queue));
-            let while_open = hours.map_or(to.since(from), |hours| hours.open_time_between(from, to));
+            let while_open =
+                hours.map_or(to.since(from), |hours| hours.open_time_between(from, to));
             [to.since(from).get(), while_open.get()]
         };
 

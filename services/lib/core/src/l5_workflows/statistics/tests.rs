@@ -1,15 +1,16 @@
-//! Tests a conversation that was counted by hand, and properties that hold for any record.
+//! Tests a conversation that was counted by hand, and properties that hold for any conversation.
 
 use super::CountStatistic::*;
 use super::DurationStatistic::*;
 use super::*;
 use crate::conversation::{
-    ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, Activity, Event, EventBody,
-    OfferOutcome, QueuedReason, ReleasedReason, ResolvedReason, UnservedReason,
+    ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, Activity, ContactDetails, Event,
+    EventBody, OfferOutcome, Outcome, QuestionPart, QueuedReason, ReleasedReason, UnservedReason,
 };
 use crate::ids::{ConversationId, OfferId, Seq, VisitorId};
 use crate::opening_hours::OpeningHours;
 use crate::principal::{Participant, ParticipantKind};
+use crate::rules::{AnswerInput, GivenAnswer, QuestionKind};
 use crate::site::{QueueConfig, SiteConfig};
 use crate::test_support::{agent_id, at_secs, queue_id};
 use crate::tickets::{DueTime, Target};
@@ -84,40 +85,34 @@ fn assigned_at(secs: u64, agent: u128) -> TimedEvent {
 }
 
 fn resolved_at(secs: u64, agent: u128) -> TimedEvent {
-    (secs, agent_participant(agent), EventBody::Resolved { reason: ResolvedReason::ByAgent })
+    (secs, agent_participant(agent), EventBody::Resolved { outcome: Outcome::Answered })
 }
 
 /// The conversation starts at `secs` in `queue`, and `events` follow.
-fn record_after_start(secs: u64, queue: &str, events: Vec<TimedEvent>) -> ConversationRecord {
+fn events_after_start(secs: u64, queue: &str, events: Vec<TimedEvent>) -> Vec<Event> {
     let start = [started_event("de"), queued_event(queue, QueuedReason::Started)];
     let start = start.map(|body| (secs, visitor_participant(), body));
-    build_record(start.into_iter().chain(events).collect())
+    build_events(start.into_iter().chain(events).collect())
 }
 
-fn build_record(events: Vec<TimedEvent>) -> ConversationRecord {
-    let conversation = ConversationId::from_uuid(Uuid::from_u128(1));
-    let mut builder = RecordBuilder::new(conversation);
-    for (seq, (secs, by, body)) in (1..).zip(events) {
-        let seq = Seq::new(seq);
-        let previous_public_seq = Seq::ZERO;
-        builder.apply_event(&Event {
-            conversation,
-            seq,
-            previous_public_seq,
-            at: at_secs(secs),
-            by,
-            body,
-        });
-    }
-    builder.into_record()
+fn build_events(events: Vec<TimedEvent>) -> Vec<Event> {
+    let to_event = |(seq, (secs, by, body))| Event {
+        conversation: ConversationId::from_uuid(Uuid::from_u128(1)),
+        seq: Seq::new(seq),
+        previous_public_seq: Seq::ZERO,
+        at: at_secs(secs),
+        by,
+        body,
+    };
+    (1..).zip(events).map(to_event).collect()
 }
 
 /// Ann misses the offer. Bob takes the conversation and transfers it to Ann, who is lost. Bob
 /// resolves it. The visitor reopens it and gives up.
-fn eventful_record() -> ConversationRecord {
+fn eventful_chat() -> Vec<Event> {
     let visitor = visitor_participant;
     let system = Participant::system_participant;
-    build_record(vec![
+    build_events(vec![
         (0, visitor(), started_event("de")),
         (0, visitor(), message_event()),
         (0, visitor(), queued_event("sales", QueuedReason::Started)),
@@ -140,9 +135,9 @@ fn eventful_record() -> ConversationRecord {
         (300, agent_participant(2), EventBody::TagsChanged { tags: vec!["a".into(), "b".into()] }),
         resolved_at(300, 2),
         (310, visitor(), EventBody::Rated { score: 4, comment: Arc::from("") }),
-        (500, visitor(), EventBody::Reopened),
+        (500, visitor(), EventBody::Reopened { continues: false }),
         (500, visitor(), queued_event("tax", QueuedReason::Reopened)),
-        (600, visitor(), EventBody::Resolved { reason: ResolvedReason::ByVisitor }),
+        (600, visitor(), EventBody::Resolved { outcome: Outcome::Withdrawn }),
     ])
 }
 
@@ -150,7 +145,7 @@ fn eventful_record() -> ConversationRecord {
 fn rows_in_zone(
     by: &[Dimension],
     zone: &str,
-    records: &[ConversationRecord],
+    chats: &[Vec<Event>],
 ) -> BTreeMap<String, StatisticsRow> {
     let night = QueueConfig {
         hours: "never".parse().ok(),
@@ -161,14 +156,18 @@ fn rows_in_zone(
     let site = SiteConfig { queues: vec![night], calendars, ..SiteConfig::default() };
     let mut table = StatisticsTable::new(by.to_vec()).in_time_zone(zone).unwrap();
     table.has_workload = true;
-    for (at, cells) in records.iter().flat_map(|record| compute_shares(record, &site)) {
-        table.add_cells(at, &cells).unwrap();
+    for events in chats {
+        let mut counter = FigureCounter::new(events[0].conversation);
+        events.iter().for_each(|event| counter.apply_event(event));
+        for (at, cells) in counter.into_shares(&site) {
+            table.add_cells(at, &cells).unwrap();
+        }
     }
     table.rows().flatten().map(|(key, row)| (key.join(" "), row)).collect()
 }
 
-fn totals(records: &[ConversationRecord]) -> StatisticsRow {
-    rows_in_zone(&[], "UTC", records).remove("").unwrap()
+fn totals(chats: &[Vec<Event>]) -> StatisticsRow {
+    rows_in_zone(&[], "UTC", chats).remove("").unwrap()
 }
 
 impl StatisticsRow {
@@ -197,10 +196,10 @@ fn moved_to_inbox_at(secs: u64, reason: QueuedReason) -> TimedEvent {
 
 #[test]
 fn statistics_match_their_definitions() {
-    let row = totals(&[eventful_record()]);
+    let row = totals(&[eventful_chat()]);
     assert_eq!(row.counts_of([Conversations, Arrivals, Served, Abandoned]), [1, 2, 1, 1]);
     assert_eq!(row.counts_of([Offers, Missed, Declined, Transfers, AgentLosses]), [4, 1, 0, 1, 1]);
-    assert_eq!(row.counts_of([VisitorMessages, StaffMessages, Resolved]), [3, 2, 0]);
+    assert_eq!(row.counts_of([VisitorMessages, StaffMessages, Resolved]), [3, 2, 1]);
     assert_eq!(row.means_of([Wait, AbandonedAfter, RepeatedWait]), [(1, 30), (1, 100), (2, 15)]);
     // From the first message to 40 s, and from 50 s to 70 s.
     assert_eq!(row.means_of([FirstResponse, Response]), [(1, 40), (2, 30)]);
@@ -211,7 +210,7 @@ fn statistics_match_their_definitions() {
 #[test]
 fn work_counts_for_its_queue_and_agent_and_for_each_tag() {
     let offers = |by| {
-        let rows = rows_in_zone(&[by], "UTC", &[eventful_record()]);
+        let rows = rows_in_zone(&[by], "UTC", &[eventful_chat()]);
         rows.values().map(|row| row.count_of(Offers)).collect::<Vec<_>>()
     };
     assert_eq!(offers(Dimension::Queue), [2, 2], "sales, tax");
@@ -220,9 +219,9 @@ fn work_counts_for_its_queue_and_agent_and_for_each_tag() {
 }
 
 #[test]
-fn episodes_are_grouped_by_local_time() {
+fn figures_are_grouped_by_local_time() {
     let by = [Dimension::Hour, Dimension::Day, Dimension::Weekday];
-    let key = |zone| rows_in_zone(&by, zone, &[eventful_record()]).pop_first().unwrap().0;
+    let key = |zone| rows_in_zone(&by, zone, &[eventful_chat()]).pop_first().unwrap().0;
     assert_eq!(key("Asia/Kolkata"), "1970-01-01T05:00+05:30 1970-01-01 4");
     assert_eq!(key("America/New_York"), "1969-12-31T19:00-05:00 1969-12-31 3");
 }
@@ -230,7 +229,7 @@ fn episodes_are_grouped_by_local_time() {
 #[test]
 fn busy_hours_have_only_arrivals() {
     let by = [Dimension::HourOfDay, Dimension::OnlyArrivals];
-    let rows = rows_in_zone(&by, "UTC", &[eventful_record()]);
+    let rows = rows_in_zone(&by, "UTC", &[eventful_chat()]);
     assert_eq!(rows["00"].counts_of([Arrivals, Served]), [2, 0]);
 }
 
@@ -253,7 +252,7 @@ fn every_statistic_is_in_the_handbook() {
 
 #[test]
 fn percentiles_are_close_and_follow_the_opening_hours() {
-    let wait = |secs| record_after_start(0, "night", vec![assigned_at(secs, 1)]);
+    let wait = |secs| events_after_start(0, "night", vec![assigned_at(secs, 1)]);
     let row = totals(&(1..=1_000).map(wait).collect::<Vec<_>>());
     let waits = row.duration_distribution(Wait, false);
     assert_eq!((waits.count, waits.mean), (1_000, Millis::new(500_500)));
@@ -277,19 +276,19 @@ fn bot_work_does_not_count_for_staff() {
         answer_at(150, 1),
         resolved_at(200, 1),
     ];
-    let row = totals(&[record_after_start(0, "sales", events)]);
+    let row = totals(&[events_after_start(0, "sales", events)]);
     assert_eq!(row.means_of([Wait, FirstResponse]), [(1, 20), (1, 50)], "from the transfer");
-    assert_eq!(row.means_of([Response, Handling]), [(1, 150), (1, 80)]);
+    assert_eq!(row.means_of([Response, Handling]), [(0, 0), (1, 80)], "the bot has answered");
     assert_eq!(row.counts_of([Served, StaffMessages, Transfers, Requeues]), [1, 1, 0, 1]);
 }
 
 #[test]
 fn conversation_that_a_bot_or_the_staff_ends_is_not_abandoned() {
-    let end = |reason| by_visitor(90, EventBody::Resolved { reason });
-    let with_bot = vec![assigned_at(1, 7), end(ResolvedReason::ByVisitor)];
-    let all = [with_bot, vec![resolved_at(90, 1)], vec![end(ResolvedReason::Erased)]];
-    let row = totals(&all.map(|events| record_after_start(0, "sales", events)));
-    assert_eq!(row.counts_of([Arrivals, BotOnlyEpisodes, Served, Abandoned]), [3, 1, 0, 0]);
+    let end = |outcome| by_visitor(90, EventBody::Resolved { outcome });
+    let with_bot = vec![assigned_at(1, 7), end(Outcome::Withdrawn)];
+    let all = [with_bot, vec![resolved_at(90, 1)], vec![end(Outcome::Erased)]];
+    let row = totals(&all.map(|events| events_after_start(0, "sales", events)));
+    assert_eq!(row.counts_of([Arrivals, BotOnly, Served, Abandoned]), [3, 1, 0, 0]);
 }
 
 #[test]
@@ -305,7 +304,7 @@ fn silence_after_the_assistant_is_no_success() {
         (vec![step(ASSISTANT_CONFIRMED), assigned_at(9, 1)], [0, 0, 1]),
         (vec![step(ASSISTANT_HANDED_OVER), resolved_at(9, 7)], [0, 0, 1]),
     ] {
-        let row = totals(&[record_after_start(0, "sales", events)]);
+        let row = totals(&[events_after_start(0, "sales", events)]);
         assert_eq!(
             row.counts_of([AssistantConfirmed, AssistantLeft, AssistantHandedOver]),
             expected
@@ -315,23 +314,71 @@ fn silence_after_the_assistant_is_no_success() {
 
 #[test]
 fn address_left_out_of_hours_is_no_second_arrival() {
-    let reason = ResolvedReason::Unserved(UnservedReason::OutOfHours);
-    let turned_away = by_visitor(1, EventBody::Resolved { reason });
-    let events = vec![turned_away, moved_to_inbox_at(9, QueuedReason::ContactProvided)];
-    let row = totals(&[record_after_start(0, "sales", events)]);
-    assert_eq!(row.counts_of([Arrivals, Unserved, Requeues]), [1, 0, 0]);
+    let turned_away = moved_to_inbox_at(1, QueuedReason::Unserved(UnservedReason::OutOfHours));
+    let contact = ContactDetails { email: "a@b.example".into(), phone: "".into(), text: "".into() };
+    for (events, expected) in [
+        (vec![moved_to_inbox_at(1, QueuedReason::VisitorLeft)], [1, 0, 1, 0]),
+        (vec![turned_away.clone()], [1, 1, 0, 0]),
+        (vec![turned_away, by_visitor(9, EventBody::ContactProvided(contact))], [1, 0, 0, 0]),
+    ] {
+        let row = totals(&[events_after_start(0, "sales", events)]);
+        assert_eq!(row.counts_of([Arrivals, Unserved, Abandoned, Requeues]), expected);
+    }
+}
+
+#[test]
+fn reply_and_outcome_count_on_their_own_day_for_their_own_person() {
+    let february = 31 * 86_400;
+    let events = [events_after_start(
+        0,
+        "sales",
+        vec![
+            by_visitor(0, message_event()),
+            answer_at(february, 1),
+            resolved_at(february + 86_400, 2),
+        ],
+    )];
+
+    let rows = rows_in_zone(&[Dimension::Day, Dimension::Agent], "UTC", &events);
+
+    let counts =
+        |key: &str| rows[key].counts_of([Arrivals, Served, StaffMessages, OutcomeAnswered]);
+    assert_eq!(rows["1970-01-01 "], totals(&[events[0][..3].to_vec()]));
+    assert_eq!(counts(&format!("1970-02-01 {}", agent_id(1))), [0, 1, 1, 0]);
+    assert_eq!(counts(&format!("1970-02-02 {}", agent_id(2))), [0, 0, 0, 1]);
+}
+
+#[test]
+fn correction_counts_only_within_an_hour() {
+    let rated = |secs, score| by_visitor(secs, EventBody::Rated { score, comment: "".into() });
+    for (secs, expected) in [(3_600, [0, 1, 5]), (3_601, [1, 1, 2])] {
+        let undo = (secs, agent_participant(1), EventBody::Reopened { continues: true });
+        let events = vec![resolved_at(0, 1), rated(0, 2), rated(secs, 5), undo];
+
+        let row = totals(&[events_after_start(0, "sales", events)]);
+
+        assert_eq!(row.counts_of([OutcomeAnswered, Rated, RatingSum]), expected);
+    }
+}
+
+#[test]
+fn each_outcome_has_the_figure_of_its_name() {
+    for outcome in Outcome::ALL {
+        let name = <&str>::from(CountStatistic::of_outcome(*outcome));
+        assert_eq!(name.strip_prefix("outcome_"), Some(outcome.as_str()));
+    }
 }
 
 #[test]
 fn email_is_served_by_its_answer_and_continues_when_staff_reopen_it() {
     let email = |first_message| {
-        totals(&[build_record(vec![
+        totals(&[build_events(vec![
             by_visitor(0, started_event("de")),
             first_message,
             moved_to_inbox_at(0, QueuedReason::Started),
             answer_at(600, 1),
             resolved_at(700, 1),
-            (800, agent_participant(1), EventBody::Reopened),
+            (800, agent_participant(1), EventBody::Reopened { continues: true }),
             moved_to_inbox_at(800, QueuedReason::Reopened),
             resolved_at(900, 1),
         ])])
@@ -354,11 +401,12 @@ fn sla_follows_the_due_times_of_the_conversation() {
     };
     let judge = |events: &[TimedEvent]| {
         let events = [&[due(0, Target::Answer), assigned_at(1, 1)][..], events].concat();
-        let row = totals(&[record_after_start(0, "sales", events)]);
+        let row = totals(&[events_after_start(0, "sales", events)]);
         [row.answered_in_time(), row.sla_met()]
     };
     assert_eq!(judge(&[resolved_at(30, 1)]), [None; 2]);
-    assert_eq!(judge(&[answer_at(60, 1)]), [Some(1.0); 2]);
+    assert_eq!(judge(&[answer_at(60, 1)]), [Some(1.0), None]);
+    assert_eq!(judge(&[answer_at(60, 1), resolved_at(60, 1)]), [Some(1.0); 2]);
     assert_eq!(judge(&[answer_at(61, 1)]), [Some(0.0); 2]);
     let resolved_late = [answer_at(9, 1), due(9, Target::Resolve), resolved_at(99, 1)];
     assert_eq!(judge(&resolved_late), [Some(1.0), Some(0.0)]);
@@ -366,10 +414,14 @@ fn sla_follows_the_due_times_of_the_conversation() {
 
 #[test]
 fn nps_is_promoters_minus_detractors() {
-    let scored = |score| {
-        let mut record = eventful_record();
-        record.episodes[0].nps = Some(score);
-        record
+    let scored = |score: u8| {
+        let input =
+            AnswerInput { ask_seq: Seq::ZERO, value: score.to_string().into(), comment: "".into() };
+        let answer =
+            GivenAnswer { question: "nps".parse().unwrap(), kind: QuestionKind::Score, input };
+        let part = Some(QuestionPart::Answer(answer));
+        let message = EventBody::text_message("m".parse().unwrap(), "".into(), part);
+        events_after_start(0, "sales", vec![by_visitor(0, message)])
     };
     assert_eq!(totals(&[10, 9, 8, 6].map(scored)).net_promoter_score(), Some(25.0));
     assert_eq!(totals(&[7, 0].map(scored)).net_promoter_score(), Some(-50.0));
@@ -379,7 +431,7 @@ fn nps_is_promoters_minus_detractors() {
 #[test]
 fn handling_time_is_grouped_by_concurrency() {
     let chat = |(from, to)| {
-        record_after_start(from, "sales", vec![assigned_at(from, 1), resolved_at(to, 1)])
+        events_after_start(from, "sales", vec![assigned_at(from, 1), resolved_at(to, 1)])
     };
     let row = totals(&[(0, 100), (50, 150), (9_000, 9_300)].map(chat));
     assert_eq!(row.mean_concurrency(), Some(500.0 / 450.0));

@@ -58,7 +58,7 @@ fn confirmed_answer_resolves_the_chat_and_a_reopening_gets_a_person() {
     assert_eq!(answer(&mut chat)[1], ANSWER);
     assert!(!is_queued(&chat) && due_actions(&chat, 300).is_empty());
     assert_eq!(chat.send_as_visitor("Thanks!").last().unwrap(), "resolved ByRule");
-    assert_eq!(chat.episodes()[0].assistant_step.as_deref(), Some("assistant_confirmed"));
+    assert_eq!(chat.reported_count(None, "assistant_confirmed"), 1);
 
     chat.run_command(&visitor_origin(), &Command::Reopen);
     assert_eq!(chat.send_as_visitor("My money?"), ["My money?"]);
@@ -87,9 +87,12 @@ fn customer_or_rule_gets_a_person_who_still_owes_the_first_answer() {
         chat.now_secs = 200;
         assert_eq!(chat.send_as_visitor(text)[1..4], HAND_OVER);
         let summary = chat.conversation.summary();
-        let episodes = chat.episodes();
         assert!(summary.is_unread() && summary.request.last_reply_at().is_none());
-        assert_eq!((episodes[0].left_bots_at, episodes[0].requeues.len()), (Some(at_secs(200)), 0));
+
+        chat.now_secs = 207;
+        chat.assign_to_agent(ANN);
+        assert_eq!(chat.reported_secs(ANN, "wait"), Some(7));
+        assert_eq!(chat.reported_count(None, "requeued"), 0);
     }
     assert!(is_queued(&start_chat(vec![keyword_rule("money", vec![ask_action("code")])])));
 }

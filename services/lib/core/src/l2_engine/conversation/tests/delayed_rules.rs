@@ -173,8 +173,7 @@ fn rating_on_the_next_day_belongs_to_the_last_episode_and_its_agent() {
 
     chat.answer_question("5");
     assert!(chat.conversation.is_resolved());
-    let ratings: Vec<_> = chat.episodes().iter().map(|e| (e.rating, e.agent_at_survey)).collect();
-    assert_eq!(ratings, [(Some(1), Some(agent_id(ANN))), (Some(5), Some(agent_id(BOB)))]);
+    assert_eq!([ANN, BOB].map(|agent| chat.reported_count(Some(agent), "rating_sum")), [1, 5]);
 }
 
 #[test]

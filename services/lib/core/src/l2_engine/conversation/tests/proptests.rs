@@ -4,7 +4,7 @@ use super::random_commands::{RandomCommand, STRANGER, any_command_sequence};
 use super::*;
 use crate::ids::{ClientMsgId, Seq};
 use crate::principal::Audience;
-use crate::statistics::{AssignmentPeriod, RecordBuilder};
+use crate::statistics::{AssignmentPeriod, FigureCounter, RecordBuilder};
 use proptest::prelude::*;
 use std::collections::{HashMap, HashSet};
 
@@ -283,6 +283,26 @@ proptest! {
     }
 
     #[test]
+    fn later_events_change_no_past_report(commands in any_command_sequence(), split in 0..40_usize) {
+        let (conversation, mut events) = run_commands(&commands, |_, _, _, _| ());
+        // Only the grouping by tag follows the present.
+        events.retain(|event| !matches!(event.body, EventBody::TagsChanged { .. }));
+        let first_queue = events.iter().position(|event| matches!(event.body, EventBody::Queued { .. }));
+        let split = events.len().min(first_queue.unwrap() + 1 + split);
+        let much_later = at_secs(4_000_000_000);
+        events[split..].iter_mut().for_each(|event| event.at = much_later);
+
+        let [then, mut now] = [split, events.len()].map(|count| {
+            let mut counter = FigureCounter::new(conversation.id());
+            events[..count].iter().for_each(|event| counter.apply_event(event));
+            counter.into_shares(&Default::default())
+        });
+
+        now.remove(&much_later);
+        prop_assert_eq!(then, now);
+    }
+
+    #[test]
     fn statistics_match_events(commands in any_command_sequence()) {
         let (conversation, events) = run_commands(&commands, |_, _, _, _| ());
         let mut builder = RecordBuilder::new(conversation.id());
@@ -301,14 +321,8 @@ proptest! {
             for pair in episode.assignments.windows(2) {
                 prop_assert!(pair[0].to.is_some_and(|to| to <= pair[1].from));
             }
-            let agent_changes =
-                episode.transfers.len() + episode.agent_losses.len() + episode.forced_releases.len();
-            // A snooze or a move to the inbox may end one wait without an agent, and begin another.
-            let snoozes = episode.snoozes.len() + usize::from(conversation.phase().snooze().is_some());
-            let moves = events.iter().filter(|e| matches!(e.body, EventBody::MovedToInbox { .. })).count();
-            prop_assert!(episode.repeated_waits.len().abs_diff(agent_changes) <= snoozes + moves);
-            for (from, to) in &episode.snoozes {
-                let is_outside = |a: &AssignmentPeriod| a.from >= *to || a.to.is_some_and(|end| end <= *from);
+            for snooze in events.iter().filter(|event| matches!(event.body, EventBody::Snoozed { .. })) {
+                let is_outside = |a: &AssignmentPeriod| a.from >= snooze.at || a.to.is_some_and(|end| end <= snooze.at);
                 prop_assert!(episode.assignments.iter().all(is_outside), "snoozed time is no handling time");
             }
             let ended_at = episode.ended.map_or(conversation.summary().last_event_at, |(at, _)| at);

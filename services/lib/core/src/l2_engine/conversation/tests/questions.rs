@@ -145,12 +145,10 @@ fn each_survey_belongs_to_its_episode_and_agent() {
         assert!(chat.conversation.is_resolved());
     }
 
-    let results: Vec<_> =
-        chat.episodes().iter().map(|e| (e.rating, e.nps, e.agent_at_survey)).collect();
-    assert_eq!(
-        results,
-        [(Some(4), Some(9), Some(agent_id(ANN))), (Some(4), Some(3), Some(agent_id(BOB)))]
-    );
+    let results = |agent| {
+        ["rating_sum", "promoters", "detractors"].map(|name| chat.reported_count(Some(agent), name))
+    };
+    assert_eq!([ANN, BOB].map(results), [[4, 1, 0], [4, 0, 1]]);
 }
 
 #[test]
@@ -160,7 +158,7 @@ fn rating_stays_with_its_agent_after_a_transfer() {
     chat.run_command(&visitor_origin(), &Command::Rate { score: 1, comment: "".into() });
     chat.run_command(&agent_origin(ANN), &transfer_to_queue("support"));
     chat.assign_to_agent(BOB);
-    assert_eq!(chat.episodes()[0].agent_at_survey, Some(agent_id(ANN)));
+    assert_eq!(chat.reported_count(Some(ANN), "rated"), 1);
 }
 
 #[test]
@@ -177,7 +175,10 @@ fn erasure_removes_answers_and_keeps_scores() {
     chat.events = chat.events.iter().cloned().map(Event::with_content_erased).collect();
     let remains = format!("{:?} {:?}", chat.events, chat.conversation);
     assert!(!remains.contains("secret") && !remains.contains("email?"), "{remains}");
-    assert_eq!(chat.episodes()[0].nps, Some(7));
+    assert_eq!(
+        ["nps_answers", "promoters", "detractors"].map(|name| chat.reported_count(None, name)),
+        [1, 0, 0]
+    );
 }
 
 #[test]

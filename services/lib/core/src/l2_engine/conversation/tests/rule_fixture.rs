@@ -7,7 +7,10 @@ use crate::rules::{
     AnswerInput, Question, QuestionChoice, QuestionKind, Rule, RuleEngine, RuleTrigger, SiteRules,
 };
 use crate::site::{QueueConfig, SiteConfig};
-use crate::statistics::{Episode, RecordBuilder};
+use crate::statistics::{
+    CountStatistic, Dimension, DurationStatistic, Episode, FigureCounter, RecordBuilder,
+    StatisticsRow, StatisticsTable,
+};
 
 pub(super) fn english(text: &str) -> LocalizedText {
     LocalizedText::new([("en".into(), text.into())].into()).unwrap()
@@ -190,6 +193,33 @@ impl ChatWithRules {
 
     pub(super) fn described_events(&self) -> Vec<String> {
         self.events.iter().map(describe_event).collect()
+    }
+
+    /// The figures of one agent, or those that count for nobody.
+    fn reported_row(&self, agent: Option<u128>) -> StatisticsRow {
+        let mut counter = FigureCounter::new(self.conversation.id());
+        self.events.iter().for_each(|event| counter.apply_event(event));
+        let cells =
+            Vec::from_iter(counter.into_shares(&SiteConfig::default()).into_values()).concat();
+
+        let mut table = StatisticsTable::new(Vec::new());
+        table.add_filter(
+            Dimension::Agent,
+            &agent.map(|id| agent_id(id).to_string()).unwrap_or_default(),
+        );
+        table.read_single_share(at_secs(0), &cells).unwrap()
+    }
+
+    pub(super) fn reported_count(&self, agent: Option<u128>, name: &str) -> u64 {
+        let mut all = <CountStatistic as strum::IntoEnumIterator>::iter();
+        self.reported_row(agent).count_of(all.find(|one| <&str>::from(*one) == name).unwrap())
+    }
+
+    /// The mean of a duration, if it was measured.
+    pub(super) fn reported_secs(&self, agent: u128, name: &str) -> Option<u64> {
+        let (_, statistic) = DurationStatistic::with_names().find(|one| one.0 == name).unwrap();
+        let times = self.reported_row(Some(agent)).duration_distribution(statistic, false);
+        (times.count > 0).then(|| times.mean.get() / 1_000)
     }
 
     pub(super) fn episodes(&self) -> Vec<Episode> {

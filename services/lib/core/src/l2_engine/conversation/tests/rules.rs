@@ -141,7 +141,7 @@ fn macro_runs_once_in_the_name_of_the_agent() {
         ["rule refund", "Refunded.", "tags refund", "resolved ByAgent", "rule stars", "stars?"]
     );
     assert!(chat.run_command(&agent_origin(ANN), &command).is_empty());
-    assert_eq!(chat.episodes()[0].first_response.map(|(_, agent)| agent), Some(agent_id(ANN)));
+    assert!(chat.reported_secs(ANN, "first_response").is_some());
 }
 
 #[test]

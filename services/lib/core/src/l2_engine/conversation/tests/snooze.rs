@@ -127,9 +127,8 @@ fn snoozed_time_is_no_handling_time_and_no_waiting_time() {
     chat.assign_to_agent(ANN);
     let episode = chat.episodes().remove(0);
     assert_eq!(episode.assignments[0].to, Some(at_secs(200)));
-    assert_eq!(episode.snoozes, [(at_secs(200), at_secs(5_000))]);
-    assert_eq!(episode.repeated_waits[0].from, at_secs(5_000));
-    assert_eq!(episode.requeues, []);
+    assert_eq!(chat.reported_secs(ANN, "repeated_wait"), Some(7));
+    assert_eq!(chat.reported_count(None, "requeued"), 0);
 }
 
 /// The due actions at `now_secs` in a queue that resolves chats 300 s after their visitor has left.

@@ -2,11 +2,14 @@
 
 use super::tests::{patient_arrival, single_queue_centre};
 use super::*;
+use crate::conversation::{Event, EventBody, Outcome, QueuedReason};
+use crate::ids::Seq;
 use crate::ids::{AgentId, ConversationId, QueueId};
 use crate::presence::AgentProfile;
+use crate::principal::Participant;
 use crate::statistics::{
-    AgentActivity, ConversationRecord, CountStatistic, DurationStatistic, Episode, StatisticsTable,
-    compute_shares,
+    AgentActivity, ConversationRecord, CountStatistic, DurationStatistic, Episode, FigureCounter,
+    StatisticsTable,
 };
 use crate::statistics::{AssignmentPeriod, EpisodeEnd, RoutingFacts};
 use crate::time::{Millis, Timestamp};
@@ -77,7 +80,6 @@ fn record_of_outcome(
 
     let episode = Episode {
         first_assigned: served,
-        first_person: served.map(|(_, agent)| agent),
         ended,
         assignments: stints,
         ..Episode::new(arrival.at, only_queue())
@@ -86,7 +88,6 @@ fn record_of_outcome(
     ConversationRecord {
         conversation: ConversationId::from_uuid(Uuid::from_u128(n as u128 + 1)),
         language: Arc::from(""),
-        tags: vec![],
         episodes: vec![episode],
         channel: Arc::from(""),
         routing_facts: RoutingFacts::default(),
@@ -140,6 +141,30 @@ fn more_agents_serve_sooner() {
     assert!(more.service_level() > real.service_level());
 }
 
+/// Counts the events that would have made this record.
+fn count_record(record: &ConversationRecord) -> FigureCounter {
+    let episode = &record.episodes[0];
+    let queued = EventBody::Queued { queue: only_queue(), reason: QueuedReason::Started };
+    let mut events = vec![(episode.began_at, queued)];
+    events.extend(episode.first_assigned.map(|(at, agent)| {
+        (at, EventBody::Assigned { agent: Participant::agent_participant(agent, "") })
+    }));
+    events.extend(episode.ended.map(|(at, end)| {
+        let outcome =
+            if end == EpisodeEnd::ByStaff { Outcome::Answered } else { Outcome::Withdrawn };
+        (at, EventBody::Resolved { outcome })
+    }));
+
+    let conversation = record.conversation;
+    let mut counter = FigureCounter::new(conversation);
+    for (at, body) in events {
+        let by = Participant::system_participant();
+        let seq = Seq::ZERO;
+        counter.apply_event(&Event { conversation, seq, previous_public_seq: seq, at, by, body });
+    }
+    counter
+}
+
 #[test]
 fn real_result_matches_statistics() {
     let mut records = recorded_day(12);
@@ -153,7 +178,7 @@ fn real_result_matches_statistics() {
     let (real, _) = compare_with_replay(&records, 0);
     let mut table = StatisticsTable::new(vec![]);
     let site = Default::default();
-    for (at, cells) in records.iter().flat_map(|record| compute_shares(record, &site)) {
+    for (at, cells) in records.iter().flat_map(|record| count_record(record).into_shares(&site)) {
         table.add_cells(at, &cells).unwrap();
     }
 

@@ -28,17 +28,22 @@ pub(super) struct RequestResults {
 
 impl RequestResults {
     /// A miss counts at once. Success counts with the resolve. `request` has not seen the event.
-    pub(super) fn judge_targets(&mut self, event: &Event, request: &Request, progress: &RequestProgress, ledger: &mut FigureLedger) {
-        if request.outcome().is_some() {
-            return;
-        }
-
+    pub(super) fn judge_targets(
+        &mut self,
+        event: &Event,
+        request: &Request,
+        progress: &RequestProgress,
+        ledger: &mut FigureLedger,
+    ) {
         for due in &request.clocks().due_times {
             let Some(is_met) = due.judge_event(event) else { continue };
             if due.target == Target::Answer && !self.is_first_answer_judged {
                 self.is_first_answer_judged = true;
                 let person = if is_met { person_id(&event.by) } else { progress.person };
-                ledger.add_counts(person, &[(Count::AnswersDue, 1), (Count::AnswersInTime, is_met.into())]);
+                ledger.add_counts(
+                    person,
+                    &[(Count::AnswersDue, 1), (Count::AnswersInTime, is_met.into())],
+                );
             }
 
             let has_met_targets = self.has_met_targets.get_or_insert(true);
@@ -49,7 +54,12 @@ impl RequestResults {
         }
     }
 
-    pub(super) fn count_event(&mut self, event: &Event, progress: &RequestProgress, ledger: &mut FigureLedger) {
+    pub(super) fn count_event(
+        &mut self,
+        event: &Event,
+        progress: &RequestProgress,
+        ledger: &mut FigureLedger,
+    ) {
         self.count_assistant(&event.body, progress, ledger);
 
         let rated_person = progress.person.filter(|_| !progress.is_with_bot);
@@ -92,7 +102,13 @@ impl RequestResults {
     }
 
     /// `closer` is the person who has resolved the request, if any has.
-    fn count_ending(&mut self, outcome: Outcome, closer: Option<AgentId>, progress: &RequestProgress, ledger: &mut FigureLedger) {
+    fn count_ending(
+        &mut self,
+        outcome: Outcome,
+        closer: Option<AgentId>,
+        progress: &RequestProgress,
+        ledger: &mut FigureLedger,
+    ) {
         let person = closer.or(progress.person);
         let first = ledger.next_position();
         ledger.count_one(closer, Count::of_outcome(outcome));
@@ -102,7 +118,10 @@ impl RequestResults {
             ledger.count_one(None, Count::BotOnly);
         }
         if progress.is_served {
-            ledger.add_figure(person, Figure::Duration(DurationStatistic::Resolution, progress.arrived_at));
+            ledger.add_figure(
+                person,
+                Figure::Duration(DurationStatistic::Resolution, progress.arrived_at),
+            );
         }
         self.ending = Some(first..ledger.next_position());
 
@@ -113,7 +132,12 @@ impl RequestResults {
     }
 
     /// Silence is no success, and neither is a request that needed a person in the end.
-    fn count_assistant(&mut self, body: &EventBody, progress: &RequestProgress, ledger: &mut FigureLedger) {
+    fn count_assistant(
+        &mut self,
+        body: &EventBody,
+        progress: &RequestProgress,
+        ledger: &mut FigureLedger,
+    ) {
         let step = match body {
             EventBody::Activity(activity) => &*activity.kind,
             _ => "",
@@ -125,9 +149,13 @@ impl RequestResults {
 
         let result = match self.assistant_stage {
             None | Some(Count::AssistantHandedOver) => return,
-            _ if step == ASSISTANT_HANDED_OVER || progress.person.is_some() => Count::AssistantHandedOver,
+            _ if step == ASSISTANT_HANDED_OVER || progress.person.is_some() => {
+                Count::AssistantHandedOver
+            }
             _ if step == ASSISTANT_CONFIRMED => Count::AssistantConfirmed,
-            Some(Count::WithAssistant) if matches!(body, EventBody::Resolved { .. }) => Count::AssistantLeft,
+            Some(Count::WithAssistant) if matches!(body, EventBody::Resolved { .. }) => {
+                Count::AssistantLeft
+            }
             _ => return,
         };
         self.assistant_stage = Some(result);
@@ -137,7 +165,12 @@ impl RequestResults {
 }
 
 /// Counts nothing if the earlier entries are final.
-fn replace_counts(counted: &mut Option<EntryRange>, person: Option<AgentId>, counts: &[(Count, u64)], ledger: &mut FigureLedger) {
+fn replace_counts(
+    counted: &mut Option<EntryRange>,
+    person: Option<AgentId>,
+    counts: &[(Count, u64)],
+    ledger: &mut FigureLedger,
+) {
     if ledger.take_back(counted) {
         *counted = Some(ledger.add_counts(person, counts));
     }
