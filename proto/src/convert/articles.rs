@@ -25,6 +25,7 @@ pub fn article_to_proto(article: &Article, with_content: bool) -> v1::Article {
         article_id: article.id.to_string(),
         slug: article.slug.clone(),
         staff_only: article.staff_only,
+        needs_no_action: article.needs_no_action,
         pages: article.pages.clone(),
         look_up_url: article.look_up_url.clone(),
         texts: texts.collect(),
@@ -50,6 +51,14 @@ pub fn article_from_proto(id: ArticleId, article: v1::Article) -> Result<Article
             out_of_date: text.out_of_date,
         });
     }
-    let v1::Article { slug, staff_only, pages, look_up_url, version, .. } = article;
-    Ok(Article { staff_only, pages, look_up_url, version, ..Article::new(id, &slug, texts) })
+    let v1::Article { slug, staff_only, needs_no_action, pages, look_up_url, version, .. } =
+        article;
+    Ok(Article {
+        staff_only,
+        needs_no_action,
+        pages,
+        look_up_url,
+        version,
+        ..Article::new(id, &slug, texts)
+    })
 }

@@ -6,7 +6,7 @@ use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{
-    AgentStatus, ErrorCode, RateConversation, ReopenConversation, ResolvedReason, StartConversation,
+    AgentStatus, ErrorCode, Outcome, RateConversation, ReopenConversation, StartConversation,
 };
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::new_message;
@@ -36,7 +36,7 @@ async fn blocked_visitor_cannot_chat_until_the_block_is_lifted_or_erased() {
     for conversation in [&id, &other_id] {
         visitor
             .wait_for_event("the end by a block", |event| {
-                let is_blocked = matches!(&event.body, Some(Body::Resolved(resolved)) if resolved.reason() == ResolvedReason::Blocked);
+                let is_blocked = matches!(&event.body, Some(Body::Resolved(resolved)) if resolved.outcome() == Outcome::Blocked);
                 is_blocked && event.conversation_id == *conversation
             })
             .await;

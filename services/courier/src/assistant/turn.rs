@@ -96,6 +96,7 @@ impl AssistantTurn<'_> {
                 let fitted = self.fit_answer(&question, best, text).await;
                 AssistantReply::Answer {
                     needs_person: fitted.is_err(),
+                    needs_no_action: best.needs_no_action,
                     text: fitted.ok().flatten().unwrap_or_else(|| text.chat_answer().into()),
                     source: self.cite_article(best, text),
                 }

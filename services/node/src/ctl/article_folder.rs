@@ -19,6 +19,7 @@ struct FrontMatter {
     look_up_template: String,
     draft: bool,
     original: bool,
+    needs_no_action: bool,
     audience: Option<FileAudience>,
     pages: Vec<String>,
     look_up_url: Option<String>,
@@ -109,6 +110,7 @@ impl ArticleFolder {
         article.texts.insert(place, text);
         paths.insert(place, path.into());
         article.staff_only |= front.audience == Some(FileAudience::Staff);
+        article.needs_no_action |= front.needs_no_action;
         article.pages.extend(front.pages);
         article.look_up_url = front.look_up_url.unwrap_or(article.look_up_url);
         article.trim_and_check()?;

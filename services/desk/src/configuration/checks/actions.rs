@@ -56,14 +56,14 @@ fn find_missing_part(action: &RuleAction, site: &SiteConfig) -> Option<Problem> 
 }
 
 fn find_order_problem(action: &RuleAction, earlier: &[RuleAction]) -> Option<Problem> {
-    use RuleActionKind::{Ask, Message, Resolve, Snooze, Tag};
+    use RuleActionKind::{Ask, Discard, Message, Resolve, Snooze, Tag};
     let kind = action.action_kind();
     let name = action.action_kind().as_str();
     let follows = |kind| earlier.iter().any(|before| before.action_kind() == kind);
     Some(match kind {
-        _ if follows(Resolve) => problem::action_after_resolve(name),
+        _ if follows(Resolve) || follows(Discard) => problem::action_after_resolve(name),
         _ if follows(Snooze) => problem::action_after_snooze(name),
-        Resolve if follows(Ask) => problem::resolve_after_question(),
+        Resolve | Discard if follows(Ask) => problem::resolve_after_question(),
         Message | Tag => return None,
         _ if follows(kind) => problem::listed_twice(name),
         _ => return None,

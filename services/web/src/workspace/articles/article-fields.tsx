@@ -74,6 +74,12 @@ export function ArticleFields({ stored, article, text, change, changeText }: Art
           checked={article.staffOnly ?? false}
           onChange={(staffOnly) => change({ staffOnly })}
         />
+        <Switch
+          label={t("needsNoAction")}
+          checked={article.needsNoAction ?? false}
+          onChange={(needsNoAction) => change({ needsNoAction })}
+        />
+        <p class="muted">{t("needsNoActionHelp")}</p>
         <Labeled label={t("pages")} help={t("pagesHelp")}>
           <textarea rows={2} {...bindLines(article.pages, (pages) => change({ pages }))} />
         </Labeled>

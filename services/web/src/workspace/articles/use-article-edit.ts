@@ -22,6 +22,7 @@ const decodeText = decode.messageDecoder({
 const decodeArticle: decode.Decoder<Article> = decode.messageDecoder({
   slug: decode.decodeString,
   staffOnly: decode.decodeBool,
+  needsNoAction: decode.decodeBool,
   pages: decode.listDecoder(decode.decodeString),
   lookUpUrl: decode.decodeString,
   texts: decode.listDecoder(decodeText),

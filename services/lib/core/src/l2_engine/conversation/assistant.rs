@@ -82,12 +82,6 @@ fn ends_assistance(event: &Event) -> bool {
     }
 }
 
-/// Whether the answer did not arrive, or the customer has replied in a linked conversation.
-fn undoes_emailed_answer(activity: &Activity) -> bool {
-    activity.linked_conversation().is_some()
-        || matches!(activity.value("state"), "failed" | "bounced")
-}
-
 /// A rule that decides the next step comes before the assistant.
 fn overrules_assistant(rule: &&Rule) -> bool {
     use RuleActionKind::{Ask, Discard, MoveToQueue, Notify, Resolve, Snooze};
@@ -158,10 +152,6 @@ impl RuleReaction<'_> {
                 }
             }
             Command::ReplyAsAssistant { reply, .. } => self.reply_by_email(reply),
-            Command::RecordActivity(activity) if undoes_emailed_answer(activity) => {
-                self.hand_over_to_team(false);
-                self.append_as_system(self.conversation.event_for_waking(WakeReason::Time));
-            }
             _ if events.iter().chain(&self.events).any(ends_assistance) => {
                 self.hand_over_to_team(false)
             }
@@ -276,7 +266,6 @@ impl RuleReaction<'_> {
             self.append_as_system(self.conversation.events_for_close(Closer::Silence));
         }
         self.hand_over_to_team(tells_customer);
-        self.append_as_system(self.conversation.event_for_waking(WakeReason::Time));
     }
 
     /// A chat joins its queue as a new arrival, so the opening hours and limits of the queue hold.

@@ -150,6 +150,9 @@ impl<'a> RuleReaction<'a> {
             _ => self.fire_rules(&rules),
         }
         self.react_for_assistant(command, events);
+        if let Some(woken) = self.conversation.event_for_question_in_snooze() {
+            self.append_event(ActionSource::Answer, woken);
+        }
         events.append(&mut self.events);
     }
 
@@ -193,8 +196,13 @@ impl<'a> RuleReaction<'a> {
     }
 
     /// The courier reads only `RuleFired`, so alarms and answers append one when they need it.
+    /// A discard needs one too, because it must name its origin.
     fn record_courier_actions(&mut self, name: &str, trigger: RuleTrigger, all: &[RuleAction]) {
-        let actions: Vec<_> = all.iter().filter(|a| a.is_for_courier()).cloned().collect();
+        let actions: Vec<_> = all
+            .iter()
+            .filter(|a| a.is_for_courier() || **a == RuleAction::Discard)
+            .cloned()
+            .collect();
         if !actions.is_empty() {
             let fired = FiredRule::new(name.into(), trigger, &actions);
             self.append_event(ActionSource::Rule(trigger), fired.into_event());

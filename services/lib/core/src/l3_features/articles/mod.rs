@@ -26,6 +26,8 @@ pub struct Article {
     pub id: ArticleId,
     pub slug: String,
     pub staff_only: bool,
+    #[serde(default)]
+    pub needs_no_action: bool,
     pub pages: Vec<String>,
     pub look_up_url: String,
     /// The original comes first.
@@ -55,6 +57,7 @@ impl Article {
             id,
             slug: slug.into(),
             staff_only: false,
+            needs_no_action: false,
             pages: Vec::new(),
             look_up_url: String::new(),
             texts,
@@ -115,6 +118,7 @@ impl Article {
     pub fn has_same_content(&self, other: &Self) -> bool {
         (&self.slug, self.staff_only, &self.pages, &self.look_up_url, &self.texts)
             == (&other.slug, other.staff_only, &other.pages, &other.look_up_url, &other.texts)
+            && self.needs_no_action == other.needs_no_action
     }
 }
 

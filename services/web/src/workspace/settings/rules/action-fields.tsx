@@ -26,7 +26,7 @@ import { useRuleContext } from "./use-rule-editing";
 const MAX_ACTIONS = 8;
 const REPEATABLE_ACTIONS: readonly ActionKind[] = ["message", "tag"];
 /** Nothing can follow them. */
-const FINAL_ACTIONS: readonly string[] = ["snooze", "resolve"];
+const FINAL_ACTIONS: readonly string[] = ["snooze", "resolve", "discard"];
 
 interface ActionFieldsProps {
   /** The place of the list in the document. */
@@ -37,7 +37,8 @@ interface ActionFieldsProps {
 }
 
 function createAction(kind: ActionKind, site: RuleContext, addEmail: () => string): RuleAction {
-  if (kind === "notify" || kind === "transcript" || kind === "resolve") return kind;
+  if (kind === "notify" || kind === "transcript") return kind;
+  if (kind === "resolve" || kind === "discard") return kind;
   if (kind === "email") return { email: Object.keys(site.email?.templates ?? {})[0] ?? addEmail() };
   const values = {
     message: {},
@@ -141,7 +142,8 @@ function ActionField(props: { action: RuleAction; path: DocumentPath; site: Rule
     case "webhook":
       return <SelectField {...field} options={options(site.webhooks ?? [], String)} />;
     default: {
-      const help = kind === "notify" ? t("notifyHelp") : kind !== "resolve" && t("keptAsItIs");
+      const isFinal = FINAL_ACTIONS.includes(kind);
+      const help = kind === "notify" ? t("notifyHelp") : !isFinal && t("keptAsItIs");
       return <FieldGroup {...field} help={help} />;
     }
   }

@@ -38,6 +38,7 @@ export const ACTION_KINDS = [
   "webhook",
   "snooze",
   "resolve",
+  "discard",
 ] as const;
 
 export type ActionKind = (typeof ACTION_KINDS)[number];

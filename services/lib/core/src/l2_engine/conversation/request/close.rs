@@ -1,10 +1,10 @@
 //! Decides whether a request may leave the team's lists, by a resolve or by a snooze. Callers say
 //! who acts, and never choose the outcome. Only imports bring a state of their own.
 
-use super::{AutomationStep, Exchange, Outcome, Request};
+use super::{AutomationStep, Exchange, Outcome, Request, Turn};
 use crate::conversation::rule_reaction::find_macro;
 use crate::conversation::{
-    Command, CommandError, Conversation, EventBody, UNSEEN_MESSAGE, WakesOn,
+    Command, CommandError, Conversation, EventBody, UNSEEN_MESSAGE, WakeReason, WakesOn,
 };
 use crate::principal::{Participant, ParticipantKind};
 use crate::rules::{RuleAction, RuleEngine};
@@ -103,6 +103,18 @@ impl Conversation {
         let is_new =
             current.is_none_or(|snooze| (snooze.wakes_on, snooze.until) != (wakes_on, until));
         is_new.then(|| EventBody::Snoozed { assignee: self.assignee().cloned(), until, wakes_on })
+    }
+
+    /// Ends the wait for the customer when it has become the team's turn, by whatever event.
+    pub(in crate::l2_engine::conversation) fn event_for_question_in_snooze(
+        &self,
+    ) -> Option<EventBody> {
+        match (self.phase.snooze()?.wakes_on, self.request.turn()) {
+            (WakesOn::Reply, Turn::Team { .. }) => {
+                self.event_for_waking(WakeReason::VisitorReplied)
+            }
+            _ => None,
+        }
     }
 
     /// Keeps a messenger's conversation out of the inbox while the assistant waits for the customer.

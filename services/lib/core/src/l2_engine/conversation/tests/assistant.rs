@@ -1,6 +1,6 @@
 //! The assistant's turns in chats and mails, and every way in which they end.
 
-use super::channels::{email_command, received_email};
+use super::channels::received_email;
 use super::questions::{due_actions, is_queued};
 use super::rule_fixture::*;
 use super::*;
@@ -30,14 +30,25 @@ fn refunds() -> CitedArticle {
 }
 
 fn reply_command(chat: &ChatWithRules, reply: AssistantReply) -> Command {
-    let turn = chat.conversation.alarm_tracker.assistant.as_ref().and_then(|state| state.open_turn);
+    let turn = chat.conversation.request.assistant_turn();
     Command::ReplyAsAssistant { turn: turn.unwrap_or_default(), reply: Box::new(reply) }
 }
 
 pub(super) fn assistant_answer(chat: &ChatWithRules) -> Command {
+    answer_from_article(chat, false)
+}
+
+pub(super) fn assistant_offer(chat: &ChatWithRules) -> Command {
+    reply_command(chat, AssistantReply::Offer(vec![refunds()]))
+}
+
+pub(super) fn answer_from_article(chat: &ChatWithRules, needs_no_action: bool) -> Command {
     let text = "In 5 days.".into();
     let source = refunds();
-    reply_command(chat, AssistantReply::Answer { text, source, needs_person: false })
+    reply_command(
+        chat,
+        AssistantReply::Answer { text, source, needs_person: false, needs_no_action },
+    )
 }
 
 fn answer(chat: &mut ChatWithRules) -> Vec<String> {
@@ -45,7 +56,7 @@ fn answer(chat: &mut ChatWithRules) -> Vec<String> {
 }
 
 fn offer(chat: &mut ChatWithRules) -> Vec<String> {
-    chat.run_command(&Origin::System, &reply_command(chat, AssistantReply::Offer(vec![refunds()])))
+    chat.run_command(&Origin::System, &assistant_offer(chat))
 }
 
 #[test]
@@ -57,7 +68,7 @@ fn confirmed_answer_resolves_the_chat_and_a_reopening_gets_a_person() {
     assert_eq!(chat.send_as_visitor("1"), ["Refunds", "assistant_asked"]);
     assert_eq!(answer(&mut chat)[1], ANSWER);
     assert!(!is_queued(&chat) && due_actions(&chat, 300).is_empty());
-    assert_eq!(chat.send_as_visitor("Thanks!").last().unwrap(), "resolved ByRule");
+    assert_eq!(chat.send_as_visitor("Thanks!").last().unwrap(), "resolved Confirmed");
     assert_eq!(chat.reported_count(None, "assistant_confirmed"), 1);
 
     chat.run_command(&visitor_origin(), &Command::Reopen);
@@ -74,8 +85,8 @@ fn silent_assistant_calls_a_person_within_20_seconds() {
     assert!(chat.run_command(&Origin::System, &outdated).is_empty() && !is_queued(&chat));
     let late = assistant_answer(&chat);
     chat.now_secs = 118;
-    assert_eq!(due_actions(&chat, 118), [DueAction::EndQuickReplies]);
-    assert_eq!(chat.run_command(&Origin::System, &Command::EndQuickReplies)[1..], HAND_OVER[..2]);
+    assert_eq!(due_actions(&chat, 118), [DueAction::CheckTimers]);
+    assert_eq!(chat.run_command(&Origin::System, &Command::CheckTimers), HAND_OVER);
     assert!(chat.run_command(&Origin::System, &late).is_empty() && is_queued(&chat));
 }
 
@@ -122,22 +133,59 @@ fn assistant_never_speaks_after_a_person_has_joined() {
 }
 
 #[test]
-fn answered_email_reaches_the_team_unless_silence_follows() {
-    let bounce = Activity::for_staff("b".parse().unwrap(), "delivery", &[("state", "bounced")], "");
-    for (by, command, is_resolved) in [
-        (visitor_origin(), email_command("second"), false),
-        (Origin::System, Command::RecordActivity(Box::new(bounce)), false),
-        (Origin::System, Command::CheckTimers, true),
-    ] {
+fn answered_email_reaches_the_team_whatever_the_article() {
+    for needs_no_action in [false, true] {
         let mut email = start_email(|_| {});
         let in_turn = Command::AssignInTurn { assignee: agent_participant(ANN) };
         assert!(email.run_command(&Origin::System, &in_turn).is_empty());
-        assert_eq!(answer(&mut email).last().unwrap(), "Snoozed");
-        email.now_secs += 3 * 24 * 3_600;
-        email.run_command(&by, &command);
-        assert_eq!(email.run_command(&Origin::System, &in_turn).is_empty(), is_resolved);
-        assert_eq!(email.conversation.is_resolved(), is_resolved);
+
+        let events =
+            email.run_command(&Origin::System, &answer_from_article(&email, needs_no_action));
+
+        assert!(events[1].starts_with(ANSWER) && email.conversation.summary().is_unread());
+        assert_eq!(email.run_command(&Origin::System, &in_turn), ["AssigneeChanged"]);
     }
+}
+
+#[test]
+fn silence_ends_a_request_only_after_an_article_that_needs_no_action() {
+    for (is_live, silent_secs) in [(true, 240), (false, 86_400)] {
+        let start = || match is_live {
+            true => start_chat(vec![]),
+            false => start_email(|origin| origin.channel = "sms".into()),
+        };
+        for reply in [assistant_offer(&start()), assistant_answer(&start())] {
+            let mut chat = start();
+            chat.run_command(&Origin::System, &reply);
+            chat.now_secs += 240;
+            assert_eq!(
+                chat.run_command(&Origin::System, &Command::CheckTimers)[..2],
+                HAND_OVER[..2]
+            );
+            assert!(matches!(chat.conversation.request.turn(), Turn::Team { .. }));
+            assert_eq!(chat.conversation.phase().snooze(), None);
+        }
+
+        let mut chat = start();
+        chat.run_command(&Origin::System, &answer_from_article(&chat, true));
+        chat.now_secs += silent_secs;
+        assert_eq!(
+            chat.run_command(&Origin::System, &Command::CheckTimers),
+            ["resolved Unconfirmed"]
+        );
+    }
+}
+
+#[test]
+fn answer_to_a_second_question_does_not_end_the_first() {
+    let mut chat = start_chat(vec![]);
+    offer(&mut chat);
+    chat.send_as_visitor("When are you open?");
+    chat.run_command(&Origin::System, &answer_from_article(&chat, true));
+
+    chat.now_secs += 240;
+
+    assert_eq!(chat.run_command(&Origin::System, &Command::CheckTimers), HAND_OVER);
 }
 
 #[test]

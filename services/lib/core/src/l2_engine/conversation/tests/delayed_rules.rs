@@ -55,7 +55,7 @@ fn last_fired_rule(chat: &ChatWithRules) -> &FiredRule {
 #[test]
 fn delayed_rule_fires_once_when_it_is_due() {
     let mut chat = resolved_chat(vec![follow_up_rule()]);
-    assert_eq!(chat.described_events().last().unwrap(), "resolved ByAgent");
+    assert_eq!(chat.described_events().last().unwrap(), "resolved ClosedWithoutReply");
     chat.now_secs = NEXT_DAY - 1;
     assert!(chat.try_command(&Origin::System, &fire_command("later", 1)).is_err());
     chat.now_secs = NEXT_DAY;

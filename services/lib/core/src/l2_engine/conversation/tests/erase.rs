@@ -126,7 +126,7 @@ fn erasure_resolves_conversation_for_good() {
     let (mut conversation, _) = conversation_with_marker();
     let step = conversation.try_command(&Origin::System, &erase_command(), 50).unwrap();
     let [resolved, erased] = &step.events[..] else { panic!("{:?}", step.events) };
-    assert_eq!(resolved.body, EventBody::Resolved { reason: ResolvedReason::Erased });
+    assert_eq!(resolved.body, EventBody::Resolved { outcome: Outcome::Erased });
     assert_eq!(erased.body, EventBody::Erased { reason: ErasedReason::Request });
     assert!(conversation.run_command(&Origin::System, &erase_command(), 51).is_empty());
 

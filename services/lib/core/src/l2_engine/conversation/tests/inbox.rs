@@ -83,7 +83,7 @@ fn answered_conversation_leaves_the_list_of_a_bot() {
     chat.run_command(&Origin::System, &Command::AssignInTurn { assignee: bot.to_participant() });
     assert_eq!(chat.conversation.summary().next_timer_at(), None);
     chat.run_command(&Origin::Client(bot), &send_command("a", "On its way"));
-    for expected in ["Snoozed", "inbox sales: Woken(Time)", "resolved VisitorLost"] {
+    for expected in ["Snoozed", "inbox sales: Woken(Time)", "resolved Expired"] {
         chat.now_secs = chat.conversation.summary().next_timer_at().unwrap().as_millis() / 1_000;
         assert_eq!(chat.run_command(&Origin::System, &Command::CheckTimers), [expected]);
     }

@@ -25,6 +25,8 @@ mod proptests;
 mod pushes;
 mod questions;
 mod random_commands;
+mod request_proptests;
+mod requests;
 mod resolve_rules;
 mod rule_fixture;
 mod rule_proptests;

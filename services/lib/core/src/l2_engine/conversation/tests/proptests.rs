@@ -225,10 +225,13 @@ proptest! {
                 reason: QueuedReason::ContactProvided,
             };
             let restarts_wait = |event: &Event| match command {
-                Command::ProvideContact(_) => event.body == queued_after_contact,
+                Command::ProvideContact(_) if event.body == queued_after_contact => true,
+                _ if event.body == (EventBody::Reopened { continues: true }) => {
+                    event.by.kind == ParticipantKind::Visitor
+                }
                 _ => matches!(
                     event.body,
-                    EventBody::Reopened
+                    EventBody::Reopened { .. }
                         | EventBody::Queued { reason: QueuedReason::Woken(_), .. }
                         | EventBody::MovedToInbox { reason: QueuedReason::Woken(_), .. }
                 ),

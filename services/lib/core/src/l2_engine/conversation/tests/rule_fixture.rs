@@ -101,7 +101,7 @@ pub(super) fn describe_event(event: &Event) -> String {
         EventBody::Queued { queue, reason } => format!("{queue}: {reason:?}"),
         EventBody::MovedToInbox { queue, reason } => format!("inbox {queue}: {reason:?}"),
         EventBody::TagsChanged { tags } => format!("tags {}", tags.join(" ")),
-        EventBody::Resolved { reason } => format!("resolved {reason:?}"),
+        EventBody::Resolved { outcome } => format!("resolved {outcome:?}"),
         other => format!("{other:?}").chars().take_while(char::is_ascii_alphabetic).collect(),
     }
 }

@@ -9,7 +9,7 @@ use crate::time::Millis;
 use proptest::prelude::*;
 use proptest::sample::select;
 
-fn any_rules() -> impl Strategy<Value = Vec<Rule>> {
+pub(super) fn any_rules() -> impl Strategy<Value = Vec<Rule>> {
     let actions = select(vec![
         message_action("a"),
         ask_action("topic"),
@@ -23,6 +23,7 @@ fn any_rules() -> impl Strategy<Value = Vec<Rule>> {
         RuleAction::Snooze(None),
         RuleAction::Snooze(Some(Millis::from_secs(20))),
         RuleAction::Resolve,
+        RuleAction::Discard,
     ]);
 
     let rule = (
@@ -52,7 +53,7 @@ fn likely_step(chat: &ChatWithRules, kind: usize) -> (Origin, Command) {
     match kind {
         0..6 => (visitor_origin(), chat.answer_for_open_question(values[kind], "")),
         6..9 => (visitor_origin(), send_command(&id, ["a", "b a", "2"][kind - 6])),
-        9 => (Origin::System, Command::EndQuickReplies),
+        9 => (Origin::System, Command::CheckTimers),
         14.. => (Origin::System, super::assistant::assistant_answer(chat)),
         _ => (agent_origin(ANN), macro_command(&id, &format!("r{}", kind - 10))),
     }
@@ -94,8 +95,7 @@ fn check_append(chat: &ChatWithRules, events: &[Event]) -> Result<(), TestCaseEr
 
     if chat.conversation.is_in_quick_replies() {
         prop_assert_eq!(chat.conversation.phase(), &ConversationPhase::Waiting);
-        let hold = chat.conversation.alarm_tracker.quick_replies;
-        let has_timer = matches!(hold, Some(QuickReplyHold::Until(_)));
+        let has_timer = chat.conversation.request.automation_deadline().is_some();
         prop_assert!(has_timer || chat.conversation.open_question().is_some(), "no way out");
     } else {
         prop_assert!(!chat.conversation.is_with_assistant(), "the team has the chat as well");

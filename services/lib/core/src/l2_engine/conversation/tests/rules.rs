@@ -138,7 +138,7 @@ fn macro_runs_once_in_the_name_of_the_agent() {
     assert!(chat.try_command(&agent_origin(ANN), &macro_command("a", "stars")).is_err());
     assert_eq!(
         chat.run_command(&agent_origin(ANN), &command),
-        ["rule refund", "Refunded.", "tags refund", "resolved ByAgent", "rule stars", "stars?"]
+        ["rule refund", "Refunded.", "tags refund", "resolved Answered", "rule stars", "stars?"]
     );
     assert!(chat.run_command(&agent_origin(ANN), &command).is_empty());
     assert!(chat.reported_secs(ANN, "first_response").is_some());
@@ -147,15 +147,18 @@ fn macro_runs_once_in_the_name_of_the_agent() {
 #[test]
 fn resolving_by_a_bot_or_a_rule_fires_nothing() {
     let rules = vec![
-        keyword_rule("bye", vec![RuleAction::Resolve]),
+        keyword_rule("bye", vec![RuleAction::Discard]),
         asking_rule(RuleTrigger::Resolved, "stars"),
     ];
     let mut chat = ChatWithRules::start(rules.clone(), None);
-    assert_eq!(chat.send_as_visitor("bye"), ["bye", "rule bye", "resolved ByRule"]);
+    assert_eq!(chat.send_as_visitor("bye"), ["bye", "rule bye", "resolved Discarded"]);
     let mut chat = ChatWithRules::start(rules, None);
     chat.assign_to_agent(ANN);
     let bot = Principal { is_bot: true, ..principal_with_id(SITE, UserRole::Agent, ANN) };
-    assert_eq!(chat.run_command(&Origin::Client(bot), &Command::RESOLVE), ["resolved ByAgent"]);
+    assert_eq!(
+        chat.run_command(&Origin::Client(bot), &Command::RESOLVE),
+        ["resolved ClosedWithoutReply"]
+    );
 }
 
 #[test]

@@ -16,6 +16,7 @@ fn chat_with_ann() -> ChatWithRules {
 
 fn snoozed_chat(wakes_on: WakesOn, until_secs: Option<u64>) -> ChatWithRules {
     let mut chat = chat_with_ann();
+    chat.run_command(&agent_origin(ANN), &send_command("r", "Which order?"));
     chat.now_secs = 200;
     assert_eq!(
         chat.run_command(&agent_origin(ANN), &snooze_command(wakes_on, until_secs)),
@@ -71,7 +72,7 @@ fn assignee_works_on_a_snoozed_conversation_without_waking_it() {
     let lost = Command::AgentLost { agent: agent_id(ANN) };
     assert!(chat.run_command(&Origin::System, &lost).is_empty());
     assert_eq!(chat.conversation.summary().next_timer_at(), Some(at_secs(900)));
-    assert_eq!(chat.run_command(&agent_origin(ANN), &Command::RESOLVE), ["resolved ByAgent"]);
+    assert_eq!(chat.run_command(&agent_origin(ANN), &Command::RESOLVE), ["resolved Answered"]);
     assert_eq!(chat.conversation.phase().customer_state(), CustomerState::Resolved);
     assert_eq!(chat.conversation.summary().next_timer_at(), None);
 }

@@ -31,7 +31,7 @@ fn chat_with_targets(secs: [u64; 3], shift: Option<&str>, rules: Vec<Rule>) -> C
 }
 
 fn due_secs(chat: &ChatWithRules) -> Vec<(Target, u64)> {
-    let due_times = chat.conversation.summary().request.clocks().due_times;
+    let due_times = &chat.conversation.request.clocks().due_times;
     due_times.iter().map(|due| (due.target, due.at.as_millis() / 1_000)).collect()
 }
 
@@ -54,7 +54,10 @@ fn due_times_follow_the_turns() {
     chat.now_secs = 210;
     assert_eq!(chat.send_as_visitor("Well?"), ["Well?"]);
     assert_eq!(due_secs(&chat), [(Target::Reply, 260), (Target::Resolve, 1_000)]);
-    assert_eq!(chat.run_command(&agent_origin(ANN), &Command::RESOLVE), ["resolved ByAgent"]);
+    assert_eq!(
+        chat.run_command(&agent_origin(ANN), &Command::RESOLVE),
+        ["resolved ClosedWithoutReply"]
+    );
     assert_eq!(due_secs(&chat), []);
 
     chat.now_secs = 5_000;
@@ -77,6 +80,22 @@ fn resolve_target_stands_still_only_in_the_customers_turn() {
     chat.now_secs = 2_300;
     chat.send_as_visitor("Here it is");
     assert_eq!(due_secs(&chat), [(Target::Reply, 2_360), (Target::Resolve, 3_000)]);
+}
+
+#[test]
+fn undo_restores_an_overdue_request_with_its_clocks() {
+    let mut chat = chat_with_targets([10, 60, 900], None, vec![]);
+    chat.send_as_visitor("Where is my order?");
+    chat.now_secs = 200;
+    assert_eq!(chat.run_command(&Origin::System, &Command::CheckTimers), ["TargetMissed"]);
+    let before = chat.conversation.request.clone();
+
+    chat.run_command(&supervisor_origin(), &Command::RESOLVE);
+    chat.now_secs = 205;
+    chat.run_command(&supervisor_origin(), &Command::Reopen);
+
+    assert_eq!(chat.conversation.request, before);
+    assert!(chat.run_command(&Origin::System, &Command::CheckTimers).is_empty());
 }
 
 #[test]
@@ -143,6 +162,7 @@ proptest! {
             prop_assert!(is_running || due_secs(&chat).is_empty());
         }
         let replayed = replay_events(&chat.events);
+        prop_assert_eq!(&replayed.request, &chat.conversation.request);
         prop_assert_eq!(replayed.summary().ticket, chat.conversation.summary().ticket);
     }
 }

@@ -75,9 +75,12 @@ fn required_field_stops_only_the_staff_from_resolving() {
         assert_eq!(result, Err(CommandError::InvalidState("a required field is empty")));
     }
     chat.run_command(&agent_origin(ANN), &fields_command(&[("order", "17")]));
-    assert_eq!(chat.run_command(&agent_origin(ANN), &Command::RESOLVE), ["resolved ByAgent"]);
+    assert_eq!(
+        chat.run_command(&agent_origin(ANN), &Command::RESOLVE),
+        ["resolved ClosedWithoutReply"]
+    );
     let by_visitor = chat_with_fields().run_command(&visitor_origin(), &Command::RESOLVE);
-    assert_eq!(by_visitor, ["resolved ByVisitor"]);
+    assert_eq!(by_visitor, ["resolved Withdrawn"]);
 }
 
 #[test]
