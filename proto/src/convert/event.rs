@@ -75,7 +75,9 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
             channel,
             time_zone,
             consent,
+            named_queue,
         } => ProtoEventBody::Started(v1::Started {
+            named_queue: named_queue.as_ref().map(ToString::to_string).unwrap_or_default(),
             attributes: string_map_to_proto(attributes),
             page: page.to_string(),
             language: language.to_string(),
@@ -246,6 +248,9 @@ fn event_body_from_proto(
 ) -> Result<EventBody, ConvertError> {
     Ok(match body {
         ProtoEventBody::Started(b) => EventBody::Started {
+            named_queue: (!b.named_queue.is_empty())
+                .then(|| parse_field(&b.named_queue, "started.named_queue"))
+                .transpose()?,
             site: parse_field(&b.site, "started.site")?,
             reference: parse_field(&b.reference, "started.reference")?,
             attributes: string_map_from_proto(b.attributes),

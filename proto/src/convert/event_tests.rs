@@ -36,6 +36,7 @@ fn common_event_bodies() -> Vec<EventBody> {
             page: "https://shop.example/".into(),
             language: "de".into(),
             channel: "web".into(),
+            named_queue: "sales".parse().ok(),
             time_zone: Some("Asia/Kolkata".into()),
             consent: Some(Consent { version: "2".into(), at: Timestamp::from_millis(9) }.into()),
         },

@@ -16,7 +16,7 @@ const DESK_DEADLINE: Duration = Duration::from_secs(5);
 /// How long a conversation waits for the first rules of this process before it goes on without.
 const FIRST_LOAD_WAIT: Duration = Duration::from_secs(1);
 
-/// Contains only sites with rules, questions or settings for tickets.
+/// Contains only sites with rules, questions, a choice of queues, opening hours or settings for tickets.
 type EnginesBySite = Arc<HashMap<SiteId, Arc<RuleEngine>>>;
 /// `None` until the rules have been loaded once.
 pub(crate) type SiteRulesSender = watch::Sender<Option<EnginesBySite>>;
@@ -102,7 +102,8 @@ fn replace_engines(
 /// Keeps the previous engine if only other settings have changed.
 fn build_engine(site: &SiteConfig, previous: Option<&Arc<RuleEngine>>) -> Option<Arc<RuleEngine>> {
     let tickets = TicketPolicy::of_site(site);
-    if site.rules.is_empty() && tickets.is_empty() {
+    let reception = site.reception_policy();
+    if site.rules.is_empty() && tickets.is_empty() && reception.is_none() {
         return None;
     }
 
@@ -110,9 +111,10 @@ fn build_engine(site: &SiteConfig, previous: Option<&Arc<RuleEngine>>) -> Option
         *engine.site_rules() == *site.rules
             && *engine.calendars() == site.calendars
             && *engine.ticket_policy() == tickets
+            && engine.reception() == reception.as_ref()
     });
     Some(unchanged.cloned().unwrap_or_else(|| {
         let engine = RuleEngine::new(site.rules.clone(), site.calendars.clone());
-        Arc::new(engine.with_ticket_policy(tickets))
+        Arc::new(engine.with_ticket_policy(tickets).with_reception(reception))
     }))
 }

@@ -88,7 +88,6 @@ fn sample_conversation() -> (Conversation, Vec<Vec<u8>>) {
         page: "https://shop.example/cart".into(),
         language: "de-AT".into(),
         channel: Some("web".into()),
-        extra_priority_minutes: 3,
         first_message: Some(("m1".parse().expect("the id is missing"), "grüße".into())),
         ..StartRequest::for_queue("general".parse().expect("invalid name"))
     };

@@ -39,10 +39,10 @@ struct LatestQuestion<'e> {
 }
 
 impl<'e> LatestQuestion<'e> {
-    fn from_events(events: &'e [Event]) -> Self {
+    fn from_events(events: &'e [Event], first_seq: Seq) -> Self {
         let mut latest = Self::default();
         let mut has_reply = false;
-        for event in events {
+        for event in events.iter().filter(|event| event.seq > first_seq) {
             let EventBody::Message { text, question, origin, .. } = &event.body else { continue };
             if event.by.kind != ParticipantKind::Visitor {
                 has_reply |= event.by.is_assistant();
@@ -78,10 +78,12 @@ impl AssistantTurn<'_> {
 
         let query = EventPageQuery::forwards(summary.id, None, turn, 100);
         let (events, _) = read_events(context, EventPageQuery { backwards: true, ..query }).await?;
-        let question = LatestQuestion::from_events(&events);
+        let question = LatestQuestion::from_events(&events, summary.request.first_seq());
         let (outcome, ids) = match question.chosen_article {
             Some(id) => (AssistantOutcome::Answer, vec![id]),
-            None if is_only_hello(&question.text) => return Ok(AssistantReply::AskForQuestion),
+            None if question.text.is_empty() || is_only_hello(&question.text) => {
+                return Ok(AssistantReply::AskForQuestion);
+            }
             None => self.match_question(&question.text).await?,
         };
         let articles = context.desk.find_articles(&site.id, ids.clone()).await?;

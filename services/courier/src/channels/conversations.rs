@@ -8,14 +8,11 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
-use frontdesk_core::queue_routes::{VisitContext, choose_route};
 use frontdesk_core::site::AttachmentState::{Sending, Sent, Uploaded};
-use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{
     ApiError, CommandEnvelope, EventPageQuery, SiteConfig, encode_hex, with_deadline,
 };
 use sha2::{Digest as _, Sha256};
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Long enough for a shard to move.
@@ -38,34 +35,25 @@ pub(crate) fn visitor_origin(site: &SiteId, visitor: VisitorId, name: &str) -> O
     Origin::Client(Principal { site, role: UserRole::Visitor, id, name, is_bot: false })
 }
 
-/// The first message of a conversation.
+/// The way by which the first message of a conversation has come.
 pub(crate) struct Arrival<'a> {
     pub(crate) channel: &'a str,
     /// That of the address or the channel. It comes before the site's routes.
     pub(crate) queue: Option<&'a QueueId>,
     pub(crate) language: &'a str,
-    pub(crate) text: &'a str,
-    pub(crate) now: Timestamp,
 }
 
 impl Arrival<'_> {
     pub(crate) fn to_start_request(&self, site: &SiteConfig) -> StartRequest {
-        let Self { channel, queue, language, text, now } = *self;
+        let Self { channel, queue, language } = *self;
         // Few mails name their language, and an unknown one gets English texts.
         let has_english = site.languages.iter().any(|one| one.as_str() == "en");
         let of_site = site.languages.first().filter(|_| language.is_empty() && !has_english);
         let language = of_site.map_or(language, |first| first.as_str());
-        let attributes = &BTreeMap::new();
-        let calendars = &site.calendars;
-        let visit = VisitContext { page: "", language, attributes, text, channel, now, calendars };
-        let route = choose_route(&site.routes, &visit).route.filter(|_| queue.is_none());
-        let minutes = route.map_or(0, |route| route.priority_minutes);
-        let queue = queue.or(route.map(|route| &route.queue)).unwrap_or(&site.default_queue);
         StartRequest {
             language: language.into(),
             channel: Some(channel.into()),
-            extra_priority_minutes: i32::try_from(minutes).unwrap_or(i32::MAX),
-            ..StartRequest::for_queue(queue.clone())
+            ..StartRequest::for_named_or_routed_queue(queue, &site.default_queue)
         }
     }
 }

@@ -281,8 +281,6 @@ impl Channel {
             channel: &self.config.name,
             queue: self.config.queue.as_ref().filter(|queue| self.site.find_queue(queue).is_some()),
             language: if is_told { &message.language } else { &setup.language },
-            text: &message.text,
-            now: setup.now,
         };
         arrival.to_start_request(&self.site)
     }

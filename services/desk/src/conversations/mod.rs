@@ -15,7 +15,6 @@ use frontdesk_core::conversation::{
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
-use frontdesk_core::queue_routes::{VisitContext, choose_route};
 use frontdesk_core::visitor_ids::email_visitor_id;
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1::{self, CreateConversationRequest, FirstMessageKind};
@@ -88,7 +87,7 @@ async fn start_conversation(
     request: &CreateConversationRequest,
 ) -> Result<(), DeskError> {
     let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
-    let mut start = build_start_request(call, &site, request)?;
+    let mut start = build_start_request(&site, request)?;
     if request.kind() == FirstMessageKind::Email {
         if !site.email.sends_email() {
             return Err(cannot_reach("the site sends no mail; set email.sender_address"));
@@ -183,7 +182,6 @@ fn cannot_reach(reason: &str) -> DeskError {
 }
 
 fn build_start_request(
-    call: &Call,
     site: &SiteConfig,
     request: &CreateConversationRequest,
 ) -> Result<StartRequest, ApiError> {
@@ -209,24 +207,15 @@ fn build_start_request(
     let all = given.chain((!subject.is_empty()).then_some((SUBJECT_ATTRIBUTE, subject)));
     let attributes: BTreeMap<Arc<str>, Arc<str>> =
         all.map(|(key, value)| (key.into(), value.as_str().into())).collect();
-    let text = &format!("{subject}\n{text}");
-    let now = call.author.at;
-    let calendars = &site.calendars;
-    let visit =
-        VisitContext { page: "", language, attributes: &attributes, text, channel, now, calendars };
     let named = site.queues.iter().map(|queue| &queue.id).find(|id| id.as_str() == request.queue);
     if named.is_none() && !request.queue.is_empty() {
         return Err(ApiError::invalid_field("queue", "does not exist"));
     }
 
-    let route = choose_route(&site.routes, &visit).route.filter(|_| named.is_none());
-    let minutes = route.map_or(0, |route| route.priority_minutes);
-    let queue = named.or(route.map(|route| &route.queue)).unwrap_or(&site.default_queue);
     Ok(StartRequest {
         attributes,
         language: language.as_str().into(),
         channel: Some(channel.into()),
-        extra_priority_minutes: i32::try_from(minutes).unwrap_or(i32::MAX),
-        ..StartRequest::for_queue(queue.clone())
+        ..StartRequest::for_named_or_routed_queue(named, &site.default_queue)
     })
 }

@@ -59,9 +59,10 @@ impl EmailReceiver {
         let is_reply = existing.is_some() || claimed.is_some();
         let mut received =
             build_received_message(personal, is_reply, files.has_rejected_files, now);
-        received.start = existing.is_none().then(|| build_start_request(personal, now));
+        received.start = existing.is_none().then(|| build_start_request(personal));
         if let (Some(start), Some(claimed)) = (&mut received.start, claimed) {
             (start.queue, start.language) = (claimed.queue.clone(), claimed.language.clone());
+            start.is_queue_named = true;
             received.origin.data.insert(CONTINUES_CONVERSATION.into(), "true".into());
         }
         received.attachments = files.to_attachments();
@@ -169,12 +170,9 @@ fn build_received_message(
     }
 }
 
-fn build_start_request(personal: &PersonalEmail<'_>, now: Timestamp) -> StartRequest {
+fn build_start_request(personal: &PersonalEmail<'_>) -> StartRequest {
     let PersonalEmail { site, email, .. } = *personal;
     let address = email.recipients.iter().find_map(|to| site.email.find_incoming_address(to));
     let queue = address.and_then(|address| address.queue.as_ref());
-    let text = &email.whole_text[..email.whole_text.floor_char_boundary(MAX_TEXT_BYTES)];
-    let text = &format!("{}\n{text}", email.subject);
-    Arrival { channel: EMAIL_CHANNEL, queue, language: &email.language, text, now }
-        .to_start_request(site)
+    Arrival { channel: EMAIL_CHANNEL, queue, language: &email.language }.to_start_request(site)
 }

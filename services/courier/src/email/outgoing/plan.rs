@@ -260,7 +260,11 @@ fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Ve
 fn collect_messages(mut messages: &[&Event], unread_after: Millis) -> Vec<PlannedEmail> {
     // A visitor could otherwise make rules write to any address, without a person noticing.
     let may_begin = |event: &&Event| match event.body {
-        EventBody::Message { delivery: Some(_), .. } if event.by.is_assistant() => true,
+        EventBody::Message { delivery: Some(_), .. }
+            if event.by.is_assistant() || event.is_closed_notice() =>
+        {
+            true
+        }
         _ => is_reply_to_email(event) || event.by.agent_id().is_some(),
     };
     let due_time = |event: &Event| match event.body {

@@ -6,10 +6,9 @@ use crate::identity::customers::check_anonymous_visitors_allowed;
 use crate::live::connection::ConnectedClient;
 use crate::live::delivery::following;
 use frontdesk_core::conversation::{Command, StartRequest};
-use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
 use frontdesk_core::page_input::PageInputCorrector;
 use frontdesk_core::principal::Origin;
-use frontdesk_core::queue_routes::{self, VisitContext};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_core::visited_pages::visited_pages_activity;
 use frontdesk_proto::convert::accepted_invitation_from_proto;
@@ -119,38 +118,22 @@ fn build_start_request(
     let requested_queue = corrector.correct_queue(site, &request.queue);
     let page_attributes: BTreeMap<_, _> = request.attributes.iter().collect();
     let attributes = corrector.correct_attributes(page_attributes);
-    // For routes, the attributes of a customer replace those of the page.
-    let mut route_attributes = attributes.clone();
-    route_attributes.extend(customer.iter().flat_map(|customer| customer.attributes.clone()));
 
     let page = corrector.correct_page(&request.page, &site.privacy.page_parameters);
     let language = corrector.correct_language(&request.language);
     let channel = corrector.correct_channel(&request.channel);
-    let visit = VisitContext {
-        page: &page,
-        language: &language,
-        attributes: &route_attributes,
-        text: first_message.as_ref().map_or("", |(_, text)| text),
-        channel: channel.as_deref().unwrap_or_default(),
-        now: client.shared.now(),
-        calendars: &site.calendars,
-    };
-
-    let (queue, extra_priority_minutes) =
-        requested_queue.map_or_else(|| route_to_queue(site, &visit), |queue| (queue, 0));
     Ok(StartRequest {
-        queue,
         attributes,
         page,
         language,
         channel,
         consent_version,
         time_zone: corrector.correct_time_zone(&request.time_zone),
-        extra_priority_minutes,
         first_message,
         customer,
         invitation: request.invitation.as_deref().map(accepted_invitation_from_proto),
         visited_pages: visited_pages_activity(site, Uuid::nil(), &request.visited_pages),
+        ..StartRequest::for_named_or_routed_queue(requested_queue.as_ref(), &site.default_queue)
     })
 }
 
@@ -185,13 +168,4 @@ fn check_accepted_consent(
             required.version
         ))),
     }
-}
-
-/// The queue that the site's routes select, and the minutes that the route adds to the priority.
-fn route_to_queue(site: &SiteConfig, visit: &VisitContext<'_>) -> (QueueId, i32) {
-    let Some(route) = queue_routes::choose_route(&site.routes, visit).route else {
-        return (site.default_queue.clone(), 0);
-    };
-    // At most about 1,440.
-    (route.queue.clone(), i32::try_from(route.priority_minutes).unwrap_or(i32::MAX))
 }

@@ -1,7 +1,6 @@
 //! Finds out when rules would have fired in a stored conversation. Their actions are not carried
 //! out, so the conversation goes on as it really did.
 
-use crate::conversation::email_facts::{SUBJECT, subject_with_text};
 use crate::conversation::{AlarmInputs, Conversation, Event, EventBody, QueuedReason};
 use crate::opening_hours::open_time_since;
 use crate::rules::{Rule, RuleCause, RuleTrigger};
@@ -58,9 +57,14 @@ impl<'s> RuleReplay<'s> {
         match (RuleCause::from_event(event), &event.body) {
             (
                 _,
-                EventBody::Queued { reason: QueuedReason::Started, .. }
-                | EventBody::MovedToInbox { reason: QueuedReason::Started, .. },
-            ) => {
+                EventBody::Queued {
+                    reason: QueuedReason::Started | QueuedReason::Reopened, ..
+                }
+                | EventBody::MovedToInbox {
+                    reason: QueuedReason::Started | QueuedReason::Reopened,
+                    ..
+                },
+            ) if !self.has_started => {
                 self.has_started = true;
                 let text = self.first_message.take();
                 let started =
@@ -70,9 +74,9 @@ impl<'s> RuleReplay<'s> {
                     self.record_firings(cause, site.rules.enabled_rules(), event.at);
                 }
             }
-            (Some(RuleCause::Message(text)), _) if !self.has_started => {
-                self.first_message =
-                    Some(subject_with_text(event.body.origin_fact(SUBJECT), text).into());
+            (_, EventBody::Reopened { continues: false }) => self.has_started = false,
+            (Some(RuleCause::Message(_)), _) if !self.has_started => {
+                self.first_message = Some(conversation.words_of_first_message(event).into());
             }
             // Stored alarms belong to the rules of their time.
             (Some(RuleCause::Overdue { .. }) | None, _) => {}

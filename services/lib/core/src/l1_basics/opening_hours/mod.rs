@@ -114,6 +114,12 @@ impl OpeningHours {
         self.time_zone.iana_name().unwrap_or("UTC")
     }
 
+    /// The local time, such as `2026-12-28 09:00`. `None` after the year 9999.
+    pub(crate) fn format_minute(&self, at: Timestamp) -> Option<String> {
+        let at = jiff::Timestamp::from_millisecond(i64::try_from(at.as_millis()).ok()?).ok()?;
+        Some(self.time_zone.to_datetime(at).strftime("%Y-%m-%d %H:%M").to_string())
+    }
+
     fn shifts_on_date(&self, date: Date) -> &[OpeningShift] {
         let of_weekday = || &self.weekday_shifts[weekday_index(date.weekday())];
         self.holiday_shifts.get(&date).unwrap_or_else(of_weekday)

@@ -2,10 +2,9 @@
 
 use super::command::{Command, CommandError, CommandOutcome};
 use super::command_rules::events_for_start;
-use super::event::{Event, EventBody};
+use super::event::{Event, EventBody, QueuedReason};
 use super::rule_reaction::RuleReaction;
 use super::state::Conversation;
-use crate::conversation::email_facts::{SUBJECT, subject_with_text};
 use crate::ids::{ConversationId, Seq};
 use crate::principal::{Audience, Origin, Participant};
 use crate::rules::{RuleActionKind, RuleEngine};
@@ -44,7 +43,7 @@ impl Conversation {
     ) -> Result<(Self, AppliedCommand), CommandError> {
         let (start, received) = match command {
             Command::WriteFirst(first) => {
-                return first.open_conversation(id, reference, origin, now);
+                return first.open_conversation(id, reference, origin, rules, now);
             }
             Command::Start(start) => (&**start, None),
             Command::ReceiveMessage(received) => {
@@ -57,12 +56,9 @@ impl Conversation {
         let (by, mut event_bodies) = events_for_start(origin, start, reference, now)?;
         if let Some(received) = received {
             event_bodies.splice(1..1, received.events_for_opening()?);
-            if let Some(EventBody::Queued { queue, reason }) = event_bodies.pop() {
-                event_bodies.push(EventBody::MovedToInbox { queue, reason });
-            }
         }
 
-        let mut event_bodies = event_bodies.into_iter();
+        let mut event_bodies = event_bodies.into_iter().peekable();
         let first = Event {
             conversation: id,
             seq: Seq::ZERO.next(),
@@ -74,25 +70,21 @@ impl Conversation {
 
         let mut state = Self::from_started_event(&first).ok_or(CommandError::NotFound)?;
         let mut events = vec![first];
-        let mut invitation = start.invitation.as_deref();
+        let sign_in = event_bodies.next_if(|body| matches!(body, EventBody::CustomerIdentified(_)));
+        events.extend(sign_in.map(|body| state.create_and_apply_event(by.clone(), body, now)));
+        if let Some(accepted) = &start.invitation {
+            events
+                .extend(RuleReaction::new(&mut state, rules, now).greet_with_invitation(accepted));
+        }
         for body in event_bodies {
-            let names_visitor = matches!(body, EventBody::CustomerIdentified(_));
-            if let Some(accepted) = invitation.take_if(|_| !names_visitor) {
-                let reaction = RuleReaction::new(&mut state, rules, now);
-                events.extend(reaction.greet_with_invitation(accepted));
-            }
             // The visitor is never the author of an event that the visitor may not see.
             let is_public = body.audience() == Audience::Public;
             let author = if is_public { by.clone() } else { Participant::system_participant() };
             events.push(state.create_and_apply_event(author, body, now));
         }
 
-        let first_message = start.first_message.as_ref().map(|(_, text)| &**text);
-        let words = received.map(|r| subject_with_text(r.origin.fact(SUBJECT), &r.text));
-        let is_old = events.iter().any(|event| event.body.is_old_email());
-        let reaction = RuleReaction::new(&mut state, rules.filter(|_| !is_old), now);
-        events.extend(reaction.react_to_start(first_message.or(words.as_deref()), &events));
-        events.extend(state.update_due_times(None, rules, now));
+        state.queue = start.queue.clone();
+        state.begin_request(QueuedReason::Started, &mut events, rules, now);
         Ok((state, AppliedCommand { events, outcome: CommandOutcome::Done }))
     }
 
@@ -116,6 +108,8 @@ impl Conversation {
     ) -> Result<AppliedCommand, CommandError> {
         let decision = self.decide_command(origin, command, rules, now)?;
         let clocks = self.target_clocks(rules);
+        let was_before_question = self.request.is_before_first_question();
+        let was_with_automation = self.request.is_with_automation();
         let mut events: Vec<Event> = decision
             .event_bodies
             .into_iter()
@@ -128,7 +122,22 @@ impl Conversation {
             self.advance_read_cursor(&decision.by, *seq);
         }
 
+        if events.iter().any(|e| matches!(e.body, EventBody::Reopened { continues: false })) {
+            self.begin_request(QueuedReason::Reopened, &mut events, rules, now);
+            return Ok(AppliedCommand { events, outcome });
+        }
+        if was_before_question && self.request.has_open_question() {
+            self.route_first_question(&mut events, rules, now);
+        }
         RuleReaction::new(self, rules, now).react_to_command(command, &mut events);
+
+        let is_handed_over = was_with_automation && !self.request.is_with_automation();
+        if is_handed_over {
+            self.leave_closed_queue(&mut events, rules, now);
+        }
+        if is_handed_over || self.find_customer_message(&events).is_some() {
+            self.tell_if_closed(&mut events, rules, now);
+        }
         if let Some(clocks) = clocks {
             let before = (!self.directly_follows_import(&events)).then_some(&clocks);
             events.extend(self.update_due_times(before, rules, now));
@@ -138,10 +147,19 @@ impl Conversation {
 
     pub(super) fn create_and_apply_event(
         &mut self,
-        by: Participant,
+        mut by: Participant,
         mut body: EventBody,
         now: Timestamp,
     ) -> Event {
+        if by.id == self.visitor.id {
+            let verdict = self.read_intent(&body);
+            match &mut body {
+                EventBody::Message { intent, .. } => *intent = verdict,
+                // A new request leaves its assignee, which is not the customer's choice.
+                EventBody::AssigneeChanged { .. } => by = Participant::system_participant(),
+                _ => {}
+            }
+        }
         if let EventBody::Message { delivery: delivery @ None, .. } = &mut body
             && by.id != self.visitor.id
         {

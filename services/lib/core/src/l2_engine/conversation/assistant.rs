@@ -5,9 +5,9 @@
 use super::activity::Activity;
 use super::assistant_reply::NEEDS_NO_ACTION;
 use super::command::Command;
-use super::event::{Event, EventBody};
+use super::event::{Event, EventBody, QueuedReason};
 use super::questions::{AskedQuestion, OfferedChoice, QuestionPart};
-use super::request::Closer;
+use super::request::{Closer, Turn};
 use super::rule_reaction::RuleReaction;
 use super::snooze::{WakeReason, WakesOn};
 use super::state::{Conversation, ConversationPhase};
@@ -91,11 +91,21 @@ fn overrules_assistant(rule: &&Rule) -> bool {
 
 impl RuleReaction<'_> {
     /// Call it after the rules for the start.
-    pub(super) fn pass_start_to_assistant(&mut self, events: &[Event]) {
+    pub(super) fn pass_start_to_assistant(&mut self, message: Option<&Event>) {
         let conversation = &*self.conversation;
         let is_taken = conversation.open_question().is_some() || conversation.is_flagged_by_rule();
-        let mut of_visitor = events.iter().filter(|event| event.by.id == conversation.visitor.id);
-        if !is_taken && of_visitor.any(|event| self.suits_assistant(event)) {
+        let is_suitable = match message {
+            Some(message) => self.suits_assistant(message),
+            // A customer must reopen a chat before writing, so the assistant asks for the question.
+            None => {
+                conversation.phase == ConversationPhase::Waiting
+                    && conversation.arrival.reason == QueuedReason::Reopened
+                    && self
+                        .assistant_settings()
+                        .is_some_and(|s| s.serves_queue(&conversation.queue))
+            }
+        };
+        if !is_taken && is_suitable {
             self.record_step(ASSISTANT_ASKED);
         }
     }
@@ -103,8 +113,13 @@ impl RuleReaction<'_> {
     /// A visitor's message that the assistant does not take ends the quick replies.
     pub(super) fn pass_message_to_assistant(&mut self, message: &Event, rules: &[&Rule]) {
         let EventBody::Message { text, question, .. } = &message.body else { return };
-        let goes_on = self.conversation.is_with_assistant() && self.conversation.is_in_messenger()
-            || self.conversation.has_skipped_menu();
+        let conversation = &*self.conversation;
+        let follows_greeting = conversation.assignee().is_none()
+            && !conversation.is_flagged_by_rule()
+            && conversation.request.first_reply_at().is_none()
+            && matches!(conversation.request.turn(), Turn::Team { seq, .. } if seq == message.seq);
+        let goes_on = conversation.is_in_messenger()
+            && (conversation.is_with_assistant() || follows_greeting);
         if !self.conversation.is_in_quick_replies() && !goes_on {
             return self.hand_over_to_team(false);
         }
@@ -116,9 +131,7 @@ impl RuleReaction<'_> {
             && ask.is_some_and(|ask| ask.choices.iter().any(|one| &*one.value == HELPED_CHOICE));
         let choice = match question.as_deref() {
             Some(QuestionPart::Answer(answer)) => answer.choice(),
-            _ if asks_if_helped && assistant_texts::is_one_of(text, assistant_texts::THANKS) => {
-                Some(HELPED_CHOICE)
-            }
+            _ if asks_if_helped && assistant_texts::confirms_answer(text) => Some(HELPED_CHOICE),
             _ => None,
         };
 

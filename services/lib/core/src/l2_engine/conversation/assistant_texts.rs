@@ -69,8 +69,7 @@ pub(crate) const REPLY_FOR_PERSON: BuiltInText = [
 ];
 
 /// These lists have folded phrases without spaces.
-pub(crate) const THANKS: &str = "yes thanks yesthanks thankyou ja danke jadanke vielendank si \
-    gracias oui merci 有 谢谢";
+const CONFIRMATIONS: &str = "yes yesthanks yesthankyou ja jadanke si sigracias oui ouimerci 有";
 const REQUESTS_FOR_PERSON: &str = "no agent human person nein mensch \
     mitarbeiter agente persona non conseiller 没有 人工";
 /// These also count inside a sentence. A mistake only brings a person sooner.
@@ -83,7 +82,12 @@ pub fn asks_for_person(text: &str) -> bool {
         || WISHES_FOR_PERSON.split(' ').any(|wish| letters.contains(wish))
 }
 
-pub(crate) fn is_one_of(text: &str, phrases: &str) -> bool {
+/// Whether the text says yes to "Did that help?".
+pub(crate) fn confirms_answer(text: &str) -> bool {
+    is_one_of(text, CONFIRMATIONS) || classify_text(text, &[]) == MessageIntent::Thanks
+}
+
+fn is_one_of(text: &str, phrases: &str) -> bool {
     let letters = fold_letters(text);
     phrases.split(' ').any(|phrase| phrase == letters)
 }

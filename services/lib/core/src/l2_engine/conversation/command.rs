@@ -23,8 +23,9 @@ use std::sync::Arc;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StartRequest {
-    /// The gateway fills in the site's default queue.
     pub queue: QueueId,
+    /// Otherwise `queue` is the site's default, and the routes decide.
+    pub is_queue_named: bool,
     /// Pre-chat attributes.
     pub attributes: BTreeMap<Arc<str>, Arc<str>>,
     /// URL of the page.
@@ -35,8 +36,6 @@ pub struct StartRequest {
     pub channel: Option<Arc<str>>,
     /// A name of the time zone database, if known.
     pub time_zone: Option<Arc<str>>,
-    /// Minutes of waiting time that the routing rule adds to the queue's priority.
-    pub extra_priority_minutes: i32,
     /// The version of the site's consent text that the visitor has accepted.
     pub consent_version: Option<Arc<str>>,
     pub first_message: Option<(ClientMsgId, Arc<str>)>,
@@ -48,14 +47,19 @@ pub struct StartRequest {
 }
 
 impl StartRequest {
+    pub fn for_named_or_routed_queue(named: Option<&QueueId>, default_queue: &QueueId) -> Self {
+        let queue = named.unwrap_or(default_queue).clone();
+        Self { is_queue_named: named.is_some(), ..Self::for_queue(queue) }
+    }
+
     pub fn for_queue(queue: QueueId) -> Self {
         Self {
             queue,
+            is_queue_named: true,
             attributes: Default::default(),
             page: "".into(),
             language: "".into(),
             channel: None,
-            extra_priority_minutes: 0,
             time_zone: None,
             consent_version: None,
             first_message: None,

@@ -29,7 +29,7 @@ pub(super) fn placeholder_queue() -> QueueId {
     "none".parse().expect("the constant is a valid name")
 }
 
-/// Opens a conversation: `Started`, then the first message if there is one, then `Queued`.
+/// Opens a conversation: `Started`, then the first message if there is one. The queue follows.
 pub(super) fn events_for_start(
     origin: &Origin,
     start: &StartRequest,
@@ -53,6 +53,7 @@ pub(super) fn events_for_start(
         channel: start.channel.clone().unwrap_or_else(|| Arc::from("")),
         time_zone: start.time_zone.clone(),
         consent: start.consent_version.clone().map(|version| Consent { version, at: now }.into()),
+        named_queue: start.is_queue_named.then(|| start.queue.clone()),
     }];
 
     event_bodies.extend(start.customer.clone().map(EventBody::CustomerIdentified));
@@ -61,14 +62,6 @@ pub(super) fn events_for_start(
         check_message_content(text, &[])?;
         event_bodies.push(EventBody::text_message(id.clone(), text.clone(), None));
     }
-    if start.extra_priority_minutes != 0 {
-        event_bodies.push(EventBody::PriorityChanged {
-            extra_priority_minutes: start.extra_priority_minutes,
-        });
-    }
-
-    event_bodies
-        .push(EventBody::Queued { queue: start.queue.clone(), reason: QueuedReason::Started });
     Ok((principal.to_participant(), event_bodies))
 }
 
@@ -148,7 +141,7 @@ impl Conversation {
                 self.latest_messages.check_all_seen(by, *seen_seq)?;
                 self.events_for_message(by, client_msg_id, text, attachments)?
             }
-            Command::ReceiveMessage(received) => self.events_for_received_message(received)?,
+            Command::ReceiveMessage(received) => self.events_for_received_message(received, now)?,
             Command::Answer { client_msg_id, answer, previous_message } => {
                 self.check_message_order(by, previous_message.as_ref())?;
                 self.events_for_answer(client_msg_id, answer)?
@@ -176,7 +169,13 @@ impl Conversation {
             }
             Command::Resolve { .. } => self.events_for_close(Closer::Staff),
             Command::ResolveBlocked => self.events_for_close(Closer::Block),
-            Command::Reopen if by.id == self.visitor.id => self.events_for_reopen(),
+            Command::Reopen if by.id == self.visitor.id => {
+                let queue = self.queue.clone();
+                self.events_for_return(
+                    EventBody::Queued { queue, reason: QueuedReason::Reopened },
+                    now,
+                )
+            }
             Command::Reopen => self.events_for_reopen_in_inbox(),
             Command::Rate { score, comment } => self.events_for_rating(*score, comment)?,
             Command::Transfer { target, note, warm } => {
@@ -304,17 +303,6 @@ impl Conversation {
             return Err(CommandError::Invalid("seq is beyond the last event"));
         }
         Ok(vec![])
-    }
-
-    pub(super) fn events_for_reopen(&self) -> Vec<EventBody> {
-        if !self.is_resolved() {
-            return vec![];
-        }
-        let queue = self.queue.clone();
-        vec![
-            EventBody::Reopened { continues: false },
-            EventBody::Queued { queue, reason: QueuedReason::Reopened },
-        ]
     }
 
     pub(super) fn events_for_rating(

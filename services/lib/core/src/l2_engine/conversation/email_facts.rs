@@ -19,8 +19,6 @@ pub const COLLEAGUE: &str = "colleague";
 pub const SENT_BY: &str = "sent_by";
 /// Milliseconds since 1970. Set only for a mail that is too old for rules.
 pub const SENT_AT: &str = "sent_at";
-/// `true` if the headers mark the email as an automatic reply.
-pub const AUTO_REPLY: &str = "auto_reply";
 
 impl MessageOrigin {
     /// Empty if the key is absent.

@@ -100,7 +100,7 @@ impl Conversation {
         self.visitor.name = Arc::from("");
         self.attributes.clear();
         self.customer = None;
-        self.page = Arc::from("");
+        self.entry_point.page = Arc::from("");
         self.contact_details = None;
         self.channel_state = None;
         self.latest_messages.of_customer = None;

@@ -120,6 +120,8 @@ pub enum EventBody {
         time_zone: Option<Arc<str>>,
         /// Set if the site asks for consent.
         consent: Option<Box<Consent>>,
+        /// The queue that the page, the address or the channel names. It comes before the routes.
+        named_queue: Option<QueueId>,
     },
     /// A message that both sides can see.
     Message {
@@ -319,6 +321,10 @@ impl EventBody {
     ) -> Self {
         let client_msg_id = id;
         let attachments = Vec::new();
+        let intent = match &part {
+            Some(QuestionPart::Answer(answer)) if answer.kind.is_survey() => MessageIntent::Rating,
+            _ => MessageIntent::Question,
+        };
         let question = part.map(Box::new);
         Self::Message {
             client_msg_id,
@@ -327,7 +333,7 @@ impl EventBody {
             question,
             origin: None,
             delivery: None,
-            intent: MessageIntent::Question,
+            intent,
         }
     }
 

@@ -50,10 +50,6 @@ pub(super) fn check_start_request(
         .is_some_and(|v| !(1..=MAX_CONSENT_VERSION_BYTES).contains(&v.len()))
     {
         "the consent version must have 1 to 64 bytes"
-    } else if !(-MAX_EXTRA_PRIORITY_MINUTES..=MAX_EXTRA_PRIORITY_MINUTES)
-        .contains(&start.extra_priority_minutes)
-    {
-        "the additional priority is more than a day"
     } else if principal.name.chars().count() > MAX_NAME_CHARS {
         "the name is too long"
     } else {

@@ -11,6 +11,7 @@ mod apply_command;
 mod assistant;
 mod assistant_reply;
 mod assistant_texts;
+mod begin;
 mod channels;
 mod clock_jumps;
 mod command;

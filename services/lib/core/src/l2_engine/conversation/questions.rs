@@ -40,9 +40,9 @@ pub struct OfferedChoice {
 }
 
 impl QuestionPart {
-    /// Whether the message is a click on a choice, on stars or on a score. It needs no reply.
+    /// Whether the message is a click on a choice. It needs no reply.
     pub fn is_clicked_answer(&self) -> bool {
-        matches!(self, Self::Answer(answer) if !answer.kind.has_written_answer())
+        matches!(self, Self::Answer(answer) if answer.kind == QuestionKind::Choice)
     }
 
     /// Stars and scores remain for the statistics.

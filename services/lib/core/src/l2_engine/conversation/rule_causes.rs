@@ -10,10 +10,14 @@ impl<'e> RuleCause<'e> {
     pub(crate) fn from_event(event: &'e Event) -> Option<Self> {
         use ParticipantKind::{Agent, Supervisor, Visitor};
         match (&event.body, event.by.kind) {
-            (EventBody::Message { text, question, .. }, Visitor) => match question.as_deref() {
-                Some(QuestionPart::Answer(answer)) => Some(Self::Answered(answer)),
-                Some(QuestionPart::Ask(_)) | None => Some(Self::Message(text)),
-            },
+            (EventBody::Message { text, question, intent, .. }, Visitor) => {
+                match question.as_deref() {
+                    Some(QuestionPart::Answer(answer)) => Some(Self::Answered(answer)),
+                    Some(QuestionPart::Ask(_)) | None => {
+                        (!intent.is_aside()).then_some(Self::Message(text))
+                    }
+                }
+            }
             (EventBody::Resolved { .. }, Visitor) => Some(Self::Resolved(ResolvingSide::Visitor)),
             (EventBody::Resolved { outcome }, Agent | Supervisor) if outcome.is_by_staff() => {
                 Some(Self::Resolved(ResolvingSide::Agent))

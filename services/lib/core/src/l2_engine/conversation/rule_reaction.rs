@@ -6,7 +6,6 @@
 use super::command::{AcceptedInvitation, Command, CommandError};
 use super::delayed_rules::find_delayed_rule;
 use super::event::{Event, EventBody};
-use super::is_only_hello;
 use super::questions::QuestionPart;
 use super::request::Closer;
 use super::rule_actions::ActionSource;
@@ -86,7 +85,7 @@ impl<'a> RuleReaction<'a> {
     pub(super) fn react_to_start(
         mut self,
         first_message: Option<&str>,
-        events: &[Event],
+        message: Option<&Event>,
     ) -> Vec<Event> {
         let started = RuleCause::Started { first_message: first_message.unwrap_or_default() };
         let mut rules = self.select_rules(started);
@@ -94,7 +93,7 @@ impl<'a> RuleReaction<'a> {
             rules.extend(self.select_rules(RuleCause::Message(text)));
         }
         self.fire_rules(&rules);
-        self.pass_start_to_assistant(events);
+        self.pass_start_to_assistant(message);
         self.events
     }
 
@@ -275,12 +274,13 @@ impl<'a> RuleReaction<'a> {
         let is_needless = match rule.trigger {
             // Nobody can start in a messenger without writing.
             RuleTrigger::Started if conversation.is_in_messenger() => {
-                !is_only_hello(&conversation.preview) && rule.conditions.visit.text.is_empty()
+                conversation.request.has_open_question() && rule.conditions.visit.text.is_empty()
             }
             _ if conversation.is_in_messenger() => false,
             RuleTrigger::Started if !conversation.phase.is_live() => true,
             RuleTrigger::Started => {
-                conversation.has_preview() && rule.conditions.visit.text.is_empty()
+                conversation.request.unanswered_since().is_some()
+                    && rule.conditions.visit.text.is_empty()
             }
             RuleTrigger::Message => conversation.delivery_for_answer().is_some(),
             _ => false,
@@ -421,7 +421,7 @@ impl Conversation {
         // from.
         let begins_quick_replies = matches!(source, ActionSource::Rule(RuleTrigger::Started))
             && self.phase == ConversationPhase::Waiting
-            && !self.has_preview()
+            && self.request.unanswered_since().is_none()
             && question.kind == QuestionKind::Choice;
         let prompt = question.text.text_for_language(&self.language);
         let prompt = fill_in_name(&prompt, &escape_markdown(&self.visitor.name));

@@ -138,7 +138,7 @@ impl Conversation {
         }
 
         RuleFacts {
-            page: &self.page,
+            page: &self.entry_point.page,
             language: &self.language,
             channel: self.channel.as_deref().unwrap_or_default(),
             attributes,
@@ -207,13 +207,17 @@ impl Conversation {
     fn rule_state_for_next_phase(&mut self, event: &Event) -> Option<Box<RuleState>> {
         let is_erasure = matches!(event.body, EventBody::Erased { .. });
         let previous = self.rule_state.take().filter(|_| !is_erasure);
-        let RuleState { fired_delayed_rules, agreed_questions, .. } =
+        let RuleState { open_question, fired_delayed_rules, agreed_questions, .. } =
             previous.map(|state| *state).unwrap_or_default();
         let resolved_by = match RuleCause::from_event(event) {
             Some(RuleCause::Resolved(side)) => Some(side),
             _ => None,
         };
+        // The buttons of a survey stay in the customer's messenger or email.
+        let keeps_survey = matches!(event.body, EventBody::Reopened { continues: true })
+            && self.delivery_for_answer().is_some();
         let next = RuleState {
+            open_question: open_question.filter(|(_, ask)| keeps_survey && ask.kind.is_survey()),
             resolved_by,
             fired_delayed_rules,
             agreed_questions,

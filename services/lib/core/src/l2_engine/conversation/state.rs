@@ -1,6 +1,7 @@
 //! The state of a conversation, and how events change it.
 
 use super::alarm_tracker::AlarmTracker;
+use super::begin::EntryPoint;
 use super::channels::ChannelState;
 use super::customer::SignedCustomer;
 use super::event::{
@@ -86,7 +87,7 @@ pub struct Conversation {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) customer: Option<Arc<SignedCustomer>>,
     pub(super) attributes: BTreeMap<Arc<str>, Arc<str>>,
-    pub(super) page: Arc<str>,
+    pub(super) entry_point: Box<EntryPoint>,
     pub(super) language: Arc<str>,
     pub(super) channel: Option<Arc<str>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -142,6 +143,7 @@ impl Conversation {
             reference,
             attributes,
             page,
+            named_queue,
             language,
             channel,
             consent,
@@ -157,7 +159,10 @@ impl Conversation {
             visitor: event.by.clone(),
             customer: None,
             attributes: attributes.clone(),
-            page: page.clone(),
+            entry_point: Box::new(EntryPoint {
+                page: page.clone(),
+                named_queue: named_queue.clone(),
+            }),
             language: language.clone(),
             channel: (!channel.is_empty()).then(|| channel.clone()),
             consent: consent.clone(),

@@ -1,9 +1,12 @@
-//! Chooses the queue of a new conversation. The first rule whose conditions all hold decides. If
+//! Chooses the queue of a new request. The first rule whose conditions all hold decides. If
 //! there is none, the default queue is used. This module does not check whether the queue exists.
 
+mod reception;
 mod word_filter;
 mod word_index;
 
+pub(crate) use reception::QueueClosing;
+pub use reception::ReceptionPolicy;
 pub(crate) use word_filter::WordFilter;
 pub(crate) use word_index::WordIndex;
 

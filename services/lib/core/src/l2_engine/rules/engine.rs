@@ -5,7 +5,7 @@ use super::conditions::{RuleCause, RuleFacts};
 use super::{Rule, RuleTrigger, SiteRules};
 use crate::ids::CalendarId;
 use crate::opening_hours::OpeningHours;
-use crate::queue_routes::WordFilter;
+use crate::queue_routes::{ReceptionPolicy, WordFilter};
 use crate::tickets::TicketPolicy;
 use crate::time::Timestamp;
 use std::collections::BTreeMap;
@@ -16,6 +16,7 @@ pub struct RuleEngine {
     site_rules: Arc<SiteRules>,
     calendars: BTreeMap<CalendarId, Arc<OpeningHours>>,
     ticket_policy: TicketPolicy,
+    reception: Option<ReceptionPolicy>,
     /// The positions of the message rules without a condition about words.
     rules_for_any_text: Vec<usize>,
     /// Finds the positions of the other message rules.
@@ -40,11 +41,26 @@ impl RuleEngine {
             phrases.iter().for_each(|phrase| rules_by_word.add_phrase(phrase, position));
         }
         let ticket_policy = TicketPolicy::default();
-        Self { site_rules, calendars, ticket_policy, rules_for_any_text, rules_by_word }
+        Self {
+            site_rules,
+            calendars,
+            ticket_policy,
+            reception: None,
+            rules_for_any_text,
+            rules_by_word,
+        }
     }
 
     pub fn with_ticket_policy(self, ticket_policy: TicketPolicy) -> Self {
         Self { ticket_policy, ..self }
+    }
+
+    pub fn with_reception(self, reception: Option<ReceptionPolicy>) -> Self {
+        Self { reception, ..self }
+    }
+
+    pub fn reception(&self) -> Option<&ReceptionPolicy> {
+        self.reception.as_ref()
     }
 
     pub fn ticket_policy(&self) -> &TicketPolicy {

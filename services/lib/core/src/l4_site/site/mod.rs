@@ -8,6 +8,7 @@ pub mod history;
 pub mod privacy;
 mod queue;
 pub mod queue_limit;
+mod reception;
 pub mod schema;
 pub mod widget;
 pub mod widget_home;

@@ -48,6 +48,7 @@ fn started_event(language: &str) -> EventBody {
         channel,
         time_zone: None,
         consent: None,
+        named_queue: None,
     }
 }
 

@@ -1,7 +1,8 @@
-//! Reads a received message as the answer to the open question. A message that may be a new request
-//! must never pass as an answer, because an answer leaves a resolved conversation resolved.
+//! Reads a received message as the answer to the open question. An answer leaves a resolved
+//! conversation resolved, so it must never hide a further wish.
 
 use super::ReceivedMessage;
+use crate::conversation::intent::{MessageIntent, split_rating};
 use crate::conversation::{BUTTON_KEY, Conversation, EventBody, is_messenger};
 use crate::ids::Seq;
 use crate::rules::{AnswerInput, QuestionKind};
@@ -9,14 +10,6 @@ use crate::rules::{AnswerInput, QuestionKind};
 const MIN_PHONE_DIGITS: usize = 5;
 
 impl Conversation {
-    /// Whether the customer's second message has ignored the menu that their hello got.
-    pub(in crate::l2_engine::conversation) fn has_skipped_menu(&self) -> bool {
-        self.is_in_messenger()
-            && self.assignee().is_none()
-            && self.channel_state.as_ref().is_some_and(|state| state.unanswered_messages == 2)
-            && self.open_question().is_some_and(|(_, ask)| ask.kind == QuestionKind::Choice)
-    }
-
     /// `None` if the message does not fit the question.
     pub(super) fn events_for_received_answer(
         &self,
@@ -30,28 +23,45 @@ impl Conversation {
             }
             None => self.read_typed_answer(received)?,
         };
-        self.events_for_answer(&received.client_msg_id, &input).ok()
+        let mut bodies = self.events_for_answer(&received.client_msg_id, &input).ok()?;
+
+        // The rating belongs to the request that has ended, so a further wish continues that one.
+        if let Some(EventBody::Message { intent: intent @ MessageIntent::Rating, .. }) =
+            bodies.first_mut()
+            && self.has_wish_beside_rating(&input.comment, &received.origin)
+        {
+            *intent = MessageIntent::Question;
+            if self.is_resolved() {
+                return Some([self.events_for_reopen_in_inbox(), bodies].concat());
+            }
+        }
+        Some(bodies)
     }
 
     fn read_typed_answer(&self, received: &ReceivedMessage) -> Option<AnswerInput> {
         let (ask_seq, ask) = self.open_question().filter(|_| received.attachments.is_empty())?;
         let is_latest = self.channel_state.as_ref().is_some_and(|s| s.last_message == ask_seq);
         let text = received.text.trim();
-        let (value, comment) = match ask.kind {
+        let value = match ask.kind {
             _ if !is_latest && !self.is_resolved() => return None,
             QuestionKind::Stars | QuestionKind::Score => {
-                let (number, comment) = text.split_once('\n').unwrap_or((text, ""));
-                (number.trim().trim_end_matches(['!', '.', '！', '。', '★', '⭐']), comment)
+                let most = if ask.kind == QuestionKind::Stars { 5 } else { 10 };
+                let (number, comment) = split_rating(text, most)?;
+                return Some(AnswerInput {
+                    ask_seq,
+                    value: number.to_string().into(),
+                    comment: comment.into(),
+                });
             }
             _ if !is_messenger(&received.origin.channel) => return None,
-            QuestionKind::Choice => (&*ask.find_typed_choice(text)?.value, ""),
-            QuestionKind::Email => (text, ""),
+            QuestionKind::Choice => &*ask.find_typed_choice(text)?.value,
+            QuestionKind::Email => text,
             _ if self.is_resolved() => return None,
             QuestionKind::Phone if text.matches(char::is_numeric).count() < MIN_PHONE_DIGITS => {
                 return None;
             }
-            QuestionKind::Phone | QuestionKind::Text | QuestionKind::Code => (text, ""),
+            QuestionKind::Phone | QuestionKind::Text | QuestionKind::Code => text,
         };
-        Some(AnswerInput { ask_seq, value: value.trim().into(), comment: comment.trim().into() })
+        Some(AnswerInput { ask_seq, value: value.trim().into(), comment: "".into() })
     }
 }

@@ -12,7 +12,7 @@ pub use delivery::{
 pub use recipients::{AddressCorrection, MAX_COPIES, Recipients};
 
 use super::command::{CommandError, StartRequest};
-use super::event::{Attachment, ContactDetails, Event, EventBody};
+use super::event::{Attachment, ContactDetails, Event, EventBody, QueuedReason};
 use super::input_checks::{check_contact_details, check_message_content};
 use super::intent::MessageIntent;
 use super::is_messenger;
@@ -22,6 +22,7 @@ use crate::ids::{ClientMsgId, Seq};
 use crate::principal::ParticipantKind;
 use crate::protocol_limits::MAX_UNANSWERED_MESSAGES;
 use crate::rules::RuleAction;
+use crate::time::Timestamp;
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -91,7 +92,7 @@ pub(super) struct ChannelState {
     pub(super) reply_channel: Option<Arc<str>>,
     /// Received messages since the staff last wrote.
     unanswered_messages: u8,
-    /// Anybody may have written it.
+    /// Anybody may have written it. The closed notice does not count.
     last_message: Seq,
     window_closes_at: Option<Timestamp>,
     #[serde(default)]
@@ -125,19 +126,24 @@ impl Conversation {
     pub(super) fn events_for_received_message(
         &self,
         received: &ReceivedMessage,
+        now: Timestamp,
     ) -> Result<Vec<EventBody>, CommandError> {
-        let answer = self.events_for_received_answer(received);
-        if self.is_resolved() && answer.is_none() {
-            let mut bodies = self.events_for_reopen_in_inbox();
-            bodies.push(received.to_message_event()?);
-            return Ok(bodies);
-        }
-
+        let message = received.to_message_event()?;
         let ReceivedMessage { client_msg_id, text, attachments, .. } = received;
-        let mut bodies = match answer {
+        let mut bodies = match self.events_for_received_answer(received) {
             Some(bodies) => bodies,
+            None if self.read_intent(&message).is_aside() => return Ok(vec![message]),
+            None if self.is_resolved() => {
+                let arrival = self.event_for_inbox(QueuedReason::Reopened);
+                return Ok(self
+                    .events_for_return(arrival, now)
+                    .into_iter()
+                    .chain([message])
+                    .collect());
+            }
             None => self.events_for_message(&self.visitor, client_msg_id, text, attachments)?,
         };
+
         for body in &mut bodies {
             if let EventBody::Message { origin, .. } = body {
                 *origin = Some(Box::new(received.origin.clone()));
@@ -163,7 +169,9 @@ impl Conversation {
         self.update_recipients(event);
         let EventBody::Message { origin, .. } = &event.body else { return };
         self.remember_way_of_first_message(event);
-        self.channel_state.iter_mut().for_each(|state| state.last_message = event.seq);
+        if !event.is_closed_notice() {
+            self.channel_state.iter_mut().for_each(|state| state.last_message = event.seq);
+        }
         if let Some(origin) = origin {
             let state = self.channel_state.get_or_insert_default();
             // A name in a messenger may look like the mail address of somebody else.

@@ -3,12 +3,14 @@
 
 use super::OPENING_MESSAGE_SEQ;
 use crate::conversation::command_rules::events_for_start;
+use crate::conversation::email_facts::subject_with_text;
 use crate::conversation::{
     AppliedCommand, CommandError, CommandOutcome, Conversation, Event, EventBody, QueuedReason,
     StartRequest, WakesOn,
 };
 use crate::ids::{ConversationId, Seq};
 use crate::principal::{Origin, Participant, ParticipantKind};
+use crate::rules::RuleEngine;
 use crate::tickets::ConversationReference;
 use crate::time::Timestamp;
 use crate::visitor_ids::email_visitor_id;
@@ -31,6 +33,7 @@ impl StaffOpening {
         id: ConversationId,
         reference: ConversationReference,
         origin: &Origin,
+        rules: Option<&RuleEngine>,
         now: Timestamp,
     ) -> Result<(Conversation, AppliedCommand), CommandError> {
         let Self { author, start } = self;
@@ -44,10 +47,12 @@ impl StaffOpening {
         let mut events = vec![first];
 
         let assignee = Some(author.clone()).filter(|author| author.kind != ParticipantKind::Bot);
-        let queue = start.queue.clone();
-        let reason = QueuedReason::Started;
-        bodies.retain(|body| !matches!(body, EventBody::Queued { .. }));
-        bodies.push(EventBody::MovedToInbox { queue, reason });
+        let subject = start.attributes.get(SUBJECT_ATTRIBUTE).map_or("", |subject| subject);
+        let text = start.first_message.as_ref().map_or("", |(_, text)| text);
+        state.queue = start.queue.clone();
+        let (queue, priority) = state.route_request(&subject_with_text(subject, text), rules, now);
+        bodies.extend(priority);
+        bodies.push(EventBody::MovedToInbox { queue, reason: QueuedReason::Started });
         if assignee.is_some() {
             bodies.push(EventBody::AssigneeChanged { assignee: assignee.clone() });
         }

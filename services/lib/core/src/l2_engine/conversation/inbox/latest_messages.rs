@@ -2,7 +2,8 @@
 //! author has not seen them.
 
 use crate::conversation::command::CommandError;
-use crate::conversation::event::{Event, EventBody};
+use crate::conversation::event::{Event, EventBody, UnservedReason};
+use crate::conversation::intent::MessageIntent;
 use crate::conversation::questions::QuestionPart;
 use crate::conversation::state::truncate_preview;
 use crate::ids::Seq;
@@ -30,10 +31,16 @@ pub(crate) struct LatestMessages {
     newest: (Uuid, Seq),
     /// The newest one of any other author.
     newest_of_others: Seq,
+    /// A reply of the staff with a question, after which the customer has not written.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    asking_reply: Option<Seq>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    attended_at: Option<Timestamp>,
 }
 
 impl LatestMessages {
     pub(crate) fn remember_if_message(&mut self, event: &Event) {
+        self.remember_replies(event);
         match (&event.body, event.by.kind) {
             (EventBody::Activity(activity), _) => {
                 if let (Some(words), Some(last)) = (activity.spoken_words(), &mut self.of_customer)
@@ -45,8 +52,9 @@ impl LatestMessages {
                 return;
             }
             (_, ParticipantKind::System) => return,
-            (EventBody::Message { text, question, .. }, ParticipantKind::Visitor)
-                if !question.as_deref().is_some_and(QuestionPart::is_clicked_answer) =>
+            (EventBody::Message { text, question, intent, .. }, ParticipantKind::Visitor)
+                if *intent != MessageIntent::Rating
+                    && !question.as_deref().is_some_and(QuestionPart::is_clicked_answer) =>
             {
                 let text = truncate_preview(text);
                 self.of_customer = Some(MessagePreview { seq: event.seq, at: event.at, text });
@@ -64,7 +72,43 @@ impl LatestMessages {
         }
     }
 
+    fn remember_replies(&mut self, event: &Event) {
+        match &event.body {
+            EventBody::Message { text, question: None, .. } if event.by.agent_id().is_some() => {
+                self.attended_at = Some(event.at);
+                if ['?', '？', '؟', '吗'].into_iter().any(|mark| text.contains(mark)) {
+                    self.asking_reply = Some(event.seq);
+                }
+            }
+            EventBody::Message { intent: MessageIntent::Question, .. }
+                if event.by.kind == ParticipantKind::Visitor =>
+            {
+                self.asking_reply = None
+            }
+            EventBody::Message { .. } if event.is_closed_notice() => {
+                self.attended_at = Some(event.at)
+            }
+            EventBody::ContactRequested { reason: UnservedReason::OutOfHours, .. } => {
+                self.attended_at = Some(event.at);
+            }
+            EventBody::Resolved { .. } => self.attended_at = None,
+            EventBody::Erased { .. } => self.asking_reply = None,
+            _ => {}
+        }
+    }
+
+    /// Whether the customer's next message may be the answer to a question of the staff.
+    pub(crate) fn has_staff_asked(&self) -> bool {
+        self.asking_reply.is_some()
+    }
+
+    /// When the customer last got a reply, or learned that the desk is closed. A resolve clears it.
+    pub(crate) fn attended_at(&self) -> Option<Timestamp> {
+        self.attended_at
+    }
+
     pub(crate) fn forget_text_of(&mut self, seq: Seq) {
+        self.asking_reply.take_if(|reply| *reply == seq);
         if let Some(message) = self.of_customer.as_mut().filter(|message| message.seq == seq) {
             message.text = Arc::from("");
         }

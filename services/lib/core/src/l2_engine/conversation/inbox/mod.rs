@@ -9,7 +9,6 @@ pub use latest_messages::{MessagePreview, UNSEEN_MESSAGE};
 use super::command::CommandError;
 use super::command_rules::offer_ended_event;
 use super::event::{EventBody, OfferOutcome, QueuedReason, ReleasedReason};
-use super::questions::QuestionPart;
 use super::request::Closer;
 use super::snooze::{WakeReason, WakesOn};
 use super::state::{Conversation, ConversationPhase};
@@ -227,11 +226,10 @@ impl Conversation {
         }
 
         let is_from_widget = match reply {
-            EventBody::Message { question, origin, .. } => match question.as_deref() {
-                // Stars and scores need no answer.
-                Some(QuestionPart::Answer(answer)) if answer.kind.is_survey() => return None,
-                _ => origin.is_none(),
-            },
+            _ if sender.role == UserRole::Visitor && self.read_intent(reply).is_aside() => {
+                return None;
+            }
+            EventBody::Message { origin, .. } => origin.is_none(),
             EventBody::RuleFired(run) if run.actions.contains(&RuleActionKind::Message) => false,
             _ => return None,
         };

@@ -2,9 +2,16 @@
 //! never depends on its text. In doubt a message is a question, and reaches a person.
 
 mod phrases;
+mod ratings;
 mod wording;
 
+pub(super) use ratings::split_rating;
 pub(super) use wording::classify_text;
+
+use super::email_facts::{FOLDED, RESTORED, SUBJECT};
+use super::{Conversation, EventBody, MessageOrigin, Outcome, is_messenger};
+use crate::text::fold_words;
+use phrases::{ABSENCE_SUBJECTS, REPLY_SUBJECTS};
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum MessageIntent {
@@ -22,12 +29,75 @@ pub enum MessageIntent {
 }
 
 impl MessageIntent {
-    pub fn needs_answer(self) -> bool {
-        self == Self::Question
-    }
-
     /// An aside is shown, but it begins no request and changes nobody's turn.
     pub fn is_aside(self) -> bool {
         !matches!(self, Self::Question | Self::Greeting)
+    }
+}
+
+impl Conversation {
+    /// The verdict on a message of the customer that is not yet applied. After the first question,
+    /// the text of a live message is not read.
+    pub(super) fn read_intent(&self, message: &EventBody) -> MessageIntent {
+        let EventBody::Message { text, attachments, question, origin, intent, .. } = message else {
+            return MessageIntent::Question;
+        };
+        if question.is_some() || !attachments.is_empty() {
+            return *intent;
+        }
+
+        if self.request.is_before_first_question() && !self.is_resolved() {
+            // Nobody sends an email or a form only to greet.
+            let is_chat = origin.as_ref().is_none_or(|origin| is_messenger(&origin.channel));
+            let is_greeting = is_chat && classify_text(text, &[]) == MessageIntent::Greeting;
+            return if is_greeting { MessageIntent::Greeting } else { MessageIntent::Question };
+        }
+        origin
+            .as_ref()
+            .map_or(MessageIntent::Question, |origin| self.read_received_text(text, origin))
+    }
+
+    fn read_received_text(&self, text: &str, origin: &MessageOrigin) -> MessageIntent {
+        if !origin.fact(RESTORED).is_empty() {
+            return MessageIntent::Question;
+        }
+
+        // "OK, thanks" may be consent to something that the team still has to do.
+        let is_settled = self.request.outcome().is_some_and(|outcome| outcome != Outcome::Missed)
+            && !self.latest_messages.has_staff_asked();
+        match self.classify_signed_text(text) {
+            _ if origin.has_subject_title(ABSENCE_SUBJECTS) => MessageIntent::OutOfOffice,
+            intent if intent.is_aside() && is_settled && !origin.may_hide_wish() => intent,
+            _ => MessageIntent::Question,
+        }
+    }
+
+    pub(super) fn has_wish_beside_rating(&self, comment: &str, origin: &MessageOrigin) -> bool {
+        origin.may_hide_wish()
+            || !comment.is_empty() && !self.classify_signed_text(comment).is_aside()
+    }
+
+    fn classify_signed_text(&self, text: &str) -> MessageIntent {
+        let agent = self.last_agent.as_ref().map_or("", |agent| &agent.name);
+        classify_text(text, &[&*self.visitor.name, agent])
+    }
+}
+
+impl MessageOrigin {
+    /// Whether one of these titles stands before the first colon of an email's subject.
+    fn has_subject_title(&self, titles: &str) -> bool {
+        let subject = fold_words(self.fact(SUBJECT));
+        let title = subject.split_once(':').map(|(title, _)| title.trim());
+        title.is_some_and(|title| titles.split(',').any(|known| fold_words(known.trim()) == title))
+    }
+
+    /// An email may ask for something in a subject of its own, or in a postscript.
+    fn may_hide_wish(&self) -> bool {
+        let is_postscript = |line: &str| {
+            let word = line.trim_start().split([' ', ':']).next().unwrap_or_default();
+            word.replace('.', "").eq_ignore_ascii_case("ps")
+        };
+        !self.fact(SUBJECT).is_empty() && !self.has_subject_title(REPLY_SUBJECTS)
+            || self.fact(FOLDED).lines().any(is_postscript)
     }
 }

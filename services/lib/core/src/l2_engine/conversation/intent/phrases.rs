@@ -45,6 +45,30 @@ pub(super) const COURTESIES: &str = "\
     bonne journée, bonne soirée, au revoir, cordialement, bien cordialement, \
     好的, 收到, 明白了, 知道了, 你, 您, 你们, 的帮助, 啦, 啊, 亲, 再见";
 
+pub(super) const ABSENCES: &str = "\
+    out of office, out of the office, away from the office, on annual leave, automatic reply, \
+    nicht im büro, außer haus, abwesend, fuera de la oficina, absent du bureau, absente du bureau, \
+    fuori ufficio, 不在办公室, 自动回复";
+
+/// These and numbers may stand only beside an absence.
+pub(super) const ABSENCE_DETAILS: &str = "\
+    i am, i'm, currently, this is an, until, on, for your email, for your message, will be back, \
+    i will be back, will reply, i will reply, when i return, on my return, today, tomorrow, \
+    next week, with limited access to email, monday, tuesday, wednesday, thursday, friday, \
+    january, february, march, april, may, june, july, august, september, october, november, \
+    december, ich bin, zurzeit, derzeit, bis, bis zum, für ihre nachricht, montag, dienstag, \
+    mittwoch, donnerstag, freitag, estoy, estaré, hasta el, lunes, martes, miércoles, jueves, \
+    viernes, je suis, actuellement, jusqu'au, jusqu'à, lundi, mardi, mercredi, jeudi, vendredi, \
+    sono, fino al, 我, 目前";
+
+/// Mail servers put these before the subject of an automatic reply.
+pub(super) const ABSENCE_SUBJECTS: &str = "\
+    automatic reply, auto reply, auto-reply, autoreply, out of office, out of office re, \
+    out of office autoreply, automatische antwort, abwesenheitsnotiz, réponse automatique, \
+    respuesta automática, risposta automatica, resposta automática, automatisch antwoord, \
+    autosvar, автоматический ответ, 自动答复, 自动回复, 自動応答";
+pub(super) const REPLY_SUBJECTS: &str = "re, aw, sv, vs, r, res, antw, odp, 回复, 答复, 回覆";
+
 /// Adapters write these before the emoji of a reaction or a sticker.
 pub(super) const EMOJI_LABELS: [&str; 2] = ["[Reaction]", "[Sticker]"];
 pub(super) const FRIENDLY_EMOJIS: &str = "👍👌🙏👏🙌🤝❤♥💕💖💙💚💛💜🧡😊☺🙂😀😃😄😁😍🥰😘🤗🎉💯";

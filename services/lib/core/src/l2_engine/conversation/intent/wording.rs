@@ -1,7 +1,10 @@
 //! Reads a text without its conversation. One unknown word or sign makes it a question.
 
 use super::MessageIntent;
-use super::phrases::{COURTESIES, EMOJI_LABELS, FRIENDLY_EMOJIS, GREETINGS, NEUTRAL_SIGNS, THANKS};
+use super::phrases::{
+    ABSENCE_DETAILS, ABSENCES, COURTESIES, EMOJI_LABELS, FRIENDLY_EMOJIS, GREETINGS, NEUTRAL_SIGNS,
+    THANKS,
+};
 use crate::text::fold_words;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -9,10 +12,13 @@ use std::sync::LazyLock;
 /// A longer text is a question, and is not read.
 const MAX_COURTESY_BYTES: usize = 200;
 
-/// By their folded words. A courtesy has no intent of its own.
+/// By their folded words. A courtesy has no intent of its own. The detail of an absence is a
+/// question anywhere else.
 static PHRASES: LazyLock<BTreeMap<Vec<String>, Option<MessageIntent>>> = LazyLock::new(|| {
     let lists = [
         (COURTESIES, None),
+        (ABSENCE_DETAILS, Some(MessageIntent::Question)),
+        (ABSENCES, Some(MessageIntent::OutOfOffice)),
         (GREETINGS, Some(MessageIntent::Greeting)),
         (THANKS, Some(MessageIntent::Thanks)),
     ];
@@ -40,7 +46,8 @@ fn read_phrases(text: &str, names: &[&str]) -> Option<Vec<MessageIntent>> {
         let mut lengths = (1..=rest.len()).rev();
         let phrase = lengths.find_map(|length| Some((length, *PHRASES.get(&rest[..length])?)));
         let is_name = || names.iter().any(|name| split_words(name).contains(word));
-        let (length, intent) = phrase.or_else(|| is_name().then_some((1, None)))?;
+        let number = word.parse::<u16>().ok().map(|_| (1, Some(MessageIntent::Question)));
+        let (length, intent) = phrase.or(number).or_else(|| is_name().then_some((1, None)))?;
         intents.extend(intent);
         rest = &rest[length..];
     }
@@ -65,8 +72,12 @@ pub(crate) fn classify_text(text: &str, names: &[&str]) -> MessageIntent {
     let Some(intents) = read_phrases(text, names) else { return MessageIntent::Question };
 
     let folded = fold_words(text);
-    let is_hello = !intents.is_empty() && !intents.contains(&MessageIntent::Thanks);
+    let is_hello = !intents.is_empty() && intents.iter().all(|one| *one == MessageIntent::Greeting);
     if !folded.chars().all(|c| is_harmless(c) || is_hello && matches!(c, '?' | '¿')) {
+        MessageIntent::Question
+    } else if intents.contains(&MessageIntent::OutOfOffice) {
+        MessageIntent::OutOfOffice
+    } else if intents.contains(&MessageIntent::Question) {
         MessageIntent::Question
     } else if intents.contains(&MessageIntent::Thanks) {
         MessageIntent::Thanks
@@ -92,6 +103,10 @@ mod tests {
     #[test]
     fn courtesies_are_known_in_many_wordings() {
         assert_intent(MessageIntent::Greeting, "Hi|hello team 👋|¡Buenos días!|您好，在吗|Hello?");
+        assert_intent(
+            MessageIntent::OutOfOffice,
+            "I am out of the office until 4 May.|Ich bin bis 4.5. nicht im Büro",
+        );
         assert_intent(MessageIntent::Reaction, "👍🏽|[Reaction] ❤️|ok 🙏");
         assert_intent(
             MessageIntent::Thanks,
@@ -107,7 +122,8 @@ mod tests {
             MessageIntent::Question,
             "|ok|Robin|?|Thanks?|thanks :(|Thanks for nothing|no thanks|yes, thanks|Hi, help|\
              Thanks, and please cancel it|Danke, aber es ist kaputt|谢谢，我要退款|不是很好|\
-             thanks 10533|[Reaction] 👎|great 😡|[Sticker]|[Call]|not great|hire",
+             thanks 10533|[Reaction] 👎|great 😡|[Sticker]|[Call]|not great|hire|Monday, thanks|\
+             I am out of the office, deliver it next door",
         );
     }
 }

@@ -195,6 +195,11 @@ impl Request {
         &self.0.clocks
     }
 
+    /// Whether nobody has written more than a greeting. An outcome does not change that.
+    pub(super) fn is_before_first_question(&self) -> bool {
+        matches!(self.0.exchange, Exchange::Silent | Exchange::Greeted { .. })
+    }
+
     /// Whether a question has neither a reply of the team nor an outcome.
     pub fn has_open_question(&self) -> bool {
         matches!(self.turn(), Turn::Assistant { .. } | Turn::Team { .. })

@@ -12,6 +12,7 @@ mod activities;
 mod alarm_proptests;
 mod alarms;
 mod assistant;
+mod begin;
 mod channels;
 mod clock_jumps;
 mod customers;

@@ -78,7 +78,7 @@ fn has_cause(events: &[Event], trigger: RuleTrigger) -> bool {
             }
             (RuleTrigger::Resolved, EventBody::Resolved { .. })
             | (RuleTrigger::Rated, EventBody::Rated { .. })
-            | (RuleTrigger::Started, EventBody::Started { .. })
+            | (RuleTrigger::Started, EventBody::Started { .. } | EventBody::Reopened { .. })
             | (RuleTrigger::Hand, EventBody::RuleFired(_)) => is_by_person,
             _ => false,
         }

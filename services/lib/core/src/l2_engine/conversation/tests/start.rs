@@ -1,24 +1,25 @@
 //! Tests the channel and the additional priority of a new conversation.
 
+use super::rule_fixture::*;
 use super::*;
 use crate::principal::Audience;
 
-fn start_with(
-    channel: Option<&str>,
-    extra_priority_minutes: i32,
-) -> Result<(Conversation, AppliedCommand), CommandError> {
+fn start_with(channel: Option<&str>) -> Result<(Conversation, AppliedCommand), CommandError> {
     let channel = channel.map(Arc::from);
-    let command = Command::Start(Box::new(StartRequest {
-        channel,
-        extra_priority_minutes,
-        ..start_request()
-    }));
+    let command = Command::Start(Box::new(StartRequest { channel, ..start_request() }));
     try_start(&visitor_origin(), &command, 100)
 }
 
 #[test]
 fn initial_priority_is_internal_and_precedes_queueing() {
-    let (conversation, step) = start_with(Some("web"), 10).unwrap();
+    let route = serde_json::json!({ "name": "all", "queue": "sales", "priority": "10m" });
+    let mut site = site_with_rules(rules_with_questions(vec![]));
+    site.routes = vec![serde_json::from_value(route).unwrap()];
+    let start =
+        StartRequest { channel: Some("web".into()), is_queue_named: false, ..start_request() };
+    let step = ChatWithRules::start_with_engine(super::begin::engine_of(&site), start);
+
+    let conversation = step.conversation;
     let [started, changed, queued] = &step.events[..] else { panic!("{:?}", step.events) };
     assert!(matches!(&started.body, EventBody::Started { channel, .. } if &**channel == "web"));
     assert_eq!(changed.body, EventBody::PriorityChanged { extra_priority_minutes: 10 });
@@ -39,7 +40,7 @@ fn initial_priority_is_internal_and_precedes_queueing() {
 
 #[test]
 fn start_without_extras_creates_two_events() {
-    let (conversation, step) = start_with(None, 0).unwrap();
+    let (conversation, step) = start_with(None).unwrap();
     assert_eq!(step.events.len(), 2);
     assert_eq!(
         (conversation.summary().extra_priority_minutes, conversation.summary().channel),
@@ -48,10 +49,9 @@ fn start_without_extras_creates_two_events() {
 }
 
 #[test]
-fn invalid_channels_and_priorities_are_rejected() {
+fn invalid_channels_are_rejected() {
     for invalid_channel in ["", "Web", "a b", "ä", &"x".repeat(33)] {
-        assert_rejected!(start_with(Some(invalid_channel), 0), Invalid);
+        assert_rejected!(start_with(Some(invalid_channel)), Invalid);
     }
-    assert_rejected!(start_with(None, 1_441), Invalid);
-    assert!(start_with(Some(&"x".repeat(32)), -1_440).is_ok());
+    assert!(start_with(Some(&"x".repeat(32))).is_ok());
 }

@@ -1,0 +1,126 @@
+//! Applies the opening hours to a request that has reached the team. Queueing does so instead for a
+//! new live chat, whose visitor it asks for an address.
+
+use crate::conversation::rule_reaction::is_rule_message_id;
+use crate::conversation::{
+    ContactStatus, Conversation, ConversationPhase, Event, EventBody, QueuedReason,
+};
+use crate::ids::QueueId;
+use crate::messages::escape_markdown;
+use crate::opening_hours::{OpeningHours, OpeningState};
+use crate::principal::ParticipantKind;
+use crate::rules::{BuiltInText, RuleEngine, built_in_text};
+use crate::time::{Millis, Timestamp};
+
+/// Ends the id of the message.
+const CLOSED_NOTICE_SUFFIX: &str = ":closed";
+
+const WE_ARE_CLOSED: BuiltInText = [
+    ("en", "We are closed right now. Our team will reply when we open again."),
+    ("de", "Wir haben gerade geschlossen. Unser Team antwortet, sobald wir wieder da sind."),
+    ("es", "Ahora estamos cerrados. Nuestro equipo te responderá cuando volvamos a abrir."),
+    ("fr", "Nous sommes actuellement fermés. Notre équipe vous répondra dès la réouverture."),
+    ("zh", "现在是非工作时间，客服团队会在上班后回复您。"),
+];
+
+const NEXT_OPENING: BuiltInText = [
+    ("en", "Next opening: "),
+    ("de", "Wieder erreichbar: "),
+    ("es", "Próxima apertura: "),
+    ("fr", "Prochaine ouverture : "),
+    ("zh", "下次上班时间："),
+];
+
+impl Event {
+    /// Whether this is the message that tells the customer that the desk is closed.
+    pub fn is_closed_notice(&self) -> bool {
+        self.by.kind == ParticipantKind::System
+            && self.body.client_msg_id().is_some_and(|id| {
+                id.as_str().ends_with(CLOSED_NOTICE_SUFFIX) && is_rule_message_id(id, self.seq)
+            })
+    }
+}
+
+impl RuleEngine {
+    /// The hours and the fallback of a queue that is closed.
+    fn find_closing(
+        &self,
+        queue: &QueueId,
+        now: Timestamp,
+    ) -> Option<(&OpeningHours, Option<&QueueId>)> {
+        let closing = self.reception()?.queues.get(queue)?.as_ref()?;
+        let hours = self.calendars().get(&closing.hours).filter(|hours| !hours.is_open(now))?;
+        Some((&**hours, closing.fallback.as_ref()))
+    }
+
+    /// Follows the fallbacks of closed queues. The last one may be closed too.
+    pub(super) fn find_open_queue<'q>(&'q self, queue: &'q QueueId, now: Timestamp) -> &'q QueueId {
+        let queue_count = self.reception().map_or(0, |policy| policy.queues.len());
+        let chain = std::iter::successors(Some(queue), |queue| self.find_closing(queue, now)?.1);
+        chain.take(queue_count).last().unwrap_or(queue)
+    }
+}
+
+impl Conversation {
+    pub(in crate::l2_engine::conversation) fn leave_closed_queue(
+        &mut self,
+        events: &mut Vec<Event>,
+        engine: Option<&RuleEngine>,
+        now: Timestamp,
+    ) {
+        let may_move = self.phase == ConversationPhase::Inbox
+            && self.assignee().is_none()
+            && !self.is_with_assistant();
+        if let Some(engine) = engine.filter(|_| may_move) {
+            let queue = engine.find_open_queue(&self.queue, now).clone();
+            self.append_system_events(self.events_for_queue_change(queue), events, now);
+        }
+    }
+
+    /// Tells the customer once until the queue opens, and not while somebody replies all the same.
+    pub(in crate::l2_engine::conversation) fn tell_if_closed(
+        &mut self,
+        events: &mut Vec<Event>,
+        engine: Option<&RuleEngine>,
+        now: Timestamp,
+    ) {
+        let engine = engine.filter(|_| self.may_get_closed_notice());
+        let Some((hours, _)) = engine.and_then(|engine| engine.find_closing(&self.queue, now))
+        else {
+            return;
+        };
+        let attended_at = self.latest_messages.attended_at();
+        if attended_at.is_some_and(|at| hours.open_time_between(at, now) == Millis::ZERO) {
+            return;
+        }
+
+        let id = format!("{}{CLOSED_NOTICE_SUFFIX}", self.next_rule_message_id().as_str());
+        let id = id.parse().expect("it has at most 22 bytes");
+        let text = write_closed_notice(hours, &self.language, now);
+        self.append_system_events([EventBody::text_message(id, text.into(), None)], events, now);
+    }
+
+    fn may_get_closed_notice(&self) -> bool {
+        let is_ignored_by_queueing = match self.phase {
+            ConversationPhase::Inbox => true,
+            ConversationPhase::Waiting => {
+                matches!(self.arrival.reason, QueuedReason::Woken(_))
+                    || self.contact_status == ContactStatus::Provided
+            }
+            _ => false,
+        };
+        is_ignored_by_queueing && !self.request.is_with_automation() && !self.may_be_with_robot()
+    }
+}
+
+fn write_closed_notice(hours: &OpeningHours, language: &str, now: Timestamp) -> String {
+    let closed = built_in_text(&WE_ARE_CLOSED, language);
+    let opening = match hours.opening_state(now) {
+        OpeningState::Closed { until } => until.and_then(|at| hours.format_minute(at)),
+        OpeningState::Open { .. } => None,
+    };
+    let Some(opening) = opening else { return closed.to_string() };
+
+    let zone = escape_markdown(hours.time_zone_name());
+    format!("{closed}\n{}{opening} ({zone})", built_in_text(&NEXT_OPENING, language))
+}
