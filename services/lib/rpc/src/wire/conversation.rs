@@ -83,6 +83,7 @@ wire_struct!(RequestParts {
     opened_at,
     first_reply_at,
     last_reply_at,
+    overdue_reply,
     clocks,
     exchange,
     hold,

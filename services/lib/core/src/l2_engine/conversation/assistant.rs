@@ -72,6 +72,7 @@ impl Conversation {
 fn ends_assistance(event: &Event) -> bool {
     match &event.body {
         EventBody::Message { .. } => event.by.agent_id().is_some(),
+        EventBody::DeliveryReported(_) => event.body.reports_undelivered_reply(),
         EventBody::Assigned { .. }
         | EventBody::AssigneeChanged { .. }
         | EventBody::GuestJoined { .. }

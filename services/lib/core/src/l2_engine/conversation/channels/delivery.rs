@@ -2,9 +2,11 @@
 //! customer must never leave its conversation resolved or snoozed.
 
 use super::Recipients;
-use crate::conversation::{Activity, Conversation, ECHO_PREFIX, EventBody, is_messenger};
+use crate::conversation::{
+    Activity, Conversation, ECHO_PREFIX, EventBody, Outcome, Turn, is_messenger,
+};
 use crate::ids::Seq;
-use crate::time::Millis;
+use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -80,9 +82,31 @@ impl Conversation {
         report: &DeliveryReport,
     ) -> Vec<EventBody> {
         let mut bodies = vec![EventBody::Activity(Box::new(report.activity.clone()))];
-        let result = report.result.filter(|_| !report.is_automatic || self.is_with_assistant());
-        bodies.extend(result.map(EventBody::DeliveryReported));
-        if bodies.iter().any(EventBody::reports_undelivered_reply) {
+        if let Some(result) = report.result
+            && (!report.is_automatic
+                || self.is_with_assistant() && result.outcome != DeliveryOutcome::Sent)
+        {
+            bodies.extend(self.events_for_delivery_result(result));
+        }
+        bodies
+    }
+
+    /// The courier reports an overdue reply too, but it may be away.
+    pub(in crate::l2_engine::conversation) fn events_for_overdue_reply(
+        &self,
+        now: Timestamp,
+    ) -> Option<Vec<EventBody>> {
+        let Turn::Sending { reply, .. } = self.request.turn() else { return None };
+        let result =
+            DeliveryResult { first_seq: reply, seq: reply, outcome: DeliveryOutcome::Overdue };
+        (self.request.sending_deadline()? <= now).then(|| self.events_for_delivery_result(result))
+    }
+
+    fn events_for_delivery_result(&self, result: DeliveryResult) -> Vec<EventBody> {
+        let mut bodies = vec![EventBody::DeliveryReported(result)];
+        let is_unwanted =
+            matches!(self.request.outcome(), Some(Outcome::Blocked | Outcome::Discarded));
+        if result.outcome != DeliveryOutcome::Sent && !is_unwanted {
             bodies.extend(self.events_for_reopen_in_inbox());
         }
         bodies

@@ -7,8 +7,9 @@ use super::{
 use crate::conversation::assistant_reply::NEEDS_NO_ACTION;
 use crate::conversation::import::IMPORT_ACTIVITY;
 use crate::conversation::{
-    ASSISTANT_ASKED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, Activity, AskedQuestion, Event,
-    EventBody, MessageIntent, OPENING_MESSAGE_SEQ, QuestionPart, QueuedReason, WakesOn,
+    ASSISTANT_ASKED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, Activity, AskedQuestion,
+    DeliveryOutcome, DeliveryResult, Event, EventBody, MessageIntent, OPENING_MESSAGE_SEQ,
+    QuestionPart, QueuedReason, WakesOn,
 };
 use crate::principal::ParticipantKind;
 use crate::protocol_limits::QUICK_REPLY_PATIENCE;
@@ -36,6 +37,7 @@ impl Request {
         match &event.body {
             EventBody::Message { .. } if event.by.agent_id().is_some() => self.apply_reply(event),
             EventBody::Activity(activity) => self.apply_activity(activity, event),
+            EventBody::DeliveryReported(result) => self.apply_delivery_result(*result, event),
             EventBody::Resolved { outcome } => {
                 self.0.outcome = Some(*outcome);
                 self.0.hold = None;
@@ -106,6 +108,7 @@ impl Request {
     }
 
     fn open_question_at(&mut self, event: &Event) {
+        self.0.overdue_reply = None;
         let was_open = matches!(self.0.exchange, Exchange::Asked { .. });
         if !was_open {
             let since = self.unanswered_since().unwrap_or(event.at);
@@ -123,6 +126,7 @@ impl Request {
     fn apply_reply(&mut self, event: &Event) {
         self.0.first_reply_at.get_or_insert(event.at);
         self.0.last_reply_at = Some(event.at);
+        self.0.overdue_reply = None;
         self.0.clocks.missed_targets.retain(|target| *target != Target::Reply);
 
         let (since, seq) = match self.0.exchange {
@@ -130,10 +134,38 @@ impl Request {
             Exchange::Greeted { since } => (since, event.seq),
             Exchange::Silent | Exchange::Replied { .. } => (event.at, event.seq),
         };
-        self.0.exchange = match matches!(event.body, EventBody::Message { delivery: Some(_), .. }) {
+        self.0.exchange = match event.body.awaits_delivery() {
             true => Exchange::Sending { since, seq, reply: event.seq },
             false => Exchange::Replied { since, seq },
         };
+    }
+
+    fn apply_delivery_result(&mut self, result: DeliveryResult, event: &Event) {
+        if result.outcome == DeliveryOutcome::Sent {
+            let (since, seq, reply) = match (self.0.exchange, self.0.overdue_reply) {
+                (Exchange::Sending { since, seq, reply }, _)
+                | (Exchange::Asked { since, seq }, Some(reply)) => (since, seq, reply),
+                _ => return,
+            };
+            if reply <= result.seq {
+                self.0.exchange = Exchange::Replied { since, seq };
+                self.0.overdue_reply = None;
+            }
+            return;
+        }
+
+        let (since, awaited) = match self.0.exchange {
+            Exchange::Sending { since, reply, .. } => (since, Some(reply)),
+            Exchange::Replied { since, .. } => (since, Some(result.seq)),
+            Exchange::Asked { since, .. } => (since, self.0.overdue_reply),
+            Exchange::Greeted { since } => (since, None),
+            Exchange::Silent => (event.at, None),
+        };
+        self.0.exchange = Exchange::Asked { since, seq: event.seq };
+        self.0.overdue_reply = awaited.filter(|_| result.outcome == DeliveryOutcome::Overdue);
+        if let Some(hold) = &mut self.0.hold {
+            hold.until.get_or_insert(event.at + QUICK_REPLY_PATIENCE);
+        }
     }
 
     /// A visitor who expects a reply gets an agent even without a click.

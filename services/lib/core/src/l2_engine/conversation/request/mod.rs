@@ -11,6 +11,7 @@ mod outcome;
 pub(super) use close::Closer;
 pub use outcome::Outcome;
 
+use super::channels::SENDING_PATIENCE;
 use super::state::{Conversation, ConversationPhase};
 use super::summary::ConversationSummary;
 use crate::ids::Seq;
@@ -28,6 +29,7 @@ pub enum Turn {
         since: Timestamp,
         until: Timestamp,
     },
+    /// `seq` is the question, or the report that its reply has not arrived.
     Team {
         since: Timestamp,
         seq: Seq,
@@ -134,6 +136,9 @@ pub struct RequestParts {
     pub last_reply_at: Option<Timestamp>,
     pub clocks: RequestClocks,
     pub exchange: Exchange,
+    /// The question is open only because this reply has not left in time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub overdue_reply: Option<Seq>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hold: Option<AutomationHold>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -222,6 +227,12 @@ impl Request {
 
     pub fn automation_deadline(&self) -> Option<Timestamp> {
         self.0.hold?.until
+    }
+
+    /// When a reply that is still being sent gives the turn back to the team.
+    pub(super) fn sending_deadline(&self) -> Option<Timestamp> {
+        let Turn::Sending { .. } = self.turn() else { return None };
+        Some(self.0.last_reply_at? + SENDING_PATIENCE)
     }
 
     pub fn is_with_assistant(&self) -> bool {

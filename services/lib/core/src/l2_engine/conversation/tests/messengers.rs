@@ -67,6 +67,36 @@ fn late_replies_leave_as_one_part() {
 }
 
 #[test]
+fn late_reply_comes_back_once_whether_the_resolve_or_the_courier_is_first() {
+    for is_courier_first in [false, true] {
+        let mut chat = start(vec![], "Hello");
+        chat.now_secs += 60;
+        reply(&mut chat, "Late");
+        if is_courier_first {
+            deliver(&mut chat);
+        }
+
+        for stays_resolved in [false, true] {
+            chat.run_command(&supervisor_origin(), &Command::RESOLVE);
+            deliver(&mut chat);
+            assert_eq!(chat.conversation.is_resolved(), stays_resolved);
+        }
+    }
+}
+
+#[test]
+fn lost_answer_of_the_assistant_calls_the_team() {
+    let mut chat = start(vec![], "My money?");
+    chat.run_command(&Origin::System, &assistant_answer(&chat));
+    chat.now_secs += 60;
+
+    assert!(deliver(&mut chat).contains(&"failed".into()));
+
+    assert_eq!(chat.conversation.phase(), &ConversationPhase::Inbox);
+    assert!(matches!(chat.conversation.request.turn(), Turn::Team { .. }));
+}
+
+#[test]
 fn many_or_long_replies_are_not_all_joined() {
     for (count, unseen_lines) in [(21, 0), (2, 1_000)] {
         let mut chat = start(vec![], "Hello");

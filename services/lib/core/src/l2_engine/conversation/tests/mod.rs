@@ -17,6 +17,7 @@ mod channels;
 mod clock_jumps;
 mod customers;
 mod delayed_rules;
+mod delivery;
 mod erase;
 mod guests;
 mod inbox;

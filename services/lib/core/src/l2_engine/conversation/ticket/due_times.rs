@@ -134,6 +134,9 @@ impl Conversation {
         let woken = self.event_for_waking(WakeReason::Time).filter(|_| is_due);
         let missed = self.request.clocks().unmissed_due_times().filter(|due| due.at <= now);
         let missed = missed.map(|due| EventBody::TargetMissed { target: due.target });
+        if let Some(overdue) = self.events_for_overdue_reply(now) {
+            return overdue.into_iter().chain(missed).collect();
+        }
         woken.into_iter().chain(missed).chain(self.events_for_done_bot(now)).collect()
     }
 }

@@ -33,7 +33,12 @@ impl ConversationSummary {
     pub fn next_timer_at(&self) -> Option<Timestamp> {
         let wake_time = self.phase.snooze().and_then(|snooze| snooze.until);
         let due_times = self.request.clocks().unmissed_due_times().map(|due| due.at);
-        let deadlines = [wake_time, self.request.automation_deadline(), self.bot_done_at()];
+        let deadlines = [
+            wake_time,
+            self.request.automation_deadline(),
+            self.request.sending_deadline(),
+            self.bot_done_at(),
+        ];
         deadlines.into_iter().flatten().chain(due_times).min()
     }
 }

@@ -1,0 +1,126 @@
+//! A reply goes to the recipients that its author saw, or its conversation comes back.
+
+use super::channels::{email_command, received_email};
+use super::rule_fixture::*;
+use super::*;
+use crate::email_address::EmailAddress;
+use crate::ids::Seq;
+use crate::rules::RuleEngine;
+use DeliveryOutcome::{Failed, Overdue, Sent};
+
+/// The question comes at 100 s, and the reply at 200 s.
+fn answered_email() -> (ChatWithRules, Seq) {
+    let start = Some(StartRequest { first_message: None, ..start_request() });
+    let first = Command::ReceiveMessage(ReceivedMessage { start, ..received_email("1") }.into());
+    let engine = RuleEngine::new(rules_with_questions(vec![]), BTreeMap::new());
+    let mut chat = ChatWithRules::start_with_command(engine, &first);
+    chat.now_secs = 200;
+    let seq = reply(&mut chat).seq;
+    (chat, seq)
+}
+
+fn reply(chat: &mut ChatWithRules) -> Event {
+    let command = send_command(&format!("r{}", chat.events.len()), "Tomorrow");
+    chat.try_command(&supervisor_origin(), &command).unwrap().events.remove(0)
+}
+
+fn recipients_of(reply: Event) -> Recipients {
+    let EventBody::Message { delivery, .. } = reply.body else { panic!("this is no message") };
+    *delivery.unwrap().recipients
+}
+
+fn report(chat: &mut ChatWithRules, seq: Seq, outcome: DeliveryOutcome) {
+    let id = format!("d{}", chat.events.len()).parse().unwrap();
+    let activity = Activity::for_staff(id, DELIVERY_ACTIVITY, &[], "");
+    let result = Some(DeliveryResult { first_seq: seq, seq, outcome });
+    let report = DeliveryReport { activity, result, is_automatic: false };
+    chat.run_command(&Origin::System, &Command::RecordDelivery(report.into()));
+}
+
+fn is_back_with_old_wait(chat: &ChatWithRules) -> bool {
+    let turn = chat.conversation.request.turn();
+    chat.conversation.phase() == &ConversationPhase::Inbox
+        && matches!(turn, Turn::Team { since, .. } if since == at_secs(100))
+}
+
+fn address(name: &str) -> EmailAddress {
+    format!("{name}@customer.example").parse().unwrap()
+}
+
+fn correct_address(chat: &mut ChatWithRules, removed: Option<&str>, replacement: Option<&str>) {
+    let removed = removed.into_iter().map(address).collect();
+    let correction = AddressCorrection { removed, replacement: replacement.map(address) };
+    chat.run_command(&Origin::System, &Command::CorrectAddress(correction.into()));
+}
+
+#[test]
+fn undelivered_reply_brings_the_conversation_back() {
+    for outcomes in [&[Failed][..], &[Overdue], &[Sent, Failed], &[Failed, Sent]] {
+        for command in [Command::Wake, Command::RESOLVE, snooze_command(WakesOn::Reply, None)] {
+            let (mut chat, seq) = answered_email();
+            chat.run_command(&supervisor_origin(), &command);
+
+            outcomes.iter().for_each(|outcome| report(&mut chat, seq, *outcome));
+
+            assert!(is_back_with_old_wait(&chat), "{outcomes:?} after {command:?}");
+        }
+    }
+}
+
+#[test]
+fn overdue_reply_comes_back_without_the_courier_and_may_still_answer() {
+    for has_new_question in [false, true] {
+        let (mut chat, seq) = answered_email();
+        chat.now_secs += 15 * 60;
+        assert_eq!(chat.conversation.summary().next_timer_at(), Some(at_secs(chat.now_secs)));
+
+        chat.run_command(&Origin::System, &Command::CheckTimers);
+        assert!(is_back_with_old_wait(&chat));
+        if has_new_question {
+            chat.run_command(&visitor_origin(), &email_command("2"));
+        }
+        report(&mut chat, seq, Sent);
+
+        assert_eq!(is_back_with_old_wait(&chat), has_new_question);
+    }
+}
+
+#[test]
+fn unseen_failure_stops_a_resolve() {
+    let (mut chat, seq) = answered_email();
+    report(&mut chat, seq, Failed);
+
+    let resolved =
+        chat.try_command(&supervisor_origin(), &Command::Resolve { seen_seq: Some(seq) });
+
+    assert_eq!(resolved.err(), Some(CommandError::InvalidState(UNSEEN_MESSAGE)));
+}
+
+#[test]
+fn only_a_removed_address_is_replaced() {
+    let (mut chat, _) = answered_email();
+    for (removed, added, expected) in [
+        (Some("kim"), Some("eve"), Some("ada")),
+        (Some("ada"), None, None),
+        (None, Some("dana"), Some("dana")),
+        (None, Some("eve"), Some("dana")),
+    ] {
+        correct_address(&mut chat, removed, added);
+        assert_eq!(recipients_of(reply(&mut chat)).to, expected.map(address));
+    }
+    assert!(!chat.conversation.summary().is_address_verified);
+}
+
+#[test]
+fn copies_last_until_the_next_email_and_are_erased() {
+    let (mut chat, _) = answered_email();
+    let addresses = ["ivo", "ada", "ivo"].map(address).into();
+
+    chat.run_command(&supervisor_origin(), &Command::SetEmailCopies { addresses });
+    assert_eq!(recipients_of(reply(&mut chat)).copies, [address("ivo")]);
+    chat.run_command(&visitor_origin(), &email_command("2"));
+    assert!(recipients_of(reply(&mut chat)).copies.is_empty());
+
+    let erased = Vec::from_iter(chat.events.into_iter().map(Event::with_content_erased));
+    assert!(!format!("{erased:?}").contains('@'));
+}
