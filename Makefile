@@ -107,9 +107,9 @@ kube-test: pages ## Test the chart on a real Kubernetes: make kube-test STEPS="u
 fuzz: ## Fuzz the decoders, 60 s each: make fuzz SECONDS=60 TARGETS="token voter-request"
 	tests/fuzz/run.sh $(or $(SECONDS),60) $(TARGETS)
 
-soak: ## Simulate thousands of clusters: make soak SEEDS=200 FIRST_SEED=1
+soak: ## Simulate clusters, and weeks at the desk: make soak SEEDS=200 FIRST_SEED=1
 	SIM_SEED_COUNT=$(or $(SEEDS),200) SIM_FIRST_SEED=$(or $(FIRST_SEED),$(shell date +%s)) \
-	  cargo test --locked -p frontdesk-tests --test sim
+	  cargo test --locked -p frontdesk-tests --test sim --test week
 
 shift: pages ## Sign in 2,000 agents while 20,000 conversations wait, and kill the Raft leader.
 	cargo build --release --locked -p frontdesk-node

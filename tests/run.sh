@@ -38,7 +38,7 @@ stage() { # name, command…
 
 # The Rust tests of each suite, as filters of nextest.
 declare -A filters=(
-  [seeds]='test(/routing_beats_taking_turns|^known_bugs::|^faults::(spike_slows|same_seed)/)'
+  [seeds]='test(/routing_beats_taking_turns|^known_bugs::|^same_seed|^faults::(spike_slows|same_seed)/)'
   [faults]='binary(cluster) & test(/^(faults|rolling_restart|shift_change|courier_kills|task_panics|unreliable_surroundings)::/)'
   [upgrade]='binary(cluster) & test(/^upgrade::/)'
   [mail-servers]='binary(single_server) & test(/::(answers_by_email|over_imap|portal|to_staff|to_visitors)::/)'
@@ -49,7 +49,7 @@ declare -A filters=(
   [harness]='binary(load_test)'
   [models]='test(/^real_model_tests::/)'
 )
-filters[simulation]="(binary(sim) | binary(linearizability)) - ${filters[seeds]}"
+filters[simulation]="(binary(sim) | binary(week) | binary(linearizability)) - ${filters[seeds]}"
 filters[unit]="not package(frontdesk-tests) - ${filters[seeds]} - ${filters[models]}"
 join_filters() { for name in "$@"; do printf '(%s) | ' "${filters[$name]}"; done && echo 'none()'; }
 # These two take what is left, so that no test belongs to no suite.
@@ -110,7 +110,7 @@ run_suite() {
       ;;
     seeds)
       SIM_FIRST_SEED=2 SIM_SEED_COUNT=6 PROPTEST_CASES=256 FUZZ_SEED=2 FUZZ_ROUNDS=1500 nextest "$report" \
-        -E 'binary(sim) | package(frontdesk-core) | test(/^seeded_fuzzing::/)'
+        -E 'binary(sim) | binary(week) | package(frontdesk-core) | test(/^seeded_fuzzing::/)'
       ;;
     upgrade)
       tests/upgrade-builds.sh &&

@@ -3,7 +3,9 @@
 
 mod client_records;
 mod endless_reservations;
+mod journal_lists;
 mod promise_checks;
+mod seed_processes;
 mod seed_runs;
 mod simulated_broker;
 mod simulated_clients;

@@ -1,6 +1,7 @@
 //! A journal shared by all simulated owners, like a database. It survives their crashes. Writes may
 //! arrive late, and their outcome may remain unknown. It records its own history for the checks.
 
+use super::journal_lists::list_summaries;
 use super::simulated_crowd::SPIKE_APPEND_MS;
 use super::simulated_time_and_randomness::elapsed_ms;
 use super::simulation_plan::SimulatedBug;
@@ -146,50 +147,6 @@ impl SimulatedJournalData {
         }
         outcome
     }
-
-    fn list_summaries(&self, query: &ConversationListQuery) -> Vec<Arc<ConversationSummary>> {
-        let is_open = |row: &ConversationSummary| row.phase.is_live();
-        let is_wanted = |row: &&Arc<ConversationSummary>| match query {
-            ConversationListQuery::OfVisitor(site, visitor) => {
-                row.site == *site && row.visitor.id == visitor.as_uuid()
-            }
-            ConversationListQuery::OpenOfVisitor(site, visitor) => {
-                row.site == *site && row.visitor.id == visitor.as_uuid() && is_open(row)
-            }
-            ConversationListQuery::OfVisitorChangedSince { .. } => {
-                unreachable!("the simulation erases no visitor")
-            }
-            ConversationListQuery::OfAgent { site, agent, include_resolved } => {
-                let is_this_agent =
-                    |p: &frontdesk_core::principal::Participant| p.agent_id() == Some(*agent);
-                let was_last_agent =
-                    *include_resolved && row.last_agent.as_ref().is_some_and(is_this_agent);
-                row.site == *site && (row.working_agent() == Some(*agent) || was_last_agent)
-            }
-            ConversationListQuery::WithIds(site, ids) => row.site == *site && ids.contains(&row.id),
-            ConversationListQuery::AllOfSite(site) => row.site == *site,
-            ConversationListQuery::ChangedSince { site, changed_since, after_id } => {
-                row.site == *site && (row.last_event_at, Some(row.id)) > (*changed_since, *after_id)
-            }
-            ConversationListQuery::Tickets(filter, after) => filter.position_of(row) > *after,
-            ConversationListQuery::OpenChangedSince { changed_since, after_id } => {
-                is_open(row) && (row.last_event_at, Some(row.id)) > (*changed_since, *after_id)
-            }
-        };
-        let mut rows: Vec<Arc<ConversationSummary>> =
-            self.content.summaries.values().filter(is_wanted).cloned().collect();
-        match query {
-            ConversationListQuery::ChangedSince { .. }
-            | ConversationListQuery::OpenChangedSince { .. } => {
-                rows.sort_by_key(|row| (row.last_event_at, row.id))
-            }
-            ConversationListQuery::Tickets(filter, _) => {
-                rows.sort_by_key(|row| filter.position_of(row))
-            }
-            _ => rows.sort_by_key(|row| std::cmp::Reverse(row.last_event_at)),
-        }
-        rows
-    }
 }
 
 /// The journal itself, which is independent of all processes.
@@ -312,7 +269,7 @@ impl Journal for SimulatedJournalConnection {
         query: ConversationListQuery,
         limit: u32,
     ) -> Result<Vec<Arc<ConversationSummary>>, JournalError> {
-        let mut rows = self.wait_until_reachable().await?.list_summaries(&query);
+        let mut rows = list_summaries(&self.wait_until_reachable().await?.content, &query);
         rows.truncate(limit as usize);
         Ok(rows)
     }

@@ -1,0 +1,186 @@
+//! Compares the ledger with the public API, and with what has left through the transports. It never
+//! asks the desk whose turn it is. It runs only when nobody has acted for half an hour.
+
+mod features;
+mod reports;
+mod threads;
+
+pub(crate) use features::{NO_PUSH, NO_ROUTE};
+pub(crate) use threads::{Thread, Threads};
+
+use crate::api::{items_of, text_of};
+use crate::calendar::{DAY, MINUTE, now, to_rfc3339};
+use crate::ledger::{AskedQuestion, Channel, WrittenReply};
+use crate::outside::Outage;
+use crate::week::Week;
+use frontdesk_runtime::supervision::{find_fatal_failure, list_supervised_tasks};
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+pub(crate) const LOST_QUESTION: &str = "P10: an unanswered question is in no list";
+pub(crate) const WRONG_RECIPIENT: &str =
+    "P11: a reply went to somebody whom its author did not see";
+pub(crate) const SILENT_OUTAGE: &str = "P13: Health does not show a broken connection";
+
+/// What earlier checks have covered.
+#[derive(Default)]
+pub(crate) struct CheckerMemory {
+    changed_since: Option<String>,
+    questions: usize,
+    replies: usize,
+    /// The counts of each past day, as they were first read.
+    reports: Vec<Value>,
+}
+
+impl Week {
+    pub(crate) async fn check_guarantees(&mut self) {
+        self.read_threads().await;
+        self.check_inputs();
+        self.check_lists().await;
+        self.check_deliveries();
+        self.check_features().await;
+        self.check_health().await;
+        self.check_reports().await;
+
+        self.checked.questions = self.ledger.questions.len();
+        self.checked.replies = self.ledger.replies.len();
+    }
+
+    fn fail_question(&self, question: &AskedQuestion, failure: &'static str) {
+        let thread = self.find_thread(question).map(Thread::describe).unwrap_or_default();
+        self.ledger.fail_customer(
+            question.customer,
+            failure,
+            &format!("{} {thread}", question.mark),
+        );
+    }
+
+    fn fail_reply(&self, reply: &WrittenReply, failure: &'static str, address: &str) {
+        let thread = self.threads.values().find(|thread| thread.count(&reply.mark) > 0);
+        let thread = thread.map(Thread::describe).unwrap_or_default();
+        self.ledger.fail_customer(
+            reply.customer,
+            failure,
+            &format!("{} to {address} {thread}", reply.mark),
+        );
+    }
+
+    fn has_received(&self, address: &str, words: &str) -> bool {
+        let outside = self.outside.lock();
+        outside.arrivals.iter().any(|got| got.address == address && got.text.contains(words))
+    }
+
+    fn channel_of(&self, question: &AskedQuestion) -> Channel {
+        self.ledger.customers[question.customer].channel
+    }
+
+    /// A reply in the widget waits there for its customer. Any other must have arrived.
+    pub(crate) fn is_answered(&self, question: &AskedQuestion) -> bool {
+        self.ledger.replies_to(question).any(|reply| {
+            self.channel_of(question).is_widget()
+                || self.has_received(&reply.recipients[0], &reply.mark)
+        })
+    }
+
+    fn list_open_questions(&self) -> impl Iterator<Item = (&AskedQuestion, &Thread)> {
+        let questions = self.ledger.questions.iter();
+        let open =
+            questions.filter(|question| !question.is_dismissed && !self.is_answered(question));
+        open.filter_map(|question| Some((question, self.find_thread(question)?)))
+    }
+
+    fn check_inputs(&self) {
+        let is_mailbox_broken = self.outside.lock().outage == Some(Outage::Mailbox);
+        for question in &self.ledger.questions {
+            match self.threads.values().map(|thread| thread.count(&question.mark)).sum::<usize>() {
+                0 if is_mailbox_broken && self.channel_of(question) == Channel::Email => {}
+                0 => self.fail_question(question, "P13: a question has not become a message"),
+                1 => {}
+                _ => self.fail_question(question, "P13: a question is stored twice"),
+            }
+        }
+    }
+
+    /// The ids in Unassigned and in Mine. The list of an agent on holiday counts for two days.
+    async fn read_team_lists(&self) -> BTreeSet<String> {
+        let agents = &self.shop.agents;
+        let mut views = vec![(&agents[0], "none"), (&agents[0], "me")];
+        if self.holiday_since.is_none_or(|since| now() < since + 2 * DAY) {
+            views.push((&agents[1], "me"));
+        }
+
+        let mut ids = BTreeSet::new();
+        for (agent, assignee) in views {
+            let query = format!("state=LISTED_STATE_OPEN&assignee={assignee}");
+            let rows = self.api.list_conversations(agent, &query).await;
+            ids.extend(rows.iter().map(|row| text_of(&row["conversationId"]).to_owned()));
+        }
+        ids
+    }
+
+    async fn check_lists(&self) {
+        let listed = self.read_team_lists().await;
+        let soon = to_rfc3339(now() - MINUTE)..to_rfc3339(now() + 2 * DAY);
+
+        for (question, thread) in self.list_open_questions() {
+            let wakes_soon = soon.contains(&text_of(&thread.state["snoozed"]["until"]).to_owned());
+            let is_missed = self.channel_of(question) == Channel::Widget
+                && now() >= question.at + 7 * DAY
+                && thread.state["outcome"] == "OUTCOME_MISSED";
+            if thread.state["withAssistant"] == true || thread.state["inQuickReplies"] == true {
+                self.fail_question(question, "P10: automation keeps a question from the team");
+            }
+            if listed.contains(thread.id()) || wakes_soon || is_missed {
+                continue;
+            }
+
+            let failure = match self.ledger.replies_to(question).next() {
+                Some(_) => "P11: a reply has not arrived, and its conversation has not come back",
+                None => LOST_QUESTION,
+            };
+            self.fail_question(question, failure);
+        }
+    }
+
+    fn check_deliveries(&self) {
+        let outside = self.outside.lock();
+        for (number, reply) in self.ledger.replies.iter().enumerate() {
+            let arrivals = outside.arrivals.iter().filter(|got| got.text.contains(&reply.mark));
+            let reached = Vec::from_iter(arrivals.map(|arrival| &arrival.address));
+            for stranger in reached.iter().filter(|address| !reply.recipients.contains(address)) {
+                self.fail_reply(reply, WRONG_RECIPIENT, stranger);
+            }
+
+            let must_arrive = number >= self.checked.replies
+                && outside.outage.is_none()
+                && !self.ledger.customers[reply.customer].channel.is_widget();
+            for address in &reply.recipients {
+                if must_arrive && outside.can_reach(address) && !reached.contains(&address) {
+                    self.fail_reply(
+                        reply,
+                        "P11: a reply has not reached a working address",
+                        address,
+                    );
+                }
+            }
+        }
+    }
+
+    async fn check_health(&self) {
+        let restarted = list_supervised_tasks().into_iter().find(|task| task.restarts > 0);
+        assert_eq!((restarted, find_fatal_failure()), (None, None), "a task has failed");
+
+        let health = self.api.get(&self.shop.owner, "/v1/health").await;
+        let mut broken =
+            items_of(&health["entries"]).iter().filter(|entry| entry["state"] == "broken");
+        let kind = match self.outside.lock().outage {
+            Some(Outage::MailServer) => "mail_server",
+            Some(Outage::Mailbox) => "mailbox",
+            Some(Outage::UnpaidWhatsApp | Outage::Telegram) => "messenger",
+            None => return,
+        };
+        if !broken.any(|entry| entry["kind"] == kind) {
+            self.ledger.fail(SILENT_OUTAGE, &format!("{kind} in {health}"));
+        }
+    }
+}

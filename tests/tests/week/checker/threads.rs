@@ -1,0 +1,77 @@
+//! The conversations as the API shows them to the shop's owner.
+
+use crate::api::{items_of, text_of};
+use crate::ledger::AskedQuestion;
+use crate::week::Week;
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// By their ids.
+pub(crate) type Threads = BTreeMap<String, Thread>;
+
+#[derive(Hash)]
+pub(crate) struct Thread {
+    pub(crate) state: Value,
+    pub(crate) events: Vec<Value>,
+    /// The texts of all messages.
+    texts: String,
+}
+
+impl Thread {
+    pub(crate) fn id(&self) -> &str {
+        text_of(&self.state["conversationId"])
+    }
+
+    pub(crate) fn count(&self, words: &str) -> usize {
+        self.texts.matches(words).count()
+    }
+
+    pub(crate) fn is_resolved(&self) -> bool {
+        self.state["phase"] == "CONVERSATION_PHASE_RESOLVED"
+    }
+
+    pub(super) fn has_tag(&self, tag: &str) -> bool {
+        items_of(&self.state["tags"]).iter().any(|given| given == tag)
+    }
+
+    pub(super) fn events_from(&self, mark: &str) -> impl Iterator<Item = &Value> {
+        self.events
+            .iter()
+            .skip_while(move |event| !text_of(&event["message"]["text"]).contains(mark))
+    }
+
+    /// The latest events, one on each line.
+    pub(crate) fn describe(&self) -> String {
+        let common = ["conversationId", "seq", "at", "audience", "by"];
+        let lines = self.events[self.events.len().saturating_sub(30)..].iter().flat_map(|event| {
+            let mut fields = event.as_object()?.iter();
+            let (kind, body) = fields.find(|(name, _)| !common.contains(&name.as_str()))?;
+            let body = if kind == "message" { &body["text"] } else { body }.to_string();
+            Some(format!("\n    {} {} {kind} {body:.160}", event["seq"], text_of(&event["at"])))
+        });
+        format!("{}{}", self.state["phase"], String::from_iter(lines))
+    }
+}
+
+impl Week {
+    /// Reads the conversations that have changed.
+    pub(crate) async fn read_threads(&mut self) {
+        let owner = &self.shop.owner;
+        let since = self.checked.changed_since.as_deref().unwrap_or("1970-01-01T00:00:00Z");
+        let path = format!("/v1/conversations?pageSize=100&changedSince={since}");
+        let changed = self.api.get(owner, &path).await;
+        self.checked.changed_since = changed["nextChangedSince"].as_str().map(Into::into);
+
+        for state in items_of(&changed["conversations"]) {
+            let id = text_of(&state["conversationId"]);
+            let path = format!("/v1/conversations/{id}/events?pageSize=100");
+            let events = self.api.list(owner, &path, "events").await;
+            let texts = events.iter().map(|event| text_of(&event["message"]["text"])).collect();
+            self.threads.insert(id.into(), Thread { state: state.clone(), events, texts });
+        }
+    }
+
+    pub(crate) fn find_thread(&self, question: &AskedQuestion) -> Option<&Thread> {
+        self.threads.values().find(|thread| thread.count(&question.mark) > 0)
+    }
+}

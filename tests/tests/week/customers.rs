@@ -1,0 +1,111 @@
+//! How a customer writes on each channel.
+
+use crate::api::{ApiAnswer, text_of};
+use crate::calendar::{DAY, MINUTE, now};
+use crate::ledger::{Channel, CustomerNumber};
+use crate::outside::{post_telegram_update, post_whatsapp_event};
+use crate::shop::SUPPORT_ADDRESS;
+use crate::week::Week;
+use jsonwebtoken::{EncodingKey, Header};
+use serde_json::json;
+
+impl Week {
+    pub(crate) async fn write_as_customer(&mut self, customer: CustomerNumber, text: &str) {
+        self.ledger.tell(customer, &format!("writes {text:?}"));
+        let address = self.ledger.customers[customer].address.clone();
+        let id: u32 = rand::random();
+
+        match self.ledger.customers[customer].channel {
+            Channel::Widget | Channel::SignedInWidget => self.write_in_widget(customer, text).await,
+            Channel::Email => self.send_email(customer, SUPPORT_ADDRESS, text),
+            Channel::Form => {
+                self.submit_form(customer, id, text).await.expect("the form is rejected");
+            }
+            Channel::WhatsApp => {
+                let message = json!({
+                    "id": format!("wamid.{id}"),
+                    "from": address,
+                    "timestamp": now().to_string(),
+                    "type": "text",
+                    "text": { "body": text },
+                });
+                self.outside.lock().window_ends.insert(address, now() + DAY);
+                post_whatsapp_event(&self.api, "messages", message).await;
+            }
+            Channel::Telegram => {
+                let chat = json!({ "id": address, "type": "private" });
+                let message =
+                    json!({ "message_id": id, "date": now(), "chat": chat, "text": text });
+                post_telegram_update(&self.api, &self.outside, message).await;
+            }
+        }
+    }
+
+    /// It replies to the shop's last email, and lands in the shop's mailbox whatever `to` says.
+    pub(crate) fn send_email(&self, customer: CustomerNumber, to: &str, text: &str) {
+        let from = &self.ledger.customers[customer].address;
+        let mut outside = self.outside.lock();
+        let last = outside.arrivals.iter().rfind(|email| email.address == *from);
+        let thread = last.map(|email| format!("In-Reply-To: <{}>\r\n", email.message_id));
+
+        let raw = format!(
+            "From: {from}\r\nTo: {to}\r\nSubject: My order\r\nMessage-ID: <{}@home.example>\r\n\
+             {}Content-Type: text/plain; charset=utf-8\r\n\r\n{text}\r\n",
+            outside.mailbox.len(),
+            thread.unwrap_or_default(),
+        );
+        outside.mailbox.push((now(), raw));
+    }
+
+    pub(crate) async fn submit_form(
+        &self,
+        customer: CustomerNumber,
+        request_id: u32,
+        text: &str,
+    ) -> ApiAnswer {
+        let form = json!({
+            "kind": "FIRST_MESSAGE_KIND_FORM",
+            "customer": { "email": self.ledger.customers[customer].address },
+            "text": text,
+            "requestId": request_id.to_string(),
+        });
+        self.api.try_call(&self.shop.owner, "POST /v1/conversations", form).await
+    }
+
+    /// The tab stays open afterwards.
+    async fn write_in_widget(&mut self, number: CustomerNumber, text: &str) {
+        let token = self.issue_widget_token(number).await;
+        let customer = &mut self.ledger.customers[number];
+        let id = &mut customer.widget_conversation;
+        let first = json!({ "clientMsgId": rand::random::<u64>().to_string(), "text": text });
+        let mut next = first.clone();
+        next["conversationId"] = id.as_str().into();
+
+        if id.is_empty() || self.api.send_frame(&token, "send", next).await.is_err() {
+            let start = json!({ "language": "en", "firstMessage": first });
+            let started = self.api.send_frame(&token, "start", start).await.expect("no chat");
+            *id = text_of(&started["conversation"]["conversationId"]).into();
+        }
+
+        let hello = json!({ "token": token, "resumeCursors": [{ "conversationId": id }] });
+        self.api.open_tab(&mut self.tabs, json!([{ "id": 1, "hello": hello }])).await;
+        customer.widget_token = token;
+    }
+
+    async fn issue_widget_token(&self, number: CustomerNumber) -> String {
+        let customer = &self.ledger.customers[number];
+        let mut request = json!({ "siteKey": self.shop.site_key });
+        if customer.channel == Channel::SignedInWidget {
+            let claims =
+                json!({ "sub": number, "email": customer.address, "exp": now() + 50 * MINUTE });
+            let key = EncodingKey::from_secret(self.shop.identity_secret.as_bytes());
+            let jwt = jsonwebtoken::encode(&Header::default(), &claims, &key);
+            request["identityToken"] = jwt.expect("cannot sign the JWT").into();
+        } else {
+            request["previousToken"] = customer.widget_token.as_str().into();
+        }
+
+        let issued = self.api.call("", "POST /v1/auth:issueVisitorToken", request).await;
+        text_of(&issued["token"]).into()
+    }
+}

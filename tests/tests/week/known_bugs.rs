@@ -1,0 +1,108 @@
+//! Brings known bugs back. The week must find each of them.
+//!
+//! The product has no switches for bugs. Each is imitated from outside the roles, behind the back
+//! of the ledger.
+
+use crate::checker::{LOST_QUESTION, NO_PUSH, NO_ROUTE, SILENT_OUTAGE, WRONG_RECIPIENT};
+use crate::plan::WeekPlan;
+use crate::seed_processes::assert_some_seed_breaks;
+use crate::shop::{apply_document, build_routes};
+use crate::week::{Week, simulate_week};
+use serde_json::json;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum DeskBug {
+    LeftChatIsResolved,
+    OnlyWidgetPushes,
+    ReturnSkipsRoutes,
+    RemovedAddressStays,
+    FailedReceiptIsIgnored,
+}
+
+impl DeskBug {
+    fn expected_failure(self) -> &'static str {
+        match self {
+            Self::LeftChatIsResolved => LOST_QUESTION,
+            Self::OnlyWidgetPushes => NO_PUSH,
+            Self::ReturnSkipsRoutes => NO_ROUTE,
+            Self::RemovedAddressStays => WRONG_RECIPIENT,
+            Self::FailedReceiptIsIgnored => SILENT_OUTAGE,
+        }
+    }
+}
+
+impl Week {
+    pub(crate) fn has_found_bug(&self) -> bool {
+        self.bug.is_some_and(|bug| self.ledger.failures.lock().contains_key(bug.expected_failure()))
+    }
+
+    fn widget_conversations(&self) -> impl Iterator<Item = &String> {
+        let ids = self.ledger.customers.iter().map(|customer| &customer.widget_conversation);
+        ids.filter(|id| !id.is_empty())
+    }
+
+    pub(crate) async fn resolve_left_chats_if_buggy(&self) {
+        if self.bug != Some(DeskBug::LeftChatIsResolved) {
+            return;
+        }
+
+        for id in self.widget_conversations() {
+            let route = format!("POST /v1/conversations/{id}:resolve");
+            self.api.call(&self.shop.owner, &route, json!({})).await;
+        }
+        self.wait(3).await;
+    }
+
+    pub(crate) fn lose_signals_if_buggy(&self) {
+        let mut outside = self.outside.lock();
+        match self.bug {
+            Some(DeskBug::OnlyWidgetPushes) => outside.pushes.retain(|(_, topic)| {
+                self.widget_conversations().any(|id| id.replace('-', "") == *topic)
+            }),
+            Some(DeskBug::FailedReceiptIsIgnored) => {
+                outside.receipts.retain(|receipt| receipt["status"] != "failed")
+            }
+            _ => {}
+        }
+    }
+
+    pub(crate) async fn route_by_word_if_buggy(&self, word: &str) {
+        if self.bug == Some(DeskBug::ReturnSkipsRoutes) {
+            self.wait(3).await;
+            apply_document(&self.api, &self.shop.owner, json!({ "routes": build_routes(word) }))
+                .await;
+        }
+    }
+}
+
+#[track_caller]
+fn assert_week_finds(bug: DeskBug) {
+    assert_some_seed_breaks(bug.expected_failure(), |seed| {
+        simulate_week(WeekPlan { bug: Some(bug), ..WeekPlan::random_week(seed) })
+    });
+}
+
+#[test]
+fn chat_resolved_after_its_visitor_left_is_found() {
+    assert_week_finds(DeskBug::LeftChatIsResolved);
+}
+
+#[test]
+fn channel_without_pushes_is_found() {
+    assert_week_finds(DeskBug::OnlyWidgetPushes);
+}
+
+#[test]
+fn returning_customer_without_a_route_is_found() {
+    assert_week_finds(DeskBug::ReturnSkipsRoutes);
+}
+
+#[test]
+fn reply_to_a_removed_address_is_found() {
+    assert_week_finds(DeskBug::RemovedAddressStays);
+}
+
+#[test]
+fn messenger_that_fails_in_silence_is_found() {
+    assert_week_finds(DeskBug::FailedReceiptIsIgnored);
+}

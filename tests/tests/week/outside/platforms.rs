@@ -1,0 +1,97 @@
+//! WhatsApp, Telegram and a push service.
+
+use super::{Outage, Outside, OutsideState};
+use crate::api::{Api, text_of};
+use crate::calendar::now;
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use frontdesk_rpc::encode_hex;
+use jsonwebtoken::{Algorithm, EncodingKey};
+use serde_json::{Value, json};
+
+pub(crate) const APP_SECRET: &str = "0123456789abcdef0123456789abcdef";
+pub(crate) const PHONE_NUMBER_ID: &str = "1001";
+
+impl OutsideState {
+    pub(super) fn answer_as_platform(&mut self, request: &reqwest::Request) -> (u16, Value) {
+        let body = request.body().and_then(reqwest::Body::as_bytes).unwrap_or_default();
+        let body: Value = serde_json::from_slice(body).unwrap_or_default();
+        let method = request.url().path().rsplit('/').next().unwrap_or_default();
+
+        match request.url().host_str() {
+            Some("graph.facebook.com") if method == "messages" => self.send_on_whatsapp(&body),
+            Some("graph.facebook.com") => (200, json!({ "verified_name": "Shop", "data": [] })),
+            Some("api.telegram.org") => self.answer_as_telegram(method, &body),
+            Some("push.example") => {
+                let topic = request.headers()["topic"].to_str().unwrap_or_default();
+                self.pushes.push((now(), topic.to_owned()));
+                (201, Value::Null)
+            }
+            _ => panic!("the desk calls an unknown server: {}", request.url()),
+        }
+    }
+
+    /// WhatsApp accepts every message. Only its receipt tells the truth.
+    fn send_on_whatsapp(&mut self, message: &Value) -> (u16, Value) {
+        let number = text_of(&message["to"]);
+        let errors = if self.outage == Some(Outage::UnpaidWhatsApp) {
+            json!([{ "code": 131_042, "title": "Business eligibility payment issue" }])
+        } else if self.dead_addresses.contains(number) {
+            json!([{ "code": 131_026, "title": "Message undeliverable" }])
+        } else if !self.can_reach(number) {
+            json!([{ "code": 131_047, "title": "Re-engagement message" }])
+        } else {
+            self.deliver(number, &message[text_of(&message["type"])]["body"].to_string(), "");
+            Value::Null
+        };
+
+        let id = format!("wamid.{}", rand::random::<u64>());
+        self.receipts.push(json!({
+            "id": id,
+            "status": if errors.is_null() { "delivered" } else { "failed" },
+            "errors": errors,
+            "recipient_id": number,
+            "biz_opaque_callback_data": message["biz_opaque_callback_data"],
+        }));
+        (200, json!({ "messages": [{ "id": id }] }))
+    }
+
+    fn answer_as_telegram(&mut self, method: &str, body: &Value) -> (u16, Value) {
+        let chat = text_of(&body["chat_id"]);
+        let failure = |status, words: &str| (status, json!({ "ok": false, "description": words }));
+        match method {
+            _ if self.outage == Some(Outage::Telegram) => return failure(502, "Bad Gateway"),
+            _ if !self.can_reach(chat) => {
+                return failure(403, "Forbidden: bot was blocked by the user");
+            }
+            "setWebhook" => self.telegram_secret = text_of(&body["secret_token"]).into(),
+            "sendMessage" => self.deliver(chat, text_of(&body["text"]), ""),
+            _ => {}
+        }
+
+        let result = json!({ "username": "shop_bot", "message_id": self.arrivals.len() });
+        (200, json!({ "ok": true, "result": result }))
+    }
+}
+
+/// `kind` is `messages` or `statuses`.
+pub(crate) async fn post_whatsapp_event(api: &Api, kind: &str, event: Value) {
+    let change = json!({ "metadata": { "phone_number_id": PHONE_NUMBER_ID }, kind: [event] });
+    let body = json!({ "entry": [{ "changes": [{ "value": change }] }] });
+
+    let key = EncodingKey::from_secret(APP_SECRET.as_bytes());
+    let mac = jsonwebtoken::crypto::sign(body.to_string().as_bytes(), &key, Algorithm::HS256);
+    let mac = URL_SAFE_NO_PAD.decode(mac.expect("cannot sign")).expect("not Base64");
+    let signature = format!("sha256={}", encode_hex(&mac));
+
+    let header = ("x-hub-signature-256", &*signature);
+    api.exchange("POST /v1/hooks/shop/whatsapp", header, &body).await.expect("hook rejected");
+}
+
+pub(crate) async fn post_telegram_update(api: &Api, outside: &Outside, message: Value) {
+    let secret = outside.lock().telegram_secret.clone();
+    let body = json!({ "update_id": message["message_id"], "message": message });
+
+    let header = ("x-telegram-bot-api-secret-token", &*secret);
+    api.exchange("POST /v1/hooks/shop/telegram", header, &body).await.expect("hook rejected");
+}
