@@ -54,6 +54,11 @@ pub(crate) fn to_rfc3339(at: Seconds) -> String {
     time.as_str().expect("a time is a text").to_owned()
 }
 
+pub(crate) fn parse_time(time: &serde_json::Value) -> Seconds {
+    let time: ProtoTimestamp = serde_json::from_value(time.clone()).expect("not a time");
+    time.seconds as Seconds
+}
+
 /// Such as `Thu 16 09:30:00`.
 pub(crate) fn describe_time(at: Seconds) -> String {
     format!("{} {}", weekday(at), to_rfc3339(at)[8..19].replace('T', " "))

@@ -1,9 +1,24 @@
 //! A day's report agrees with a count by hand, and never changes afterwards.
 
+use super::Thread;
 use crate::api::{number_of, text_of};
-use crate::calendar::{DAY, FIRST_DAY, Seconds, now, to_rfc3339};
+use crate::calendar::{DAY, FIRST_DAY, HOUR, Seconds, now, parse_time, to_rfc3339};
 use crate::week::Week;
 use serde_json::Value;
+
+/// Undo, or a failed reply, takes a resolve back within an hour.
+fn list_lasting_resolves(thread: &Thread) -> Vec<Seconds> {
+    let mut times = Vec::new();
+    for event in &thread.events {
+        if event["resolved"].is_object() {
+            times.push(parse_time(&event["at"]));
+        } else if event["reopened"].is_object() && event["by"]["kind"] != "PARTICIPANT_KIND_VISITOR"
+        {
+            times.pop_if(|resolved_at| parse_time(&event["at"]) < *resolved_at + HOUR);
+        }
+    }
+    times
+}
 
 impl Week {
     /// Once a day, it reads all past days.
@@ -38,12 +53,12 @@ impl Week {
         let period = day..day + DAY;
         let starts = self.threads.values().map(|thread| text_of(&thread.state["startedAt"]));
         let replies = self.ledger.replies.iter().filter(|reply| period.contains(&reply.at));
-        let resolves = self.ledger.resolves.iter().filter(|(at, _)| period.contains(at));
+        let resolves = self.threads.values().flat_map(list_lasting_resolves);
 
         for (figure, by_hand) in [
             ("conversations", starts.filter(|start| start.starts_with(date)).count()),
             ("staff_messages", replies.count()),
-            ("resolved", resolves.count()),
+            ("resolved", resolves.filter(|at| period.contains(at)).count()),
         ] {
             if number_of(&counts[figure]) != by_hand as u64 {
                 let details = format!("{date} had {by_hand} {figure}, but it says {counts}");
