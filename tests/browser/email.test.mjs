@@ -206,6 +206,28 @@ test("the owner reads a mail that was kept out", async () => {
   await expectAccessible(owner);
 });
 
+test("the owner moves a filtered email to the inbox", async () => {
+  await owner.page.evaluate(() => location.assign("#/inbox/all"));
+  await click(owner, "Filtered mail");
+  const dialog = owner.page.getByRole("dialog");
+  await dialog.getByText("Delivery report").click();
+  await expectGoodPage(owner, "inbox-filtered");
+  await click(owner, "Move to the inbox");
+  await dialog.waitFor({ state: "hidden" });
+  await owner.page.getByText("The email is in the inbox.").waitFor();
+});
+
+test("a banner leads the owner to a broken connection", async () => {
+  const entry = { kind: "mailbox", state: "broken", error: "cannot sign in", advice: "Check." };
+  const json = { entries: [{ ...entry, since: new Date().toISOString() }] };
+  await owner.page.route("**/v1/health*", (route) => route.fulfill({ json }));
+  await owner.page.reload();
+  await owner.page.getByRole("link", { name: "See what to do" }).click();
+  await owner.page.getByText("cannot sign in").waitFor();
+  await expectGoodPage(owner, "admin-health");
+  await owner.page.unrouteAll();
+});
+
 test("the owner mails an invitation", async () => {
   await openAdminPage(owner, "People");
   await click(owner, "Invite a colleague");

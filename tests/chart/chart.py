@@ -320,6 +320,7 @@ ALL_SETTINGS = {
     "routing": {"reconcile_secs": 30},
     "courier": {
         "check_secs": 20,
+        "health_check_secs": 30,
         "public_url": "https://chat.example",
         "smtp_ca_file": "/tls/email/ca.crt",
         "imap_ca_file": "/tls/email/ca.crt",

@@ -3,7 +3,7 @@
 
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::models::{ChatPrompt, ModelAccess, ModelCaller, ModelJob};
-use frontdesk_rpc::{ApiError, Desk};
+use frontdesk_rpc::{ApiError, Desk, with_deadline};
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use frontdesk_runtime::outbound::OutboundError::{self, UnusableAnswer};
 use frontdesk_runtime::outbound::{OutboundClient, read_answer, request_transcription};
@@ -12,6 +12,8 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
 
+/// A customer waits meanwhile.
+const REPORT_DEADLINE: Duration = Duration::from_millis(500);
 const TEXTS_IN_A_REQUEST: usize = 64;
 const EMBEDDINGS_TIMEOUT: Duration = Duration::from_secs(25);
 /// 64 vectors of 4,096 numbers, with 32 bytes for each number.
@@ -38,7 +40,8 @@ impl Models {
             .desk
             .reserve_model_call(site, ModelJob::Chat, prompt.caller, SystemClock.now())
             .await?;
-        request_chat(&self.client, &access, prompt).await.map_err(|error| log_failure(site, &error))
+        let answer = request_chat(&self.client, &access, prompt).await;
+        self.report_answer(site, ModelJob::Chat, answer).await
     }
 
     /// One vector of length 1 for each text.
@@ -53,7 +56,7 @@ impl Models {
         for texts in texts.chunks(TEXTS_IN_A_REQUEST) {
             let access = self.desk.reserve_model_call(site, job, caller, SystemClock.now()).await?;
             let answer = request_embeddings(&self.client, &access, texts).await;
-            vectors.extend(answer.map_err(|error| log_failure(site, &error))?);
+            vectors.extend(self.report_answer(site, job, answer).await?);
         }
         Ok(vectors)
     }
@@ -74,9 +77,22 @@ impl Models {
                 let timeout = Duration::from_secs(25);
                 let call =
                     request_transcription(&self.client, &access, "audio/wav", &silence, timeout);
-                call.await.map(drop).map_err(|error| log_failure(site, &error))
+                self.report_answer(site, job, call.await).await.map(drop)
             }
         }
+    }
+
+    async fn report_answer<T>(
+        &self,
+        site: &SiteId,
+        job: ModelJob,
+        answer: Result<T, OutboundError>,
+    ) -> Result<T, ApiError> {
+        let failure = answer.as_ref().err().map(ToString::to_string);
+        let report = self.desk.report_model_call(site, job, failure, SystemClock.now());
+        let _again_with_the_next_call = with_deadline(REPORT_DEADLINE, "desk", report).await;
+
+        answer.map_err(|error| log_failure(site, &error))
     }
 }
 

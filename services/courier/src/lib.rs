@@ -18,6 +18,7 @@ mod delayed_rules;
 mod email;
 mod event_pages;
 mod follow;
+mod health;
 mod inbox;
 mod push;
 mod quoted_text;
@@ -46,6 +47,7 @@ pub const COURIER_TABLES: &[FeatureTables] = &[
     cursors::store::TABLES,
     email::incoming::store::TABLES,
     email::outgoing::store::TABLES,
+    health::store::TABLES,
 ];
 pub const COURIER_SCHEMAS: &[Schema] = frontdesk_store::schemas_of!(COURIER_TABLES);
 

@@ -7,6 +7,7 @@ use crate::delayed_rules::DelayedRuleService;
 use crate::email::incoming::IncomingEmailService;
 use crate::email::outgoing::OutgoingEmailService;
 use crate::follow::{Follower, Subject};
+use crate::health::HealthMonitor;
 use crate::inbox::InboxSubject;
 use crate::push::PushSubject;
 use crate::reports::ReportSumRenewal;
@@ -49,6 +50,12 @@ pub fn start_courier(
         outgoing_email.clone(),
         incoming_email.clone(),
         channels.clone(),
+        Arc::new(HealthMonitor {
+            context: context.clone(),
+            webhooks: webhooks.clone(),
+            pushes: pushes.clone(),
+            outgoing_email: outgoing_email.clone(),
+        }),
         Arc::new(DelayedRuleService(context.sessions.clone())),
     ];
     let follower = Follower::start_following(&context, subjects, owned_shards);

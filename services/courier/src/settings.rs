@@ -15,6 +15,9 @@ pub struct CourierSettings {
     /// open chat within this time. Webhooks do not wait for the check, nor do answers to a visitor
     /// who has left contact details or written by mail. Search needs a minute for each 5,000 chats.
     pub check_secs: u64,
+    /// Seconds between two looks at the page Health, 1–3,600. Administrators get a notice about a
+    /// problem that has lasted this long.
+    pub health_check_secs: u64,
     /// The address at which people reach the gateway, for links in mails. A cluster with an SMTP
     /// server needs it.
     pub public_url: String,
@@ -67,6 +70,7 @@ impl Default for CourierSettings {
     fn default() -> Self {
         Self {
             check_secs: 60,
+            health_check_secs: 60,
             public_url: String::new(),
             smtp_url: String::new(),
             smtp_ca_file: None,

@@ -24,6 +24,7 @@ mod customer_cards;
 mod customers;
 mod error;
 mod feature;
+mod health;
 mod help;
 mod identity_secrets;
 mod images;
@@ -109,6 +110,7 @@ features! {
     copilot,
     customer_cards,
     customers,
+    health,
     help: &service.help,
     images,
     import,

@@ -16,6 +16,7 @@ use async_trait::async_trait;
 use frontdesk_core::article_matcher::ArticleMatcherExamples;
 use frontdesk_core::articles::Article;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry};
+use frontdesk_core::health::HealthSubject;
 use frontdesk_core::help::{HelpContent, HelpQuery};
 use frontdesk_core::identity::conversation_link::ConversationLink;
 use frontdesk_core::identity::open_sign_ins::SignInId;
@@ -29,8 +30,8 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
     AgentAccount, ApiError, ApiKeyWithAccount, AttachmentFilter, AttachmentRecord, AttachmentState,
-    Desk, NewSignIn, PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome, PasswordSignIn,
-    ProviderSignIn, SentApiKey, SignInTimeAndAddress, SiteConfig, TokenRevocations,
+    Desk, KeptOutSources, NewSignIn, PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome,
+    PasswordSignIn, ProviderSignIn, SentApiKey, SignInTimeAndAddress, SiteConfig, TokenRevocations,
 };
 use frontdesk_runtime::changes::{
     ChangeFeed, ChangeLogTail, ChangeVersion, ChangedSites, HasChangeFeed,
@@ -132,6 +133,17 @@ impl Desk for DeskService {
     ) -> Result<Option<String>, ApiError> {
         let record = self.store.find_customer(site, visitor).await.map_err(DeskError::from)?;
         Ok(record.map(|record| record.display_name().into()))
+    }
+
+    async fn report_model_call(
+        &self,
+        site: &SiteId,
+        job: ModelJob,
+        failure: Option<String>,
+        now: Timestamp,
+    ) -> Result<(), ApiError> {
+        self.store.report_attempt(&HealthSubject::of_model(site, job), failure, now).await;
+        Ok(())
     }
 
     async fn read_help(
@@ -249,9 +261,15 @@ impl Desk for DeskService {
         &self,
         site: &SiteId,
         email: v1::KeptOutEmail,
+        sources: KeptOutSources,
         now: Timestamp,
     ) -> Result<(), ApiError> {
-        Ok(self.store.add_kept_out_email(site, &email, now).await.map_err(DeskError::from)?)
+        let added = self.store.add_kept_out_email(site, &email, sources, now).await;
+        Ok(added.map_err(DeskError::from)?)
+    }
+
+    async fn remove_kept_out_email(&self, site: &SiteId, id: &str) -> Result<(), ApiError> {
+        Ok(self.store.remove_kept_out_email(site, id).await.map_err(DeskError::from)?)
     }
 
     async fn read_email_signature(

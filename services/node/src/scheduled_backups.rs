@@ -1,6 +1,7 @@
 //! Backs up one machine on a schedule. The names in the target are the schedule's only memory, so it
 //! survives restarts. It must never remove anything that has another kind of name.
 
+use frontdesk_core::health::{HealthKind, HealthSubject};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk::BackupStatus;
 use frontdesk_runtime::Restartable;
@@ -80,7 +81,9 @@ pub(crate) struct BackupSchedule {
 impl Restartable for BackupSchedule {
     /// May be aborted at any point. The next start removes an unfinished backup.
     async fn run(&mut self) {
+        let subject = HealthSubject::of_server(HealthKind::Backup);
         let Some(target) = self.target.as_ref().filter(|_| self.settings.enabled) else {
+            let _again_at_the_next_start = self.database.remove_health_entry(&subject).await;
             return self.publish_status(None).await;
         };
 
@@ -105,8 +108,10 @@ impl Restartable for BackupSchedule {
             let mut pause = CHECK_INTERVAL;
             if let Some(error) = &status.last_error {
                 tracing::error!(event = "backup.failed", "{error}");
+                self.database.report_broken(&subject, error, self.clock.now()).await;
             } else if let Some(at) = status.last_backup_at {
                 pause = pause.min((at + status.interval).since(self.clock.now()));
+                self.database.report_working(&subject, self.clock.now()).await;
             }
             self.publish_status(Some(&status)).await;
             tokio::time::sleep(pause.to_duration()).await;

@@ -26,6 +26,7 @@ mod customers;
 mod file_transfers;
 mod files_and_pages;
 mod follow_ups;
+mod health;
 mod help_centre;
 mod http_fallback;
 mod import;

@@ -285,6 +285,13 @@ groups:
           behind them saw a position that was too high.
   - name: frontdesk.courier
     rules:
+      - alert: FrontdeskConnectionBroken
+        expr: max by (kind) (frontdesk_health_broken{ {{- $m -}} }) > 0
+        for: 10m
+        severity: warning
+        summary: A connection or a background job has been broken for 10 minutes
+        description: >-
+          The page Health of a site shows a problem. `frontdesk doctor` names the site, the reason and the remedy.
       - alert: FrontdeskEmailNotDelivered
         expr: max(frontdesk_courier_failing_seconds{ {{- $m -}} ,kind="email"}) > 900
         for: 1m

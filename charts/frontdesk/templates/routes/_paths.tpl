@@ -39,6 +39,7 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.CopilotService
 - frontdesk.v1.CustomerCardService
 - frontdesk.v1.CustomerService
+- frontdesk.v1.HealthService
 - frontdesk.v1.HelpService
 - frontdesk.v1.IdentitySecretService
 - frontdesk.v1.ImageService

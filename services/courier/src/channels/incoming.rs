@@ -234,7 +234,12 @@ impl Channel {
 
     /// A refusal would make the platform repeat the flood, so the staff gets a notice each hour.
     async fn report_flood(&self, conversation: ConversationId) -> Result<(), ApiError> {
-        let hour = self.context.clock.now().as_millis() / 3_600_000;
+        let now = self.context.clock.now();
+        let limit = "person_channel_messages_per_hour";
+        let words = "a customer writes too many messages, and some are not stored";
+        self.context.store.report_flood(&self.site.id, limit, words, now).await;
+
+        let hour = now.as_millis() / 3_600_000;
         let id = hashed_message_id("flood", &[&hour.to_be_bytes()]);
         let text = "the customer writes too many messages, and some are not stored";
         let notice = Activity::for_staff(id, "channel_flood", &[], text);

@@ -9,6 +9,7 @@ use crate::follow::{
 };
 use async_trait::async_trait;
 use frontdesk_core::conversation::{Activity, Attachment, Event, EventBody};
+use frontdesk_core::health::HealthSubject;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::models::{ModelCaller, ModelJob};
@@ -116,8 +117,13 @@ impl VoiceSubject {
             .desk
             .reserve_model_call(site, ModelJob::Speech, ModelCaller::Assistant, batch.now)
             .await?;
-        match request_transcription(&self.client, &access, &file.media_type, &bytes, DEADLINE).await
-        {
+        let answer =
+            request_transcription(&self.client, &access, &file.media_type, &bytes, DEADLINE).await;
+
+        let subject = HealthSubject::of_model(site, ModelJob::Speech);
+        let failure = answer.as_ref().err().map(ToString::to_string);
+        context.store.report_attempt(&subject, failure, batch.now).await;
+        match answer {
             Err(error @ (OutboundError::Status(..429) | OutboundError::UnusableAnswer)) => {
                 Err(ApiError::InvalidState(error.to_string()))
             }

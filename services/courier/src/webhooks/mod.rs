@@ -13,6 +13,7 @@ use crate::signed_requests::{WebhookRequest, WebhookSender};
 use crate::{CourierContext, CourierStartError};
 use async_trait::async_trait;
 use frontdesk_core::customer_cards::CustomerCardIdentity;
+use frontdesk_core::health::{HealthKind, HealthSubject};
 use frontdesk_core::ids::{SiteId, WebhookId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{WebhookConfig, WebhookFormat};
@@ -34,6 +35,38 @@ impl WebhookService {
         let client = context.settings.build_outbound_client()?;
         let sender = WebhookSender::new(client, (*context.store).clone(), context.clock.clone());
         Ok(Self { context: context.clone(), sender: Arc::new(sender) })
+    }
+
+    /// Judges by the cursors, so a delivery costs no report, and a success hides no stuck event.
+    pub(crate) async fn report_webhook_health(&self, site: &SiteConfig) -> Result<(), ApiError> {
+        let CourierContext { cursors, store, clock, .. } = &self.context;
+        for webhook in site.webhooks.iter().filter(|webhook| !webhook.format.is_card()) {
+            let failing = cursors.list_failing(&site.id, &subscriber_name(&webhook.id), 1).await?;
+            let failure = failing.first().and_then(|cursor| cursor.last_problem());
+
+            let subject =
+                HealthSubject::of_site(&site.id, HealthKind::Webhook, webhook.id.as_str());
+            store.report_attempt(&subject, failure.map(|problem| problem.text), clock.now()).await;
+        }
+        Ok(())
+    }
+
+    async fn fetch_and_report_card(
+        &self,
+        site: &SiteId,
+        card: &WebhookConfig,
+        customer: &CustomerCardIdentity,
+        language: &str,
+    ) -> Result<v1::CustomerCard, DeliveryError> {
+        let loaded = fetch_card(&self.sender, site, card, customer, language).await;
+
+        // The shop is not asked about an unverified customer.
+        if !loaded.as_ref().is_ok_and(|loaded| loaded.unverified) {
+            let subject = HealthSubject::of_site(site, HealthKind::Card, card.id.as_str());
+            let failure = loaded.as_ref().err().map(ToString::to_string);
+            self.context.store.report_attempt(&subject, failure, self.sender.now()).await;
+        }
+        loaded
     }
 
     async fn read_backlog(&self, site: &SiteId, name: &str) -> Result<WebhookBacklog, ApiError> {
@@ -90,7 +123,7 @@ impl Webhooks for WebhookService {
             WebhookFormat::Card | WebhookFormat::Shopify => {
                 let email = Some("nobody@example.com".into());
                 let customer = CustomerCardIdentity { email, ..CustomerCardIdentity::default() };
-                fetch_card(sender, site, webhook, &customer, "en").await.map(drop)
+                self.fetch_and_report_card(site, webhook, &customer, "en").await.map(drop)
             }
             WebhookFormat::Mailchimp => {
                 MailchimpAudience { context, sender, webhook }.check_access().await
@@ -112,7 +145,7 @@ impl Webhooks for WebhookService {
         customer: CustomerCardIdentity,
         language: String,
     ) -> Result<v1::CustomerCard, ApiError> {
-        let loaded = fetch_card(&self.sender, site, &card, &customer, &language).await;
+        let loaded = self.fetch_and_report_card(site, &card, &customer, &language).await;
         Ok(loaded.map_err(DeliveryError::into_problem).unwrap_or_else(|problem| v1::CustomerCard {
             error_cause: problem_to_cause(&problem),
             error: problem.text,

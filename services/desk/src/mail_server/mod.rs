@@ -8,7 +8,7 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_proto::v1;
-use frontdesk_rpc::ApiError;
+use frontdesk_rpc::{ApiError, EmailReceipt};
 use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData};
 use frontdesk_store::schema;
 use store::{erase_emails, export_emails};
@@ -35,6 +35,7 @@ fn add_handlers(handlers: &mut Handlers) {
     handlers.add(send_test_email);
     handlers.add(get_mailbox_status);
     handlers.add(list_kept_out_emails);
+    handlers.add(restore_kept_out_email);
     handlers.add(get_own_email_signature);
     handlers.add(set_own_email_signature);
 }
@@ -63,17 +64,52 @@ async fn get_mailbox_status(
     Ok(call.courier.incoming_email.describe_mailbox(call.site()).await?)
 }
 
+/// A filtered email has no queue, so agents who are limited to their queues see none.
+async fn may_see_kept_out_emails(call: &Call) -> Result<bool, DeskError> {
+    let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
+    Ok(call.caller.role.may_supervise() || !site.privacy.limit_agents_to_own_queues)
+}
+
 async fn list_kept_out_emails(
     call: Call,
     request: v1::ListKeptOutEmailsRequest,
 ) -> Result<v1::ListKeptOutEmailsResponse, DeskError> {
     let skipped: u32 = parse_optional("page_token", &request.page_token)?.unwrap_or(0);
-    let mut emails =
-        call.desk.store.list_kept_out_emails(call.site(), skipped, EMAILS_PER_PAGE + 1).await?;
+    if !may_see_kept_out_emails(&call).await? {
+        return Ok(v1::ListKeptOutEmailsResponse::default());
+    }
+
+    let store = &call.desk.store;
+    let is_supervisor = call.caller.role.may_supervise();
+    let mut emails = store
+        .list_kept_out_emails(call.site(), is_supervisor, skipped, EMAILS_PER_PAGE + 1)
+        .await?;
     let next =
         emails.get(EMAILS_PER_PAGE as usize).map(|_| (skipped + EMAILS_PER_PAGE).to_string());
     emails.truncate(EMAILS_PER_PAGE as usize);
     Ok(v1::ListKeptOutEmailsResponse { emails, next_page_token: next.unwrap_or_default() })
+}
+
+async fn restore_kept_out_email(
+    call: Call,
+    request: v1::RestoreKeptOutEmailRequest,
+) -> Result<v1::RestoreKeptOutEmailResponse, DeskError> {
+    let store = &call.desk.store;
+    let site = call.site();
+    let may_see = may_see_kept_out_emails(&call).await?;
+    let found =
+        store.find_kept_out_email(site, call.caller.role.may_supervise(), &request.id).await?;
+    let (listed, source) = found.filter(|_| may_see).ok_or(DeskError::NotFound("email"))?;
+
+    let receipt = call.courier.incoming_email.restore_email(site, listed, source).await?;
+    let conversation_id = match receipt {
+        EmailReceipt::Started(id) | EmailReceipt::Continued(id) => id.to_string(),
+        EmailReceipt::Rejected(reason) => return Err(ApiError::InvalidState(reason).into()),
+        EmailReceipt::Duplicate | EmailReceipt::Bounce | EmailReceipt::Robot => String::new(),
+    };
+
+    store.remove_kept_out_email(site, &request.id).await?;
+    Ok(v1::RestoreKeptOutEmailResponse { conversation_id })
 }
 
 async fn get_own_email_signature(

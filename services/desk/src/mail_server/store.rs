@@ -5,6 +5,7 @@ use frontdesk_core::ids::{AgentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_core::visitor_ids::email_visitor_id;
 use frontdesk_proto::v1::{ExportCustomerPage, KeptOutEmail};
+use frontdesk_rpc::{KeptOutSources, RawEmail};
 use frontdesk_store::desk::{
     DataErasure, ErasureTarget, ExportedCustomer, Row, StoreResult, as_json,
 };
@@ -14,6 +15,10 @@ use prost::Message as _;
 const KEPT_OUT_LIFETIME: Millis = Millis::from_mins(30 * 24 * 60);
 /// The hourly check leaves a site this many. In between, a flood can reach five times as many.
 const KEPT_EMAILS: u32 = 1_000;
+/// Once the sources of a site take this much, further emails are kept without their files.
+const MAX_SOURCE_BYTES_OF_SITE: u64 = 256 << 20;
+/// These may quote an email that was meant for a colleague, such as a link for a new password.
+const REASONS_FOR_SUPERVISORS: [&str; 2] = ["bounce", "own_email"];
 const SELECT_EMAILS: &str = "SELECT email FROM kept_out_emails WHERE site = $1 AND received_at > 0";
 const NEWEST_FIRST: &str = "ORDER BY received_at DESC, id";
 
@@ -21,6 +26,7 @@ pub(crate) enum KeptOutSelection {
     OfVisitor(VisitorId),
     OfConversation(ConversationId),
     ReceivedUntil(Timestamp),
+    WithId(String),
 }
 
 impl DeskStore {
@@ -28,23 +34,36 @@ impl DeskStore {
         &self,
         site: &SiteId,
         email: &KeptOutEmail,
+        sources: KeptOutSources,
         now: Timestamp,
     ) -> StoreResult<()> {
         let visitor = email_visitor_id(site, &email.sender);
-        let count = sql!("SELECT count(*) FROM kept_out_emails WHERE site = $1", site);
-        if self.fetch_one::<u32>(count, Row::read).await? >= 5 * KEPT_EMAILS {
+        let totals = sql!(
+            "SELECT count(*), coalesce(sum(length(source)), 0) FROM kept_out_emails WHERE site = $1",
+            site
+        );
+        let (count, bytes): (u32, u64) =
+            self.fetch_one(totals, |row| Ok((row.read()?, row.read()?))).await?;
+        if count >= 5 * KEPT_EMAILS {
+            let words = "the list of filtered emails is full, so further ones are not listed";
+            self.report_flood(site, "filtered_emails", words, now).await;
             return Ok(());
         }
 
+        let whole = sources.whole.filter(|_| bytes < MAX_SOURCE_BYTES_OF_SITE);
+        let source = whole.unwrap_or(sources.without_files);
         let insert = sql!(
-            "INSERT INTO kept_out_emails (site, id, visitor, conversation, received_at, email)
-            VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT DO NOTHING",
+            "INSERT INTO kept_out_emails
+                (site, id, visitor, conversation, received_at, is_for_agents, email, source)
+            VALUES ($1, $2, $3, $4, $5, $6, $7, $8) ON CONFLICT DO NOTHING",
             site,
             email.id,
             visitor,
             email.conversation_id.parse::<ConversationId>().ok(),
             now,
+            !REASONS_FOR_SUPERVISORS.contains(&email.reason.as_str()),
             as_json(email),
+            source.bytes,
         );
         self.execute(insert).await
     }
@@ -53,12 +72,42 @@ impl DeskStore {
     pub(super) async fn list_kept_out_emails(
         &self,
         site: &SiteId,
+        is_supervisor: bool,
         skipped: u32,
         limit: u32,
     ) -> StoreResult<Vec<KeptOutEmail>> {
-        let select =
-            sql!("{SELECT_EMAILS} {NEWEST_FIRST} LIMIT $2 OFFSET $3", site, limit, skipped);
+        let select = sql!(
+            "{SELECT_EMAILS} AND (is_for_agents OR $2) {NEWEST_FIRST} LIMIT $3 OFFSET $4",
+            site,
+            is_supervisor,
+            limit,
+            skipped
+        );
         self.fetch_all(select, Row::read_json).await
+    }
+
+    pub(super) async fn find_kept_out_email(
+        &self,
+        site: &SiteId,
+        is_supervisor: bool,
+        id: &str,
+    ) -> StoreResult<Option<(KeptOutEmail, RawEmail)>> {
+        let select = sql!(
+            "SELECT email, source FROM kept_out_emails
+            WHERE site = $1 AND received_at > 0 AND (is_for_agents OR $2) AND id = $3",
+            site,
+            is_supervisor,
+            id,
+        );
+        self.fetch_optional(select, |row| Ok((row.read_json()?, RawEmail::from_bytes(row.read()?))))
+            .await
+    }
+
+    /// Only reads if the email is not listed.
+    pub(crate) async fn remove_kept_out_email(&self, site: &SiteId, id: &str) -> StoreResult<()> {
+        let select = sql!("SELECT id FROM kept_out_emails WHERE site = $1 AND id = $2", site, id);
+        let Some(id) = self.fetch_optional(select, Row::read).await? else { return Ok(()) };
+        self.erase_kept_out_emails(site, KeptOutSelection::WithId(id)).await
     }
 
     /// The newest 200, which fit into one page of an export.
@@ -94,18 +143,20 @@ impl DeskStore {
         site: &SiteId,
         selection: KeptOutSelection,
     ) -> StoreResult<()> {
-        let (visitor, conversation, until) = match selection {
-            KeptOutSelection::OfVisitor(visitor) => (Some(visitor), None, None),
-            KeptOutSelection::OfConversation(id) => (None, Some(id), None),
-            KeptOutSelection::ReceivedUntil(until) => (None, None, Some(until)),
+        let (visitor, conversation, until, id) = match selection {
+            KeptOutSelection::OfVisitor(visitor) => (Some(visitor), None, None, None),
+            KeptOutSelection::OfConversation(id) => (None, Some(id), None, None),
+            KeptOutSelection::ReceivedUntil(until) => (None, None, Some(until), None),
+            KeptOutSelection::WithId(id) => (None, None, None, Some(id)),
         };
         let clear = sql!(
-            "UPDATE kept_out_emails SET received_at = 0, email = ''
-            WHERE site = $1 AND (visitor = $2 OR conversation = $3 OR received_at <= $4)",
+            "UPDATE kept_out_emails SET received_at = 0, email = '', source = ''
+            WHERE site = $1 AND (visitor = $2 OR conversation = $3 OR received_at <= $4 OR id = $5)",
             site,
             visitor,
             conversation,
             until,
+            id,
         );
         let delete = sql!("DELETE FROM kept_out_emails WHERE site = $1 AND received_at = 0", site);
         self.erase_rows(clear, delete).await
@@ -175,22 +226,47 @@ mod tests {
     use frontdesk_fakes::at_minute;
     use frontdesk_store::conformance::desk::{add_sites, site_id};
 
-    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; kept_out_emails_expire);
+    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; kept_out_emails_expire, agents_find_no_bounce);
+
+    fn sources() -> KeptOutSources {
+        let whole = Some(RawEmail::from_bytes(b"whole".to_vec()));
+        KeptOutSources { whole, without_files: RawEmail::from_bytes(b"text".to_vec()) }
+    }
+
+    async fn agents_find_no_bounce(desk: &mut TestStore) {
+        add_sites(desk, &["one"]).await;
+        let site = site_id("one");
+        let email = |id: &str| KeptOutEmail { id: id.into(), reason: id.into(), ..<_>::default() };
+        for id in ["bounce", "blocked"] {
+            desk.add_kept_out_email(&site, &email(id), sources(), at_minute(1)).await.unwrap();
+        }
+
+        assert_eq!(desk.list_kept_out_emails(&site, false, 0, 9).await, Ok(vec![email("blocked")]));
+        assert_eq!(desk.find_kept_out_email(&site, false, "bounce").await, Ok(None));
+        let (_, source) = desk.find_kept_out_email(&site, true, "bounce").await.unwrap().unwrap();
+        assert_eq!(source.bytes, b"whole");
+
+        desk.remove_kept_out_email(&site, "blocked").await.unwrap();
+        assert_eq!(desk.list_kept_out_emails(&site, true, 0, 9).await, Ok(vec![email("bounce")]));
+    }
 
     async fn kept_out_emails_expire(desk: &mut TestStore) {
         add_sites(desk, &["one", "two"]).await;
         let site = site_id("one");
         let email = |id: &str| KeptOutEmail { id: id.into(), sender: id.into(), ..<_>::default() };
         for (id, minute) in [("a", 1), ("b", 2), ("b", 3), ("c", 4)] {
-            desk.add_kept_out_email(&site, &email(id), at_minute(minute)).await.unwrap();
+            desk.add_kept_out_email(&site, &email(id), sources(), at_minute(minute)).await.unwrap();
         }
-        assert_eq!(desk.list_kept_out_emails(&site, 1, 9).await, Ok(vec![email("b"), email("a")]));
-        assert_eq!(desk.list_kept_out_emails(&site_id("two"), 0, 9).await, Ok(vec![]));
+        assert_eq!(
+            desk.list_kept_out_emails(&site, true, 1, 9).await,
+            Ok(vec![email("b"), email("a")])
+        );
+        assert_eq!(desk.list_kept_out_emails(&site_id("two"), true, 0, 9).await, Ok(vec![]));
         let of_sender = desk.list_kept_out_emails_of(&site, email_visitor_id(&site, "b")).await;
         assert_eq!(of_sender, Ok(vec![email("b")]));
         desk.erase_old_kept_out_emails(&site, at_minute(2) + KEPT_OUT_LIFETIME, None)
             .await
             .unwrap();
-        assert_eq!(desk.list_kept_out_emails(&site, 0, 9).await, Ok(vec![email("c")]));
+        assert_eq!(desk.list_kept_out_emails(&site, true, 0, 9).await, Ok(vec![email("c")]));
     }
 }

@@ -5,6 +5,7 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::state::DeskState;
 use crate::store::DeskStore;
+use frontdesk_core::health::HealthSubject;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::models::{ModelAccess, ModelCaller, ModelEndpoint, ModelJob, ModelSettings};
 use frontdesk_core::problem::{self, Problem};
@@ -52,10 +53,17 @@ pub(crate) async fn reserve_call(
         .take()
         .ok_or_else(|| ApiError::InvalidState("no model is set".into()))?;
     let key = encrypted_key.map(|key| desk.store.decrypt_secret(&key_context(site, &url), &key));
-    let key = key.transpose().map_err(|_| reject(problem::unreadable_model_key()))?;
+    let Ok(key) = key.transpose() else {
+        let problem = problem::unreadable_model_key();
+        desk.store.report_broken(&HealthSubject::of_model(site, job), &problem.text, now).await;
+        return Err(reject(problem));
+    };
+
     let budget = settings.daily_calls_for(caller);
     if !desk.store.count_model_call(site, now.as_millis() / DAY_MS, budget).await? {
-        return Err(reject(problem::model_budget_used_up()));
+        let problem = problem::model_budget_used_up();
+        desk.store.report_flood(site, "daily_calls", &problem.text, now).await;
+        return Err(reject(problem));
     }
 
     Ok(ModelAccess {
@@ -123,6 +131,8 @@ async fn set_model(call: Call, request: v1::SetModelRequest) -> Result<v1::SiteM
         Ok(((), call.audit_entry(&request.job, json!({ "url": url, "model": model }))?))
     });
     change.await?;
+
+    call.desk.store.remove_health_entry(&HealthSubject::of_model(call.site(), job)).await?;
     get_models(call, v1::GetModelsRequest {}).await
 }
 

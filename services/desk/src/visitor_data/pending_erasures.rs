@@ -11,11 +11,13 @@ use crate::api::DeskContext;
 use crate::error::DeskError;
 use crate::metrics;
 use frontdesk_core::conversation::{Command, ErasedReason};
+use frontdesk_core::health::{HealthKind, HealthSubject};
 use frontdesk_core::principal::Origin;
 use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_rpc::{ApiError, CommandEnvelope};
 use frontdesk_runtime::Job;
 use frontdesk_store::desk::ErasureTarget;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -93,16 +95,24 @@ impl VisitorDataService {
         batch: &[PendingErasure],
     ) -> Result<ErasedDataRemnants, ApiError> {
         let mut erased = Vec::new();
+        let mut failure_by_site = BTreeMap::new();
         let mut result = Ok(());
         for erasure in batch {
+            let failure = failure_by_site.entry(&erasure.site).or_insert(None);
             match self.erase_events_and_files(erasure).await {
                 Ok(()) => erased.push(erasure),
                 Err(error) => {
+                    *failure = Some(error.to_string());
                     let reason = format!("conversation {}: {error}", erasure.conversation);
                     result = result.and(Err(ApiError::unavailable(reason)));
                 }
             }
             sleep(PAUSE_AFTER_ERASURE).await;
+        }
+
+        for (site, failure) in failure_by_site {
+            let subject = HealthSubject::of_site(site, HealthKind::Retention, "erasures");
+            self.desk.store.report_attempt(&subject, failure, self.clock.now()).await;
         }
 
         let conversations = erased.iter().map(|erasure| erasure.conversation).collect();

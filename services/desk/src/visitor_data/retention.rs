@@ -5,6 +5,7 @@ use super::VisitorDataService;
 use crate::api::DeskContext;
 use crate::error::DeskError;
 use frontdesk_core::conversation::ErasedReason;
+use frontdesk_core::health::{HealthKind, HealthSubject};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::privacy::{PendingErasure, RetentionPeriods};
 use frontdesk_core::time::{Millis, Timestamp};
@@ -79,7 +80,12 @@ impl VisitorDataService {
             let rows =
                 self.erase_in_features(&site.id, ErasureTarget::Expired { now, retention }).await;
             let customers = self.erase_idle_customers(&site.id, cutoff).await;
-            result = result.and(conversations).and(rows).and(customers.map_err(ApiError::from));
+            let of_site = conversations.and(rows).and(customers.map_err(ApiError::from));
+
+            let subject = HealthSubject::of_site(&site.id, HealthKind::Retention, "");
+            let failure = of_site.as_ref().err().map(ToString::to_string);
+            self.desk.store.report_attempt(&subject, failure, now).await;
+            result = result.and(of_site);
         }
         result
     }

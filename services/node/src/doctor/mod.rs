@@ -5,6 +5,7 @@
 mod encryption;
 mod file_store;
 mod finding;
+mod health;
 mod keys_and_certificates;
 mod mail_servers;
 mod one_machine;
@@ -101,6 +102,7 @@ async fn run_all_checks(
         && let Ok(database) = DeskDatabase::open_postgres(&link.settings.postgres, &[]).await
     {
         findings.push(encryption::check_stored_secrets(&database).await);
+        findings.extend(health::check_health_entries(&database).await);
     }
 
     findings.extend(redis);

@@ -2,7 +2,7 @@
 
 use super::encryption::check_stored_secrets;
 use super::finding::DoctorFinding;
-use super::{keys_and_certificates, mail_servers, openid_provider};
+use super::{health, keys_and_certificates, mail_servers, openid_provider};
 use crate::clock::now;
 use crate::plural::format_count;
 use crate::recover::open_desk_database;
@@ -19,19 +19,23 @@ const LOW_DISK_MIB: u64 = 1024;
 const FULL_DISK_MIB: u64 = 64;
 
 pub(super) async fn check_one_machine(settings: &FrontdeskSettings) -> Vec<DoctorFinding> {
-    let mut findings = match open_desk_database(settings).await {
+    let database = open_desk_database(settings).await;
+    let mut findings = match &database {
         Err(error) => vec![DoctorFinding::new_failed("data", error.to_string())],
         Ok(database) => vec![
             check_server_runs(&settings.data),
             check_free_space(&settings.data),
-            check_stored_secrets(&database).await,
-            match (settings.backup.open_target(), BackupStatus::load(&database).await) {
+            check_stored_secrets(database).await,
+            match (settings.backup.open_target(), BackupStatus::load(database).await) {
                 (Err(error), _) => DoctorFinding::new_failed("backup", error),
                 (_, Err(error)) => DoctorFinding::new_failed("backup", error.to_string()),
                 (_, Ok(status)) => evaluate_backups(status),
             },
         ],
     };
+    if let Ok(database) = database {
+        findings.extend(health::check_health_entries(&database).await);
+    }
 
     findings.extend(keys_and_certificates::check_gateway_certificate(settings));
     findings.extend(check_acme_certificate(&settings.data));

@@ -1,6 +1,7 @@
 //! Tests incoming mail, as a supervisor sees it.
 
 mod answers_by_email;
+mod filtered;
 mod over_http;
 mod over_imap;
 mod sample_emails;
@@ -8,7 +9,8 @@ mod sample_emails;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{
-    Activity, ConversationState, Event, ListConversationsRequest, ListKeptOutEmailsRequest, Message,
+    Activity, ConversationState, Event, GetHealthRequest, ListConversationsRequest,
+    ListKeptOutEmailsRequest, Message,
 };
 use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::deadline::wait_until;
@@ -46,6 +48,15 @@ impl<'a> Supervisor<'a> {
     async fn list_kept_out(&self) -> Vec<String> {
         let list = self.caller.call(ListKeptOutEmailsRequest::default()).await;
         list.emails.into_iter().map(|email| email.reason).collect()
+    }
+
+    async fn list_broken_names(&self) -> Vec<String> {
+        let entries = self.caller.call(GetHealthRequest {}).await.entries;
+        entries
+            .into_iter()
+            .filter(|entry| entry.state == "broken")
+            .map(|entry| entry.name)
+            .collect()
     }
 
     async fn wait_for_list(&self, length: usize) -> Vec<ConversationState> {

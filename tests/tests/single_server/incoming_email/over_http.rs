@@ -171,11 +171,11 @@ async fn forged_unverified_and_verified_emails_have_their_own_budgets() {
     let failed = "Authentication-Results: mx; dmarc=fail\n";
     for (message_id, headers, outcome) in [
         ("forged-1@x", failed, "started"),
-        ("forged-2@x", failed, "422"),
+        ("forged-2@x", failed, "429"),
         ("1@x", "", "started"),
-        ("2@x", "", "422"),
+        ("2@x", "", "429"),
         ("3@x", passed, "started"),
-        ("4@x", passed, "422"),
+        ("4@x", passed, "429"),
     ] {
         poster.expect_outcome(outcome, &compose_email(ADA, message_id, headers, "Hello")).await;
     }
@@ -219,7 +219,7 @@ async fn hostile_emails_are_shortened_or_rejected_with_a_reason() {
     let suspicions = messages.iter().flat_map(|message| &message.origin).map(|m| m.may_be_robot);
     assert_eq!(suspicions.collect::<Vec<_>>(), [false, false, false, true]);
 
-    poster.expect_outcome("422", &compose_email(ADA, "fifth@x", "", "One too many")).await;
+    poster.expect_outcome("429", &compose_email(ADA, "fifth@x", "", "One too many")).await;
     for unusable in ["", "\0\0\0", "Subject: no sender\r\n\r\nHi"] {
         poster.expect_outcome("422", unusable).await;
     }

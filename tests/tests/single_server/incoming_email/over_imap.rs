@@ -1,5 +1,6 @@
 //! Mails that pass through Postfix and Dovecot.
 
+use super::filtered::restore_newest_email;
 use super::{ADA, SUPPORT, Supervisor, compose_email};
 use axum::Router;
 use axum::routing::{get, post};
@@ -12,6 +13,7 @@ use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use serde_json::json;
 use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -230,6 +232,55 @@ async fn email_beyond_the_limit_of_its_site_waits_and_holds_up_no_reply() {
         supervisor.wait_for_conversation(text).await;
         assert_eq!(supervisor.list_conversations().await.len(), count);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn unreadable_unaddressed_and_surplus_emails_all_arrive() {
+    let mail_server = MailServer::start().await;
+    let options = options_for_mailbox(&mail_server)
+        .with_setting("gateway.limits.person_email_starts_per_day", 1)
+        .expect_log_event("email.mailbox_away")
+        .expect_log_event("email.incoming_postponed");
+    let mut server = start_reading_server(options).await;
+    server.terminate();
+    send_to_support(&mail_server, "bob@customer.test", "", "Locked").await;
+    mail_server.wait_for_emails("support", 1).await;
+    let locked = mail_server.list_email_files("support").remove(0);
+    let set_mode = |mode| {
+        fs::set_permissions(&locked, fs::Permissions::from_mode(mode))
+            .expect("cannot set the mode");
+    };
+    set_mode(0o000);
+
+    // Written to the folder, because Postfix would name the address in Delivered-To.
+    for (name, text) in [("9999999998.a", "In Bcc"), ("9999999999.b", "One too many")] {
+        let email = compose_email(ADA, &format!("{name}@x"), "", text).replace(SUPPORT, "a@b.test");
+        fs::write(locked.with_file_name(name), email).expect("cannot write the email");
+    }
+    server.start_again().await;
+
+    let supervisor = Supervisor::sign_in(&server).await;
+    supervisor.wait_for_conversation("In Bcc").await;
+    wait_until("the surplus email waits", || async {
+        let status = supervisor.caller.call_json("GetMailboxStatus", json!({})).await;
+        (status["postponedCount"] == 1).then_some(())
+    })
+    .await;
+    assert!(supervisor.list_broken_names().await.contains(&"stuck_emails".to_owned()));
+    restore_newest_email(&supervisor.caller).await;
+    supervisor.wait_for_conversation("One too many").await;
+
+    // A start retries at once.
+    server.terminate();
+    set_mode(0o600);
+    server.start_again().await;
+
+    let supervisor = Supervisor::sign_in(&server).await;
+    supervisor.wait_for_conversation("Locked").await;
+    wait_until("only the flood is left in Health", || async {
+        (supervisor.list_broken_names().await == ["person_email_starts_per_day"]).then_some(())
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

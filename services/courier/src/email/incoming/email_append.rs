@@ -9,7 +9,7 @@ use crate::channels::conversations::{Arrival, visitor_origin};
 use crate::channels::files::{FileIntake, FileNeed, NewFile, store_file};
 use crate::email::EMAIL_CHANNEL;
 use frontdesk_core::conversation::email_facts::{
-    CC, COLLEAGUE, FOLDED, ORIGINAL, SENT_AT, SENT_BY, SUBJECT, TO,
+    CC, COLLEAGUE, FOLDED, ORIGINAL, RESTORED, SENT_AT, SENT_BY, SUBJECT, TO,
 };
 use frontdesk_core::conversation::{
     CONTINUES_CONVERSATION, Command, ContactDetails, ConversationSummary, MAX_TEXT_BYTES,
@@ -87,20 +87,15 @@ impl EmailReceiver {
         }
     }
 
-    /// The original must not bring in a card number or a kind of file that the site keeps out.
     async fn store_original(
         &self,
         intake: &FileIntake<'_>,
         email: &ParsedEmail,
     ) -> Result<Option<AttachmentRecord>, ApiError> {
         let FileIntake { site, visitor, conversation, budgets, need } = *intake;
-        // The files that the parser has left out may be of any kind.
-        let is_allowed = email.files.iter().all(|file| site.privacy.accepts_file_name(&file.name))
-            && (site.privacy.file_extensions.is_empty() || email.omissions.is_empty())
-            && (site.privacy.keep_card_numbers || !email.has_card_number);
         let requester = Requester::of_email(site.id.clone()).with_person(visitor.as_uuid());
         let has_room = budgets.spend_budget(Resource::UploadBytes, &requester, 0).is_ok();
-        let Some(content) = email.original.clone().filter(|_| is_allowed && has_room) else {
+        let Some(content) = email.storable_original(site).filter(|_| has_room) else {
             return Ok(None);
         };
 
@@ -148,6 +143,7 @@ fn build_received_message(
         (SENT_AT, &old_date.map(|date| date.as_millis().to_string()).unwrap_or_default()),
         (SENT_BY, email.sent_by.as_deref().unwrap_or_default()),
         ("machine", if is_machine { "true" } else { "" }),
+        (RESTORED, if email.restored_id.is_some() { "true" } else { "" }),
         ("omissions", &omissions),
     ];
 

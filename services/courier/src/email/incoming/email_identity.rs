@@ -33,6 +33,10 @@ pub(super) fn link_id_of_sender(from: &str, claimed: ConversationId) -> ClientMs
 
 impl ParsedEmail {
     pub(super) fn email_id(&self) -> ClientMsgId {
+        if let Some(id) = &self.restored_id {
+            return id.clone();
+        }
+
         let from = self.from.as_ref().map_or("", EmailAddress::as_str);
         match self.message_id.as_str() {
             "" => email_id_of_sender(from, &self.content_hash),

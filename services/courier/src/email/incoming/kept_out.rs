@@ -2,13 +2,13 @@
 
 use super::automatic_email::EmailAuthor;
 use super::parsed_email::ParsedEmail;
-use super::receiver::{CALL_DEADLINE, EmailReceiver};
 use crate::channels::conversations::report_delivery;
+use super::receiver::{CALL_DEADLINE, EmailReceiver, ReceiveError};
 use crate::email::outgoing::EmailKey;
 use crate::email::status::{EmailKind, EmailProblem, EmailState, EmailStatus, finished_email};
 use crate::event_pages::read_events_before;
 use crate::quoted_text::clean_email_line;
-use frontdesk_core::conversation::{ConversationSummary, MAX_EMAIL_BYTES};
+use frontdesk_core::conversation::{ConversationSummary, MAX_EMAIL_BYTES, MAX_TEXT_BYTES};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::text::cut_to_bytes;
@@ -18,19 +18,24 @@ use frontdesk_rpc::{ApiError, EmailReceipt, SiteConfig, with_deadline};
 use std::sync::Arc;
 
 pub(super) const NO_SENDER: &str = "the mail needs a valid From address in ASCII";
-pub(super) const UNKNOWN_ADDRESS: &str = "no single site has this address";
 pub(super) const BLOCKED: &str = "the sender is blocked";
-pub(super) const TOO_MANY_EMAILS: &str = "the sender has written too many mails";
 const MAX_LISTED_TEXT_BYTES: usize = 8 * 1024;
 
-/// `None` if the mail is a message.
-fn kept_out_reason(receipt: &EmailReceipt, author: EmailAuthor) -> Option<&'static str> {
+/// `None` if the mail is a message, or will arrive again without anybody's help.
+fn kept_out_reason(
+    received: &Result<EmailReceipt, ReceiveError>,
+    author: EmailAuthor,
+) -> Option<&'static str> {
+    let receipt = match received {
+        Ok(receipt) => receipt,
+        Err(ReceiveError::SenderLimit(..)) => return Some("too_many_emails"),
+        Err(_) => return None,
+    };
+
     Some(match (receipt, author) {
         (EmailReceipt::Rejected(words), _) => match words.as_str() {
             NO_SENDER => "no_sender",
-            UNKNOWN_ADDRESS => "unknown_address",
             BLOCKED => "blocked",
-            TOO_MANY_EMAILS => "too_many_emails",
             _ => "rejected",
         },
         (_, EmailAuthor::MailServer) => "bounce",
@@ -41,49 +46,43 @@ fn kept_out_reason(receipt: &EmailReceipt, author: EmailAuthor) -> Option<&'stat
 }
 
 impl EmailReceiver {
-    pub(super) async fn list_if_kept_out(
+    pub(super) async fn update_kept_out_list(
         &self,
         site: &SiteConfig,
         email: &ParsedEmail,
-        receipt: &EmailReceipt,
+        received: &Result<EmailReceipt, ReceiveError>,
         answered: Option<ConversationId>,
     ) -> Result<(), ApiError> {
-        let Some(reason) = kept_out_reason(receipt, email.author) else { return Ok(()) };
+        let id = email.email_id();
+        if let Ok(EmailReceipt::Started(_) | EmailReceipt::Continued(_)) = received {
+            // An entry that stays is harmless, because restoring it finds a duplicate.
+            let removal = self.context.desk.remove_kept_out_email(&site.id, id.as_str());
+            let _ = with_deadline(CALL_DEADLINE, "desk", removal).await;
+        }
+
+        let Some(reason) = kept_out_reason(received, email.author) else { return Ok(()) };
         let mut texts = [&email.subject, &email.whole_text]
-            .map(|text| Arc::<str>::from(cut_to_bytes(text, MAX_LISTED_TEXT_BYTES)));
+            .map(|text| Arc::<str>::from(cut_to_bytes(text, MAX_TEXT_BYTES)));
         if !site.privacy.keep_card_numbers {
             texts.iter_mut().for_each(mask_card_numbers);
         }
 
         let [subject, text] = texts.map(|text| text.to_string());
+        let sources = email.to_kept_sources(site, &subject, &text);
         let written = email.headers.values_of("from").next().unwrap_or_default();
         let sender = email.from.as_ref().map_or(written, |from| from.as_str());
         let now = self.context.clock.now();
         let listed = KeptOutEmail {
-            id: email.email_id().as_str().to_owned(),
+            id: id.as_str().to_owned(),
             received_at: Some(timestamp_to_proto(now)),
             reason: reason.to_owned(),
             sender: clean_email_line(sender, MAX_EMAIL_BYTES),
             subject,
-            text,
+            text: cut_to_bytes(&text, MAX_LISTED_TEXT_BYTES).to_owned(),
             conversation_id: answered.map(|id| id.to_string()).unwrap_or_default(),
         };
-        let call = self.context.desk.add_kept_out_email(&site.id, listed, now);
+        let call = self.context.desk.add_kept_out_email(&site.id, listed, sources, now);
         with_deadline(CALL_DEADLINE, "desk", call).await
-    }
-
-    /// With several sites, none may read a mail that might be another's.
-    pub(super) async fn reject_unknown_address(
-        &self,
-        email: &ParsedEmail,
-    ) -> Result<EmailReceipt, ApiError> {
-        let receipt = EmailReceipt::Rejected(UNKNOWN_ADDRESS.into());
-        let sites =
-            with_deadline(CALL_DEADLINE, "desk", self.context.desk.list_site_configs()).await?;
-        if let [only] = &sites[..] {
-            self.list_if_kept_out(only, email, &receipt, None).await?;
-        }
-        Ok(receipt)
     }
 
     /// A report that names no mail is about the last one to the customer.

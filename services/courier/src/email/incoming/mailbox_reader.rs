@@ -3,17 +3,18 @@
 //! hold up the others.
 
 use super::imap_account::ImapAccount;
-use super::imap_connection::{ImapConnection, ImapError, ListedEmail};
-use super::postponed_emails::{postpone_email, rewind_to_postponed_emails};
+use super::imap_connection::{ImapConnection, ImapError};
+use super::postponed_emails::{
+    clear_health_unless_stuck, postpone_email, rewind_to_postponed_emails,
+};
 use super::receiver::{EmailReceiver, ReceiveError};
 use super::store::PostponedEmail;
 use crate::channels::files::FileNeed;
 use frontdesk_core::email::incoming::{
-    EMAIL_BEGINNING_BYTES, MAX_INCOMING_EMAIL_BYTES, MailboxCursor, reconnect_delay,
+    EMAIL_BEGINNING_BYTES, EmailObstacle, MAX_INCOMING_EMAIL_BYTES, MailboxCursor, reconnect_delay,
 };
-use frontdesk_core::ids::SiteId;
-use frontdesk_proto::convert::timestamp_to_proto;
-use frontdesk_proto::v1::MailboxStatus;
+use frontdesk_core::health::{HealthKind, HealthSubject};
+use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApiError, EmailReceipt, RawEmail};
 use frontdesk_store::desk::DeskStoreError;
 use frontdesk_telemetry::{LogLimit, metric_catalog};
@@ -33,9 +34,10 @@ const RETRIED_AT_ONCE: u32 = 200;
 /// The shortest time between two retries of postponed mails. Each retry downloads one mail per site,
 /// even if the site is still at its limit.
 const RETRY_INTERVAL: Duration = Duration::from_secs(60);
-/// After so many failures that only this mail explains, only its beginning is read.
-const FAULTS_BEFORE_SHORTENING: u32 = 6;
-const FAULTS_BEFORE_SKIPPING: u32 = 8;
+/// After so many failures that only this mail explains, the later mails go first.
+const FAULTS_BEFORE_POSTPONING: u32 = 3;
+/// Only the beginning is read of a mail that has been stuck this long.
+const SHORTEN_AFTER: Millis = Millis::from_mins(3 * 24 * 60);
 /// About a quarter of an hour.
 const OUTAGES_BEFORE_LEAVING_FILES: u32 = 25;
 
@@ -47,11 +49,8 @@ enum MailboxError {
     Cursor(#[from] DeskStoreError),
     #[error("cannot append a mail: {0}")]
     Append(ApiError),
-}
-
-enum EmailProgress {
-    Handled,
-    WaitsForLimit(SiteId),
+    #[error("{0}")]
+    UnreadableEmail(String),
 }
 
 /// The failed attempts at one mail.
@@ -66,13 +65,17 @@ struct EmailAttempts {
 pub(super) struct MailboxReader<'a> {
     receiver: &'a EmailReceiver,
     account: &'a ImapAccount,
-    status: &'a Mutex<MailboxStatus>,
+    read_at: &'a Mutex<Option<Timestamp>>,
     /// By UID, until the mail is handled or postponed.
     attempts: HashMap<u32, EmailAttempts>,
     next_retry_at: Instant,
     /// The first failure since all mails were last read.
     away_since: Option<Instant>,
     has_raised_alarm: bool,
+}
+
+pub(super) fn mailbox_subject() -> HealthSubject {
+    HealthSubject::of_server(HealthKind::Mailbox)
 }
 
 pub(super) fn report_mailbox_away_time(time: Duration) {
@@ -97,14 +100,14 @@ impl<'a> MailboxReader<'a> {
     pub(super) fn new(
         receiver: &'a EmailReceiver,
         account: &'a ImapAccount,
-        status: &'a Mutex<MailboxStatus>,
+        read_at: &'a Mutex<Option<Timestamp>>,
     ) -> Self {
         let attempts = HashMap::new();
         let next_retry_at = Instant::now();
         Self {
             receiver,
             account,
-            status,
+            read_at,
             attempts,
             next_retry_at,
             away_since: None,
@@ -121,16 +124,20 @@ impl<'a> MailboxReader<'a> {
             let was_stable =
                 self.away_since.is_none() && connected_at.elapsed() > STABLE_CONNECTION_AGE;
             failures = if was_stable { 1 } else { failures.saturating_add(1) };
-            self.report_failure(&error, failures);
+            self.report_failure(&error, failures).await;
             sleep(reconnect_delay(failures, rand::random()).to_duration()).await;
         }
     }
 
-    fn report_failure(&mut self, error: &MailboxError, failures: u32) {
+    async fn report_failure(&mut self, error: &MailboxError, failures: u32) {
         let away_time = self.away_since.get_or_insert_with(Instant::now).elapsed();
         report_mailbox_away_time(away_time);
         if failures > 1 {
-            self.status.lock().error = error.to_string();
+            let context = &self.receiver.context;
+            context
+                .store
+                .report_failure(&mailbox_subject(), &error.to_string(), context.clock.now())
+                .await;
         }
         if away_time >= ALARM_AFTER && !self.has_raised_alarm {
             self.has_raised_alarm = true;
@@ -160,7 +167,7 @@ impl<'a> MailboxReader<'a> {
                 cursor = self.read_emails(&mut connection, uids, cursor).await?;
             }
             if uids.is_empty() {
-                self.report_progress();
+                self.report_progress().await;
                 metric_catalog::COURIER_MAILBOX_CHECKS.increment(1);
                 connection = connection.wait_for_email(poll_time).await?;
             }
@@ -191,42 +198,67 @@ impl<'a> MailboxReader<'a> {
         Ok(cursor)
     }
 
-    /// Reads the postponed mails of each site, oldest first, until its limit is reached again.
     async fn retry_postponed_emails(
         &mut self,
         connection: &mut ImapConnection,
     ) -> Result<(), MailboxError> {
         let receiver = self.receiver;
+        let context = &receiver.context;
+        let name = self.account.mailbox_name();
+        let due =
+            context.store.list_due_emails(&name, RETRIED_AT_ONCE, context.clock.now()).await?;
+
+        let by_site = Vec::from_iter(due.chunk_by(|one, next| one.site == next.site));
+        for emails in by_site {
+            self.retry_emails_of_site(connection, emails).await?;
+        }
+        Ok(clear_health_unless_stuck(&context.store, &name).await?)
+    }
+
+    /// Ends when the site has reached its limit again.
+    async fn retry_emails_of_site(
+        &mut self,
+        connection: &mut ImapConnection,
+        emails: &[PostponedEmail],
+    ) -> Result<(), MailboxError> {
+        let receiver = self.receiver;
         let store = &receiver.context.store;
         let name = self.account.mailbox_name();
-        let postponed = store.list_postponed_emails(&name, RETRIED_AT_ONCE).await?;
-        let uids_by_site: Vec<Vec<u32>> = postponed
-            .chunk_by(|one, next| one.site == next.site)
-            .map(|emails| emails.iter().map(|email| email.uid).collect())
-            .collect();
-        for uids in uids_by_site {
-            let removed_uids = connection.find_removed_uids(&uids).await?;
-            let listed_emails = connection.describe_emails(&uids).await?;
-            for uid in uids {
-                if !removed_uids.contains(&uid) {
-                    // The server has not answered for this mail. The next round asks again.
-                    let Some(listed) = listed_emails.get(&uid) else { continue };
-                    let progress = self.read_email(connection, uid, Some(listed)).await?;
-                    if matches!(progress, EmailProgress::WaitsForLimit(_)) {
-                        break;
-                    }
-                }
-                store.remove_postponed_emails(&name, uid..=uid).await?;
+        let uids = Vec::from_iter(emails.iter().map(|email| email.uid));
+        let removed_uids = connection.find_removed_uids(&uids).await?;
+
+        for email in emails {
+            let uid = email.uid;
+            let now = receiver.context.clock.now();
+            let is_read_whole = email.site.is_some() || now < email.waits_since + SHORTEN_AFTER;
+            let obstacle = match removed_uids.contains(&uid) {
+                true => None,
+                false => self.read_email(connection, uid, is_read_whole).await?,
+            };
+            self.attempts.remove(&uid);
+
+            match &obstacle {
+                None => store.remove_postponed_emails(&name, uid..=uid).await?,
+                // It keeps its place at the front.
+                Some(EmailObstacle::SiteLimit(_)) if email.site.is_some() => break,
+                Some(obstacle) => postpone_email(store, &name, email, obstacle, now).await?,
+            }
+            // Some servers end the connection over such a mail.
+            if let Some(EmailObstacle::Unreadable(reason)) = obstacle {
+                return Err(MailboxError::UnreadableEmail(reason));
             }
         }
         Ok(())
     }
 
-    fn report_progress(&mut self) {
+    async fn report_progress(&mut self) {
         (self.away_since, self.has_raised_alarm) = (None, false);
-        let read_at = Some(timestamp_to_proto(self.receiver.context.clock.now()));
-        *self.status.lock() = MailboxStatus { read_at, ..MailboxStatus::default() };
         report_mailbox_away_time(Duration::ZERO);
+
+        let context = &self.receiver.context;
+        let now = context.clock.now();
+        context.store.report_working(&mailbox_subject(), now).await;
+        *self.read_at.lock() = Some(now);
     }
 
     async fn read_emails(
@@ -245,12 +277,15 @@ impl<'a> MailboxReader<'a> {
             let arrived_at = listed.map_or(now, |listed| listed.arrived_at);
             let is_old = cursor.is_old_email(uid, arrived_at);
             if !is_old {
-                let progress = self.read_email(connection, uid, listed).await?;
-                if let EmailProgress::WaitsForLimit(site) = progress {
-                    let email = PostponedEmail { uid, site, handled_until: cursor.handled_until };
-                    postpone_email(&context.store, &name, email).await?;
+                let fits =
+                    listed.is_none_or(|listed| listed.size_bytes <= MAX_INCOMING_EMAIL_BYTES);
+                if let Some(obstacle) = self.read_email(connection, uid, fits).await? {
+                    self.reconnect_after_first_faults(uid, &obstacle)?;
+                    let email = PostponedEmail::before_first_retry(uid, cursor, now);
+                    postpone_email(&context.store, &name, &email, &obstacle, now).await?;
                 }
-                self.report_progress();
+                self.attempts.remove(&uid);
+                self.report_progress().await;
             }
 
             cursor = cursor.after_email(uid, arrived_at, now);
@@ -261,53 +296,66 @@ impl<'a> MailboxReader<'a> {
         Ok(cursor)
     }
 
+    /// A lost connection looks like an unreadable mail, and should not change the order of mails.
+    fn reconnect_after_first_faults(
+        &mut self,
+        uid: u32,
+        obstacle: &EmailObstacle,
+    ) -> Result<(), MailboxError> {
+        let EmailObstacle::Unreadable(reason) = obstacle else { return Ok(()) };
+        let attempts = self.attempts.entry(uid).or_default();
+        attempts.faults += 1;
+
+        if attempts.faults < FAULTS_BEFORE_POSTPONING {
+            return Err(MailboxError::UnreadableEmail(reason.clone()));
+        }
+        Ok(())
+    }
+
+    /// `None` if the mail is handled. An error makes all mails wait.
     async fn read_email(
         &mut self,
         connection: &mut ImapConnection,
         uid: u32,
-        listed: Option<&ListedEmail>,
-    ) -> Result<EmailProgress, MailboxError> {
-        let attempts = self.attempts.entry(uid).or_default();
-        let EmailAttempts { faults, outages } = *attempts;
-        if faults >= FAULTS_BEFORE_SKIPPING {
-            log_rejected_email(uid, &"reading it has failed too often");
-            self.attempts.remove(&uid);
-            return Ok(EmailProgress::Handled);
-        }
-
-        let is_read_whole = faults < FAULTS_BEFORE_SHORTENING
-            && listed.is_none_or(|listed| listed.size_bytes <= MAX_INCOMING_EMAIL_BYTES);
+        is_read_whole: bool,
+    ) -> Result<Option<EmailObstacle>, MailboxError> {
         let max_bytes =
             if is_read_whole { MAX_INCOMING_EMAIL_BYTES } else { EMAIL_BEGINNING_BYTES };
         // One byte more shows whether the mail goes on, whatever size the server has named.
-        let fetched = connection.fetch_email(uid, max_bytes + 1).await;
-        let bytes = fetched.inspect_err(|_| attempts.faults += 1)?;
-        let raw = if bytes.len() > max_bytes {
-            RawEmail::from_beginning(bytes)
-        } else {
-            RawEmail::from_bytes(bytes)
+        let raw = match connection.fetch_email(uid, max_bytes + 1).await {
+            Ok(bytes) if bytes.len() > max_bytes => RawEmail::from_beginning(bytes),
+            Ok(bytes) => RawEmail::from_bytes(bytes),
+            Err(error) => return Ok(Some(EmailObstacle::Unreadable(error.to_string()))),
         };
 
-        let has_waited = outages >= OUTAGES_BEFORE_LEAVING_FILES;
+        let attempts = self.attempts.entry(uid).or_default();
+        let has_waited = attempts.outages >= OUTAGES_BEFORE_LEAVING_FILES;
         let file_need = if has_waited { FileNeed::Optional } else { FileNeed::Required };
-        let mut progress = EmailProgress::Handled;
         match self.receiver.receive_raw_email(None, raw, file_need).await {
             Ok(EmailReceipt::Rejected(reason)) => log_rejected_email(uid, &reason),
             Ok(EmailReceipt::Robot) => tracing::info!(uid, "skipped the mail of a robot"),
             Ok(_) => {}
-            // Waiting for one site's budget would hold up the other sites and all replies.
-            Err(ReceiveError::SiteLimit(site, _)) => progress = EmailProgress::WaitsForLimit(site),
-            Err(ReceiveError::Other(error)) => {
-                match error {
-                    ApiError::Unavailable { .. }
-                    | ApiError::OwnedByOtherNode
-                    | ApiError::RateLimited { .. } => attempts.outages += 1,
-                    _ => attempts.faults += 1,
-                }
-                return Err(MailboxError::Append(error));
+            Err(error) => {
+                return to_obstacle(error).map(Some).inspect_err(|_| attempts.outages += 1);
             }
         }
-        self.attempts.remove(&uid);
-        Ok(progress)
+        Ok(None)
+    }
+}
+
+/// An error if a part of Frontdesk is away.
+fn to_obstacle(error: ReceiveError) -> Result<EmailObstacle, MailboxError> {
+    match error {
+        ReceiveError::SiteLimit(site, _) => Ok(EmailObstacle::SiteLimit(site)),
+        ReceiveError::SenderLimit(site, exceeded) => {
+            Ok(EmailObstacle::SenderLimit { site, retry_after: exceeded.retry_after.into() })
+        }
+        ReceiveError::NoSite(reason) => Ok(EmailObstacle::NoSite(reason.into())),
+        ReceiveError::Other(
+            error @ (ApiError::Unavailable { .. }
+            | ApiError::OwnedByOtherNode
+            | ApiError::RateLimited { .. }),
+        ) => Err(MailboxError::Append(error)),
+        ReceiveError::Other(error) => Ok(EmailObstacle::Unreadable(error.to_string())),
     }
 }

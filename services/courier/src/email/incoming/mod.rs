@@ -21,6 +21,7 @@ mod parsed_email;
 mod parsing_tests;
 mod postponed_emails;
 mod receiver;
+mod restore;
 mod sender_check;
 pub(crate) mod store;
 #[cfg(test)]
@@ -36,30 +37,34 @@ use crate::store::store_error_to_api_error;
 use crate::{CourierContext, CourierSettings, CourierStartError};
 use async_trait::async_trait;
 use frontdesk_core::ids::SiteId;
-use frontdesk_proto::v1::MailboxStatus;
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1::{KeptOutEmail, MailboxStatus};
 use frontdesk_rpc::{ApiError, EmailReceipt, IncomingEmail, RawEmail};
 use imap_account::ImapAccount;
 use imap_connection::ImapConnection;
-use mailbox_reader::{MailboxReader, report_mailbox_away_time};
+use mailbox_reader::{MailboxReader, mailbox_subject, report_mailbox_away_time};
 use parking_lot::Mutex;
-use receiver::{EmailReceiver, ReceiveError};
+use postponed_emails::stuck_emails_subject;
+use receiver::EmailReceiver;
 use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 
 pub(crate) struct IncomingEmailService {
     receiver: EmailReceiver,
     imap_account: Option<ImapAccount>,
-    mailbox_status: Mutex<MailboxStatus>,
+    mailbox_read_at: Mutex<Option<Timestamp>>,
 }
 
 impl IncomingEmailService {
     pub(crate) fn new(context: &CourierContext) -> Result<Self, CourierStartError> {
         let imap_account = ImapAccount::from_settings(&context.settings)
             .map_err(CourierStartError::InvalidSetting)?;
+        let mailbox_address = imap_account.as_ref().and_then(|account| account.user.parse().ok());
         Ok(Self {
-            receiver: EmailReceiver::new(context),
+            receiver: EmailReceiver::new(context, mailbox_address),
             imap_account,
-            mailbox_status: Mutex::default(),
+            mailbox_read_at: Mutex::default(),
         })
     }
 }
@@ -67,8 +72,15 @@ impl IncomingEmailService {
 #[async_trait]
 impl Subject for IncomingEmailService {
     async fn run_singleton(&self, stop: CancellationToken) {
-        let Some(account) = &self.imap_account else { return };
-        let reader = MailboxReader::new(&self.receiver, account, &self.mailbox_status);
+        let Some(account) = &self.imap_account else {
+            let store = &self.receiver.context.store;
+            for subject in [mailbox_subject(), stuck_emails_subject()] {
+                let _again_at_the_next_start = store.remove_health_entry(&subject).await;
+            }
+            return;
+        };
+
+        let reader = MailboxReader::new(&self.receiver, account, &self.mailbox_read_at);
         stop.run_until_cancelled(reader.keep_reading()).await;
         // Another courier reports about the mailbox from now on.
         report_mailbox_away_time(Duration::ZERO);
@@ -82,17 +94,33 @@ impl IncomingEmail for IncomingEmailService {
         site: &SiteId,
         email: RawEmail,
     ) -> Result<EmailReceipt, ApiError> {
-        let received = self.receiver.receive_raw_email(Some(site), email, FileNeed::Required).await;
-        received.map_err(|(ReceiveError::SiteLimit(_, error) | ReceiveError::Other(error))| error)
+        Ok(self.receiver.receive_raw_email(Some(site), email, FileNeed::Required).await?)
+    }
+
+    async fn restore_email(
+        &self,
+        site: &SiteId,
+        listed: KeptOutEmail,
+        source: RawEmail,
+    ) -> Result<EmailReceipt, ApiError> {
+        self.receiver.restore_kept_out_email(site, &listed, source).await
     }
 
     async fn describe_mailbox(&self, site: &SiteId) -> Result<MailboxStatus, ApiError> {
         let Some(account) = &self.imap_account else { return Ok(MailboxStatus::default()) };
         let store = &self.receiver.context.store;
-        let count = store.count_postponed_emails(&account.mailbox_name(), site).await;
+        let count = store.count_postponed_emails(&account.mailbox_name(), Some(site)).await;
         let postponed_count = count.map_err(store_error_to_api_error)?;
-        let status = self.mailbox_status.lock().clone();
-        Ok(MailboxStatus { has_mailbox: true, postponed_count, ..status })
+
+        let read_at = self.mailbox_read_at.lock().map(timestamp_to_proto);
+        let health = store.find_health_entry(&mailbox_subject()).await;
+        let error = health.map_err(store_error_to_api_error)?.map(|entry| entry.words);
+        Ok(MailboxStatus {
+            has_mailbox: true,
+            read_at,
+            error: error.unwrap_or_default(),
+            postponed_count,
+        })
     }
 }
 

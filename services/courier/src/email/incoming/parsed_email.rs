@@ -11,6 +11,7 @@ use crate::quoted_text::{clean_email_line, clean_email_text, split_quoted_histor
 use bytes::Bytes;
 use frontdesk_core::conversation::{MAX_ATTACHMENTS, MAX_NAME_CHARS};
 use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::ids::ClientMsgId;
 use frontdesk_core::language::Language;
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::time::Timestamp;
@@ -74,6 +75,8 @@ pub(super) struct ParsedEmail {
     pub(super) has_card_number: bool,
     pub(super) files: Vec<NewFile>,
     pub(super) omissions: BTreeSet<EmailOmission>,
+    /// Its id among the filtered emails, if an agent restores it.
+    pub(super) restored_id: Option<ClientMsgId>,
     /// The reason in a permanent bounce.
     pub(super) delivery_failure: Option<String>,
 }

@@ -1,29 +1,76 @@
-//! Remembers the mails of the IMAP mailbox that a site's limit has held back. The cursor moves past
+//! Remembers the mails of the IMAP mailbox that cannot become messages yet. The cursor moves past
 //! such a mail only after it is stored here, and a renumbering must not lose it.
 
 use super::store::PostponedEmail;
 use crate::store::CourierStore;
-use frontdesk_core::email::incoming::MailboxCursor;
+use frontdesk_core::email::incoming::{EmailObstacle, MailboxCursor};
+use frontdesk_core::health::{HealthKind, HealthSubject};
 use frontdesk_core::time::Timestamp;
 use frontdesk_store::desk::DeskStoreError;
 use frontdesk_telemetry::LogLimit;
 
+/// Is broken while an email waits that no site's staff can see.
+pub(super) fn stuck_emails_subject() -> HealthSubject {
+    HealthSubject { name: "stuck_emails".into(), ..HealthSubject::of_server(HealthKind::Mailbox) }
+}
+
+impl PostponedEmail {
+    pub(super) fn before_first_retry(uid: u32, cursor: MailboxCursor, now: Timestamp) -> Self {
+        Self {
+            uid,
+            site: None,
+            handled_until: cursor.handled_until,
+            waits_since: now,
+            retry_at: now,
+        }
+    }
+}
+
+/// Stores the time of the next attempt, or ends the attempts.
 pub(super) async fn postpone_email(
     store: &CourierStore,
     mailbox: &str,
-    email: PostponedEmail,
+    email: &PostponedEmail,
+    obstacle: &EmailObstacle,
+    now: Timestamp,
 ) -> Result<(), DeskStoreError> {
     static LOG_LIMIT: LogLimit = LogLimit::new();
+    let uid = email.uid;
+    let Some(pause) = obstacle.pause_before_retry(now.since(email.waits_since)) else {
+        return store.remove_postponed_emails(mailbox, uid..=uid).await;
+    };
+
     if let Some(skipped_lines) = LOG_LIMIT.admit_line() {
         tracing::warn!(
             event = "email.incoming_postponed",
-            site = %email.site,
-            uid = email.uid,
+            uid,
+            ?obstacle,
             skipped_lines,
-            "the site has reached its limit, the mail waits in the mailbox"
+            "cannot take an email yet, it waits in the mailbox"
         );
     }
-    store.add_postponed_email(mailbox, email).await
+    if let EmailObstacle::NoSite(reason) | EmailObstacle::Unreadable(reason) = obstacle {
+        let words = format!("the email with the UID {uid} waits: {reason}");
+        store.report_broken(&stuck_emails_subject(), &words, now).await;
+    }
+
+    let site = obstacle.addressed_site().cloned();
+    store
+        .put_postponed_email(mailbox, PostponedEmail { site, retry_at: now + pause, ..*email })
+        .await
+}
+
+pub(super) async fn clear_health_unless_stuck(
+    store: &CourierStore,
+    mailbox: &str,
+) -> Result<(), DeskStoreError> {
+    let subject = stuck_emails_subject();
+    if store.find_health_entry(&subject).await?.is_some()
+        && store.count_postponed_emails(mailbox, None).await? == 0
+    {
+        store.remove_health_entry(&subject).await?;
+    }
+    Ok(())
 }
 
 /// The UIDs of postponed mails mean nothing after a renumbering. This moves the cursor's time back
@@ -33,9 +80,8 @@ pub(super) async fn rewind_to_postponed_emails(
     mailbox: &str,
     cursor: MailboxCursor,
 ) -> Result<MailboxCursor, DeskStoreError> {
-    let first_emails = store.list_postponed_emails(mailbox, 1).await?;
-    let times = first_emails.iter().map(|email| email.handled_until);
-    let handled_until = times.fold(cursor.handled_until, Timestamp::min);
+    let earliest = store.find_earliest_postponed_time(mailbox).await?;
+    let handled_until = earliest.into_iter().fold(cursor.handled_until, Timestamp::min);
     let cursor = MailboxCursor { handled_until, ..cursor };
     store.put_mailbox_cursor(mailbox, cursor).await?;
     store.remove_postponed_emails(mailbox, 0..=u32::MAX).await?;
@@ -52,11 +98,9 @@ mod tests {
         let store = &TestStore::on_sqlite(crate::COURIER_SCHEMAS).await;
         let at_day = |day: u64| Timestamp::from_millis(day * 86_400_000);
         let cursor = MailboxCursor::resume_reading(None, 7, 0, at_day(2));
-        let site = "shop".parse().unwrap();
-        let handled_until = cursor.handled_until;
-        postpone_email(store, "inbox", PostponedEmail { uid: 1, site, handled_until })
-            .await
-            .unwrap();
+        let email = PostponedEmail::before_first_retry(1, cursor, at_day(3));
+        let obstacle = EmailObstacle::SiteLimit("shop".parse().unwrap());
+        postpone_email(store, "inbox", &email, &obstacle, at_day(3)).await.unwrap();
         let cursor = cursor.after_email(2, at_day(9), at_day(9));
 
         // A crash may make the reader repeat this step with the stored cursor.
@@ -65,6 +109,6 @@ mod tests {
         let rewound = rewind_to_postponed_emails(store, "inbox", stored).await.unwrap();
         let renumbered = MailboxCursor::resume_reading(Some(rewound), 8, 5, at_day(10));
         assert_eq!([1, 3].map(|day| renumbered.is_old_email(1, at_day(day))), [true, false]);
-        assert_eq!(store.list_postponed_emails("inbox", 1).await, Ok(vec![]));
+        assert_eq!(store.list_due_emails("inbox", 1, at_day(10)).await, Ok(vec![]));
     }
 }

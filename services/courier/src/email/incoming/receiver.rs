@@ -6,7 +6,7 @@
 use super::automatic_email::EmailAuthor;
 use super::correspondents::is_own_address;
 use super::email_identity::sender_visitor_id;
-use super::kept_out::{BLOCKED, NO_SENDER, TOO_MANY_EMAILS};
+use super::kept_out::{BLOCKED, NO_SENDER};
 use super::parsed_email::{ParsedEmail, parse_email};
 use super::sender_check::check_sender;
 use super::store::IncomingEmailRecord;
@@ -14,6 +14,7 @@ use super::thread_search::FoundThread;
 use super::threads::EmailSender;
 use crate::CourierContext;
 use crate::budgets::CourierBudgets;
+use crate::channels::conversations::hashed_message_id;
 use crate::channels::files::FileNeed;
 use crate::email::outgoing::EmailKey;
 use crate::email::record_activity;
@@ -22,7 +23,7 @@ use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::{ConversationSummary, SenderCheck};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
-use frontdesk_core::limits::{LimitScope, Requester, Resource};
+use frontdesk_core::limits::{LimitExceeded, LimitScope, Requester, Resource};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::visitor_ids::email_visitor_id;
 use frontdesk_rpc::{ApiError, EmailReceipt, RawEmail, SiteConfig, with_deadline};
@@ -34,10 +35,13 @@ use uuid::Uuid;
 
 pub(super) use crate::channels::conversations::CALL_DEADLINE;
 
+const UNREADABLE: &str = "this is not a mail that can be read";
 const MAX_PARSING_THREADS: usize = 2;
 
 pub(super) struct EmailReceiver {
     pub(super) context: CourierContext,
+    /// The user name of the IMAP mailbox, if that is an address.
+    pub(super) mailbox_address: Option<EmailAddress>,
     ordinary_budgets: CourierBudgets,
     forged_email_budgets: CourierBudgets,
     email_key: OnceCell<EmailKey>,
@@ -58,8 +62,20 @@ pub(super) struct PersonalEmail<'a> {
 pub(super) enum ReceiveError {
     /// Only mails to this site must wait.
     SiteLimit(SiteId, ApiError),
+    SenderLimit(SiteId, LimitExceeded),
+    NoSite(&'static str),
     #[from]
     Other(ApiError),
+}
+
+impl From<ReceiveError> for ApiError {
+    fn from(error: ReceiveError) -> Self {
+        match error {
+            ReceiveError::SiteLimit(_, error) | ReceiveError::Other(error) => error,
+            ReceiveError::SenderLimit(_, exceeded) => exceeded.into(),
+            ReceiveError::NoSite(reason) => Self::InvalidArgument(reason.into()),
+        }
+    }
 }
 
 fn rejection(reason: &str) -> EmailReceipt {
@@ -67,9 +83,10 @@ fn rejection(reason: &str) -> EmailReceipt {
 }
 
 impl EmailReceiver {
-    pub(super) fn new(context: &CourierContext) -> Self {
+    pub(super) fn new(context: &CourierContext, mailbox_address: Option<EmailAddress>) -> Self {
         Self {
             context: context.clone(),
+            mailbox_address,
             ordinary_budgets: CourierBudgets::new(&context.settings.limits),
             forged_email_budgets: CourierBudgets::new(&context.settings.limits),
             email_key: OnceCell::new(),
@@ -95,7 +112,8 @@ impl EmailReceiver {
     ) -> Result<EmailReceipt, ReceiveError> {
         let result = match self.parse_on_thread(raw).await {
             Some(mut email) => self.receive_parsed_email(site, &mut email, file_need).await,
-            None => Ok(rejection("this is not a mail that can be read")),
+            None if site.is_some() => Ok(rejection(UNREADABLE)),
+            None => Err(ReceiveError::NoSite(UNREADABLE)),
         };
         let outcome = result.as_ref().map_or("postponed", <&str>::from);
         metric_catalog::COURIER_INCOMING_EMAILS.with_labels([outcome]).increment(1);
@@ -103,7 +121,7 @@ impl EmailReceiver {
     }
 
     /// A panic of the parser ends only its thread's task.
-    async fn parse_on_thread(&self, raw: RawEmail) -> Option<ParsedEmail> {
+    pub(super) async fn parse_on_thread(&self, raw: RawEmail) -> Option<ParsedEmail> {
         let place = self.parsing_places.clone().acquire_owned().await;
         let parsing = spawn_blocking(move || {
             let _place = place;
@@ -112,14 +130,17 @@ impl EmailReceiver {
         parsing.await.ok().flatten()
     }
 
+    async fn load_email_key(&self) -> Result<&EmailKey, ApiError> {
+        self.email_key.get_or_try_init(|| EmailKey::load_from_store(&self.context.store)).await
+    }
+
     async fn receive_parsed_email(
         &self,
         site: Option<&SiteId>,
         email: &mut ParsedEmail,
         file_need: FileNeed,
     ) -> Result<EmailReceipt, ReceiveError> {
-        let load_key = || EmailKey::load_from_store(&self.context.store);
-        let key = self.email_key.get_or_try_init(load_key).await?;
+        let key = self.load_email_key().await?;
         let mut threads = self.find_signed_threads(email, key).await?;
         let site = match site {
             Some(site) => {
@@ -129,18 +150,24 @@ impl EmailReceiver {
             None => self.find_addressed_site(email, &threads).await?,
         };
 
-        let Some(site) = site else { return Ok(self.reject_unknown_address(email).await?) };
+        let Some(site) = site else {
+            return match email.author {
+                EmailAuthor::AutomaticReply | EmailAuthor::MailServer => Ok(EmailReceipt::Robot),
+                _ => Err(ReceiveError::NoSite("no single site has its address")),
+            };
+        };
+
         threads.retain(|thread| thread.summary.site == site.id);
         email.follow_reply_to(&site.email, &threads);
         let answered = threads.first().map(|thread| thread.summary.id);
         let received = self.receive_email_for_site(&site, email, key, threads, file_need).await;
-        if let Ok(receipt) = &received {
-            self.list_if_kept_out(&site, email, receipt, answered).await?;
-        }
+        self.update_kept_out_list(&site, email, &received, answered).await?;
 
         received.map_err(|error| match error {
-            ApiError::RateLimited { .. } => ReceiveError::SiteLimit(site.id.clone(), error),
-            _ => ReceiveError::Other(error),
+            ReceiveError::Other(error @ ApiError::RateLimited { .. }) => {
+                ReceiveError::SiteLimit(site.id.clone(), error)
+            }
+            other => other,
         })
     }
 
@@ -149,12 +176,12 @@ impl EmailReceiver {
         site: &SiteConfig,
         email: &ParsedEmail,
         key: &EmailKey,
-        mut threads: Vec<FoundThread>,
+        threads: Vec<FoundThread>,
         file_need: FileNeed,
-    ) -> Result<EmailReceipt, ApiError> {
+    ) -> Result<EmailReceipt, ReceiveError> {
         let answered = threads.first().map(|thread| &thread.summary);
         if email.author == EmailAuthor::MailServer {
-            return self.record_bounce(email, key, answered).await;
+            return Ok(self.record_bounce(email, key, answered).await?);
         }
         let is_from_site =
             email.from.as_ref().is_some_and(|from| is_own_address(&site.email, from));
@@ -167,7 +194,18 @@ impl EmailReceiver {
             self.record_rejection(email, answered, EmailProblem::AutomaticReply).await?;
             return Ok(EmailReceipt::Robot);
         }
+        self.receive_from_sender(site, email, threads, file_need).await
+    }
+
+    pub(super) async fn receive_from_sender(
+        &self,
+        site: &SiteConfig,
+        email: &ParsedEmail,
+        mut threads: Vec<FoundThread>,
+        file_need: FileNeed,
+    ) -> Result<EmailReceipt, ReceiveError> {
         let Some(from) = &email.from else {
+            let answered = threads.first().map(|thread| &thread.summary);
             self.record_rejection(email, answered, EmailProblem::OtherSender).await?;
             return Ok(rejection(NO_SENDER));
         };
@@ -177,6 +215,8 @@ impl EmailReceiver {
         let visitor = sender_visitor_id(&site.id, from, check);
         let sender = EmailSender { address: from.as_str(), check, visitor };
         let personal = PersonalEmail { site, email, from, sender, file_need };
+
+        let key = self.load_email_key().await?;
         let as_colleague = self.find_thread_of_colleague(&personal, key, &threads).await?;
         threads.extend(as_colleague);
         self.receive_personal_email(personal, threads).await
@@ -186,7 +226,7 @@ impl EmailReceiver {
         &self,
         mut personal: PersonalEmail<'_>,
         mut threads: Vec<FoundThread>,
-    ) -> Result<EmailReceipt, ApiError> {
+    ) -> Result<EmailReceipt, ReceiveError> {
         let PersonalEmail { site, email, from, sender, .. } = personal;
         let store = &self.context.store;
         let email_id = email.email_id();
@@ -211,6 +251,7 @@ impl EmailReceiver {
         let own_thread = threads.iter().find(|t| check_of(t).is_some()).or(linked_thread);
         let new_link = link.as_ref().filter(|_| own_thread.is_none());
         if known.is_none()
+            && email.restored_id.is_none()
             && let Some(rejection) = self.find_rejection(&personal, own_thread).await?
         {
             return Ok(rejection);
@@ -237,20 +278,26 @@ impl EmailReceiver {
 
         let claimed = new_link.map(|link| link.claimed);
         let receipt = self.append_email(&personal, record.conversation, claimed).await?;
+        // A restore must not take it for a duplicate.
+        if let EmailReceipt::Rejected(_) = receipt {
+            return Ok(receipt);
+        }
+
         if let Some(link) = new_link {
             self.complete_link(link, record.conversation).await?;
         }
         let appended = IncomingEmailRecord { is_appended: true, ..record };
         let stored = store.record_incoming_email(&site.id, &email_id, appended, now).await;
-        stored.map(|_| receipt).map_err(store_error_to_api_error)
+        stored.map_err(store_error_to_api_error)?;
+        Ok(receipt)
     }
 
-    /// Checks blocks and limits. A site's limit is an error, because it is not the sender's fault.
+    /// Checks blocks and limits. A limit is an error, so that the email waits.
     async fn find_rejection(
         &self,
         personal: &PersonalEmail<'_>,
         thread: Option<&FoundThread>,
-    ) -> Result<Option<EmailReceipt>, ApiError> {
+    ) -> Result<Option<EmailReceipt>, ReceiveError> {
         let PersonalEmail { site, email, from, sender, .. } = *personal;
         let address_owner = sender_visitor_id(&site.id, from, SenderCheck::Unverified);
         let thread_visitor = thread.map(|thread| VisitorId::from_uuid(thread.summary.visitor.id));
@@ -282,8 +329,11 @@ impl EmailReceiver {
         };
 
         let Err(exceeded) = spent else { return Ok(None) };
+        let words = "more emails arrive than this limit allows, so they wait";
+        let now = self.context.clock.now();
+        self.context.store.report_flood(&site.id, exceeded.limit.name, words, now).await;
         if exceeded.limit.scope == LimitScope::Site {
-            return Err(exceeded.into());
+            return Err(ReceiveError::SiteLimit(site.id.clone(), exceeded.into()));
         }
 
         let shown_in = match thread {
@@ -291,7 +341,7 @@ impl EmailReceiver {
             None => self.list_latest_conversations(personal).await?.into_iter().next(),
         };
         self.record_rejection(email, shown_in.as_ref(), EmailProblem::TooManyEmails).await?;
-        Ok(Some(rejection(TOO_MANY_EMAILS)))
+        Err(ReceiveError::SenderLimit(site.id.clone(), exceeded))
     }
 
     async fn record_rejection(
@@ -310,8 +360,10 @@ impl EmailReceiver {
         let is_senders_own = thread.is_address_verified && problem != EmailProblem::OtherSender;
         let mut detail = Arc::from(if is_senders_own { email.subject.as_str() } else { "" });
         mask_card_numbers(&mut detail);
-        let status =
-            EmailStatus::of_rejected_email(email.email_id()).with_problem(problem, &detail);
+
+        // The email may still become a message, under its own id.
+        let id = hashed_message_id("kept", &[email.email_id().as_str().as_bytes()]);
+        let status = EmailStatus::of_rejected_email(id).with_problem(problem, &detail);
         record_activity(&self.context, thread.id, status.to_activity()).await
     }
 }

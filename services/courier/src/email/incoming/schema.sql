@@ -19,10 +19,13 @@ CREATE TABLE mailbox_cursors (
     handled_until bigint NOT NULL
 );
 
+-- `site` is empty while it is unknown.
 CREATE TABLE postponed_emails (
     mailbox text NOT NULL,
     uid bigint NOT NULL,
     site text NOT NULL,
     handled_until bigint NOT NULL,
+    waits_since bigint NOT NULL,
+    retry_at bigint NOT NULL,
     PRIMARY KEY (mailbox, uid)
 );

@@ -26,13 +26,16 @@ pub(crate) struct IncomingEmailRecord {
     pub(crate) is_appended: bool,
 }
 
-/// A mail that the cursor has passed. It waits until its site is below its limit.
+/// A mail that the cursor has passed. It waits in the mailbox for another attempt.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct PostponedEmail {
     pub(crate) uid: u32,
-    pub(crate) site: SiteId,
+    /// `None` if the mail cannot be read, or belongs to no site.
+    pub(crate) site: Option<SiteId>,
     /// The cursor's time before this mail. After a renumbering, reading resumes from this time.
     pub(crate) handled_until: Timestamp,
+    pub(crate) waits_since: Timestamp,
+    pub(crate) retry_at: Timestamp,
 }
 
 impl CourierStore {
@@ -108,49 +111,62 @@ impl CourierStore {
         self.fetch_optional(select, read_cursor).await
     }
 
-    /// Changes nothing if the mailbox already has a postponed mail with this UID.
-    pub(crate) async fn add_postponed_email(
+    pub(crate) async fn put_postponed_email(
         &self,
         mailbox: &str,
         email: PostponedEmail,
     ) -> StoreResult<()> {
-        let insert = sql!(
-            "INSERT INTO postponed_emails (mailbox, uid, site, handled_until) VALUES ($1, $2, $3, $4)
-            ON CONFLICT DO NOTHING",
+        let upsert = sql!(
+            "INSERT INTO postponed_emails (mailbox, uid, site, handled_until, waits_since, retry_at)
+            VALUES ($1, $2, $3, $4, $5, $6)
+            ON CONFLICT (mailbox, uid) DO UPDATE SET site = $3, retry_at = $6",
             mailbox,
             email.uid,
-            email.site,
+            email.site.as_ref().map_or("", SiteId::as_str),
             email.handled_until,
+            email.waits_since,
+            email.retry_at,
         );
-        self.execute(insert).await
+        self.execute(upsert).await
     }
 
     pub(crate) async fn count_postponed_emails(
         &self,
         mailbox: &str,
-        site: &SiteId,
+        site: Option<&SiteId>,
     ) -> StoreResult<u32> {
         let count = sql!(
             "SELECT count(*) FROM postponed_emails WHERE mailbox = $1 AND site = $2",
             mailbox,
-            site
+            site.map_or("", SiteId::as_str),
         );
         self.fetch_one(count, Row::read).await
     }
 
-    /// The first mails of each site.
-    pub(crate) async fn list_postponed_emails(
+    pub(crate) async fn find_earliest_postponed_time(
+        &self,
+        mailbox: &str,
+    ) -> StoreResult<Option<Timestamp>> {
+        let select =
+            sql!("SELECT min(handled_until) FROM postponed_emails WHERE mailbox = $1", mailbox);
+        self.fetch_one(select, Row::read).await
+    }
+
+    /// The mails of each site that have been due the longest. Those without a site come last.
+    pub(crate) async fn list_due_emails(
         &self,
         mailbox: &str,
         limit_per_site: u32,
+        now: Timestamp,
     ) -> StoreResult<Vec<PostponedEmail>> {
         let select = sql!(
-            "SELECT uid, site, handled_until FROM (
-                SELECT *, row_number() OVER (PARTITION BY site ORDER BY uid) AS place
-                FROM postponed_emails WHERE mailbox = $1
-            ) AS numbered WHERE place <= $2 ORDER BY site, uid",
+            "SELECT uid, site, handled_until, waits_since, retry_at FROM (
+                SELECT *, row_number() OVER (PARTITION BY site ORDER BY retry_at, uid) AS place
+                FROM postponed_emails WHERE mailbox = $1 AND retry_at <= $3
+            ) AS numbered WHERE place <= $2 ORDER BY site = '', site, place",
             mailbox,
             limit_per_site,
+            now,
         );
         self.fetch_all(select, read_postponed_email).await
     }
@@ -184,5 +200,11 @@ fn read_cursor(row: &mut Row) -> StoreResult<MailboxCursor> {
 }
 
 fn read_postponed_email(row: &mut Row) -> StoreResult<PostponedEmail> {
-    Ok(PostponedEmail { uid: row.read()?, site: row.read()?, handled_until: row.read()? })
+    Ok(PostponedEmail {
+        uid: row.read()?,
+        site: row.read::<String>()?.parse().ok(),
+        handled_until: row.read()?,
+        waits_since: row.read()?,
+        retry_at: row.read()?,
+    })
 }

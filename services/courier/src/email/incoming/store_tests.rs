@@ -63,21 +63,26 @@ async fn mailbox_cursor_survives_crash(desk: &mut TestStore) {
 }
 
 async fn postponed_emails_are_durable_and_listed_by_site(desk: &mut TestStore) {
+    let now = Timestamp::from_millis(9);
     let email = |site: &str, uid: u32| PostponedEmail {
         uid,
-        site: site_id(site),
+        site: site.parse().ok(),
+        waits_since: now,
+        retry_at: now,
         handled_until: Timestamp::from_millis(uid.into()),
     };
-    for (site, uid) in [("one", 3), ("one", 1), ("one", 2), ("two", u32::MAX), ("two", 1)] {
-        assert_eq!(desk.add_postponed_email("inbox", email(site, uid)).await, Ok(()));
+    for (site, uid) in [("one", 3), ("one", 1), ("one", 2), ("", u32::MAX), ("one", 1)] {
+        assert_eq!(desk.put_postponed_email("inbox", email(site, uid)).await, Ok(()));
     }
-    assert_eq!(desk.add_postponed_email("other", email("two", 2)).await, Ok(()));
+    assert_eq!(desk.put_postponed_email("other", email("two", 2)).await, Ok(()));
 
     desk.crash_and_reopen().await;
-    let first_ones = vec![email("one", 1), email("one", 2), email("two", u32::MAX)];
-    assert_eq!(desk.list_postponed_emails("inbox", 2).await, Ok(first_ones));
+    assert_eq!(desk.list_due_emails("inbox", 2, Timestamp::ZERO).await, Ok(vec![]));
+    assert_eq!(desk.count_postponed_emails("inbox", None).await, Ok(1));
+    let first_ones = vec![email("one", 1), email("one", 2), email("", u32::MAX)];
+    assert_eq!(desk.list_due_emails("inbox", 2, now).await, Ok(first_ones));
     assert_eq!(desk.remove_postponed_emails("inbox", 1..=2).await, Ok(()));
-    let remaining = vec![email("one", 3), email("two", u32::MAX)];
-    assert_eq!(desk.list_postponed_emails("inbox", 2).await, Ok(remaining));
-    assert_eq!(desk.list_postponed_emails("other", 2).await, Ok(vec![email("two", 2)]));
+    let remaining = vec![email("one", 3), email("", u32::MAX)];
+    assert_eq!(desk.list_due_emails("inbox", 2, now).await, Ok(remaining));
+    assert_eq!(desk.list_due_emails("other", 2, now).await, Ok(vec![email("two", 2)]));
 }

@@ -113,8 +113,23 @@ impl EmailReceiver {
         let call = self.context.desk.list_site_configs();
         let sites = with_deadline(CALL_DEADLINE, "desk", call).await?;
         let sites_of_threads: Vec<_> = signed_threads.iter().map(|t| &t.summary.site).collect();
-        Ok(choose_addressed_site(&sites, &email.recipients, &sites_of_threads).cloned())
+        let site = choose_addressed_site(&sites, &email.recipients, &sites_of_threads);
+        let mailbox = self.mailbox_address.as_ref();
+        Ok(site.or_else(|| choose_mailbox_owner(&sites, &email.recipients, mailbox)).cloned())
     }
+}
+
+/// An email in a site's own mailbox is that site's, also with support in Bcc or to an unlisted alias.
+fn choose_mailbox_owner<'s>(
+    sites: &'s [Arc<SiteConfig>],
+    recipients: &[EmailAddress],
+    mailbox: Option<&EmailAddress>,
+) -> Option<&'s Arc<SiteConfig>> {
+    if let [only] = sites {
+        return Some(only);
+    }
+    let with_mailbox = Vec::from_iter(recipients.iter().chain(mailbox).cloned());
+    choose_addressed_site(sites, &with_mailbox, &[])
 }
 
 fn choose_addressed_site<'s>(
@@ -144,6 +159,24 @@ mod tests {
         let addresses = addresses.iter().map(to_incoming).collect();
         let email = Arc::new(EmailSettings { addresses, ..EmailSettings::default() });
         Arc::new(SiteConfig { id: id.parse().unwrap(), email, ..TestSite::default().config })
+    }
+
+    #[test]
+    fn email_to_an_unknown_address_goes_to_the_owner_of_the_mailbox() {
+        let sites = [
+            site_with_addresses("one", &["both@x.example"]),
+            site_with_addresses("two", &["both@x.example", "box@x.example"]),
+        ];
+        let mailbox: EmailAddress = "box@x.example".parse().unwrap();
+        let choose = |count: usize, to: &str, mailbox| {
+            choose_mailbox_owner(&sites[..count], &[to.parse().unwrap()], mailbox)
+                .map(|site| site.id.as_str())
+        };
+
+        assert_eq!(choose(1, "alias@x.example", None), Some("one"));
+        assert_eq!(choose(2, "alias@x.example", Some(&mailbox)), Some("two"));
+        assert_eq!(choose(2, "alias@x.example", None), None);
+        assert_eq!(choose(2, "both@x.example", Some(&mailbox)), None);
     }
 
     #[test]

@@ -12,6 +12,7 @@ use crate::{CourierContext, CourierSettings, CourierStartError};
 use async_trait::async_trait;
 use frontdesk_core::email::EmailAddressHash;
 use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::health::HealthEntry;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::problem;
 use frontdesk_core::site::SiteConfig;
@@ -64,6 +65,19 @@ impl OutgoingEmailService {
         };
         let mailer = Arc::new(Mailer::new(context.clone(), transport));
         Ok(Self { mailer, waiting_resets: Mutex::default(), reset_added: Notify::new() })
+    }
+
+    /// Returns whether the notice is done: it was sent, or another attempt cannot help.
+    pub(crate) async fn email_health_notice(
+        &self,
+        site: &SiteConfig,
+        to: &str,
+        entries: &[HealthEntry],
+        page: &str,
+    ) -> bool {
+        let Ok(to) = to.parse() else { return true };
+        let sent = self.mailer.send_health_notice(site, to, entries, page).await;
+        matches!(sent, Ok(()) | Err(EmailFailure::NoSender | EmailFailure::Rejected(_)))
     }
 
     fn dev_mailbox(&self) -> Result<&DevMailbox, ApiError> {

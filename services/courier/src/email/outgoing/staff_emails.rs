@@ -1,14 +1,16 @@
-//! Mails to the staff: invitations, links for a new password, and test mails. They are tried once.
-//! A link's token is never stored or logged.
+//! Mails to the staff: invitations, links for a new password, notices and test mails. They are tried
+//! once. A link's token is never stored or logged.
 
 use super::CALL_DEADLINE;
-use super::layout::EmailLink;
+use super::layout::{EmailLink, ShownMessage};
 use super::mailer::{AdmittedEmail, EmailDraft, EmailFailure, Mailer, count_email, sender_address};
 use super::texts::{fill_in_site, texts_for_language};
+use crate::channels::conversations::hash_fields;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use frontdesk_core::email::EmailClass;
 use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::health::HealthEntry;
 use frontdesk_core::identity::password_link::LinkPurpose;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::{AgentAccount, SiteConfig};
@@ -40,6 +42,28 @@ impl Mailer {
         draft.addressed = site.email.reply_address_for_queue(&site.default_queue).cloned();
         draft.bounces_to = draft.addressed.as_ref().and_then(|ours| ours.with_plus_tag("test"));
         self.send_staff_email(&site, email, draft).await
+    }
+
+    pub(super) async fn send_health_notice(
+        &self,
+        site: &SiteConfig,
+        to: EmailAddress,
+        entries: &[HealthEntry],
+        page: &str,
+    ) -> Result<(), EmailFailure> {
+        // Each attempt has the same id, so an outage does not use up the limit for test emails.
+        let outages = Vec::from_iter(entries.iter().map(|entry| (&entry.subject, entry.since)));
+        let name = hash_fields(&[format!("{} {to} {outages:?}", site.id).as_bytes()]);
+        let message_id = format!("{name}@{}", sender_address(site)?.domain());
+        let email = self.admit_email(site, to, EmailClass::Staff, message_id, None).await?;
+
+        let texts = texts_for_language(site.languages.first().map_or("", |first| first.as_str()));
+        let mut draft =
+            EmailDraft::automatic(texts, fill_in_site(texts.health_subject, &site.title));
+        draft.content.messages = entries.iter().map(show_health_entry).collect();
+        draft.content.button =
+            Some(EmailLink { label: texts.open_health, url: self.public_link(page)? });
+        self.send_staff_email(site, email, draft).await
     }
 
     pub(super) async fn send_password_link(
@@ -133,5 +157,16 @@ impl Mailer {
         let result = self.send_email(site, email, draft).await;
         count_email("staff", if result.is_ok() { "sent" } else { "failed" });
         result
+    }
+}
+
+fn show_health_entry(entry: &HealthEntry) -> ShownMessage {
+    ShownMessage {
+        author: entry.subject.title(),
+        time: String::new(),
+        text: entry.words.clone(),
+        file_names: Vec::new(),
+        // Shows plain text, because another server's words must not become a link.
+        is_by_recipient: true,
     }
 }

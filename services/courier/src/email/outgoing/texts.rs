@@ -24,6 +24,8 @@ pub(super) struct EmailTexts {
     pub(super) reset_subject: &'static str,
     pub(super) reset_text: &'static str,
     pub(super) choose_password: &'static str,
+    pub(super) health_subject: &'static str,
+    pub(super) open_health: &'static str,
     pub(super) test_subject: &'static str,
     pub(super) test_text: &'static str,
 }
@@ -67,6 +69,8 @@ static ENGLISH: EmailTexts = EmailTexts {
     reset_text: "The link works once and is valid for 24 hours. If you did not ask for it, ignore \
         this mail. Your password then stays the same.",
     choose_password: "Choose a password",
+    health_subject: "{site}: a problem needs your attention",
+    open_health: "See what to do",
     test_subject: "Test mail from {site}",
     test_text: "Your mail settings work. Customers see this sender and this design.",
 };
@@ -95,6 +99,8 @@ static GERMAN: EmailTexts = EmailTexts {
     reset_text: "Der Link funktioniert einmal und gilt 24 Stunden. Wenn Sie ihn nicht angefordert \
         haben, ignorieren Sie diese E-Mail. Ihr Passwort bleibt dann unverändert.",
     choose_password: "Passwort wählen",
+    health_subject: "{site}: Eine Störung braucht Ihre Aufmerksamkeit",
+    open_health: "Abhilfe ansehen",
     test_subject: "Test-E-Mail von {site}",
     test_text: "Ihre E-Mail-Einstellungen funktionieren. Kunden sehen diesen Absender und diese \
         Gestaltung.",
@@ -124,6 +130,8 @@ static SPANISH: EmailTexts = EmailTexts {
     reset_text: "El enlace funciona una vez y es válido durante 24 horas. Si no lo ha pedido, ignore \
         este correo. Su contraseña no cambiará.",
     choose_password: "Elegir una contraseña",
+    health_subject: "{site}: un problema requiere su atención",
+    open_health: "Ver qué hacer",
     test_subject: "Correo de prueba de {site}",
     test_text: "Su configuración de correo funciona. Los clientes ven este remitente y este diseño.",
 };
@@ -152,6 +160,8 @@ static FRENCH: EmailTexts = EmailTexts {
     reset_text: "Le lien fonctionne une fois et reste valable 24 heures. Si vous ne l’avez pas \
         demandé, ignorez cet e-mail. Votre mot de passe restera le même.",
     choose_password: "Choisir un mot de passe",
+    health_subject: "{site} : un problème demande votre attention",
+    open_health: "Voir quoi faire",
     test_subject: "E-mail de test de {site}",
     test_text: "Vos réglages d’e-mail fonctionnent. Les clients voient cet expéditeur et cette \
         présentation.",
@@ -179,6 +189,8 @@ static CHINESE: EmailTexts = EmailTexts {
     reset_subject: "为 {site} 设置新密码",
     reset_text: "链接只能使用一次，24 小时内有效。如果不是您本人申请的，请忽略此邮件，您的密码不会改变。",
     choose_password: "设置密码",
+    health_subject: "{site}：有故障需要处理",
+    open_health: "查看处理方法",
     test_subject: "来自 {site} 的测试邮件",
     test_text: "您的邮件设置正常。客户将看到此发件人和此样式。",
 };

@@ -2,6 +2,7 @@
 //! and work in the background. An entry must never name a customer.
 
 use crate::ids::SiteId;
+use crate::models::ModelJob;
 use crate::text::cut_to_bytes;
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -9,7 +10,7 @@ use serde::{Deserialize, Serialize};
 /// So many failures in a row mean that a connection is broken, whatever their reason.
 pub const FAILURES_UNTIL_BROKEN: u32 = 3;
 /// A connection that breaks again and again causes one notice in this time.
-const NOTICE_PAUSE: Millis = Millis::from_mins(6 * 60);
+pub const NOTICE_PAUSE: Millis = Millis::from_mins(6 * 60);
 const MAX_WORDS_BYTES: usize = 500;
 /// Error codes and ports are shorter.
 const MIN_PHONE_DIGITS: usize = 9;
@@ -27,7 +28,7 @@ const MIN_PHONE_DIGITS: usize = 9;
     Deserialize,
     strum::Display,
     strum::IntoStaticStr,
-    strum::VariantArray,
+    strum::VariantNames,
 )]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
@@ -48,7 +49,9 @@ impl HealthKind {
     /// The consequence of a failure, and the remedy.
     pub fn advice(self) -> &'static str {
         match self {
-            Self::Mailbox => "Emails wait in the mailbox. Check the IMAP server and its password.",
+            Self::Mailbox => {
+                "Emails wait. Check the IMAP server, its password and the site's addresses."
+            }
             Self::MailServer => {
                 "Emails are not sent. Check the SMTP server, then send a test email."
             }
@@ -65,6 +68,11 @@ impl HealthKind {
                 "More arrives than a limit allows. Block the sender, or raise the limit."
             }
         }
+    }
+
+    /// Supervisors see these kinds too, because customers wait while one is broken.
+    pub fn delays_customers(self) -> bool {
+        matches!(self, Self::Mailbox | Self::MailServer | Self::Messenger | Self::Flood)
     }
 
     /// Nothing reports the end of a flood, and a push service may never be used again. Their
@@ -95,6 +103,15 @@ impl HealthSubject {
 
     pub fn of_server(kind: HealthKind) -> Self {
         Self { site: None, kind, name: String::new() }
+    }
+
+    pub fn of_model(site: &SiteId, job: ModelJob) -> Self {
+        let name = match job {
+            ModelJob::Chat => "chat",
+            ModelJob::Embeddings => "embeddings",
+            ModelJob::Speech => "speech",
+        };
+        Self::of_site(site, HealthKind::Model, name)
     }
 
     pub fn title(&self) -> String {

@@ -1,8 +1,9 @@
 //! The role `desk`: configuration, accounts, the audit log and the list of uploaded files.
 
 use super::{
-    ApiKeyWithAccount, NewSignIn, PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome,
-    PasswordSignIn, ProviderSignIn, SentApiKey, SignInTimeAndAddress, TokenRevocations,
+    ApiKeyWithAccount, KeptOutSources, NewSignIn, PasswordLinkUse, PasswordLinkWithAccount,
+    PasswordOutcome, PasswordSignIn, ProviderSignIn, SentApiKey, SignInTimeAndAddress,
+    TokenRevocations,
 };
 use crate::calls::{CallRoute, CallTarget, role_calls};
 use frontdesk_core::article_matcher::ArticleMatcherExamples;
@@ -30,6 +31,9 @@ use std::time::Duration;
 /// For an RPC that may save a change. Its first attempt gets 3 s: one for the work, and
 /// `MAX_SPREAD_WAIT`.
 pub const SAVING_DEADLINE: Duration = Duration::from_secs(5);
+
+/// The source of an email may have several megabytes.
+const KEPT_OUT_DEADLINE: Duration = Duration::from_secs(10);
 
 /// Selects files of a site.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -128,6 +132,14 @@ role_calls! {
             now: Timestamp,
         ) -> ModelAccess => any_desk_route();
 
+        /// Tells Health how a call of the model has ended.
+        async fn report_model_call(
+            &site: SiteId,
+            job: ModelJob,
+            failure: Option<String>,
+            now: Timestamp,
+        ) -> () => any_desk_route();
+
         async fn read_help(&site: SiteId, query: HelpQuery, language_tag: String) -> HelpContent
             => any_desk_route();
 
@@ -197,8 +209,15 @@ role_calls! {
             -> Vec<bool> => any_desk_route();
 
         /// Repeating it is harmless.
-        async fn add_kept_out_email(&site: SiteId, email: v1::KeptOutEmail, now: Timestamp) -> ()
-            => any_desk_route();
+        async fn add_kept_out_email(
+            &site: SiteId,
+            email: v1::KeptOutEmail,
+            sources: KeptOutSources,
+            now: Timestamp,
+        ) -> () => any_desk_route().with_deadline(KEPT_OUT_DEADLINE);
+
+        /// The email has become a message. It need not be in the list.
+        async fn remove_kept_out_email(&site: SiteId, &id: str) -> () => any_desk_route();
 
         /// Empty if the agent has none.
         async fn read_email_signature(&site: SiteId, agent: AgentId) -> String => any_desk_route();

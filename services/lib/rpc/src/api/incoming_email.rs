@@ -49,6 +49,14 @@ impl RawEmail {
     }
 }
 
+/// The two forms from which a filtered email can be restored. The desk keeps one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeptOutSources {
+    /// `None` if it is too large, or has something that the site must not store.
+    pub whole: Option<RawEmail>,
+    pub without_files: RawEmail,
+}
+
 /// The final result of receiving a mail. Its names appear in metrics and in the HTTP API.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
@@ -72,6 +80,10 @@ role_calls! {
         /// Gives a mail to a site, whatever its recipients are. Repeating it is harmless.
         async fn receive_email(&site: SiteId, email: RawEmail) -> EmailReceipt
             => courier_owner_route(site).with_deadline(RECEIVE_EMAIL_DEADLINE);
+
+        /// Receives a filtered email without filters and limits. Repeating it is harmless.
+        async fn restore_email(&site: SiteId, listed: v1::KeptOutEmail, source: RawEmail)
+            -> EmailReceipt => courier_owner_route(site).with_deadline(RECEIVE_EMAIL_DEADLINE);
 
         async fn describe_mailbox(&site: SiteId) -> v1::MailboxStatus => courier_singleton_route();
     }

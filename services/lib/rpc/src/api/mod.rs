@@ -48,7 +48,9 @@ pub use frontdesk_core::conversation::CommandEnvelope;
 pub use frontdesk_core::site::{
     AgentAccount, AttachmentRecord, AttachmentState, QueueConfig, SiteConfig,
 };
-pub use incoming_email::{EmailReceipt, IncomingEmail, RECEIVE_EMAIL_DEADLINE, RawEmail};
+pub use incoming_email::{
+    EmailReceipt, IncomingEmail, KeptOutSources, RECEIVE_EMAIL_DEADLINE, RawEmail,
+};
 pub use link_secret::{build_link_secret, is_link_for_address};
 pub use list_size::{ListByteBudget, MAX_LIST_BYTES, truncate_list_by_bytes};
 pub use outgoing_email::{

@@ -22,6 +22,8 @@ declare_metrics! {
     COURIER_MAILBOX_CHECKS: Counter = "frontdesk_courier_mailbox_checks_total";
     /// Time for which reading the IMAP mailbox has been failing; 0 while it works.
     COURIER_MAILBOX_AWAY_SECONDS: Gauge = "frontdesk_courier_mailbox_away_seconds";
+    /// Broken entries on the page Health, of all sites. One courier counts them, and the others show 0.
+    HEALTH_BROKEN: Gauge = "frontdesk_health_broken", labels [HEALTH_KIND];
     /// Longest time for which a conversation has been due for a subscriber.
     COURIER_LAG_SECONDS: Gauge = "frontdesk_courier_lag_seconds", labels [SUBSCRIBER_KIND];
     /// Longest time for which a subscriber has been failing in one conversation.

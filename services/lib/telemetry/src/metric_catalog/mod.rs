@@ -19,7 +19,7 @@ pub use client_and_agent_metrics::*;
 pub use courier_metrics::*;
 pub use declaration::{DeclaredMetric, MetricHandle};
 pub use infrastructure_metrics::*;
-pub use labels::SUBSCRIBER_KIND;
+pub use labels::{HEALTH_KIND, SUBSCRIBER_KIND};
 pub use metrics::{Counter, Gauge, Histogram};
 pub use ownership_metrics::*;
 

@@ -4,15 +4,15 @@ import { XIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { useStore } from "../../ui/observable-store";
 import { ChannelAlarm } from "../channels/channel-alarm";
-import { MailboxAlarm } from "../email/mailbox-alarm";
 import { Button, IconButton, Notice } from "../kit";
 import { pageVersion } from "../navigation/page-version";
-import { useRoute } from "../navigation/router";
+import { routeHref, useRoute } from "../navigation/router";
 import { useQuery, useWorkspace } from "../store/use-workspace";
 import { t as common } from "../texts";
 import { t } from "./texts";
 
 const WAITING_COUNT_INTERVAL_MS = 15_000;
+const HEALTH_INTERVAL_MS = 60_000;
 
 export function Banners() {
   const { client, connectionWarning, welcome } = useWorkspace();
@@ -31,7 +31,7 @@ export function Banners() {
         </Notice>
       )}
       <ChannelAlarm />
-      <MailboxAlarm />
+      <HealthBanner />
       {welcome && !connectionWarning.visible && <StatusBanner />}
     </div>
   );
@@ -48,6 +48,21 @@ export function ReloadBanner({ isRejected = false }) {
   return (
     <Notice tone={reason === "newVersion" ? "info" : "bad"} action={reload}>
       {t(`reload.${reason}`)}
+    </Notice>
+  );
+}
+
+/** A broken messenger has its own line, which names the channel. */
+function HealthBanner() {
+  const { isSupervisor } = useWorkspace();
+  const { feature, path } = useRoute();
+  const isWatched = isSupervisor && !(feature === "settings" && path[0] === "health");
+  const options = { intervalMs: HEALTH_INTERVAL_MS };
+  const entries = useQuery("GetHealth", isWatched ? {} : undefined, options).data?.entries;
+  if (!entries?.some(({ kind, state }) => state === "broken" && kind !== "messenger")) return null;
+  return (
+    <Notice tone="bad" action={<a href={routeHref(["settings", "health"])}>{t("showHealth")}</a>}>
+      {t("healthProblem")}
     </Notice>
   );
 }

@@ -71,5 +71,6 @@ export const FEATURES: readonly Feature[] = [
     keys: "g s",
     needsSupervisor: true,
     Page: SettingsPage,
+    pushTexts: { health: t("healthProblem") },
   },
 ];

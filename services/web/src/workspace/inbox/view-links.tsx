@@ -6,6 +6,7 @@ import { IconButton } from "../kit";
 import { runCommand } from "../navigation/commands";
 import { routeHref } from "../navigation/router";
 import { useWorkspace } from "../store/use-workspace";
+import { KeptOutLink } from "./kept-out-link";
 import { t } from "./texts";
 import { type InboxView, listViews } from "./views";
 
@@ -57,6 +58,7 @@ export function ViewLinks({ current, count }: { current: string; count?: number 
       </div>
       <nav ref={nav} aria-label={t("views")}>
         {views.filter((view) => !view.name).map(renderLink)}
+        {store.welcome?.sendsEmail && <KeptOutLink />}
         {saved.length > 0 && <div class="nav-heading">{t("savedViews")}</div>}
         {saved.map(renderLink)}
       </nav>

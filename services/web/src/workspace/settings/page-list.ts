@@ -8,6 +8,7 @@ import {
   CpuIcon,
   GlobeIcon,
   HandIcon,
+  HeartPulseIcon,
   HistoryIcon,
   KeyRoundIcon,
   LayersIcon,
@@ -43,6 +44,7 @@ const GROUPS = {
     page("general", SlidersHorizontalIcon, () => import("./general/general-page")),
     page("privacy", ShieldIcon, () => import("./general/privacy-page")),
     page("blocked", BanIcon, () => import("./people/blocked-page")),
+    page("health", HeartPulseIcon, () => import("./health/health-page")),
     page("history", HistoryIcon, () => import("./history/history-page")),
   ],
   channels: [
@@ -102,10 +104,10 @@ export function pageOfSection(section: string): string {
   return Object.keys(SECTIONS).find((path) => SECTIONS[path]?.includes(section)) ?? section;
 }
 
-/** A supervisor gets the one page that works without the document. */
+/** A supervisor gets the pages that work without the document. */
 export function listPageGroups(role: { isAdministrator: boolean; isSupervisor: boolean }) {
   const mayOpen = (path: string) =>
-    ["blocked", "kept-out"].includes(path) ? role.isSupervisor : role.isAdministrator;
+    ["blocked", "health", "kept-out"].includes(path) ? role.isSupervisor : role.isAdministrator;
   const groups = Object.entries(GROUPS).map(([name, pages]) => ({
     title: t.optional(`group.${name}`),
     pages: pages.filter(({ path }) => mayOpen(path)),

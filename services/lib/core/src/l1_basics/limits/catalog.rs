@@ -77,10 +77,9 @@ pub enum Resource {
     EmailUploads,
     /// Mails that are posted to `/v1/email`.
     EmailUploadBytes,
-    /// Conversations that mails start. A sender's further mails are refused. A site's further mails
-    /// get 429, or wait in the IMAP mailbox.
+    /// Conversations that mails start. Further mails get 429, or wait in the IMAP mailbox.
     DailyEmailStarts,
-    /// Mails that continue a conversation. Further mails are refused.
+    /// Mails that continue a conversation. Further mails get 429, or wait in the IMAP mailbox.
     EmailReplies,
     /// Notices that tell the staff about a refused mail. Further notices are left out.
     EmailRejectionNotices,

@@ -9,6 +9,8 @@ pub const SUBJECT: &str = "subject";
 pub const FOLDED: &str = "folded";
 /// The id of the file with the mail's source.
 pub const ORIGINAL: &str = "original";
+/// `true` if an agent has moved the email from the filtered ones to the inbox.
+pub const RESTORED: &str = "restored";
 /// The site's address to which the sender has written.
 pub const TO: &str = "to";
 /// The other recipients, with spaces between them.

@@ -19,6 +19,7 @@ pub use queue::QueueConfig;
 use crate::channels::ChannelConfig;
 use crate::email::EmailSettings;
 use crate::format::DataFormat;
+use crate::health::{HealthKind, HealthSubject};
 use crate::identity::open_sign_ins::{OpenSignIns, TokenOrigin};
 use crate::identity::page_origins::OriginRule;
 use crate::identity::sign_in_settings::{IdentitySettings, SignInSettings};
@@ -223,6 +224,18 @@ impl SiteConfig {
     pub fn active_customer_cards(&self) -> impl Iterator<Item = &WebhookConfig> {
         let cards = self.webhooks.iter().filter(|webhook| webhook.format.is_card());
         cards.filter(|card| card.secrets.newest_key().is_some())
+    }
+
+    /// False after the channel, the webhook or the card was removed.
+    pub fn has_health_subject(&self, subject: &HealthSubject) -> bool {
+        let name = subject.name.as_str();
+        let webhook = self.webhooks.iter().find(|webhook| webhook.id.as_str() == name);
+        match subject.kind {
+            HealthKind::Messenger => self.channels.iter().any(|channel| channel.name == name),
+            HealthKind::Webhook => webhook.is_some_and(|webhook| !webhook.format.is_card()),
+            HealthKind::Card => webhook.is_some_and(|webhook| webhook.format.is_card()),
+            _ => true,
+        }
     }
 
     pub fn find_queue(&self, id: &QueueId) -> Option<&QueueConfig> {

@@ -4,14 +4,15 @@
 use super::{DeskDatabase, DeskStoreError, FeatureTables, Row, StoreResult, as_name};
 use crate::sql;
 use frontdesk_core::health::{
-    FAILURES_UNTIL_BROKEN, HealthEntry, HealthSubject, clean_health_words,
+    FAILURES_UNTIL_BROKEN, HealthEntry, HealthKind, HealthSubject, clean_health_words,
 };
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::time::Timestamp;
+use frontdesk_core::time::{Millis, Timestamp};
 
 pub(super) const TABLES: FeatureTables =
     FeatureTables { schema: Some(crate::schema!("health")), personal_data: &[] };
 
+const FLOOD_REPORT_INTERVAL: Millis = Millis::from_mins(1);
 const COLUMNS: &str = "scope, kind, name, failures, since, reported_at, words";
 const IS_SUBJECT: &str = "scope = $1 AND kind = $2 AND name = $3";
 
@@ -48,6 +49,29 @@ impl DeskDatabase {
             now,
         );
         self.execute(upsert).await.unwrap_or_else(|error| log_lost_report(&error));
+    }
+
+    /// Reports one call, whose `failure` may pass.
+    pub async fn report_attempt(
+        &self,
+        subject: &HealthSubject,
+        failure: Option<String>,
+        now: Timestamp,
+    ) {
+        if let Some(words) = failure {
+            self.report_failure(subject, &words, now).await;
+        } else {
+            self.report_working(subject, now).await;
+        }
+    }
+
+    /// Writes once a minute, so each input over the `limit` may call it.
+    pub async fn report_flood(&self, site: &SiteId, limit: &str, words: &str, now: Timestamp) {
+        let subject = HealthSubject::of_site(site, HealthKind::Flood, limit);
+        let known = self.find_health_entry(&subject).await.ok().flatten();
+        if known.is_none_or(|entry| entry.reported_at + FLOOD_REPORT_INTERVAL <= now) {
+            self.report_broken(&subject, words, now).await;
+        }
     }
 
     async fn add_failures(
@@ -110,12 +134,8 @@ impl DeskDatabase {
         self.fetch_all(select, read_health_entry).await
     }
 
-    /// Covers all sites.
-    pub async fn list_broken_health_entries(&self) -> StoreResult<Vec<HealthEntry>> {
-        let select = sql!(
-            "SELECT {COLUMNS} FROM health_entries WHERE failures >= {FAILURES_UNTIL_BROKEN}
-            ORDER BY scope, kind, name"
-        );
+    pub async fn list_health_of_all_sites(&self) -> StoreResult<Vec<HealthEntry>> {
+        let select = sql!("SELECT {COLUMNS} FROM health_entries ORDER BY scope, kind, name");
         self.fetch_all(select, read_health_entry).await
     }
 }
@@ -143,7 +163,6 @@ fn log_lost_report(error: &DeskStoreError) {
 mod tests {
     use super::*;
     use crate::conformance::desk::{TestDatabase, site_id};
-    use frontdesk_core::health::HealthKind;
 
     crate::test_on_both_databases!(&[];
         only_failures_in_a_row_break_a_connection,
@@ -162,10 +181,10 @@ mod tests {
 
         let entry = desk.find_health_entry(&model).await.unwrap().unwrap();
         assert_eq!((entry.since, entry.words.as_str()), (at(3), "no credit"));
-        assert_eq!(desk.list_broken_health_entries().await, Ok(vec![entry]));
+        assert_eq!(desk.list_health_of_all_sites().await, Ok(vec![entry]));
 
         desk.report_working(&model, at(6)).await;
-        assert_eq!(desk.list_broken_health_entries().await, Ok(vec![]));
+        assert!(!desk.find_health_entry(&model).await.unwrap().unwrap().is_broken());
     }
 
     async fn site_sees_its_own_and_the_shared_entries(desk: &mut TestDatabase<DeskDatabase>) {

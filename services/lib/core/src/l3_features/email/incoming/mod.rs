@@ -1,8 +1,10 @@
 //! The limits of an incoming mail, and the place up to which a mailbox was read.
 
 mod mailbox_cursor;
+mod obstacle;
 
 pub use mailbox_cursor::{MailboxCursor, reconnect_delay};
+pub use obstacle::EmailObstacle;
 
 use crate::time::Millis;
 

@@ -1,0 +1,124 @@
+//! Keeps the source of a filtered email, and makes a message of it when an agent asks. Restoring
+//! skips filters and limits, but must never make a sender more trusted.
+
+use super::automatic_email::EmailAuthor;
+use super::original_email::blank_signed_names;
+use super::parsed_email::{EmailOmission, ParsedEmail};
+use super::receiver::{CALL_DEADLINE, EmailReceiver};
+use super::sender_check::check_sender;
+use super::threads::ThreadEvidence;
+use crate::channels::conversations::hash_fields;
+use crate::channels::files::FileNeed;
+use bytes::Bytes;
+use frontdesk_core::conversation::SenderCheck;
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::text::cut_to_bytes;
+use frontdesk_proto::v1::KeptOutEmail;
+use frontdesk_rpc::{ApiError, EmailReceipt, KeptOutSources, RawEmail, SiteConfig, with_deadline};
+
+const MAX_KEPT_SOURCE_BYTES: usize = 10 << 20;
+const MAX_FIELD_BYTES: usize = 2_000;
+const KEPT_FIELDS: [&str; 8] =
+    ["from", "reply-to", "to", "cc", "date", "message-id", "in-reply-to", "references"];
+const FILES_LEFT_OUT_FIELD: &str = "x-frontdesk-files-left-out";
+
+impl ParsedEmail {
+    /// The original must not bring in a card number or a kind of file that the site keeps out.
+    pub(super) fn storable_original(&self, site: &SiteConfig) -> Option<Bytes> {
+        // The files that the parser has left out may be of any kind.
+        let is_allowed = self.files.iter().all(|file| site.privacy.accepts_file_name(&file.name))
+            && (site.privacy.file_extensions.is_empty() || self.omissions.is_empty())
+            && (site.privacy.keep_card_numbers || !self.has_card_number);
+        self.original.clone().filter(|_| is_allowed)
+    }
+
+    /// The caller has masked card numbers in `subject` and `text`.
+    pub(super) fn to_kept_sources(
+        &self,
+        site: &SiteConfig,
+        subject: &str,
+        text: &str,
+    ) -> KeptOutSources {
+        // A robot may attach our own email, with its secret links.
+        let may_keep_files = match self.author {
+            EmailAuthor::Person | EmailAuthor::Machine => true,
+            EmailAuthor::AutomaticReply => !self.files.iter().any(|f| f.name.ends_with(".eml")),
+            EmailAuthor::MailServer => false,
+        };
+        let is_complete = !self.omissions.contains(&EmailOmission::TooLarge);
+        let whole = self.storable_original(site).filter(|source| {
+            may_keep_files && is_complete && source.len() <= MAX_KEPT_SOURCE_BYTES
+        });
+
+        KeptOutSources {
+            whole: whole.map(|source| RawEmail::from_bytes(source.to_vec())),
+            without_files: self.to_plain_source(subject, text),
+        }
+    }
+
+    fn to_plain_source(&self, subject: &str, text: &str) -> RawEmail {
+        let mut fields = vec![("subject", subject), ("content-type", "text/plain; charset=utf-8")];
+        for name in KEPT_FIELDS {
+            fields.extend(self.headers.values_of(name).next().map(|value| (name, value)));
+        }
+
+        let domain = self.from.as_ref().map_or("", EmailAddress::domain);
+        if check_sender(&self.headers, domain, false) == SenderCheck::Failed {
+            fields.push(("authentication-results", "frontdesk; dmarc=fail"));
+        }
+        if self.author != EmailAuthor::Person {
+            fields.push(("auto-submitted", "auto-generated"));
+        }
+        if !self.files.is_empty() || self.omissions.contains(&EmailOmission::TooLarge) {
+            fields.push((FILES_LEFT_OUT_FIELD, "true"));
+        }
+
+        let mut header = String::new();
+        for (name, value) in fields {
+            let line = cut_to_bytes(value, MAX_FIELD_BYTES).replace(char::is_control, " ");
+            header.extend([name, ": ", line.as_str(), "\r\n"]);
+        }
+        let mut source = format!("{header}\r\n{text}").into_bytes();
+        blank_signed_names(&mut source);
+        RawEmail::from_bytes(source)
+    }
+
+    fn mark_as_restored(&mut self, id: &str) {
+        self.restored_id = id.parse().ok();
+        if self.headers.values_of(FILES_LEFT_OUT_FIELD).next().is_some() {
+            self.omissions.insert(EmailOmission::FilesRejected);
+        }
+
+        // No rule may answer, in case the filter was right.
+        if self.author != EmailAuthor::Person || self.from.is_none() {
+            self.author = EmailAuthor::Machine;
+        }
+        if self.from.is_none() {
+            self.from = format!("{}@unknown.invalid", hash_fields(&[id.as_bytes()])).parse().ok();
+        }
+    }
+}
+
+impl EmailReceiver {
+    pub(super) async fn restore_kept_out_email(
+        &self,
+        site: &SiteId,
+        listed: &KeptOutEmail,
+        source: RawEmail,
+    ) -> Result<EmailReceipt, ApiError> {
+        let site = with_deadline(CALL_DEADLINE, "desk", self.context.desk.find_site_config(site));
+        let site = site.await?.ok_or_else(|| ApiError::NotFound("site".into()))?;
+        let email = self.parse_on_thread(source).await;
+        let mut email =
+            email.ok_or_else(|| ApiError::Internal("cannot parse a kept email".into()))?;
+
+        // The source has lost its signatures, and the listed conversation verifies nobody.
+        let answered = Vec::from_iter(listed.conversation_id.parse().ok());
+        let threads = self.load_threads(answered, ThreadEvidence::Unsigned).await?;
+        email.follow_reply_to(&site.email, &threads);
+        email.mark_as_restored(&listed.id);
+
+        Ok(self.receive_from_sender(&site, &email, threads, FileNeed::Required).await?)
+    }
+}

@@ -1,0 +1,168 @@
+//! Watches the health of all sites: counts what is broken, and tells the administrators once.
+
+pub(crate) mod store;
+
+use crate::CourierContext;
+use crate::channels::conversations::CALL_DEADLINE;
+use crate::email::outgoing::OutgoingEmailService;
+use crate::follow::{FailureStreak, Subject};
+use crate::store::store_error_to_api_error;
+use crate::webhooks::WebhookService;
+use async_trait::async_trait;
+use frontdesk_core::health::HealthEntry;
+use frontdesk_core::principal::UserRole;
+use frontdesk_core::time::Millis;
+use frontdesk_rpc::{AgentAccount, ApiError, SiteConfig, StaffAlert, StaffPushes, with_deadline};
+use frontdesk_store::desk::StoreResult;
+use frontdesk_telemetry::metric_catalog;
+use std::collections::HashMap;
+use std::sync::Arc;
+use store::NoticeMedium;
+use tokio_util::sync::CancellationToken;
+use uuid::Uuid;
+
+const HEALTH_PAGE: &str = "#/settings/health";
+
+pub(crate) struct HealthMonitor {
+    pub(crate) context: CourierContext,
+    pub(crate) webhooks: Arc<WebhookService>,
+    pub(crate) pushes: Arc<dyn StaffPushes>,
+    pub(crate) outgoing_email: Arc<OutgoingEmailService>,
+}
+
+#[async_trait]
+impl Subject for HealthMonitor {
+    async fn run_singleton(&self, stop: CancellationToken) {
+        publish_broken_counts(&[]);
+        stop.run_until_cancelled(self.keep_checking()).await;
+        // Another courier counts from now on.
+        publish_broken_counts(&[]);
+    }
+}
+
+impl HealthMonitor {
+    fn check_interval(&self) -> Millis {
+        Millis::from_secs(self.context.settings.health_check_secs.clamp(1, 3_600))
+    }
+
+    async fn keep_checking(&self) {
+        let mut failures = FailureStreak::default();
+        loop {
+            tokio::time::sleep(self.check_interval().to_duration()).await;
+            match self.check_all_sites().await {
+                Ok(()) => failures.reset(),
+                Err(error) => tokio::time::sleep(failures.record_failure("health", &error)).await,
+            }
+        }
+    }
+
+    /// A failure in one site does not stop the others. Returns the first error.
+    async fn check_all_sites(&self) -> Result<(), ApiError> {
+        let sites =
+            with_deadline(CALL_DEADLINE, "desk", self.context.desk.list_site_configs()).await?;
+        let mut result = Ok(());
+        for site in &sites {
+            result = result.and(self.webhooks.report_webhook_health(site).await);
+        }
+
+        let mut broken = self.prune_entries(&sites).await.map_err(store_error_to_api_error)?;
+        broken.retain(HealthEntry::is_broken);
+        publish_broken_counts(&broken);
+
+        broken.retain(|entry| entry.since + self.check_interval() <= self.context.clock.now());
+        for site in &sites {
+            result = result.and(self.notify_administrators(site, &broken).await);
+        }
+        result
+    }
+
+    /// Removes the entries that have expired or whose subject is gone, and returns the others.
+    async fn prune_entries(&self, sites: &[Arc<SiteConfig>]) -> StoreResult<Vec<HealthEntry>> {
+        let store = &self.context.store;
+        let now = self.context.clock.now();
+        let sites: HashMap<_, _> = sites.iter().map(|site| (&site.id, site)).collect();
+
+        let mut current = Vec::new();
+        for entry in store.list_health_of_all_sites().await? {
+            let is_in_use = entry.subject.site.as_ref().is_none_or(|id| {
+                sites.get(id).is_some_and(|site| site.has_health_subject(&entry.subject))
+            });
+            if is_in_use && !entry.has_expired(now) {
+                current.push(entry);
+            } else if entry.reported_at + self.check_interval() <= now {
+                // A younger entry may belong to a channel that `sites` does not have yet.
+                store.remove_health_entry(&entry.subject).await?;
+            }
+        }
+        Ok(current)
+    }
+
+    async fn notify_administrators(
+        &self,
+        site: &SiteConfig,
+        broken: &[HealthEntry],
+    ) -> Result<(), ApiError> {
+        let store = &self.context.store;
+        let now = self.context.clock.now();
+        let concerns_site =
+            |entry: &&HealthEntry| entry.subject.site.iter().all(|id| *id == site.id);
+        let broken = Vec::from_iter(broken.iter().filter(concerns_site).cloned());
+
+        for medium in [NoticeMedium::Push, NoticeMedium::Email] {
+            let due = store.select_due_notices(&site.id, medium, &broken, now).await;
+            let due = due.map_err(store_error_to_api_error)?;
+            if !due.is_empty() && self.send_notice(site, medium, &due).await? {
+                let recorded = store.record_notices(&site.id, medium, &due, now).await;
+                recorded.map_err(store_error_to_api_error)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether the notice is done. Otherwise the next check tries again.
+    async fn send_notice(
+        &self,
+        site: &SiteConfig,
+        medium: NoticeMedium,
+        entries: &[HealthEntry],
+    ) -> Result<bool, ApiError> {
+        let accounts = self.context.desk.list_site_accounts(&site.id);
+        let mut administrators = with_deadline(CALL_DEADLINE, "desk", accounts).await?;
+        administrators.retain(is_active_administrator);
+
+        let mut is_done = false;
+        for account in &administrators {
+            is_done |= match medium {
+                NoticeMedium::Push => {
+                    let alert = build_health_alert(site);
+                    self.pushes.push_staff_alert(&site.id, account.id, alert).await.is_ok()
+                }
+                NoticeMedium::Email => {
+                    let email = &self.outgoing_email;
+                    email.email_health_notice(site, &account.email, entries, HEALTH_PAGE).await
+                }
+            };
+        }
+        Ok(is_done)
+    }
+}
+
+fn is_active_administrator(account: &AgentAccount) -> bool {
+    account.role == UserRole::Administrator && !account.disabled && !account.profile.bot
+}
+
+fn build_health_alert(site: &SiteConfig) -> StaffAlert {
+    StaffAlert {
+        topic: Uuid::nil().to_string(),
+        occasion: "health".into(),
+        href: HEALTH_PAGE.into(),
+        name: site.title.clone(),
+    }
+}
+
+fn publish_broken_counts(broken: &[HealthEntry]) {
+    for &kind in metric_catalog::HEALTH_KIND.values {
+        let count = broken.iter().filter(|entry| <&str>::from(entry.subject.kind) == kind).count();
+        metric_catalog::HEALTH_BROKEN.with_labels([kind]).set(count as f64);
+    }
+}

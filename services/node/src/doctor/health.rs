@@ -1,0 +1,31 @@
+//! Repeats the problems that the running server shows on the page Health of its sites.
+
+use super::finding::DoctorFinding;
+use crate::clock::now;
+use crate::plural::format_count;
+use frontdesk_core::health::HealthEntry;
+use frontdesk_store::desk::DeskDatabase;
+
+/// They are warnings, because one site's broken webhook must not fail the check of a deployment.
+pub(super) async fn check_health_entries(database: &DeskDatabase) -> Vec<DoctorFinding> {
+    let mut entries = match database.list_health_of_all_sites().await {
+        Ok(entries) => entries,
+        Err(error) => return vec![DoctorFinding::new_failed("health", error.to_string())],
+    };
+
+    entries.retain(|entry| entry.is_broken() && !entry.has_expired(now()));
+    if entries.is_empty() {
+        return vec![DoctorFinding::new_passed("health", "no site reports a broken connection")];
+    }
+    entries.iter().map(describe_broken_entry).collect()
+}
+
+fn describe_broken_entry(entry: &HealthEntry) -> DoctorFinding {
+    let HealthEntry { subject, since, words, .. } = entry;
+    let site = subject.site.as_ref().map_or("all sites", |site| site.as_str());
+    let age = format_count(now().since(*since).get() / 60_000, "minute");
+    let advice = subject.kind.advice();
+
+    let detail = format!("{} of {site}, for {age}: {words}. {advice}", subject.title());
+    DoctorFinding::new_warning("health", detail)
+}

@@ -1,0 +1,62 @@
+// Lists the connections and the background work: state, since when, the reason and the remedy.
+
+import type { ApiResponse } from "@frontdesk/client/api";
+import { HeartPulseIcon } from "lucide-preact";
+import { describeTime } from "../../dates";
+import { useQuery, useWorkspace } from "../../store/use-workspace";
+import { Badge, Card, EmptyState, LoadFailure, Loading, Page, ProblemText } from "../kit";
+import { settingsHref } from "../routing";
+import { t as common } from "../texts";
+import { t } from "./texts";
+
+type HealthStatus = NonNullable<ApiResponse<"GetHealth">["entries"]>[number];
+
+const POLL_INTERVAL_MS = 10_000;
+const TONES: Record<string, "good" | "bad"> = { working: "good", broken: "bad" };
+const SETTINGS_PAGES: Record<string, string> = {
+  mailbox: "email",
+  mail_server: "email",
+  messenger: "channels",
+  model: "models",
+  webhook: "webhooks",
+  card: "cards",
+};
+
+export default function HealthPage() {
+  const call = useQuery("GetHealth", {}, { intervalMs: POLL_INTERVAL_MS });
+  const entries = call.data?.entries;
+  return (
+    <Page title={common("page.health")} description={t("intro")}>
+      <Card>
+        <LoadFailure {...call} />
+        {!call.data && !call.error && <Loading />}
+        {call.data && !entries && <EmptyState title={t("nothing")} Icon={HeartPulseIcon} />}
+        {entries && (
+          <ul class="row-list">
+            {entries.map((entry) => (
+              <HealthRow key={`${entry.kind} ${entry.name}`} entry={entry} />
+            ))}
+          </ul>
+        )}
+      </Card>
+    </Page>
+  );
+}
+
+function HealthRow({ entry }: { entry: HealthStatus }) {
+  const { kind = "", state = "", name, since, error, advice } = entry;
+  const page = useWorkspace().isAdministrator && SETTINGS_PAGES[kind];
+  const title = [t.optional(`kind.${kind}`) ?? kind, name].filter(Boolean).join(" · ");
+  return (
+    <li>
+      <div class="row-text">
+        <strong>{title}</strong>
+        <span class="muted">{t("since", { time: describeTime(since) })}</span>
+        {error && <ProblemText>{error}</ProblemText>}
+        {advice && <span>{t.optional(`advice.${kind}`) ?? advice}</span>}
+        {advice && page && <a href={settingsHref(page)}>{t("openSettings")}</a>}
+      </div>
+      <Badge tone={TONES[state] ?? "warning"}>{t.optional(`state.${state}`)}</Badge>
+    </li>
+  );
+}
