@@ -52,7 +52,8 @@ fn few_methods_are_open_to_agents_and_their_bots() {
                SetEmailCopies OfferCall GetCallRelay";
     let all = format!(
         "{reading} {sending} {own} {READ_CONVERSATIONS} {WRITE_CONVERSATIONS} \
-         {READ_CUSTOMERS} {WRITE_CUSTOMERS} {WRITE_ARTICLES} {USE_ROOMS} DeleteRoomMessage"
+         {READ_CUSTOMERS} {WRITE_CUSTOMERS} {WRITE_ARTICLES} {USE_ROOMS} DeleteRoomMessage \
+         ListKeptOutEmails RestoreKeptOutEmail"
     );
     assert_only(&all, |method| method.rules.callers() == Callers::Staff);
 }

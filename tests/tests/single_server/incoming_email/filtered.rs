@@ -28,7 +28,8 @@ async fn email_over_a_limit_waits_and_arrives_once() {
     poster.expect_outcome("started", &compose_email(ADA, "1@x", "", "First")).await;
 
     poster.expect_outcome("429", &second).await;
-    let id = restore_newest_email(&server.agent(0).await).await;
+    let agent = server.sign_in(&server.agent_account(0)).await;
+    let id = restore_newest_email(&server.caller(&agent.token)).await;
 
     assert_eq!(supervisor.read_messages(&id).await[0].attachments[0].name, "a.pdf");
     poster.expect_outcome("duplicate", &second).await;
