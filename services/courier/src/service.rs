@@ -31,10 +31,13 @@ pub fn start_courier(
     let context = CourierContext::new(deps, settings.clone());
 
     let webhooks = Arc::new(WebhookService::new(&context)?);
-    let pushes =
-        Arc::new(PushSubject { context: context.clone(), sender: webhooks.sender.clone() });
-    let search = Arc::new(SearchService::new(&context));
     let outgoing_email = Arc::new(OutgoingEmailService::new(&context)?);
+    let pushes = Arc::new(PushSubject {
+        context: context.clone(),
+        sender: webhooks.sender.clone(),
+        outgoing_email: outgoing_email.clone(),
+    });
+    let search = Arc::new(SearchService::new(&context));
     let incoming_email = Arc::new(IncomingEmailService::new(&context)?);
     let channels = Arc::new(ChannelEngine::new(&context)?);
 

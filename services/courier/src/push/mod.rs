@@ -6,6 +6,7 @@ mod sender;
 
 use crate::CourierContext;
 use crate::budgets::CourierBudgets;
+use crate::email::outgoing::OutgoingEmailService;
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
     SubscriberStart,
@@ -39,6 +40,7 @@ type AgentList = Arc<[Arc<AgentView>]>;
 pub(crate) struct PushSubject {
     pub(crate) context: CourierContext,
     pub(crate) sender: Arc<WebhookSender>,
+    pub(crate) outgoing_email: Arc<OutgoingEmailService>,
 }
 
 impl CourierBudgets {

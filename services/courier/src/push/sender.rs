@@ -14,7 +14,9 @@ use frontdesk_core::push::{PushKey, PushRecipients, PushSubscription};
 use frontdesk_core::push_plan::{PUSH_LIFETIME, PlannedPush};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::parse_webhook_url;
-use frontdesk_rpc::{ApiError, SiteConfig, StaffAlert, StaffPushes, with_deadline};
+use frontdesk_rpc::{
+    ApiError, EMAIL_CALL_DEADLINE, SiteConfig, StaffAlert, StaffPushes, with_deadline,
+};
 use frontdesk_runtime::outbound::OutboundError::{Status, Unreachable};
 use frontdesk_telemetry::metric_catalog;
 use std::time::Duration;
@@ -163,7 +165,9 @@ impl PushSubject {
             }
             Err(DeliveryError::Outbound(Status(404 | 410))) => {
                 // If this fails, the agent stays on call until the grace period ends.
-                let _ = with_deadline(CALL_DEADLINE, "desk", self.drop_device(site, device)).await;
+                let _ =
+                    with_deadline(EMAIL_CALL_DEADLINE, "desk", self.drop_device(push.site, device))
+                        .await;
                 "gone"
             }
             Err(error) => {
@@ -182,10 +186,23 @@ impl PushSubject {
     }
 
     /// The agent may be on call with this very device. A working one turns On call on again.
-    async fn drop_device(&self, site: &SiteId, device: &PushSubscription) -> Result<(), ApiError> {
-        if let Some(agent) = self.context.desk.end_push_subscription(site, &device.endpoint).await?
-        {
-            self.context.presence.set_on_call(site, agent, false).await?;
+    async fn drop_device(
+        &self,
+        site: &SiteConfig,
+        device: &PushSubscription,
+    ) -> Result<(), ApiError> {
+        let desk = &self.context.desk;
+        let presence = &self.context.presence;
+        let Some(agent) = desk.end_push_subscription(&site.id, &device.endpoint).await? else {
+            return Ok(());
+        };
+        if presence.find_agent(&site.id, agent).await?.is_none_or(|view| !view.on_call) {
+            return Ok(());
+        }
+
+        presence.set_on_call(&site.id, agent, false).await?;
+        if let Some(account) = desk.find_agent_account(&site.id, agent).await? {
+            self.outgoing_email.email_off_call_notice(site, &account.email).await;
         }
         Ok(())
     }

@@ -80,6 +80,14 @@ impl OutgoingEmailService {
         matches!(sent, Ok(()) | Err(EmailFailure::NoSender | EmailFailure::Rejected(_)))
     }
 
+    /// Tries once. The workspace also tells the agent, at the next visit.
+    pub(crate) async fn email_off_call_notice(&self, site: &SiteConfig, to: &str) {
+        let Ok(to) = to.parse() else { return };
+        if let Err(error) = self.mailer.send_off_call_notice(site, to).await {
+            tracing::debug!(%error, "failed to email an agent who is no longer on call");
+        }
+    }
+
     fn dev_mailbox(&self) -> Result<&DevMailbox, ApiError> {
         match &self.mailer.transport {
             EmailTransport::DevMailbox(mailbox) => Ok(mailbox),

@@ -66,6 +66,18 @@ impl Mailer {
         self.send_staff_email(site, email, draft).await
     }
 
+    pub(super) async fn send_off_call_notice(
+        &self,
+        site: &SiteConfig,
+        to: EmailAddress,
+    ) -> Result<(), EmailFailure> {
+        let email = self.admit_staff_email(site, to, EmailClass::Staff).await?;
+        let texts = texts_for_language(site.languages.first().map_or("", |first| first.as_str()));
+        let mut draft = EmailDraft::automatic(texts, texts.off_call_subject.into());
+        draft.content.introduction = texts.off_call_text.into();
+        self.send_staff_email(site, email, draft).await
+    }
+
     pub(super) async fn send_password_link(
         &self,
         site: &SiteId,

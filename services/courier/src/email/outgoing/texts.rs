@@ -26,6 +26,8 @@ pub(super) struct EmailTexts {
     pub(super) choose_password: &'static str,
     pub(super) health_subject: &'static str,
     pub(super) open_health: &'static str,
+    pub(super) off_call_subject: &'static str,
+    pub(super) off_call_text: &'static str,
     pub(super) test_subject: &'static str,
     pub(super) test_text: &'static str,
 }
@@ -71,6 +73,8 @@ static ENGLISH: EmailTexts = EmailTexts {
     choose_password: "Choose a password",
     health_subject: "{site}: a problem needs your attention",
     open_health: "See what to do",
+    off_call_subject: "You are no longer on call",
+    off_call_text: "Pushes no longer reach your device. Open Frontdesk on it.",
     test_subject: "Test mail from {site}",
     test_text: "Your mail settings work. Customers see this sender and this design.",
 };
@@ -101,6 +105,8 @@ static GERMAN: EmailTexts = EmailTexts {
     choose_password: "Passwort wählen",
     health_subject: "{site}: Eine Störung braucht Ihre Aufmerksamkeit",
     open_health: "Abhilfe ansehen",
+    off_call_subject: "Ihre Bereitschaft wurde beendet",
+    off_call_text: "Ihr Gerät erhält keine Push-Nachrichten mehr. Öffnen Sie dort Frontdesk.",
     test_subject: "Test-E-Mail von {site}",
     test_text: "Ihre E-Mail-Einstellungen funktionieren. Kunden sehen diesen Absender und diese \
         Gestaltung.",
@@ -132,6 +138,8 @@ static SPANISH: EmailTexts = EmailTexts {
     choose_password: "Elegir una contraseña",
     health_subject: "{site}: un problema requiere su atención",
     open_health: "Ver qué hacer",
+    off_call_subject: "Ya no estás de guardia",
+    off_call_text: "Tu dispositivo ya no recibe notificaciones. Abre Frontdesk en él.",
     test_subject: "Correo de prueba de {site}",
     test_text: "Su configuración de correo funciona. Los clientes ven este remitente y este diseño.",
 };
@@ -162,6 +170,8 @@ static FRENCH: EmailTexts = EmailTexts {
     choose_password: "Choisir un mot de passe",
     health_subject: "{site} : un problème demande votre attention",
     open_health: "Voir quoi faire",
+    off_call_subject: "Vous n’êtes plus d’astreinte",
+    off_call_text: "Votre appareil ne reçoit plus de notifications. Ouvrez-y Frontdesk.",
     test_subject: "E-mail de test de {site}",
     test_text: "Vos réglages d’e-mail fonctionnent. Les clients voient cet expéditeur et cette \
         présentation.",
@@ -191,6 +201,8 @@ static CHINESE: EmailTexts = EmailTexts {
     choose_password: "设置密码",
     health_subject: "{site}：有故障需要处理",
     open_health: "查看处理方法",
+    off_call_subject: "您的待命状态已结束",
+    off_call_text: "您的设备已收不到推送。请在该设备上打开 Frontdesk。",
     test_subject: "来自 {site} 的测试邮件",
     test_text: "您的邮件设置正常。客户将看到此发件人和此样式。",
 };
