@@ -203,6 +203,14 @@ def test_late_reply_waits_until_the_customer_writes(channel):
     assert customer.sent_text() == "Late"
 
 
+@for_platforms("window_seconds")
+def test_late_reply_undoes_its_resolve(channel):
+    customer = channel.new_customer(at=int(time.time()) - channel.platform.window_seconds - 60)
+    customer.reply("Late")
+    channel.frontdesk.call("POST", f"{customer.path}:resolve", {})
+    customer.wait_until(lambda: any("reopened" in event for event in customer.events()))
+
+
 @for_platforms("allowance")
 def test_last_two_messages_of_the_allowance_are_kept_for_people(channel):
     customer, allowance = channel.new_customer(), channel.platform.allowance
@@ -257,6 +265,23 @@ def test_error_of_an_unreachable_platform_has_no_secret(channel):
     channel.platform.close()
     assert SECRET_MARK not in str(customer.wait_for_delivery(customer.reply("Hello?"), "delayed"))
     assert SECRET_MARK not in channel.test()["error"]
+
+
+def test_rejections_for_three_customers_break_the_account(connect):
+    channel = connect(Telegram)
+    one, two, three = [channel.new_customer() for _ in range(3)]
+    for customer in [one, one, one, two]:
+        channel.platform.faults[customer.sender] = ["unreachable"]
+        customer.wait_for_delivery(customer.reply("Lost"), "failed")
+    assert not channel.state().get("error")
+
+    channel.platform.faults[three.sender] = ["unreachable"] * 99
+    three.wait_for_delivery(seq := three.reply("Waits"), "delayed")
+    assert REJECTION_TEXT in channel.test()["error"]
+
+    channel.platform.faults.clear()
+    three.wait_for_delivery(seq, "sent")
+    assert not channel.state().get("error")
 
 
 def test_database_has_no_readable_secret(connect, frontdesk):

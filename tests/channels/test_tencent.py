@@ -1,6 +1,7 @@
 """The peculiarities of WeChat, WeCom and QQ."""
 
 import json
+import time
 
 import pytest
 import xmltodict
@@ -104,6 +105,12 @@ def test_qq_signs_the_documented_address_check_but_no_forged_event(connect):
     signature = check("1725442341", "Arq0D5A61EgUu4OxUvOp").json()["signature"]
     assert signature.startswith("87befc99c42c651b3aac0278e71ada338433ae26fcb24307")
     assert check("1", '{"op":0}').status == check('1{"op":0}', "").status == 403
+
+
+def test_qq_tries_a_late_reply(connect):
+    customer = connect(QQ).new_customer(at=int(time.time()) - 2 * QQ.window_seconds)
+    customer.platform.takes_late_messages = True
+    customer.wait_for_delivery(customer.reply("Late"), "sent")
 
 
 def test_qq_shows_emoticons_and_takes_voice_as_wav(connect):

@@ -61,6 +61,15 @@ def test_receipt_is_no_message(connect):
     assert "30006" in report["reason"] and len(customer.channel.list_conversations()) == 1
 
 
+def test_receipt_of_an_unregistered_number_breaks_the_channel(connect):
+    customer = connect(Twilio).new_customer(CALLER)
+    customer.wait_for_delivery(customer.reply("Hello"), "sent")
+    fields = {"MessageSid": "SM1", "MessageStatus": "failed", "To": CALLER, "ErrorCode": "30034"}
+    url = customer.sent()[-1].raw["StatusCallback"]
+    customer.channel.deliver(customer.platform.sign(fields, url))
+    assert "30034" in customer.channel.test()["error"]
+
+
 def test_call_is_forwarded_only_in_opening_hours(connect, frontdesk):
     channel, expected = connect(Twilio, forward_to=OFFICE), VoiceResponse()
     action = fromstring(ring(channel))[0].get("action")

@@ -41,6 +41,33 @@ def test_late_receipt_lowers_no_state(connect):
     assert customer.deliveries(seq)[-1]["reason"] == REJECTION_TEXT
 
 
+def test_receipt_of_an_unpaid_account_holds_replies_until_the_repair(connect, frontdesk):
+    def report(**status):
+        status["recipient_user_id"] = customer.sender
+        notify(customer, statuses=[customer.sent()[-1].raw | status])
+
+    channel = connect(WhatsApp)
+    customer = channel.new_customer()
+    customer.wait_for_delivery(lost := customer.reply("Your refund"), "sent")
+    frontdesk.call("POST", f"{customer.path}:resolve", {})
+    report(status="failed", errors=[{"code": 131042, "title": REJECTION_TEXT}])
+    assert any("reopened" in event for event in customer.events())
+    entries = frontdesk.call("GET", "/v1/health")["entries"]
+    assert REJECTION_TEXT in str([one for one in entries if one.get("name") == channel.name])
+
+    seq = frontdesk.call("POST", f"{customer.path}:resendMessage", {"seq": lost})["seq"]
+    assert customer.wait_for_delivery(seq, "delayed")["problem"] == "channel_broken"
+    assert len(customer.sent()) == 1 and REJECTION_TEXT in channel.test()["error"]
+
+    customer.wait_for_delivery(seq, "sent")
+    report(status="delivered")
+    assert customer.sent()[-1].text == "Your refund" and not channel.state().get("error")
+
+
+def test_wrong_app_secret_fails_the_test(connect):
+    assert REJECTION_TEXT in connect(WhatsApp).save(app_secret="mistyped")["error"]
+
+
 def test_receipt_replaces_a_lost_answer(connect):
     customer = connect(WhatsApp).new_customer()
     customer.platform.faults[customer.sender] = ["lost_answer"] + ["outage"] * 9

@@ -4,7 +4,7 @@ import hmac
 import json
 from dataclasses import replace
 
-from fake_platform import REJECTION_TEXT, Platform, Request, Response, new_secret
+from fake_platform import REJECTION_TEXT, Platform, Rejection, Request, Response, new_secret
 from pywa.utils import webhook_updates_validator
 
 DAY = 86_400
@@ -35,8 +35,11 @@ class Meta(Platform):
 
     def check_bearer(self, request):
         self.check_token(request.headers["authorization"].removeprefix("Bearer "))
+        proof = hmac.digest(self.app_secret.encode(), self.token.encode(), "sha256").hex()
+        if request.query.get("appsecret_proof", proof) != proof:
+            raise Rejection("proof")
 
     def reject(self, reason):
-        code, subcode = self.error_codes()[reason]
+        code, subcode = (self.error_codes() | {"proof": (100, 0)})[reason]
         error = {"message": REJECTION_TEXT, "code": code, "error_subcode": subcode}
         return Response({"error": error}, 400)

@@ -7,7 +7,7 @@ from dataclasses import replace
 from datetime import datetime, timedelta, timezone
 from types import SimpleNamespace
 
-from fake_platform import REJECTION_TEXT, File, Platform, Request, Response, Sent
+from fake_platform import REJECTION_TEXT, File, Platform, Rejection, Request, Response, Sent
 from nonebot.adapters.qq import Adapter, Bot, C2CMessageCreateEvent
 from nonebot.adapters.qq.models import Media
 from yarl import URL
@@ -40,6 +40,7 @@ class QQ(Platform):
     rejects_repeats = True
     # Another value lets the access token expire.
     token_suffix = "-1"
+    takes_late_messages = False
 
     def settings(self):
         urls = {"api_url": self.url, "token_url": f"{self.url}/app/getAppAccessToken"}
@@ -90,6 +91,10 @@ class QQ(Platform):
             return Response({"file_info": file.id})
         media = Media(**body.pop("media")) if body["msg_type"] == 7 else None
         check_against_library(Bot.post_c2c_messages, request, openid=user, media=media, **body)
+        if "msg_id" not in body:
+            if not self.takes_late_messages:
+                raise Rejection("rate")
+            return Response({"id": str(self.accept(Sent(user, body["content"])))})
         assert body["msg_id"].startswith(f"ROBOT1.0_{user}.")
         file, key = media and self.files[media.file_info], (body["msg_id"], body["msg_seq"])
         return Response(

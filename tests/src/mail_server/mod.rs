@@ -2,7 +2,8 @@
 //! listens on a loopback address of its own, and no mail leaves it. Postfix needs root.
 //!
 //! A mail to `NAME@` or `NAME+tag@` of any domain goes to the mailbox `NAME`. `unknown@` is refused
-//! with 550. `bounces@customer.test` is accepted and then returned to its envelope sender.
+//! with 550, and `busy@` with 450. `bounces@customer.test` is accepted and then returned to its
+//! envelope sender.
 
 use crate::deadline::{wait_until, with_step_timeout};
 use std::fs;

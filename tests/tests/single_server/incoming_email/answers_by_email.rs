@@ -4,6 +4,7 @@ use super::over_http::EmailPoster;
 use super::over_imap::bracketed_value;
 use super::sample_emails::{read_sample, start_shop};
 use super::{Supervisor, compose_email};
+use crate::staff_accounts::call;
 use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use mail_parser::MessageParser;
@@ -11,7 +12,9 @@ use serde_json::{Value, json};
 
 async fn start_servers(rules: &str) -> (MailServer, TestServer) {
     let mail_server = MailServer::start().await;
-    let options = ServerOptions::default().with_setting("courier.smtp_url", mail_server.smtp_url());
+    let options = ServerOptions::default()
+        .with_setting("courier.smtp_url", mail_server.smtp_url())
+        .expect_log_event("email.not_sent");
     (mail_server, start_shop(options, rules).await)
 }
 
@@ -102,4 +105,66 @@ async fn reply_to_relays_no_subject_starts_no_loop_and_locks_nobody_out() {
     let robot = compose_email("desk@example.com", "loop@x", &headers, "Received");
     let id = poster.expect_outcome("started", &robot).await;
     assert_eq!(supervisor.read_messages(&id).await.len(), 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn failing_copies_hold_up_nobody() {
+    let (email, server) = start_servers("").await;
+    let supervisor = Supervisor::sign_in(&server).await;
+    let caller = &supervisor.caller;
+    let id = EmailPoster::new(&server).post_sample("started", "first-mail").await;
+    let copies = ["busy@example.com", "unknown@example.com", "ivo@example.com"];
+
+    caller.call_json("SetEmailCopies", json!({ "conversationId": id, "addresses": copies })).await;
+    caller.call_json("CreateMessage", json!({ "conversationId": id, "text": "First" })).await;
+    email.wait_for_emails("ivo", 1).await;
+    let lines = supervisor.read_lines(&id).await;
+    assert_eq!(lines[1..], ["First", "delayed: deferred", "failed: rejected"]);
+
+    caller.call_json("CreateMessage", json!({ "conversationId": id, "text": "Second" })).await;
+    assert!(email.wait_for_emails("mara.quill", 2).await[1].contains("Second"));
+    assert!(email.wait_for_emails("ivo", 2).await[1].contains("Second"));
+
+    let state = caller.call_json("SetEmailCopies", json!({ "conversationId": id })).await;
+    assert_eq!(state["turn"], "TURN_CUSTOMER");
+    supervisor.wait_for_line(&id, "failed: recipient_changed").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn corrected_address_gets_the_reply_and_the_old_one_loses_its_link() {
+    let (email, server) = start_servers("").await;
+    let supervisor = Supervisor::sign_in(&server).await;
+    let caller = &supervisor.caller;
+    let form = json!({ "kind": "FIRST_MESSAGE_KIND_FORM", "customer": { "email": "typo@example.com" }, "text": "When?" });
+    let created = caller.call_json("CreateConversation", form).await;
+    let id = created["conversationId"].as_str().expect("the answer has no id");
+    let edit = async |field: &str, address: &str| {
+        let change =
+            json!({ "customerId": created["visitor"]["id"], field: [{ "address": address }] });
+        caller.call_json("UpdateCustomer", change).await;
+    };
+
+    caller.call_json("CreateMessage", json!({ "conversationId": id, "text": "Soon" })).await;
+    let raw = email.wait_for_emails("typo", 1).await.remove(0);
+    let parsed = MessageParser::default().parse(raw.as_bytes()).expect("this is no mail");
+    let text = parsed.body_text(0).expect("the mail has no text");
+    let secret = text.split_once("/portal/#").and_then(|(_, rest)| rest.split_whitespace().next());
+    let link = json!({ "secret": secret });
+    assert_eq!(call(&server, "", "OpenConversationLink", link.clone()).await.0, 200);
+
+    edit("removeAddresses", "typo@example.com").await;
+    let lost =
+        caller.call_json("CreateMessage", json!({ "conversationId": id, "text": "Monday" })).await;
+    supervisor.wait_for_line(id, "failed: no_address").await;
+    edit("addAddresses", "dana@example.com").await;
+    for _repetition in 0..2 {
+        caller
+            .call_json("ResendMessage", json!({ "conversationId": id, "seq": lost["seq"] }))
+            .await;
+    }
+
+    assert!(email.wait_for_emails("dana", 1).await[0].contains("Monday"));
+    assert_eq!(supervisor.read_messages(id).await.len(), 4);
+    assert_eq!(email.read_mailbox("typo").len(), 1);
+    assert_eq!(call(&server, "", "OpenConversationLink", link).await.0, 404);
 }

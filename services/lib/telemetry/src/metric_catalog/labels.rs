@@ -13,7 +13,7 @@ macro_rules! declare_labels {
 declare_labels! {
     TRANSPORT: "transport" = &["ws_protobuf", "ws_json", "grpc", "http"];
     EMAIL_KIND: "kind" = &["answers", "transcript", "rule", "auto-reply", "staff"];
-    EMAIL_STATE: "state" = &["sent", "delayed", "failed"];
+    EMAIL_STATE: "state" = &["sent", "delayed", "overdue", "failed"];
     LIMIT: "limit" = &frontdesk_core::limits::LIMIT_NAMES;
     CLOSE_REASON: "reason" = &[
         "draining", "too_slow", "silent", "too_many_connections", "overloaded", "token_rejected",
@@ -39,7 +39,7 @@ declare_labels! {
         &["inbox", "search", "email", "push", "rules", "webhook", "channel", "assistant", "voice"];
     CHANNEL_ITEM_OUTCOME: "outcome" = &["handled", "postponed", "dropped", "forged"];
     DELIVERY_STATE: "state" =
-        &["sending", "delayed", "waiting", "sent", "delivered", "read", "failed"];
+        &["sending", "delayed", "overdue", "waiting", "sent", "delivered", "read", "failed"];
     HEALTH_KIND: "kind" = frontdesk_core::health::HealthKind::VARIANTS;
     PUSH_OUTCOME: "outcome" = &["sent", "gone", "failed"];
     BATCH_OUTCOME: "outcome" = &["ok", "failed", "stuck", "unreadable"];

@@ -37,3 +37,14 @@ export function findDelivery(
     .sort((a, b) => RISING_STATES.indexOf(a.state) - RISING_STATES.indexOf(b.state));
   return reports.at(-1) ?? {};
 }
+
+/** Whether the reply with this `seq` has failed for good, and nobody has sent it again. */
+export function needsResending(events: readonly ConversationEvent[], seq: number): boolean {
+  const hasFailed = events.some(
+    ({ deliveryReported: report }) =>
+      report?.outcome === "DELIVERY_OUTCOME_FAILED" &&
+      (report.firstSeq ?? 0) <= seq &&
+      seq <= (report.seq ?? 0),
+  );
+  return hasFailed && !events.some(({ message }) => message?.clientMsgId?.endsWith(`again:${seq}`));
+}

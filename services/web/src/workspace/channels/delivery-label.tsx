@@ -14,7 +14,7 @@ export function DeliveryLabel({ state = "sending", problem, reason }: Record<str
   const Icon = ICONS.get(state) ?? ClockIcon;
   const facts = [t.optional(`state.${state}`), t.optional(`problem.${problem}`), reason];
   return (
-    <span class="email-outcome" data-outcome={state === "waiting" ? "delayed" : state}>
+    <span class="email-outcome" data-outcome={/waiting|overdue/.test(state) ? "delayed" : state}>
       <Icon /> {facts.filter(Boolean).join(" · ")}
     </span>
   );

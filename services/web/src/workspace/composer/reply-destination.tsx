@@ -32,8 +32,16 @@ export function findDestination(
   const { wroteByEmail } = chat;
   if (chat.isLive && !wroteByEmail && !chat.hasVisitorLeft(now)) return "chat";
   if (!sendsEmail || !chat.ticket.emailAddress) return wroteByEmail ? "noEmail" : "absent";
-  if (listAnswerEmails(chat.events).at(-1)?.outcome === "failed") return "failingEmail";
+  if (isAddressFailing(chat)) return "failingEmail";
   return wroteByEmail ? "email" : "chatOrEmail";
+}
+
+/** A failure says nothing about an address that was corrected since. */
+function isAddressFailing({ events, ticket }: StaffChat): boolean {
+  const last = listAnswerEmails(events).at(-1);
+  if (last?.outcome !== "failed") return false;
+  const delivery = events.find(({ seq }) => seq === last.seq)?.message?.delivery;
+  return !delivery || delivery.recipients?.to === ticket.emailAddress.toLowerCase();
 }
 
 export function ReplyDestination(props: ChatProps & { insert(text: string): void }) {

@@ -1,5 +1,5 @@
 // Shows and changes who gets a copy of the next answer. The server decides in the same way, in
-// `lib/core/src/l3_features/email/copies.rs`.
+// `lib/core/src/l2_engine/conversation/channels/recipients.rs`.
 
 import { PlusIcon, ReplyAllIcon, XIcon } from "lucide-preact";
 import { Button, Picker } from "../kit";
@@ -14,10 +14,8 @@ function findRecipients({ events, ticket }: StaffChat) {
   const emailAt = events.findLastIndex(({ message }) => message?.origin);
   const origin = events[emailAt]?.message?.origin;
   const colleague = splitAddresses(origin?.data?.colleague && origin.sender);
-  const choice = events
-    .slice(emailAt + 1)
-    .findLast(({ activity }) => activity?.kind === "email_copies");
-  const chosen = splitAddresses(choice?.activity?.data?.cc);
+  const choice = events.slice(emailAt + 1).findLast((event) => event.recipientsChanged);
+  const chosen = choice?.recipientsChanged?.copies ?? [];
   const all = new Set([...colleague, ...splitAddresses(origin?.data?.cc)]);
   for (const address of [ticket.emailAddress.toLowerCase(), ...chosen]) all.delete(address);
   return { chosen, missing: [...all], missesWriter: colleague.some((one) => all.has(one)) };

@@ -50,6 +50,7 @@ export class TicketState {
     if (event.fieldsChanged) this.#changeFields(event.fieldsChanged.values ?? {});
     this.#useEmailAddress(event.contactProvided?.email);
     if (!this.emailAddress) this.#useEmailAddress(event.customerIdentified?.customer?.email);
+    if (event.recipientsChanged) this.emailAddress = event.recipientsChanged.to ?? "";
     if (event.erased) {
       this.emailAddress = "";
       this.fields = {};

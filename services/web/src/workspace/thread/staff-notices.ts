@@ -25,7 +25,9 @@ export function isShownAsNotice(event: ConversationEvent, previous?: Conversatio
   const { offered, released, queued, alarmRaised, rated, contactProvided } = event;
   return !(
     event.activity?.kind === "visited_pages" ||
-    event.activity?.kind === "email_copies" ||
+    // The composer and the reply show these.
+    event.recipientsChanged ||
+    event.deliveryReported ||
     (event.activity?.data?.content === "copy" && event.activity.data.state === "sent") ||
     ((rated || contactProvided) && previous?.message?.answer && previous.at === event.at) ||
     // The timer of a rule.

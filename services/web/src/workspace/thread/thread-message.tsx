@@ -9,7 +9,7 @@ import { MessageText } from "../../ui/markdown-text";
 import type { MessageLine } from "../../ui/thread-lines";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentName } from "../agents/agent-name";
-import { findDelivery, isMessenger } from "../channels/deliveries";
+import { findDelivery, isMessenger, needsResending } from "../channels/deliveries";
 import { DeliveryLabel } from "../channels/delivery-label";
 import { channelTitle } from "../channels/site-channels";
 import { MakeArticleLink } from "../copilot/make-article";
@@ -112,7 +112,10 @@ function MessageMeta({ store, chat, line, isLinked, answerEmails }: ThreadMessag
   }
   const source = event?.message?.origin?.channel;
   const delivery = event && findDelivery(chat.events, event);
-  if (!line.lastInGroup && !isLinked && status !== "waiting" && !delivery?.problem) return null;
+  const isReply = event?.message && line.ours && !line.erased && !isAutomatic(line);
+  const lostSeq = isReply && needsResending(chat.events, event.seq) ? event.seq : undefined;
+  const hasProblem = status === "waiting" || delivery?.problem || lostSeq;
+  if (!line.lastInGroup && !isLinked && !hasProblem) return null;
   const email = event?.message && line.ours && findEmailOfMessage(answerEmails, event.seq);
   const saysMore =
     status === "waiting" || (line.messageKind === "message" && !(email && status === "sent"));
@@ -131,6 +134,7 @@ function MessageMeta({ store, chat, line, isLinked, answerEmails }: ThreadMessag
       {isMessenger(source) && <span>{channelTitle(source)}</span>}
       {delivery && <DeliveryLabel {...delivery} />}
       {email && <OutgoingEmailLabel {...email} />}
+      {lostSeq && chat.canReply && <ResendButton store={store} chat={chat} seq={lostSeq} />}
       {StatusIcon && (
         <span
           class="delivery-status"
@@ -142,6 +146,19 @@ function MessageMeta({ store, chat, line, isLinked, answerEmails }: ThreadMessag
         </span>
       )}
     </p>
+  );
+}
+
+function ResendButton({ store, chat, seq }: ChatProps & { seq: number }) {
+  const resend = async () => {
+    // The pressed button disappears.
+    runCommand("reply");
+    await store.attempt(() => store.call("ResendMessage", { conversationId: chat.id, seq }));
+  };
+  return (
+    <Button class="secondary small" onClick={resend}>
+      {t("sendAgain")}
+    </Button>
   );
 }
 

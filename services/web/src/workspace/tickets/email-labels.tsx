@@ -38,12 +38,12 @@ export function OriginWarnings({ origin }: { origin: MessageOrigin }) {
   );
 }
 
-export function OutgoingEmailLabel({ outcome, cc }: AnswerEmail) {
+export function OutgoingEmailLabel({ outcome, copies }: AnswerEmail) {
   if (!outcome) return null;
   return (
     <span class="email-outcome" data-outcome={outcome}>
       <MailIcon /> {t(`outcome.${outcome}`)}
-      {cc && ` · ${t("sentWithCopy", { addresses: cc.replaceAll(" ", ", ") })}`}
+      {copies.length > 0 && ` · ${t("sentWithCopy", { addresses: copies.join(", ") })}`}
     </span>
   );
 }

@@ -46,3 +46,13 @@ it("describes known activities in its own words, and others in the server's", ()
     "a call began",
   ]);
 });
+
+it("lists only the copies that have left, and names the others", () => {
+  const events = createEvents(
+    answerEmail("sent", 2, 2),
+    emailStatus({ content: "copy", state: "sent", seq: "2", cc: "ivo@b.example" }),
+    emailStatus({ content: "copy", state: "delayed", seq: "2", cc: "kim@b.example" }),
+  );
+  expect(listAnswerEmails(events)[0]?.copies).toEqual(["ivo@b.example"]);
+  expect(events.map(activityText)[2]).toBe("The copy for Cc (kim@b.example) is not delivered yet");
+});

@@ -10,12 +10,14 @@ export interface AnswerEmail {
   firstSeq: number;
   seq: number;
   outcome: EmailOutcome | undefined;
-  cc: string | undefined;
+  /** The recipients in Cc whose copy has left. */
+  copies: string[];
 }
 
 const OUTCOMES = new Map<string | undefined, EmailOutcome>([
   ["sent", "sent"],
   ["delayed", "delayed"],
+  ["overdue", "delayed"],
   ["failed", "failed"],
   ["bounced", "failed"],
   ["rejected", "failed"],
@@ -37,17 +39,20 @@ export function getEmailOutcome(event: ConversationEvent): EmailOutcome | undefi
 /** Each in its latest state. The newest comes last. */
 export function listAnswerEmails(events: readonly ConversationEvent[]): AnswerEmail[] {
   const emails = new Map<number, AnswerEmail>();
+  const sentCopies = events
+    .map(getEmailStatus)
+    .filter((status) => status?.content === "copy" && status.state === "sent");
   for (const event of events) {
     const status = getEmailStatus(event);
     if (status?.content !== "answers") continue;
     const seq = Number(status.seq);
-    // A bounce names only the last message of its mail.
+    // A bounce may name only the last message of its mail.
     const firstSeq = emails.get(seq)?.firstSeq ?? Number(status.first_seq);
     emails.set(seq, {
       firstSeq,
       seq,
       outcome: getEmailOutcome(event),
-      cc: status.cc ?? emails.get(seq)?.cc,
+      copies: sentCopies.flatMap((copy) => (Number(copy?.seq) === seq && copy?.cc) || []),
     });
   }
   return [...emails.values()];
@@ -65,7 +70,8 @@ export function activityText(event: ConversationEvent): string | undefined {
   const find = (end = "") => t.optional(`activity.${activity?.kind}${end}`, activity?.data);
   const state = activity?.data?.state ?? activity?.data?.reason;
   if (!status) return activity && (find(`.${state}`) ?? find() ?? activity.text);
-  const email = t.optional(`emailKind.${status.content}`) ?? t("email");
+  const kind = t.optional(`emailKind.${status.content}`) ?? t("email");
+  const email = status.cc ? `${kind} (${status.cc})` : kind;
   const text = t.optional(`emailState.${status.state}`, { email }) ?? email;
   const reason = t.optional(`emailProblem.${status.problem}`);
   return reason ? t("withReason", { text, reason }) : text;
