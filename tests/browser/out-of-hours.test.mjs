@@ -55,7 +55,6 @@ test("the address is saved and the chat keeps waiting", async () => {
   const form = visitor.page.getByRole("form", { name: "Where can we reach you?" });
   assert.ok(await form.getByRole("button", { name: "Send" }).isDisabled());
   await form.getByLabel("E-mail address").fill("emmy@shop.example");
-  await form.getByLabel("Anything to add?").fill("Please by e-mail");
   await form.getByRole("button", { name: "Send" }).click();
   await visitor.page.getByText("We will get back to you: emmy@shop.example").waitFor();
   await visitor.page.getByText("You need not wait here").waitFor();

@@ -128,7 +128,7 @@ test("History names the change, and restores the version before it", async () =>
   await expectValue(fieldOf(sam, "Longest wait"), "20");
 });
 
-test("a new queue with skills and an alarm, its route, consent and retention are set up in forms", async () => {
+test("a new queue with skills, its route, consent and retention are set up in forms", async () => {
   await openAdminPage(sam, "Queues");
   await sam.page.getByRole("button", { name: "Add a queue" }).click();
   await sam.page.getByRole("dialog").getByLabel("Name").fill("Große Torten");
@@ -137,7 +137,6 @@ test("a new queue with skills and an alarm, its route, consent and retention are
   await click(sam, "Require skills");
   await fieldOf(sam, "Agents need these skills").pressSequentially("tax\n");
   await click(sam, "Add a later step");
-  await addFromMenu(sam, "Add alarm", "A visitor waits too long");
   await openAdminPage(sam, "Routes");
   await click(sam, "Add route");
   await fieldOf(sam, "Name").selectText();
@@ -158,7 +157,6 @@ test("a new queue with skills and an alarm, its route, consent and retention are
     title: "Große Torten",
     round_robin_limit: 5,
     skills: [{ require: { tax: 3 } }, { after: "1m" }],
-    alarms: [{ on: "long-wait", after: "2m", do: ["notify"] }],
   });
   assert.deepEqual(routes, [{ name: "Gold/VIP", queue: name, when: { attributes: { plan: ["gold"] } } }]);
   assert.deepEqual([retention, Object.keys(consent.text)], [{ resolved: "90days" }, ["en"]]);

@@ -11,7 +11,6 @@ use frontdesk_core::time::Millis;
 pub fn raised_alarm_to_proto(raised: &RaisedAlarm) -> v1::AlarmRaised {
     v1::AlarmRaised {
         kind: raised.kind.to_proto().into(),
-        actions: raised.actions.iter().map(|action| action.as_str().to_owned()).collect(),
         queue: raised.queue.to_string(),
         after: Some(millis_to_proto(raised.after)),
         since: Some(timestamp_to_proto(raised.since)),
@@ -29,7 +28,6 @@ pub fn raised_alarm_from_proto(raised: v1::AlarmRaised) -> Result<RaisedAlarm, C
             .and_then(millis_from_proto)
             .ok_or(ConvertError::InvalidField("alarm_raised.after"))?,
         since: required_timestamp(raised.since.as_ref(), "alarm_raised.since")?,
-        actions: super::rules::action_kinds_from_proto(&raised.actions),
     })
 }
 

@@ -7,7 +7,7 @@ use super::tickets;
 use super::{participant_to_proto, string_map_to_proto, timestamp_to_proto};
 use crate::v1;
 use frontdesk_core::conversation::{
-    AlarmInputs, ConversationPhase, ConversationSummary, Offer, Turn, VisitorConnection,
+    ConversationPhase, ConversationSummary, Offer, Turn, VisitorConnection,
 };
 use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::principal::{Audience, Participant};
@@ -107,14 +107,6 @@ pub fn summary_to_conversation_state(
         extra_priority_minutes: if is_staff { summary.extra_priority_minutes } else { 0 },
         waiting_since: None,
         warnings: Vec::new(),
-        alarms: match is_staff {
-            true => AlarmInputs::inputs_from_summary(summary)
-                .alarm_kinds_for_supervisors()
-                .into_iter()
-                .map(|k| k.to_proto().into())
-                .collect(),
-            false => Vec::new(),
-        },
         channel: summary.channel.as_deref().filter(|_| is_staff).unwrap_or_default().to_owned(),
         consent: summary.consent.as_ref().filter(|_| is_staff).map(consent_to_proto),
         erased: summary.erased,

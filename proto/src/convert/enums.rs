@@ -58,7 +58,7 @@ macro_rules! wire_enum {
 }
 
 wire_enum!(AgentStatus: Online, Busy, Away, Offline);
-wire_enum!(AlarmKind: AnswerOverdue, LongWait, Unanswered, Abandoned, VisitorLost);
+wire_enum!(AlarmKind: AnswerOverdue, LongWait, Unanswered);
 wire_enum!(ApiKeyScope: Read, Send, Configure, Email, ConversationsRead, ConversationsWrite,
     CustomersRead, CustomersWrite, Reports, Agents, Privacy, Import, Articles
 );
@@ -79,7 +79,7 @@ wire_enum!(Outcome: Answered, ClosedWithoutReply, Confirmed, Withdrawn, Expired,
     Missed, ByRule, Discarded, Blocked, Erased, Imported
 );
 wire_enum!(QueuedReason: Started, Reopened, Transferred, AgentLost, ContactProvided, Released,
-    TransferReturned, Alarm, Rule, QuickReplies, VisitorLeft, Moved;
+    TransferReturned, Rule, QuickReplies, VisitorLeft, Moved;
     OutOfHours = Unserved(UnservedReason::OutOfHours),
     QueueFull = Unserved(UnservedReason::QueueFull),
     WaitedTooLong = Unserved(UnservedReason::WaitedTooLong),

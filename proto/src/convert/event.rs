@@ -219,6 +219,11 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
             })
         }
         EventBody::RuleFired(fired) => ProtoEventBody::RuleFired(rules::fired_rule_to_proto(fired)),
+        EventBody::AlarmScheduled { due_at } => {
+            ProtoEventBody::AlarmScheduled(v1::AlarmScheduled {
+                due_at: due_at.map(timestamp_to_proto),
+            })
+        }
         EventBody::AlarmRaised(raised) => {
             ProtoEventBody::AlarmRaised(alarm::raised_alarm_to_proto(raised))
         }
@@ -374,6 +379,9 @@ fn event_body_from_proto(
             EventBody::PriorityChanged { extra_priority_minutes: b.extra_priority_minutes }
         }
         ProtoEventBody::RuleFired(b) => EventBody::RuleFired(rules::fired_rule_from_proto(b)?),
+        ProtoEventBody::AlarmScheduled(b) => {
+            EventBody::AlarmScheduled { due_at: b.due_at.as_ref().and_then(timestamp_from_proto) }
+        }
         ProtoEventBody::AlarmRaised(b) => {
             EventBody::AlarmRaised(alarm::raised_alarm_from_proto(b)?)
         }

@@ -9,7 +9,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::ids::{AgentId, ConversationId, VisitorId};
 use frontdesk_core::principal::Audience;
-use frontdesk_core::rules::{AlarmKind, RuleActionKind};
+use frontdesk_core::rules::AlarmKind;
 use frontdesk_core::skills::{SkillLevel, Skills};
 use frontdesk_core::tickets::{DueTime, Target};
 use frontdesk_core::time::{Millis, Timestamp};
@@ -129,8 +129,8 @@ fn staff_event_bodies() -> Vec<EventBody> {
             queue: queue(),
             after,
             since: at,
-            actions: RuleActionKind::ALL.to_vec(),
         }),
+        EventBody::AlarmScheduled { due_at: Some(at) },
         EventBody::MovedToInbox { queue: queue(), reason: QueuedReason::VisitorLeft },
         EventBody::AssigneeChanged { assignee: Some(agent.clone()) },
         EventBody::AssigneeChanged { assignee: None },

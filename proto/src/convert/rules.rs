@@ -155,7 +155,7 @@ mod tests {
                 variant: (trigger == RuleTrigger::Visit).then(|| "b".into()),
                 client_msg_id: (trigger == RuleTrigger::Hand).then(|| "m-1".parse().unwrap()),
                 email_template: (trigger == RuleTrigger::Resolved).then(|| "come-back".into()),
-                webhook: (trigger == RuleTrigger::Alarm).then(|| "crm".into()),
+                webhook: (trigger == RuleTrigger::Late).then(|| "crm".into()),
                 resolved_at: (trigger == RuleTrigger::Resolved)
                     .then_some(Timestamp::from_millis(7)),
             };

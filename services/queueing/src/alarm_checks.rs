@@ -82,11 +82,10 @@ impl SiteState {
     fn queue_alarm_settings(&self, queue: &QueueId) -> Option<QueueAlarmSettings<'_>> {
         let config = self.queue_config(queue)?;
         Some(QueueAlarmSettings {
-            rules: self.alarms_with_rule_timers.get(queue)?,
-            answer_within: config.answer_within,
+            alarms: self.alarm_times.get(queue)?,
+            visitor_gone_after: config.visitor_gone_after,
             return_transfer_after: config.return_transfer_after,
             hours: self.opening_hours(config),
-            sends_email: self.config.as_ref().is_some_and(|site| site.email.sends_email()),
         })
     }
 }

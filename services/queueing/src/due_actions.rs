@@ -2,7 +2,6 @@
 //! conversations. Repeating either is harmless.
 
 use crate::calls::call_with_deadline;
-use crate::metrics;
 use frontdesk_core::conversation::{Command, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::limits::fair_slots::FairSlots;
@@ -94,17 +93,6 @@ async fn execute_due_action(
         call_with_deadline("sessions.submit", sessions.submit_command(envelope))
     };
     match action {
-        DueAction::RaiseAlarm(alarm) => {
-            let kind = alarm.kind;
-            let is_only_for_rules = alarm.actions.is_empty();
-            submit(Command::RaiseAlarm(alarm)).await?;
-            if !is_only_for_rules {
-                metrics::count_alarm(kind);
-            }
-        }
-        DueAction::EndQuickReplies => {
-            submit(Command::EndQuickReplies).await?;
-        }
         DueAction::CheckTimers => {
             submit(Command::CheckTimers).await?;
         }

@@ -6,7 +6,6 @@
 //! queues of a site. A transfer between queues therefore stays within one task, and no two tasks
 //! handle the same conversation.
 
-mod abandoned_scan;
 mod alarm_checks;
 mod calls;
 mod deps;

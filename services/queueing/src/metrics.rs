@@ -2,7 +2,6 @@
 
 use frontdesk_core::conversation::{UnservedAction, UnservedReason};
 use frontdesk_core::queue::WaitEstimate;
-use frontdesk_core::rules::AlarmKind;
 use frontdesk_core::time::Millis;
 use frontdesk_telemetry::metric_catalog;
 
@@ -33,13 +32,8 @@ pub(crate) fn count_unserved_conversation(
     };
     let action = match unserved_action {
         UnservedAction::MoveToQueue(_) => "queue",
-        UnservedAction::ResolveWithForm => "form",
+        UnservedAction::MoveToInbox => "form",
         UnservedAction::OfferCallback => "callback",
     };
     metric_catalog::QUEUEING_UNSERVED.with_labels([reason, action]).increment(1);
-}
-
-/// Counts an alarm that was sent to a conversation. The conversation may still have ignored it.
-pub(crate) fn count_alarm(kind: AlarmKind) {
-    metric_catalog::QUEUEING_ALARMS.with_labels([kind.as_str()]).increment(1);
 }

@@ -2,7 +2,6 @@
 //! compares the groups with the conversations every few seconds, so that lost notifications are
 //! corrected.
 
-use crate::abandoned_scan::AbandonedConversationScan;
 use crate::calls::call_with_deadline;
 use crate::deps::QueueingDeps;
 use crate::finished_chats::FinishedChatReader;
@@ -55,8 +54,6 @@ pub(crate) struct QueueingReconciler {
     /// Sites whose finished chats are known or being read.
     sites_with_history: HashSet<SiteId>,
     history_readers: VecDeque<FinishedChatReader>,
-    /// Sites that this node has just taken over, whose recent changes must be checked.
-    abandoned_scans: VecDeque<AbandonedConversationScan>,
 }
 
 impl QueueingReconciler {
@@ -67,7 +64,6 @@ impl QueueingReconciler {
         reconcile_interval: Duration,
         reconcile_requests: mpsc::Receiver<ReconcileRequest>,
     ) -> Self {
-        let (sites_with_history, history_readers, abandoned_scans) = Default::default();
         Self {
             deps,
             groups,
@@ -77,9 +73,8 @@ impl QueueingReconciler {
             is_ready: false,
             pager: OpenConversationPager::default(),
             missing: Vec::new(),
-            sites_with_history,
-            history_readers,
-            abandoned_scans,
+            sites_with_history: HashSet::new(),
+            history_readers: VecDeque::new(),
         }
     }
 
@@ -130,9 +125,6 @@ impl QueueingReconciler {
                     let is_complete = self.reconcile_site_groups().await;
                     // Fails if the caller has given up, which is fine.
                     let _ = request.reply.send(is_complete);
-                }
-                () = std::future::ready(()), if !self.abandoned_scans.is_empty() => {
-                    self.scan_page_for_abandoned_conversations().await;
                 }
                 () = std::future::ready(()), if !self.history_readers.is_empty() => self.read_page_of_finished_chats().await,
                 change = agent_changes.recv() => if !self.forward_agent_change(change).await {
@@ -191,24 +183,6 @@ impl QueueingReconciler {
         let _ = self.groups.mailboxes[group_index].send(message).await;
     }
 
-    /// Reads a page of recent changes of one site.
-    async fn scan_page_for_abandoned_conversations(&mut self) {
-        let Some(mut scan) = self.abandoned_scans.pop_front() else { return };
-        let result = match scan.read_next_page(self.deps.sessions.as_ref()).await {
-            Ok(abandoned) => self.send_conversations_to_groups(abandoned).await,
-            Err(e) => Err(e),
-        };
-        if let Err(e) = result {
-            tracing::debug!(
-                site = %scan.site,
-                error = %e,
-                "failed to look for abandoned conversations, skipping the rest"
-            );
-        } else if !scan.is_finished() {
-            self.abandoned_scans.push_back(scan);
-        }
-    }
-
     /// Reads a page of finished chats of one site.
     async fn read_page_of_finished_chats(&mut self) {
         let Some(mut reader) = self.history_readers.pop_front() else { return };
@@ -235,7 +209,6 @@ impl QueueingReconciler {
     fn retain_history(&mut self, is_kept: impl Fn(&SiteId) -> bool) {
         self.sites_with_history.retain(&is_kept);
         self.history_readers.retain(|reader| is_kept(&reader.site));
-        self.abandoned_scans.retain(|scan| is_kept(&scan.site));
     }
 
     /// Starts to read the history of owned sites for which it is unknown.
@@ -246,7 +219,6 @@ impl QueueingReconciler {
         let now = self.deps.clock.now();
         for site in self.site_configs.cached_sites().into_iter().filter(is_owned) {
             if self.sites_with_history.insert(site.clone()) {
-                self.abandoned_scans.push_back(AbandonedConversationScan::new(site.clone(), now));
                 self.history_readers.push_back(FinishedChatReader::new(site, now));
             }
         }

@@ -20,7 +20,7 @@ export async function openQueueSettings(user, name) {
   await user.page.locator(".rule-row").getByRole("link", { name }).click();
 }
 
-/** Adds a condition, an action or an alarm from the last menu of this name. */
+/** Adds a condition or an action from the last menu of this name. */
 export async function addFromMenu({ page }, menu, name) {
   await page.getByRole("button", { name: menu }).last().click();
   await page.getByRole("menuitem", { name }).click();

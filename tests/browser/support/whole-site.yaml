@@ -23,7 +23,7 @@ queues:
     max_waiting: 20
     language: { require: true }
     skills: [{ require: { tax: 2 } }, { after: 1m }]
-    alarms: [{ on: long-wait, after: 2m, do: [notify, { priority: urgent }] }]
+    visitor_gone_after: 10m
 routes:
   - name: Gold customers
     queue: general
@@ -40,6 +40,7 @@ rules:
     after: 1d
     when: { by: agent, rated: true, rating: 5, chats: 2, agreed: offers, served: true, tag: [gold], queue: [general] }
     do: [{ email: thanks }, { ask: rating }]
+  - { name: Slow, on: late, after: 2m, do: [notify, { priority: urgent }] }
   - { name: Late, on: due, when: { target: [answer], outside: day }, do: [{ ask: offers }, { queue: general }] }
   - { name: Agreed, on: answered, when: { question: [offers], answer: ["yes"] }, do: [{ snooze: 1d }] }
   - { name: Happy, on: answered, when: { score: 5 }, do: [{ message: *hi }, resolve], variants: [*hi] }

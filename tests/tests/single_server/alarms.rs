@@ -1,12 +1,10 @@
-//! Tests alarms with short time limits: for long waiting times, missing replies and absent visitors
+//! Tests rules with short time limits: for long waiting times, missing replies and absent visitors
 //! or agents.
 
 use crate::wait_until_queued;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
-use frontdesk_proto::v1::{
-    AlarmKind, ConversationPhase, Event, QueuedReason, ReopenConversation, ResolvedReason,
-};
+use frontdesk_proto::v1::{AlarmKind, ConversationPhase, Event, QueuedReason};
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::message_texts;
 use std::time::Duration;
@@ -16,17 +14,14 @@ queues:
   - name: general
     answer_within: 1s
     wrap_up: 0s
-    alarms:
-      - on: answer-overdue
-        do: [{ priority: 10m }, notify, { message: { en: 'Sorry for the wait.', de: 'Gleich!' } }]
-      - { on: long-wait, after: 3s, do: [{ queue: sales }] }
-      - { on: unanswered, after: 1s, do: [notify] }
-      - { on: abandoned, do: [notify] }
-      - { on: visitor-lost, after: 5s, do: [{ message: { en: 'You are gone.' } }, resolve] }
+    visitor_gone_after: 5s
   - name: sales
-    alarms:
-      - { on: abandoned, do: [notify] }
-      - { on: visitor-lost, after: 5s, do: [{ message: { en: 'You are gone.' } }, resolve] }
+rules:
+  - name: sorry
+    on: late
+    do: [{ priority: 10m }, notify, { message: { en: 'Sorry for the wait.', de: 'Gleich!' } }]
+  - { name: move, on: late, after: 3s, when: { queue: [general] }, do: [{ queue: sales }] }
+  - { name: slow, on: unanswered, after: 1s, do: [notify] }
 agents:
   - { email: agent@demo.example, name: Alex, queues: [general] }
 ";
@@ -51,12 +46,12 @@ async fn long_wait_triggers_each_alarm_action_once() {
     visitor.set_timeout(ALARM_TIMEOUT);
     let id = visitor.start_conversation("Anybody?").await.conversation_id;
     visitor.wait_for_message("Sorry for the wait.").await;
-    assert_eq!(wait_until_queued(&mut visitor, QueuedReason::Alarm).await, "sales");
+    assert_eq!(wait_until_queued(&mut visitor, QueuedReason::Rule).await, "sales");
     let mut supervisor = server.connect_supervisor(Transport::WebSocketJson).await;
     supervisor.set_timeout(ALARM_TIMEOUT);
     let state = supervisor.subscribe_to_conversation(&id).await;
     assert_eq!((state.phase(), &*state.queue), (ConversationPhase::Waiting, "sales"));
-    assert_eq!(state.alarms, [i32::from(AlarmKind::AnswerOverdue)]);
+    assert_eq!(state.flagged_by_rule, "sorry");
     let history = supervisor.read_history(&id).await;
     let events = || history.iter().filter_map(|push| push.event.as_ref());
     assert_eq!(events().filter(|e| is_alarm_event(e, AlarmKind::AnswerOverdue)).count(), 1);
@@ -71,17 +66,10 @@ async fn long_wait_triggers_each_alarm_action_once() {
         |e: &Event| matches!(e.body, Some(Body::AlarmRaised(_) | Body::PriorityChanged(_)));
     assert!(!visitor_history.iter().filter_map(|push| push.event.as_ref()).any(is_internal));
     assert_eq!(message_texts(&visitor_history), ["Anybody?", "Sorry for the wait."]);
-
-    visitor.resolve_conversation(&id).await;
-    supervisor
-        .wait_for_event("the alarm about the abandoned conversation", |e| {
-            is_alarm_event(e, AlarmKind::Abandoned)
-        })
-        .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn conversation_of_absent_visitor_resolves_and_can_reopen() {
+async fn conversation_of_absent_visitor_is_snoozed_until_a_return() {
     let server = start_server_with_alarms().await;
     let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     agent.set_timeout(ALARM_TIMEOUT);
@@ -94,16 +82,14 @@ async fn conversation_of_absent_visitor_resolves_and_can_reopen() {
     // Longer than the allowed absence, but the visitor stays connected.
     visitor.read_frames_until(tokio::time::sleep(Duration::from_secs(12))).await;
     drop(visitor);
-    agent.wait_for_message("You are gone.").await;
-    let resolved = agent.wait_for_event_type("resolved").await;
-    assert!(matches!(resolved, Body::Resolved(end) if end.reason() == ResolvedReason::VisitorLost));
+    agent.wait_for_event_type("snoozed").await;
 
     let mut returned_visitor = server.connect_with_token(Transport::Grpc, &token).await;
     assert_eq!(
         returned_visitor.subscribe_to_conversation(&id).await.phase(),
-        ConversationPhase::Resolved
+        ConversationPhase::Snoozed
     );
-    returned_visitor.request_or_panic(ReopenConversation { conversation_id: id.clone() }).await;
+    returned_visitor.send_message(&id, "Where is my parcel?").await;
     let history_texts = message_texts(&returned_visitor.read_history(&id).await);
     assert!(history_texts.iter().any(|text| text == "I am here."), "{history_texts:?}");
     assert_eq!(agent.wait_for_offer_and_accept(&id).await.phase(), ConversationPhase::Assigned);

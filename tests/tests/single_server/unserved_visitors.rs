@@ -3,7 +3,7 @@
 use crate::wait_until_queued;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
-use frontdesk_proto::v1::{ConversationPhase, ProvideContact, QueuedReason, ResolvedReason};
+use frontdesk_proto::v1::{ConversationPhase, ProvideContact, QueuedReason};
 use frontdesk_tests::server::TestServer;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -34,11 +34,8 @@ async fn message_left_out_of_hours_reaches_an_agent() {
         .expect("the request for contact details has no opening time")
         .seconds;
     assert_eq!(opens_at.unsigned_abs(), opening_day * DAY_SECS + DAY_SECS / 2);
-    let resolved = visitor.wait_for_event("the conversation resolves", |e| match &e.body {
-        Some(Body::Resolved(resolved)) => resolved.reason() == ResolvedReason::OutOfHours,
-        _ => false,
-    });
-    resolved.await;
+    let moved = visitor.wait_for_event_type("moved_to_inbox").await;
+    assert!(matches!(moved, Body::MovedToInbox(to) if to.reason() == QueuedReason::OutOfHours));
 
     let contact = ProvideContact {
         conversation_id: id.clone(),

@@ -5,7 +5,7 @@ use crate::CourierContext;
 use crate::follow::{FailureStreak, Subject};
 use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
-use frontdesk_core::conversation::CommandEnvelope;
+use frontdesk_core::conversation::{Command, CommandEnvelope};
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::inbox_assignment::{InboxAssigner, InboxTeam};
 use frontdesk_core::principal::Origin;
@@ -21,6 +21,8 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const MAX_ROUND_INTERVAL: Duration = Duration::from_secs(4);
 const ROUND_DEADLINE: Duration = Duration::from_secs(30);
 const SUMMARIES_PER_CALL: u32 = 100;
+const FLOOD_WORDS: &str =
+    "too many visitors have asked and left, so the newest are in the view Missed";
 
 pub(crate) struct AssignmentSubject(pub(crate) CourierContext);
 
@@ -79,11 +81,19 @@ impl AssignmentRounds<'_> {
         let agents = presence.list_agents(Some(self.site)).await?;
         let agents = agents.into_iter().map(|agent| (agent.id, agent)).collect();
         let team = InboxTeam { site: &site, enabled_accounts, agents, now: clock.now() };
+
+        let excess = self.assigner.take_excess();
+        let is_flooded = !excess.is_empty();
+        let missed = excess.into_iter().map(|id| (id, Command::ResolveAsMissed));
         let mut answers = Vec::new();
-        for (conversation, command) in self.assigner.plan_round(&team) {
+        for (conversation, command) in missed.chain(self.assigner.plan_round(&team)) {
             self.outdated.insert(conversation);
             let envelope = CommandEnvelope { conversation, origin: Origin::System, command };
             answers.push(sessions.submit_command(envelope));
+        }
+
+        if is_flooded {
+            store.report_flood(self.site, "visitors", FLOOD_WORDS, team.now).await;
         }
         futures::future::join_all(answers).await.into_iter().try_for_each(|answer| answer.map(drop))
     }

@@ -108,7 +108,7 @@ impl DocumentTree {
             }
             (None, Self::Map(fields)) => {
                 for (key, Spanned { value, .. }) in fields {
-                    // People write the key `on` of rules and alarms without quotes.
+                    // People write the key `on` of rules without quotes.
                     let key = if key == "on" { key.clone() } else { text_to_yaml(key) };
                     if let Some(line) = value.to_one_line_yaml() {
                         lines.push(format!("{key}: {line}"));

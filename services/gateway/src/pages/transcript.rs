@@ -236,7 +236,14 @@ fn write_event_as_text(
     zone: &NamedTimeZone,
     out: &mut String,
 ) -> std::fmt::Result {
-    if matches!(event.body, Some(EventBody::DueTimesChanged(_))) {
+    if matches!(
+        event.body,
+        Some(
+            EventBody::AlarmRaised(_)
+                | EventBody::AlarmScheduled(_)
+                | EventBody::DueTimesChanged(_)
+        )
+    ) {
         return Ok(());
     }
     let at = event.at.as_ref().and_then(timestamp_from_proto);
@@ -343,19 +350,14 @@ fn describe_event(body: &EventBody, author: &str) -> String {
             format!("extra priority is now {} minutes", b.extra_priority_minutes)
         }
         EventBody::RuleFired(b) => format!("rule {}: {}", b.rule, b.actions.join(", ")),
-        EventBody::AlarmRaised(b) => format!("alarm: {}", describe_alarm(b)),
         EventBody::TransferReturned(b) => {
             format!("nobody accepted the transfer, returned to {}", name_of(&b.to_agent))
         }
         EventBody::Message(_)
         | EventBody::Note(_)
         | EventBody::Whisper(_)
+        | EventBody::AlarmRaised(_)
+        | EventBody::AlarmScheduled(_)
         | EventBody::DueTimesChanged(_) => String::new(),
     }
-}
-
-/// The subject of an alarm and the action that was taken.
-fn describe_alarm(raised: &v1::AlarmRaised) -> String {
-    let kind = raised.kind().as_str_name().trim_start_matches("ALARM_KIND_").to_lowercase();
-    format!("{} ({})", kind.replace('_', " "), raised.actions.join(", "))
 }

@@ -133,8 +133,12 @@ pub(crate) fn format_event(event: &Event, own_id: &str) -> String {
         Body::RuleFired(r) => format!("rule {}: {}", r.rule, r.actions.join(", ")),
         Body::AlarmRaised(a) => {
             let kind = a.kind().as_str_name().trim_start_matches("ALARM_KIND_").to_lowercase();
-            format!("alarm: {} ({})", kind.replace('_', " "), a.actions.join(", "))
+            format!("alarm: {}", kind.replace('_', " "))
         }
+        Body::AlarmScheduled(a) => match &a.due_at {
+            Some(at) => format!("next alarm at {}", json!(at)).replace('"', ""),
+            None => "no alarm is scheduled".to_owned(),
+        },
         Body::TransferReturned(t) => {
             format!(
                 "nobody accepted the transfer: the chat returns to {}",

@@ -9,9 +9,10 @@ use frontdesk_core::ids::{AgentId, ConversationId, QueueId};
 use frontdesk_core::opening_hours::{OpeningHours, OpeningState};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::queue::{
-    AlarmRule, AlarmSchedule, OfferState, OnlineAgentCounts, OrderKey, SharedCapacity, SiteQueues,
+    AlarmSchedule, OfferState, OnlineAgentCounts, OrderKey, SharedCapacity, SiteQueues,
     WaitEstimate,
 };
+use frontdesk_core::rules::AlarmTime;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{QueueConfig, QueueKey, QueuePosition, QueueView, SiteConfig};
 use std::collections::HashMap;
@@ -29,8 +30,7 @@ pub(crate) struct SiteState {
     /// The total capacity of `agents`.
     agent_counts: OnlineAgentCounts,
     pub(crate) config: Option<Arc<SiteConfig>>,
-    /// The alarms of each queue, with those that Frontdesk adds by itself.
-    pub(crate) alarms_with_rule_timers: HashMap<QueueId, Vec<AlarmRule>>,
+    pub(crate) alarm_times: HashMap<QueueId, Vec<AlarmTime>>,
     pub(crate) position_updates: PositionUpdateFilter,
     /// No position updates are sent before this time.
     pub(crate) next_position_update: Option<Instant>,
@@ -57,9 +57,10 @@ impl SiteState {
         if self.config.as_ref().is_some_and(|known| Arc::ptr_eq(known, &config)) {
             return;
         }
-        let with_timers =
-            |queue: &QueueConfig| (queue.id.clone(), config.rules.extend_queue_alarms(queue));
-        self.alarms_with_rule_timers = config.queues.iter().map(with_timers).collect();
+        let with_times = |queue: &QueueConfig| {
+            (queue.id.clone(), config.rules.alarm_times(&queue.id, queue.answer_within))
+        };
+        self.alarm_times = config.queues.iter().map(with_times).collect();
         self.config = Some(config);
     }
 

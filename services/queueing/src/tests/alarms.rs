@@ -1,15 +1,19 @@
 //! Tests alarms, from the settings to the conversation, with a paused clock.
 
 use super::fixture::*;
-use frontdesk_core::conversation::{ConversationPhase, QueuedReason, VisitorConnection};
+use frontdesk_core::conversation::{Command, ConversationPhase, QueuedReason, VisitorConnection};
 use frontdesk_core::localized_text::LocalizedText;
-use frontdesk_core::queue::AlarmRule;
-use frontdesk_core::rules::{AlarmKind, PriorityChange, RuleAction};
+use frontdesk_core::rules::{AlarmKind, PriorityChange, Rule, RuleAction, RuleTrigger};
 use frontdesk_core::time::Millis;
 use frontdesk_runtime::changes::ChangeTopic;
 
-fn alarm_rule(kind: AlarmKind, after_secs: u64, actions: &[RuleAction]) -> AlarmRule {
-    AlarmRule { kind, after: Some(Millis::from_secs(after_secs)), actions: actions.to_vec() }
+fn alarm_rule(kind: AlarmKind, after_secs: u64, actions: &[RuleAction]) -> Rule {
+    let trigger = match kind {
+        AlarmKind::AnswerOverdue | AlarmKind::LongWait => RuleTrigger::Late,
+        AlarmKind::Unanswered => RuleTrigger::Unanswered,
+    };
+    let after = (kind != AlarmKind::AnswerOverdue).then(|| Millis::from_secs(after_secs));
+    Rule { after, ..Rule::new(&format!("{kind:?}"), trigger, actions.to_vec()) }
 }
 
 fn soon_message() -> RuleAction {
@@ -18,19 +22,13 @@ fn soon_message() -> RuleAction {
 
 /// The alarms that were raised on a conversation, in order.
 fn raised_alarms(fixture: &QueueingFixture, n: u128) -> Vec<AlarmKind> {
-    fixture
-        .latest_summary(n)
-        .alarm_tracker
-        .raised_alarms
-        .iter()
-        .map(|raised| raised.alarm.kind)
-        .collect()
+    fixture.latest_summary(n).alarm_tracker.raised_alarms.iter().map(|raised| raised.kind).collect()
 }
 
 #[tokio::test(start_paused = true)]
 async fn late_alarm_raises_priority_and_long_wait_changes_queue() {
     let fixture = QueueingFixture::new();
-    fixture.set_alarm_rules([
+    fixture.set_rules([
         alarm_rule(
             AlarmKind::AnswerOverdue,
             0,
@@ -59,7 +57,7 @@ async fn late_alarm_raises_priority_and_long_wait_changes_queue() {
     sleep_secs(2).await;
     let latest = fixture.latest_summary(1);
     assert_eq!((&latest.queue, latest.waiting_since), (&queue_id("night"), at_second(1)));
-    assert_eq!(latest.arrival.reason, QueuedReason::Alarm);
+    assert_eq!(latest.arrival.reason, QueuedReason::Rule);
 
     // The queues were not notified. Their repeated attempts have no effect, and the comparison
     // corrects their state.
@@ -73,7 +71,7 @@ async fn late_alarm_raises_priority_and_long_wait_changes_queue() {
 #[tokio::test(start_paused = true)]
 async fn unanswered_message_is_found_without_notification() {
     let fixture = QueueingFixture::new();
-    fixture.set_alarm_rules([alarm_rule(AlarmKind::Unanswered, 60, &[RuleAction::Notify])]);
+    fixture.set_rules([alarm_rule(AlarmKind::Unanswered, 60, &[RuleAction::Notify])]);
     let (queueing, _running) = fixture.start_ready_queueing().await;
     let updates = [
         fixture.open_conversation(1, 1),
@@ -107,64 +105,45 @@ async fn unanswered_message_is_found_without_notification() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn lost_visitor_resolves_conversation_as_abandoned() {
+async fn question_of_a_lost_visitor_moves_to_the_inbox() {
     let fixture = QueueingFixture::new();
-    fixture.set_alarm_rules([
-        alarm_rule(AlarmKind::VisitorLost, 60, &[soon_message(), RuleAction::Resolve]),
-        AlarmRule { kind: AlarmKind::Abandoned, after: None, actions: vec![RuleAction::Notify] },
-    ]);
+    fixture.set_visitor_gone_after(60);
 
     let (queueing, _running) = fixture.start_ready_queueing().await;
     fixture.set_visitor_connection(VisitorConnection::Connected);
     notify(&queueing, [fixture.open_conversation(1, 1)]).await;
+    fixture.send_message(1, true);
     sleep_secs(200).await;
     fixture.set_visitor_connection(VisitorConnection::Disconnected { since: at_second(201) });
     sleep_secs(59).await;
     assert_eq!(fixture.latest_summary(1).phase, ConversationPhase::Waiting);
 
     sleep_secs(3).await;
-    assert!(matches!(fixture.latest_summary(1).phase, ConversationPhase::Resolved { .. }));
-    // The comparison finds that the conversation is resolved.
-    sleep_secs(12).await;
-    assert_eq!(raised_alarms(&fixture, 1), [AlarmKind::VisitorLost, AlarmKind::Abandoned]);
+    assert_eq!(fixture.latest_summary(1).phase, ConversationPhase::Inbox);
 }
 
 #[tokio::test(start_paused = true)]
-async fn abandonment_during_downtime_raises_one_alarm() {
+async fn new_owner_finds_the_alarms_of_the_inbox_in_the_journal() {
     let fixture = QueueingFixture::new();
-    let notify = vec![RuleAction::Notify];
-    let rule = AlarmRule { kind: AlarmKind::Abandoned, after: None, actions: notify };
-    fixture.set_alarm_rules([rule]);
-    for n in 1..=5 {
-        fixture.open_conversation(n, 0);
-        fixture.resolve_as_visitor(n, 1);
-    }
+    fixture.roles.desk.site.lock().queue("sales").answer_within = None;
+    fixture.set_rules([alarm_rule(AlarmKind::Unanswered, 600, &[RuleAction::Notify])]);
+    fixture.open_conversation(1, 0);
+    fixture.send_message(1, true);
+    let now = fixture.now();
+    fixture.apply_command(1, &Command::HandleAbsentVisitor { quiet_since: now }, now);
 
-    let waiting = fixture.open_conversation(6, 0);
-    sleep_secs(5).await;
-    let (_queueing, running) = fixture.start_queueing();
-    sleep_secs(5).await;
-    for n in 1..=5 {
-        assert_eq!(raised_alarms(&fixture, n), [AlarmKind::Abandoned], "{n}");
-    }
-
-    let head = fixture.latest_summary(1).head_seq;
-    running.stop().await;
     let (_queueing, _running) = fixture.start_queueing();
-    sleep_secs(30).await;
-    assert_eq!(fixture.latest_summary(1).head_seq, head, "each alarm is raised only once");
-    assert_eq!(
-        fixture.latest_summary(6).head_seq,
-        waiting.head_seq,
-        "the conversation still waits"
-    );
+    sleep_secs(599).await;
+    assert_eq!((raised_alarms(&fixture, 1), fixture.summary_request_count()), (vec![], 0));
+
+    sleep_secs(2).await;
+    assert_eq!(raised_alarms(&fixture, 1), [AlarmKind::Unanswered]);
 }
 
 #[tokio::test(start_paused = true)]
 async fn visitor_who_returns_in_time_raises_no_alarm() {
     let fixture = QueueingFixture::new();
-    let resolve = [RuleAction::Resolve];
-    fixture.set_alarm_rules([alarm_rule(AlarmKind::VisitorLost, 60, &resolve)]);
+    fixture.set_visitor_gone_after(60);
     let (queueing, _running) = fixture.start_ready_queueing().await;
     fixture.set_visitor_connection(VisitorConnection::Disconnected { since: at_second(1) });
     notify(&queueing, [fixture.open_conversation(1, 1)]).await;
@@ -182,7 +161,7 @@ async fn visitor_who_returns_in_time_raises_no_alarm() {
 #[tokio::test(start_paused = true)]
 async fn alarm_is_retried_after_outage() {
     let fixture = QueueingFixture::new();
-    fixture.set_alarm_rules([alarm_rule(AlarmKind::LongWait, 60, &[RuleAction::Notify])]);
+    fixture.set_rules([alarm_rule(AlarmKind::LongWait, 60, &[RuleAction::Notify])]);
     let (queueing, _running) = fixture.start_ready_queueing().await;
     notify(&queueing, [fixture.open_conversation(1, 1)]).await;
     sleep_secs(30).await;
@@ -200,7 +179,7 @@ async fn new_alarm_rules_apply_to_waiting_conversations() {
     fixture.open_conversation(1, 1);
     let (_queueing, _running) = fixture.start_queueing();
     sleep_secs(100).await;
-    fixture.set_alarm_rules([alarm_rule(AlarmKind::LongWait, 60, &[RuleAction::Notify])]);
+    fixture.set_rules([alarm_rule(AlarmKind::LongWait, 60, &[RuleAction::Notify])]);
     fixture.roles.desk.announce(ChangeTopic::Settings).await;
     sleep_secs(1).await;
     assert_eq!(raised_alarms(&fixture, 1), [AlarmKind::LongWait]);

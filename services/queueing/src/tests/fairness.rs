@@ -50,7 +50,7 @@ async fn unserved_conversations_of_a_busy_site_leave_room_for_another_site() {
         let unserved = UnservedConversation {
             conversation: conversation_id(n),
             reason: UnservedReason::QueueFull,
-            action: UnservedAction::ResolveWithForm,
+            action: UnservedAction::MoveToInbox,
             opens_at: None,
         };
         sender.send_unserved_command(site, &queue_id("sales"), unserved)

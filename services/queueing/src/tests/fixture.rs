@@ -11,7 +11,9 @@ use frontdesk_core::conversation::{
 use frontdesk_core::ids::{ConversationId, OfferId};
 use frontdesk_core::presence::{AgentProfile, PresenceAction};
 use frontdesk_core::principal::{Origin, Participant, UserRole};
-use frontdesk_core::queue::{AlarmRule, QueueLimits};
+use frontdesk_core::queue::QueueLimits;
+use frontdesk_core::rules::{Rule, RuleEngine};
+use frontdesk_core::tickets::TicketPolicy;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_fakes::{
     FakePresence, FakeRoles, TestClock, new_message, start_request, test_principal,
@@ -120,9 +122,17 @@ impl QueueingFixture {
         self.roles.desk.site.lock().queue("sales").limits = limits;
     }
 
+    pub(super) fn set_rules(&self, rules: impl Into<Vec<Rule>>) {
+        self.roles.desk.change_config(|site| Arc::make_mut(&mut site.rules).rules = rules.into());
+        let site = self.roles.desk.site_config();
+        let engine = RuleEngine::new(site.rules.clone(), site.calendars.clone());
+        *self.roles.sessions.rules.lock() =
+            Some(engine.with_ticket_policy(TicketPolicy::of_site(&site)));
+    }
+
     /// Applies to the queue `sales`.
-    pub(super) fn set_alarm_rules(&self, rules: impl Into<Vec<AlarmRule>>) {
-        self.roles.desk.site.lock().queue("sales").alarms = rules.into();
+    pub(super) fn set_visitor_gone_after(&self, secs: u64) {
+        self.roles.desk.site.lock().queue("sales").visitor_gone_after = Millis::from_secs(secs);
     }
 
     pub(super) fn set_visitor_connection(&self, connection: VisitorConnection) {
@@ -186,10 +196,6 @@ impl QueueingFixture {
 
     pub(super) fn resolve_conversation(&self, n: u128, at: u64) -> Summary {
         self.apply_command(n, &Command::RESOLVE, at_second(at))
-    }
-
-    pub(super) fn resolve_as_visitor(&self, n: u128, at: u64) {
-        self.apply_as(&visitor(n), n, &Command::RESOLVE, at_second(at));
     }
 
     pub(super) fn record_finished_chat(&self, n: u128, [opened, accepted, resolved]: [u64; 3]) {

@@ -5,9 +5,6 @@ use frontdesk_core::conversation::{
     Command, ContactDetails, ConversationPhase, ConversationSummary, SnoozeRequest,
     VisitorConnection, WakesOn,
 };
-use frontdesk_core::queue::AlarmRule;
-use frontdesk_core::rules::{AlarmKind, RuleAction};
-use frontdesk_core::time::Millis;
 use std::sync::Arc;
 
 fn snooze_until(fixture: &QueueingFixture, n: u128, secs: u64) -> Arc<ConversationSummary> {
@@ -48,9 +45,7 @@ async fn new_owner_finds_distant_timers_in_the_journal() {
 #[tokio::test(start_paused = true)]
 async fn answered_chat_of_a_reachable_visitor_is_snoozed_instead_of_resolved() {
     let fixture = QueueingFixture::new();
-    let after = Some(Millis::from_secs(60));
-    let actions = vec![RuleAction::Resolve];
-    fixture.set_alarm_rules([AlarmRule { kind: AlarmKind::VisitorLost, after, actions }]);
+    fixture.set_visitor_gone_after(60);
     fixture.set_visitor_connection(VisitorConnection::Disconnected { since: at_second(0) });
     fixture.open_conversation(1, 0);
     let contact = ContactDetails { email: "a@b.test".into(), phone: "".into(), text: "".into() };

@@ -13,8 +13,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 
-fn is_resolved(fixture: &QueueingFixture, n: u128) -> bool {
-    matches!(fixture.latest_summary(n).phase, ConversationPhase::Resolved { .. })
+fn is_in_inbox(fixture: &QueueingFixture, n: u128) -> bool {
+    fixture.latest_summary(n).phase == ConversationPhase::Inbox
 }
 
 #[tokio::test(start_paused = true)]
@@ -61,10 +61,10 @@ async fn unserved_command_is_retried_after_outage() {
     fixture.roles.calls.inject("sessions", Fault::Unavailable);
     notify(&queueing, updates).await;
     sleep_secs(3).await;
-    assert!(!is_resolved(&fixture, 2));
+    assert!(!is_in_inbox(&fixture, 2));
     fixture.roles.calls.heal();
     sleep_secs(2).await;
-    assert_eq!([1, 2].map(|n| is_resolved(&fixture, n)), [false, true]);
+    assert_eq!([1, 2].map(|n| is_in_inbox(&fixture, n)), [false, true]);
     assert_eq!(fixture.latest_summary(2).contact_status, ContactStatus::Requested);
 }
 
@@ -87,7 +87,7 @@ async fn many_unserved_conversations_do_not_block_other_sites() {
         group.send(SiteGroupMessage::UpdateConversations(updates.collect())).await.unwrap();
         sleep_secs(2).await;
     }
-    let waiting = (1..=260).filter(|n| !is_resolved(&fixture, *n)).count();
+    let waiting = (1..=260).filter(|n| !is_in_inbox(&fixture, *n)).count();
     assert_eq!(waiting, 2, "one in each queue");
 }
 

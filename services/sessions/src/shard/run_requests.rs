@@ -12,11 +12,10 @@ use crate::site_rules::SiteRulesReader;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
     AppliedCommand, Command, CommandError, CommandOutcome, Conversation, ConversationSummary,
-    DueQueueAlarm, EventBody,
+    EventBody,
 };
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
-use frontdesk_core::rules::AlarmKind;
 use frontdesk_core::tickets::ConversationReference;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, GatewayAttachReply, GatewayAttachRequest};
@@ -219,11 +218,7 @@ impl Shard {
 /// know this.
 fn requires_absent_visitor(pending_command: &PendingCommand) -> bool {
     let command = &pending_command.envelope.command;
-    matches!(
-        command,
-        Command::RaiseAlarm(DueQueueAlarm { kind: AlarmKind::VisitorLost, .. })
-            | Command::HandleAbsentVisitor { .. }
-    )
+    matches!(command, Command::HandleAbsentVisitor { .. })
 }
 
 /// Only the journal knows the ids of activities, and it refuses an append that has an id twice.

@@ -1,11 +1,10 @@
 //! Tests of the visitors' connection state, and of commands that depend on it.
 
 use crate::testing::*;
-use frontdesk_core::conversation::{Command, ConversationPhase, DueQueueAlarm, VisitorConnection};
+use frontdesk_core::conversation::{Command, ConversationPhase, VisitorConnection};
 use frontdesk_core::ids::{ConversationId, NodeId, Seq};
 use frontdesk_core::principal::Origin;
-use frontdesk_core::rules::{AlarmKind, RuleAction};
-use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, ConversationOwner as _, GatewayAttachRequest, Sessions as _};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -32,14 +31,9 @@ async fn attach_visitor_at(fixture: &SessionsFixture, id: ConversationId, gatewa
     fixture.sessions.attach_gateway(request).await.unwrap();
 }
 
-fn visitor_lost_alarm(since: u64) -> Command {
-    Command::RaiseAlarm(DueQueueAlarm {
-        kind: AlarmKind::VisitorLost,
-        queue: "sales".parse().unwrap(),
-        after: Millis::from_secs(60),
-        since: Timestamp::from_millis((1_700_000_000 + since) * 1_000),
-        actions: vec![RuleAction::Resolve],
-    })
+fn absence_command(since: u64) -> Command {
+    let quiet_since = Timestamp::from_millis((1_700_000_000 + since) * 1_000);
+    Command::HandleAbsentVisitor { quiet_since }
 }
 
 #[tokio::test(start_paused = true)]
@@ -114,17 +108,17 @@ async fn new_owner_counts_absence_from_its_claim() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn visitor_lost_alarm_is_rejected_while_connected() {
+async fn absence_command_is_rejected_while_connected() {
     let fixture = SessionsFixture::start().await;
     let id = conversation_id(1);
     fixture.submit_command(id, &test_visitor(1), start_command()).await.unwrap();
     attach_visitor_at(&fixture, id, gateway_id()).await;
     sleep(Duration::from_secs(100)).await;
-    let rejected = fixture.submit_command(id, Origin::System, visitor_lost_alarm(20)).await;
+    let rejected = fixture.submit_command(id, Origin::System, absence_command(20)).await;
     assert!(matches!(rejected, Err(ApiError::InvalidState(_))), "{rejected:?}");
     fixture.sessions.detach_gateway(&gateway_id(), id).await;
     sleep(Duration::from_secs(100)).await;
-    fixture.submit_command(id, Origin::System, visitor_lost_alarm(100)).await.unwrap();
+    fixture.submit_command(id, Origin::System, absence_command(100)).await.unwrap();
     let resolved = fixture.summary(id).await;
     assert!(matches!(resolved.phase, ConversationPhase::Resolved { .. }));
 }

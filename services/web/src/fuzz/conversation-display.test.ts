@@ -48,10 +48,10 @@ const anyState = anyDamagedValue(anySchemaMessage("ConversationState")).map(
 
 /** Everything that the page shows of a chat. */
 function displayedState(chat: StaffChat) {
-  const { events, phase, queue, agent, guests, tags, alarms, extraPriorityMinutes } = chat;
+  const { events, phase, queue, agent, guests, tags, flaggedByRule, extraPriorityMinutes } = chat;
   const { startPageUrl, contactDetails, visitor, isObserving, role, unreadCount } = chat;
   const { waitingSince, lastEventAt } = chat;
-  const state = { events, phase, queue, agent, guests, tags, alarms, extraPriorityMinutes };
+  const state = { events, phase, queue, agent, guests, tags, flaggedByRule, extraPriorityMinutes };
   const details = { startPageUrl, contactDetails, visitor, isObserving, role, unreadCount };
   return { ...state, ...details, waitingSince, lastEventAt };
 }
@@ -87,7 +87,7 @@ describe("StaffChat", () => {
         agent: state.agent,
         guests: state.guests ?? [],
         tags: state.tags ?? [],
-        alarms: state.alarms ?? [],
+        flaggedByRule: state.flaggedByRule ?? "",
         extraPriorityMinutes: state.extraPriorityMinutes ?? 0,
       });
     });

@@ -80,7 +80,8 @@ function ContactExplanation({ store, chat, reason }: ChatViewProps & { reason: C
   const { contactRequest, queuePosition, phase } = chat.state;
   const opensAt = parseTimestampMs(contactRequest?.opensAt ?? queuePosition?.opensAt, -1);
   const when = opensAt > nowMs && formatFutureTime(opensAt, language, nowMs);
-  const isWorthWaiting = phase !== "resolved" && reason !== "nobody-online" && !when;
+  const isWorthWaiting =
+    phase !== "resolved" && phase !== "inbox" && reason !== "nobody-online" && !when;
   return (
     <p role="status">
       <strong>{texts[CONTACT_REASON_TEXT_KEYS[reason]]}</strong>{" "}

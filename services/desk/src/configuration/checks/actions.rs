@@ -1,4 +1,4 @@
-//! Checks an action of a rule, a question or an alarm, whatever causes it.
+//! Checks an action of a rule or a question, whatever causes it.
 
 use super::Problems;
 use frontdesk_core::problem::{self, Problem};

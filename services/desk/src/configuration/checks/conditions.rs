@@ -62,9 +62,6 @@ pub(super) fn check_conditions(problems: &mut Problems, rule: &Rule, site: &Site
         RuleTrigger::Started if when.served == Some(true) => {
             reject("served", never(problem::served_at_start()));
         }
-        RuleTrigger::Unanswered if when.served == Some(false) => {
-            reject("served", never(problem::unanswered_without_agent()));
-        }
         RuleTrigger::Answered => {
             if let Err((condition, reason)) = check_answer_can_come(when, &site.rules) {
                 reject(condition, never(reason));

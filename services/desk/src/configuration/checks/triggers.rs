@@ -3,7 +3,6 @@
 use super::Problems;
 use frontdesk_core::conversation::MAX_TAG_BYTES;
 use frontdesk_core::problem::{self, Problem};
-use frontdesk_core::queue::UnservedPolicy;
 use frontdesk_core::rules::{Question, QuestionKind, Rule, RuleAction, RuleTrigger};
 use frontdesk_core::setting_schema::DurationText;
 use frontdesk_core::site::{QueueConfig, SiteConfig};
@@ -60,7 +59,7 @@ fn can_become_due(rule: &Rule, queues: &[QueueConfig]) -> bool {
     targets.any(|targets| wanted.iter().any(|target| targets.allowed_time(*target).is_some()))
 }
 
-pub(super) fn check_delay(time: Millis, allowed: RangeInclusive<Millis>) -> Result<(), Problem> {
+fn check_delay(time: Millis, allowed: RangeInclusive<Millis>) -> Result<(), Problem> {
     if allowed.contains(&time) {
         return Ok(());
     }
@@ -68,23 +67,14 @@ pub(super) fn check_delay(time: Millis, allowed: RangeInclusive<Millis>) -> Resu
     Err(problem::out_of_range("after", time, least, most))
 }
 
-/// Whether no conversation waits in the queue for this long.
-pub(super) fn ends_wait_before(queue: &QueueConfig, time: Millis) -> bool {
-    let policy = &queue.limits.when_max_wait_reached;
-    queue.limits.max_wait.is_some_and(|max| max <= time)
-        && !matches!(policy, UnservedPolicy::Callback | UnservedPolicy::Wait)
-}
-
 fn check_after(rule: &Rule, queues: &[QueueConfig]) -> Result<(), Problem> {
     let mut queues = queues.iter().filter(|queue| rule.conditions.allows_queue(&queue.id));
     match (rule.trigger, rule.after) {
         (RuleTrigger::Visit | RuleTrigger::Event, Some(after)) => check_delay(after, TIME_ON_PAGE),
-        (RuleTrigger::Unanswered, Some(after)) => check_delay(after, TIME_IN_CHAT),
+        (RuleTrigger::Late | RuleTrigger::Unanswered, Some(after)) => {
+            check_delay(after, TIME_IN_CHAT)
+        }
         (RuleTrigger::Unanswered, None) => Err(problem::after_is_missing()),
-        (RuleTrigger::Late, Some(after)) => match queues.all(|q| ends_wait_before(q, after)) {
-            true => Err(problem::rule_after_longest_wait()),
-            false => check_delay(after, TIME_IN_CHAT),
-        },
         (RuleTrigger::Late, None) => match queues.any(|queue| queue.answer_within.is_some()) {
             true => Ok(()),
             false => Err(problem::late_without_target()),
@@ -102,8 +92,9 @@ fn ineffectiveness_reason(trigger: RuleTrigger, action: &RuleAction) -> Option<P
         (RuleTrigger::Visit | RuleTrigger::Event, Invite(_)) => None,
         (RuleTrigger::Visit | RuleTrigger::Event, _) => Some(problem::no_conversation_yet()),
         (_, Invite(_)) => Some(problem::invite_in_conversation()),
-        (RuleTrigger::Unanswered, Priority(_) | MoveToQueue(_)) => {
-            Some(problem::already_assigned())
+        (RuleTrigger::Unanswered, MoveToQueue(_)) => Some(problem::move_needs_late()),
+        (RuleTrigger::Late | RuleTrigger::Unanswered, Resolve) => {
+            Some(problem::resolve_hides_question())
         }
         (
             RuleTrigger::Resolved | RuleTrigger::Rated,

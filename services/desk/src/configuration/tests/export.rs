@@ -38,10 +38,7 @@ queues:
     title: General questions
     hours: office
     max_wait: 2m 30s
-    alarms:
-      - on: long-wait
-        after: 1m
-        do: [notify]
+    visitor_gone_after: 1m
 agents:
   - email: agent@demo.example
     name: Alex
@@ -113,7 +110,7 @@ fn any_document() -> impl Strategy<Value = Value> {
             "language": { "require": true, "relax_after": "1m" },
             "max_per_agent": 2, "max_active": 9, "max_waiting": 5, "max_wait": "1h",
             "ask_for_contact_after": "0s", "return_transfer_after": "0s", "answer_within": "1m",
-            "alarms": [{ "on": "visitor-lost", "after": "1h", "do": [{ "message": { "en": text } }] }],
+            "visitor_gone_after": "1h",
         });
         (some_fields_of(site), some_fields_of(queue))
     });

@@ -19,7 +19,6 @@ use crate::tests::{demo_site_id, operator_author, sign_in, start_demo_desk};
 use frontdesk_core::agent_matching::SelectionPolicy;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::rules::{PriorityChange, RuleAction};
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::SiteConfig;
 
@@ -181,8 +180,8 @@ queues: [{ name: general }, { name: sales }]
     assert_eq!(origins().await, 0);
 }
 
-fn with_alarm(rule: &str) -> String {
-    format!("queues: [{{ name: a, alarms: [{{ {rule} }}] }}, {{ name: b }}]\n")
+fn with_rule(rule: &str) -> String {
+    format!("rules: [{{ name: r, {rule} }}]\nqueues: [{{ name: a }}]\n")
 }
 
 fn with_queue(fields: &str) -> String {
@@ -249,48 +248,22 @@ async fn invalid_documents_are_rejected_with_line() {
             "a -> b -> a",
             "queues:\n  - { name: a, max_wait: 1m, when_max_wait_reached: { queue: b } }\n  - { name: b, max_waiting: 9, when_full: { queue: a } }\n".to_owned(),
         ),
-        (1, "after is missing", "queues: [{ name: a, alarms: [{ on: long-wait, do: [notify] }] }]\n".to_owned()),
-        (
-            4,
-            "no queue b",
-            "queues:\n  - name: a\n    alarms:\n      - { on: long-wait, after: 1m, do: [{ queue: b }] }\n".to_owned(),
-        ),
-        (1, "a -> a", with_alarm("on: long-wait, after: 1m, do: [{ queue: a }]")),
-        (1, "needs answer_within", with_alarm("on: answer-overdue, do: [notify]")),
-        (1, "uses answer_within", with_alarm("on: answer-overdue, after: 1m, do: [notify]")),
-        (1, "raised at once", with_alarm("on: abandoned, after: 1m, do: [notify]")),
-        (1, "has ended", with_alarm("on: abandoned, do: [{ message: { en: x } }]")),
-        (1, "an agent already has", with_alarm("on: unanswered, after: 1m, do: [{ priority: 5m }]")),
-        (1, "no longer connected", with_alarm("on: visitor-lost, after: 1m, do: [{ queue: b }]")),
-        (1, "use max_wait", with_alarm("on: long-wait, after: 1m, do: [resolve]")),
-        (1, "after resolve", with_alarm("on: visitor-lost, after: 1m, do: [resolve, notify]")),
-        (1, "do needs at least one", with_alarm("on: visitor-lost, after: 1m, do: []")),
-        (1, "notify is listed twice", with_alarm("on: visitor-lost, after: 1m, do: [notify, notify]")),
-        (1, "message is listed twice", with_alarm("on: long-wait, after: 1m, do: [{ message: { en: x } }, { message: { en: z } }]")),
-        (1, "after 1s", with_alarm("on: visitor-lost, after: 1s, do: [notify]")),
-        (1, "after 0s", with_alarm("on: unanswered, after: 0s, do: [notify]")),
-        (1, "after 1month", with_alarm("on: long-wait, after: 1month, do: [notify]")),
-        (1, "whole minutes", with_alarm("on: long-wait, after: 1m, do: [{ priority: 90s }]")),
-        (1, "not within 1m to 1day", with_alarm("on: long-wait, after: 1m, do: [{ priority: 2days }]")),
-        (1, "message needs at least one", with_alarm("on: long-wait, after: 1m, do: [{ message: {} }]")),
-        (1, "language tag", with_alarm("on: long-wait, after: 1m, do: [{ message: { english!: x } }]")),
-        (1, "1 to 2000 bytes", with_alarm("on: long-wait, after: 1m, do: [{ message: { en: ' ' } }]")),
-        (1, "unknown variant", with_alarm("on: long-wait, after: 1m, do: [explode]")),
-        (
-            1,
-            "nobody waits longer than max_wait",
-            "queues: [{ name: a, max_wait: 1m, alarms: [{ on: long-wait, after: 1m, do: [notify] }] }]\n".to_owned(),
-        ),
-        (
-            4,
-            "listed twice",
-            "queues:\n  - name: a\n    alarms: [{ on: unanswered, after: 1m, do: [notify] },\n      { on: unanswered, after: 1m, do: [notify] }]\n".to_owned(),
-        ),
-        (
-            2,
-            "a -> b -> a",
-            "queues:\n  - { name: a, alarms: [{ on: long-wait, after: 1m, do: [{ queue: b }] }] }\n  - { name: b, max_waiting: 9, when_full: { queue: a } }\n".to_owned(),
-        ),
+        (1, "no queue b", with_rule("on: late, after: 1m, do: [{ queue: b }]")),
+        (1, "use late or due", with_rule("on: unanswered, after: 1m, do: [{ queue: a }]")),
+        (1, "use discard", with_rule("on: late, after: 1m, do: [resolve]")),
+        (1, "use discard", with_rule("on: unanswered, after: 1m, do: [resolve]")),
+        (2, "visitor_gone_after 1s", with_queue("visitor_gone_after: 1s")),
+        (1, "after resolve", with_rule("on: hand, do: [resolve, notify]")),
+        (1, "do needs at least one", with_rule("on: hand, do: []")),
+        (1, "notify is listed twice", with_rule("on: hand, do: [notify, notify]")),
+        (1, "after 0s", with_rule("on: unanswered, after: 0s, do: [notify]")),
+        (1, "after 1month", with_rule("on: late, after: 1month, do: [notify]")),
+        (1, "whole minutes", with_rule("on: late, after: 1m, do: [{ priority: 90s }]")),
+        (1, "not within 1m to 1day", with_rule("on: late, after: 1m, do: [{ priority: 2days }]")),
+        (1, "message needs at least one", with_rule("on: late, after: 1m, do: [{ message: {} }]")),
+        (1, "language tag", with_rule("on: late, after: 1m, do: [{ message: { english!: x } }]")),
+        (1, "1 to 2000 bytes", with_rule("on: late, after: 1m, do: [{ message: { en: ' ' } }]")),
+        (1, "unknown variant", with_rule("on: late, after: 1m, do: [explode]")),
         (1, "return_transfer_after 1s", "queues: [{ name: a, return_transfer_after: 1s }]\n".to_owned()),
         (2, "Mars", with_section("calendars: [{ name: c, zone: Mars/Olympus }]")),
         (2, "never opens", with_section("calendars: [{ name: c, zone: UTC }]")),
@@ -318,34 +291,24 @@ async fn invalid_documents_are_rejected_with_line() {
 }
 
 #[tokio::test]
-async fn alarms_are_stored() {
+async fn times_of_a_queue_are_stored() {
     let (desk, _temp) = start_demo_desk().await;
     let text = "
 queues:
   - name: general
     answer_within: 1m
     return_transfer_after: 0s
-    alarms:
-      - { on: answer-overdue, do: [{ priority: 10m }, notify] }
-      - { on: visitor-lost, after: 1h, do: [notify] }
-  - { name: sales, alarms: [{ on: long-wait, after: 5m, do: [{ queue: general }] }] }
+    visitor_gone_after: 1h
+  - { name: sales }
 ";
     let applied = apply_document(&desk, text, false).await;
     assert_eq!(applied.problems, []);
     assert_has_lines(&applied.change_lines, &["~ queue general: return_transfer_after 2m -> 0s"]);
 
-    let alarms =
-        applied.change_lines.iter().find(|change| change.contains("sales: alarms")).unwrap();
-    assert!(
-        alarms
-            .contains("[{\"after\":\"5m\",\"do\":[{\"queue\":\"general\"}],\"on\":\"long-wait\"}]")
-    );
-
     let site = read_demo_site(&desk).await;
     let general = &site.queues[0];
     let sales = &site.queues[1];
-    let raise = RuleAction::Priority(PriorityChange::AddMinutes(10));
-    assert_eq!(general.alarms[0].actions, [raise, RuleAction::Notify]);
+    assert_eq!(general.visitor_gone_after, Millis::from_mins(60));
     assert_eq!(
         (general.return_transfer_after, sales.return_transfer_after),
         (None, Some(Millis::from_mins(2)))

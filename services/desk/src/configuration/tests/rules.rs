@@ -100,14 +100,6 @@ fn actions_need_their_template_webhook_and_sender() {
     }
     let too_late = document("retention: { resolved: 7d }", "after: 7d, do: [{ tag: a }]");
     assert_rejected(&too_late, "rules[0].after", "chats are erased after 7days");
-
-    let with_alarm = |action: &str| {
-        let alarms = format!("alarms: [{{ on: abandoned, do: [{action}] }}]");
-        format!("queues: [{{ name: general, {alarms} }}]{EMAIL_AND_WEBHOOKS}")
-    };
-    assert!(check_text(&with_alarm("{ email: come-back }, { webhook: crm }")).is_ok());
-    assert_rejected(&with_alarm("{ webhook: erp }"), "queues[0].alarms[0].do[0]", "no webhook erp");
-    assert_rejected(&with_alarm("{ snooze: 1h }"), "queues[0].alarms[0].do[0]", "only a rule");
 }
 
 #[test]
@@ -156,7 +148,6 @@ fn problems_of_rules_name_their_field() {
         ("do[0]", "has ended", "on: resolved, do: [{ snooze: 1d }]"),
         ("after", "is missing", "on: unanswered, do: [notify]"),
         ("after", "can never fire", "on: late, when: { queue: [general] }, do: [notify]"),
-        ("after", "can never fire", "on: late, after: 11m, when: { queue: [general] }, do: [notify]"),
         ("variants", "one message", "on: started, do: [notify], variants: [{ en: B }]"),
         ("variants", "automatic", "on: hand, do: [{ message: { en: A } }], variants: [{ en: B }]"),
         ("every", "only on visit", "on: started, every: 1d, do: [notify]"),

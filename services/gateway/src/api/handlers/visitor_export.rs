@@ -79,7 +79,6 @@ async fn send_conversation_pages(
     // The staff's own notes about a visitor are not part of the visitor's data.
     let state = v1::ConversationState {
         tags: Vec::new(),
-        alarms: Vec::new(),
         due_times: Vec::new(),
         extra_priority_minutes: 0,
         ..summary_to_conversation_state(summary, Audience::Internal)

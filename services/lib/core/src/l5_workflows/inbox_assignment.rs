@@ -1,5 +1,6 @@
 //! Decides about conversations that are not live: hands them out in turn, and takes them from
-//! assignees who are gone. It only proposes: the conversation checks each command again.
+//! assignees who are gone. It also bounds those that unverified visitors have left behind. It only
+//! proposes: the conversation checks each command again.
 
 use crate::agent_matching::requirements::{
     ConversationRequirements, CurrentRequirements, current_requirements,
@@ -16,6 +17,12 @@ use std::sync::Arc;
 
 /// The next round does the rest.
 const MAX_COMMANDS_PER_ROUND: usize = 100;
+/// The conversations of unverified visitors who have left that a site keeps in Unassigned. Each
+/// takes memory here, and time in every list.
+const MAX_LEFT_WITHOUT_CONTACT: usize = 1_000;
+const MAX_LEFT_WITH_CONTACT: usize = 10_000;
+/// Eight for the mailbox of each shard.
+const MAX_MISSED_PER_ROUND: usize = 2_048;
 /// Enough for a restart. A bot has no nights and no holidays.
 const MAX_BOT_ABSENCE: Millis = Millis::from_mins(1);
 
@@ -36,6 +43,14 @@ struct InboxEntry {
     /// here, so that staff can assign a conversation to a colleague who returns tomorrow.
     worked_on_at: Timestamp,
     wait: WaitingConversation,
+    left_behind: Option<LeftBehind>,
+}
+
+/// The unassigned conversation of an unverified visitor who has left.
+#[derive(Clone, Copy)]
+struct LeftBehind {
+    opened_at: Timestamp,
+    has_contact_details: bool,
 }
 
 /// Knows a site's open and snoozed conversations that are not live.
@@ -73,8 +88,33 @@ impl InboxAssigner {
             is_snoozed: summary.phase.snooze().is_some(),
             worked_on_at: if has_returned { Timestamp::ZERO } else { summary.last_event_at },
             wait: WaitingConversation::from_summary(summary, priority),
+            left_behind: summary.left_unassigned_since().map(|_| LeftBehind {
+                opened_at: summary.request.opened_at(),
+                has_contact_details: summary.has_contact_details(),
+            }),
         };
         self.entries.insert(summary.id, entry);
+    }
+
+    /// Forgets and returns the conversations that must end as missed, because the site has too many.
+    /// These are the newest, so a flood displaces nothing that was there before it.
+    pub fn take_excess(&mut self) -> Vec<ConversationId> {
+        let mut excess = Vec::new();
+        for (has_contact_details, cap) in
+            [(false, MAX_LEFT_WITHOUT_CONTACT), (true, MAX_LEFT_WITH_CONTACT)]
+        {
+            let of_kind = self.entries.iter().filter_map(|(id, entry)| {
+                let left = entry.left_behind?;
+                (left.has_contact_details == has_contact_details).then_some((left.opened_at, *id))
+            });
+            let mut by_age: Vec<_> = of_kind.collect();
+            by_age.sort_unstable();
+            excess.extend(by_age.into_iter().skip(cap).map(|(_, id)| id));
+        }
+
+        excess.truncate(MAX_MISSED_PER_ROUND);
+        excess.iter().for_each(|id| self.forget_conversation(*id));
+        excess
     }
 
     /// The caller must update the returned conversations before the next round.
@@ -202,6 +242,7 @@ mod tests {
             is_snoozed: false,
             worked_on_at: Timestamp::ZERO,
             wait: waiting_request(id, 0).entry,
+            left_behind: None,
         });
 
         change(&mut queue, &mut agents, &mut entries);

@@ -4,8 +4,8 @@ use super::{wire_enum, wire_oneof, wire_struct, wire_tuple};
 use frontdesk_core::conversation::{
     AlarmTracker, AttentionRequest, AttentionRequestKind, AutomationHold, AutomationStep,
     ContactStatus, ConversationPhase, ConversationSummary, Exchange, ImportMark, MessagePreview,
-    MessageRemovals, Offer, PendingTransfer, QueueArrival, RaisedAlarmWithTime, RequestClocks,
-    RequestParts, SignedCustomer, Snooze, TicketState, VisitorConnection,
+    MessageRemovals, Offer, PendingTransfer, QueueArrival, RequestClocks, RequestParts,
+    SignedCustomer, Snooze, TicketState, VisitorConnection,
 };
 use frontdesk_core::principal::Participant;
 use frontdesk_core::time::Timestamp;
@@ -68,7 +68,8 @@ wire_struct!(Snooze { since, until, wakes_on });
 wire_struct!(QueueArrival { at, reason });
 wire_enum!(ContactStatus { NotRequested, Requested, Provided });
 wire_struct!(AlarmTracker {
-    abandoned_at,
+    left_at,
+    next_alarm_at,
     pending_transfer,
     last_visitor_action_at,
     was_served,
@@ -77,7 +78,6 @@ wire_struct!(AlarmTracker {
     visitor_connection
 });
 wire_struct!(PendingTransfer { from_agent, from_queue, at });
-wire_struct!(RaisedAlarmWithTime { alarm, at });
 wire_struct!(RequestParts {
     first_seq,
     opened_at,

@@ -103,5 +103,4 @@ wire_struct!(DueTime = v1::DueTime { at, target });
 wire_required!(Timestamp, ProtoTimestamp);
 wire_required!(Millis, ProtoDuration);
 wire_required!(Principal, internal::Principal);
-wire_required!(RaisedAlarm, v1::AlarmRaised);
 wire_required!(v1::Event, v1::Event);

@@ -54,8 +54,6 @@ declare_metrics! {
     /// Conversations that a queue did not serve, by reason and by what the visitor got instead.
     QUEUEING_UNSERVED: Counter =
         "frontdesk_queueing_unserved_total", labels [UNSERVED_REASON, UNSERVED_ACTION];
-    /// Alarms raised for conversations, by kind, such as a long wait.
-    QUEUEING_ALARMS: Counter = "frontdesk_queueing_alarms_total", labels [ALARM_KIND];
     /// Transfers returned because no agent accepted them.
     QUEUEING_TRANSFERS_RETURNED: Counter = "frontdesk_queueing_transfers_returned_total";
     /// Updates of the queue position sent to waiting visitors.

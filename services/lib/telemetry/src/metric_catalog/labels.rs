@@ -50,8 +50,6 @@ declare_labels! {
     WITHIN_ESTIMATE: "within_estimate" = &["yes", "no"];
     UNSERVED_REASON: "reason" = &["out_of_hours", "queue_full", "waited_too_long"];
     UNSERVED_ACTION: "action" = &["queue", "form", "callback"];
-    ALARM_KIND: "kind" =
-        &["answer_overdue", "long_wait", "unanswered", "abandoned", "visitor_lost"];
     OFFER_OUTCOME: "outcome" = &[
         "made", "accepted", "declined", "expired", "withdrawn", "no_capacity", "no_longer_waiting",
         "unknown",

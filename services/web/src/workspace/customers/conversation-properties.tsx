@@ -12,7 +12,6 @@ import { useCommands } from "../navigation/commands";
 import type { StaffChat } from "../store/staff-chat";
 import { useStaffStore, useWorkspace } from "../store/use-workspace";
 import {
-  alarmText,
   formatMoment,
   getDueMs,
   getDueTone,
@@ -49,7 +48,6 @@ export function ConversationProperties({ chat }: { chat: StaffChat }) {
   const rated = chat.events.findLast((event) => event.rated)?.rated;
   return (
     <dl class="properties">
-      <Property name={t("alarms")}>{chat.alarms.map(alarmText).join(", ")}</Property>
       {chat.ticket.dueTimes.map((due) => (
         <Property key={due.target} name={targetName(due.target)}>
           <span data-tooltip={due.at && formatMoment(getDueMs(due), now)}>

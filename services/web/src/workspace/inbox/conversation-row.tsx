@@ -13,7 +13,6 @@ import { useRenameCheck } from "../customers/use-customer";
 import { Avatar, Badge, RatingBadge } from "../kit";
 import { useCustomerName } from "../store/customer-name";
 import { useStaffStore } from "../store/use-workspace";
-import { alarmName } from "../thread/staff-notices";
 import { outcomeName } from "../tickets/outcomes";
 import { priorityText } from "../tickets/ticket-texts";
 import { getListedState } from "./current-rows";
@@ -114,7 +113,7 @@ function RowBadges({ conversation: row, isCurrent, query }: ConversationRowProps
   const chat = store.chats.get(row.conversationId);
   const { rating = 0, extraPriorityMinutes: minutes = 0 } = row;
   const isResolved = row.phase === "CONVERSATION_PHASE_RESOLVED";
-  const alarm = !isResolved && (row.alarms?.map(alarmName).at(-1) ?? row.flaggedByRule);
+  const alarm = !isResolved && row.flaggedByRule;
   const isUsualEnd = row.outcome === "OUTCOME_ANSWERED" || row.outcome === "OUTCOME_IMPORTED";
   const outcome = isResolved && !isUsualEnd && !query?.outcome && outcomeName(row.outcome);
   const hasLeft =

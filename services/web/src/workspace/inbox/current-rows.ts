@@ -19,11 +19,11 @@ export function applyFollowedChat(
   const seq = row.headSeq ?? 0;
   const hasEvents = (chat.events.at(-1)?.seq ?? -1) >= seq;
   if (!hasEvents && !chat.stateIncludes({ seq } as ConversationEvent)) return row;
-  const { phase, queue, channel, tags, alarms, guests, extraPriorityMinutes, ticket } = chat;
+  const { phase, queue, channel, tags, flaggedByRule, guests, extraPriorityMinutes, ticket } = chat;
   return {
     visitor: chat.visitor,
     ...row,
-    ...{ phase, queue, channel, tags, alarms, guests, extraPriorityMinutes },
+    ...{ phase, queue, channel, tags, flaggedByRule, guests, extraPriorityMinutes },
     ...{ assignee: ticket.assignee, snoozed: ticket.snooze, dueTimes: ticket.dueTimes },
     ...(hasEvents && describeEvents(row, chat)),
   };

@@ -12,7 +12,6 @@ import { languageName } from "../page-language";
 import { requestErrorText } from "../problems/request-error-texts";
 import { getCustomerName } from "../store/customer-name";
 import { useStaffStore } from "../store/use-workspace";
-import { alarmName } from "../thread/staff-notices";
 import { getDueTone, priorityText, remainingTimeText, targetName } from "../tickets/ticket-texts";
 import type { TeamMember } from "./live-data";
 import { t } from "./texts";
@@ -60,11 +59,6 @@ export function LiveRow(props: LiveRowProps) {
               {targetName(due.target)} · {remainingTimeText(due, now)}
             </Badge>
           )}
-          {state.alarms?.map((kind) => (
-            <Badge key={kind} tone="bad">
-              {alarmName(kind)}
-            </Badge>
-          ))}
           {state.flaggedByRule && <Badge tone="bad">{state.flaggedByRule}</Badge>}
           {extraPriorityMinutes !== 0 && (
             <Badge>{priorityText(store.welcome, extraPriorityMinutes)}</Badge>

@@ -70,12 +70,8 @@ it("events that the server's state already includes are shown but do not change 
     agent: alex,
     headSeq: 3,
   });
-  applyEvents(
-    chat,
-    { queued: {} },
-    { alarmRaised: { kind: "ALARM_KIND_ANSWER_OVERDUE", actions: ["notify"] } },
-  );
-  expect(chat).toMatchObject({ role: "assignee", alarms: [] });
+  applyEvents(chat, { queued: {} }, { ruleFired: { rule: "Slow", actions: ["notify"] } });
+  expect(chat).toMatchObject({ role: "assignee", flaggedByRule: "" });
   expect(chat.events).toHaveLength(2);
 });
 
@@ -102,20 +98,16 @@ describe("a state that arrives late", () => {
   });
 });
 
-it("alarms are shown once each, and a reply removes the unanswered alarm", () => {
-  applyEvents(chat, { alarmRaised: { kind: "ALARM_KIND_UNANSWERED", actions: ["notify"] } });
-  applyEvents(chat, { alarmRaised: { kind: "ALARM_KIND_UNANSWERED", actions: ["notify"] } });
-  applyEvents(chat, {
-    alarmRaised: { kind: "ALARM_KIND_ANSWER_OVERDUE", actions: ["priority", "notify"] },
-  });
-  applyEvents(chat, { alarmRaised: { kind: "ALARM_KIND_LONG_WAIT", actions: ["priority"] } });
+it("a rule marks the conversation until the staff replies", () => {
+  applyEvents(chat, { ruleFired: { rule: "Slow", actions: ["priority", "notify"] } });
+  applyEvents(chat, { ruleFired: { rule: "Quiet", actions: ["priority"] } });
   applyEvents(chat, {
     message: { text: "Please wait" },
     by: { kind: "PARTICIPANT_KIND_SYSTEM" },
   });
-  expect(chat.alarms).toEqual(["ALARM_KIND_UNANSWERED", "ALARM_KIND_ANSWER_OVERDUE"]);
+  expect(chat.flaggedByRule).toBe("Slow");
   applyEvents(chat, { message: { text: "Here I am" }, by: alex });
-  expect(chat.alarms).toEqual(["ALARM_KIND_ANSWER_OVERDUE"]);
+  expect(chat.flaggedByRule).toBe("");
 });
 
 describe("typing and reading", () => {

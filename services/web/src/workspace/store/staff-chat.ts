@@ -3,8 +3,6 @@
 
 import type { UploadOptions } from "@frontdesk/client";
 import type {
-  AlarmKind,
-  AlarmRaisedEvent,
   Attachment,
   Consent,
   ContactDetails,
@@ -59,7 +57,8 @@ export class StaffChat {
   /** The agent of a live chat. */
   agent: Participant | undefined;
   guests: Participant[] = [];
-  alarms: AlarmKind[] = [];
+  /** The rule that has marked the conversation, until the staff writes. */
+  flaggedByRule = "";
   extraPriorityMinutes = 0;
   tags: string[] = [];
   /** The visitor or the page has chosen these. */
@@ -301,7 +300,7 @@ export class StaffChat {
     this.visitor = state.visitor ?? this.visitor;
     this.agent = state.agent;
     this.guests = state.guests ?? [];
-    this.alarms = state.alarms ?? [];
+    this.flaggedByRule = state.flaggedByRule ?? "";
     this.extraPriorityMinutes = state.extraPriorityMinutes ?? 0;
     this.tags = state.tags ?? [];
     this.attributes = state.attributes ?? {};
@@ -391,7 +390,6 @@ export class StaffChat {
       this.phase = event.snoozed ? "CONVERSATION_PHASE_SNOOZED" : "CONVERSATION_PHASE_INBOX";
       this.agent = undefined;
       this.guests = [];
-      this.alarms = [];
     } else if (event.queued) this.phase = "CONVERSATION_PHASE_WAITING";
     else if (event.offered) this.phase = "CONVERSATION_PHASE_OFFERED";
     else if (event.offerEnded) this.phase = "CONVERSATION_PHASE_WAITING";
@@ -415,8 +413,9 @@ export class StaffChat {
       this.customer = event.customerIdentified.customer;
       this.visitor = event.by ?? this.visitor;
     } else if (event.erased) this.#forgetCustomer();
-    else if (event.alarmRaised) this.#addAlarm(event.alarmRaised);
-    else if (event.message && isStaffMember(event.by)) this.#removeAlarm("ALARM_KIND_UNANSWERED");
+    else if (event.ruleFired?.actions?.includes("notify"))
+      this.flaggedByRule = event.ruleFired.rule ?? "";
+    else if (event.reopened || isTypedReply(event)) this.flaggedByRule = "";
   }
 
   #forgetCustomer(): void {
@@ -429,17 +428,6 @@ export class StaffChat {
     // Other events name people and addresses.
     this.events = this.events.slice(-1);
     this.#hasLoadedHistory = true;
-  }
-
-  /** Keeps only alarms that should be shown. */
-  #addAlarm({ kind, actions = [] }: AlarmRaisedEvent): void {
-    if (!kind || !actions.includes("notify")) return;
-    this.#removeAlarm(kind);
-    this.alarms = [...this.alarms, kind];
-  }
-
-  #removeAlarm(kind: AlarmKind): void {
-    this.alarms = this.alarms.filter((other) => other !== kind);
   }
 
   removeGuest(id: string | undefined): void {
@@ -467,4 +455,9 @@ export function isStaffMember(by: Participant | undefined): boolean {
     by?.kind === "PARTICIPANT_KIND_BOT" ||
     by?.kind === "PARTICIPANT_KIND_SUPERVISOR"
   );
+}
+
+/** The message of a macro does not count, because it would undo the macro's own mark. */
+function isTypedReply({ message, by, seq }: ConversationEvent): boolean {
+  return !!message && isStaffMember(by) && message.clientMsgId !== `rule-${seq}`;
 }

@@ -8,7 +8,6 @@ import { keysLabel, type UngroupedCommand } from "../navigation/commands";
 import type { ChatProps } from "../store/chat-props";
 import type { ActionName } from "./actions/conversation-actions";
 import type { ConversationPaneProps } from "./conversation-pane";
-import { alarmName } from "./staff-notices";
 import { t } from "./texts";
 
 export interface ActionProps {
@@ -41,12 +40,7 @@ export function ConversationHeader(
           {[chat.attributes.subject, store.queueTitle(chat.queue)].filter(Boolean).join(" · ")}
         </p>
       </div>
-      {chat.isOpen &&
-        chat.alarms.slice(-1).map((kind) => (
-          <Badge key={kind} tone="bad">
-            {alarmName(kind)}
-          </Badge>
-        ))}
+      {chat.isOpen && chat.flaggedByRule && <Badge tone="bad">{chat.flaggedByRule}</Badge>}
       {isReadable && <AssigneeButton {...props} />}
       {snooze && (
         <IconButton

@@ -1,24 +1,14 @@
 // Describes the events of a conversation for the staff. Pure.
 
-import type {
-  AlarmKind,
-  ConversationEvent,
-  ReleasedEvent,
-  TransferredEvent,
-} from "@frontdesk/client/staff";
+import type { ConversationEvent, ReleasedEvent, TransferredEvent } from "@frontdesk/client/staff";
 import { emptyStars, filledStars } from "../../ui/format";
 import { isAssistantStep } from "../../ui/thread-lines";
 import { readDelivery } from "../channels/deliveries";
-import { alarmText, ruleActionsText } from "../tickets/ticket-texts";
+import { ruleActionsText } from "../tickets/ticket-texts";
 import { t } from "./texts";
 
 /** Returns the name under which people know a queue. */
 type QueueTitles = (queue: string) => string;
-
-/** A short name for badges. Also handles alarms of newer servers. */
-export function alarmName(kind: AlarmKind): string {
-  return t.optional(`alarmName.${kind}`) ?? t("alarm");
-}
 
 /** False for events that only repeat another one. A transfer, for example, consists of three. */
 export function isShownAsNotice(event: ConversationEvent, previous?: ConversationEvent): boolean {
@@ -31,7 +21,8 @@ export function isShownAsNotice(event: ConversationEvent, previous?: Conversatio
     (event.activity?.data?.content === "copy" && event.activity.data.state === "sent") ||
     ((rated || contactProvided) && previous?.message?.answer && previous.at === event.at) ||
     // The timer of a rule.
-    (alarmRaised && !alarmRaised.actions?.length) ||
+    alarmRaised ||
+    event.alarmScheduled ||
     // An erasure has emptied it.
     (event.activity && !event.activity.text) ||
     isAssistantStep(event) ||
@@ -146,7 +137,6 @@ function collaborationEventText(event: ConversationEvent): string | undefined {
   if (agentInvited) return withNote(t("askedToJoin", { by, name }), agentInvited.note);
   if (guestJoined) return t("joined", { name });
   if (guestLeft) return t(guestLeft.dismissed ? "removedGuest" : "left", { by, name });
-  if (event.alarmRaised?.kind) return alarmText(event.alarmRaised.kind);
   return undefined;
 }
 

@@ -54,5 +54,8 @@ export function ThreadEvents({
 }
 
 function isAlarming(event: ConversationEvent): boolean {
-  return Boolean(event.alarmRaised ?? event.targetMissed) || getEmailOutcome(event) === "failed";
+  return (
+    Boolean(event.targetMissed ?? event.ruleFired?.actions?.includes("notify")) ||
+    getEmailOutcome(event) === "failed"
+  );
 }

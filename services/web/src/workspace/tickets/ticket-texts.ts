@@ -1,6 +1,5 @@
-// Describes snoozing, priorities, due times, fields and alarms, and their events. Pure.
+// Describes snoozing, priorities, due times and fields, and their events. Pure.
 
-import type { AlarmKind } from "@frontdesk/client/staff";
 import {
   type ConversationEvent,
   type DueTime,
@@ -113,11 +112,6 @@ function fieldChangeText(name: string, value: string, settings: TicketSettings |
   const dateMs = field.kind === "FIELD_KIND_DATE" ? Date.parse(value) : Number.NaN;
   const shownValue = Number.isNaN(dateMs) ? value : formatDate(dateMs);
   return t("namedValue", { name: titleOf(field), value: shownValue });
-}
-
-/** One sentence. Also handles alarms of newer servers. */
-export function alarmText(kind: AlarmKind): string {
-  return t.optional(`alarmText.${kind}`) ?? t("alarm");
 }
 
 /** "+10 min" or "−5 min". */

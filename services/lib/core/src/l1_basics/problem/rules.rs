@@ -1,4 +1,4 @@
-//! Problems of rules, questions and alarms.
+//! Problems of rules and questions.
 
 problems! {
     not_for_trigger() {
@@ -6,11 +6,8 @@ problems! {
             "the condition {condition} is not possible on {trigger}";
         every_not_for_trigger() = "every is possible only on visit and event";
         action_only_in_rule(name) = "{name} is possible only in a rule";
-        needs_rule() = "only a rule can do this";
-        resolve_while_waiting() = "waiting chats cannot be resolved, use max_wait";
-        already_assigned() = "an agent already has the chat";
+        move_needs_late() = "an agent may be in the chat, use late or due";
         already_resolved() = "the chat has ended";
-        visitor_gone() = "the visitor is no longer connected";
         no_conversation_yet() = "there is no chat yet, use invite";
         invite_in_conversation() = "only visit and event can invite";
         snooze_hides_message() = "a message of the visitor must reach the staff";
@@ -39,14 +36,11 @@ problems! {
         variants_need_shorter_name() = "a rule with variants needs a shorter name: 60 bytes";
     }
     needs_sla_target() {
-        alarm_without_target() = "answer-overdue needs answer_within in the queue";
         late_without_target() = "can never fire: needs after, or answer_within in the queue";
         due_without_target() = "can never fire: no queue has such a target";
     }
-    after_longest_wait() {
-        alarm_after_longest_wait() =
-            "the alarm can never be raised: nobody waits longer than max_wait";
-        rule_after_longest_wait() = "can never fire: max_wait of the queue ends the wait earlier";
+    resolve_hides_question() {
+        resolve_hides_question() = "the customer is waiting for an answer, use discard";
     }
     after_erasure() {
         after_erasure(period) = "can never fire: chats are erased after {period}";
@@ -68,7 +62,6 @@ problems! {
         stars_without_rating() = "a chat without a rating has no stars";
         tags_at_start() = "a new chat has no tags";
         served_at_start() = "a new chat has had no agent";
-        unanswered_without_agent() = "unanswered needs an agent, use late for waiting chats";
         score_without_survey() = "only questions for stars or a score have a score";
     }
     no_agreeing_choice() {

@@ -10,8 +10,6 @@ problems! {
         long_rules() = "all rules and questions together exceed 1 MiB";
     }
     no_effect() {
-        delay_of_overdue_alarm() = "remove after: this alarm uses answer_within";
-        delay_of_immediate_alarm() = "remove after: this alarm is raised at once";
         delay_of_immediate_rule() = "remove after: this rule fires at once";
         actions_beside_choices() = "remove do: each choice has its own actions";
         wait_at_limit(setting, limit) = "{setting}: wait has no effect, remove {limit} instead";

@@ -1,28 +1,18 @@
-//! Alarms: what a queue's configuration does when a conversation stays in some state for too long.
-//! An alarm is raised at most once for each such period, in one append with all its effects. Only
-//! `Abandoned` is raised on a conversation that has ended.
+//! Alarms: the moments at which rules on `late` and `unanswered` may fire. Each is raised at most
+//! once in a wait, in one append with the effects of its rules.
+//!
+//! `queueing` computes these moments for live chats, so a plain message stores nothing more. It does
+//! not know the conversations in the inbox, which therefore store their next alarm as a timer.
 
-use super::alarm_tracker::{AlarmInputs, ConversationPhaseKind};
-use super::event::{EventBody, QueuedReason};
+use super::alarm_tracker::AlarmInputs;
+use super::event::{Event, EventBody, QueuedReason};
 use super::state::{Conversation, ConversationPhase};
 use crate::ids::QueueId;
-use crate::rules::{AlarmKind, RuleAction, RuleActionKind};
+use crate::opening_hours::OpeningHours;
+use crate::principal::Participant;
+use crate::rules::{AlarmKind, AlarmTime, RuleEngine};
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
-
-/// An alarm that is due, reported by the role `queueing`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DueQueueAlarm {
-    pub kind: AlarmKind,
-    /// The queue that has the rule. Nothing happens if the conversation has left it.
-    pub queue: QueueId,
-    /// The configured time. It distinguishes several rules of one kind.
-    pub after: Millis,
-    /// When the state began. An alarm is raised only once for each state.
-    pub since: Timestamp,
-    /// Carried out in this order. Empty if the alarm only makes rules fire.
-    pub actions: Vec<RuleAction>,
-}
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RaisedAlarm {
@@ -30,57 +20,71 @@ pub struct RaisedAlarm {
     pub queue: QueueId,
     /// The configured time.
     pub after: Millis,
-    /// When the state began.
+    /// When the wait began.
     pub since: Timestamp,
-    /// The actions that were carried out.
-    pub actions: Vec<RuleActionKind>,
 }
 
-impl AlarmInputs {
-    /// Whether the alarm must be raised now.
-    pub fn should_raise_alarm(&self, alarm: &DueQueueAlarm, now: Timestamp) -> bool {
-        let is_cause_present = match alarm.kind {
-            // Only the owner knows whether the visitor is connected. This checks only that the
-            // visitor has done nothing since.
-            AlarmKind::VisitorLost => {
-                self.phase.is_live() && alarm.since >= self.alarm_tracker.last_visitor_action_at
-            }
-            kind => self.alarm_cause_since(kind) == Some(alarm.since),
-        };
-        is_cause_present
-            && self.queue == alarm.queue
-            && now >= alarm.since
-            && now.since(alarm.since) >= alarm.after
-            && !self.was_alarm_raised(alarm.kind, alarm.after, alarm.since)
-            && self.state_allows_actions(&alarm.actions)
-    }
-
-    /// Whether the current state allows an alarm to carry out these actions.
-    pub fn state_allows_actions(&self, actions: &[RuleAction]) -> bool {
-        let has_action = |action_kind: RuleActionKind| {
-            actions.iter().any(|action| action.action_kind() == action_kind)
-        };
-        // A visitor who has left contact details does not have to stay connected, so the
-        // conversation is not resolved. An open offer is not taken away from its agent.
-        !(has_action(RuleActionKind::Resolve) && self.outlasts_visitor()
-            || has_action(RuleActionKind::MoveToQueue)
-                && self.phase == ConversationPhaseKind::Offered)
+impl AlarmTime {
+    /// Counts only opening hours. `None` if the queue does not open any more.
+    pub(crate) fn due_at(
+        self,
+        since: Timestamp,
+        hours: Option<&OpeningHours>,
+    ) -> Option<Timestamp> {
+        match hours {
+            Some(hours) => hours.time_after_open_time(since, self.after),
+            None => Some(since + self.after),
+        }
     }
 }
 
 impl Conversation {
-    /// `RuleReaction` adds the events of the actions.
-    pub(super) fn events_for_alarm(
-        &self,
-        due_alarm: &DueQueueAlarm,
-        now: Timestamp,
-    ) -> Vec<EventBody> {
-        if !AlarmInputs::inputs_from_summary(&self.summary()).should_raise_alarm(due_alarm, now) {
-            return vec![];
+    /// The earliest alarm that was not raised yet, and when it is due.
+    fn next_alarm(&self, engine: Option<&RuleEngine>) -> Option<(Timestamp, RaisedAlarm)> {
+        let engine = engine?;
+        let targets = engine.ticket_policy().targets.get(&self.queue);
+        let answer_within = targets.and_then(|targets| targets.answer_within);
+        let times = engine.site_rules().alarm_times(&self.queue, answer_within);
+        if times.is_empty() {
+            return None;
         }
-        let actions = due_alarm.actions.iter().map(RuleAction::action_kind).collect();
-        let DueQueueAlarm { kind, queue, after, since, .. } = due_alarm.clone();
-        vec![EventBody::AlarmRaised(RaisedAlarm { kind, queue, after, since, actions })]
+
+        let inputs = AlarmInputs::inputs_from_summary(&self.summary());
+        let hours = engine.hours_of_queue(&self.queue);
+        let alarms = times.into_iter().filter_map(|time| {
+            let since = inputs.pending_alarm_since(time)?;
+            let queue = self.queue.clone();
+            let alarm = RaisedAlarm { kind: time.kind, queue, after: time.after, since };
+            Some((time.due_at(since, hours)?, alarm))
+        });
+        alarms.min_by_key(|(due_at, _)| *due_at)
+    }
+
+    /// One at a time, because its rules may end the wait.
+    pub(super) fn event_for_due_alarm(
+        &self,
+        engine: Option<&RuleEngine>,
+        now: Timestamp,
+    ) -> Option<EventBody> {
+        let (due_at, alarm) = self.next_alarm(engine)?;
+        (due_at <= now).then_some(EventBody::AlarmRaised(alarm))
+    }
+
+    /// Appends `AlarmScheduled` if the next alarm of a conversation in the inbox has moved.
+    pub(super) fn update_scheduled_alarm(
+        &mut self,
+        engine: Option<&RuleEngine>,
+        now: Timestamp,
+    ) -> Option<Event> {
+        if self.phase != ConversationPhase::Inbox {
+            return None;
+        }
+
+        let due_at = self.next_alarm(engine).map(|(due_at, _)| due_at);
+        (due_at != self.alarm_tracker.next_alarm_at).then(|| {
+            let body = EventBody::AlarmScheduled { due_at };
+            self.create_and_apply_event(Participant::system_participant(), body, now)
+        })
     }
 
     /// Returns a transfer that no agent took in time. The conversation waits in its old queue for

@@ -1,17 +1,17 @@
-//! The times and raised alarms on which alarm rules depend. They are part of the conversation's
+//! The times and raised alarms on which timers depend. They are part of the conversation's
 //! state and are computed from its events.
 
 use super::alarm::RaisedAlarm;
 use super::event::{Event, EventBody, QueuedReason};
-use super::request::{Outcome, Request};
+use super::request::Request;
 use super::state::{Conversation, ConversationPhase};
 use super::summary::ConversationSummary;
-use super::unserved::ContactStatus;
+use super::unserved::QueueArrival;
 use crate::ids::QueueId;
 use crate::principal::Participant;
 use crate::protocol_limits::MAX_REMEMBERED_ALARMS;
-use crate::rules::{AlarmKind, RuleActionKind};
-use crate::time::{Millis, Timestamp};
+use crate::rules::{AlarmKind, AlarmTime};
+use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -21,12 +21,6 @@ pub struct PendingTransfer {
     pub from_agent: Participant,
     /// The queue in which `from_agent` had the conversation.
     pub from_queue: QueueId,
-    pub at: Timestamp,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RaisedAlarmWithTime {
-    pub alarm: RaisedAlarm,
     pub at: Timestamp,
 }
 
@@ -43,12 +37,15 @@ pub enum VisitorConnection {
     },
 }
 
-/// The times and raised alarms on which the alarm rules of the queue depend.
+/// The times and raised alarms on which timers depend.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AlarmTracker {
-    /// When the visitor left, or was lost, before an agent had the conversation.
+    /// When the live chat of an unverified visitor was set aside automatically. Unset by a reply.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub abandoned_at: Option<Timestamp>,
+    pub left_at: Option<Timestamp>,
+    /// Set only in the inbox.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next_alarm_at: Option<Timestamp>,
     /// Set until an agent takes the transfer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pending_transfer: Option<Box<PendingTransfer>>,
@@ -56,9 +53,9 @@ pub struct AlarmTracker {
     pub last_visitor_action_at: Timestamp,
     /// Whether an agent has had the conversation since it began to wait.
     pub was_served: bool,
-    /// Alarms whose cause still exists, oldest first.
+    /// The alarms of the current request, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub raised_alarms: Vec<RaisedAlarmWithTime>,
+    pub raised_alarms: Vec<RaisedAlarm>,
     /// The rule that has marked the conversation on the board, until the staff writes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub flagged_by_rule: Option<Arc<str>>,
@@ -68,20 +65,11 @@ pub struct AlarmTracker {
 }
 
 impl AlarmTracker {
-    fn remember_alarm(&mut self, alarm: &RaisedAlarm, at: Timestamp) {
+    fn remember_alarm(&mut self, alarm: &RaisedAlarm) {
         if self.raised_alarms.len() == MAX_REMEMBERED_ALARMS {
             self.raised_alarms.remove(0);
         }
-        self.raised_alarms.push(RaisedAlarmWithTime { alarm: alarm.clone(), at });
-    }
-
-    fn end_live_phase(&mut self) {
-        self.pending_transfer = None;
-        self.raised_alarms.clear();
-    }
-
-    fn forget_alarms_of_kind(&mut self, kind: AlarmKind) {
-        self.raised_alarms.retain(|raised| raised.alarm.kind != kind);
+        self.raised_alarms.push(alarm.clone());
     }
 }
 
@@ -95,17 +83,15 @@ pub enum ConversationPhaseKind {
     Assigned {
         since: Timestamp,
     },
-    InboxOrSnoozed,
-    Resolved,
+    Inbox {
+        has_assignee: bool,
+    },
+    SnoozedOrResolved,
 }
 
 impl ConversationPhaseKind {
-    fn is_in_queue(self) -> bool {
-        matches!(self, Self::Waiting | Self::Offered)
-    }
-
     pub fn is_live(self) -> bool {
-        !matches!(self, Self::InboxOrSnoozed | Self::Resolved)
+        !matches!(self, Self::Inbox { .. } | Self::SnoozedOrResolved)
     }
 }
 
@@ -116,10 +102,7 @@ pub struct AlarmInputs {
     pub queue: QueueId,
     /// When it began to wait.
     pub waiting_since: Timestamp,
-    /// When it came to its current queue.
-    pub arrived_at: Timestamp,
-    pub contact_status: ContactStatus,
-    pub has_email_address: bool,
+    pub arrival: QueueArrival,
     /// The next wake time or due time.
     pub next_timer_at: Option<Timestamp>,
     pub request: Request,
@@ -135,16 +118,16 @@ impl AlarmInputs {
                 ConversationPhase::Assigned { since, .. } => {
                     ConversationPhaseKind::Assigned { since: *since }
                 }
-                ConversationPhase::Inbox | ConversationPhase::Snoozed(_) => {
-                    ConversationPhaseKind::InboxOrSnoozed
+                ConversationPhase::Inbox => {
+                    ConversationPhaseKind::Inbox { has_assignee: summary.assignee.is_some() }
                 }
-                ConversationPhase::Resolved { .. } => ConversationPhaseKind::Resolved,
+                ConversationPhase::Snoozed(_) | ConversationPhase::Resolved { .. } => {
+                    ConversationPhaseKind::SnoozedOrResolved
+                }
             },
             queue: summary.queue.clone(),
             waiting_since: summary.waiting_since,
-            arrived_at: summary.arrival.at,
-            contact_status: summary.contact_status,
-            has_email_address: summary.email_address.is_some(),
+            arrival: summary.arrival,
             next_timer_at: summary.next_timer_at(),
             request: summary.request.clone(),
             alarm_tracker: summary.alarm_tracker.clone(),
@@ -153,85 +136,77 @@ impl AlarmInputs {
 
     /// When the cause of such an alarm began. `None` if there is no cause.
     pub fn alarm_cause_since(&self, kind: AlarmKind) -> Option<Timestamp> {
-        let waits = self.phase.is_in_queue() && !self.request.is_with_automation();
+        use ConversationPhaseKind::{Assigned, Inbox, Offered, Waiting};
         match (kind, self.phase) {
-            (AlarmKind::AnswerOverdue, _) if waits => Some(self.waiting_since),
-            (AlarmKind::LongWait, _) if waits => Some(self.arrived_at),
+            _ if self.request.is_with_automation() => None,
+            (AlarmKind::AnswerOverdue, Waiting | Offered) => Some(self.waiting_since),
+            (AlarmKind::LongWait, Waiting | Offered) => Some(self.arrival.at),
             // Time before the assignment does not count as a delay of the agent.
-            (AlarmKind::Unanswered, ConversationPhaseKind::Assigned { since }) => {
+            (AlarmKind::Unanswered, Assigned { since }) => {
                 self.request.unanswered_since().map(|written_at| written_at.max(since))
             }
-            (AlarmKind::Abandoned, ConversationPhaseKind::Resolved) => {
-                self.alarm_tracker.abandoned_at
-            }
-            (AlarmKind::VisitorLost, phase) if !phase.is_live() => None,
-            (AlarmKind::VisitorLost, _) => match self.alarm_tracker.visitor_connection {
-                Some(VisitorConnection::Disconnected { since }) => {
-                    Some(since.max(self.alarm_tracker.last_visitor_action_at))
-                }
-                Some(VisitorConnection::Connected) | None => None,
-            },
+            (_, Inbox { has_assignee }) => self.inbox_cause_since(kind, has_assignee),
             _ => None,
         }
     }
 
-    /// Whether the conversation must outlast its visitor's absence, whatever the site's settings
-    /// are. The visitor was promised an answer, or the staff has put the conversation aside.
-    pub fn outlasts_visitor(&self) -> bool {
-        self.contact_status == ContactStatus::Provided
+    /// The customer does not notice an assignment in the inbox, so the wait lasts until a reply.
+    fn inbox_cause_since(&self, kind: AlarmKind, has_assignee: bool) -> Option<Timestamp> {
+        let since = self.request.unanswered_since()?.max(self.request.clocks().started_at);
+        let has_reply = self.request.first_reply_at().is_some();
+        match kind {
+            AlarmKind::AnswerOverdue if has_reply => None,
+            AlarmKind::LongWait if has_reply && has_assignee => None,
+            AlarmKind::LongWait if self.arrival.reason == QueuedReason::Rule => {
+                Some(since.max(self.arrival.at))
+            }
+            _ => Some(since),
+        }
     }
 
-    /// Whether this rule of the current queue was applied already.
-    pub fn was_alarm_raised(&self, kind: AlarmKind, after: Millis, since: Timestamp) -> bool {
-        self.alarm_tracker.raised_alarms.iter().any(|RaisedAlarmWithTime { alarm, at }| {
-            let is_same = match kind {
-                // The alarm was raised for any absence that began before it. The queue may have
-                // changed since, and a new owner may know another beginning.
-                AlarmKind::VisitorLost => *at >= since,
-                _ => alarm.since == since && alarm.queue == self.queue,
-            };
-            alarm.kind == kind && alarm.after == after && is_same
-        })
-    }
-
-    /// The kinds of alarms that supervisors see, each once.
-    pub fn alarm_kinds_for_supervisors(&self) -> Vec<AlarmKind> {
-        let is_active = |alarm: &RaisedAlarm| match alarm.kind {
-            AlarmKind::AnswerOverdue | AlarmKind::LongWait => self.phase.is_in_queue(),
-            AlarmKind::Unanswered => matches!(self.phase, ConversationPhaseKind::Assigned { .. }),
-            AlarmKind::Abandoned | AlarmKind::VisitorLost => true,
+    /// When the wait began. `None` if there is none, or if this alarm was raised in it.
+    pub(crate) fn pending_alarm_since(&self, time: AlarmTime) -> Option<Timestamp> {
+        let since = self.alarm_cause_since(time.kind)?;
+        // A wait may count from an earlier time after its chat has stopped being live.
+        let is_same = |raised: &RaisedAlarm| {
+            (raised.kind, raised.after) == (time.kind, time.after)
+                && raised.since >= since
+                && (raised.queue == self.queue || time.kind == AlarmKind::Unanswered)
         };
-        let alarms = self.alarm_tracker.raised_alarms.iter().map(|raised| &raised.alarm);
-        let shown_alarms = alarms.filter(|alarm| alarm.actions.contains(&RuleActionKind::Notify));
-        let mut kinds: Vec<AlarmKind> =
-            shown_alarms.filter(|a| is_active(a)).map(|a| a.kind).collect();
-        kinds.sort_unstable();
-        kinds.dedup();
-        kinds
+        (!self.alarm_tracker.raised_alarms.iter().any(is_same)).then_some(since)
+    }
+
+    /// Since when the visitor has had no connection, and nobody has written.
+    pub(crate) fn absent_and_quiet_since(&self) -> Option<Timestamp> {
+        let VisitorConnection::Disconnected { since } = self.alarm_tracker.visitor_connection?
+        else {
+            return None;
+        };
+        let absent_since = since.max(self.alarm_tracker.last_visitor_action_at);
+        self.request.last_reply_at().max(Some(absent_since))
     }
 }
 
 impl Conversation {
-    /// The number of raised alarms whose cause still exists.
+    /// A change of this number must reach `queueing`.
     pub fn remembered_alarm_count(&self) -> usize {
         self.alarm_tracker.raised_alarms.len()
     }
 
     /// Updates the tracker. Must be called before the event changes the rest of the state.
     pub(super) fn update_alarm_tracker(&mut self, event: &Event) {
+        self.alarm_tracker.left_at = self.left_at_after(event);
         let tracker = &mut self.alarm_tracker;
         let is_by_visitor = event.by.id == self.visitor.id;
         if is_by_visitor {
             tracker.last_visitor_action_at = event.at;
-            tracker.forget_alarms_of_kind(AlarmKind::VisitorLost);
         }
 
         match &event.body {
             EventBody::Message { .. } if event.by.agent_id().is_some() => {
                 tracker.was_served |= !self.phase.is_live();
-                tracker.forget_alarms_of_kind(AlarmKind::Unanswered);
+                tracker.raised_alarms.retain(|raised| raised.kind != AlarmKind::Unanswered);
             }
-            EventBody::Snoozed { .. } | EventBody::MovedToInbox { .. } => tracker.end_live_phase(),
             EventBody::Assigned { .. } | EventBody::AssigneeChanged { assignee: Some(_) } => {
                 tracker.was_served = true;
                 tracker.pending_transfer = None;
@@ -244,23 +219,22 @@ impl Conversation {
                     Box::new(PendingTransfer { from_agent: agent, from_queue: queue, at })
                 });
             }
-            EventBody::TransferReturned { .. } => tracker.pending_transfer = None,
-            EventBody::Resolved { outcome } => {
-                tracker.pending_transfer = None;
-                let gave_up = matches!(outcome, Outcome::Withdrawn | Outcome::Expired);
-                let was_waiting = self.phase.is_live()
-                    && !tracker.was_served
-                    && !self.request.is_with_automation();
-                tracker.abandoned_at = (gave_up && was_waiting).then_some(event.at);
+            EventBody::TransferReturned { .. } | EventBody::MovedToInbox { .. } => {
+                tracker.pending_transfer = None
             }
-            EventBody::Reopened { continues: false }
-            | EventBody::Queued { reason: QueuedReason::ContactProvided, .. } => {
+            EventBody::Resolved { .. } | EventBody::Snoozed { .. } => {
+                tracker.pending_transfer = None;
+                tracker.next_alarm_at = None;
+            }
+            EventBody::Queued { .. } => tracker.next_alarm_at = None,
+            EventBody::AlarmScheduled { due_at } => tracker.next_alarm_at = *due_at,
+            EventBody::Reopened { continues: false } => {
                 **tracker = AlarmTracker {
                     last_visitor_action_at: tracker.last_visitor_action_at,
                     ..AlarmTracker::default()
                 };
             }
-            EventBody::AlarmRaised(alarm) => tracker.remember_alarm(alarm, event.at),
+            EventBody::AlarmRaised(alarm) => tracker.remember_alarm(alarm),
             _ => {}
         }
     }

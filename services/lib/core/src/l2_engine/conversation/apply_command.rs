@@ -142,6 +142,10 @@ impl Conversation {
             let before = (!self.directly_follows_import(&events)).then_some(&clocks);
             events.extend(self.update_due_times(before, rules, now));
         }
+        // A timer whose rule was deleted must end too.
+        if !events.is_empty() || matches!(command, Command::CheckTimers) {
+            events.extend(self.update_scheduled_alarm(rules, now));
+        }
         Ok(AppliedCommand { events, outcome })
     }
 

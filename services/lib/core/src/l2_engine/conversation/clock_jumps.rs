@@ -37,14 +37,13 @@ impl Conversation {
 
         let alarms = &mut *self.alarm_tracker;
         limit(&mut alarms.last_visitor_action_at);
-        alarms.abandoned_at.iter_mut().for_each(limit);
+        alarms.left_at.iter_mut().for_each(limit);
         if let Some(transfer) = &mut alarms.pending_transfer {
             limit(&mut transfer.at);
         }
 
         for raised in &mut alarms.raised_alarms {
-            limit(&mut raised.at);
-            limit(&mut raised.alarm.since);
+            limit(&mut raised.since);
         }
     }
 }

@@ -2,7 +2,6 @@
 
 use super::AssistantReply;
 use super::activity::Activity;
-use super::alarm::DueQueueAlarm;
 use super::channels::write_first::StaffOpening;
 use super::channels::{AddressCorrection, DeliveryReport, ReceivedMessage};
 use super::customer::{CustomerSignIn, SignedCustomer};
@@ -95,8 +94,8 @@ pub enum TransferTarget {
 pub enum UnservedAction {
     /// It moves to another queue and keeps its waiting time.
     MoveToQueue(QueueId),
-    /// It is resolved, and the visitor gets a contact form. It waits again after the form is sent.
-    ResolveWithForm,
+    /// It stops being live, and the visitor gets a contact form. It waits again after that.
+    MoveToInbox,
     /// It keeps its place. The visitor may provide contact details and leave.
     OfferCallback,
 }
@@ -225,7 +224,7 @@ pub enum Command {
     SetFields { values: FieldValues },
     /// From queueing, when a wake time, a due time or a deadline has come.
     CheckTimers,
-    /// From queueing, when a visitor who can be reached later has left.
+    /// From queueing, when the visitor has left.
     HandleAbsentVisitor {
         /// Since when the visitor has been away and nobody has written.
         quiet_since: Timestamp,
@@ -291,8 +290,8 @@ pub enum Command {
         /// When the queue opens again, for the visitor.
         opens_at: Option<Timestamp>,
     },
-    /// From queueing, when an alarm of the queue is due.
-    RaiseAlarm(DueQueueAlarm),
+    /// From the courier, when a site has too many conversations of visitors who have left.
+    ResolveAsMissed,
     /// From queueing, when no agent took a transfer in time.
     ReturnTransfer {
         /// Identifies the transfer. Nothing happens if there was another one since.

@@ -197,7 +197,8 @@ impl Conversation {
             Command::SetFields { values } => self.events_for_fields(values, rules)?,
             Command::Snooze(request) => self.events_for_snooze_request(request, now)?,
             Command::Wake => self.event_for_waking(WakeReason::Staff).into_iter().collect(),
-            Command::CheckTimers => self.events_for_ended_timers(now),
+            Command::CheckTimers if self.is_kept_no_longer(now) => self.events_for_missed_request(),
+            Command::CheckTimers => self.events_for_ended_timers(rules, now),
             Command::HandleAbsentVisitor { quiet_since } => {
                 self.events_for_absent_visitor(*quiet_since, now)
             }
@@ -217,7 +218,7 @@ impl Conversation {
             Command::RemoveMessage { seq, audience } => self.events_for_removal(*seq, *audience)?,
             Command::Erase { reason: erased_reason } => self.events_for_erasure(*erased_reason),
             Command::IdentifyCustomer(sign_in) => self.events_for_customer_sign_in(sign_in)?,
-            Command::RaiseAlarm(alarm) => self.events_for_alarm(alarm, now),
+            Command::ResolveAsMissed => self.events_for_missed_request(),
             Command::ReturnTransfer { transferred_at } => {
                 self.events_for_returned_transfer(*transferred_at)
             }

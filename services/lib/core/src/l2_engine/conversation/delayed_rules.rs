@@ -20,7 +20,7 @@ pub(super) fn find_delayed_rule<'r>(
 
 impl Conversation {
     /// When and by which person the conversation was ended. `None` if it is open or erased, or if a
-    /// rule, a bot or an alarm has ended it.
+    /// rule, a bot or a timer has ended it.
     pub(crate) fn end_by_person(&self) -> Option<(Timestamp, ResolvingSide)> {
         let ConversationPhase::Resolved { at } = self.phase else { return None };
         Some((at, self.rule_state.as_ref()?.resolved_by?))

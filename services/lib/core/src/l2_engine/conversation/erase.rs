@@ -188,6 +188,7 @@ impl Event {
             | EventBody::GuestJoined { .. }
             | EventBody::GuestLeft { .. }
             | EventBody::PriorityChanged { .. }
+            | EventBody::AlarmScheduled { .. }
             | EventBody::AlarmRaised(_)
             | EventBody::RuleFired(_)
             | EventBody::MessageRemoved { .. }

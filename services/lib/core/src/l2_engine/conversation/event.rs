@@ -51,14 +51,12 @@ pub enum QueuedReason {
     AgentLost,
     /// The previous queue did not serve it.
     Unserved(UnservedReason),
-    /// It had ended unserved, and then the visitor provided contact details.
+    /// Its queue had not served it, and then the visitor provided contact details.
     ContactProvided,
     /// A supervisor took it from its agent and returned it to the queue.
     Released,
     /// No agent took a transfer in time.
     TransferReturned,
-    /// An alarm moved it here after a long wait in another queue.
-    Alarm,
     /// A rule or an answer moved it here.
     Rule,
     /// It has left the quick replies and begins to wait.
@@ -236,7 +234,7 @@ pub enum EventBody {
         comment: Arc<str>,
     },
     /// The visitor was asked for contact details and may leave. The conversation keeps its place
-    /// unless `Resolved` follows.
+    /// unless `MovedToInbox` follows.
     ContactRequested {
         reason: UnservedReason,
         /// Set outside the opening hours: when the queue opens again, if known.
@@ -264,12 +262,16 @@ pub enum EventBody {
         /// Somebody else removed the guest, who may no longer read the conversation.
         dismissed: bool,
     },
-    /// The staff, a rule or an alarm changed the priority.
+    /// The staff or a rule changed the priority.
     PriorityChanged {
         /// All minutes that are added to the queue's priority, not only the change.
         extra_priority_minutes: i32,
     },
-    /// An alarm was raised. The events of its actions follow.
+    /// The timer for the next `AlarmRaised` of a conversation in the inbox.
+    AlarmScheduled {
+        due_at: Option<Timestamp>,
+    },
+    /// The time of a rule on `late` or `unanswered` has come.
     AlarmRaised(RaisedAlarm),
     RuleFired(Box<FiredRule>),
     Activity(Box<Activity>),
@@ -356,6 +358,7 @@ impl EventBody {
             | Self::Whisper { .. }
             | Self::AgentInvited { .. }
             | Self::PriorityChanged { .. }
+            | Self::AlarmScheduled { .. }
             | Self::AlarmRaised(_)
             | Self::RuleFired(_)
             | Self::TransferReturned { .. } => Audience::Internal,

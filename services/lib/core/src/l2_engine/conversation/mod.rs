@@ -4,6 +4,7 @@
 //! refuse the repetition of an accepted message with the same `client_msg_id`. It must never show
 //! an event to an audience that may not see it.
 
+mod absent_visitor;
 mod activity;
 mod alarm;
 mod alarm_tracker;
@@ -49,10 +50,9 @@ mod unserved;
 
 pub use crate::protocol_limits::*;
 pub use activity::{Activity, DELIVERY_ACTIVITY, VISITED_PAGES_ACTIVITY};
-pub use alarm::{DueQueueAlarm, RaisedAlarm};
+pub use alarm::RaisedAlarm;
 pub use alarm_tracker::{
-    AlarmInputs, AlarmTracker, ConversationPhaseKind, PendingTransfer, RaisedAlarmWithTime,
-    VisitorConnection,
+    AlarmInputs, AlarmTracker, ConversationPhaseKind, PendingTransfer, VisitorConnection,
 };
 pub use apply_command::AppliedCommand;
 pub use assistant::CONTINUES_CONVERSATION;

@@ -149,7 +149,7 @@ impl Conversation {
             | Command::HandleUnserved { .. }
             | Command::FireResolveRules
             | Command::FireDelayedRule { .. }
-            | Command::RaiseAlarm(_)
+            | Command::ResolveAsMissed
             | Command::CheckTimers
             | Command::HandleAbsentVisitor { .. }
             | Command::ReturnTransfer { .. }

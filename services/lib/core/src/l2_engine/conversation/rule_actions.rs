@@ -14,7 +14,6 @@ use std::sync::Arc;
 /// The origin of an action.
 #[derive(Clone, Copy)]
 pub(super) enum ActionSource<'a> {
-    Alarm,
     Rule(RuleTrigger),
     /// The choice or question that the visitor has answered.
     Answer,
@@ -67,7 +66,7 @@ impl Conversation {
     }
 
     /// Only a macro takes a live chat from its agent. Other conversations also leave their
-    /// assignee for a missed SLA target.
+    /// assignee when they are late.
     pub(super) fn events_for_move(
         &self,
         queue: &QueueId,
@@ -86,10 +85,9 @@ impl Conversation {
             _ if *queue == self.queue => vec![],
             (
                 ConversationPhase::Inbox | ConversationPhase::Snoozed(_),
-                ActionSource::Macro(_) | ActionSource::Rule(RuleTrigger::Due),
+                ActionSource::Macro(_) | ActionSource::Rule(RuleTrigger::Due | RuleTrigger::Late),
             ) => [vec![in_inbox], self.events_for_assignee(None)].concat(),
             (ConversationPhase::Inbox, _) if self.assignee().is_none() => vec![in_inbox],
-            (ConversationPhase::Waiting, ActionSource::Alarm) => vec![queued(QueuedReason::Alarm)],
             (ConversationPhase::Waiting, _) => vec![queued(QueuedReason::Rule)],
             (ConversationPhase::Offered(_), ActionSource::Rule(_) | ActionSource::Answer) => {
                 self.withdraw_offer_before(queued(QueuedReason::Rule))

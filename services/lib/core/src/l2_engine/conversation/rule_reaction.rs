@@ -1,4 +1,4 @@
-//! Carries out the actions of rules, alarms, macros and answers, in the same append as their cause.
+//! Carries out the actions of rules, macros and answers, in the same append as their cause.
 //!
 //! Only the events of the command itself are causes, and those of a macro, which a person runs. The
 //! events of all other actions never are, so rules cannot form a loop.
@@ -132,10 +132,6 @@ impl<'a> RuleReaction<'a> {
         {
             rules.retain(|rule| rule.trigger != RuleTrigger::Resolved);
         }
-        if let Command::RaiseAlarm(alarm) = command {
-            self.record_courier_actions(alarm.kind.as_str(), RuleTrigger::Alarm, &alarm.actions);
-            self.run_actions(ActionSource::Alarm, &alarm.actions);
-        }
 
         match events.first().and_then(RuleCause::from_event) {
             Some(RuleCause::Answered(_)) if self.conversation.is_with_assistant() => {
@@ -176,7 +172,7 @@ impl<'a> RuleReaction<'a> {
 
         let question = self.engine.and_then(|e| e.site_rules().find_question(&answer.question));
         let actions = question.map_or(&[][..], |q| q.actions_for_answer(&answer.input.value));
-        self.record_courier_actions(answer.question.as_str(), RuleTrigger::Answered, actions);
+        self.record_courier_actions(answer.question.as_str(), actions);
         self.run_answer_actions(actions);
         self.fire_rules(rules);
         if !self.conversation.is_in_quick_replies() || self.conversation.open_question().is_some() {
@@ -194,15 +190,16 @@ impl<'a> RuleReaction<'a> {
         }
     }
 
-    /// The courier reads only `RuleFired`, so alarms and answers append one when they need it.
+    /// The courier reads only `RuleFired`, so an answer appends one when it needs it.
     /// A discard needs one too, because it must name its origin.
-    fn record_courier_actions(&mut self, name: &str, trigger: RuleTrigger, all: &[RuleAction]) {
+    fn record_courier_actions(&mut self, name: &str, all: &[RuleAction]) {
         let actions: Vec<_> = all
             .iter()
             .filter(|a| a.is_for_courier() || **a == RuleAction::Discard)
             .cloned()
             .collect();
         if !actions.is_empty() {
+            let trigger = RuleTrigger::Answered;
             let fired = FiredRule::new(name.into(), trigger, &actions);
             self.append_event(ActionSource::Rule(trigger), fired.into_event());
         }
@@ -345,9 +342,7 @@ impl<'a> RuleReaction<'a> {
 
     fn events_for_action(&self, source: ActionSource<'_>, action: &RuleAction) -> Vec<EventBody> {
         let conversation = &*self.conversation;
-        if self.has_resolved()
-            || matches!(source, ActionSource::Alarm) && conversation.is_resolved()
-        {
+        if self.has_resolved() {
             return vec![];
         }
         let is_automatic = !matches!(source, ActionSource::Macro(_));
@@ -356,7 +351,7 @@ impl<'a> RuleReaction<'a> {
         }
 
         let event = match action {
-            // The event that names the rule or alarm has this effect.
+            // The event that names the rule has this effect.
             RuleAction::Notify
             | RuleAction::Invite(_)
             | RuleAction::Email(_)

@@ -105,6 +105,14 @@ fn removes_flag(event: &Event) -> bool {
     }
 }
 
+fn ends_wait(event: &Event) -> bool {
+    match event.body {
+        EventBody::Message { .. } => event.by.agent_id().is_some(),
+        EventBody::Assigned { .. } => true,
+        _ => false,
+    }
+}
+
 impl Conversation {
     pub(super) fn open_question(&self) -> Option<(Seq, &AskedQuestion)> {
         let (seq, ask) = self.rule_state.as_ref()?.open_question.as_ref()?;
@@ -159,6 +167,12 @@ impl Conversation {
         if event.by.agent_id().is_some() && removes_flag(event) {
             self.alarm_tracker.flagged_by_rule = None;
         }
+        if let Some(state) = &mut self.rule_state
+            && ends_wait(event)
+        {
+            state.fired_late_rules.clear();
+        }
+
         match &event.body {
             EventBody::Message { question: Some(part), .. } => {
                 self.apply_question_part(part, event)
@@ -189,13 +203,9 @@ impl Conversation {
             | EventBody::Assigned { .. } => {
                 if let Some(state) = &mut self.rule_state {
                     state.open_question.take_if(|(_, ask)| ask.kind == QuestionKind::Choice);
-                    state.fired_late_rules.clear();
                 }
             }
-            EventBody::Resolved { .. }
-            | EventBody::Reopened { .. }
-            | EventBody::Queued { reason: QueuedReason::ContactProvided, .. }
-            | EventBody::Erased { .. } => {
+            EventBody::Resolved { .. } | EventBody::Reopened { .. } | EventBody::Erased { .. } => {
                 self.rule_state = self.rule_state_for_next_phase(event);
                 self.alarm_tracker.flagged_by_rule = None;
             }

@@ -256,6 +256,7 @@ impl Conversation {
             | EventBody::ContactRequested { .. }
             | EventBody::ContactProvided(_)
             | EventBody::MessageRemoved { .. }
+            | EventBody::AlarmScheduled { .. }
             | EventBody::AlarmRaised(_) => {}
             EventBody::Activity(activity) => self.count_activity(activity),
             // An activity will report the fate of a reply to a removed address.

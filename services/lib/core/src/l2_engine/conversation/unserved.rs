@@ -1,5 +1,5 @@
 //! Handles conversations that their queue does not serve, and stores the contact details of their
-//! visitors. It never ends a conversation that an agent has or is offered.
+//! visitors. It never ends a request, and never takes a chat from an agent.
 
 use super::command::{CommandError, UnservedAction};
 use super::event::{ContactDetails, Event, EventBody, QueuedReason, UnservedReason};
@@ -19,7 +19,10 @@ pub struct QueueArrival {
 impl QueueArrival {
     /// Whether a waiting conversation was resolved, snoozed or in the inbox just before.
     pub fn has_turned_live(self) -> bool {
-        matches!(self.reason, QueuedReason::Woken(_) | QueuedReason::Reopened)
+        matches!(
+            self.reason,
+            QueuedReason::Woken(_) | QueuedReason::Reopened | QueuedReason::ContactProvided
+        )
     }
 }
 
@@ -64,8 +67,8 @@ impl Conversation {
                     reason: QueuedReason::Unserved(reason),
                 }]
             }
-            UnservedAction::ResolveWithForm => {
-                vec![contact_requested, EventBody::Resolved { outcome: super::Outcome::Missed }]
+            UnservedAction::MoveToInbox => {
+                vec![contact_requested, self.event_for_inbox(QueuedReason::Unserved(reason))]
             }
             UnservedAction::OfferCallback if self.contact_status == ContactStatus::NotRequested => {
                 vec![contact_requested]
@@ -78,8 +81,9 @@ impl Conversation {
         &self,
         contact: &ContactDetails,
     ) -> Result<Vec<EventBody>, CommandError> {
-        let ended_unserved = self.is_resolved() && self.contact_status == ContactStatus::Requested;
-        if self.contact_details.as_deref() == Some(contact) && !ended_unserved {
+        let rejoins_queue =
+            !self.phase.is_live() && self.contact_status == ContactStatus::Requested;
+        if self.contact_details.as_deref() == Some(contact) && !rejoins_queue {
             return Ok(vec![]);
         }
 
@@ -88,7 +92,7 @@ impl Conversation {
             | ConversationPhase::Offered(_)
             | ConversationPhase::Inbox
             | ConversationPhase::Snoozed(_) => {}
-            ConversationPhase::Resolved { .. } if ended_unserved => {}
+            ConversationPhase::Resolved { .. } if rejoins_queue => {}
             ConversationPhase::Assigned { .. } | ConversationPhase::Resolved { .. } => {
                 return Err(CommandError::InvalidState(
                     "contact details are accepted only while the conversation waits",
@@ -97,8 +101,10 @@ impl Conversation {
         }
 
         check_contact_details(contact)?;
-        let mut bodies = vec![EventBody::ContactProvided(contact.clone())];
-        if ended_unserved {
+        let mut bodies =
+            Vec::from_iter(self.is_resolved().then_some(EventBody::Reopened { continues: true }));
+        bodies.push(EventBody::ContactProvided(contact.clone()));
+        if rejoins_queue {
             let queue = self.queue.clone();
             bodies.push(EventBody::Queued { queue, reason: QueuedReason::ContactProvided });
         }

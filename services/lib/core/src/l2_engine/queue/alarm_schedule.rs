@@ -2,15 +2,13 @@
 //! work between these times, except for new summaries.
 
 use super::alarms::{DueAction, ObservedConversation, QueueAlarmSettings};
-use crate::conversation::{AlarmInputs, ConversationPhaseKind, ConversationSummary};
+use crate::conversation::{AlarmInputs, ConversationSummary};
 use crate::ids::{AgentId, ConversationId, QueueId, Seq};
 use crate::time::{Millis, Timestamp};
 use std::collections::{BTreeSet, HashMap};
 
 /// An action that failed is tried again after this time. The owner is asked first.
 const RETRY_DELAY: Millis = Millis::from_secs(5);
-/// How long Frontdesk tries to raise the alarm for an abandoned conversation.
-pub const ABANDONED_ALARM_RETRY_TIME: Millis = Millis::from_mins(10);
 /// A snoozed conversation is scheduled only this long before its next timer. Until then it takes no
 /// memory, and the journal remembers the timer.
 pub const SNOOZED_TIMER_HORIZON: Millis = Millis::from_secs(60);
@@ -139,17 +137,7 @@ impl AlarmSchedule {
                 due_actions.push((conversation, due));
             }
 
-            let abandoned = scheduled.observed.alarm_inputs.alarm_tracker.abandoned_at;
-            let is_resolved =
-                scheduled.observed.alarm_inputs.phase == ConversationPhaseKind::Resolved;
-            if is_resolved
-                && (next.is_none()
-                    || abandoned.is_none_or(|at| now >= at + ABANDONED_ALARM_RETRY_TIME))
-            {
-                self.remove_conversation(conversation);
-            } else {
-                self.reschedule(conversation, next);
-            }
+            self.reschedule(conversation, next);
         }
         due_actions
     }
@@ -173,7 +161,5 @@ fn can_raise_no_alarm(summary: &ConversationSummary, now: Timestamp) -> bool {
     if summary.phase.is_open_and_not_live() {
         return summary.next_timer_at().is_none_or(|at| at > now + SNOOZED_TIMER_HORIZON);
     }
-    let alarm_inputs = AlarmInputs::inputs_from_summary(summary);
-    alarm_inputs.phase == ConversationPhaseKind::Resolved
-        && alarm_inputs.alarm_tracker.abandoned_at.is_none()
+    !summary.phase.is_live()
 }

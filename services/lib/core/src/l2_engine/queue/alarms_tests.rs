@@ -2,34 +2,34 @@
 //! more often than necessary.
 
 use super::tests::{
-    ann, assigned, at, build_summary, conversation, offered, queue, resolved, waiting,
-    waiting_at_version,
+    ann, assigned, at, build_summary, conversation, offered, queue, waiting, waiting_at_version,
 };
 use super::*;
 use crate::conversation::{
-    AlarmTracker, ConversationPhase, ConversationSummary, PendingTransfer, RaisedAlarm,
-    RaisedAlarmWithTime, VisitorConnection,
+    AlarmTracker, ConversationPhase, ConversationSummary, Exchange, PendingTransfer, RaisedAlarm,
+    Request, RequestParts, VisitorConnection,
 };
 use crate::ids::{ConversationId, Seq};
 use crate::opening_hours::OpeningHours;
-use crate::rules::{AlarmKind, RuleAction};
+use crate::rules::{AlarmKind, AlarmTime};
 use crate::time::{Millis, Timestamp};
 use proptest::prelude::*;
 
-fn alarm_rule(kind: AlarmKind, after: u64) -> AlarmRule {
-    AlarmRule { kind, after: Some(Millis::from_secs(after)), actions: vec![RuleAction::Notify] }
+const NEVER_SECS: u64 = 1_000_000;
+
+fn alarm_time(kind: AlarmKind, after: u64) -> AlarmTime {
+    AlarmTime { kind, after: Millis::from_secs(after) }
 }
 
-fn alarm_settings(rules: &[AlarmRule]) -> QueueAlarmSettings<'_> {
-    let answer_within = Some(Millis::from_secs(60));
+fn alarm_settings(alarms: &[AlarmTime]) -> QueueAlarmSettings<'_> {
+    let visitor_gone_after = Millis::from_secs(NEVER_SECS);
     let return_transfer_after = Some(Millis::from_secs(120));
-    QueueAlarmSettings {
-        rules,
-        answer_within,
-        return_transfer_after,
-        hours: None,
-        sends_email: true,
-    }
+    QueueAlarmSettings { alarms, visitor_gone_after, return_transfer_after, hours: None }
+}
+
+fn asked_at(since: Timestamp) -> Request {
+    let exchange = Exchange::Asked { since, seq: Seq::new(2) };
+    RequestParts { exchange, ..RequestParts::default() }.into()
 }
 
 /// The names of the due actions, and when to check again. All times are in seconds.
@@ -42,31 +42,30 @@ fn assess_at(
     let AlarmAssessment { due_actions, next_check_at } =
         observed.assess_alarms(settings, |_| is_agent_available, at(now));
     let name = |action: DueAction| match action {
-        DueAction::RaiseAlarm(alarm) => {
-            format!("{} since {}", alarm.kind.as_str(), alarm.since.as_millis() / 1_000)
-        }
         DueAction::ReturnTransfer { transferred_at } => {
             format!("return of {}", transferred_at.as_millis() / 1_000)
         }
-        DueAction::EndQuickReplies => "end quick replies".to_owned(),
         DueAction::AskOwner => "ask owner".to_owned(),
         DueAction::CheckTimers => "check timers".to_owned(),
         DueAction::HandleAbsentVisitor { .. } => "absent".to_owned(),
     };
-    (due_actions.into_iter().map(name).collect(), next_check_at.map(|at| at.as_millis() / 1_000))
+    (
+        due_actions.into_iter().map(name).collect(),
+        next_check_at.map(|at| at.as_millis() / 1_000).filter(|secs| *secs < NEVER_SECS),
+    )
 }
 
 /// With the usual settings, while an agent is available.
 fn assess_rules(
     observed: &ObservedConversation,
-    rules: &[AlarmRule],
+    rules: &[AlarmTime],
     now: u64,
 ) -> (Vec<String>, Option<u64>) {
     assess_at(observed, &alarm_settings(rules), true, now)
 }
 
 fn raises_alarm(due: &[(ConversationId, Vec<DueAction>)]) -> bool {
-    matches!(due[0].1[..], [DueAction::RaiseAlarm(_)])
+    matches!(due[0].1[..], [DueAction::CheckTimers])
 }
 
 fn no_action(next: Option<u64>) -> (Vec<String>, Option<u64>) {
@@ -79,14 +78,11 @@ fn single_action(due: &str) -> (Vec<String>, Option<u64>) {
 
 #[test]
 fn late_and_long_waits_have_separate_limits() {
-    let rules = [alarm_rule(AlarmKind::AnswerOverdue, 0), alarm_rule(AlarmKind::LongWait, 90)];
+    let rules = [alarm_time(AlarmKind::AnswerOverdue, 60), alarm_time(AlarmKind::LongWait, 90)];
     let observed = ObservedConversation::new(&waiting(1, 100), at(100));
     assert_eq!(assess_rules(&observed, &rules, 159), no_action(Some(160)));
     let (due, next) = assess_rules(&observed, &rules, 160);
-    assert_eq!((&*due, next), (&["answer_overdue since 100".to_owned()][..], Some(190)));
-    assert_eq!(assess_rules(&observed, &rules, 190).0.len(), 2);
-    let no_target = QueueAlarmSettings { answer_within: None, ..alarm_settings(&rules[..1]) };
-    assert_eq!(assess_at(&observed, &no_target, true, 999), no_action(None));
+    assert_eq!((&*due, next), (&["check timers".to_owned()][..], Some(190)));
     let taken =
         ObservedConversation::new(&build_summary(1, 2, "sales", 100, assigned(110)), at(110));
     assert_eq!(assess_rules(&taken, &rules, 999), no_action(None));
@@ -94,56 +90,39 @@ fn late_and_long_waits_have_separate_limits() {
 
 #[test]
 fn raised_alarm_is_not_raised_again() {
-    let rules = [alarm_rule(AlarmKind::LongWait, 90)];
+    let rules = [alarm_time(AlarmKind::LongWait, 90)];
     let alarm = RaisedAlarm {
         kind: AlarmKind::LongWait,
         queue: queue("sales"),
         after: Millis::from_secs(90),
         since: at(100),
-        actions: vec![],
     };
 
-    let raised = vec![RaisedAlarmWithTime { alarm, at: at(190) }];
+    let raised = vec![alarm];
     let mut summary = waiting(1, 100);
     summary.alarm_tracker.raised_alarms = raised;
     let observed = ObservedConversation::new(&summary, at(100));
     assert_eq!(assess_rules(&observed, &rules, 999), no_action(None));
-    let longer = [alarm_rule(AlarmKind::LongWait, 200)];
-    assert_eq!(assess_rules(&observed, &longer, 300), single_action("long_wait since 100"));
-}
-
-#[test]
-fn move_waits_while_an_offer_is_open() {
-    let mut moves = alarm_rule(AlarmKind::LongWait, 10);
-    moves.actions.push(RuleAction::MoveToQueue(queue("night")));
-    assert_eq!(moves.target_queue(), Some(&queue("night")));
-    let rules = [moves];
-    let offered_conversation =
-        ObservedConversation::new(&build_summary(1, 1, "sales", 100, offered()), at(100));
-    assert_eq!(assess_rules(&offered_conversation, &rules, 500), no_action(None));
-    let waiting_conversation = ObservedConversation::new(&waiting_at_version(1, 2, 100), at(100));
-    assert_eq!(
-        assess_rules(&waiting_conversation, &rules, 500),
-        single_action("long_wait since 100")
-    );
+    let longer = [alarm_time(AlarmKind::LongWait, 200)];
+    assert_eq!(assess_rules(&observed, &longer, 300), single_action("check timers"));
 }
 
 #[test]
 fn waits_count_only_opening_hours() {
     let mut hours = OpeningHours::new("UTC").unwrap();
     hours.set_weekday_shifts("thu", &["01:00-02:00"]).unwrap();
-    let rules = [alarm_rule(AlarmKind::LongWait, 600)];
+    let rules = [alarm_time(AlarmKind::LongWait, 600)];
     let plan = QueueAlarmSettings { hours: Some(&hours), ..alarm_settings(&rules) };
     // The Unix epoch was a Thursday. The queue opens at one o'clock for ten minutes.
     let observed = ObservedConversation::new(&waiting(1, 100), at(100));
     assert_eq!(assess_at(&observed, &plan, true, 200), no_action(Some(4_200)));
     assert_eq!(assess_at(&observed, &plan, true, 4_199), no_action(Some(4_200)));
-    assert_eq!(assess_at(&observed, &plan, true, 4_200), single_action("long_wait since 100"));
+    assert_eq!(assess_at(&observed, &plan, true, 4_200), single_action("check timers"));
 }
 
 #[test]
 fn owner_is_asked_before_unanswered_alarm() {
-    let rules = [alarm_rule(AlarmKind::Unanswered, 60)];
+    let rules = [alarm_time(AlarmKind::Unanswered, 60)];
     let plan = alarm_settings(&rules);
     let mut observed =
         ObservedConversation::new(&build_summary(1, 5, "sales", 0, assigned(100)), at(100));
@@ -152,7 +131,7 @@ fn owner_is_asked_before_unanswered_alarm() {
     assert_eq!(assess_at(&observed, &plan, true, 160), single_action("ask owner"));
 
     // The owner was asked at 160: a message of 130 is not answered yet.
-    observed.alarm_inputs.alarm_tracker.unanswered_since = Some(at(130));
+    observed.alarm_inputs.request = asked_at(at(130));
     observed.inputs_valid_at = at(160);
     assert_eq!(assess_at(&observed, &plan, true, 160), no_action(Some(190)));
     assert_eq!(
@@ -161,44 +140,40 @@ fn owner_is_asked_before_unanswered_alarm() {
         "the message may have been answered"
     );
     observed.inputs_valid_at = at(191);
-    assert_eq!(assess_at(&observed, &plan, true, 191), single_action("unanswered since 130"));
+    assert_eq!(assess_at(&observed, &plan, true, 191), single_action("check timers"));
 
     // The message came before an agent could answer, so the time counts from the assignment.
-    observed.alarm_inputs.alarm_tracker.unanswered_since = Some(at(50));
+    observed.alarm_inputs.request = asked_at(at(50));
     observed.inputs_valid_at = at(165);
-    assert_eq!(assess_at(&observed, &plan, true, 165), single_action("unanswered since 100"));
+    assert_eq!(assess_at(&observed, &plan, true, 165), single_action("check timers"));
 }
 
 #[test]
 fn visitor_connection_is_checked_only_when_due() {
-    let mut rules = [alarm_rule(AlarmKind::VisitorLost, 60)];
+    let plan =
+        QueueAlarmSettings { visitor_gone_after: Millis::from_secs(60), ..alarm_settings(&[]) };
     let mut observed = ObservedConversation::new(&waiting_at_version(1, 5, 0), at(100));
-    assert_eq!(assess_rules(&observed, &rules, 100), no_action(Some(160)));
-    assert_eq!(assess_rules(&observed, &rules, 160), single_action("ask owner"));
+    assert_eq!(assess_at(&observed, &plan, true, 100), no_action(Some(160)));
+    assert_eq!(assess_at(&observed, &plan, true, 160), single_action("ask owner"));
 
     let set_connection = |sight: &mut ObservedConversation, seen, now| {
         sight.alarm_inputs.alarm_tracker.visitor_connection = seen;
         sight.connection_checked_at = Some(at(now));
     };
     set_connection(&mut observed, Some(VisitorConnection::Connected), 160);
-    assert_eq!(assess_rules(&observed, &rules, 160), no_action(Some(220)));
-    assert_eq!(assess_rules(&observed, &rules, 220), single_action("ask owner"));
+    assert_eq!(assess_at(&observed, &plan, true, 160), no_action(Some(220)));
+    assert_eq!(assess_at(&observed, &plan, true, 220), single_action("ask owner"));
 
     set_connection(&mut observed, Some(VisitorConnection::Disconnected { since: at(200) }), 220);
-    assert_eq!(assess_rules(&observed, &rules, 220), no_action(Some(260)));
+    assert_eq!(assess_at(&observed, &plan, true, 220), no_action(Some(260)));
     assert_eq!(
-        assess_rules(&observed, &rules, 260),
+        assess_at(&observed, &plan, true, 260),
         single_action("ask owner"),
         "the visitor may have returned"
     );
 
     set_connection(&mut observed, Some(VisitorConnection::Disconnected { since: at(200) }), 261);
-    assert_eq!(assess_rules(&observed, &rules, 261), single_action("visitor_lost since 200"));
-    rules[0].actions = vec![RuleAction::Resolve];
-    observed.alarm_inputs.contact_status = crate::conversation::ContactStatus::Requested;
-    assert_ne!(assess_rules(&observed, &rules, 999), no_action(None));
-    observed.alarm_inputs.contact_status = crate::conversation::ContactStatus::Provided;
-    assert_eq!(assess_rules(&observed, &rules, 999), single_action("absent"), "it stays open");
+    assert_eq!(assess_at(&observed, &plan, true, 261), single_action("absent"));
 }
 
 #[test]
@@ -223,7 +198,7 @@ fn transfer_returns_when_its_agent_is_available() {
 
 fn take_due_actions(
     schedule: &mut AlarmSchedule,
-    rules: &[AlarmRule],
+    rules: &[AlarmTime],
     now: u64,
 ) -> Vec<(ConversationId, Vec<DueAction>)> {
     schedule.take_due_actions(at(now), 100, |_| Some(alarm_settings(rules)), |_| true)
@@ -231,7 +206,7 @@ fn take_due_actions(
 
 #[test]
 fn failed_action_is_checked_and_retried() {
-    let rules = [alarm_rule(AlarmKind::AnswerOverdue, 0)];
+    let rules = [alarm_time(AlarmKind::AnswerOverdue, 60)];
     let mut schedule = AlarmSchedule::default();
     let summary = waiting(1, 100);
     schedule.apply_summary(&summary, at(100));
@@ -258,24 +233,8 @@ fn failed_action_is_checked_and_retried() {
 }
 
 #[test]
-fn abandoned_conversation_is_scheduled_for_a_while() {
-    let rules = [alarm_rule(AlarmKind::Abandoned, 0)];
-    let mut schedule = AlarmSchedule::default();
-    let mut summary = build_summary(1, 2, "sales", 100, resolved(200));
-    summary.alarm_tracker.abandoned_at = Some(at(200));
-    schedule.apply_summary(&summary, at(200));
-    assert!(raises_alarm(&take_due_actions(&mut schedule, &rules, 200)));
-    assert!(schedule.next_due_time().is_some());
-    assert_eq!(take_due_actions(&mut schedule, &rules, 800).len(), 1);
-    assert_eq!(schedule.next_due_time(), None, "the alarm is no longer retried");
-    schedule.apply_summary(&summary, at(900));
-    assert_eq!(take_due_actions(&mut schedule, &[], 900), []);
-    assert_eq!(schedule.next_due_time(), None, "no rule applies");
-}
-
-#[test]
 fn due_actions_are_limited_per_call() {
-    let rules = [alarm_rule(AlarmKind::AnswerOverdue, 0)];
+    let rules = [alarm_time(AlarmKind::AnswerOverdue, 60)];
     let mut schedule = AlarmSchedule::default();
     for id in 1..=5 {
         schedule.apply_summary(&waiting(id, 100), at(100));
@@ -329,9 +288,10 @@ impl SimulatedOwner {
             }
             OwnerEvent::Message(true) => {
                 self.summary.alarm_tracker.last_visitor_action_at = now;
-                self.summary.alarm_tracker.unanswered_since.get_or_insert(now);
+                self.summary.request =
+                    asked_at(self.summary.request.unanswered_since().unwrap_or(now));
             }
-            OwnerEvent::Message(false) => self.summary.alarm_tracker.unanswered_since = None,
+            OwnerEvent::Message(false) => self.summary.request = Request::default(),
             OwnerEvent::Connection(connected) => {
                 if self.connected && !connected {
                     self.away_since = now;
@@ -359,15 +319,14 @@ impl SimulatedOwner {
     }
 
     /// Alarms that are really due.
-    fn due_alarms(&self, rules: &[AlarmRule], now: Timestamp) -> Vec<AlarmKind> {
+    fn due_alarms(&self, rules: &[AlarmTime], now: Timestamp) -> Vec<RaisedAlarm> {
         let inputs = crate::conversation::AlarmInputs::inputs_from_summary(&self.current_summary());
-        let is_due = |rule: &&AlarmRule| {
-            let after = rule.after.unwrap();
-            inputs.alarm_cause_since(rule.kind).is_some_and(|since| {
-                now.since(since) >= after && !inputs.was_alarm_raised(rule.kind, after, since)
-            })
+        let due_alarm = |time: &AlarmTime| {
+            let since =
+                inputs.pending_alarm_since(*time).filter(|since| *since + time.after <= now)?;
+            Some(RaisedAlarm { kind: time.kind, queue: queue("sales"), after: time.after, since })
         };
-        rules.iter().filter(is_due).map(|rule| rule.kind).collect()
+        rules.iter().filter_map(due_alarm).collect()
     }
 }
 
@@ -377,9 +336,8 @@ proptest! {
     #[test]
     fn schedule_raises_exactly_the_due_alarms(events in any_owner_events()) {
         let rules = [
-            alarm_rule(AlarmKind::LongWait, 30),
-            alarm_rule(AlarmKind::Unanswered, 20),
-            alarm_rule(AlarmKind::VisitorLost, 40),
+            alarm_time(AlarmKind::LongWait, 30),
+            alarm_time(AlarmKind::Unanswered, 20),
         ];
         let summary = waiting(1, 0);
         let mut owner = SimulatedOwner { summary, connected: true, away_since: at(0) };
@@ -407,18 +365,10 @@ proptest! {
                                 questions += 1;
                                 schedule.apply_owner_answer(&owner.current_summary(), at(now));
                             }
-                            DueAction::RaiseAlarm(alarm) => {
-                                prop_assert!(
-                                    owner.due_alarms(&rules, at(now)).contains(&alarm.kind),
-                                    "{:?} at {now}", alarm
-                                );
-                                let kind = alarm.kind;
-                                let queue = alarm.queue;
-                                let after = alarm.after;
-                                let since = alarm.since;
-                                let alarm = RaisedAlarm { kind, queue, after, since, actions: vec![] };
-                                let raised = RaisedAlarmWithTime { alarm, at: at(now) };
-                                owner.summary.alarm_tracker.raised_alarms.push(raised);
+                            DueAction::CheckTimers => {
+                                let raised = owner.due_alarms(&rules, at(now));
+                                prop_assert!(!raised.is_empty(), "nothing is due at {now}");
+                                owner.summary.alarm_tracker.raised_alarms.extend(raised);
                                 owner.summary.head_seq = owner.summary.head_seq.next();
                                 schedule.apply_summary(&owner.summary, at(now));
                             }
@@ -429,9 +379,9 @@ proptest! {
             }
             prop_assert_eq!(owner.due_alarms(&rules, at(now)), vec![], "missed at {}", now);
         }
-        // Each rule asks when its time has passed: at most every 20 s and every 40 s, and once more
+        // Each rule asks when its time has passed: at most every 20 s, and once more
         // before an alarm or after a summary.
-        prop_assert!(questions <= 400 / 20 + 400 / 40 + 2 * 14, "{questions} looks");
+        prop_assert!(questions <= 400 / 20 + 2 * 14, "{questions} looks");
         prop_assert!(owner.summary.head_seq > Seq::ZERO);
     }
 }

@@ -1,7 +1,7 @@
 //! The order of waiting conversations, the position of each, and estimates of the waiting time.
 //!
 //! The conversation with the highest score is served first. The score is the waiting time plus the
-//! priority, both in minutes. The priority is that of the queue, plus what rules, alarms and
+//! priority, both in minutes. The priority is that of the queue, plus what rules and
 //! supervisors have added. All scores grow equally fast, so the order of two conversations changes
 //! only when a priority changes. `OrderKey` therefore contains the time of arrival minus the
 //! priority. Every conversation is served in the end. This module must never forget a waiting
@@ -25,8 +25,8 @@ mod wait_estimate;
 mod waiting_conversation;
 mod waiting_queue;
 
-pub use alarm_schedule::{ABANDONED_ALARM_RETRY_TIME, AlarmSchedule, SNOOZED_TIMER_HORIZON};
-pub use alarms::{AlarmAssessment, AlarmRule, DueAction, ObservedConversation, QueueAlarmSettings};
+pub use alarm_schedule::{AlarmSchedule, SNOOZED_TIMER_HORIZON};
+pub use alarms::{AlarmAssessment, DueAction, ObservedConversation, QueueAlarmSettings};
 pub use queue_limits::{QueueLimits, UnservedConversations, UnservedPolicy};
 pub use shared_capacity::{OnlineAgentCounts, SharedCapacity};
 pub use site_queues::{

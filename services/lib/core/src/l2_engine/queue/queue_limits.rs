@@ -1,6 +1,6 @@
 //! Finds conversations that their queue does not serve: they arrived outside the opening hours or
 //! when the queue was full, or have waited for too long. The configuration decides what happens to
-//! them. A conversation that had an agent is never ended because of its time of arrival.
+//! them. A conversation that had an agent never leaves because of its time of arrival.
 
 use super::site_queues::{OfferState, SiteQueues};
 use super::waiting_conversation::WaitingConversation;
@@ -22,7 +22,7 @@ pub enum UnservedPolicy {
     Wait,
     /// It waits in another queue.
     Queue(QueueId),
-    /// It ends, and the visitor is asked for contact details.
+    /// It moves to the inbox, and the visitor is asked for contact details.
     #[default]
     Form,
     /// It keeps its place, and the visitor is asked for contact details.
@@ -115,8 +115,7 @@ impl QueueLimits {
             | QueuedReason::Reopened
             | QueuedReason::Unserved(_)
             | QueuedReason::Rule
-            | QueuedReason::QuickReplies
-            | QueuedReason::Alarm => true,
+            | QueuedReason::QuickReplies => true,
             QueuedReason::Transferred
             | QueuedReason::AgentLost
             | QueuedReason::ContactProvided
@@ -138,9 +137,12 @@ impl QueueLimits {
             {
                 Some(UnservedAction::MoveToQueue(queue.clone()))
             }
-            UnservedPolicy::Form if was_snoozed => None,
+            // A visitor who was turned away does not get past the limit by writing again.
+            UnservedPolicy::Form if was_snoozed => (entry.contact_status
+                == ContactStatus::Requested)
+                .then_some(UnservedAction::MoveToInbox),
             UnservedPolicy::Form if !concerns_arrival || is_new_arrival => {
-                Some(UnservedAction::ResolveWithForm)
+                Some(UnservedAction::MoveToInbox)
             }
             UnservedPolicy::Callback if entry.contact_status == ContactStatus::NotRequested => {
                 Some(UnservedAction::OfferCallback)
@@ -152,7 +154,7 @@ impl QueueLimits {
 
 impl SiteQueues {
     /// Finds the conversations that the queue does not serve. A conversation with an open offer is
-    /// never ended or moved, but its visitor may be asked for contact details.
+    /// never moved, but its visitor may be asked for contact details.
     pub fn find_unserved(
         &self,
         queue: &QueueId,

@@ -36,7 +36,7 @@ fn late_arrivals_find_the_queue_full() {
     let offered = build_summary(1, 1, "sales", 10, offered());
     let lost = arrived(4, 40, QueuedReason::AgentLost);
     let site_queues = queues_with(&[offered, waiting(2, 20), waiting(3, 30), lost]);
-    let entries = [(conversation(3), UnservedReason::QueueFull, UnservedAction::ResolveWithForm)];
+    let entries = [(conversation(3), UnservedReason::QueueFull, UnservedAction::MoveToInbox)];
     assert_eq!(find_unserved(&site_queues, &limits, None, 50).entries, entries);
 }
 
@@ -52,7 +52,7 @@ fn arrivals_outside_opening_hours_are_unserved() {
     assert_eq!(find_unserved(&site_queues, &limits, Some(&hours()), 8_000).entries, both);
 
     let form = QueueLimits::NONE;
-    let one = [(conversation(2), reason, UnservedAction::ResolveWithForm)];
+    let one = [(conversation(2), reason, UnservedAction::MoveToInbox)];
     assert_eq!(find_unserved(&site_queues, &form, Some(&hours()), 8_000).entries, one);
     let patient = QueueLimits { when_closed: UnservedPolicy::Wait, ..QueueLimits::NONE };
     assert_eq!(find_unserved(&site_queues, &patient, Some(&hours()), 8_000).entries, []);

@@ -1,4 +1,4 @@
-//! The actions that rules, alarms and answers to questions share.
+//! The actions that rules and answers to questions share.
 
 use super::Invitation;
 use crate::ids::{PriorityId, QuestionId, QueueId};

@@ -1,34 +1,38 @@
-//! The states of a conversation to which alarms and rules about time react.
+//! The waits to which rules on `late` and `unanswered` react.
 
-use schemars::JsonSchema;
+use super::{Rule, SiteRules};
+use crate::ids::QueueId;
+use crate::time::Millis;
 use serde::{Deserialize, Serialize};
 
-/// The state that triggers an alarm.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AlarmKind {
-    /// The visitor has waited longer than the queue's `answer_within`.
+    /// The customer has waited longer than the queue's `answer_within`.
     AnswerOverdue,
     /// The conversation has waited in its queue for the time `after`.
     LongWait,
-    /// The agent has not answered the visitor for the time `after`.
+    /// The team has not answered the customer for the time `after`.
     Unanswered,
-    /// The visitor ended the conversation, or was lost, before an agent had it.
-    Abandoned,
-    /// The visitor has had no connection for the time `after`.
-    VisitorLost,
 }
 
-impl AlarmKind {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::AnswerOverdue => "answer_overdue",
-            Self::LongWait => "long_wait",
-            Self::Unanswered => "unanswered",
-            Self::Abandoned => "abandoned",
-            Self::VisitorLost => "visitor_lost",
-        }
+/// The length of a wait at which some rule may fire.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct AlarmTime {
+    pub kind: AlarmKind,
+    pub after: Millis,
+}
+
+impl SiteRules {
+    /// Each time once, for a queue with this SLA target.
+    pub fn alarm_times(&self, queue: &QueueId, answer_within: Option<Millis>) -> Vec<AlarmTime> {
+        let rules = self.enabled_rules().filter(|rule| rule.conditions.allows_queue(queue));
+        let mut times: Vec<_> = rules
+            .filter_map(Rule::causing_alarm)
+            .filter_map(|(kind, after)| Some(AlarmTime { kind, after: after.or(answer_within)? }))
+            .collect();
+        times.sort_unstable();
+        times.dedup();
+        times
     }
 }

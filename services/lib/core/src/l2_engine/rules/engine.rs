@@ -3,7 +3,7 @@
 
 use super::conditions::{RuleCause, RuleFacts};
 use super::{Rule, RuleTrigger, SiteRules};
-use crate::ids::CalendarId;
+use crate::ids::{CalendarId, QueueId};
 use crate::opening_hours::OpeningHours;
 use crate::queue_routes::{ReceptionPolicy, WordFilter};
 use crate::tickets::TicketPolicy;
@@ -73,6 +73,11 @@ impl RuleEngine {
 
     pub fn calendars(&self) -> &BTreeMap<CalendarId, Arc<OpeningHours>> {
         &self.calendars
+    }
+
+    /// `None` if the queue is always open.
+    pub(crate) fn hours_of_queue(&self, queue: &QueueId) -> Option<&OpeningHours> {
+        self.calendars.get(self.ticket_policy.queue_hours.get(queue)?).map(Arc::as_ref)
     }
 
     /// The rules that fire for this cause, in their order. Most messages need no facts.

@@ -17,7 +17,7 @@ mod texts;
 mod variants;
 
 pub use action::{PriorityChange, RuleAction, RuleActionKind};
-pub use alarm_kind::AlarmKind;
+pub use alarm_kind::{AlarmKind, AlarmTime};
 pub use assistant_settings::AssistantSettings;
 pub use conditions::{NumberRange, ResolvingSide, RuleConditions};
 pub use delay::{DelayState, MAX_COUNTED_CHATS};
@@ -30,9 +30,7 @@ pub use question::{
 pub use texts::fill_in_name;
 
 pub(crate) use conditions::{RuleCause, RuleFacts};
-pub(crate) use texts::{
-    ANYTHING_ELSE, BuiltInText, TALK_TO_A_PERSON, built_in_text, visitor_lost_text,
-};
+pub(crate) use texts::{ANYTHING_ELSE, BuiltInText, TALK_TO_A_PERSON, built_in_text};
 
 use crate::ids::QuestionId;
 use crate::localized_text::LocalizedText;
@@ -77,7 +75,7 @@ pub enum RuleTrigger {
     Message,
     /// The visitor answers a question.
     Answered,
-    /// The agent who has the conversation does not answer.
+    /// The team does not answer. A live chat must have an agent.
     Unanswered,
     /// The conversation waits too long in its queue.
     Late,
@@ -89,9 +87,6 @@ pub enum RuleTrigger {
     Rated,
     /// An agent runs the rule as a macro.
     Hand,
-    /// Only in the event `RuleFired`: a queue's alarm has an action for the courier.
-    #[serde(skip_deserializing)]
-    Alarm,
 }
 
 impl RuleTrigger {

@@ -1,6 +1,5 @@
 //! Puts the visitor's name into a text, and holds the texts that Frontdesk adds by itself.
 
-use crate::localized_text::LocalizedText;
 use crate::queue_routes::matches_language;
 use std::sync::Arc;
 
@@ -24,21 +23,6 @@ pub(crate) const ANYTHING_ELSE: BuiltInText = [
     ("fr", "Pouvons-nous vous aider pour autre chose ?"),
     ("zh", "还有什么可以帮您的吗？"),
 ];
-
-const VISITOR_LOST: BuiltInText = [
-    (
-        "en",
-        "You have been away for a while, so this chat has ended. You can continue it at any time.",
-    ),
-    ("de", "Da Sie länger nicht da waren, ist dieser Chat beendet. Sie können ihn fortsetzen."),
-    ("es", "Este chat ha terminado porque no estabas. Puedes continuarlo cuando quieras."),
-    ("fr", "Cette discussion a pris fin en votre absence. Vous pouvez la reprendre à tout moment."),
-    ("zh", "您已离开一段时间，本次对话已结束。您可以随时继续。"),
-];
-
-pub(crate) fn visitor_lost_text() -> Option<LocalizedText> {
-    LocalizedText::new(VISITOR_LOST.map(|(tag, text)| (tag.into(), text.into())).into())
-}
 
 pub(crate) fn built_in_text(texts: &BuiltInText, language: &str) -> Arc<str> {
     texts.iter().find(|(tag, _)| matches_language(tag, language)).unwrap_or(&texts[0]).1.into()

@@ -9,7 +9,7 @@ pub use fields::{FieldDefinition, FieldKind, FieldValues, MAX_FIELD_TEXT_BYTES, 
 pub use reference::{ConversationReference, InvalidReference};
 pub use targets::{DueTime, QueueTargets, Target};
 
-use crate::ids::{FieldId, PriorityId, QueueId};
+use crate::ids::{CalendarId, FieldId, PriorityId, QueueId};
 use crate::protocol_limits::MAX_EXTRA_PRIORITY_MINUTES;
 use crate::setting_schema::Format;
 use schemars::JsonSchema;
@@ -59,6 +59,8 @@ pub struct TicketPolicy {
     pub keep_card_numbers: bool,
     /// Only the queues that have a target.
     pub targets: BTreeMap<QueueId, QueueTargets>,
+    /// Only the queues that have opening hours.
+    pub queue_hours: BTreeMap<QueueId, CalendarId>,
 }
 
 impl TicketPolicy {

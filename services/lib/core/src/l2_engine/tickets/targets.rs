@@ -1,6 +1,5 @@
 //! A queue's time limits for the first answer, the next answer and the solution.
 
-use crate::ids::CalendarId;
 use crate::time::{Millis, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -34,8 +33,6 @@ pub struct QueueTargets {
     pub answer_within: Option<Millis>,
     pub reply_within: Option<Millis>,
     pub resolve_within: Option<Millis>,
-    /// The hours that count; `None`: all.
-    pub hours: Option<CalendarId>,
 }
 
 impl QueueTargets {

@@ -3,7 +3,7 @@
 use crate::agent_matching::MatchingRules;
 use crate::ids::{CalendarId, QueueId};
 use crate::presence::limits::{MAX_CAPACITY, MAX_RESERVATION_TIME, MAX_WRAP_UP};
-use crate::queue::{AlarmRule, QueueLimits};
+use crate::queue::QueueLimits;
 use crate::setting_schema::{DurationOrNever, DurationText, Format, MinutesText, OptionalDuration};
 use crate::time::Millis;
 use schemars::JsonSchema;
@@ -61,10 +61,12 @@ pub struct QueueConfig {
     pub hours: Option<CalendarId>,
     #[serde(flatten)]
     pub limits: QueueLimits,
-    /// Actions for states that last too long. Without an alarm on `visitor-lost`, a conversation
-    /// ends with a message after its visitor has been away for 5 minutes.
-    #[schemars(length(max = 16))]
-    pub alarms: Vec<AlarmRule>,
+    /// How long a chat stays live after its visitor has disconnected. An unanswered question then
+    /// moves to the inbox.
+    // With less than 5 s, visitors would count as gone whenever their chat moves to another process.
+    #[serde(with = "DurationText")]
+    #[schemars(extend("x-range" = ["5s", "1day"]))]
+    pub visitor_gone_after: Millis,
     /// How long a transferred conversation waits before it returns to the agent who transferred it.
     /// `0s`: it never returns.
     #[serde(with = "DurationOrNever")]
@@ -96,7 +98,7 @@ impl Default for QueueConfig {
             resolve_within: None,
             hours: None,
             limits: QueueLimits::default(),
-            alarms: Vec::new(),
+            visitor_gone_after: Millis::from_mins(5),
             return_transfer_after: Some(Millis::from_mins(2)),
             round_robin_limit: None,
             unassign_after_away: Some(Millis::from_mins(3 * 24 * 60)),

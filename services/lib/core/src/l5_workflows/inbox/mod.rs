@@ -7,7 +7,7 @@ mod filter;
 
 pub use filter::{InboxFilter, InboxReader};
 
-use crate::conversation::{AlarmInputs, ConversationPhase, ConversationSummary, Outcome};
+use crate::conversation::{ConversationPhase, ConversationSummary, Outcome};
 use crate::ids::{AgentId, ConversationId, QueueId, Seq, VisitorId};
 use crate::stable_hash::hash_bytes;
 use crate::time::Timestamp;
@@ -82,9 +82,7 @@ impl ListTerm {
 }
 
 fn needs_attention(summary: &ConversationSummary) -> bool {
-    summary.request.clocks().is_overdue()
-        || summary.alarm_tracker.flagged_by_rule.is_some()
-        || !AlarmInputs::inputs_from_summary(summary).alarm_kinds_for_supervisors().is_empty()
+    summary.request.clocks().is_overdue() || summary.alarm_tracker.flagged_by_rule.is_some()
 }
 
 fn flags_of_terms(terms: &[ListTerm]) -> u64 {

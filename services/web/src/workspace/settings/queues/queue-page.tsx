@@ -28,7 +28,6 @@ import { SkillsField } from "../people/skills-field";
 import { openSettings, settingsHref } from "../routing";
 import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
-import { AlarmsCard } from "./alarms-card";
 import { calendarTitle } from "./calendar-title";
 import { defaultQueueName } from "./queue-edits";
 import { t } from "./texts";
@@ -67,7 +66,7 @@ export function QueuePage(props: QueueProps) {
         </FieldRow>
       </Card>
       <Card title={t("waiting")}>
-        {row("ask_for_contact_after", "priority")}
+        {row("ask_for_contact_after", "visitor_gone_after", "priority")}
         <div class="setting-row">
           <Setting path={[...path, "max_wait"]} />
           {queue.max_wait && <PolicyField {...props} member="when_max_wait_reached" />}
@@ -91,7 +90,6 @@ export function QueuePage(props: QueueProps) {
         {row("round_robin_limit", "unassign_after_away")}
       </Card>
       <RequirementsCard {...props} />
-      <AlarmsCard path={[...path, "alarms"]} />
     </Page>
   );
 }

@@ -101,10 +101,14 @@ export const CHAT_TRIGGERS = {
     conditions: ["question", "answer", "score", ...LATER_CONDITIONS],
     actions: ACTION_KINDS,
   },
-  late: { conditions: LATER_CONDITIONS, actions: ACTION_KINDS, delay: "optional" },
+  late: {
+    conditions: LATER_CONDITIONS,
+    actions: ACTION_KINDS.filter((kind) => kind !== "resolve"),
+    delay: "optional",
+  },
   unanswered: {
     conditions: LATER_CONDITIONS,
-    actions: [...AFTER_END_ACTIONS, "notify", "resolve"],
+    actions: [...AFTER_END_ACTIONS, "notify", "priority"],
     delay: "required",
   },
   due: { conditions: ["target", ...LATER_CONDITIONS], actions: ACTIONS_WITHOUT_SNOOZE },

@@ -127,13 +127,16 @@ function createEscalationTemplate({ queues, priorities = [] }: RuleContext): Rul
 }
 
 export const listRuleTemplates = (site: RuleContext): RuleTemplate[] => [
-  createTemplate("late", { on: "late", after: "2m", do: [{ ask: "email" }, "notify"] }, [
-    { name: "email", kind: "email", text: SAMPLES.email },
-  ]),
+  createTemplate(
+    "late",
+    { on: "late", after: "2m", when: { channel: ["web"] }, do: [{ ask: "email" }, "notify"] },
+    [{ name: "email", kind: "email", text: SAMPLES.email }],
+  ),
   createSurveyTemplate("stars", "rating", site),
   createTemplate("unanswered", {
     on: "unanswered",
     after: "3m",
+    when: { channel: ["web"], served: true },
     do: [{ message: SAMPLES.unanswered }, "notify"],
   }),
   createTemplate("badRating", {

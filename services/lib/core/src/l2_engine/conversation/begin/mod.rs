@@ -50,6 +50,7 @@ impl Conversation {
         self.leave_closed_queue(events, engine, now);
         self.tell_if_closed(events, engine, now);
         events.extend(self.update_due_times(None, engine, now));
+        events.extend(self.update_scheduled_alarm(engine.filter(|_| !is_old), now));
     }
 
     /// Opens a resolved conversation for its customer. `arrival` is used if the request continues.

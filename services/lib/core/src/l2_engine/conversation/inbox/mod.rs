@@ -181,26 +181,6 @@ impl Conversation {
         }
     }
 
-    /// Nothing happens if anybody has written after `quiet_since`.
-    pub(super) fn events_for_absent_visitor(
-        &self,
-        quiet_since: Timestamp,
-        now: Timestamp,
-    ) -> Vec<EventBody> {
-        let tracker = &self.alarm_tracker;
-        let last_action_at = self.request.last_reply_at().max(Some(tracker.last_visitor_action_at));
-        match self.phase {
-            _ if !self.phase.is_live() || last_action_at > Some(quiet_since) => vec![],
-            ConversationPhase::Assigned { since, .. }
-                if self.request.unanswered_since().is_none()
-                    && self.request.last_reply_at() >= Some(since) =>
-            {
-                self.events_for_snooze(WakesOn::Reply, Some(now + ABSENT_VISITOR_SNOOZE_TIME), now)
-            }
-            _ => self.withdraw_offer_before(self.event_for_inbox(QueuedReason::VisitorLeft)),
-        }
-    }
-
     /// Waits once for the customer's reply, and resolves the conversation if none has come.
     pub(super) fn events_for_done_bot(&self, now: Timestamp) -> Vec<EventBody> {
         let has_waited = self.arrival.reason == QueuedReason::Woken(WakeReason::Time)

@@ -5,9 +5,7 @@ use super::rule_fixture::*;
 use super::*;
 use crate::conversation::count_chats_up_to;
 use crate::rule_replay::RuleReplay;
-use crate::rules::{
-    AlarmKind, DelayState, NumberRange, ResolvingSide, Rule, RuleTrigger, SiteRules,
-};
+use crate::rules::{DelayState, NumberRange, ResolvingSide, Rule, RuleTrigger, SiteRules};
 use crate::time::Millis;
 use proptest::prelude::*;
 
@@ -201,27 +199,10 @@ fn rules_and_macros_name_their_template_and_webhook() {
 }
 
 #[test]
-fn answers_and_alarms_record_their_actions_for_the_courier() {
+fn answers_record_their_actions_for_the_courier() {
     let mut chat = resolved_chat(vec![asking_rule(RuleTrigger::Resolved, "offers")]);
     assert_eq!(chat.answer_question("yes"), ["yes", "rule offers"]);
     assert_eq!(last_fired_rule(&chat).webhook.as_deref(), Some("newsletter"));
-
-    let mut chat = ChatWithRules::start(vec![], None);
-    chat.run_command(&visitor_origin(), &Command::RESOLVE);
-    let alarm = Command::RaiseAlarm(DueQueueAlarm {
-        kind: AlarmKind::Abandoned,
-        queue: queue_id("sales"),
-        after: Millis::ZERO,
-        since: at_secs(100),
-        actions: vec![RuleAction::Notify, email_action("sorry")],
-    });
-    assert_eq!(chat.run_command(&Origin::System, &alarm), ["AlarmRaised", "rule abandoned"]);
-    let fired = last_fired_rule(&chat);
-    assert_eq!(
-        (fired.trigger, &*fired.actions),
-        (RuleTrigger::Alarm, &[RuleActionKind::Email][..])
-    );
-    assert!(chat.run_command(&Origin::System, &alarm).is_empty());
 }
 
 proptest! {

@@ -8,6 +8,7 @@ macro_rules! assert_rejected {
     }};
 }
 
+mod absent_visitors;
 mod activities;
 mod alarm_proptests;
 mod alarms;

@@ -9,10 +9,9 @@ use crate::rules::{RuleEngine, RuleTrigger};
 
 const CHOICES: &str = "1. hours\n2. tax\n3. order\n4. Talk to a person";
 const NO_ALARMS: QueueAlarmSettings<'static> = QueueAlarmSettings {
-    rules: &[],
-    answer_within: None,
+    alarms: &[],
+    visitor_gone_after: crate::time::Millis::from_mins(5),
     return_transfer_after: None,
-    sends_email: false,
     hours: None,
 };
 
@@ -42,7 +41,6 @@ fn chat_in_quick_replies_disturbs_no_agent_and_is_not_abandoned() {
     assert!(!is_queued(&chat) && due_actions(&chat, 9_999).is_empty());
     assert!(chat.try_command(&Origin::System, &offer_command(1, ANN, at_secs(130))).is_err());
     chat.run_command(&visitor_origin(), &Command::RESOLVE);
-    assert_eq!(chat.conversation.summary().alarm_tracker.abandoned_at, None);
     assert_eq!(chat.episodes(), []);
 }
 
@@ -192,15 +190,13 @@ fn question_of_a_choice_survives_its_move_to_a_queue() {
 }
 
 #[test]
-fn chat_in_quick_replies_ends_even_if_its_queue_keeps_lost_visitors() {
+fn chat_in_quick_replies_expires_when_its_visitor_has_left() {
     let mut chat = chat_in_quick_replies();
     let mut observed = ObservedConversation::new(&chat.conversation.summary(), at_secs(100));
     observed.alarm_inputs.alarm_tracker.visitor_connection =
         Some(VisitorConnection::Disconnected { since: at_secs(100) });
     observed.connection_checked_at = Some(at_secs(400));
     let due_actions = observed.assess_alarms(&NO_ALARMS, |_| true, at_secs(400)).due_actions;
-    let [DueAction::RaiseAlarm(alarm)] = &due_actions[..] else { panic!("{due_actions:?}") };
-    chat.now_secs = 400;
-    let events = chat.run_command(&Origin::System, &Command::RaiseAlarm(alarm.clone()));
-    assert_eq!(events, ["AlarmRaised", "resolved VisitorLost"]);
+    assert_eq!(due_actions, [DueAction::HandleAbsentVisitor { quiet_since: at_secs(100) }]);
+    assert_eq!(alarms::lose_visitor(&mut chat), ["resolved Expired"]);
 }

@@ -125,7 +125,7 @@ fn any_unserved_command() -> impl Strategy<Value = Command> {
     let reason = prop_oneof![Just(OutOfHours), Just(QueueFull), Just(WaitedTooLong)];
     let action = prop_oneof![
         queues().prop_map(UnservedAction::MoveToQueue),
-        Just(UnservedAction::ResolveWithForm),
+        Just(UnservedAction::MoveToInbox),
         Just(UnservedAction::OfferCallback)
     ];
     (queues(), reason, action).prop_map(|(queue, reason, action)| Command::HandleUnserved {

@@ -19,15 +19,7 @@ fn late_rule(name: &str, actions: Vec<RuleAction>) -> Rule {
 /// The alarm that queueing raises for `late_rule`.
 fn raise_long_wait(chat: &mut ChatWithRules) -> Vec<String> {
     chat.now_secs += 30;
-    let summary = chat.conversation.summary();
-    let alarm = DueQueueAlarm {
-        kind: AlarmKind::LongWait,
-        queue: summary.queue,
-        after: Millis::from_secs(30),
-        since: summary.arrival.at,
-        actions: vec![],
-    };
-    chat.run_command(&Origin::System, &Command::RaiseAlarm(alarm))
+    chat.run_command(&Origin::System, &Command::CheckTimers)
 }
 
 #[test]
@@ -114,12 +106,9 @@ fn queue_gets_one_alarm_for_each_time_of_its_rules() {
     elsewhere.conditions.queue = vec![queue_id("support")];
     let rules = vec![late_rule("a", vec![]), late_rule("b", vec![]), elsewhere];
     let site = site_with_rules(rules_with_questions(rules));
-    let alarms = site.rules.extend_queue_alarms(&site.queues[0]);
+    let alarms = site.rules.alarm_times(&queue_id("sales"), Some(Millis::from_secs(9)));
     let kinds: Vec<_> = alarms.iter().map(|alarm| alarm.kind).collect();
-    assert_eq!(kinds, [AlarmKind::VisitorLost, AlarmKind::LongWait]);
-    assert_eq!(alarms[0].actions.last(), Some(&RuleAction::Resolve));
-    let queue = crate::site::QueueConfig { alarms, ..site.queues[0].clone() };
-    assert_eq!(site.rules.extend_queue_alarms(&queue), queue.alarms);
+    assert_eq!(kinds, [AlarmKind::LongWait]);
 }
 
 #[test]

@@ -3,8 +3,8 @@
 use super::rule_fixture::*;
 use super::*;
 use crate::ids::Seq;
-use crate::queue::{AlarmRule, DueAction, ObservedConversation, QueueAlarmSettings};
-use crate::rules::{AlarmKind, RuleTrigger};
+use crate::queue::{DueAction, ObservedConversation, QueueAlarmSettings};
+use crate::rules::RuleTrigger;
 use crate::time::Millis;
 
 /// Ann has had it since 100 s.
@@ -132,17 +132,15 @@ fn snoozed_time_is_no_handling_time_and_no_waiting_time() {
     assert_eq!(chat.reported_count(None, "requeued"), 0);
 }
 
-/// The due actions at `now_secs` in a queue that resolves chats 300 s after their visitor has left.
+/// The due actions at `now_secs` in a queue that ends live chats 300 s after their visitor has left.
 /// The visitor has been away since 100 s.
-fn actions_for_absence(chat: &ChatWithRules, sends_email: bool, now_secs: u64) -> Vec<DueAction> {
-    let after = Some(Millis::from_secs(300));
-    let actions = vec![RuleAction::Resolve];
-    let rules = &[AlarmRule { kind: AlarmKind::VisitorLost, after, actions }];
-    let answer_within = None;
-    let return_transfer_after = None;
-    let hours = None;
-    let settings =
-        QueueAlarmSettings { rules, answer_within, return_transfer_after, hours, sends_email };
+fn actions_for_absence(chat: &ChatWithRules, now_secs: u64) -> Vec<DueAction> {
+    let settings = QueueAlarmSettings {
+        alarms: &[],
+        visitor_gone_after: Millis::from_secs(300),
+        return_transfer_after: None,
+        hours: None,
+    };
     let mut summary = chat.conversation.summary();
     summary.alarm_tracker.visitor_connection =
         Some(VisitorConnection::Disconnected { since: at_secs(100) });
@@ -158,17 +156,15 @@ fn absent_visitor_with_an_address_is_snoozed_after_the_answer() {
     start.first_message = Some(("first".parse().unwrap(), "Hello?".into()));
     let mut chat = ChatWithRules::start_with_request(vec![], start);
     let has_left = [DueAction::HandleAbsentVisitor { quiet_since: at_secs(100) }];
-    assert_eq!(actions_for_absence(&chat, true, 9_000), has_left);
-    let without_email = actions_for_absence(&chat, false, 9_000);
-    assert!(matches!(without_email[..], [DueAction::RaiseAlarm(_)]), "{without_email:?}");
+    assert_eq!(actions_for_absence(&chat, 9_000), has_left);
     chat.now_secs = 9_000;
     chat.assign_to_agent(ANN);
-    assert_eq!(actions_for_absence(&chat, true, 10_000), has_left);
+    assert_eq!(actions_for_absence(&chat, 10_000), has_left);
     chat.now_secs = 10_000;
     chat.run_command(&agent_origin(ANN), &send_command("a", "Good morning"));
-    assert_eq!(actions_for_absence(&chat, true, 10_299), []);
+    assert_eq!(actions_for_absence(&chat, 10_299), []);
     let quiet_since = at_secs(10_000);
-    let due = actions_for_absence(&chat, true, 10_300);
+    let due = actions_for_absence(&chat, 10_300);
     assert_eq!(due, [DueAction::HandleAbsentVisitor { quiet_since }]);
 
     let snooze = Command::HandleAbsentVisitor { quiet_since };
@@ -182,8 +178,8 @@ fn absent_visitor_with_an_address_is_snoozed_after_the_answer() {
 #[test]
 fn woken_conversation_is_not_resolved_as_lost() {
     let mut chat = snoozed_chat(WakesOn::Time, Some(500));
-    assert_eq!(actions_for_absence(&chat, false, 450), []);
+    assert_eq!(actions_for_absence(&chat, 450), []);
     chat.now_secs = 500;
     chat.run_command(&Origin::System, &Command::CheckTimers);
-    assert_eq!(actions_for_absence(&chat, false, 9_000), []);
+    assert_eq!(actions_for_absence(&chat, 9_000), []);
 }

@@ -1,4 +1,4 @@
-//! Tests conversations that their queue does not serve: moved, resolved with a contact form, or
+//! Tests conversations that their queue does not serve: moved, put in the inbox with a contact form, or
 //! kept in place.
 
 use super::*;
@@ -34,18 +34,18 @@ fn moved_conversation_keeps_waiting_time() {
 }
 
 #[test]
-fn contact_details_after_resolve_restart_wait() {
+fn contact_details_in_the_inbox_restart_wait() {
     let (mut conversation, _) = new_conversation();
-    let ended = unserved_command(UnservedReason::OutOfHours, UnservedAction::ResolveWithForm);
+    let ended = unserved_command(UnservedReason::OutOfHours, UnservedAction::MoveToInbox);
     let contact = contact_command("ann@example.org");
-    let reason = ResolvedReason::Unserved(UnservedReason::OutOfHours);
+    let reason = QueuedReason::Unserved(UnservedReason::OutOfHours);
     let contact_requested = EventBody::ContactRequested {
         reason: UnservedReason::OutOfHours,
         opens_at: Some(at_secs(9_000)),
     };
     assert_eq!(
         conversation.run_command(&Origin::System, &ended, 105),
-        [contact_requested, EventBody::Resolved { reason }]
+        [contact_requested, EventBody::MovedToInbox { queue: queue_id("sales"), reason }]
     );
 
     let applied = conversation.run_command(&visitor_origin(), &contact, 200);
@@ -56,7 +56,7 @@ fn contact_details_after_resolve_restart_wait() {
     let again = conversation.run_command(&visitor_origin(), &contact, 201);
     assert_eq!(again, []);
 
-    // After the conversation has ended unserved again, the same contact details have the same
+    // After the conversation was turned away again, the same contact details have the same
     // effect.
     conversation.run_command(&Origin::System, &ended, 300);
     let again = conversation.run_command(&visitor_origin(), &contact, 301);
@@ -82,7 +82,7 @@ fn callback_keeps_place_and_is_offered_once() {
 
 #[test]
 fn assigned_or_offered_conversation_is_not_turned_away() {
-    let ended = unserved_command(UnservedReason::WaitedTooLong, UnservedAction::ResolveWithForm);
+    let ended = unserved_command(UnservedReason::WaitedTooLong, UnservedAction::MoveToInbox);
     assert_eq!(conversation_with_ann().run_command(&Origin::System, &ended, 120), []);
     let (mut offered, _) = new_conversation();
     offered.offer_to_agent(1, ANN, 105);

@@ -103,8 +103,7 @@ impl Conversation {
         }
 
         let targets = engine.and_then(|engine| engine.ticket_policy().targets.get(&self.queue));
-        let hours = targets.and_then(|targets| engine?.calendars().get(targets.hours.as_ref()?));
-        let hours = hours.map(|hours| &**hours);
+        let hours = targets.and_then(|_| engine?.hours_of_queue(&self.queue));
         let kept = self.request.clocks();
         let pause_start = before.and_then(|before| {
             let resolved_at = before.resolved_at.filter(|at| now.since(*at) > UNDO_TOLERANCE);
@@ -126,6 +125,7 @@ impl Conversation {
 
     pub(in crate::l2_engine::conversation) fn events_for_ended_timers(
         &self,
+        engine: Option<&RuleEngine>,
         now: Timestamp,
     ) -> Vec<EventBody> {
         let wake_time = self.phase.snooze().and_then(|snooze| snooze.until);
@@ -137,7 +137,8 @@ impl Conversation {
         if let Some(overdue) = self.events_for_overdue_reply(now) {
             return overdue.into_iter().chain(missed).collect();
         }
-        woken.into_iter().chain(missed).chain(self.events_for_done_bot(now)).collect()
+        let alarm = self.event_for_due_alarm(engine, now);
+        woken.into_iter().chain(missed).chain(alarm).chain(self.events_for_done_bot(now)).collect()
     }
 }
 

@@ -38,6 +38,8 @@ impl ConversationSummary {
             self.request.automation_deadline(),
             self.request.sending_deadline(),
             self.bot_done_at(),
+            self.kept_until(),
+            self.alarm_tracker.next_alarm_at,
         ];
         deadlines.into_iter().flatten().chain(due_times).min()
     }

@@ -260,7 +260,7 @@ impl<'c> Simulation<'c> {
             UnservedAction::OfferCallback => {
                 self.waiting[position].entry.contact_status = ContactStatus::Requested
             }
-            UnservedAction::ResolveWithForm => {
+            UnservedAction::MoveToInbox => {
                 self.waiting.swap_remove(position);
                 // A conversation that an agent has had counts as served.
                 if !matches!(self.result.outcomes[arrival_index], ArrivalOutcome::Served(_)) {

@@ -1,0 +1,111 @@
+//! Handles visitors who have left. A lost connection ends the live chat, and must never end a
+//! question. Only the question of an unverified visitor may later end as missed.
+
+use super::event::{Event, EventBody, QueuedReason};
+use super::request::{Closer, Turn};
+use super::snooze::WakesOn;
+use super::state::{Conversation, ConversationPhase};
+use super::summary::ConversationSummary;
+use super::unserved::ContactStatus;
+use crate::protocol_limits::ABSENT_VISITOR_SNOOZE_TIME;
+use crate::time::{Millis, Timestamp};
+
+/// How long Unassigned keeps a question whose visitor cannot be reached.
+const QUESTION_KEEPING_TIME: Millis = Millis::from_mins(7 * 24 * 60);
+/// How long a visitor whom a queue has turned away may take to ask something.
+const GREETING_KEEPING_TIME: Millis = Millis::from_mins(30);
+
+impl ConversationSummary {
+    /// Since when the conversation of an unverified visitor who has left stands in Unassigned.
+    pub(crate) fn left_unassigned_since(&self) -> Option<Timestamp> {
+        let is_unassigned = self.phase == ConversationPhase::Inbox && self.assignee.is_none();
+        let left_at = self.alarm_tracker.left_at.filter(|_| is_unassigned)?;
+        Some(left_at.max(self.arrival.at))
+    }
+
+    pub(crate) fn has_contact_details(&self) -> bool {
+        self.email_address.is_some() || self.contact_status == ContactStatus::Provided
+    }
+
+    /// When the request ends, because its visitor has not returned and cannot be reached.
+    pub(super) fn kept_until(&self) -> Option<Timestamp> {
+        let since = self.left_unassigned_since().filter(|_| !self.has_contact_details())?;
+        Some(match self.request.turn() {
+            Turn::NothingAsked => since + GREETING_KEEPING_TIME,
+            _ => since + QUESTION_KEEPING_TIME,
+        })
+    }
+}
+
+impl Conversation {
+    /// Nothing happens if anybody has written after `quiet_since`, or before automation's deadline.
+    pub(super) fn events_for_absent_visitor(
+        &self,
+        quiet_since: Timestamp,
+        now: Timestamp,
+    ) -> Vec<EventBody> {
+        let request = &self.request;
+        let last_action_at =
+            request.last_reply_at().max(Some(self.alarm_tracker.last_visitor_action_at));
+        if !self.phase.is_live()
+            || last_action_at > Some(quiet_since)
+            || request.automation_deadline().is_some()
+        {
+            return vec![];
+        }
+
+        // A visitor who has given an address and waited for a person wants something.
+        let may_expire = request.is_with_automation() || self.visitor_address().is_none();
+        match (request.turn(), &self.phase) {
+            (Turn::NothingAsked, _) if may_expire => self.events_for_close(Closer::Silence),
+            (Turn::Customer | Turn::Sending { .. }, ConversationPhase::Assigned { since, .. })
+                if request.last_reply_at() >= Some(*since) =>
+            {
+                self.events_for_snooze(WakesOn::Reply, Some(now + ABSENT_VISITOR_SNOOZE_TIME), now)
+            }
+            _ => self.withdraw_offer_before(self.event_for_inbox(QueuedReason::VisitorLeft)),
+        }
+    }
+
+    pub(super) fn is_kept_no_longer(&self, now: Timestamp) -> bool {
+        self.alarm_tracker.left_at.is_some()
+            && self.summary().kept_until().is_some_and(|at| at <= now)
+    }
+
+    /// Empty if the visitor has returned, or if somebody has taken the conversation.
+    pub(super) fn events_for_missed_request(&self) -> Vec<EventBody> {
+        match self.summary().left_unassigned_since() {
+            Some(_) => self.events_for_close(Closer::Neglect),
+            None => vec![],
+        }
+    }
+
+    /// The value of `AlarmTracker::left_at` after an event that has not yet changed the phase.
+    pub(super) fn left_at_after(&self, event: &Event) -> Option<Timestamp> {
+        let is_by_staff = event.by.agent_id().is_some();
+        match event.body {
+            EventBody::MovedToInbox {
+                reason: QueuedReason::VisitorLeft | QueuedReason::Unserved(_),
+                ..
+            }
+            | EventBody::Snoozed { .. }
+                if self.phase.is_live() && !is_by_staff =>
+            {
+                (!self.has_verified_customer()).then_some(event.at)
+            }
+            // The team gets the whole time again after an assignee has given up.
+            EventBody::AssigneeChanged { .. } => self.alarm_tracker.left_at.map(|_| event.at),
+            EventBody::Message { .. } if is_by_staff => None,
+            EventBody::Queued { .. }
+            | EventBody::CustomerIdentified(_)
+            | EventBody::Resolved { .. } => None,
+            _ => self.alarm_tracker.left_at,
+        }
+    }
+
+    fn has_verified_customer(&self) -> bool {
+        self.customer.is_some()
+            || self.is_in_messenger()
+            || self.visitor_address().is_some_and(|address| self.is_verified_address(address))
+    }
+}
