@@ -25,16 +25,20 @@ def connected(frontdesk, fake, webhook, issued_secret="", **sections):
     assert not fake.mistakes, fake.mistakes[0]
 
 
+def issue_visitor_token(frontdesk, email, sub):
+    request = {"siteKey": frontdesk.call("GET", "/demo/config.json")["siteKey"]}
+    if sub:
+        claims = {"sub": sub, "email": email, "exp": int(time.time()) + 600}
+        request["identityToken"] = jwt.encode(claims, frontdesk.identity_secret)
+    return frontdesk.call("POST", "/v1/auth:issueVisitorToken", request)["token"]
+
+
 class Visitor:
     """Signs in if it has a `sub`. Otherwise it only claims its address."""
 
     def __init__(self, frontdesk, text="Hi", email=ADA, sub=None):
-        request = {"siteKey": frontdesk.call("GET", "/demo/config.json")["siteKey"]}
-        if sub:
-            claims = {"sub": sub, "email": email, "exp": int(time.time()) + 600}
-            request["identityToken"] = jwt.encode(claims, frontdesk.identity_secret)
         self.frontdesk = frontdesk
-        self.token = frontdesk.call("POST", "/v1/auth:issueVisitorToken", request)["token"]
+        self.token = issue_visitor_token(frontdesk, email, sub)
         self.chat = str(UUID(f"{int(time.time() * 1_000):012x}70008000{secrets.token_hex(6)}"))
         message = {"clientMsgId": "first", "text": text}
         self.request("start", firstMessage=message, attributes={"email": email} if email else {})

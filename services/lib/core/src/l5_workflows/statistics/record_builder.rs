@@ -76,7 +76,7 @@ impl RecordBuilder {
             EventBody::Queued { queue, reason } => self.apply_queued_event(queue, *reason, at),
             EventBody::MovedToInbox { queue, reason } => self.apply_inbox_move(queue, *reason, at),
             EventBody::QueueChanged { queue } => self.current_queue = Some(queue.clone()),
-            EventBody::Message { .. } if event.by.is_assistant() => {}
+            EventBody::Message { intent, .. } if intent.is_aside() || event.by.is_assistant() => {}
             EventBody::Message { text, question, .. } => match question.as_deref() {
                 Some(QuestionPart::Ask(ask)) if ask.before_queue => self.enter_quick_replies(at),
                 Some(part) if part.is_clicked_answer() => {}
@@ -114,7 +114,8 @@ impl RecordBuilder {
 
     /// The quick replies follow the first queue in the same command.
     fn enter_quick_replies(&mut self, at: Timestamp) {
-        if self.record.episodes.pop_if(|last| last.began_at == at && last.ended.is_none()).is_some() {
+        if self.record.episodes.pop_if(|last| last.began_at == at && last.ended.is_none()).is_some()
+        {
             self.next_episode = Some(NextEpisode::AfterQuickReplies);
         }
     }
@@ -128,7 +129,9 @@ impl RecordBuilder {
 
     fn apply_queued_event(&mut self, queue: &QueueId, reason: QueuedReason, at: Timestamp) {
         self.current_queue = Some(queue.clone());
-        if self.next_episode == Some(NextEpisode::InFirstQueue) || reason == QueuedReason::QuickReplies {
+        if self.next_episode == Some(NextEpisode::InFirstQueue)
+            || reason == QueuedReason::QuickReplies
+        {
             self.begin_next_episode(EpisodeStart::Live, at);
         }
 

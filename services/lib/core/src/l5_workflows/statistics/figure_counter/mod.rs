@@ -10,7 +10,9 @@ use super::ledger::{EntryRange, Figure, FigureLedger};
 use super::record::EpisodeStart;
 use super::record_builder::{ASSISTANT_STEP, RecordBuilder};
 use super::table::Dimension;
-use crate::conversation::{ASSISTANT_HANDED_OVER, Event, EventBody, QuestionPart, Request};
+use crate::conversation::{
+    ASSISTANT_HANDED_OVER, Event, EventBody, MessageIntent, QuestionPart, Request,
+};
 use crate::ids::{AgentId, ConversationId};
 use crate::inbox::ListFact;
 use crate::principal::{Participant, ParticipantKind};
@@ -100,7 +102,12 @@ impl FigureCounter {
         self.count_arrival(event.at);
         self.follow_progress(event);
         self.count_served();
-        self.live_work.count_event(event, self.record.current_queue(), &self.progress, &mut self.ledger);
+        self.live_work.count_event(
+            event,
+            self.record.current_queue(),
+            &self.progress,
+            &mut self.ledger,
+        );
 
         let Some(request) = &mut self.request else {
             self.request = Some(Request::begin_at(event));
@@ -119,7 +126,11 @@ impl FigureCounter {
         write_key_part(&mut key, Dimension::Language, record.language.as_bytes());
         write_key_part(&mut key, Dimension::Channel, record.channel.as_bytes());
         for tag in &self.tags {
-            write_key_part(&mut key, Dimension::Tag, &ListFact::Tag.with_value(tag).0.to_be_bytes());
+            write_key_part(
+                &mut key,
+                Dimension::Tag,
+                &ListFact::Tag.with_value(tag).0.to_be_bytes(),
+            );
         }
 
         self.ledger.write_shares(&key, site)
@@ -161,8 +172,9 @@ impl FigureCounter {
             EventBody::AssigneeChanged { assignee } => self.set_assignee(assignee.as_ref(), at),
             EventBody::Assigned { agent } => self.set_assignee(Some(agent), at),
             EventBody::Released { .. } => self.set_assignee(None, at),
-            EventBody::Message { question, .. }
-                if !question.as_deref().is_some_and(QuestionPart::is_clicked_answer) =>
+            EventBody::Message { question, intent, .. }
+                if *intent != MessageIntent::Rating
+                    && !question.as_deref().is_some_and(QuestionPart::is_clicked_answer) =>
             {
                 self.count_message(event);
             }
@@ -201,7 +213,8 @@ impl FigureCounter {
             return;
         }
 
-        progress.is_written_first |= event.by.agent_id().is_some() && self.record.current_queue().is_none();
+        progress.is_written_first |=
+            event.by.agent_id().is_some() && self.record.current_queue().is_none();
         let author @ Some(_) = replying_person(event) else { return };
         progress.person = progress.person.or(author);
         self.ledger.count_one(author, Count::StaffMessages);
@@ -210,7 +223,8 @@ impl FigureCounter {
             let since = asked_at.max(progress.waits_since);
             self.ledger.add_figure(author, Figure::Duration(DurationStatistic::Response, since));
         }
-        if progress.arrival.is_some() && !progress.is_written_first && !progress.has_first_response {
+        if progress.arrival.is_some() && !progress.is_written_first && !progress.has_first_response
+        {
             progress.has_first_response = true;
             let figure = Figure::Duration(DurationStatistic::FirstResponse, progress.waits_since);
             self.ledger.add_figure(author, figure);
