@@ -22,10 +22,11 @@ fn chat_with_targets(secs: [u64; 3], shift: Option<&str>, rules: Vec<Rule>) -> C
     let targets = [("sales", 1), ("support", 10)].map(|(queue, factor)| {
         let [answer_within, reply_within, resolve_within] =
             secs.map(|secs| Some(Millis::from_secs(secs * factor)));
-        let hours = shift.map(|_| "office".parse().unwrap());
-        (queue_id(queue), QueueTargets { answer_within, reply_within, resolve_within, hours })
+        (queue_id(queue), QueueTargets { answer_within, reply_within, resolve_within })
     });
-    let policy = TicketPolicy { targets: targets.into(), ..TicketPolicy::default() };
+    let queue_hours =
+        ["sales", "support"].map(|queue| (queue_id(queue), "office".parse().unwrap())).into();
+    let policy = TicketPolicy { targets: targets.into(), queue_hours, ..TicketPolicy::default() };
     let engine = RuleEngine::new(rules_with_questions(rules), calendars).with_ticket_policy(policy);
     ChatWithRules::start_with_engine(engine, start_request())
 }
