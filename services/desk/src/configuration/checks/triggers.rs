@@ -87,18 +87,18 @@ fn check_after(rule: &Rule, queues: &[QueueConfig]) -> Result<(), Problem> {
 
 /// Returns the reason if the action can never take effect with this trigger.
 fn ineffectiveness_reason(trigger: RuleTrigger, action: &RuleAction) -> Option<Problem> {
-    use RuleAction::{Invite, MoveToQueue, Notify, Priority, Resolve, Snooze};
+    use RuleAction::{Discard, Invite, MoveToQueue, Notify, Priority, Resolve, Snooze};
     match (trigger, action) {
         (RuleTrigger::Visit | RuleTrigger::Event, Invite(_)) => None,
         (RuleTrigger::Visit | RuleTrigger::Event, _) => Some(problem::no_conversation_yet()),
         (_, Invite(_)) => Some(problem::invite_in_conversation()),
         (RuleTrigger::Unanswered, MoveToQueue(_)) => Some(problem::move_needs_late()),
-        (RuleTrigger::Late | RuleTrigger::Unanswered, Resolve) => {
+        (RuleTrigger::Message | RuleTrigger::Late | RuleTrigger::Unanswered, Resolve) => {
             Some(problem::resolve_hides_question())
         }
         (
             RuleTrigger::Resolved | RuleTrigger::Rated,
-            Priority(_) | MoveToQueue(_) | Resolve | Notify | Snooze(_),
+            Priority(_) | MoveToQueue(_) | Resolve | Discard | Notify | Snooze(_),
         ) => Some(problem::already_resolved()),
         (RuleTrigger::Message, Snooze(_)) => Some(problem::snooze_hides_message()),
         (RuleTrigger::Unanswered | RuleTrigger::Due, Snooze(_)) => {

@@ -31,9 +31,7 @@ impl Conversation {
             _ => {}
         }
 
-        if let Some((_, until)) = self.reserved_for.as_deref_mut() {
-            *until = *until - self.last_event_at.since(now);
-        }
+        self.assignment.set_time_back(self.last_event_at.since(now));
 
         let alarms = &mut *self.alarm_tracker;
         limit(&mut alarms.last_visitor_action_at);

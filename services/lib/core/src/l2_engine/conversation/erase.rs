@@ -104,7 +104,6 @@ impl Conversation {
         self.contact_details = None;
         self.channel_state = None;
         self.latest_messages.of_customer = None;
-        self.transfer_note = None;
         self.tags = Box::default();
         self.preview = Arc::from("");
         if let Some(rating) = &mut self.rating {

@@ -69,6 +69,12 @@ pub enum QueuedReason {
     Moved,
 }
 
+impl QueuedReason {
+    pub(super) fn restarts_wait(self) -> bool {
+        matches!(self, Self::ContactProvided | Self::QuickReplies | Self::Woken(_))
+    }
+}
+
 /// How an offer ended without an assignment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -9,6 +9,7 @@ mod activity;
 mod alarm;
 mod alarm_tracker;
 mod apply_command;
+mod assignment;
 mod assistant;
 mod assistant_reply;
 mod assistant_texts;

@@ -28,7 +28,7 @@ impl Conversation {
             UserRole::Visitor => principal.id == self.visitor.id,
             UserRole::Agent => {
                 let is = |p: &Participant| p.id == principal.id;
-                self.last_agent.as_deref().is_some_and(is)
+                self.assignment.last_agent().is_some_and(is)
                     || self.phase.assigned_or_offered_agent().is_some_and(is)
                     || self.involved_staff().is_staff_reader(principal.id)
             }
@@ -88,7 +88,7 @@ impl Conversation {
                 forbid_unless(!is_visitor, "only the staff may do this")?;
                 // A mention gives access that outlasts an offer.
                 let has_more_than_offer = may_manage
-                    || self.last_agent.as_ref().is_some_and(|agent| agent.id == principal.id)
+                    || self.assignment.last_agent().is_some_and(|agent| agent.id == principal.id)
                     || self.involved_staff().is_staff_reader(principal.id);
                 forbid_unless(
                     mentions.is_empty() || has_more_than_offer,

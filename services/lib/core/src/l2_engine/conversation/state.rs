@@ -1,12 +1,11 @@
 //! The state of a conversation, and how events change it.
 
 use super::alarm_tracker::AlarmTracker;
+use super::assignment::AssignmentState;
 use super::begin::EntryPoint;
 use super::channels::ChannelState;
 use super::customer::SignedCustomer;
-use super::event::{
-    Consent, ContactDetails, Event, EventBody, OfferOutcome, QueuedReason, ReleasedReason,
-};
+use super::event::{Consent, ContactDetails, Event, EventBody, QueuedReason};
 use super::guests::InvolvedStaff;
 use super::inbox::LatestMessages;
 use super::recent_messages::RecentMessageIds;
@@ -16,10 +15,9 @@ use super::rule_state::RuleState;
 use super::snooze::Snooze;
 use super::ticket::TicketState;
 use super::unserved::{ContactStatus, QueueArrival};
-use crate::ids::{AgentId, ConversationId, OfferId, QueueId, Seq, SiteId, VisitorId};
+use crate::ids::{ConversationId, OfferId, QueueId, Seq, SiteId, VisitorId};
 use crate::principal::{Audience, Participant};
-use crate::protocol_limits::{MAX_EXCLUDED_AGENTS, MAX_PREVIEW_BYTES, TRANSFER_RESERVATION_TIME};
-use crate::skills::Skills;
+use crate::protocol_limits::MAX_PREVIEW_BYTES;
 use crate::tickets::ConversationReference;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -102,12 +100,7 @@ pub struct Conversation {
     pub(super) contact_details: Option<Box<ContactDetails>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) channel_state: Option<Box<ChannelState>>,
-    pub(super) excluded_agents: Vec<AgentId>,
-    pub(super) reserved_for: Option<Box<(Participant, Timestamp)>>,
-    pub(super) transfer_note: Option<Arc<str>>,
-    /// Skills that a transfer requires of the next agent.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) transfer_skills: Option<Box<Skills>>,
+    pub(super) assignment: Box<AssignmentState>,
     /// `None`: nobody besides the assigned agent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) involved_staff: Option<Box<InvolvedStaff>>,
@@ -115,8 +108,6 @@ pub struct Conversation {
     pub(super) rule_state: Option<Box<RuleState>>,
     pub(super) ticket: Box<TicketState>,
     pub(super) extra_priority_minutes: i32,
-    pub(super) last_agent: Option<Box<Participant>>,
-    pub(super) is_last_agent_assignee: bool,
     pub(super) latest_messages: Box<LatestMessages>,
     pub(super) tags: Box<[Arc<str>]>,
     pub(super) rating: Option<Box<(u8, Arc<str>)>>,
@@ -182,14 +173,9 @@ impl Conversation {
             extra_priority_minutes: 0,
             contact_details: None,
             channel_state: None,
-            excluded_agents: Vec::new(),
-            reserved_for: None,
-            transfer_note: None,
-            transfer_skills: None,
+            assignment: Box::default(),
             involved_staff: None,
             rule_state: None,
-            last_agent: None,
-            is_last_agent_assignee: false,
             latest_messages: Box::default(),
             tags: Box::default(),
             rating: None,
@@ -237,6 +223,7 @@ impl Conversation {
         self.update_held_resolve_rules(event);
         self.update_ticket_state(event);
         self.request.apply_event(event);
+        self.assignment.apply_event(event);
         self.update_message_removals(event);
         self.apply_event_body(event);
     }
@@ -245,6 +232,8 @@ impl Conversation {
         match &event.body {
             EventBody::Started { .. }
             | EventBody::Note { .. }
+            | EventBody::AssigneeChanged { .. }
+            | EventBody::TransferReturned { .. }
             | EventBody::FieldsChanged { .. }
             | EventBody::DeliveryReported(_)
             | EventBody::DueTimesChanged { .. }
@@ -277,55 +266,28 @@ impl Conversation {
             EventBody::MovedToInbox { queue, reason } => {
                 self.enter_queue(queue, QueueArrival { at: event.at, reason: *reason });
                 self.phase = ConversationPhase::Inbox;
-                self.reserved_for = None;
-                // An agent who has missed the live chat may still get it in turn.
-                if *reason == QueuedReason::VisitorLeft {
-                    self.excluded_agents.clear();
-                }
             }
-            EventBody::QueueChanged { queue } => self.queue = queue.clone(),
-            EventBody::AssigneeChanged { assignee: Some(agent) } => self.set_assignee(agent),
-            EventBody::AssigneeChanged { assignee: None } => self.clear_assignee(),
+            EventBody::QueueChanged { queue } | EventBody::Transferred { to_queue: queue, .. } => {
+                self.queue = queue.clone()
+            }
             EventBody::Offered { offer, agent, expires_at } => {
                 let id = *offer;
                 let agent = agent.clone();
                 let expires_at = *expires_at;
                 self.phase = ConversationPhase::Offered(Offer { id, agent, expires_at });
             }
-            EventBody::OfferEnded { agent, outcome, .. } => {
-                self.phase = ConversationPhase::Waiting;
-                self.exclude_agent_after_offer(agent, *outcome);
+            EventBody::OfferEnded { .. } | EventBody::Released { .. } => {
+                self.phase = ConversationPhase::Waiting
             }
             EventBody::Assigned { agent } => {
                 self.phase = ConversationPhase::Assigned { agent: agent.clone(), since: event.at };
-                self.set_assignee(agent);
-            }
-            EventBody::Released { reason, .. } => {
-                self.phase = ConversationPhase::Waiting;
-                if *reason != ReleasedReason::AgentLost {
-                    self.clear_assignee();
-                }
-            }
-            EventBody::Transferred { to_queue, to_agent, note, to_skills, .. } => {
-                self.queue = to_queue.clone();
-                let target = to_agent.clone().map(|a| (a, event.at + TRANSFER_RESERVATION_TIME));
-                self.reserved_for = target.map(Box::new);
-                self.transfer_note = (!note.is_empty()).then(|| note.clone());
-                self.transfer_skills = (!to_skills.is_empty()).then(|| Box::new(to_skills.clone()));
-                self.excluded_agents.clear();
             }
             EventBody::PriorityChanged { extra_priority_minutes: minutes } => {
                 self.extra_priority_minutes = *minutes
             }
-            EventBody::TransferReturned { to_agent } => {
-                self.reserved_for =
-                    Some(Box::new((to_agent.clone(), event.at + TRANSFER_RESERVATION_TIME)));
-                self.excluded_agents.retain(|agent| Some(*agent) != to_agent.agent_id());
-            }
             EventBody::TagsChanged { tags } => self.tags = tags.as_slice().into(),
             EventBody::Resolved { .. } => {
                 self.phase = ConversationPhase::Resolved { at: event.at };
-                self.transfer_skills = None;
             }
             EventBody::Snoozed { until, wakes_on, .. } => {
                 let snooze = Snooze { since: event.at, until: *until, wakes_on: *wakes_on };
@@ -336,9 +298,7 @@ impl Conversation {
                 if !continues || event.by.id == self.visitor.id {
                     // The customer may rate again, even with the same score.
                     self.rating = None;
-                    self.restart_wait(event.at);
-                } else {
-                    self.restart_wait(self.waiting_since);
+                    self.waiting_since = event.at;
                 }
             }
             EventBody::CustomerIdentified(customer) => self.apply_customer(&event.by, customer),
@@ -351,55 +311,9 @@ impl Conversation {
 
     fn enter_queue(&mut self, queue: &QueueId, arrival: QueueArrival) {
         (self.queue, self.arrival) = (queue.clone(), arrival);
-        match arrival.reason {
-            QueuedReason::ContactProvided | QueuedReason::QuickReplies | QueuedReason::Woken(_) => {
-                self.restart_wait(arrival.at)
-            }
-            QueuedReason::Transferred | QueuedReason::VisitorLeft => {}
-            _ => self.transfer_skills = None,
+        if arrival.reason.restarts_wait() {
+            self.waiting_since = arrival.at;
         }
-    }
-
-    fn set_assignee(&mut self, agent: &Participant) {
-        (self.last_agent, self.is_last_agent_assignee) = (Some(Box::new(agent.clone())), true);
-        self.excluded_agents.clear();
-        self.reserved_for = None;
-        self.transfer_skills = None;
-    }
-
-    fn clear_assignee(&mut self) {
-        // Otherwise the conversation would return to this agent at once.
-        if let Some(agent) = self.assignee().cloned() {
-            self.exclude_agent(&agent);
-        }
-        self.is_last_agent_assignee = false;
-    }
-
-    pub(super) fn restart_wait(&mut self, since: Timestamp) {
-        self.waiting_since = since;
-        self.excluded_agents.clear();
-        self.reserved_for = None;
-        self.transfer_skills = None;
-        self.transfer_note = None;
-    }
-
-    fn exclude_agent_after_offer(&mut self, agent: &Participant, outcome: OfferOutcome) {
-        if outcome == OfferOutcome::Withdrawn {
-            return;
-        }
-        if self.reserved_for.as_deref().is_some_and(|(t, _)| t.id == agent.id) {
-            self.reserved_for = None;
-        }
-        self.exclude_agent(agent);
-    }
-
-    fn exclude_agent(&mut self, agent: &Participant) {
-        let Some(id) = agent.agent_id() else { return };
-        self.excluded_agents.retain(|a| *a != id);
-        if self.excluded_agents.len() == MAX_EXCLUDED_AGENTS {
-            self.excluded_agents.remove(0);
-        }
-        self.excluded_agents.push(id);
     }
 
     pub(super) fn advance_read_cursor(&mut self, by: &Participant, seq: Seq) {

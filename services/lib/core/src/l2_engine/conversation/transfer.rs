@@ -90,9 +90,9 @@ impl Conversation {
         }
 
         let is_waiting = self.assignee().is_none() && self.phase.is_live();
-        let was_last_agent = self.last_agent.as_ref().is_some_and(|a| a.id == principal.id);
+        let was_last_agent = self.assignment.last_agent().is_some_and(|a| a.id == principal.id);
         let has_same_target =
-            match (target, self.reserved_for.as_deref(), self.transfer_skills.as_deref()) {
+            match (target, self.assignment.reserved_for(), self.assignment.transfer_skills()) {
                 (TransferTarget::Queue(queue), None, None) => *queue == self.queue,
                 (TransferTarget::Agent(to), Some((reserved_agent, _)), None) => {
                     to.id == reserved_agent.id
@@ -103,7 +103,7 @@ impl Conversation {
                 _ => false,
             };
 
-        let has_same_note = self.transfer_note.as_deref().unwrap_or_default() == note;
+        let has_same_note = self.assignment.transfer_note().map_or("", |note| note) == note;
         let stays_as_guest =
             self.involved_staff().warm_transfer_sender().is_some_and(|a| a.id == principal.id);
         is_waiting && was_last_agent && has_same_target && has_same_note && stays_as_guest == warm

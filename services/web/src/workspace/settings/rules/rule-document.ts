@@ -96,7 +96,10 @@ const LATER_CONDITIONS = [...CHAT_CONDITIONS, "agreed"] as const;
 
 export const CHAT_TRIGGERS = {
   started: { conditions: ["text", ...CHAT_CONDITIONS], actions: ACTION_KINDS },
-  message: { conditions: ["text", ...LATER_CONDITIONS], actions: ACTIONS_WITHOUT_SNOOZE },
+  message: {
+    conditions: ["text", ...LATER_CONDITIONS],
+    actions: ACTIONS_WITHOUT_SNOOZE.filter((kind) => kind !== "resolve"),
+  },
   answered: {
     conditions: ["question", "answer", "score", ...LATER_CONDITIONS],
     actions: ACTION_KINDS,
@@ -108,7 +111,7 @@ export const CHAT_TRIGGERS = {
   },
   unanswered: {
     conditions: LATER_CONDITIONS,
-    actions: [...AFTER_END_ACTIONS, "notify", "priority"],
+    actions: [...AFTER_END_ACTIONS, "notify", "priority", "discard"],
     delay: "required",
   },
   due: { conditions: ["target", ...LATER_CONDITIONS], actions: ACTIONS_WITHOUT_SNOOZE },

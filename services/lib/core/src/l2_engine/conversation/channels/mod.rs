@@ -22,7 +22,6 @@ use crate::ids::{ClientMsgId, Seq};
 use crate::principal::ParticipantKind;
 use crate::protocol_limits::MAX_UNANSWERED_MESSAGES;
 use crate::rules::RuleAction;
-use crate::time::Timestamp;
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

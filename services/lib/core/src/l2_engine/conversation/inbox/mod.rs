@@ -75,7 +75,7 @@ impl ConversationSummary {
 
 impl Conversation {
     pub fn assignee(&self) -> Option<&Participant> {
-        self.last_agent.as_deref().filter(|_| self.is_last_agent_assignee)
+        self.assignment.assignee()
     }
 
     pub(super) fn events_for_assign_request(

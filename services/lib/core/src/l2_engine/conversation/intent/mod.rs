@@ -78,7 +78,7 @@ impl Conversation {
     }
 
     fn classify_signed_text(&self, text: &str) -> MessageIntent {
-        let agent = self.last_agent.as_ref().map_or("", |agent| &agent.name);
+        let agent = self.assignment.last_agent().map_or("", |agent| &agent.name);
         classify_text(text, &[&*self.visitor.name, agent])
     }
 }

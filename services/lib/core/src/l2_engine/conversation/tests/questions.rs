@@ -69,7 +69,7 @@ fn wait_begins_when_the_visitor_leaves_the_quick_replies() {
 fn last_answer_of_a_chain_leads_to_the_queue() {
     let mut chat = chat_in_quick_replies();
     assert_eq!(chat.answer_question("order"), ["order", "code?"]);
-    assert_eq!(due_actions(&chat, 160), [DueAction::EndQuickReplies]);
+    assert_eq!(due_actions(&chat, 160), [DueAction::CheckTimers]);
     assert_eq!(chat.answer_question("A-17"), ["A-17", "sales: QuickReplies"]);
 }
 
@@ -99,13 +99,10 @@ fn visitor_who_leaves_a_field_empty_is_queued_after_a_minute() {
     chat.answer_question("order");
     chat.now_secs = 159;
     assert!(due_actions(&chat, 159).is_empty());
-    assert!(chat.run_command(&Origin::System, &Command::EndQuickReplies).is_empty());
+    assert!(chat.run_command(&Origin::System, &Command::CheckTimers).is_empty());
     chat.now_secs = 160;
-    assert_eq!(due_actions(&chat, 160), [DueAction::EndQuickReplies]);
-    assert_eq!(
-        chat.run_command(&Origin::System, &Command::EndQuickReplies),
-        ["sales: QuickReplies"]
-    );
+    assert_eq!(due_actions(&chat, 160), [DueAction::CheckTimers]);
+    assert_eq!(chat.run_command(&Origin::System, &Command::CheckTimers), ["sales: QuickReplies"]);
 }
 
 #[test]

@@ -28,7 +28,13 @@ struct FirstWait {
 }
 
 impl LiveWork {
-    pub(super) fn count_event(&mut self, event: &Event, queue: Option<&QueueId>, progress: &RequestProgress, ledger: &mut FigureLedger) {
+    pub(super) fn count_event(
+        &mut self,
+        event: &Event,
+        queue: Option<&QueueId>,
+        progress: &RequestProgress,
+        ledger: &mut FigureLedger,
+    ) {
         if progress.arrival.is_none() {
             return;
         }
@@ -69,17 +75,25 @@ impl LiveWork {
 }
 
 fn count_for_step(body: &EventBody) -> Option<(Option<AgentId>, Count)> {
-    use QueuedReason::{AgentLost, Alarm, Moved, Released, Rule, TransferReturned, Transferred, Unserved};
+    use QueuedReason::{AgentLost, Moved, Released, Rule, TransferReturned, Transferred, Unserved};
 
     let (agent, count) = match body {
         EventBody::Offered { agent, .. } => (agent, Count::Offers),
-        EventBody::OfferEnded { agent, outcome: OfferOutcome::Declined, .. } => (agent, Count::Declined),
-        EventBody::OfferEnded { agent, outcome: OfferOutcome::Expired, .. } => (agent, Count::Missed),
-        EventBody::Released { agent, reason: ReleasedReason::Transferred, .. } => (agent, Count::Transfers),
-        EventBody::Released { agent, reason: ReleasedReason::AgentLost, .. } => (agent, Count::AgentLosses),
+        EventBody::OfferEnded { agent, outcome: OfferOutcome::Declined, .. } => {
+            (agent, Count::Declined)
+        }
+        EventBody::OfferEnded { agent, outcome: OfferOutcome::Expired, .. } => {
+            (agent, Count::Missed)
+        }
+        EventBody::Released { agent, reason: ReleasedReason::Transferred, .. } => {
+            (agent, Count::Transfers)
+        }
+        EventBody::Released { agent, reason: ReleasedReason::AgentLost, .. } => {
+            (agent, Count::AgentLosses)
+        }
         EventBody::Queued { reason: Unserved(_), .. } => return Some((None, Count::Requeues)),
         EventBody::Queued { reason, .. } | EventBody::MovedToInbox { reason, .. } => {
-            let moves = [Transferred, TransferReturned, AgentLost, Released, Alarm, Rule, Moved];
+            let moves = [Transferred, TransferReturned, AgentLost, Released, Rule, Moved];
             return moves.contains(reason).then_some((None, Count::Requeues));
         }
         _ => return None,
@@ -88,8 +102,15 @@ fn count_for_step(body: &EventBody) -> Option<(Option<AgentId>, Count)> {
 }
 
 impl FirstWait {
-    fn count_event(&mut self, event: &Event, progress: &RequestProgress, ledger: &mut FigureLedger) {
-        if let EventBody::Queued { .. } | EventBody::Assigned { .. } | EventBody::Resolved { .. } = event.body {
+    fn count_event(
+        &mut self,
+        event: &Event,
+        progress: &RequestProgress,
+        ledger: &mut FigureLedger,
+    ) {
+        if let EventBody::Queued { .. } | EventBody::Assigned { .. } | EventBody::Resolved { .. } =
+            event.body
+        {
             self.snoozes.extend(self.snoozed_since.take().map(|since| (since, event.at)));
         }
 
@@ -102,7 +123,8 @@ impl FirstWait {
             _ if self.is_over => {}
             EventBody::Snoozed { .. } => self.snoozed_since = self.snoozed_since.or(Some(event.at)),
             EventBody::Assigned { agent } if person_id(agent).is_some() => {
-                ledger.add_figure(progress.person, self.end_wait(DurationStatistic::Wait, progress));
+                ledger
+                    .add_figure(progress.person, self.end_wait(DurationStatistic::Wait, progress));
             }
             EventBody::MovedToInbox { reason, .. } => {
                 self.is_over = true;
@@ -116,7 +138,8 @@ impl FirstWait {
                 }
             }
             EventBody::Resolved { outcome }
-                if is_alone && EpisodeEnd::of_resolve(*outcome, &event.by) != EpisodeEnd::ByStaff =>
+                if is_alone
+                    && EpisodeEnd::of_resolve(*outcome, &event.by) != EpisodeEnd::ByStaff =>
             {
                 self.count_abandonment(progress, ledger);
             }
