@@ -295,9 +295,9 @@ impl Conversation {
             }
             EventBody::Reopened { continues } => {
                 self.phase = ConversationPhase::Waiting;
+                // Each request gets its own rating, even with the same score.
+                self.rating.take_if(|_| !continues);
                 if !continues || event.by.id == self.visitor.id {
-                    // The customer may rate again, even with the same score.
-                    self.rating = None;
                     self.waiting_since = event.at;
                 }
             }

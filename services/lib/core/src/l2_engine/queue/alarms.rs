@@ -101,7 +101,7 @@ impl ObservedConversation {
         assessor.assessment
     }
 
-    pub(super) fn assess_timers(&self, now: Timestamp, assessment: &mut AlarmAssessment) {
+    pub(crate) fn assess_timers(&self, now: Timestamp, assessment: &mut AlarmAssessment) {
         if let Some(due_at) = self.alarm_inputs.next_timer_at {
             assessment.add_action_at(DueAction::CheckTimers, due_at, now);
         }

@@ -7,7 +7,7 @@ use super::*;
 /// Unassigned in the inbox. The word "parcel" moves a conversation to `support`.
 fn chat_in_inbox() -> ChatWithRules {
     let rule = keyword_rule("parcel", vec![RuleAction::MoveToQueue(queue_id("support"))]);
-    let mut chat = ChatWithRules::start(vec![rule], Some("Hello?"));
+    let mut chat = ChatWithRules::start(vec![rule], Some("My order?"));
     let has_left = Command::HandleAbsentVisitor { quiet_since: at_secs(100) };
     assert_eq!(chat.run_command(&Origin::System, &has_left), ["inbox sales: VisitorLeft"]);
     chat

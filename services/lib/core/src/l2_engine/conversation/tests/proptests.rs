@@ -272,10 +272,11 @@ proptest! {
             let Some(snooze) = after.phase().snooze() else { return };
             let summary = after.summary();
             assert!(summary.assigned_or_offered_agent().is_none() && summary.guests.is_empty());
-            assert_eq!(summary.next_timer_at(), snooze.until);
+            let deadlines = [snooze.until, summary.request.sending_deadline(), summary.kept_until()];
+            assert_eq!(summary.next_timer_at(), deadlines.into_iter().flatten().min());
             assert!(snooze.until.is_some() || snooze.wakes_on == WakesOn::Reply);
             let mut events = result.iter().flat_map(|step| &step.events);
-            let has_message = events.any(|event| matches!(event.body, EventBody::Message { .. }));
+            let has_message = events.any(|event| matches!(event.body, EventBody::Message { intent, .. } if !intent.is_aside()));
             assert!(!has_message || *origin != visitor_origin(), "a visitor's message wakes it");
             if let Some(until) = snooze.until {
                 let mut later = after.clone();

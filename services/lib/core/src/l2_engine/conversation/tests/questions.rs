@@ -29,7 +29,9 @@ pub(super) fn is_queued(chat: &ChatWithRules) -> bool {
 
 pub(super) fn due_actions(chat: &ChatWithRules, secs: u64) -> Vec<DueAction> {
     let observed = ObservedConversation::new(&chat.conversation.summary(), at_secs(secs));
-    observed.assess_alarms(&NO_ALARMS, |_| true, at_secs(secs)).due_actions
+    let mut assessment = observed.assess_alarms(&NO_ALARMS, |_| true, at_secs(secs));
+    observed.assess_timers(at_secs(secs), &mut assessment);
+    assessment.due_actions
 }
 
 #[test]

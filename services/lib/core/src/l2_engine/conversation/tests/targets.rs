@@ -63,7 +63,12 @@ fn due_times_follow_the_turns() {
 
     chat.now_secs = 5_000;
     chat.run_command(&visitor_origin(), &Command::Reopen);
-    assert_eq!(due_secs(&chat), [(Target::Answer, 5_010), (Target::Resolve, 5_900)]);
+    assert_eq!(due_secs(&chat), [(Target::Reply, 5_060), (Target::Resolve, 5_790)]);
+
+    chat.run_command(&visitor_origin(), &Command::RESOLVE);
+    chat.now_secs = 100_000;
+    chat.run_command(&visitor_origin(), &Command::Reopen);
+    assert_eq!(due_secs(&chat), [(Target::Answer, 100_010), (Target::Resolve, 100_900)]);
 }
 
 #[test]
