@@ -162,6 +162,25 @@ test("the agent unfolds a quotation, gets the original, and replies to all", asy
   await expectAccessible(agent);
 });
 
+test("a reply that could not leave is sent again to the corrected address", async () => {
+  const edit = (field, address) =>
+    frontdesk.callAs("supervisor", "UpdateCustomer", {
+      customerId: "email=mara.quill@example.com",
+      [field]: [{ address }],
+    });
+  await edit("removeAddresses", "mara.quill@example.com");
+  await sendAgentMessage(agent, "The blue lamp is on its way.");
+  const button = agent.page.getByRole("button", { name: "Send again" });
+  await button.waitFor();
+
+  await edit("addAddresses", "mara@example.org");
+  await agent.page.locator("#reply-destination").getByText("mara@example.org").waitFor();
+  await button.click();
+
+  await openEmail("The blue lamp");
+  await button.waitFor({ state: "detached" });
+});
+
 test("a forgotten password is replaced through a mail", async () => {
   const { page } = owner;
   await page.goto(frontdesk.workspace);
