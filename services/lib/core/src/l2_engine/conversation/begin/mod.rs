@@ -34,11 +34,11 @@ impl Conversation {
         let words = message.as_ref().map(|message| self.words_of_first_message(message));
         let (queue, priority) =
             self.route_request(words.as_deref().unwrap_or_default(), engine, now);
-        let arrival = match message.as_ref().map(|message| &message.body) {
-            Some(EventBody::Message { origin: Some(_), .. }) => {
-                EventBody::MovedToInbox { queue, reason }
-            }
-            _ => EventBody::Queued { queue, reason },
+        let is_received =
+            |event: &Event| matches!(event.body, EventBody::Message { origin: Some(_), .. });
+        let arrival = match events.iter().any(is_received) {
+            true => EventBody::MovedToInbox { queue, reason },
+            false => EventBody::Queued { queue, reason },
         };
         self.append_system_events(priority, events, now);
         events.push(self.create_and_apply_event(self.visitor.clone(), arrival, now));

@@ -162,11 +162,12 @@ fn rating_on_the_next_day_belongs_to_the_last_episode_and_its_agent() {
     rule.conditions.rated = Some(false);
     let mut chat = resolved_chat(vec![rule]);
     chat.run_command(&visitor_origin(), &Command::Rate { score: 1, comment: "".into() });
+    chat.now_secs += DAY_SECS;
     chat.run_command(&visitor_origin(), &Command::Reopen);
     chat.assign_to_agent(BOB);
     chat.run_command(&agent_origin(BOB), &Command::RESOLVE);
     let episodes = chat.episodes();
-    assert_eq!(propose_at(&mut chat, NEXT_DAY), ["rule later", "stars?"]);
+    assert_eq!(propose_at(&mut chat, NEXT_DAY + DAY_SECS), ["rule later", "stars?"]);
     assert_eq!(chat.episodes(), episodes);
 
     chat.answer_question("5");

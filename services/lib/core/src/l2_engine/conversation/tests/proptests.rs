@@ -254,7 +254,8 @@ proptest! {
                 assert!(!is_staff && !matches!(command, Command::ReceiveMessage(_) | Command::CheckTimers));
             }
             if let Command::AgentLost { .. } | Command::Snooze(_) | Command::Resolve { .. } | Command::Reopen = command {
-                assert_eq!(before.assignee(), after.assignee());
+                let is_same_request = before.request.first_seq() == after.request.first_seq();
+                assert_eq!(before.assignee().filter(|_| is_same_request), after.assignee());
             }
             if let ConversationPhase::Assigned { .. } | ConversationPhase::Inbox = summary.phase {
                 assert_eq!(summary.working_agent(), summary.assignee_id());
