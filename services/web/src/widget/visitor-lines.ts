@@ -92,6 +92,10 @@ export function wasServed({ events, outcome }: ChatState): boolean {
 
 /** Whether the chat has ended without a rating, and the site has asked nothing since. */
 export function needsDefaultSurvey(state: ChatState): boolean {
+  // Nobody has served such a visitor, although the chat was in the inbox.
+  const isUnattended = state.outcome === "OUTCOME_MISSED" || state.outcome === "OUTCOME_EXPIRED";
+  if (isUnattended && !state.events.some((event) => event.assigned)) return false;
+
   const last = state.events.filter(({ resolved, message }) => resolved || message?.ask).at(-1);
   return state.phase === "resolved" && !!last?.resolved && !state.rating && wasServed(state);
 }
