@@ -206,7 +206,7 @@ impl Conversation {
         }
 
         let is_from_widget = match reply {
-            _ if sender.role == UserRole::Visitor && self.read_intent(reply).is_aside() => {
+            EventBody::Message { intent, .. } if intent.is_aside() => {
                 return None;
             }
             EventBody::Message { origin, .. } => origin.is_none(),

@@ -11,7 +11,7 @@ pub(super) use wording::classify_text;
 use super::email_facts::{FOLDED, RESTORED, SUBJECT};
 use super::{Conversation, EventBody, MessageOrigin, Outcome, is_messenger};
 use crate::text::fold_words;
-use phrases::{ABSENCE_SUBJECTS, REPLY_SUBJECTS};
+use phrases::REPLY_SUBJECTS;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum MessageIntent {
@@ -65,10 +65,10 @@ impl Conversation {
         // "OK, thanks" may be consent to something that the team still has to do.
         let is_settled = self.request.outcome().is_some_and(|outcome| outcome != Outcome::Missed)
             && !self.latest_messages.has_staff_asked();
-        match self.classify_signed_text(text) {
-            _ if origin.has_subject_title(ABSENCE_SUBJECTS) => MessageIntent::OutOfOffice,
-            intent if intent.is_aside() && is_settled && !origin.may_hide_wish() => intent,
-            _ => MessageIntent::Question,
+        let intent = self.classify_signed_text(text);
+        match intent.is_aside() && is_settled && !origin.may_hide_wish() {
+            true => intent,
+            false => MessageIntent::Question,
         }
     }
 
@@ -84,11 +84,10 @@ impl Conversation {
 }
 
 impl MessageOrigin {
-    /// Whether one of these titles stands before the first colon of an email's subject.
-    fn has_subject_title(&self, titles: &str) -> bool {
+    fn has_reply_subject(&self) -> bool {
         let subject = fold_words(self.fact(SUBJECT));
-        let title = subject.split_once(':').map(|(title, _)| title.trim());
-        title.is_some_and(|title| titles.split(',').any(|known| fold_words(known.trim()) == title))
+        let Some((title, _)) = subject.split_once(':') else { return false };
+        REPLY_SUBJECTS.split(',').any(|known| fold_words(known.trim()) == title.trim())
     }
 
     /// An email may ask for something in a subject of its own, or in a postscript.
@@ -97,7 +96,7 @@ impl MessageOrigin {
             let word = line.trim_start().split([' ', ':']).next().unwrap_or_default();
             word.replace('.', "").eq_ignore_ascii_case("ps")
         };
-        !self.fact(SUBJECT).is_empty() && !self.has_subject_title(REPLY_SUBJECTS)
+        !self.fact(SUBJECT).is_empty() && !self.has_reply_subject()
             || self.fact(FOLDED).lines().any(is_postscript)
     }
 }

@@ -61,13 +61,10 @@ pub(super) const ABSENCE_DETAILS: &str = "\
     viernes, je suis, actuellement, jusqu'au, jusqu'à, lundi, mardi, mercredi, jeudi, vendredi, \
     sono, fino al, 我, 目前";
 
-/// Mail servers put these before the subject of an automatic reply.
-pub(super) const ABSENCE_SUBJECTS: &str = "\
-    automatic reply, auto reply, auto-reply, autoreply, out of office, out of office re, \
-    out of office autoreply, automatische antwort, abwesenheitsnotiz, réponse automatique, \
-    respuesta automática, risposta automatica, resposta automática, automatisch antwoord, \
-    autosvar, автоматический ответ, 自动答复, 自动回复, 自動応答";
-pub(super) const REPLY_SUBJECTS: &str = "re, aw, sv, vs, r, res, antw, odp, 回复, 答复, 回覆";
+/// Email clients and mail servers put these before a subject that they repeat.
+pub(super) const REPLY_SUBJECTS: &str = "\
+    re, aw, sv, vs, r, res, antw, odp, 回复, 答复, 回覆, automatic reply, auto reply, auto-reply, \
+    autoreply, automatische antwort, réponse automatique, respuesta automática, 自动答复, 自动回复";
 
 /// Adapters write these before the emoji of a reaction or a sticker.
 pub(super) const EMOJI_LABELS: [&str; 2] = ["[Reaction]", "[Sticker]"];

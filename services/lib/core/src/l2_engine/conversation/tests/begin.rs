@@ -158,8 +158,9 @@ fn thanks_that_may_be_consent_reach_a_person() {
 fn email_is_judged_with_its_subject_and_postscript() {
     for (subject, text, folded, stays_resolved) in [
         ("AW: Order 7", "Danke!", "> Done", true),
-        ("Réponse automatique : Order 7", "De retour en mai", "", true),
-        ("Re: Automatic reply: Order 7", "Cancel it", "", false),
+        ("Réponse automatique : Order 7", "Je suis absente du bureau", "", true),
+        ("Out of office: please deliver next door", "Thanks", "", false),
+        ("Automatic reply: Order 7", "Cancel it", "", false),
         ("Cancel order 8", "Thanks", "", false),
         ("Re: Order 7", "Thanks", "-- \nAda\nP.S. Cancel order 8", false),
     ] {
