@@ -9,7 +9,8 @@ use frontdesk_core::time::Millis;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::{
-    CustomerExport, DataErasure, DeskDatabase, ErasureTarget, FeatureTables, PersonalData, Statement, StoreResult,
+    CustomerExport, DataErasure, DeskDatabase, ErasureTarget, FeatureTables, PersonalData,
+    Statement, StoreResult,
 };
 use frontdesk_store::{schema, sql};
 use serde::Serialize;
@@ -29,6 +30,8 @@ const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Erased {
 }];
 
 const KEPT_FOR: Millis = Millis::from_mins(30 * 24 * 60);
+/// Enough to notice a mistake, and too few to recover an erased text or a masked card number.
+const CONTENT_HASH_BYTES: usize = 3;
 
 impl<State: Send + Sync + 'static> Handlers<'_, State> {
     /// Like `add`, for a request with `request_id`. The handler derives ids from `random_bytes`.
@@ -62,13 +65,20 @@ fn has_created_nothing(error: &ApiError) -> bool {
 }
 
 /// For the first call with an id, returns the statement that frees the id again.
-async fn claim_request_id(call: &mut Call, method: &str, mut request: Value) -> Result<Option<Statement>, DeskError> {
+async fn claim_request_id(
+    call: &mut Call,
+    method: &str,
+    mut request: Value,
+) -> Result<Option<Statement>, DeskError> {
     let Some(request_id) = request["requestId"].as_str().filter(|id| !id.is_empty()) else {
         return Ok(None);
     };
     let id = Sha256::digest(format!("{} {method} {request_id}", call.caller.id)).to_vec();
     request.sort_all_objects();
-    let content = Sha256::digest(request.to_string()).to_vec();
+    let content = Sha256::digest(request.to_string())
+        .into_iter()
+        .take(CONTENT_HASH_BYTES)
+        .collect::<Vec<u8>>();
 
     let claim = sql!(
         "INSERT INTO request_ids (site, id, content, seed, used_at) VALUES ($1, $2, $3, $4, $5)
@@ -86,13 +96,18 @@ async fn claim_request_id(call: &mut Call, method: &str, mut request: Value) -> 
     }
 
     let is_first = std::mem::replace(&mut call.random_bytes, seed) == seed;
-    Ok(is_first.then(|| sql!("DELETE FROM request_ids WHERE site = $1 AND id = $2", call.site(), id)))
+    Ok(is_first
+        .then(|| sql!("DELETE FROM request_ids WHERE site = $1 AND id = $2", call.site(), id)))
 }
 
-async fn forget_old_request_ids(database: DeskDatabase, erasure: DataErasure<'_>) -> StoreResult<()> {
+async fn forget_old_request_ids(
+    database: DeskDatabase,
+    erasure: DataErasure<'_>,
+) -> StoreResult<()> {
     let ErasureTarget::Expired { now, .. } = erasure.target else { return Ok(()) };
     let oldest = now - KEPT_FOR;
-    let delete = sql!("DELETE FROM request_ids WHERE site = $1 AND used_at < $2", erasure.site, oldest);
+    let delete =
+        sql!("DELETE FROM request_ids WHERE site = $1 AND used_at < $2", erasure.site, oldest);
     database.execute(delete).await
 }
 
@@ -106,7 +121,11 @@ mod tests {
     async fn only_an_accepted_request_uses_its_id_up() {
         let api = TestApi::start().await;
         let create = |name: &str| {
-            api.call(v1::CreateViewRequest { name: name.into(), request_id: "1".into(), ..Default::default() })
+            api.call(v1::CreateViewRequest {
+                name: name.into(),
+                request_id: "1".into(),
+                ..Default::default()
+            })
         };
 
         create("").await.unwrap_err();
@@ -121,7 +140,11 @@ mod tests {
         let api = TestApi::start().await;
         let create = |value: &str| {
             let attributes = ('a'..'j').map(|key| (key.to_string(), value.to_owned())).collect();
-            api.call(v1::CreateCustomerRequest { attributes, request_id: "1".into(), ..Default::default() })
+            api.call(v1::CreateCustomerRequest {
+                attributes,
+                request_id: "1".into(),
+                ..Default::default()
+            })
         };
 
         let created = create("x").await.unwrap();
