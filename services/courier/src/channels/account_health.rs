@@ -57,8 +57,17 @@ impl Channel {
 
     /// For a failed send or pull, which may keep failing although the test passes.
     pub(super) async fn mark_broken(&self, words: &str) -> Result<(), ApiError> {
+        self.note_failed_connection(words, self.context.clock.now()).await
+    }
+
+    /// A passed test must not end an earlier outage that only receipts show.
+    async fn note_failed_connection(&self, words: &str, at: Timestamp) -> Result<(), ApiError> {
+        let step = self.read_failed_step().await?;
+        if !matches!(step, Some((FailedStep::Receipt, _))) || self.find_outage().await?.is_none() {
+            self.write_failed_step(FailedStep::Connection, at).await?;
+        }
+
         let now = self.context.clock.now();
-        self.write_failed_step(FailedStep::Connection, now).await?;
         self.context.store.report_broken(&self.health_subject(), words, now).await;
         Ok(())
     }
@@ -73,9 +82,8 @@ impl Channel {
     }
 
     pub(super) async fn note_failed_test(&self, words: &str) -> Result<(), ApiError> {
-        self.mark_broken(words).await?;
         // The next successful test ends this at once.
-        self.write_failed_step(FailedStep::Connection, Timestamp::ZERO).await
+        self.note_failed_connection(words, Timestamp::ZERO).await
     }
 
     pub(super) async fn note_passed_test(&self, is_routine: bool) -> Result<(), ApiError> {

@@ -23,6 +23,10 @@ pub(super) async fn correct_reply_addresses(
 ) -> Result<(), DeskError> {
     let Some(correction) = plan_correction(record, request) else { return Ok(()) };
     let limit = find_queue_limit(call).await?;
+    let verified = record.addresses.iter().filter(|address| address.is_verified).cloned();
+    let trusted =
+        email_addresses(verified.chain(request.add_addresses.iter().map(address_from_proto)));
+
     for visitor in &record.visitors {
         let latest = list_latest_conversations(
             &*call.sessions,
@@ -42,6 +46,10 @@ pub(super) async fn correct_reply_addresses(
             if limit.as_ref().is_some_and(|own| !own.allow_assigning(&call.caller, &summary)) {
                 correction.replacement = None;
             }
+            // Nor may it open a verified one to an address that somebody has only typed.
+            correction
+                .replacement
+                .take_if(|new| summary.is_address_verified && !trusted.contains(new));
             let command = Command::CorrectAddress(correction);
             let envelope =
                 CommandEnvelope { conversation: summary.id, origin: Origin::System, command };

@@ -215,6 +215,7 @@ impl Conversation {
         }
 
         self.latest_messages.remember_if_message(event);
+        self.update_recipients(event);
         self.update_contact_status(event);
         self.update_channel_state(event);
         self.update_involved_staff(event);

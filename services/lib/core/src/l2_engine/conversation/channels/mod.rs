@@ -165,7 +165,6 @@ impl Conversation {
     }
 
     pub(super) fn update_channel_state(&mut self, event: &Event) {
-        self.update_recipients(event);
         let EventBody::Message { origin, .. } = &event.body else { return };
         self.remember_way_of_first_message(event);
         if !event.is_closed_notice() {

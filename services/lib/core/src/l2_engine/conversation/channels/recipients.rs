@@ -84,7 +84,8 @@ impl Conversation {
         vec![EventBody::RecipientsChanged(Box::new(recipients))]
     }
 
-    pub(super) fn update_recipients(&mut self, event: &Event) {
+    /// Must be called before the event changes the contact details.
+    pub(in crate::l2_engine::conversation) fn update_recipients(&mut self, event: &Event) {
         if let EventBody::RecipientsChanged(new) = &event.body {
             let is_corrected = new.to != self.current_recipients().to;
             let chosen = &mut self.channel_state.get_or_insert_default().recipients;
@@ -97,7 +98,14 @@ impl Conversation {
         let Some(state) = &mut self.channel_state else { return };
         match &event.body {
             EventBody::Message { origin: Some(_), .. } => state.recipients.copies.clear(),
-            EventBody::ContactProvided(contact) if !contact.email.is_empty() => {
+            // A new phone number comes with the old address.
+            EventBody::ContactProvided(contact)
+                if !contact.email.is_empty()
+                    && self
+                        .contact_details
+                        .as_ref()
+                        .is_none_or(|old| old.email != contact.email) =>
+            {
                 state.recipients.address = None;
             }
             _ => {}

@@ -124,3 +124,19 @@ fn copies_last_until_the_next_email_and_are_erased() {
     let erased = Vec::from_iter(chat.events.into_iter().map(Event::with_content_erased));
     assert!(!format!("{erased:?}").contains('@'));
 }
+
+#[test]
+fn only_a_new_address_of_the_customer_ends_a_correction() {
+    let (mut chat, _) = answered_email();
+    correct_address(&mut chat, Some("ada"), Some("dana"));
+
+    for (given, expected) in [("ada", "dana"), ("kim", "kim")] {
+        let email = address(given).as_str().into();
+        let contact = ContactDetails { email, phone: "+1 555 0100".into(), text: "".into() };
+        chat.run_command(&visitor_origin(), &Command::ProvideContact(contact));
+        assert_eq!(
+            chat.conversation.summary().email_address.as_deref(),
+            Some(address(expected).as_str())
+        );
+    }
+}
