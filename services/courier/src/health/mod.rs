@@ -114,6 +114,7 @@ impl HealthMonitor {
             if !due.is_empty() && self.send_notice(site, medium, &due).await? {
                 let recorded = store.record_notices(&site.id, medium, &due, now).await;
                 recorded.map_err(store_error_to_api_error)?;
+                log_notice(site, medium, &due);
             }
         }
         Ok(())
@@ -145,6 +146,12 @@ impl HealthMonitor {
         }
         Ok(is_done)
     }
+}
+
+fn log_notice(site: &SiteConfig, medium: NoticeMedium, entries: &[HealthEntry]) {
+    let titles = Vec::from_iter(entries.iter().map(|entry| entry.subject.title()));
+    let medium: &str = medium.into();
+    tracing::info!(site = %site.id, ?titles, medium, "Health has problems, telling the administrators");
 }
 
 fn is_active_administrator(account: &AgentAccount) -> bool {

@@ -6,6 +6,7 @@ CREATE TABLE kept_out_emails (
     visitor uuid NOT NULL,
     conversation uuid,
     received_at bigint NOT NULL,
+    is_from_robot boolean NOT NULL,
     is_for_agents boolean NOT NULL,
     /*sqlite padding blob NOT NULL DEFAULT (zeroblob(4096)),*/
     email text NOT NULL,

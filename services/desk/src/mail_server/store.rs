@@ -13,20 +13,26 @@ use frontdesk_store::sql;
 use prost::Message as _;
 
 const KEPT_OUT_LIFETIME: Millis = Millis::from_mins(30 * 24 * 60);
-/// The hourly check leaves a site this many. In between, a flood can reach five times as many.
+/// The hourly check leaves a site this many from robots, and as many from people, so that robots
+/// displace no question. In between, a flood can reach five times as many.
 const KEPT_EMAILS: u32 = 1_000;
 /// Once the sources of a site take this much, further emails are kept without their files.
 const MAX_SOURCE_BYTES_OF_SITE: u64 = 256 << 20;
-/// These may quote an email that was meant for a colleague, such as a link for a new password.
-const REASONS_FOR_SUPERVISORS: [&str; 2] = ["bounce", "own_email"];
+const ROBOT_REASONS: [&str; 3] = ["bounce", "own_email", "automatic_reply"];
 const SELECT_EMAILS: &str = "SELECT email FROM kept_out_emails WHERE site = $1 AND received_at > 0";
 const NEWEST_FIRST: &str = "ORDER BY received_at DESC, id";
 
 pub(crate) enum KeptOutSelection {
     OfVisitor(VisitorId),
     OfConversation(ConversationId),
-    ReceivedUntil(Timestamp),
+    ReceivedUntil { until: Timestamp, is_from_robot: bool },
     WithId(String),
+}
+
+/// The others may quote a colleague's link for a new password. A line break saves a part of its
+/// token from being blanked.
+fn is_for_agents(email: &KeptOutEmail) -> bool {
+    !matches!(email.reason.as_str(), "bounce" | "own_email") && !email.text.contains("#link=")
 }
 
 impl DeskStore {
@@ -38,9 +44,12 @@ impl DeskStore {
         now: Timestamp,
     ) -> StoreResult<()> {
         let visitor = email_visitor_id(site, &email.sender);
+        let is_from_robot = ROBOT_REASONS.contains(&email.reason.as_str());
         let totals = sql!(
-            "SELECT count(*), coalesce(sum(length(source)), 0) FROM kept_out_emails WHERE site = $1",
-            site
+            "SELECT count(*) FILTER (WHERE is_from_robot = $2), coalesce(sum(length(source)), 0)
+            FROM kept_out_emails WHERE site = $1",
+            site,
+            is_from_robot,
         );
         let (count, bytes): (u32, u64) =
             self.fetch_one(totals, |row| Ok((row.read()?, row.read()?))).await?;
@@ -54,14 +63,16 @@ impl DeskStore {
         let source = whole.unwrap_or(sources.without_files);
         let insert = sql!(
             "INSERT INTO kept_out_emails
-                (site, id, visitor, conversation, received_at, is_for_agents, email, source)
-            VALUES ($1, $2, $3, $4, $5, $6, $7, $8) ON CONFLICT DO NOTHING",
+                (site, id, visitor, conversation, received_at, is_from_robot, is_for_agents, email,
+                source)
+            VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9) ON CONFLICT DO NOTHING",
             site,
             email.id,
             visitor,
             email.conversation_id.parse::<ConversationId>().ok(),
             now,
-            !REASONS_FOR_SUPERVISORS.contains(&email.reason.as_str()),
+            is_from_robot,
+            is_for_agents(email),
             as_json(email),
             source.bytes,
         );
@@ -128,14 +139,26 @@ impl DeskStore {
         now: Timestamp,
         cutoff: Option<Timestamp>,
     ) -> StoreResult<()> {
-        let select = sql!(
-            "SELECT received_at FROM kept_out_emails WHERE site = $1 {NEWEST_FIRST} LIMIT 1 OFFSET $2",
-            site,
-            KEPT_EMAILS,
-        );
-        let surplus: Option<Timestamp> = self.fetch_optional(select, Row::read).await?;
-        let until = surplus.into_iter().chain(cutoff).fold(now - KEPT_OUT_LIFETIME, Timestamp::max);
-        self.erase_kept_out_emails(site, KeptOutSelection::ReceivedUntil(until)).await
+        let expired_until = cutoff.into_iter().fold(now - KEPT_OUT_LIFETIME, Timestamp::max);
+        for is_from_robot in [true, false] {
+            let select = sql!(
+                "SELECT received_at FROM kept_out_emails WHERE site = $1 AND is_from_robot = $2
+                AND received_at > $3 {NEWEST_FIRST} LIMIT 1 OFFSET {KEPT_EMAILS}",
+                site,
+                is_from_robot,
+                expired_until,
+            );
+            let surplus: Option<Timestamp> = self.fetch_optional(select, Row::read).await?;
+            if surplus.is_some() && !is_from_robot {
+                let words = "the list of filtered emails is full, so the oldest are deleted early";
+                self.report_flood(site, "filtered_emails", words, now).await;
+            }
+
+            let until = surplus.unwrap_or(expired_until);
+            let selection = KeptOutSelection::ReceivedUntil { until, is_from_robot };
+            self.erase_kept_out_emails(site, selection).await?;
+        }
+        Ok(())
     }
 
     pub(crate) async fn erase_kept_out_emails(
@@ -143,19 +166,25 @@ impl DeskStore {
         site: &SiteId,
         selection: KeptOutSelection,
     ) -> StoreResult<()> {
-        let (visitor, conversation, until, id) = match selection {
+        let (visitor, conversation, oldest, id) = match selection {
             KeptOutSelection::OfVisitor(visitor) => (Some(visitor), None, None, None),
             KeptOutSelection::OfConversation(id) => (None, Some(id), None, None),
-            KeptOutSelection::ReceivedUntil(until) => (None, None, Some(until), None),
+            KeptOutSelection::ReceivedUntil { until, is_from_robot } => {
+                (None, None, Some((until, is_from_robot)), None)
+            }
             KeptOutSelection::WithId(id) => (None, None, None, Some(id)),
         };
+        let (until, is_from_robot) = oldest.unzip();
+
         let clear = sql!(
             "UPDATE kept_out_emails SET received_at = 0, email = '', source = ''
-            WHERE site = $1 AND (visitor = $2 OR conversation = $3 OR received_at <= $4 OR id = $5)",
+            WHERE site = $1 AND (visitor = $2 OR conversation = $3
+                OR received_at <= $4 AND is_from_robot = $5 OR id = $6)",
             site,
             visitor,
             conversation,
             until,
+            is_from_robot,
             id,
         );
         let delete = sql!("DELETE FROM kept_out_emails WHERE site = $1 AND received_at = 0", site);

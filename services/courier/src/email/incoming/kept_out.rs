@@ -2,8 +2,8 @@
 
 use super::automatic_email::EmailAuthor;
 use super::parsed_email::ParsedEmail;
-use crate::channels::conversations::report_delivery;
 use super::receiver::{CALL_DEADLINE, EmailReceiver, ReceiveError};
+use crate::channels::conversations::report_delivery;
 use crate::email::outgoing::EmailKey;
 use crate::email::status::{EmailKind, EmailProblem, EmailState, EmailStatus, finished_email};
 use crate::event_pages::read_events_before;
@@ -54,7 +54,9 @@ impl EmailReceiver {
         answered: Option<ConversationId>,
     ) -> Result<(), ApiError> {
         let id = email.email_id();
-        if let Ok(EmailReceipt::Started(_) | EmailReceipt::Continued(_)) = received {
+        if let Ok(EmailReceipt::Started(_) | EmailReceipt::Continued(_) | EmailReceipt::Duplicate) =
+            received
+        {
             // An entry that stays is harmless, because restoring it finds a duplicate.
             let removal = self.context.desk.remove_kept_out_email(&site.id, id.as_str());
             let _ = with_deadline(CALL_DEADLINE, "desk", removal).await;
