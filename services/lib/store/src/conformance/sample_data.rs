@@ -150,6 +150,7 @@ pub(crate) fn waiting_summary(
         is_address_verified: false,
         has_activities: false,
         alarm_tracker: AlarmTracker::default(),
+        request: Default::default(),
         extra_priority_minutes: 30,
         excluded_agents: Vec::new(),
         reserved_for: None,
