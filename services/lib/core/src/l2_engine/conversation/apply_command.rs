@@ -132,7 +132,9 @@ impl Conversation {
         RuleReaction::new(self, rules, now).react_to_command(command, &mut events);
 
         let is_handed_over = was_with_automation && !self.request.is_with_automation();
-        if is_handed_over {
+        let has_returned = decision.by.id == self.visitor.id
+            && events.first().is_some_and(|first| matches!(first.body, EventBody::Reopened { .. }));
+        if is_handed_over || has_returned {
             self.leave_closed_queue(&mut events, rules, now);
         }
         if is_handed_over || self.find_customer_message(&events).is_some() {

@@ -9,7 +9,7 @@ pub(super) use ratings::split_rating;
 pub(super) use wording::classify_text;
 
 use super::email_facts::{FOLDED, RESTORED, SUBJECT};
-use super::{Conversation, EventBody, MessageOrigin, Outcome, is_messenger};
+use super::{BUTTON_KEY, Conversation, EventBody, MessageOrigin, Outcome, is_messenger};
 use crate::text::fold_words;
 use phrases::REPLY_SUBJECTS;
 
@@ -63,7 +63,10 @@ impl Conversation {
         }
 
         // "OK, thanks" may be consent to something that the team still has to do.
-        let is_settled = self.request.outcome().is_some_and(|outcome| outcome != Outcome::Missed)
+        let is_settled = self
+            .request
+            .outcome()
+            .is_some_and(|outcome| !matches!(outcome, Outcome::Missed | Outcome::Unconfirmed))
             && !self.latest_messages.has_staff_asked();
         let intent = self.classify_signed_text(text);
         match intent.is_aside() && is_settled && !origin.may_hide_wish() {
@@ -73,7 +76,11 @@ impl Conversation {
     }
 
     pub(super) fn has_wish_beside_rating(&self, comment: &str, origin: &MessageOrigin) -> bool {
-        origin.may_hide_wish()
+        // A typed number may answer the agent's "How many?" instead of the survey.
+        let may_answer_staff =
+            self.latest_messages.has_staff_asked() && origin.fact(BUTTON_KEY).is_empty();
+        may_answer_staff
+            || origin.may_hide_wish()
             || !comment.is_empty() && !self.classify_signed_text(comment).is_aside()
     }
 

@@ -148,8 +148,12 @@ fn rating_counts_and_only_a_further_wish_reopens() {
 fn thanks_that_may_be_consent_reach_a_person() {
     let mut open = resolved_with("I can cancel it.");
     open.run_command(&supervisor_origin(), &Command::Reopen);
-    for mut chat in [open, resolved_with("Shall I cancel it?")] {
-        write(&mut chat, "ok thanks");
+    for (mut chat, text) in [
+        (open, "ok thanks"),
+        (resolved_with("Shall I cancel it?"), "ok thanks"),
+        (resolved_with("How many?"), "2"),
+    ] {
+        write(&mut chat, text);
         assert!(chat.conversation.request.has_open_question());
     }
 }
