@@ -106,7 +106,17 @@ impl PushSubscriber {
         }
 
         for push in &plan.pushes {
-            self.send_push(batch, push).await?;
+            let has_device = self.send_push(batch, push).await?;
+            // An assignee without a device may be away for days.
+            let is_alert = matches!(push.occasion, PushOccasion::Alert(_));
+            if let PushRecipients::Agent(assignee) = push.recipients
+                && is_alert
+                && !has_device
+                && agents.iter().all(|agent| agent.id != assignee || agent.gateways.is_empty())
+            {
+                let recipients = PushRecipients::Queue(batch.summary.queue.clone());
+                self.send_push(batch, &PlannedPush { recipients, ..push.clone() }).await?;
+            }
         }
         Ok(BatchOutcome {
             cursor: plan.first_postponed.map_or(batch.last_seq(), |seq| Seq::new(seq.get() - 1)),
@@ -140,7 +150,10 @@ impl PushSubscriber {
             PushRecipients::Agent(_) if push.occasion == PushOccasion::Offer => return true,
             PushRecipients::Agent(agent) => {
                 let conversation = batch.summary.id.to_string();
-                let cause = push.author.as_deref().unwrap_or(&conversation);
+                let cause = match push.occasion {
+                    PushOccasion::Alert(_) => "alerts",
+                    _ => push.author.as_deref().unwrap_or(&conversation),
+                };
                 return self.context.budgets.spend_push(&batch.site.id, *agent, cause);
             }
         };

@@ -42,13 +42,14 @@ struct OutgoingPush<'a> {
 }
 
 impl PushSubscriber {
+    /// Returns whether the recipients have a device.
     pub(super) async fn send_push(
         &self,
         batch: &EventBatch,
         push: &PlannedPush,
-    ) -> Result<(), ApiError> {
+    ) -> Result<bool, ApiError> {
         if self.is_queue_resting(push) {
-            return Ok(());
+            return Ok(true);
         }
 
         let desk = &self.context.desk;
@@ -56,7 +57,7 @@ impl PushSubscriber {
         let devices = desk.list_push_subscriptions(site, push.recipients.clone(), batch.now);
         let devices = with_deadline(CALL_DEADLINE, "desk", devices).await?;
         if devices.is_empty() {
-            return Ok(());
+            return Ok(false);
         }
 
         let payload = self.build_payload(batch, push).await?;
@@ -68,7 +69,7 @@ impl PushSubscriber {
             let deliveries = devices.iter().map(|to| self.subject.deliver_push(&push, to));
             futures::future::join_all(deliveries).await;
         }
-        Ok(())
+        Ok(true)
     }
 
     /// The workspace's service worker reads it, and adds a title in the device's language.

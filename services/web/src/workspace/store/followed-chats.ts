@@ -150,6 +150,12 @@ export class FollowedChats {
         tag: chat.id,
       });
     }
+    const isGivenToMe =
+      event.assigneeChanged?.assignee?.id === store.me.id && event.by?.id !== store.me.id;
+    if (isGivenToMe && isRecent && chat.waitingSince !== undefined) {
+      const title = t("isWaiting", { name: chat.visitorName });
+      store.notifier.notifyAboutRequest({ title, body: "", tag: chat.id });
+    }
     // A history arrives as many events at once, and needs only one report.
     queueMicrotask(() => this.markSelectedRead());
   }

@@ -61,6 +61,7 @@ pub fn inbox_row_statements(site: &SiteId, rows: &[InboxRow], now: Timestamp) ->
             waiting_since = excluded.waiting_since, due_at = excluded.due_at,
             wakes_at = excluded.wakes_at, changed_at = excluded.changed_at, alert = excluded.alert,
             alerted_at = CASE WHEN inbox.alert = excluded.alert AND inbox.queue = excluded.queue
+                AND (inbox.assignee IS NULL OR excluded.assignee IS NOT NULL)
                 THEN inbox.alerted_at ELSE excluded.alerted_at END
         WHERE inbox.head <= excluded.head",
         site,
