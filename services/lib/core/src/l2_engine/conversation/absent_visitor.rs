@@ -29,7 +29,13 @@ impl ConversationSummary {
 
     /// When the request ends, because its visitor has not returned and cannot be reached.
     pub(super) fn kept_until(&self) -> Option<Timestamp> {
-        let since = self.left_unassigned_since().filter(|_| !self.has_contact_details())?;
+        self.alarm_tracker.left_at.filter(|_| !self.has_contact_details())?;
+        // Otherwise every answered chat whose visitor closes the tab would return to its agent.
+        if let (Some(snooze), Turn::Customer) = (self.phase.snooze(), self.request.turn()) {
+            return snooze.until.filter(|_| snooze.wakes_on == WakesOn::Reply);
+        }
+
+        let since = self.left_unassigned_since()?;
         Some(match self.request.turn() {
             Turn::NothingAsked => since + GREETING_KEEPING_TIME,
             _ => since + QUESTION_KEEPING_TIME,
@@ -95,7 +101,7 @@ impl Conversation {
             }
             // The team gets the whole time again after an assignee has given up.
             EventBody::AssigneeChanged { .. } => self.alarm_tracker.left_at.map(|_| event.at),
-            EventBody::Message { .. } if is_by_staff => None,
+            EventBody::Message { .. } | EventBody::Snoozed { .. } if is_by_staff => None,
             EventBody::Queued { .. }
             | EventBody::CustomerIdentified(_)
             | EventBody::Resolved { .. } => None,

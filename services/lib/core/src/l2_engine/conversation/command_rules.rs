@@ -197,7 +197,9 @@ impl Conversation {
             Command::SetFields { values } => self.events_for_fields(values, rules)?,
             Command::Snooze(request) => self.events_for_snooze_request(request, now)?,
             Command::Wake => self.event_for_waking(WakeReason::Staff).into_iter().collect(),
-            Command::CheckTimers if self.is_kept_no_longer(now) => self.events_for_missed_request(),
+            Command::CheckTimers if self.is_kept_no_longer(now) => {
+                self.events_for_close(Closer::Neglect)
+            }
             Command::CheckTimers => self.events_for_ended_timers(rules, now),
             Command::HandleAbsentVisitor { quiet_since } => {
                 self.events_for_absent_visitor(*quiet_since, now)

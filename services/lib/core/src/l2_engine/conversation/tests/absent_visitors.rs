@@ -50,6 +50,16 @@ fn question_with_an_address_a_customer_or_an_assignee_is_kept() {
 }
 
 #[test]
+fn answered_anonymous_chat_expires_at_the_end_of_its_snooze() {
+    let mut chat = ChatWithRules::start(vec![], Some("Do you sell tea?"));
+    chat.assign_to_agent(ANN);
+    chat.run_command(&agent_origin(ANN), &send_command("a", "Yes"));
+
+    assert_eq!(lose_visitor(&mut chat), ["Snoozed"]);
+    assert_eq!(check_timers_at(&mut chat, 2 * WEEK_LATER), ["resolved Expired"]);
+}
+
+#[test]
 fn chat_without_a_question_expires() {
     let mut chat = ChatWithRules::start(vec![], None);
     assert_eq!(lose_visitor(&mut chat), ["resolved Expired"]);
