@@ -102,6 +102,7 @@ wire_oneof!(AutomationStep in automation_step {
     QuickReplies,
     Thinking { turn },
     Suggested,
+    FollowedUp,
     Settled,
 });
 wire_oneof!(VisitorConnection in visitor_connection { Connected, Disconnected { since } });

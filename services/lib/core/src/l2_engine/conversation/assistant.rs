@@ -137,9 +137,13 @@ impl RuleReaction<'_> {
         };
 
         if choice == Some(HELPED_CHOICE) {
+            let closing = self.conversation.events_for_close(Closer::Confirmation);
+            if closing.is_empty() {
+                return self.hand_over_to_team(true);
+            }
             self.record_step(ASSISTANT_CONFIRMED);
             self.write_as_assistant(self.built_in(&assistant_texts::GLAD_TO_HELP), None);
-            self.append_as_system(self.conversation.events_for_close(Closer::Confirmation));
+            self.append_as_system(closing);
         } else if choice != Some(PERSON_CHOICE) && !is_for_team && self.suits_assistant(message) {
             self.record_step(ASSISTANT_ASKED);
         } else {

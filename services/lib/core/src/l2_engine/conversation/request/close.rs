@@ -46,6 +46,9 @@ impl Request {
             Closer::Staff if has_reply => Outcome::Answered,
             Closer::Staff => Outcome::ClosedWithoutReply,
             Closer::Customer => Outcome::Withdrawn,
+            Closer::Confirmation if self.0.hold.is_some_and(|hold| hold.has_skipped_question) => {
+                return None;
+            }
             Closer::Confirmation => Outcome::Confirmed,
             Closer::Silence if is_settled => Outcome::Unconfirmed,
             Closer::Rule | Closer::Silence if self.has_open_question() => return None,
@@ -169,6 +172,5 @@ impl Conversation {
         by.kind == ParticipantKind::Bot
             && self.assignee().is_some_and(|assignee| assignee.id == by.id)
             && self.request.has_open_question()
-            && self.request.first_reply_at().is_none()
     }
 }

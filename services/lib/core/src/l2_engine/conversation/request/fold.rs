@@ -116,9 +116,10 @@ impl Request {
         }
         if let Some(hold) = &mut self.0.hold {
             hold.until.get_or_insert(event.at + QUICK_REPLY_PATIENCE);
-            hold.has_skipped_question |= was_open && hold.step != AutomationStep::Settled;
-            if hold.step == AutomationStep::Settled {
-                hold.step = AutomationStep::Suggested;
+            match hold.step {
+                AutomationStep::Settled => hold.step = AutomationStep::Suggested,
+                AutomationStep::Suggested if was_open => hold.step = AutomationStep::FollowedUp,
+                _ => hold.has_skipped_question |= was_open,
             }
         }
     }
@@ -190,6 +191,7 @@ impl Request {
                 if !matches!(hold.step, AutomationStep::Thinking { .. }) {
                     hold.until = Some(event.at + REPLY_PATIENCE);
                 }
+                hold.has_skipped_question |= hold.step == AutomationStep::FollowedUp;
                 hold.step = AutomationStep::Thinking { turn: event.seq };
                 hold.turns = hold.turns.saturating_add(1);
             }

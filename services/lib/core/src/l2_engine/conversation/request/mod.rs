@@ -91,6 +91,8 @@ pub enum AutomationStep {
     Thinking { turn: Seq },
     /// The assistant waits for the customer.
     Suggested,
+    /// The customer has written instead of clicking: a confirmation, or another question.
+    FollowedUp,
     /// The assistant has answered from an article that needs no action.
     Settled,
 }

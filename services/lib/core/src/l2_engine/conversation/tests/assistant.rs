@@ -178,14 +178,19 @@ fn silence_ends_a_request_only_after_an_article_that_needs_no_action() {
 
 #[test]
 fn answer_to_a_second_question_does_not_end_the_first() {
-    let mut chat = start_chat(vec![]);
-    offer(&mut chat);
-    chat.send_as_visitor("When are you open?");
-    chat.run_command(&Origin::System, &answer_from_article(&chat, true));
+    for (by, command) in
+        [(Origin::System, Command::CheckTimers), (visitor_origin(), send_command("t", "Thanks!"))]
+    {
+        let mut chat = start_chat(vec![]);
+        offer(&mut chat);
+        chat.send_as_visitor("When are you open?");
+        chat.run_command(&Origin::System, &answer_from_article(&chat, true));
 
-    chat.now_secs += 240;
+        chat.now_secs += 240;
+        let events = chat.run_command(&by, &command);
 
-    assert_eq!(chat.run_command(&Origin::System, &Command::CheckTimers), HAND_OVER);
+        assert_eq!(events[events.len() - 3..], HAND_OVER);
+    }
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Questions, the assistant and the delivery of answers in a messenger.
 
-use super::assistant::assistant_answer;
+use super::assistant::{answer_from_article, assistant_answer};
 use super::channels::{email_command, received_email};
 use super::rule_fixture::*;
 use super::*;
@@ -125,7 +125,7 @@ fn lost_answer_reopens_the_conversation_and_a_lost_survey_does_not() {
 fn assistant_takes_several_turns_and_hands_over_on_request() {
     for (choice, outcome) in [("1", "assistant_confirmed"), ("2", "assistant_handed_over")] {
         let mut chat = start(vec![], "My money?");
-        chat.run_command(&Origin::System, &assistant_answer(&chat));
+        chat.run_command(&Origin::System, &answer_from_article(&chat, true));
         assert_eq!(write(&mut chat, "And my parcel?").last().unwrap(), "assistant_asked");
         let answered = chat.run_command(&Origin::System, &assistant_answer(&chat));
         assert_eq!(answered.last().unwrap(), "Snoozed");
