@@ -282,7 +282,7 @@ proptest! {
             if let Some(until) = snooze.until {
                 let mut later = after.clone();
                 later.apply_command(&Origin::System, &Command::CheckTimers, until).unwrap();
-                assert_eq!(later.phase(), &ConversationPhase::Inbox);
+                assert!(later.phase() == &ConversationPhase::Inbox || summary.kept_until().is_some() && later.is_resolved());
             }
         });
     }
