@@ -137,6 +137,7 @@ function describeAction(action: RuleAction, site: RuleContext): string {
     webhook: () => quote(String(value)),
     snooze: () => durationInWords(value),
     resolve: () => "",
+    discard: () => "",
   };
   return t(`do.${kind}`, { value: describeValue[kind]() });
 }
