@@ -98,7 +98,8 @@ impl Week {
         if customer.channel == Channel::SignedInWidget {
             let claims =
                 json!({ "sub": number, "email": customer.address, "exp": now() + 50 * MINUTE });
-            let key = EncodingKey::from_secret(self.shop.identity_secret.as_bytes());
+            let key =
+                EncodingKey::from_secret(self.shop.identity_secret.as_bytes()).expect("bad key");
             let jwt = jsonwebtoken::encode(&Header::default(), &claims, &key);
             request["identityToken"] = jwt.expect("cannot sign the JWT").into();
         } else {

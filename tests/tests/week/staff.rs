@@ -23,6 +23,10 @@ impl Week {
         let agent = self.shop.agents[rand::random_range(0..present)].clone();
 
         for mut screen in self.open_lists(&agent, &["&assignee=none", "&assignee=me"]).await {
+            if !self.pick_if_live(&screen).await {
+                continue;
+            }
+
             let until = to_rfc3339(now() + rand::random_range(1..30) * HOUR);
             match rand::random_range(0..14) {
                 0 => self.ledger.tell(screen.customer, "an agent reads it, and forgets it"),
@@ -43,6 +47,12 @@ impl Week {
         for screen in self.open_lists(&self.shop.agents[0].clone(), &[""]).await {
             self.serve(screen).await;
         }
+    }
+
+    /// Returns whether the agent may change the conversation now.
+    async fn pick_if_live(&mut self, screen: &Screen) -> bool {
+        self.threads[&screen.id].state["phase"] == "CONVERSATION_PHASE_INBOX"
+            || self.act(screen, ":pick", json!({})).await.is_ok()
     }
 
     /// The agent goes online, and reads the open conversations that meet one of the conditions.

@@ -79,7 +79,7 @@ pub(crate) async fn post_whatsapp_event(api: &Api, kind: &str, event: Value) {
     let change = json!({ "metadata": { "phone_number_id": PHONE_NUMBER_ID }, kind: [event] });
     let body = json!({ "entry": [{ "changes": [{ "value": change }] }] });
 
-    let key = EncodingKey::from_secret(APP_SECRET.as_bytes());
+    let key = EncodingKey::from_secret(APP_SECRET.as_bytes()).expect("bad key");
     let mac = jsonwebtoken::crypto::sign(body.to_string().as_bytes(), &key, Algorithm::HS256);
     let mac = URL_SAFE_NO_PAD.decode(mac.expect("cannot sign")).expect("not Base64");
     let signature = format!("sha256={}", encode_hex(&mac));
