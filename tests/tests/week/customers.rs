@@ -7,7 +7,7 @@ use crate::outside::{post_telegram_update, post_whatsapp_event};
 use crate::shop::SUPPORT_ADDRESS;
 use crate::week::Week;
 use jsonwebtoken::{EncodingKey, Header};
-use serde_json::json;
+use serde_json::{Value, json};
 
 impl Week {
     pub(crate) async fn write_as_customer(&mut self, customer: CustomerNumber, text: &str) {
@@ -47,9 +47,11 @@ impl Week {
         let mut outside = self.outside.lock();
         let last = outside.arrivals.iter().rfind(|email| email.address == *from);
         let thread = last.map(|email| format!("In-Reply-To: <{}>\r\n", email.message_id));
+        let prefix = if thread.is_some() { "Re: " } else { "" };
 
         let raw = format!(
-            "From: {from}\r\nTo: {to}\r\nSubject: My order\r\nMessage-ID: <{}@home.example>\r\n\
+            "From: {from}\r\nTo: {to}\r\nSubject: {prefix}My order\r\n\
+             Message-ID: <{}@home.example>\r\n\
              {}Content-Type: text/plain; charset=utf-8\r\n\r\n{text}\r\n",
             outside.mailbox.len(),
             thread.unwrap_or_default(),
@@ -90,6 +92,22 @@ impl Week {
         let hello = json!({ "token": token, "resumeCursors": [{ "conversationId": id }] });
         self.api.open_tab(&mut self.tabs, json!([{ "id": 1, "hello": hello }])).await;
         customer.widget_token = token;
+    }
+
+    /// `None` if the desk rejects the request.
+    pub(crate) async fn act_in_widget(
+        &mut self,
+        number: CustomerNumber,
+        kind: &str,
+        mut request: Value,
+    ) -> Option<()> {
+        let customer = &self.ledger.customers[number];
+        let what = format!("{kind} {request}");
+        request["conversationId"] = customer.widget_conversation.as_str().into();
+
+        let answer = self.api.send_frame(&customer.widget_token, kind, request).await.map(drop);
+        self.ledger.tell(number, &format!("{what}: {answer:?}"));
+        answer.ok()
     }
 
     async fn issue_widget_token(&self, number: CustomerNumber) -> String {

@@ -12,7 +12,7 @@ use rand::{RngExt as _, SeedableRng as _};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Step {
-    /// Jumps to a time, ends any outage, and checks the guarantees.
+    /// Jumps to a time, and checks the guarantees. Any outage ends two hours before.
     SkipTo(Seconds),
     Play(Scene),
     /// An agent goes through the lists, with all bad habits.
@@ -87,11 +87,13 @@ fn choose<T: Copy>(rng: &mut SmallRng, choices: &[T]) -> T {
 
 fn choose_visit(rng: &mut SmallRng) -> Scene {
     let chat = choose(rng, &Channel::CHATS);
-    match rng.random_range(0..10) {
+    match rng.random_range(0..11) {
         0 | 1 => Scene::GreetAndAsk(chat),
         2 => Scene::AskForPerson(chat),
         3 => choose(rng, &[Scene::WriteInBcc, Scene::ReuseRequestId]),
         4..7 => Scene::Ask(choose(rng, &[Channel::Email, Channel::Form])),
+        7 => Scene::ChooseArticle,
+        8 => Scene::LeaveAddress,
         _ => Scene::Ask(chat),
     }
 }

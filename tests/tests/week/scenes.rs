@@ -32,6 +32,10 @@ pub(crate) enum Scene {
     Ask(Channel),
     GreetAndAsk(Channel),
     AskForPerson(Channel),
+    /// The customer chooses the first article that the assistant offers, and is then silent.
+    ChooseArticle,
+    /// A visitor asks, and leaves an address.
+    LeaveAddress,
     WriteInBcc,
     /// The shop's form sends two customers' questions with one request id.
     ReuseRequestId,
@@ -73,11 +77,16 @@ impl Week {
                 self.wait(2).await;
                 self.write_as_customer(customer, "Talk to a person").await;
             }
+            Scene::ChooseArticle => self.choose_article().await?,
+            Scene::LeaveAddress => self.leave_address().await?,
             Scene::WriteInBcc => self.write_in_bcc(),
             Scene::ReuseRequestId => self.reuse_request_id().await,
-            Scene::Return => self.return_with(any_of(QUESTIONS)).await?,
+            Scene::Return => self.return_and_ask().await?,
             Scene::Thank => self.thank().await?,
-            Scene::ThankAndAsk => self.return_with(any_of(THANKS_WITH_WISH)).await?,
+            Scene::ThankAndAsk => {
+                let (_, customer) = self.choose_served_customer(|_| true).await?;
+                self.ask(customer, any_of(THANKS_WITH_WISH), false).await;
+            }
             Scene::Insist => {
                 let customer = (0..self.ledger.customers.len()).choose(&mut rand::rng())?;
                 self.ask(customer, "Is there any news?", false).await;
@@ -114,6 +123,25 @@ impl Week {
         self.write_as_customer(customer, any_of(GREETINGS)).await;
         self.wait(rand::random_range(0..4)).await;
         self.ask(customer, any_of(QUESTIONS), true).await;
+    }
+
+    async fn choose_article(&mut self) -> Option<()> {
+        let screen = self.open_new_question(Channel::SignedInWidget).await?;
+        let events = &self.threads[&screen.id].events;
+        let offer = events.iter().rfind(|event| event["message"]["ask"].is_object())?;
+        let choice = &offer["message"]["ask"]["choices"][0];
+
+        let answer = json!({ "askSeq": offer["seq"], "value": choice["value"] });
+        let click = json!({ "clientMsgId": "click", "text": choice["label"], "answer": answer });
+        self.act_in_widget(screen.customer, "send", click).await
+    }
+
+    async fn leave_address(&mut self) -> Option<()> {
+        let customer = self.ask_as_new_customer(Channel::Widget).await;
+        self.wait(2).await;
+
+        let contact = json!({ "email": self.ledger.customers[customer].address });
+        self.act_in_widget(customer, "provideContact", contact).await
     }
 
     fn write_in_bcc(&mut self) {
@@ -159,11 +187,11 @@ impl Week {
         })
     }
 
-    async fn return_with(&mut self, words: &str) -> Option<()> {
+    async fn return_and_ask(&mut self) -> Option<()> {
         let (resolved_at, customer) = self.choose_served_customer(|_| true).await?;
 
         self.route_by_word_if_buggy("nothing").await;
-        self.ask(customer, words, now() > resolved_at + DAY + HOUR).await;
+        self.ask(customer, any_of(QUESTIONS), now() > resolved_at + DAY + HOUR).await;
         self.route_by_word_if_buggy(ROUTED_WORD).await;
         Some(())
     }
@@ -177,7 +205,9 @@ impl Week {
 
         self.read_threads().await;
         if !self.is_served(customer) {
-            self.ledger.fail_customer(customer, "P12: thanks have reopened a conversation", "");
+            let question =
+                self.ledger.questions.iter().rfind(|asked| asked.customer == customer)?;
+            self.fail_question(question, "P12: thanks have reopened a conversation");
         }
         Some(())
     }

@@ -1,7 +1,7 @@
 //! How agents work. They find conversations only in their lists.
 
 use crate::api::{ApiAnswer, text_of};
-use crate::calendar::{HOUR, now, to_rfc3339};
+use crate::calendar::{HOUR, Seconds, now, to_rfc3339};
 use crate::checker::Thread;
 use crate::ledger::{CustomerNumber, WrittenReply};
 use crate::week::Week;
@@ -153,11 +153,13 @@ impl Week {
     }
 
     /// The other side works again, and the owner presses the test buttons.
-    pub(crate) async fn repair_outage(&self) {
-        if self.outside.lock().outage.take().is_none() {
+    pub(crate) async fn repair_outage_at(&self, at: Seconds) {
+        if self.outside.lock().outage.is_none() {
             return;
         }
 
+        self.skip(at - now()).await;
+        self.outside.lock().outage = None;
         for name in ["whatsapp", "telegram"] {
             let route = format!("POST /v1/channels/{name}/test");
             self.api.call(&self.shop.owner, &route, json!({})).await;

@@ -1,7 +1,7 @@
 //! Plays a plan. Each life of the server has a runtime of its own.
 
 use crate::api::Api;
-use crate::calendar::{MINUTE, Seconds, describe_time, follow_this_runtime, now, stop_clock};
+use crate::calendar::{HOUR, MINUTE, Seconds, describe_time, follow_this_runtime, now, stop_clock};
 use crate::checker::{CheckerMemory, Threads};
 use crate::known_bugs::DeskBug;
 use crate::ledger::Ledger;
@@ -103,8 +103,8 @@ impl Week {
         println!("{} {step:?}", describe_time(now()));
         match step {
             Step::SkipTo(at) => {
+                self.repair_outage_at(at - 2 * HOUR).await;
                 self.skip(at - MINUTE - now()).await;
-                self.repair_outage().await;
                 self.skip(MINUTE).await;
                 self.check_guarantees().await;
             }

@@ -46,7 +46,7 @@ impl Week {
         self.checked.replies = self.ledger.replies.len();
     }
 
-    fn fail_question(&self, question: &AskedQuestion, failure: &'static str) {
+    pub(crate) fn fail_question(&self, question: &AskedQuestion, failure: &'static str) {
         let thread = self.find_thread(question).map(Thread::describe).unwrap_or_default();
         self.ledger.fail_customer(
             question.customer,
