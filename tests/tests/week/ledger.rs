@@ -38,6 +38,7 @@ pub(crate) struct SimulatedCustomer {
     pub(crate) copies: Vec<String>,
     pub(crate) widget_token: String,
     pub(crate) widget_conversation: String,
+    pub(crate) has_thanked: bool,
     story: Vec<String>,
 }
 
@@ -86,6 +87,7 @@ impl Ledger {
             copies: Vec::new(),
             widget_token: String::new(),
             widget_conversation: String::new(),
+            has_thanked: false,
             story: Vec::new(),
         });
         number

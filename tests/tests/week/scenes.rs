@@ -3,7 +3,7 @@
 use crate::api::text_of;
 use crate::calendar::{DAY, HOUR, MINUTE, Seconds, now};
 use crate::known_bugs::DeskBug;
-use crate::ledger::{Channel, CustomerNumber};
+use crate::ledger::{Channel, CustomerNumber, SimulatedCustomer};
 use crate::outside::Outage;
 use crate::shop::{ROUTED_WORD, SURVEY};
 use crate::staff::Screen;
@@ -166,14 +166,14 @@ impl Week {
     /// A customer whose questions are all answered and resolved, and the time of the last resolve.
     async fn choose_served_customer(
         &mut self,
-        suits: impl Fn(Channel) -> bool,
+        suits: impl Fn(&SimulatedCustomer) -> bool,
     ) -> Option<(Seconds, CustomerNumber)> {
         self.wait(2).await;
         self.read_threads().await;
 
         let resolves = &self.ledger.resolves;
         let served = resolves.iter().filter(|(_, customer)| {
-            suits(self.ledger.customers[*customer].channel) && self.is_served(*customer)
+            suits(&self.ledger.customers[*customer]) && self.is_served(*customer)
         });
         let (_, chosen) = served.choose(&mut rand::rng())?;
         resolves.iter().rfind(|(_, customer)| customer == chosen).copied()
@@ -196,9 +196,14 @@ impl Week {
         Some(())
     }
 
+    /// A customer thanks only once, because the desk takes a persistent sender for a robot.
     async fn thank(&mut self) -> Option<()> {
-        let has_thread = |channel: Channel| channel.is_messenger() || channel == Channel::Email;
-        let (_, customer) = self.choose_served_customer(has_thread).await?;
+        let may_thank = |customer: &SimulatedCustomer| {
+            !customer.has_thanked
+                && (customer.channel.is_messenger() || customer.channel == Channel::Email)
+        };
+        let (_, customer) = self.choose_served_customer(may_thank).await?;
+        self.ledger.customers[customer].has_thanked = true;
 
         self.write_as_customer(customer, any_of(THANKS)).await;
         self.wait(3).await;
