@@ -139,7 +139,9 @@ mod tests {
     async fn order_of_a_map_is_no_content() {
         let api = TestApi::start().await;
         let create = |value: &str| {
-            let attributes = ('a'..'j').map(|key| (key.to_string(), value.to_owned())).collect();
+            let value = Some(v1::customer_attribute::Value::Text(value.into()));
+            let attribute = v1::CustomerAttribute { value };
+            let attributes = ('a'..'j').map(|key| (key.to_string(), attribute.clone())).collect();
             api.call(v1::CreateCustomerRequest {
                 attributes,
                 request_id: "1".into(),
