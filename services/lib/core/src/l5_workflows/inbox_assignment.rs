@@ -39,8 +39,8 @@ struct InboxEntry {
     queue: QueueId,
     assignee: Option<AgentId>,
     is_snoozed: bool,
-    /// The last event, unless it has brought the conversation back. An absence counts only from
-    /// here, so that staff can assign a conversation to a colleague who returns tomorrow.
+    /// An absence counts only from here, so that staff can assign a conversation to a colleague who
+    /// returns tomorrow.
     worked_on_at: Timestamp,
     wait: WaitingConversation,
     left_behind: Option<LeftBehind>,
@@ -79,14 +79,12 @@ impl InboxAssigner {
         if !summary.phase.is_open_and_not_live() {
             return self.forget_conversation(summary.id);
         }
-        let written_at = summary.last_customer_message.as_ref().map(|message| message.at);
-        let has_returned = Some(summary.last_event_at) <= written_at.max(Some(summary.arrival.at));
         let priority = PriorityAndWeight { priority_minutes: 0, weight: 1 };
         let entry = InboxEntry {
             queue: summary.queue.clone(),
             assignee: summary.assignee_id(),
             is_snoozed: summary.phase.snooze().is_some(),
-            worked_on_at: if has_returned { Timestamp::ZERO } else { summary.last_event_at },
+            worked_on_at: summary.worked_on_at.unwrap_or(Timestamp::ZERO),
             wait: WaitingConversation::from_summary(summary, priority),
             left_behind: summary.left_unassigned_since().map(|_| LeftBehind {
                 opened_at: summary.request.opened_at(),

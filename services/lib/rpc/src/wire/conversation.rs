@@ -36,6 +36,7 @@ wire_struct!(ConversationSummary {
     mentioned_agents,
     assignee,
     last_agent,
+    worked_on_at,
     rating,
     last_customer_message,
     reply_window_closes_at,

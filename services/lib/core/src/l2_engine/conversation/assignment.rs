@@ -3,7 +3,7 @@
 
 use super::event::{Event, EventBody, OfferOutcome, QueuedReason, ReleasedReason};
 use crate::ids::AgentId;
-use crate::principal::Participant;
+use crate::principal::{Participant, ParticipantKind};
 use crate::protocol_limits::{MAX_EXCLUDED_AGENTS, TRANSFER_RESERVATION_TIME};
 use crate::skills::Skills;
 use crate::time::{Millis, Timestamp};
@@ -20,6 +20,7 @@ pub(super) struct AssignmentState {
     transfer_note: Option<Arc<str>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     transfer_skills: Option<Box<Skills>>,
+    worked_on_at: Option<Timestamp>,
 }
 
 impl AssignmentState {
@@ -47,7 +48,23 @@ impl AssignmentState {
         self.transfer_skills.as_deref()
     }
 
+    pub(super) fn worked_on_at(&self) -> Option<Timestamp> {
+        self.worked_on_at
+    }
+
+    fn remember_work(&mut self, event: &Event) {
+        self.worked_on_at = match (&event.body, event.by.kind) {
+            (EventBody::MovedToInbox { .. }, _)
+            | (EventBody::Message { .. }, ParticipantKind::Visitor) => None,
+            (EventBody::AssigneeChanged { .. }, _) => Some(event.at),
+            (_, ParticipantKind::Visitor | ParticipantKind::System) => self.worked_on_at,
+            _ => Some(event.at),
+        };
+    }
+
     pub(super) fn apply_event(&mut self, event: &Event) {
+        self.remember_work(event);
+
         let reserve =
             |agent: &Participant| Box::new((agent.clone(), event.at + TRANSFER_RESERVATION_TIME));
         match &event.body {
@@ -95,6 +112,7 @@ impl AssignmentState {
     }
 
     pub(super) fn set_time_back(&mut self, by: Millis) {
+        self.worked_on_at = self.worked_on_at.map(|at| at - by);
         if let Some((_, until)) = self.reserved_for.as_deref_mut() {
             *until = *until - by;
         }

@@ -78,6 +78,9 @@ pub struct ConversationSummary {
     /// The assignee, or else the previous one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_agent: Option<Participant>,
+    /// The last assignment or action of the staff, unless the conversation has come back since.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub worked_on_at: Option<Timestamp>,
     /// 1–5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rating: Option<u8>,
@@ -156,6 +159,7 @@ impl Conversation {
             mentioned_agents: self.involved_staff().mentioned_agents(),
             assignee: self.assignee().cloned(),
             last_agent: self.assignment.last_agent().cloned(),
+            worked_on_at: self.assignment.worked_on_at(),
             rating: self.rating.as_ref().map(|rating| rating.0),
             last_customer_message: self.latest_messages.of_customer.clone(),
             reply_window_closes_at: self.reply_window_closes_at(),

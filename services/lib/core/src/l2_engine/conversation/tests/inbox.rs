@@ -30,6 +30,24 @@ fn second_pick_fails_and_the_courier_overrules_nobody() {
 }
 
 #[test]
+fn automatic_events_are_no_work_on_a_conversation() {
+    let mut chat = chat_in_inbox();
+    chat.run_command(&agent_origin(ANN), &send_command("a", "Yes?"));
+
+    chat.now_secs = 200;
+    let raised = EventBody::PriorityChanged { extra_priority_minutes: 60 };
+    chat.conversation.create_and_apply_event(
+        Participant::system_participant(),
+        raised,
+        at_secs(200),
+    );
+    assert_eq!(chat.conversation.summary().worked_on_at, Some(at_secs(100)));
+
+    chat.run_command(&visitor_origin(), &email_command("m"));
+    assert_eq!(chat.conversation.summary().worked_on_at, None);
+}
+
+#[test]
 fn email_returns_to_the_assignee_unread() {
     for put_aside in [Command::RESOLVE, snooze_command(WakesOn::Reply, None)] {
         let mut chat = chat_in_inbox();
