@@ -102,7 +102,7 @@ def has_alert(person):
 OWN_CHANNELS = {"widget": InWidget, "email": ByEmail, "form": ByForm}
 WHILE_OPEN = {
     "hours": lambda person: person.knows_desk_is_closed(),
-    "routes": lambda person: person.call("GET")["queue"] == "refunds",
+    "routes": lambda person: person.call("GET")["conversation"]["queue"] == "refunds",
     "rules": lambda person: person.has_event("Welcome to the shop"),
     "assistant": lambda person: person.has_event("assistant_replied"),
     "sla": lambda person: person.has_event("TARGET_ANSWER"),
