@@ -61,7 +61,7 @@ impl QuestionLedger {
             Outcome::Withdrawn => by.kind == ParticipantKind::Visitor,
             Outcome::Confirmed => events[0].by.kind == ParticipantKind::Visitor,
             Outcome::Unconfirmed => self.has_complete_answer,
-            Outcome::Missed => *command == Command::CheckTimers,
+            Outcome::Missed => matches!(command, Command::CheckTimers | Command::ResolveAsMissed),
             Outcome::Discarded => events.iter().any(|event| {
                 matches!(&event.body, EventBody::RuleFired(fired) if fired.actions.contains(&RuleActionKind::Discard))
             }),
