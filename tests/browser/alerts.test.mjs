@@ -14,6 +14,7 @@ questions: [{ name: stars, kind: stars, text: { en: How did we do? } }]
 `);
 
 const call = (method, request) => fixture.frontdesk.callAs("supervisor", method, request);
+const readState = async (request) => (await call("GetConversation", request)).conversation;
 let overdue;
 
 async function submitForm(name) {
@@ -55,13 +56,14 @@ test("a form and its missed target sound, notify, and count in a hidden tab", as
 
 test("Undo brings the SLA clock back, and no survey goes out", async () => {
   const { page } = fixture.agent;
-  const { dueTimes } = await call("GetConversation", overdue);
+  const { dueTimes } = await readState(overdue);
+  assert.equal(dueTimes.length, 1);
   await page.goto(`${fixture.frontdesk.workspace}#/inbox/all/${overdue.conversationId}`);
   await page.getByRole("log").getByText("Where is my parcel?").waitFor();
 
   await click(page, "Resolve");
   await click(page, "Undo");
-  await expectEventually(async () => (await call("GetConversation", overdue)).dueTimes, dueTimes);
+  await expectEventually(async () => (await readState(overdue)).dueTimes, dueTimes);
 
   const later = await submitForm("Grace");
   await call("CreateMessage", { ...later, text: "On its way." });
@@ -83,7 +85,7 @@ test("a message that crosses Resolve stops the agent once", async (t) => {
       window.crossResolve().then(() => send.call(this, data));
     };
   });
-  const readPhase = async () => (await call("GetConversation", { conversationId: chat.id })).phase;
+  const readPhase = async () => (await readState({ conversationId: chat.id })).phase;
 
   await click(page, "Resolve");
   await page.getByText("somebody has just written").waitFor();

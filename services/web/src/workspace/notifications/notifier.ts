@@ -63,7 +63,7 @@ export class Notifier {
   /** Rings, and shows a notification when the page is not in use. Returns a function that closes it. */
   notifyAboutRequest(notification: DesktopNotification): () => void {
     this.ring();
-    const shown = this.#showNotification(notification.tag, notification);
+    const shown = this.#showNotification(`${notification.tag}/${notification.title}`, notification);
     return () => void shown.then((close) => close?.());
   }
 
