@@ -1,6 +1,6 @@
 //! Builds a request for any method of the schema, and sends it over gRPC.
 
-use super::permission_fixture::{PermissionFixture, STAFF_PASSWORD};
+use super::permission_fixture::{CallerRole, ConversationScope, PermissionFixture, STAFF_PASSWORD};
 use bytes::Bytes;
 use frontdesk_proto::api_methods::ApiMethod;
 use frontdesk_proto::raw_codec::RawCodec;
@@ -38,10 +38,16 @@ pub(super) async fn create_subjects(
     method: &ApiMethod,
 ) -> Vec<(FieldDescriptor, Value)> {
     let auditor = fixture.auditor.clone();
-    let mut subjects = Vec::new();
+    let mut subjects: Vec<(FieldDescriptor, Value)> = Vec::new();
     for field in method.descriptor.input().fields() {
         let id = match field.name() {
             "conversation_id" => json!(fixture.start_assigned_conversation().await),
+            "seq" if method.http_path.ends_with(":resendMessage") => {
+                let token = fixture.caller_token(CallerRole::Agent, ConversationScope::Own);
+                let reply = json!({ "conversationId": subjects[0].1, "text": "Soon" });
+                let sent = fixture.server.caller(token).call_json("CreateMessage", reply).await;
+                json!(sent["seq"].to_string())
+            }
             "customer_id" if !method.http_path.contains("{customer_id}") => continue,
             "customer_id" | "other_customer_id" | "visitor_id" => {
                 let id = fixture.start_assigned_conversation().await;

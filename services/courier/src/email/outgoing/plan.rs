@@ -230,7 +230,7 @@ fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Ve
     let mut follow_up_time = None;
     for event in events {
         let is_by_staff = event.by.agent_id().is_some();
-        let is_unseen = event.seq > summary.visitor_read_seq || event.body.awaits_delivery();
+        let is_unseen = event.seq > summary.visitor_read_seq || event.body.needs_delivery();
         match &event.body {
             // Such a rule has its own mail and its own limit.
             EventBody::RuleFired(f) if f.email_template.is_some() || f.resolved_at.is_some() => {
@@ -240,7 +240,7 @@ fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Ve
             EventBody::Message { origin: None, .. }
                 if event.by.kind == ParticipantKind::Visitor =>
             {
-                messages.retain(|message| message.body.awaits_delivery());
+                messages.retain(|message| message.body.needs_delivery());
             }
             EventBody::Message { origin: Some(_), .. } => {}
             EventBody::Message { delivery: Some(way), .. } if is_messenger(&way.channel) => {}

@@ -86,7 +86,7 @@ impl ChannelHistory {
     pub fn report_of_record(&self, record: &DeliveryRecord) -> DeliveryReport {
         let seqs = record.first_seq..=record.seq;
         let mut messages =
-            self.events.iter().filter(|one| seqs.contains(&one.seq) && one.body.awaits_delivery());
+            self.events.iter().filter(|one| seqs.contains(&one.seq) && one.body.needs_delivery());
         DeliveryReport {
             activity: record.to_activity(&self.channel),
             result: record.state.to_result(record.first_seq, record.seq),

@@ -105,7 +105,7 @@ impl ChannelHistory {
         for event in self.events.iter().filter(|event| event.seq > cursor) {
             match &event.body {
                 EventBody::Message { delivery: Some(way), .. }
-                    if *way.channel == self.channel && event.body.awaits_delivery() =>
+                    if *way.channel == self.channel && event.body.needs_delivery() =>
                 {
                     answers.push(event)
                 }
@@ -187,7 +187,7 @@ impl ChannelHistory {
             matches!(event.body, EventBody::Resolved { .. } | EventBody::Snoozed { .. })
         };
         let mut later = self.events.iter().filter(|event| event.seq > reply);
-        let next = later.find(|event| puts_away(event) || event.body.awaits_delivery());
+        let next = later.find(|event| puts_away(event) || event.body.needs_delivery());
         next.is_some_and(|event| puts_away(event) && event.seq > notice)
     }
 

@@ -58,7 +58,7 @@ impl MessageDelivery {
 
 impl EventBody {
     /// Whether the courier must carry this message. An echo has come from the messenger.
-    pub fn awaits_delivery(&self) -> bool {
+    pub fn needs_delivery(&self) -> bool {
         let Self::Message { client_msg_id, delivery: Some(_), .. } = self else { return false };
         !client_msg_id.as_str().starts_with(ECHO_PREFIX)
     }

@@ -135,7 +135,7 @@ impl Request {
             Exchange::Greeted { since } => (since, event.seq),
             Exchange::Silent | Exchange::Replied { .. } => (event.at, event.seq),
         };
-        self.0.exchange = match event.body.awaits_delivery() {
+        self.0.exchange = match event.body.needs_delivery() {
             true => Exchange::Sending { since, seq, reply: event.seq },
             false => Exchange::Replied { since, seq },
         };
