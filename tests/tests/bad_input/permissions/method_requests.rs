@@ -1,6 +1,7 @@
 //! Builds a request for any method of the schema, and sends it over gRPC.
 
-use super::permission_fixture::{CallerRole, ConversationScope, PermissionFixture, STAFF_PASSWORD};
+use super::permission_fixture::{PermissionFixture, STAFF_PASSWORD};
+use super::{CallerRole, ConversationScope};
 use bytes::Bytes;
 use frontdesk_proto::api_methods::ApiMethod;
 use frontdesk_proto::raw_codec::RawCodec;
