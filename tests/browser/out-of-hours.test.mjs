@@ -64,7 +64,7 @@ test("the address is saved and the chat keeps waiting", async () => {
 test("the agent sees the address", async () => {
   await signInAndGoOnline(agent, frontdesk, "agent");
   await acceptOffer(agent, "My invoice is wrong");
-  await agent.page.getByText("emmy@shop.example").first().waitFor();
+  await agent.page.getByText("emmy@shop.example").filter({ visible: true }).first().waitFor();
   await agent.page.getByText(/^Version 7, /).waitFor();
   await saveScreenshot(agent.page, "inbox-contact-details");
 });

@@ -40,7 +40,7 @@ rules:
     after: 1d
     when: { by: agent, rated: true, rating: 5, chats: 2, agreed: offers, served: true, tag: [gold], queue: [general] }
     do: [{ email: thanks }, { ask: rating }]
-  - { name: Slow, on: late, after: 2m, do: [notify, { priority: urgent }] }
+  - { name: Slow, on: late, after: 2m, do: [notify, { priority: urgent }, discard] }
   - { name: Late, on: due, when: { target: [answer], outside: day }, do: [{ ask: offers }, { queue: general }] }
   - { name: Agreed, on: answered, when: { question: [offers], answer: ["yes"] }, do: [{ snooze: 1d }] }
   - { name: Happy, on: answered, when: { score: 5 }, do: [{ message: *hi }, resolve], variants: [*hi] }

@@ -15,11 +15,12 @@ const TRANSPORT: Transport = Transport::WebSocketJson;
 const QUEUES: &str = "calendars: [{ name: never, zone: UTC, holidays: { 2099-01-01: ['09:00-10:00'] } }]\n\
                       queues: [{ name: general }, { name: closed, hours: never }]\n";
 
-/// Starts a chat that ends at once with a request for contact details.
+/// Starts a chat that gets a request for contact details, and ends it.
 async fn start_unserved_chat(visitor: &mut TestConnection) -> String {
     let start = StartConversation { queue: "closed".into(), ..Default::default() };
     let id = visitor.request_or_panic(start).await.conversation_id;
-    visitor.wait_for_event_type("resolved").await;
+    visitor.wait_for_event_type("contact_requested").await;
+    visitor.resolve_conversation(&id).await;
     id
 }
 
