@@ -120,10 +120,10 @@ mod tests {
     #[tokio::test]
     async fn only_an_accepted_request_uses_its_id_up() {
         let api = TestApi::start().await;
-        api.desk.setup.ensure_dev_site().await.unwrap();
         let create = |name: &str| {
             api.call(v1::CreateViewRequest {
                 name: name.into(),
+                shared: true,
                 request_id: "1".into(),
                 ..Default::default()
             })
