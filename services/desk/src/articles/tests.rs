@@ -22,7 +22,8 @@ fn new_article(slug: &str) -> Article {
 }
 
 async fn create(api: &TestApi, request_id: &str) -> v1::Article {
-    let article = Some(v1::Article { article_id: String::new(), ..article_to_proto(&new_article(""), true) });
+    let article =
+        Some(v1::Article { article_id: String::new(), ..article_to_proto(&new_article(""), true) });
     api.call(v1::CreateArticleRequest { article, request_id: request_id.into() }).await.unwrap()
 }
 

@@ -9,7 +9,9 @@ use frontdesk_core::conversation::{EventBody, QuestionPart};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::rules::QuestionKind;
-use frontdesk_core::statistics::{CountStatistic, DurationStatistic, SHARE_SPAN, StatisticsRow, SumPeriod};
+use frontdesk_core::statistics::{
+    CountStatistic, DurationStatistic, SHARE_SPAN, StatisticsRow, SumPeriod,
+};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::{event_from_proto, millis_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;

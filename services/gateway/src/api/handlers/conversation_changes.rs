@@ -16,8 +16,8 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
-use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_core::payment_cards::mask_card_numbers;
+use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_core::problem;
 use frontdesk_proto::client_errors::error_to_client_error;
 use frontdesk_proto::convert::{
@@ -56,7 +56,9 @@ pub(super) fn add_handlers(Handlers { signed_in, .. }: &mut Handlers) {
     signed_in.add(change_several);
     signed_in.add(|call: Call, request: v1::CreateMessageRequest| async move {
         let sent = create_message(&call, request.clone()).await?;
-        check_repetition(&call, &sent, Audience::Public, &request.text, &request.attachment_ids).await.map(|()| sent)
+        check_repetition(&call, &sent, Audience::Public, &request.text, &request.attachment_ids)
+            .await
+            .map(|()| sent)
     });
     signed_in.add(resend_message);
     signed_in.add(create_note);
@@ -257,7 +259,13 @@ async fn set_email_copies(
 
 /// Rejects a known request id whose message or note has other content. A removed one has none left
 /// to compare, and passes.
-async fn check_repetition(call: &Call, sent: &v1::Sent, audience: Audience, text: &str, attachment_ids: &[String]) -> Result<(), ApiError> {
+async fn check_repetition(
+    call: &Call,
+    sent: &v1::Sent,
+    audience: Audience,
+    text: &str,
+    attachment_ids: &[String],
+) -> Result<(), ApiError> {
     if !sent.duplicate {
         return Ok(());
     }
@@ -268,8 +276,12 @@ async fn check_repetition(call: &Call, sent: &v1::Sent, audience: Audience, text
     let page = with_deadline(COMMAND_DEADLINE, "sessions", scan).await?;
     let conflict = || ApiError::Conflict(problem::used_for_other_content("request_id").into());
     let (first_text, files) = match page.events.into_iter().next().and_then(|event| event.body) {
-        Some(v1::event::Body::Message(first)) if audience == Audience::Public => (first.text, first.attachments),
-        Some(v1::event::Body::Note(first)) if audience == Audience::Internal => (first.text, Vec::new()),
+        Some(v1::event::Body::Message(first)) if audience == Audience::Public => {
+            (first.text, first.attachments)
+        }
+        Some(v1::event::Body::Note(first)) if audience == Audience::Internal => {
+            (first.text, Vec::new())
+        }
         _ => return Err(conflict()),
     };
 

@@ -9,7 +9,16 @@ use frontdesk_core::statistics::{
 use frontdesk_core::time::Timestamp;
 
 wire_struct!(ConversationRecord { conversation, language, episodes, channel, routing_facts });
-wire_struct!(Episode { began_at, queue, first_assigned, ended, assignments, offers, start, live_end });
+wire_struct!(Episode {
+    began_at,
+    queue,
+    first_assigned,
+    ended,
+    assignments,
+    offers,
+    start,
+    live_end
+});
 wire_tuple!((Timestamp, AgentId) = AgentMoment { at, agent });
 wire_tuple!((Timestamp, EpisodeEnd) = EpisodeEnding { at, reason });
 wire_oneof!(EpisodeEnd in episode_end { ByVisitor, ByStaff, Unserved(value), VisitorLost });

@@ -60,7 +60,11 @@ impl Episode {
             began_at,
             queue,
             first_assigned: None,
-ended: None, assignments: Vec::new(), offers: Vec::new(), start: EpisodeStart::Live, live_end: None,
+            ended: None,
+            assignments: Vec::new(),
+            offers: Vec::new(),
+            start: EpisodeStart::Live,
+            live_end: None,
         }
     }
 

@@ -2,13 +2,13 @@
 
 use super::*;
 use crate::conformance::desk::{TestDatabase, site_id};
+use frontdesk_core::conversation::{Event, EventBody, QueuedReason};
+use frontdesk_core::principal::Participant;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::statistics::Dimension::{
     self, Agent, Day, HourOfDay, OnlyArrivals, Queue, Tag,
 };
 use frontdesk_core::statistics::FigureCounter;
-use frontdesk_core::conversation::{Event, EventBody, QueuedReason};
-use frontdesk_core::principal::Participant;
 
 crate::test_on_both_databases!(&[]; sums_equal_their_shares);
 
