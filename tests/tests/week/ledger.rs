@@ -1,4 +1,4 @@
-//! What the people of the week have done. Each question and each reply has a mark in its text, by
+//! Records the actions of the week. Each question and each reply has a mark in its text, by
 //! which the checker finds it again.
 
 use crate::calendar::{Seconds, describe_time, now};

@@ -1,4 +1,4 @@
-//! What a seed decides ahead: the shop's settings, and when each scene plays.
+//! A seed decides the shop's settings, and when each scene plays.
 
 use crate::calendar::{DAY, FIRST_DAY, HOUR, MINUTE, Seconds, is_office_time};
 use crate::known_bugs::DeskBug;

@@ -134,7 +134,7 @@ impl Week {
         answer.is_ok()
     }
 
-    /// Replies and resolves. An agent gives up on a customer whom two replies have not reached.
+    /// Replies and resolves. An agent gives up after two failed replies.
     pub(crate) async fn serve(&mut self, mut screen: Screen) {
         let attempts = self.ledger.replies.iter().filter(|reply| reply.answers == screen.questions);
         if attempts.count() >= 2 {

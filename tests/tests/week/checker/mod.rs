@@ -19,10 +19,10 @@ use std::collections::BTreeSet;
 
 pub(crate) const LOST_QUESTION: &str = "P10: an unanswered question is in no list";
 pub(crate) const WRONG_RECIPIENT: &str =
-    "P11: a reply went to somebody whom its author did not see";
+    "P11: a reply went to a recipient that its author did not see";
 pub(crate) const SILENT_OUTAGE: &str = "P13: Health does not show a broken connection";
 
-/// What earlier checks have covered.
+/// The progress of earlier checks.
 #[derive(Default)]
 pub(crate) struct CheckerMemory {
     changed_since: Option<String>,

@@ -12,7 +12,7 @@ use crate::time::{Millis, Timestamp};
 
 /// How long Unassigned keeps a question whose visitor cannot be reached.
 const QUESTION_KEEPING_TIME: Millis = Millis::from_mins(7 * 24 * 60);
-/// How long a visitor whom a queue has turned away may take to ask something.
+/// An unserved visitor has this long to ask something.
 const GREETING_KEEPING_TIME: Millis = Millis::from_mins(30);
 
 impl ConversationSummary {

@@ -1,4 +1,4 @@
-//! Decides whom a failure of SMTP concerns. One recipient must never hold up the others, and a
+//! Finds the cause of an SMTP failure. One recipient must never hold up the others, and a
 //! problem of the operator's account must never cost a reply.
 
 const CLOSING_CONNECTION: u16 = 421;

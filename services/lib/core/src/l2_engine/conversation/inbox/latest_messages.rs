@@ -61,7 +61,7 @@ impl LatestMessages {
             }
             (EventBody::Message { .. } | EventBody::Note { .. } | EventBody::Whisper { .. }, _) => {
             }
-            // A reply must not go to recipients whom its author has not seen.
+            // The author of a reply must have seen its recipients.
             (EventBody::RecipientsChanged(_), _) => {}
             _ => return,
         }

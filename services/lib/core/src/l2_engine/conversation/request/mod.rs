@@ -19,7 +19,7 @@ use crate::tickets::{DueTime, Target};
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 
-/// Who must act next. `since` is the time of the oldest question that has no answer.
+/// The side that must act next. `since` is the time of the oldest question that has no answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Turn {
     /// The customer has at most greeted or clicked.

@@ -64,7 +64,7 @@ fn count_notices(chat: &ChatWithRules) -> usize {
 }
 
 #[test]
-fn customer_continues_within_a_day_and_begins_anew_later() {
+fn request_continues_only_within_a_day() {
     for (pause, is_new) in [(60, false), (2 * DAY_SECS, true)] {
         let mut chat = resolved_with("Done");
         chat.now_secs += pause;

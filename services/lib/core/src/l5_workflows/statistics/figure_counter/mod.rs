@@ -57,7 +57,7 @@ fn person_id(participant: &Participant) -> Option<AgentId> {
     participant.agent_id().filter(|_| participant.kind != ParticipantKind::Bot)
 }
 
-/// The person for whom this event counts as a reply.
+/// The author, if this event counts as a reply.
 pub fn replying_person(event: &Event) -> Option<AgentId> {
     person_id(&event.by).filter(|_| matches!(event.body, EventBody::Message { .. }))
 }
