@@ -11,8 +11,8 @@ import {
   installFakeBrowser,
   waitForSocket,
 } from "../workspace/store/fake-browser";
-import { OwnAgentStatus } from "../workspace/store/own-agent-status";
-import { StaffRequestList } from "../workspace/store/staff-requests";
+import { OwnAgentStatus } from "../workspace/store/incoming/own-agent-status";
+import { StaffRequestList } from "../workspace/store/incoming/staff-requests";
 import { StaffSession } from "../workspace/store/staff-session";
 import { StaffStore } from "../workspace/store/staff-store";
 import {

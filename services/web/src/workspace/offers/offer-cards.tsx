@@ -11,7 +11,7 @@ import { Avatar, Badge, Button } from "../kit";
 import { keysLabel, useCommands } from "../navigation/commands";
 import { languageName } from "../page-language";
 import { useCustomerName } from "../store/customer-name";
-import { type StaffRequest, staffRequestTitle } from "../store/staff-requests";
+import { type StaffRequest, staffRequestTitle } from "../store/incoming/staff-requests";
 import { useWorkspace } from "../store/use-workspace";
 import { t } from "../texts";
 

@@ -4,7 +4,7 @@
 import { HttpError } from "@frontdesk/client/api";
 import { findServiceWorker, installServiceWorker } from "../notifications/service-worker";
 import { requestErrorText } from "../problems/request-error-texts";
-import { ALERT_TITLES } from "../store/alert-list";
+import { ALERT_TITLES } from "../store/incoming/alert-list";
 import type { StaffStore } from "../store/staff-store";
 import { t as common } from "../texts";
 import { t } from "./texts";

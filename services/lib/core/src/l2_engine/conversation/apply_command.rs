@@ -1,9 +1,9 @@
 //! Turns a command into the events of one append: first its own, then those of the site's rules.
 
+use super::automation::rule_reaction::RuleReaction;
 use super::command::{Command, CommandError, CommandOutcome};
 use super::command_rules::events_for_start;
 use super::event::{Event, EventBody, QueuedReason};
-use super::rule_reaction::RuleReaction;
 use super::state::Conversation;
 use crate::ids::{ConversationId, Seq};
 use crate::principal::{Audience, Origin, Participant};

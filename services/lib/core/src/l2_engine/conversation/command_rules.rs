@@ -2,12 +2,12 @@
 //! changes it.
 
 use super::ECHO_PREFIX;
+use super::automation::rule_reaction::events_for_macro;
 use super::command::{Command, CommandError, CommandOutcome, StartRequest};
 use super::event::{Attachment, Consent, EventBody, OfferOutcome, QueuedReason, ReleasedReason};
 use super::input_checks::{check_message_content, check_start_request};
 use super::intent::MessageIntent;
 use super::request::Closer;
-use super::rule_reaction::events_for_macro;
 use super::snooze::WakeReason;
 use super::state::{Conversation, ConversationPhase, Offer};
 use crate::ids::{AgentId, ClientMsgId, OfferId, QueueId, Seq};

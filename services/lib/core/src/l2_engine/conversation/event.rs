@@ -1,13 +1,13 @@
 //! Events: the facts from which the state of a conversation is computed.
 
 use super::activity::Activity;
-use super::alarm::RaisedAlarm;
+use super::automation::alarm::RaisedAlarm;
+use super::automation::questions::QuestionPart;
+use super::automation::rule_state::FiredRule;
 use super::channels::{DeliveryResult, MessageDelivery, MessageOrigin, Recipients};
 use super::customer::SignedCustomer;
 use super::intent::MessageIntent;
-use super::questions::QuestionPart;
 use super::request::Outcome;
-use super::rule_state::FiredRule;
 use super::snooze::{WakeReason, WakesOn};
 use crate::ids::{AttachmentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq, SiteId};
 use crate::principal::{Audience, Participant};

@@ -6,20 +6,15 @@
 
 mod absent_visitor;
 mod activity;
-mod alarm;
-mod alarm_tracker;
 mod apply_command;
 mod assignment;
-mod assistant;
-mod assistant_reply;
-mod assistant_texts;
+mod automation;
 mod begin;
 mod channels;
 mod clock_jumps;
 mod command;
 mod command_rules;
 mod customer;
-mod delayed_rules;
 pub mod email_facts;
 mod erase;
 mod event;
@@ -31,14 +26,8 @@ mod intent;
 mod messenger_facts;
 mod openings;
 mod permissions;
-mod questions;
 mod recent_messages;
 mod request;
-mod resolve_rules;
-mod rule_actions;
-mod rule_causes;
-mod rule_reaction;
-mod rule_state;
 mod snooze;
 mod state;
 mod summary;
@@ -51,17 +40,20 @@ mod unserved;
 
 pub use crate::protocol_limits::*;
 pub use activity::{Activity, DELIVERY_ACTIVITY, VISITED_PAGES_ACTIVITY};
-pub use alarm::RaisedAlarm;
-pub use alarm_tracker::{
+pub use apply_command::AppliedCommand;
+pub use automation::alarm::RaisedAlarm;
+pub use automation::alarm_tracker::{
     AlarmInputs, AlarmTracker, ConversationPhaseKind, PendingTransfer, VisitorConnection,
 };
-pub use apply_command::AppliedCommand;
-pub use assistant::CONTINUES_CONVERSATION;
-pub use assistant_reply::{
+pub use automation::assistant::CONTINUES_CONVERSATION;
+pub use automation::assistant_reply::{
     ASSISTANT_ASKED, ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, AssistantReply,
     CitedArticle,
 };
-pub use assistant_texts::{asks_for_person, is_only_hello};
+pub use automation::assistant_texts::{asks_for_person, is_only_hello};
+pub use automation::delayed_rules::count_chats_up_to;
+pub use automation::questions::{AskedQuestion, OfferedChoice, QuestionPart};
+pub use automation::rule_state::FiredRule;
 pub use channels::write_first::{SUBJECT_ATTRIBUTE, StaffOpening};
 pub use channels::{
     AddressCorrection, DeliveryOutcome, DeliveryReport, DeliveryResult, MAX_COPIES,
@@ -73,7 +65,6 @@ pub use command::{
     TransferTarget, UnservedAction,
 };
 pub use customer::{CustomerSignIn, EMAIL_ATTRIBUTE, SignedCustomer};
-pub use delayed_rules::count_chats_up_to;
 pub use erase::MessageRemovals;
 pub use event::{
     Attachment, Consent, ContactDetails, ErasedReason, Event, EventBody, OfferOutcome,
@@ -88,11 +79,9 @@ pub use messenger_facts::{
     BUTTON_KEY, ECHO_PREFIX, FILES_OF_KEY, WINDOW_KEY, WRITTEN_AT_KEY, is_messenger,
 };
 pub use openings::{ConversationOpening, PendingOpenings, may_open_conversation};
-pub use questions::{AskedQuestion, OfferedChoice, QuestionPart};
 pub use request::{
     AutomationHold, AutomationStep, Exchange, Outcome, Request, RequestClocks, RequestParts, Turn,
 };
-pub use rule_state::FiredRule;
 pub use snooze::{CustomerState, Snooze, SnoozeRequest, WakeReason, WakesOn};
 pub use state::{Conversation, ConversationPhase, Offer};
 pub use summary::ConversationSummary;

@@ -1,7 +1,9 @@
 //! The state of a conversation, and how events change it.
 
-use super::alarm_tracker::AlarmTracker;
 use super::assignment::AssignmentState;
+use super::automation::alarm_tracker::AlarmTracker;
+use super::automation::rule_reaction::is_rule_message_id;
+use super::automation::rule_state::RuleState;
 use super::begin::EntryPoint;
 use super::channels::ChannelState;
 use super::customer::SignedCustomer;
@@ -10,8 +12,6 @@ use super::guests::InvolvedStaff;
 use super::inbox::LatestMessages;
 use super::recent_messages::RecentMessageIds;
 use super::request::Request;
-use super::rule_reaction::is_rule_message_id;
-use super::rule_state::RuleState;
 use super::snooze::Snooze;
 use super::ticket::TicketState;
 use super::unserved::{ContactStatus, QueueArrival};

@@ -1,6 +1,6 @@
 //! The summary of a conversation for lists, queues and offers.
 
-use super::alarm_tracker::AlarmTracker;
+use super::automation::alarm_tracker::AlarmTracker;
 use super::customer::SignedCustomer;
 use super::event::Consent;
 use super::guests::AttentionRequest;

@@ -1,5 +1,5 @@
 //! The assistant's choice between an answer, an offer and a person.
-//! `conversation/assistant.rs` decides when it may speak.
+//! `conversation/automation/assistant.rs` decides when it may speak.
 
 mod look_up;
 #[cfg(test)]

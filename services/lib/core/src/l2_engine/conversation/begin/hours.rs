@@ -1,7 +1,7 @@
 //! Applies the opening hours to a request that has reached the team. Queueing does so instead for a
 //! new live chat, whose visitor it asks for an address.
 
-use crate::conversation::rule_reaction::is_rule_message_id;
+use crate::conversation::automation::rule_reaction::is_rule_message_id;
 use crate::conversation::{
     ContactStatus, Conversation, ConversationPhase, Event, EventBody, QueuedReason,
 };

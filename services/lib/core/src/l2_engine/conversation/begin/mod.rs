@@ -6,8 +6,8 @@ mod routes;
 
 pub(super) use routes::EntryPoint;
 
+use super::automation::rule_reaction::RuleReaction;
 use super::email_facts::{SUBJECT, subject_with_text};
-use super::rule_reaction::RuleReaction;
 use super::{
     Conversation, ConversationPhase, Event, EventBody, OPENING_MESSAGE_SEQ, Outcome, QueuedReason,
     SUBJECT_ATTRIBUTE,

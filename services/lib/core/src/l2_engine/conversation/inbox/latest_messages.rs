@@ -1,10 +1,10 @@
 //! Remembers the newest messages of a conversation: for lists, and to hold back a reply whose
 //! author has not seen them.
 
+use crate::conversation::automation::questions::QuestionPart;
 use crate::conversation::command::CommandError;
 use crate::conversation::event::{Event, EventBody, UnservedReason};
 use crate::conversation::intent::MessageIntent;
-use crate::conversation::questions::QuestionPart;
 use crate::conversation::state::truncate_preview;
 use crate::ids::Seq;
 use crate::principal::{Participant, ParticipantKind};

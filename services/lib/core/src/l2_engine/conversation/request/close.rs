@@ -2,7 +2,7 @@
 //! who acts, and never choose the outcome. Only imports bring a state of their own.
 
 use super::{AutomationStep, Exchange, Outcome, Request, Turn};
-use crate::conversation::rule_reaction::find_macro;
+use crate::conversation::automation::rule_reaction::find_macro;
 use crate::conversation::{
     Command, CommandError, Conversation, EventBody, UNSEEN_MESSAGE, WakeReason, WakesOn,
 };

@@ -4,7 +4,7 @@
 use super::{
     AutomationHold, AutomationStep, Exchange, Outcome, Request, RequestClocks, RequestParts, Turn,
 };
-use crate::conversation::assistant_reply::NEEDS_NO_ACTION;
+use crate::conversation::automation::assistant_reply::NEEDS_NO_ACTION;
 use crate::conversation::import::IMPORT_ACTIVITY;
 use crate::conversation::{
     ASSISTANT_ASKED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, Activity, AskedQuestion,

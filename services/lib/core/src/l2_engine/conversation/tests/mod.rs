@@ -8,16 +8,13 @@ macro_rules! assert_rejected {
     }};
 }
 
-mod absent_visitors;
 mod activities;
 mod alarm_proptests;
 mod alarms;
 mod assistant;
-mod begin;
 mod channels;
 mod clock_jumps;
 mod customers;
-mod delayed_rules;
 mod delivery;
 mod erase;
 mod guests;
@@ -30,17 +27,12 @@ mod questions;
 mod random_commands;
 mod request_proptests;
 mod requests;
-mod resolve_rules;
 mod rule_fixture;
 mod rule_proptests;
 mod rules;
 mod snooze;
-mod snooze_action;
-mod start;
 mod supervisor_commands;
-mod targets;
 mod ticket_fields;
-mod unserved;
 
 use super::*;
 use crate::ids::{ConversationId, OfferId, VisitorId};

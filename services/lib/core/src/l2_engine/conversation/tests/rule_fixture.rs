@@ -168,7 +168,7 @@ impl ChatWithRules {
 
     /// Fires the rules that have waited for an Undo, as the courier does.
     pub(super) fn pass_undo_time(&mut self) -> Vec<String> {
-        self.now_secs += super::super::resolve_rules::UNDO_TIME.to_duration().as_secs();
+        self.now_secs += automation::resolve_rules::UNDO_TIME.to_duration().as_secs();
         self.run_command(&Origin::System, &Command::FireResolveRules)
     }
 

@@ -1,8 +1,8 @@
 //! Checks commands against the site's fields and named priorities.
 
+use crate::conversation::automation::rule_reaction::find_macro;
 use crate::conversation::command::{Command, CommandError};
 use crate::conversation::event::EventBody;
-use crate::conversation::rule_reaction::find_macro;
 use crate::conversation::state::Conversation;
 use crate::principal::{Origin, Participant, ParticipantKind};
 use crate::protocol_limits::MAX_EXTRA_PRIORITY_MINUTES;

@@ -1,17 +1,17 @@
 //! Decides whether a delayed rule fires when the courier proposes it. A rule must fire at most once
 //! in a conversation, and only while the conversation is resolved.
 
-use super::ConversationSummary;
-use super::command::CommandError;
-use super::event::EventBody;
 use super::rule_state::FiredRule;
-use super::state::{Conversation, ConversationPhase};
+use crate::conversation::ConversationSummary;
+use crate::conversation::command::CommandError;
+use crate::conversation::event::EventBody;
+use crate::conversation::state::{Conversation, ConversationPhase};
 use crate::rules::{
     DelayState, MAX_COUNTED_CHATS, ResolvingSide, Rule, RuleAction, RuleCause, RuleEngine,
 };
 use crate::time::Timestamp;
 
-pub(super) fn find_delayed_rule<'r>(
+pub(in crate::l2_engine::conversation) fn find_delayed_rule<'r>(
     engine: Option<&'r RuleEngine>,
     name: &str,
 ) -> Option<&'r Rule> {
@@ -28,7 +28,7 @@ impl Conversation {
 
     /// An error asks the courier to try again: it may have newer rules or a faster clock.
     /// `RuleReaction` adds the events of the actions.
-    pub(super) fn events_for_delayed_rule(
+    pub(in crate::l2_engine::conversation) fn events_for_delayed_rule(
         &self,
         engine: Option<&RuleEngine>,
         name: &str,

@@ -10,7 +10,7 @@ pub const ASSISTANT_REPLIED: &str = "assistant_replied";
 pub const ASSISTANT_CONFIRMED: &str = "assistant_confirmed";
 pub const ASSISTANT_HANDED_OVER: &str = "assistant_handed_over";
 /// In the data of `ASSISTANT_REPLIED`: the answer is complete without the team.
-pub(super) const NEEDS_NO_ACTION: &str = "needs_no_action";
+pub(in crate::l2_engine::conversation) const NEEDS_NO_ACTION: &str = "needs_no_action";
 
 /// A proposal. The conversation drops it if the assistant's turn has ended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,15 +3,15 @@
 //! Only the events of the command itself are causes, and those of a macro, which a person runs. The
 //! events of all other actions never are, so rules cannot form a loop.
 
-use super::command::{AcceptedInvitation, Command, CommandError};
+use super::assistant_texts::HANDING_OVER;
 use super::delayed_rules::find_delayed_rule;
-use super::event::{Event, EventBody};
 use super::questions::QuestionPart;
-use super::request::Closer;
 use super::rule_actions::ActionSource;
 use super::rule_state::FiredRule;
-use super::state::{Conversation, ConversationPhase};
-use crate::conversation::assistant_texts::HANDING_OVER;
+use crate::conversation::command::{AcceptedInvitation, Command, CommandError};
+use crate::conversation::event::{Event, EventBody};
+use crate::conversation::request::Closer;
+use crate::conversation::state::{Conversation, ConversationPhase};
 use crate::ids::{ClientMsgId, Seq};
 use crate::localized_text::LocalizedText;
 use crate::messages::escape_markdown;
@@ -28,24 +28,27 @@ use std::sync::Arc;
 const RULE_MESSAGE_PREFIX: &str = "rule-";
 
 /// The reaction to one command.
-pub(super) struct RuleReaction<'a> {
-    pub(super) conversation: &'a mut Conversation,
-    pub(super) engine: Option<&'a RuleEngine>,
-    pub(super) now: Timestamp,
-    pub(super) events: Vec<Event>,
+pub(in crate::l2_engine::conversation) struct RuleReaction<'a> {
+    pub(in crate::l2_engine::conversation) conversation: &'a mut Conversation,
+    pub(in crate::l2_engine::conversation) engine: Option<&'a RuleEngine>,
+    pub(in crate::l2_engine::conversation) now: Timestamp,
+    pub(in crate::l2_engine::conversation) events: Vec<Event>,
 }
 
-pub(super) fn is_rule_message_id(id: &ClientMsgId, seq: Seq) -> bool {
+pub(in crate::l2_engine::conversation) fn is_rule_message_id(id: &ClientMsgId, seq: Seq) -> bool {
     let rest = id.as_str().strip_prefix(RULE_MESSAGE_PREFIX);
     rest.and_then(|rest| rest.split(':').next())
         .is_some_and(|number| number.parse() == Ok(seq.get()))
 }
 
-pub(super) fn find_macro<'r>(engine: Option<&'r RuleEngine>, name: &str) -> Option<&'r Rule> {
+pub(in crate::l2_engine::conversation) fn find_macro<'r>(
+    engine: Option<&'r RuleEngine>,
+    name: &str,
+) -> Option<&'r Rule> {
     engine?.site_rules().macros().find(|rule| &*rule.name == name)
 }
 
-pub(super) fn events_for_macro(
+pub(in crate::l2_engine::conversation) fn events_for_macro(
     engine: Option<&RuleEngine>,
     client_msg_id: &ClientMsgId,
     name: &str,
@@ -57,7 +60,7 @@ pub(super) fn events_for_macro(
 }
 
 impl<'a> RuleReaction<'a> {
-    pub(super) fn new(
+    pub(in crate::l2_engine::conversation) fn new(
         conversation: &'a mut Conversation,
         engine: Option<&'a RuleEngine>,
         now: Timestamp,
@@ -66,7 +69,10 @@ impl<'a> RuleReaction<'a> {
     }
 
     /// Repeats the invitation as the first line of the conversation.
-    pub(super) fn greet_with_invitation(mut self, accepted: &AcceptedInvitation) -> Vec<Event> {
+    pub(in crate::l2_engine::conversation) fn greet_with_invitation(
+        mut self,
+        accepted: &AcceptedInvitation,
+    ) -> Vec<Event> {
         let rule = self.engine.and_then(|engine| engine.site_rules().find_rule(&accepted.rule));
         let texts = rule.and_then(|rule| rule.invitation()?.variant_text(&accepted.variant));
         if let (Some(rule), Some(texts)) = (rule, texts) {
@@ -82,7 +88,7 @@ impl<'a> RuleReaction<'a> {
         self.events
     }
 
-    pub(super) fn react_to_start(
+    pub(in crate::l2_engine::conversation) fn react_to_start(
         mut self,
         first_message: Option<&str>,
         message: Option<&Event>,
@@ -98,7 +104,11 @@ impl<'a> RuleReaction<'a> {
     }
 
     /// Adds the reaction to `events`, which the command has caused and which are applied already.
-    pub(super) fn react_to_command(mut self, command: &Command, events: &mut Vec<Event>) {
+    pub(in crate::l2_engine::conversation) fn react_to_command(
+        mut self,
+        command: &Command,
+        events: &mut Vec<Event>,
+    ) {
         if matches!(command, Command::CheckTimers) {
             self.end_overdue_automation();
             events.append(&mut self.events);
@@ -223,7 +233,7 @@ impl<'a> RuleReaction<'a> {
         self.run_actions(ActionSource::Answer, &ordered);
     }
 
-    pub(super) fn leave_quick_replies(&mut self) {
+    pub(in crate::l2_engine::conversation) fn leave_quick_replies(&mut self) {
         if self.conversation.is_in_quick_replies() {
             let queued = self.conversation.event_for_joining_queue();
             self.append_event(ActionSource::Answer, queued);
@@ -398,12 +408,12 @@ impl<'a> RuleReaction<'a> {
 }
 
 impl Conversation {
-    pub(super) fn next_rule_message_id(&self) -> ClientMsgId {
+    pub(in crate::l2_engine::conversation) fn next_rule_message_id(&self) -> ClientMsgId {
         let id = format!("{RULE_MESSAGE_PREFIX}{}", self.head_seq.next());
         id.parse().expect("a word and a number are a valid id")
     }
 
-    pub(super) fn event_for_rule_message(
+    pub(in crate::l2_engine::conversation) fn event_for_rule_message(
         &self,
         text: Arc<str>,
         part: Option<QuestionPart>,

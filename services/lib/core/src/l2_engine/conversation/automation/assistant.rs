@@ -2,18 +2,19 @@
 //! capacity, and their timer calls a person if it stays silent. It gets a conversation only at the
 //! beginning, and must never speak after a hand-over.
 
-use super::activity::Activity;
 use super::assistant_reply::NEEDS_NO_ACTION;
-use super::command::Command;
-use super::event::{Event, EventBody, QueuedReason};
+use super::assistant_texts;
 use super::questions::{AskedQuestion, OfferedChoice, QuestionPart};
-use super::request::{Closer, Turn};
 use super::rule_reaction::RuleReaction;
-use super::snooze::{WakeReason, WakesOn};
-use super::state::{Conversation, ConversationPhase};
-use super::{
+use crate::conversation::activity::Activity;
+use crate::conversation::command::Command;
+use crate::conversation::event::{Event, EventBody, QueuedReason};
+use crate::conversation::request::{Closer, Turn};
+use crate::conversation::snooze::{WakeReason, WakesOn};
+use crate::conversation::state::{Conversation, ConversationPhase};
+use crate::conversation::{
     ASSISTANT_ASKED, ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, AssistantReply,
-    CitedArticle, assistant_texts,
+    CitedArticle,
 };
 use crate::ids::Seq;
 use crate::principal::{Audience, Participant};
@@ -31,16 +32,16 @@ const HELPED_CHOICE: &str = "helped";
 pub const CONTINUES_CONVERSATION: &str = "continues_conversation";
 
 impl Conversation {
-    pub(super) fn is_with_assistant(&self) -> bool {
+    pub(in crate::l2_engine::conversation) fn is_with_assistant(&self) -> bool {
         self.request.is_with_assistant()
     }
 
-    pub(super) fn waits_for_assistant(&self, now: Timestamp) -> bool {
+    pub(in crate::l2_engine::conversation) fn waits_for_assistant(&self, now: Timestamp) -> bool {
         self.request.assistant_turn().is_some() && self.request.automation_deadline() > Some(now)
     }
 
     /// The messages follow in `react_for_assistant`. A repeated or outdated reply changes nothing.
-    pub(super) fn events_for_assistant_reply(
+    pub(in crate::l2_engine::conversation) fn events_for_assistant_reply(
         &self,
         turn: Seq,
         reply: &AssistantReply,
@@ -92,7 +93,10 @@ fn overrules_assistant(rule: &&Rule) -> bool {
 
 impl RuleReaction<'_> {
     /// Call it after the rules for the start.
-    pub(super) fn pass_start_to_assistant(&mut self, message: Option<&Event>) {
+    pub(in crate::l2_engine::conversation) fn pass_start_to_assistant(
+        &mut self,
+        message: Option<&Event>,
+    ) {
         let conversation = &*self.conversation;
         let is_taken = conversation.open_question().is_some() || conversation.is_flagged_by_rule();
         let is_suitable = match message {
@@ -112,7 +116,11 @@ impl RuleReaction<'_> {
     }
 
     /// A visitor's message that the assistant does not take ends the quick replies.
-    pub(super) fn pass_message_to_assistant(&mut self, message: &Event, rules: &[&Rule]) {
+    pub(in crate::l2_engine::conversation) fn pass_message_to_assistant(
+        &mut self,
+        message: &Event,
+        rules: &[&Rule],
+    ) {
         let EventBody::Message { text, question, .. } = &message.body else { return };
         let conversation = &*self.conversation;
         let follows_greeting = conversation.assignee().is_none()
@@ -153,7 +161,11 @@ impl RuleReaction<'_> {
     }
 
     /// Call it after all other reactions. `events` are those of the command itself.
-    pub(super) fn react_for_assistant(&mut self, command: &Command, events: &[Event]) {
+    pub(in crate::l2_engine::conversation) fn react_for_assistant(
+        &mut self,
+        command: &Command,
+        events: &[Event],
+    ) {
         let is_in_messenger = self.conversation.is_in_messenger();
         // The customer's reply wakes the conversation, which takes it from nobody.
         let is_reply = is_in_messenger && matches!(command, Command::ReceiveMessage(_));
@@ -270,7 +282,7 @@ impl RuleReaction<'_> {
     }
 
     /// After its deadline, automation gives the request to the team, unless silence may end it.
-    pub(super) fn end_overdue_automation(&mut self) {
+    pub(in crate::l2_engine::conversation) fn end_overdue_automation(&mut self) {
         let conversation = &*self.conversation;
         if conversation.request.automation_deadline().is_none_or(|until| self.now < until) {
             return;

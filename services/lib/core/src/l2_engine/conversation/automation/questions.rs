@@ -1,10 +1,10 @@
 //! Messages that ask a question, and messages that answer one. At most one question is open. Both
 //! kinds of messages have a text that a client without questions can show.
 
-use super::command::CommandError;
-use super::event::{ContactDetails, EventBody};
-use super::input_checks::check_contact_details;
-use super::state::{Conversation, ConversationPhase};
+use crate::conversation::command::CommandError;
+use crate::conversation::event::{ContactDetails, EventBody};
+use crate::conversation::input_checks::check_contact_details;
+use crate::conversation::state::{Conversation, ConversationPhase};
 use crate::ids::{ClientMsgId, QuestionId};
 use crate::protocol_limits::{MAX_ANSWER_BYTES, MAX_CODE_BYTES, MAX_RATING_COMMENT_BYTES};
 use crate::rules::{
@@ -46,7 +46,7 @@ impl QuestionPart {
     }
 
     /// Stars and scores remain for the statistics.
-    pub(super) fn erase_texts(&mut self) {
+    pub(in crate::l2_engine::conversation) fn erase_texts(&mut self) {
         match self {
             Self::Ask(ask) => (ask.prompt, ask.choices) = (Arc::from(""), Vec::new()),
             Self::Answer(answer) => {
@@ -61,13 +61,16 @@ impl QuestionPart {
 
 impl AskedQuestion {
     /// The prompt, followed by the numbered choices.
-    pub(super) fn plain_text(&self) -> Arc<str> {
+    pub(in crate::l2_engine::conversation) fn plain_text(&self) -> Arc<str> {
         let choices = self.choices.iter().zip(1..).map(|(c, n)| format!("{n}. {}", c.label));
         let lines: Vec<String> = std::iter::once(self.prompt.to_string()).chain(choices).collect();
         lines.join("\n").into()
     }
 
-    pub(super) fn find_typed_choice(&self, text: &str) -> Option<&OfferedChoice> {
+    pub(in crate::l2_engine::conversation) fn find_typed_choice(
+        &self,
+        text: &str,
+    ) -> Option<&OfferedChoice> {
         let text = text.trim();
         let find_folded = || {
             let folded = fold_words(text);
@@ -118,7 +121,7 @@ impl Conversation {
             || self.phase == ConversationPhase::Inbox && self.assignee().is_none()
     }
 
-    pub(super) fn localize_question(
+    pub(in crate::l2_engine::conversation) fn localize_question(
         &self,
         question: &Question,
         prompt: Arc<str>,
@@ -141,13 +144,16 @@ impl Conversation {
 
     /// Reads a plain message as a choice if it is the choice's number or label. With an agent, a
     /// number may mean anything.
-    pub(super) fn choice_from_plain_text(&self, text: &str) -> Option<AnswerInput> {
+    pub(in crate::l2_engine::conversation) fn choice_from_plain_text(
+        &self,
+        text: &str,
+    ) -> Option<AnswerInput> {
         let (ask_seq, ask) = self.open_question().filter(|_| self.has_no_agent_yet())?;
         let choice = ask.find_typed_choice(text)?;
         Some(AnswerInput { ask_seq, value: choice.value.clone(), comment: Arc::from("") })
     }
 
-    pub(super) fn events_for_answer(
+    pub(in crate::l2_engine::conversation) fn events_for_answer(
         &self,
         client_msg_id: &ClientMsgId,
         input: &AnswerInput,

@@ -5,8 +5,8 @@
 //! not know the conversations in the inbox, which therefore store their next alarm as a timer.
 
 use super::alarm_tracker::AlarmInputs;
-use super::event::{Event, EventBody, QueuedReason};
-use super::state::{Conversation, ConversationPhase};
+use crate::conversation::event::{Event, EventBody, QueuedReason};
+use crate::conversation::state::{Conversation, ConversationPhase};
 use crate::ids::QueueId;
 use crate::opening_hours::OpeningHours;
 use crate::principal::Participant;
@@ -61,7 +61,7 @@ impl Conversation {
     }
 
     /// One at a time, because its rules may end the wait.
-    pub(super) fn event_for_due_alarm(
+    pub(in crate::l2_engine::conversation) fn event_for_due_alarm(
         &self,
         engine: Option<&RuleEngine>,
         now: Timestamp,
@@ -71,7 +71,7 @@ impl Conversation {
     }
 
     /// Appends `AlarmScheduled` if the next alarm of a conversation in the inbox has moved.
-    pub(super) fn update_scheduled_alarm(
+    pub(in crate::l2_engine::conversation) fn update_scheduled_alarm(
         &mut self,
         engine: Option<&RuleEngine>,
         now: Timestamp,
@@ -89,7 +89,10 @@ impl Conversation {
 
     /// Returns a transfer that no agent took in time. The conversation waits in its old queue for
     /// the agent who transferred it.
-    pub(super) fn events_for_returned_transfer(&self, transferred_at: Timestamp) -> Vec<EventBody> {
+    pub(in crate::l2_engine::conversation) fn events_for_returned_transfer(
+        &self,
+        transferred_at: Timestamp,
+    ) -> Vec<EventBody> {
         let pending_transfer = self.alarm_tracker.pending_transfer.as_ref();
         match (
             &self.phase,

@@ -2,9 +2,9 @@
 // flood must never make it sound or load without a pause.
 
 import type { Alert } from "@frontdesk/client/api";
-import { t } from "../texts";
-import { serialTask } from "./serial-task";
-import type { StaffStore } from "./staff-store";
+import { t } from "../../texts";
+import { serialTask } from "../serial-task";
+import type { StaffStore } from "../staff-store";
 
 const RELOAD_PAUSE_MS = 2_000;
 /** Further alerts of the same kind only raise the count. */

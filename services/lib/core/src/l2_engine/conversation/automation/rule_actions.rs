@@ -1,9 +1,9 @@
 //! Decides the events of the actions that tag, prioritise, snooze or move a conversation.
 
-use super::command::TransferTarget;
-use super::event::{EventBody, QueuedReason};
-use super::snooze::WakesOn;
-use super::state::{Conversation, ConversationPhase};
+use crate::conversation::command::TransferTarget;
+use crate::conversation::event::{EventBody, QueuedReason};
+use crate::conversation::snooze::WakesOn;
+use crate::conversation::state::{Conversation, ConversationPhase};
 use crate::ids::QueueId;
 use crate::principal::Participant;
 use crate::protocol_limits::{ABSENT_VISITOR_SNOOZE_TIME, MAX_EXTRA_PRIORITY_MINUTES, MAX_TAGS};
@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 /// The origin of an action.
 #[derive(Clone, Copy)]
-pub(super) enum ActionSource<'a> {
+pub(in crate::l2_engine::conversation) enum ActionSource<'a> {
     Rule(RuleTrigger),
     /// The choice or question that the visitor has answered.
     Answer,
@@ -22,14 +22,17 @@ pub(super) enum ActionSource<'a> {
 }
 
 impl Conversation {
-    pub(super) fn event_for_added_tag(&self, tag: &Arc<str>) -> Option<EventBody> {
+    pub(in crate::l2_engine::conversation) fn event_for_added_tag(
+        &self,
+        tag: &Arc<str>,
+    ) -> Option<EventBody> {
         let position = self.tags.binary_search(tag).err().filter(|_| self.tags.len() < MAX_TAGS)?;
         let mut tags = self.tags.to_vec();
         tags.insert(position, tag.clone());
         Some(EventBody::TagsChanged { tags })
     }
 
-    pub(super) fn event_for_raised_priority(
+    pub(in crate::l2_engine::conversation) fn event_for_raised_priority(
         &self,
         minutes: u32,
         source: ActionSource<'_>,
@@ -49,7 +52,7 @@ impl Conversation {
     }
 
     /// Only an agent may snooze a conversation without an end.
-    pub(super) fn events_for_snooze_action(
+    pub(in crate::l2_engine::conversation) fn events_for_snooze_action(
         &self,
         time: Option<Millis>,
         source: ActionSource<'_>,
@@ -67,7 +70,7 @@ impl Conversation {
 
     /// Only a macro takes a live chat from its agent. Other conversations also leave their
     /// assignee when they are late.
-    pub(super) fn events_for_move(
+    pub(in crate::l2_engine::conversation) fn events_for_move(
         &self,
         queue: &QueueId,
         source: ActionSource<'_>,

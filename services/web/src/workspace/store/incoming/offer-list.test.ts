@@ -1,5 +1,5 @@
 import { beforeEach, expect, it, vi } from "vitest";
-import { ada, installFakeBrowser } from "./fake-browser";
+import { ada, installFakeBrowser } from "../fake-browser";
 import { OfferList } from "./offer-list";
 
 beforeEach(() => {

@@ -1,6 +1,6 @@
 //! The assistant's own few sentences, and the few phrases that it understands without an article.
 
-use super::intent::{MessageIntent, classify_text};
+use crate::conversation::intent::{MessageIntent, classify_text};
 use crate::rules::BuiltInText;
 use crate::text::fold_words;
 

@@ -1,6 +1,6 @@
 //! Decides which events are causes for rules.
 
-use super::{Event, EventBody, QuestionPart};
+use crate::conversation::{Event, EventBody, QuestionPart};
 use crate::principal::ParticipantKind;
 use crate::rules::{ResolvingSide, RuleCause};
 

@@ -1,5 +1,5 @@
 import { beforeEach, expect, it, vi } from "vitest";
-import { FakeStorage } from "../../fuzz/client-test-helpers";
+import { FakeStorage } from "../../../fuzz/client-test-helpers";
 import { OwnAgentStatus } from "./own-agent-status";
 
 const online = { status: "AGENT_STATUS_ONLINE", reason: "" } as const;

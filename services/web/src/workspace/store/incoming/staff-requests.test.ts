@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from "vitest";
-import { ada, alex, installFakeBrowser } from "./fake-browser";
+import { ada, alex, installFakeBrowser } from "../fake-browser";
 import { StaffRequestList } from "./staff-requests";
 
 const invitation = { conversationId: "c", by: alex, visitor: ada, note: "tax?", seq: 5 };

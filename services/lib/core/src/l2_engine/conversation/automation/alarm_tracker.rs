@@ -2,11 +2,11 @@
 //! state and are computed from its events.
 
 use super::alarm::RaisedAlarm;
-use super::event::{Event, EventBody, QueuedReason};
-use super::request::Request;
-use super::state::{Conversation, ConversationPhase};
-use super::summary::ConversationSummary;
-use super::unserved::QueueArrival;
+use crate::conversation::event::{Event, EventBody, QueuedReason};
+use crate::conversation::request::Request;
+use crate::conversation::state::{Conversation, ConversationPhase};
+use crate::conversation::summary::ConversationSummary;
+use crate::conversation::unserved::QueueArrival;
 use crate::ids::QueueId;
 use crate::principal::Participant;
 use crate::protocol_limits::MAX_REMEMBERED_ALARMS;
@@ -194,7 +194,7 @@ impl Conversation {
     }
 
     /// Updates the tracker. Must be called before the event changes the rest of the state.
-    pub(super) fn update_alarm_tracker(&mut self, event: &Event) {
+    pub(in crate::l2_engine::conversation) fn update_alarm_tracker(&mut self, event: &Event) {
         self.alarm_tracker.left_at = self.left_at_after(event);
         let tracker = &mut self.alarm_tracker;
         let is_by_visitor = event.by.id == self.visitor.id;

@@ -10,10 +10,10 @@ import {
   messageDecoder,
 } from "@frontdesk/client/decode";
 import type { OfferPush } from "@frontdesk/client/staff";
-import { readStoredJson, removeStoredKey, writeStoredJson } from "../../ui/browser-storage";
-import type { Notifier } from "../notifications/notifier";
-import { t } from "../texts";
-import { getCustomerName } from "./customer-name";
+import { readStoredJson, removeStoredKey, writeStoredJson } from "../../../ui/browser-storage";
+import type { Notifier } from "../../notifications/notifier";
+import { t } from "../../texts";
+import { getCustomerName } from "../customer-name";
 
 const RING_INTERVAL_MS = 3_000;
 const MAX_MISSED_CHATS = 20;

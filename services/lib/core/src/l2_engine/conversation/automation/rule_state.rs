@@ -1,12 +1,12 @@
 //! The part of a conversation's state that rules and questions add: the open question, the mark
 //! on the board and the facts for delayed rules. It is computed from the events.
 
-use super::ASSISTANT_ASKED;
-use super::event::{Event, EventBody, QueuedReason};
 use super::questions::{AskedQuestion, QuestionPart};
 use super::rule_reaction::is_rule_message_id;
-use super::state::Conversation;
+use crate::conversation::ASSISTANT_ASKED;
 use crate::conversation::email_facts::sender_attributes;
+use crate::conversation::event::{Event, EventBody, QueuedReason};
+use crate::conversation::state::Conversation;
 use crate::ids::{ClientMsgId, QuestionId, Seq};
 use crate::rules::{
     AGREEING_CHOICE, GivenAnswer, QuestionKind, ResolvingSide, Rule, RuleAction, RuleActionKind,
@@ -55,11 +55,11 @@ impl FiredRule {
         }
     }
 
-    pub(super) fn from_rule(rule: &Rule) -> Self {
+    pub(in crate::l2_engine::conversation) fn from_rule(rule: &Rule) -> Self {
         Self::new(rule.name.clone(), rule.trigger, &rule.actions)
     }
 
-    pub(super) fn into_event(self) -> EventBody {
+    pub(in crate::l2_engine::conversation) fn into_event(self) -> EventBody {
         EventBody::RuleFired(Box::new(self))
     }
 
@@ -69,15 +69,15 @@ impl FiredRule {
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct RuleState {
+pub(in crate::l2_engine::conversation) struct RuleState {
     open_question: Option<(Seq, AskedQuestion)>,
     /// Each fires once in a wait. Otherwise two rules could pass a conversation back and forth.
     fired_late_rules: Vec<Arc<str>>,
     /// Set while the conversation is resolved, if a person has ended it.
-    pub(super) resolved_by: Option<ResolvingSide>,
+    pub(in crate::l2_engine::conversation) resolved_by: Option<ResolvingSide>,
     /// The rules on resolve have not fired yet, because of a possible Undo.
     #[serde(default)]
-    pub(super) holds_resolve_rules: bool,
+    pub(in crate::l2_engine::conversation) holds_resolve_rules: bool,
     /// Each fires once in a conversation, even if it ends again.
     fired_delayed_rules: Vec<Arc<str>>,
     /// Questions whose last answer is the choice `yes`.
@@ -114,20 +114,25 @@ fn ends_wait(event: &Event) -> bool {
 }
 
 impl Conversation {
-    pub(super) fn open_question(&self) -> Option<(Seq, &AskedQuestion)> {
+    pub(in crate::l2_engine::conversation) fn open_question(
+        &self,
+    ) -> Option<(Seq, &AskedQuestion)> {
         let (seq, ask) = self.rule_state.as_ref()?.open_question.as_ref()?;
         Some((*seq, ask))
     }
 
-    pub(super) fn close_open_question(&mut self) {
+    pub(in crate::l2_engine::conversation) fn close_open_question(&mut self) {
         self.rule_state.iter_mut().for_each(|state| state.open_question = None);
     }
 
-    pub(super) fn has_fired_late_rule(&self, name: &Arc<str>) -> bool {
+    pub(in crate::l2_engine::conversation) fn has_fired_late_rule(&self, name: &Arc<str>) -> bool {
         self.rule_state.as_ref().is_some_and(|state| state.fired_late_rules.contains(name))
     }
 
-    pub(super) fn has_fired_delayed_rule(&self, name: &Arc<str>) -> bool {
+    pub(in crate::l2_engine::conversation) fn has_fired_delayed_rule(
+        &self,
+        name: &Arc<str>,
+    ) -> bool {
         self.rule_state.as_ref().is_some_and(|state| state.fired_delayed_rules.contains(name))
     }
 
@@ -158,12 +163,12 @@ impl Conversation {
         }
     }
 
-    pub(super) fn event_for_joining_queue(&self) -> EventBody {
+    pub(in crate::l2_engine::conversation) fn event_for_joining_queue(&self) -> EventBody {
         EventBody::Queued { queue: self.queue.clone(), reason: QueuedReason::QuickReplies }
     }
 
     /// Must be called after `update_alarm_tracker`.
-    pub(super) fn update_rule_state(&mut self, event: &Event) {
+    pub(in crate::l2_engine::conversation) fn update_rule_state(&mut self, event: &Event) {
         if event.by.agent_id().is_some() && removes_flag(event) {
             self.alarm_tracker.flagged_by_rule = None;
         }

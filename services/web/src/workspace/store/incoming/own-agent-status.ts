@@ -3,7 +3,7 @@
 
 import { decodeEnumName, decodeString, messageDecoder } from "@frontdesk/client/decode";
 import type { AgentState, AgentStatus } from "@frontdesk/client/staff";
-import { readStoredJson, removeStoredKey, writeStoredJson } from "../../ui/browser-storage";
+import { readStoredJson, removeStoredKey, writeStoredJson } from "../../../ui/browser-storage";
 
 export interface StatusChoice {
   status: AgentStatus;

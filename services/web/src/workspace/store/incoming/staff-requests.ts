@@ -4,8 +4,8 @@
 
 import { decodeString, listDecoder } from "@frontdesk/client/decode";
 import type { InvitationPush, MentionPush } from "@frontdesk/client/staff";
-import { readStoredJson, writeStoredJson } from "../../ui/browser-storage";
-import { t } from "../texts";
+import { readStoredJson, writeStoredJson } from "../../../ui/browser-storage";
+import { t } from "../../texts";
 
 export interface StaffRequest {
   kind: "invitation" | "mention";

@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest";
+import type { StaffStore } from "../staff-store";
 import { AlertList } from "./alert-list";
-import type { StaffStore } from "./staff-store";
 
 it("is quiet at the sign-in, and sounds four times in a minute of flood", async () => {
   vi.useFakeTimers();

@@ -1,0 +1,10 @@
+//! Tests of how a request begins, waits and ends.
+
+mod absent_visitors;
+mod begin;
+mod start;
+mod targets;
+mod turns;
+mod unserved;
+
+use super::*;
