@@ -29,6 +29,10 @@ pub struct EmailSettings {
     /// The addresses at which the site receives mail.
     #[schemars(length(max = 32))]
     pub addresses: Vec<IncomingAddress>,
+    /// Senders such as a contact form, whose `Reply-To` files an email under that customer's record.
+    /// From any other sender, `Reply-To` is only a claim.
+    #[schemars(length(max = 32))]
+    pub trusted_relays: Vec<EmailAddress>,
     /// The mails that the action `email` sends, by name.
     #[schemars(transform = MapKeys(Format::Id, 64))]
     pub templates: BTreeMap<Arc<str>, EmailTemplate>,
@@ -62,6 +66,7 @@ impl Default for EmailSettings {
             only_sender_address: false,
             unread_after: Millis::from_mins(10),
             addresses: Vec::new(),
+            trusted_relays: Vec::new(),
             templates: BTreeMap::new(),
         }
     }
