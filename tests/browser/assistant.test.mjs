@@ -60,7 +60,7 @@ test("a question without an article rings Sam", async () => {
   assert.deepEqual([...sam.problems, ...ada.problems], []);
 });
 
-test("a form gets a mail with links", async () => {
+test("a form gets an email with links", async () => {
   const form = { kind: "FIRST_MESSAGE_KIND_FORM", customer: { email: "bob@customer.example" }, text: "Gift wrap?" };
   await frontdesk.callAs("supervisor", "CreateConversation", form);
   await retryUntilPassing(async () => assert.match(await (await fetch(frontdesk.mailbox)).text(), /\/gift-wrapping/));

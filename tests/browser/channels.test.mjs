@@ -107,7 +107,7 @@ test("Ada writes by Telegram, gets an article, is handed over, and speaks", asyn
   await findRequest("passing your question on");
   await openFeature(sam, "Inbox");
   await pickConversation(sam, "Ada");
-  await sendAgentMessage(sam, "Please mail us the text for the card.");
+  await sendAgentMessage(sam, "Please email us the text for the card.");
   await findRequest("text for the card");
   await sam.page.locator(".message-line", { hasText: "text for the card" }).getByText("Sent").waitFor();
   await sendByTelegram("message", { voice: { file_id: "1" } });
@@ -115,8 +115,8 @@ test("Ada writes by Telegram, gets an article, is handed over, and speaks", asyn
   await expectGoodPage(sam, "channel-thread");
 });
 
-test("she goes on by mail and rates the answer, and Sam sees one customer", async () => {
-  await insertLink("by mail");
+test("she goes on by email and rates the answer, and Sam sees one customer", async () => {
+  await insertLink("by email");
   await click(sam, "Send");
   const [, address, code] = /(\S+@\S+) .* (\S+)$/.exec((await findRequest("this code")).text);
   const { apiKey } = await call("CreateApiKey", { bot: "postman", scopes: ["API_KEY_SCOPE_EMAIL"] });
@@ -128,7 +128,7 @@ Message-ID: <card@customer.example>\n\nHappy birthday, Bob\n${code}`;
   await pickConversation(sam, "Happy birthday");
   await sam.page.locator(".customer-address", { hasText: "7001" }).waitFor();
   await sendAgentMessage(sam, "The card is printed.");
-  await expectInThread("Sent by mail");
+  await expectInThread("Sent by email");
   const conversation = sam.page.url();
   await click(sam, "Resolve");
   await retryUntilPassing(async () => assert.match(await (await fetch(frontdesk.mailbox)).text(), /How did we do.*from 1 \(worst\) to 5/s));

@@ -43,7 +43,7 @@ test("a chat from start to rating", async (t) => {
 
   await t.test("a wrong password shows an error", async () => {
     await agent.page.goto(frontdesk.workspace);
-    await agent.page.getByLabel("E-mail").fill(frontdesk.agents[0].email);
+    await agent.page.getByLabel("Email").fill(frontdesk.agents[0].email);
     await agent.page.getByLabel("Password").fill("not the password");
     agent.recordsNetworkErrors = false;
     await agent.page.getByRole("button", { name: "Sign in" }).click();

@@ -65,16 +65,16 @@ test("tags and attributes are saved, and so is a note when the page is left", as
   await findField("Attribute").fill("orders");
   await press("Tab", "ArrowRight", "Tab", "7", "Enter");
   await page.getByLabel("orders").waitFor();
-  await findField("Customer note").fill("Prefers mail");
+  await findField("Customer note").fill("Prefers email");
   await page.goto(`${frontdesk.workspace}#/customers`);
-  await expectEventually(async () => (await readRecord()).note, "Prefers mail");
+  await expectEventually(async () => (await readRecord()).note, "Prefers email");
   assert.deepEqual((await readRecord()).attributes, { orders: { number: 7 } });
 });
 
 test("a new record is merged with its duplicate, and gets the conversations", async () => {
   await click(page, "New customer");
   await findField("Phone").fill("030 4711");
-  await enter("E-mail", ADDRESS);
+  await enter("Email", ADDRESS);
   await click(page, "More actions");
   await press("ArrowUp", "Escape", "Enter", "End", "ArrowDown", "Enter");
   await page.getByRole("option", { name: "Ada Lovelace" }).waitFor();
@@ -103,7 +103,7 @@ test("an administrator exports the data without the note, and erases the custome
   await press("e", "Enter");
   const exported = await readFile(await (await download).path(), "utf8");
   assert.match(exported, /Where is my parcel/);
-  assert.doesNotMatch(exported, /Prefers mail/);
+  assert.doesNotMatch(exported, /Prefers email/);
 
   await press("Enter", "End", "Enter");
   await page.getByText("1 conversation and 0 files").waitFor();

@@ -1,5 +1,5 @@
-// A visitor writes at night and closes the browser. The agent answers, the visitor replies by mail,
-// and the agent sees a linked conversation. The staff gets its links by mail too.
+// A visitor writes at night and closes the browser. The agent answers, the visitor replies by email,
+// and the agent sees a linked conversation. The staff gets its links by email too.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
@@ -43,11 +43,11 @@ email:
 `);
 });
 
-/** Opens the mailbox when its newest mail contains the text, and returns that mail. */
+/** Opens the mailbox when its newest email contains the text, and returns that email. */
 async function openEmail(text) {
   await retryUntilPassing(async () => {
     const answer = await reader.context.request.get(frontdesk.mailbox);
-    assert.ok((await answer.text()).includes(text), `the newest mail lacks "${text}"`);
+    assert.ok((await answer.text()).includes(text), `the newest email lacks "${text}"`);
   });
   await reader.page.goto(frontdesk.mailbox);
   const email = reader.page.frameLocator("iframe");
@@ -60,31 +60,31 @@ test("the visitor leaves an address at night and closes the browser", async () =
   await visitor.page.getByRole("link", { name: /mailbox/ }).waitFor();
   await submitStartForm(visitor, "Emmy", "My invoice is wrong");
   const form = visitor.page.getByRole("form", { name: "Where can we reach you?" });
-  await form.getByLabel("E-mail address").fill("emmy@customer.example");
+  await form.getByLabel("Email address").fill("emmy@customer.example");
   await form.getByRole("button", { name: "Send" }).click();
   await visitor.page.getByText("emmy@customer.example").first().waitFor();
   await visitor.context.close();
 });
 
-test("the agent's answer arrives as a mail", async () => {
+test("the agent's answer arrives as an email", async () => {
   await signInAndGoOnline(agent, frontdesk, "agent");
   await pickConversation(agent, "My invoice is wrong");
   await sendAgentMessage(agent, "Good morning, Emmy. Which order is it?");
   await openEmail("Which order is it?");
   await saveScreenshot(reader.page, "mailbox-answer");
-  // The frame of a mail may run no script, so axe cannot look into it.
+  // The frame of an email may run no script, so axe cannot look into it.
   assert.deepEqual(await findAccessibilityProblems(reader.page, { iframes: false }), []);
 });
 
-test("the reply by mail continues in a linked conversation", async () => {
+test("the reply by email continues in a linked conversation", async () => {
   await reader.page.getByLabel("Reply as emmy@customer.example").fill("It is order 4711.");
   await click(reader, "Reply");
-  await reader.page.getByRole("status").getByText("has received your mail").waitFor();
+  await reader.page.getByRole("status").getByText("has received your email").waitFor();
   const log = agent.page.getByRole("log");
   await log.getByText("It is order 4711.", { exact: true }).waitFor();
   await saveScreenshot(agent.page, "workspace-linked");
   await agent.page.getByRole("link", { name: "Reply there" }).click();
-  await agent.page.getByText("By mail to emmy@customer.example", { exact: true }).waitFor();
+  await agent.page.getByText("By email to emmy@customer.example", { exact: true }).waitFor();
   await log.getByText("My invoice is wrong").first().waitFor();
   await sendAgentMessage(agent, "I have corrected it.");
   await openEmail("I have corrected it.");
@@ -92,7 +92,7 @@ test("the reply by mail continues in a linked conversation", async () => {
   await saveScreenshot(agent.page, "workspace-conversation-by-email");
 });
 
-test("the link in the mail opens the conversation", async () => {
+test("the link in the email opens the conversation", async () => {
   const email = await openEmail("I have corrected it.");
   const opening = reader.context.waitForEvent("page");
   await email.getByRole("link", { name: "Open the conversation" }).click();
@@ -101,8 +101,8 @@ test("the link in the mail opens the conversation", async () => {
   await portal.close();
 });
 
-test("a new mail starts a conversation", async () => {
-  await reader.page.getByRole("link", { name: "New mail" }).click();
+test("a new email starts a conversation", async () => {
+  await reader.page.getByRole("link", { name: "New email" }).click();
   await reader.page.getByLabel("Subject").fill("Sizes");
   await reader.page.getByLabel("Text").fill("Do you have the coat in M?");
   await saveScreenshot(reader.page, "mailbox-new-email");
@@ -110,7 +110,7 @@ test("a new mail starts a conversation", async () => {
   await pickConversation(agent, "Do you have the coat in M?");
 });
 
-test("a mail that the agent has written first comes back unread", async () => {
+test("an email that the agent has written first comes back unread", async () => {
   const { page } = agent;
   const customer = { name: "Ida", email: "ida@customer.example" };
   const first = { customer, kind: "FIRST_MESSAGE_KIND_EMAIL", subject: "Your order", text: "Is blue fine?" };
@@ -134,7 +134,7 @@ test("a mail that the agent has written first comes back unread", async () => {
 
 test("the agent unfolds a quotation, gets the original, and replies to all", async () => {
   const { page } = agent;
-  const key = (await frontdesk.ctl("bots", "create", "Mail", "--scope", "email")).trim();
+  const key = (await frontdesk.ctl("bots", "create", "Email", "--scope", "email")).trim();
   const headers = { authorization: `Bearer ${key}`, "content-type": "message/rfc822" };
   const samples = new URL("../tests/single_server/incoming_email/samples/", import.meta.url);
   const post = async (name) => {
@@ -181,10 +181,10 @@ test("a reply that could not leave is sent again to the corrected address", asyn
   await button.waitFor({ state: "detached" });
 });
 
-test("a forgotten password is replaced through a mail", async () => {
+test("a forgotten password is replaced through an email", async () => {
   const { page } = owner;
   await page.goto(frontdesk.workspace);
-  await page.getByLabel("E-mail").fill("agent@demo.example");
+  await page.getByLabel("Email").fill("agent@demo.example");
   await click(owner, "Forgot password?");
   await click(owner, "Send link");
   await page.getByText("If an account has this address").waitFor();
@@ -196,11 +196,11 @@ test("a forgotten password is replaced through a mail", async () => {
   await reader.page.getByLabel("New password").waitFor();
 });
 
-test("the owner changes the sender, adds a template and sends a test mail", async () => {
+test("the owner changes the sender, adds a template and sends a test email", async () => {
   const { page } = owner;
   await page.reload();
   await signInToAdmin(owner, frontdesk);
-  await openAdminPage(owner, "Mail");
+  await openAdminPage(owner, "Email");
   await page.getByLabel("Sender name").fill("Harbour & Pine");
   await click(owner, "Add a template");
   await page.getByRole("dialog").getByLabel("Name").fill("Come back");
@@ -209,17 +209,17 @@ test("the owner changes the sender, adds a template and sends a test mail", asyn
   await page.getByRole("textbox", { name: "Text", exact: true }).fill("The new coats are here.");
   await saveDraft(owner);
   assert.match(await frontdesk.ctl("config", "get"), /come-back:/);
-  await page.getByLabel("Send a test mail to").fill("sam@shop.example");
-  await click(owner, "Send test mail");
-  await page.getByText("The mail to sam@shop.example is on its way.").waitFor();
+  await page.getByLabel("Send a test email to").fill("sam@shop.example");
+  await click(owner, "Send test email");
+  await page.getByText("The email to sam@shop.example is on its way.").waitFor();
   await page.setViewportSize({ width: 1280, height: 1400 });
   await expectGoodPage(owner, "admin-email");
-  await openEmail("Your mail settings work");
+  await openEmail("Your email settings work");
   await reader.page.getByText("From Harbour & Pine <support@demo.example>").waitFor();
 });
 
-test("the owner reads a mail that was kept out", async () => {
-  await openAdminPage(owner, "Filtered mail");
+test("the owner reads an email that was kept out", async () => {
+  await openAdminPage(owner, "Filtered emails");
   await owner.page.getByText("Delivery report").click();
   await owner.page.getByText("does not exist").waitFor();
   await expectAccessible(owner);
@@ -227,7 +227,7 @@ test("the owner reads a mail that was kept out", async () => {
 
 test("the owner moves a filtered email to the inbox", async () => {
   await owner.page.evaluate(() => location.assign("#/inbox/all"));
-  await click(owner, "Filtered mail");
+  await click(owner, "Filtered emails");
   const dialog = owner.page.getByRole("dialog");
   await dialog.getByText("Delivery report").click();
   await expectGoodPage(owner, "inbox-filtered");
@@ -247,20 +247,20 @@ test("a banner leads the owner to a broken connection", async () => {
   await owner.page.unrouteAll();
 });
 
-test("the owner mails an invitation", async () => {
+test("the owner emails an invitation", async () => {
   await openAdminPage(owner, "People");
   await click(owner, "Invite a colleague");
-  await owner.page.getByLabel("E-mail").fill("kim@shop.example");
+  await owner.page.getByLabel("Email").fill("kim@shop.example");
   await owner.page.getByLabel("Name").fill("Kim");
   await click(owner, "Create invitation");
-  await click(owner, "Send by e-mail");
-  await owner.page.getByText("The mail to kim@shop.example is on its way.").waitFor();
+  await click(owner, "Send by email");
+  await owner.page.getByText("The email to kim@shop.example is on its way.").waitFor();
   await saveScreenshot(owner.page, "people-link-emailed");
   await openEmail("You are invited");
 });
 
 test("no page had an error", () => {
-  // The browser reports that the test's own script may not run in the frame of a mail.
+  // The browser reports that the test's own script may not run in the frame of an email.
   const isUnexpected = (problem) => !problem.startsWith("Blocked script execution");
   for (const { problems } of [visitor, reader, agent, owner])
     assert.deepEqual(problems.filter(isUnexpected), []);

@@ -1,4 +1,4 @@
-// "Rate us tomorrow": the link in a rule's mail opens the resolved chat with its question.
+// "Rate us tomorrow": the link in a rule's email opens the resolved chat with its question.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -29,10 +29,10 @@ setUpFixture(async (openUsers) => {
   ]);
 });
 
-test("a visitor who has left rates the chat through the link in a mail", async () => {
+test("a visitor who has left rates the chat through the link in an email", async () => {
   await openWidget(visitor, frontdesk.demo);
   await submitStartForm(visitor, "Emmy", "Hello");
-  await visitor.page.getByLabel("E-mail address").fill("emmy@customer.example");
+  await visitor.page.getByLabel("Email address").fill("emmy@customer.example");
   await click(visitor.page, "Send answer");
   await visitor.page.getByRole("log").getByText("emmy@customer.example").first().waitFor();
   await endChat(visitor);

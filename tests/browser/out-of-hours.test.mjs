@@ -54,7 +54,7 @@ test("the visitor sees the opening time and a contact form", async () => {
 test("the address is saved and the chat keeps waiting", async () => {
   const form = visitor.page.getByRole("form", { name: "Where can we reach you?" });
   assert.ok(await form.getByRole("button", { name: "Send" }).isDisabled());
-  await form.getByLabel("E-mail address").fill("emmy@shop.example");
+  await form.getByLabel("Email address").fill("emmy@shop.example");
   await form.getByRole("button", { name: "Send" }).click();
   await visitor.page.getByText("We will get back to you: emmy@shop.example").waitFor();
   await visitor.page.getByText("You need not wait here").waitFor();

@@ -27,12 +27,12 @@ test("a supervisor invites a colleague", async () => {
   const { page } = supervisor;
   await signIn(supervisor, frontdesk, "supervisor", "#/settings/people");
   await click(supervisor, "Invite a colleague");
-  await page.getByLabel("E-mail").fill(EMAIL);
+  await page.getByLabel("Email").fill(EMAIL);
   await page.getByLabel("Name").fill("Kim");
   await expectGoodPage(supervisor, "people-invite");
   await click(supervisor, "Create invitation");
   link = await page.getByRole("textbox", { name: "Link" }).inputValue();
-  const email = await page.getByRole("link", { name: /my mail program/ }).getAttribute("href");
+  const email = await page.getByRole("link", { name: /my email app/ }).getAttribute("href");
   assert.ok(email.startsWith(`mailto:${EMAIL}?`) && email.includes(encodeURIComponent(link)), email);
   await expectGoodPage(supervisor, "people-link");
   await click(supervisor, "Done");
@@ -120,7 +120,7 @@ test("the form asks for a site only if the account exists in several", async () 
   const reject = (route) => route.fulfill({ status: 409, json: { reason: "site_required", details } });
   await page.route("**/v1/auth:signIn", reject, { times: 1 });
   await page.goto(frontdesk.workspace);
-  await page.getByLabel("E-mail").fill(EMAIL);
+  await page.getByLabel("Email").fill(EMAIL);
   await page.getByLabel("Password").fill("second password");
   assert.equal(await page.getByRole("radio").count(), 0);
   await click(visitor, "Sign in");

@@ -1,4 +1,4 @@
-// The link in a mail opens the conversation as a full page, in a browser that has never seen it.
+// The link in an email opens the conversation as a full page, in a browser that has never seen it.
 
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
@@ -33,14 +33,14 @@ email: { sender_address: support@demo.example, unread_after: 1s }
   await signInAndGoOnline(agent, frontdesk, "agent");
   shop = await startShop(frontdesk);
   await startAcceptedChat(visitor, agent, { demo: shop.addPage() }, "Emmy", "My invoice is wrong");
-  await visitor.page.getByLabel("E-mail address").fill("emmy@customer.example");
+  await visitor.page.getByLabel("Email address").fill("emmy@customer.example");
   await click(visitor, "Send answer");
   await agent.page.getByRole("log").getByText("emmy@customer.example").first().waitFor();
 });
 
 const waitForState = (text) => customer.page.locator(".ticket-status").getByText(text).waitFor();
 
-/** Waits until the newest mail contains the text, and returns the mail's link to the portal. */
+/** Waits until the newest email contains the text, and returns the email's link to the portal. */
 async function waitForEmail(text) {
   return retryUntilPassing(async () => {
     const mailbox = await (await fetch(frontdesk.mailbox)).text();
@@ -49,11 +49,11 @@ async function waitForEmail(text) {
   });
 }
 
-test("the visitor asks for the transcript by mail", async () => {
+test("the visitor asks for the transcript by email", async () => {
   await click(visitor, "Options");
-  await click(visitor, "Send transcript by e-mail");
-  const form = visitor.page.getByRole("form", { name: "Send transcript by e-mail" });
-  assert.equal(await form.getByLabel("E-mail address").inputValue(), "emmy@customer.example");
+  await click(visitor, "Send transcript by email");
+  const form = visitor.page.getByRole("form", { name: "Send transcript by email" });
+  assert.equal(await form.getByLabel("Email address").inputValue(), "emmy@customer.example");
   await saveScreenshot(visitor.page, "widget-email-transcript");
   await form.getByRole("button", { name: "Send" }).click();
   await form.getByText("We will send the transcript to emmy@customer.example.").waitFor();

@@ -114,12 +114,12 @@ test("a cancelled or repeated sign-in shows an error", async () => {
   await user.context.close();
 });
 
-test("an account stays with its person after a change of e-mail address", async () => {
+test("an account stays with its person after a change of email address", async () => {
   const kim = await signInAndGetAccountId("kim");
   PROVIDER_ACCOUNTS.kim.email = "kim.new@acme.example";
   assert.equal(await signInAndGetAccountId("kim"), kim, "the account must stay the same");
 
-  // The e-mail address now belongs to another person.
+  // The email address now belongs to another person.
   PROVIDER_ACCOUNTS.heir.email = "kim@acme.example";
   const heir = await signInThroughProvider("heir");
   await expectAlert(heir, /not allowed to sign in here/);

@@ -49,7 +49,7 @@ test("the printed link leads to a second factor and to a chat on another origin"
     await page.getByLabel("Name of your shop").fill("Tea & Co.");
     await page.getByLabel("Your web site").fill(shop.url);
     await page.getByLabel("Your name").fill("Kim");
-    await page.getByLabel("E-mail").fill(OWNER.email);
+    await page.getByLabel("Email").fill(OWNER.email);
     await page.getByLabel("New password").fill(password);
     await click(page, "Create my desk");
   };
@@ -101,7 +101,7 @@ test("a declared site behind a proxy has backups, and nothing of the demo", asyn
   for (const page of ["mailbox", "demo"]) assert.equal((await fetch(`${baseUrl}/${page}/`)).status, 404);
   const { token } = await callApi({ baseUrl }, "SignIn", OWNER);
   const call = (method, request = {}) => callApi({ baseUrl, token }, method, request);
-  await assert.rejects(call("RequestPasswordReset", { email: OWNER.email }), /mail cannot be sent/);
+  await assert.rejects(call("RequestPasswordReset", { email: OWNER.email }), /email cannot be sent/);
   const fromLocalPage = await fetch(`${baseUrl}/v1/auth:issueVisitorToken`, {
     method: "POST",
     headers: { origin: "http://localhost:3000", "content-type": "application/json" },

@@ -110,7 +110,7 @@ test("the owner invites a colleague, who goes online", async () => {
   await page.getByRole("link", { name: "Invite somebody" }).click();
   await page.getByRole("button", { name: "Invite a colleague" }).click();
   const dialog = page.getByRole("dialog");
-  await dialog.getByLabel("E-mail").fill("kim@bakery.example");
+  await dialog.getByLabel("Email").fill("kim@bakery.example");
   await dialog.getByLabel("Name").fill("Kim");
   await dialog.getByRole("button", { name: "Create invitation" }).click();
   await colleague.page.goto(await copyFrom(dialog));

@@ -81,7 +81,7 @@ function listSettings(schema, path = []) {
 
 test("every setting of the schema has a field, and a name for the list of changes", async () => {
   const settings = listSettings(await (await fetch(`${frontdesk.listen}/schemas/site.json`)).json());
-  // All actions share one form, and so do all conditions and all mail templates.
+  // All actions share one form, and so do all conditions and all email templates.
   const formOf = (setting) => `${setting}.`.replace(/^.*\.(do|when)\./, "$1.").replace(".thanks.", ".");
   const hasField = (setting) => shownSettings.some((shown) => formOf(shown).startsWith(formOf(setting)));
   assert.ok(settings.length > 200);

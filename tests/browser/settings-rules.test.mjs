@@ -129,7 +129,7 @@ test("a new rule is tried on past chats, and a problem stands at its field", asy
     .waitFor();
 });
 
-test("a follow-up with a mail of its own and a macro that snoozes are set up in forms", async () => {
+test("a follow-up with an email of its own and a macro that snoozes are set up in forms", async () => {
   await goToPage("Rules");
   await click("Add rule");
   await textbox("Name").fill("Come back");
@@ -138,14 +138,14 @@ test("a follow-up with a mail of its own and a macro that snoozes are set up in 
   await addFromMenu(owner, "Add condition", "Number of the visitor’s conversations");
   await page.getByRole("spinbutton", { name: "At least" }).fill("2");
   await click(/^Remove.*Send a message/);
-  await addFromMenu(owner, "Add action", "Send a mail");
+  await addFromMenu(owner, "Add action", "Send an email");
   await textbox("Subject").fill("We miss you");
   await page.locator(".email-preview").getByText("Hello Emma,").waitFor();
   await page
-    .getByText(/^45 days after a conversation is resolved, .* send the mail “We miss you”/)
+    .getByText(/^45 days after a conversation is resolved, .* send the email “We miss you”/)
     .waitFor();
   await clickSave(owner);
-  await page.getByText("Enter the address that your mails come from.").waitFor();
+  await page.getByText("Enter the address that your emails come from.").waitFor();
   await textbox("Your sender address").fill("shop@demo.example");
   await page.getByText("Would have fired 0 times in the last 30 days").waitFor();
   await expectGoodPage(owner, "settings-follow-up");

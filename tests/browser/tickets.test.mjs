@@ -1,4 +1,4 @@
-// Tickets on the staff's pages: settings, snoozing, fields, due times and mails.
+// Tickets on the staff's pages: settings, snoozing, fields, due times and emails.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -34,7 +34,7 @@ agents:
 const showView = (page, name) => page.getByRole("navigation", { name: "Views" }).getByRole("link", { name }).click();
 const expectNotice = (page, hasText) => page.locator(".notice-line", { hasText }).waitFor({ state: "attached" });
 
-/** Hands a mail over as a mail server does. */
+/** Hands an email over as a mail server does. */
 async function deliverEmail(lines) {
   const { frontdesk } = fixture;
   const key = { bot: "postman", scopes: ["API_KEY_SCOPE_EMAIL"] };
@@ -127,7 +127,7 @@ test("resolving asks for the required field", async (t) => {
   await expectEventually(() => chat.state.phase, "resolved");
 });
 
-test("a mail is answered by mail, and the workspace shows what became of it", async () => {
+test("an email is answered by email, and the workspace shows what became of it", async () => {
   const { agent } = fixture;
   const { page } = agent;
   await deliverEmail([
@@ -145,15 +145,15 @@ test("a mail is answered by mail, and the workspace shows what became of it", as
   const message = page.locator(".message-bubble", { hasText: "three legs" });
   await message.getByText("Order A-77").waitFor();
   await message.getByText("The sender grace@customer.example is not verified").waitFor();
-  await page.getByText("By mail to grace@customer.example").waitFor();
+  await page.getByText("By email to grace@customer.example").waitFor();
   await page.keyboard.type("rDear Grace,\nthe fourth is on its way.");
   await page.keyboard.press("Control+Enter");
   await page.getByRole("log").getByText("Dear Grace, the fourth").waitFor();
-  await chooseAction(agent, "Mail the transcript…");
+  await chooseAction(agent, "Email the transcript…");
   assert.equal(await page.getByLabel("Send to").inputValue(), "grace@customer.example");
   await page.getByRole("dialog").getByRole("button", { name: "Send" }).click();
-  await expectNotice(page, "The mail with the transcript was sent");
-  await page.locator(".message-meta", { hasText: "Sent by mail" }).waitFor();
+  await expectNotice(page, "The email with the transcript was sent");
+  await page.locator(".message-meta", { hasText: "Sent by email" }).waitFor();
   await expectAccessibleAtAllSizes(agent, "email-chat");
   assert.deepEqual(agent.problems, []);
 });

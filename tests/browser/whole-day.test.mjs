@@ -80,14 +80,14 @@ test("Alex transfers Ada to Kim, who resolves and gets one star", async () => {
   await click(ada, "Minimise chat");
 });
 
-test("a mail gets no menu, is snoozed, and wakes with the reply", async () => {
+test("an email gets no menu, is snoozed, and wakes with the reply", async () => {
   const { page } = mailbox;
   await page.goto(frontdesk.mailbox);
-  await page.getByRole("link", { name: "New mail" }).click();
+  await page.getByRole("link", { name: "New email" }).click();
   await page.getByLabel("Subject").fill("Coat");
   await page.getByLabel("Text").fill("Do you have the blue coat?");
   await click(mailbox, "Send");
-  await page.getByText("has received your mail").waitFor();
+  await page.getByText("has received your email").waitFor();
   // An empty mailbox reloads itself after 5 s, which would interrupt the next `goto`.
   await page.goto("about:blank");
   await pickConversation(kim, "Do you have the blue coat?");
@@ -143,7 +143,7 @@ test("in the evening the home screen says when the team is back, and lists Ada's
   await ada.page.getByText(/We are not here right now. We are back \w+day/).waitFor();
   await ada.page.getByRole("button", { name: "I want a refund" }).click();
   await expectInThread(ada, "You get your money back.");
-  // The test's own script may not run in the frame of a mail.
+  // The test's own script may not run in the frame of an email.
   const isUnexpected = (problem) => !problem.startsWith("Blocked script");
   assert.deepEqual(users.flatMap(({ problems }) => problems).filter(isUnexpected), []);
 });

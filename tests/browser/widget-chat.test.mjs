@@ -80,10 +80,10 @@ test("with nobody online the visitor reads one text and is asked for an address"
   const { page } = visitor;
   await startChat(page, "Do you ship to Iceland?");
   const form = findContactForm(page);
-  await form.getByText("Nobody is here right now. Leave your e-mail address, and the team").waitFor();
+  await form.getByText("Nobody is here right now. Leave your email address, and the team").waitFor();
   assert.doesNotMatch(await page.getByRole("dialog").innerText(), /next|Connecting|Waiting|minute/);
   await expectGoodPage(visitor, "widget-nobody-online");
-  await form.getByLabel("E-mail address").fill("ada@shop.example");
+  await form.getByLabel("Email address").fill("ada@shop.example");
   await form.getByRole("button", { name: "Send" }).click();
   await page.getByText("We will get back to you: ada@shop.example").waitFor();
   await page.getByText("You need not wait here").waitFor();
@@ -96,7 +96,7 @@ test("contact details are stored, or the form stays and says what is wrong", asy
   await startChat(page, "Please call me");
   const form = findContactForm(page);
   const send = async (email, phone) => {
-    await form.getByLabel("E-mail address").fill(email);
+    await form.getByLabel("Email address").fill(email);
     await form.getByLabel("Telephone").fill(phone);
     await form.getByRole("button", { name: "Send" }).click();
   };
@@ -269,7 +269,7 @@ test("a visitor whose offers keep expiring is told, and asked for an address", a
   const form = findContactForm(page);
   await form.getByText("This takes longer than it should.").waitFor({ timeout: CONTACT_REQUEST_WAIT_MS });
   assert.equal(await page.getByText("Connecting you").count(), 0);
-  await form.getByLabel("E-mail address").fill("patient@shop.example");
+  await form.getByLabel("Email address").fill("patient@shop.example");
   await form.getByRole("button", { name: "Send" }).click();
   await page.getByText("We will get back to you: patient@shop.example").waitFor();
 });

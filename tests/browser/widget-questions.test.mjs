@@ -78,10 +78,10 @@ test("a visitor gives a code, an address, a number and a text, and corrects mist
   };
   await page.getByRole("button", { name: "My order" }).click();
   await answer("Code", "A 4711");
-  await answer("E-mail address", "ada");
+  await answer("Email address", "ada");
   await page.getByRole("alert").getByText("like name@example.com").waitFor();
   await expectGoodPage(visitor, "widget-question-phone");
-  await answer("E-mail address", "ada@example.com");
+  await answer("Email address", "ada@example.com");
   await answer("Telephone", "1".repeat(300));
   await page.getByRole("alert").getByText("Please check your answer").waitFor();
   assert.equal(await page.getByLabel("Telephone").inputValue(), "1".repeat(300));

@@ -1,4 +1,4 @@
-//! The tables of accounts and of their password links. E-mail addresses must be in lower case. A
+//! The tables of accounts and of their password links. Email addresses must be in lower case. A
 //! change of an account that the site does not have fails with `Missing`.
 
 use crate::store::DeskStore;

@@ -32,7 +32,7 @@ const CARDS = [
       "primary,secondary,ghost,primary danger",
       (look) => `<button class="${look}">${look}</button>`,
     ),
-    `<input placeholder="Name or e-mail">`,
+    `<input placeholder="Name or email">`,
     `<label class="checkbox-option"><input type="checkbox" role="switch" checked> On call</label>`,
   ),
   card(

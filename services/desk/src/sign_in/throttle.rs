@@ -1,5 +1,5 @@
 //! Delays sign-ins to an account after wrong passwords, whichever gateway they come through.
-//! E-mail addresses without an account are treated in the same way, so the delay does not reveal
+//! Email addresses without an account are treated in the same way, so the delay does not reveal
 //! which accounts exist.
 //!
 //! Browsers and networks that have signed in to the account before have their own allowance of

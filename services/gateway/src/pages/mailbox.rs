@@ -55,7 +55,7 @@ pub(crate) async fn serve_mailbox(
     if !cookie_keys.chain(query_key).any(|given| is_same_key(given, key)) {
         return Ok((StatusCode::FORBIDDEN, build_locked_page()).into_response());
     }
-    let notice = query.sent.then_some("Frontdesk has received your mail. Look at the workspace.");
+    let notice = query.sent.then_some("Frontdesk has received your email. Look at the workspace.");
     let mut response = show_mailbox(&shared, &query, notice).await?;
     let cookie = format!("{KEY_COOKIE}={key}; Max-Age=2592000; HttpOnly; SameSite=Lax");
     response.headers_mut().extend(HeaderValue::from_str(&cookie).map(|v| (header::SET_COOKIE, v)));

@@ -42,7 +42,7 @@ pub(crate) fn build_mailbox_page(view: &MailboxView<'_>) -> Response {
             h1 { "Mailbox" }
             p class="muted" { "No mail server is set, so mails end here. You play the customer." }
             a href="./" { "Refresh" }
-            a class="button" href="?new=true" { "New mail" }
+            a class="button" href="?new=true" { "New email" }
         }
         div class="mailbox" {
             (list_to_html(view))
@@ -114,7 +114,7 @@ fn email_to_html(key: &str, email: &DevEmail) -> Markup {
 
 fn new_email_form(key: &str, incoming_addresses: &[&str]) -> Markup {
     html! {
-        h2 { "New mail" }
+        h2 { "New email" }
         @if incoming_addresses.is_empty() {
             p { "First add an incoming address on the page Mail of the " a href="../#/settings/email" { "settings" } "." }
         } @else {

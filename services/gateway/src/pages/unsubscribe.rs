@@ -25,7 +25,7 @@ struct UnsubscribeTexts {
 static TEXTS: [UnsubscribeTexts; 5] = [
     UnsubscribeTexts {
         language: "en",
-        question: "Stop automatic mails?",
+        question: "Stop automatic emails?",
         button: "Unsubscribe",
         confirmation: "You have unsubscribed",
         explanation: "You still get the team's answers to your own questions.",

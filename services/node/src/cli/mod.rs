@@ -367,7 +367,7 @@ pub(crate) struct GatewaySignInArgs {
     /// Name of the site. Needed only if address and password fit several sites.
     #[arg(long, global = true, default_value = "", hide_default_value = true)]
     pub(crate) site: String,
-    /// E-mail address to sign in with.
+    /// Email address to sign in with.
     #[arg(long, global = true)]
     pub(crate) email: Option<String>,
     /// File whose first line is the password. By default, the command reads the variable

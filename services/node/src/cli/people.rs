@@ -7,32 +7,32 @@ pub(crate) enum AgentsCommand {
     /// Print a link with which a new colleague chooses a name and a password. It works once, within
     /// 7 days. Add the account to the configuration first.
     Invite {
-        /// E-mail address or id of the account.
+        /// Email address or id of the account.
         #[arg(value_name = "EMAIL|ID")]
         account: String,
     },
     /// Print a link with which a person chooses a new password. It works once, within 24 hours.
     ResetPassword {
-        /// E-mail address or id of the account.
+        /// Email address or id of the account.
         #[arg(value_name = "EMAIL|ID")]
         account: String,
     },
     /// Sign an account out on all devices. Its tokens are refused afterwards.
     SignOut {
-        /// E-mail address or id of the account.
+        /// Email address or id of the account.
         #[arg(value_name = "EMAIL|ID")]
         account: String,
     },
     /// Remove the second factor of a colleague, and sign them out on all devices.
     ResetTwoFactor {
-        /// E-mail address or id of the account.
+        /// Email address or id of the account.
         #[arg(value_name = "EMAIL|ID")]
         account: String,
     },
     /// Unlink an account from its identity at the OpenID provider, and sign it out on all
     /// devices. The next person who signs in with its e-mail address gets the account.
     UnlinkProvider {
-        /// E-mail address or id of the account.
+        /// Email address or id of the account.
         #[arg(value_name = "EMAIL|ID")]
         account: String,
     },

@@ -39,7 +39,7 @@ pub(crate) enum RecoverCommand {
     Secrets(SettingsArgs),
     /// Remove the second factor of an account.
     Account {
-        /// E-mail address of the account.
+        /// Email address of the account.
         email: String,
         /// Site of the account, if several sites have this address.
         #[arg(long, value_name = "NAME")]

@@ -193,7 +193,7 @@ impl OutgoingEmail for OutgoingEmailService {
             server.uses_dev_mailbox || server.has_smtp_server && server.smtp_error.is_empty();
         let mut waiting = self.waiting_resets.lock();
         if !can_send || waiting.len() >= MAX_WAITING_RESETS {
-            return Err(ApiError::InvalidState("mail cannot be sent now".into()));
+            return Err(ApiError::InvalidState("email cannot be sent now".into()));
         }
         waiting.push_back(PasswordResetRequest { to, language: language.to_owned(), origin });
         self.reset_added.notify_one();

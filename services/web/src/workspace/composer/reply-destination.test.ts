@@ -7,7 +7,7 @@ import { ContactLink, findDestination } from "./reply-destination";
 const linkOf = (details: Partial<StaffChat>) =>
   ContactLink({ chat: Object.assign(createChat(alex), details) })?.props.href;
 
-it("says where a reply goes, on a site with mail and on one without", () => {
+it("says where a reply goes, on a site with email and on one without", () => {
   const chat = createChat(alex);
   const find = () => [true, false].map((sendsEmail) => findDestination(chat, sendsEmail, 0));
   applyEvents(chat, { assigned: { agent: alex } }, { contactProvided: { email: "a@b.example" } });

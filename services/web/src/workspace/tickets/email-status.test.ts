@@ -17,7 +17,7 @@ const emailStatus = (data: Record<string, string>) => ({
 const answerEmail = (state: string, firstSeq: number, seq: number) =>
   emailStatus({ content: "answers", state, first_seq: `${firstSeq}`, seq: `${seq}` });
 
-it("gives each message the latest state of its mail, also after a bounce", () => {
+it("gives each message the latest state of its email, also after a bounce", () => {
   const emails = listAnswerEmails(
     createEvents(
       answerEmail("sent", 2, 4),
@@ -40,8 +40,8 @@ it("describes known activities in its own words, and others in the server's", ()
     { activity: { kind: "call", text: "a call began" } },
   ).map(activityText);
   expect(texts).toEqual([
-    "An incoming mail was refused: it was an automatic reply",
-    "The mail with the answer is not delivered yet: the mail server does not answer",
+    "An incoming email was refused: it was an automatic reply",
+    "The email with the answer is not delivered yet: the mail server does not answer",
     "The transcript was requested for a@b.example",
     "a call began",
   ]);

@@ -74,11 +74,11 @@ describe("the lines of a conversation", () => {
     expect(isShownAsNotice(createEvent({ dueTimesChanged: {} }))).toBe(false);
   });
 
-  it("name the mail and the webhook of a rule", () => {
+  it("name the email and the webhook of a rule", () => {
     const actions = ["tag", "email", "transcript", "webhook"];
     const ruleFired = { rule: "bye", actions, emailTemplate: "come-back", webhook: "crm" };
     expect(staffNoticeText(createEvent({ ruleFired }))).toBe(
-      "The rule “bye” ran: sends a mail (“come-back”), mails the transcript, notifies another program (“crm”)",
+      "The rule “bye” ran: sends an email (“come-back”), emails the transcript, notifies another program (“crm”)",
     );
   });
 });

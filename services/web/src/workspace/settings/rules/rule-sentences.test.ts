@@ -31,7 +31,7 @@ describe("describeRule", () => {
     ],
     [
       { on: "resolved", after: "14days", when: { chats: "2.." }, do: [{ email: "back" }] },
-      "14 days after a conversation is resolved, if the visitor’s number of conversations is 2 or more: send the mail “Come back”.",
+      "14 days after a conversation is resolved, if the visitor’s number of conversations is 2 or more: send the email “Come back”.",
     ],
     [
       { on: "due", when: { target: ["reply"] }, do: [{ priority: "urgent" }, { webhook: "crm" }] },
@@ -39,7 +39,7 @@ describe("describeRule", () => {
     ],
     [
       { on: "hand", do: ["transcript", { snooze: "reply" }] },
-      "When an agent picks this rule: mail the transcript and snooze the conversation until the visitor answers.",
+      "When an agent picks this rule: email the transcript and snooze the conversation until the visitor answers.",
     ],
     [
       JSON.parse('{ "on": "moon", "when": { "phase": 1 }, "do": [{ "howl": "x" }] }'),
