@@ -60,7 +60,7 @@ macro_rules! wire_enum {
 wire_enum!(AgentStatus: Online, Busy, Away, Offline);
 wire_enum!(AlarmKind: AnswerOverdue, LongWait, Unanswered);
 wire_enum!(ApiKeyScope: Read, Send, Configure, Email, ConversationsRead, ConversationsWrite,
-    CustomersRead, CustomersWrite, Reports, Agents, Privacy, Import, Articles
+    CustomersRead, CustomersWrite, Reports, Agents, Privacy, Import, Articles, Audit
 );
 wire_enum!(Audience: Public, Internal);
 wire_enum!(CustomerState: InProgress, YourTurn, Resolved);

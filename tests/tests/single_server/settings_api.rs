@@ -98,6 +98,10 @@ async fn key_survives_a_document_that_does_not_mention_its_bot() {
     let server = TestServer::start().await;
     let key =
         server.caller(server.run_ctl(&["bots", "create", "CI", "--scope", "configure"]).trim());
+    // A key may not prune the demo's email addresses.
+    let pruning = json!({ "document": "queues: [{ name: general }]", "prune": true });
+    server.supervisor().await.call_json("ApplyConfiguration", pruning).await;
+
     let request = json!({ "document": "title: New\nqueues: [{ name: general }]", "prune": true });
     for has_changes in [true, false] {
         let applied = key.call_json("ApplyConfiguration", request.clone()).await;

@@ -1,11 +1,12 @@
--- Actions of the staff and of operators. Entries are never changed or removed.
+-- Actions of the staff and of operators, and conversations that have left the desk. Entries are
+-- never changed or removed.
 CREATE TABLE audit (
     id uuid PRIMARY KEY,
     site text NOT NULL, -- No reference: the entries outlive a temporary site.
     at bigint NOT NULL,
     actor uuid NOT NULL,
     actor_name text NOT NULL,
-    actor_role text NOT NULL CHECK (actor_role IN ('agent', 'supervisor', 'administrator')),
+    actor_role text NOT NULL CHECK (actor_role IN ('visitor', 'agent', 'supervisor', 'administrator')),
     network_address text NOT NULL,
     action text NOT NULL,
     subject text NOT NULL,

@@ -2,6 +2,7 @@
 
 use crate::store::DeskStore;
 use frontdesk_core::audit::{AuditActorFilter, AuditAuthor, AuditEntry, AuditQuery};
+use frontdesk_core::ids::AuditId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_store::desk::{DeskStoreError, Row, StoreResult, as_name};
 use frontdesk_store::sql;
@@ -14,6 +15,11 @@ const END_OF_TIME: Timestamp = Timestamp::from_millis(u64::MAX);
 impl DeskStore {
     /// Adding the same entry again changes nothing.
     pub(crate) async fn add_audit_entry(&self, entry: AuditEntry) -> StoreResult<()> {
+        // Such an entry repeats often, and PostgreSQL would log each failed insert.
+        if entry.is_for_first_time() && self.find_audit_entry(entry.id).await?.is_some() {
+            return Ok(());
+        }
+
         let insert = sql!(
             "INSERT INTO audit ({COLUMNS}) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)",
             entry.id,
@@ -30,12 +36,16 @@ impl DeskStore {
         let Err(error) = self.execute(insert).await else { return Ok(()) };
 
         // An earlier call may have stored the entry, or this one if its answer was lost.
-        let select = sql!("SELECT {COLUMNS} FROM audit WHERE id = $1", entry.id);
-        match self.fetch_optional(select, read_entry).await? {
-            Some(stored) if stored == entry => Ok(()),
+        match self.find_audit_entry(entry.id).await? {
+            Some(stored) if stored == entry || entry.is_for_first_time() => Ok(()),
             Some(_) => Err(DeskStoreError::Taken("audit id")),
             None => Err(error),
         }
+    }
+
+    async fn find_audit_entry(&self, id: AuditId) -> StoreResult<Option<AuditEntry>> {
+        let select = sql!("SELECT {COLUMNS} FROM audit WHERE id = $1", id);
+        self.fetch_optional(select, read_entry).await
     }
 
     pub(crate) async fn list_audit_entries(

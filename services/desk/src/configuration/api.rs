@@ -133,10 +133,10 @@ mod tests {
             ..Default::default()
         };
         let by_key = |text: &str| api.call_with(applying(text), |call| call.caller.is_bot = true);
-        by_key("webhooks: [{ name: crm, url: 'https://a' }]").await.unwrap();
+        api.call(applying("webhooks: [{ name: crm, url: 'https://a' }]")).await.unwrap();
         let secret = v1::CreateWebhookSecretRequest { name: "crm".into(), ..Default::default() };
         api.call(secret).await.unwrap();
-        by_key("webhooks: [{ name: erp, url: 'https://a' }]").await.unwrap();
+        api.call(applying("webhooks: [{ name: erp, url: 'https://a' }]")).await.unwrap();
 
         for (header, is_valid) in [("Host", false), ("a b", false), ("X-Key", true)] {
             let name = "erp".into();
@@ -145,12 +145,21 @@ mod tests {
             assert_eq!(answer.is_ok(), is_valid, "{header}");
         }
 
-        by_key("limit_agents_to_own_queues: true\nrequire_two_factor: true").await.unwrap();
+        let strict = "limit_agents_to_own_queues: true\nrequire_two_factor: true";
+        api.call(applying(strict)).await.unwrap();
+        by_key(&format!("{strict}\ntitle: Tea")).await.unwrap();
         for document in [
             "webhooks: [{ name: crm, url: 'https://b' }]",
             "limit_agents_to_own_queues: false",
             "require_two_factor: false",
             "webhooks: [{ name: erp, url: 'https://b' }]",
+            "webhooks: [{ name: new, url: 'https://b' }]",
+            "email: { sender_address: support@demo.example, addresses: [{ address: a@evil.example }] }",
+            "email: { sender_address: a@evil.example }",
+            "origins: ['https://evil.example']",
+            "help_centre: { domain: evil.example }",
+            "page_parameters: [token]",
+            "queues: [{ name: tax }]\nagents: [{ email: agent@demo.example, name: A, queues: [tax] }]",
             "keep_card_numbers: true",
             "retention: { resolved: 1h }",
             &format!("identity: {{ public_keys: ['{}='] }}", "A".repeat(43)),

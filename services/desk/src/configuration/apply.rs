@@ -4,6 +4,7 @@
 use super::change_lines::describe_changes;
 use super::checks::TakenEmailAddresses;
 use super::history::{self, CurrentConfig};
+use super::key_limits::{check_account_of_key, check_settings_of_key};
 use super::read_document::{CheckedDocument, DocumentBase, read_document};
 use super::{SiteDocuments, accounts_of_document, export};
 use crate::audit;
@@ -16,9 +17,8 @@ use crate::images::sweep_unused_images;
 use crate::passwords::Password;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::SiteDocument;
-use frontdesk_rpc::{AgentAccount, ApiError, SiteConfig};
+use frontdesk_rpc::{AgentAccount, SiteConfig};
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use frontdesk_store::desk::{ChangeAttempts, Versioned};
 use std::collections::BTreeMap;
@@ -69,8 +69,10 @@ impl SiteDocuments {
 
             frontdesk_rpc::check_format_is_active(plan.site.needed_format())?;
             if options.is_by_api_key {
-                reject_wider_access(&plan, &current.accounts)?;
-                reject_new_readers(&plan.site, &current.site.value)?;
+                check_settings_of_key(&current.history_entry.document, &plan.document)?;
+                for account in plan.new_accounts.iter().chain(&plan.changed_accounts) {
+                    check_account_of_key(account, &current)?;
+                }
             }
             result.change_lines.clone_from(&plan.change_lines);
 
@@ -158,49 +160,6 @@ impl SiteDocuments {
         let is_stored = self.commit_unless_outdated(change).await?;
         Ok(is_stored.then_some(passwords))
     }
-}
-
-/// A key must never do more than its scopes say. A new bot is refused too, because it has a password.
-fn reject_wider_access(plan: &PlannedChange, accounts: &[AgentAccount]) -> Result<(), ApiError> {
-    let old_accounts: BTreeMap<_, _> = accounts.iter().map(|old| (&old.email, old)).collect();
-    let is_rejected = |new: &&AgentAccount| {
-        old_accounts.get(&new.email).is_none_or(|old| {
-            old.disabled && !new.disabled
-                || old.profile.bot && !new.profile.bot
-                || old.role < new.role
-                || old.role == UserRole::Administrator
-                    && (new.role, new.disabled, new.profile.bot)
-                        != (old.role, old.disabled, old.profile.bot)
-        })
-    };
-    match plan.new_accounts.iter().chain(&plan.changed_accounts).find(is_rejected) {
-        None => Ok(()),
-        Some(AgentAccount { email, .. }) => Err(ApiError::Forbidden(format!(
-            "an API key may not create, enable or promote an account, or remove an administrator: {email}"
-        ))),
-    }
-}
-
-/// These settings would let a key read or erase conversations. A new webhook sends nothing until
-/// an administrator creates its secret.
-fn reject_new_readers(new: &SiteConfig, old: &SiteConfig) -> Result<(), ApiError> {
-    let mut sending = old.webhooks.iter().filter(|hook| hook.has_secret_or_headers());
-    let change = if sending.any(|hook| new.webhooks.iter().any(|w| w.id == hook.id && w != hook)) {
-        "change a webhook that has a secret"
-    } else if new.identity.public_keys.iter().any(|key| !old.identity.public_keys.contains(key)) {
-        "add a public key for customers"
-    } else if old.privacy.limit_agents_to_own_queues && !new.privacy.limit_agents_to_own_queues {
-        "turn off limit_agents_to_own_queues"
-    } else if !old.privacy.keep_card_numbers && new.privacy.keep_card_numbers {
-        "turn on keep_card_numbers"
-    } else if old.privacy.retention != new.privacy.retention {
-        "change retention"
-    } else if old.require_two_factor && !new.require_two_factor {
-        "turn off require_two_factor"
-    } else {
-        return Ok(());
-    };
-    Err(ApiError::Forbidden(format!("an API key may not {change}")))
 }
 
 fn check_text(

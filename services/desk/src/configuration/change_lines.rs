@@ -22,7 +22,7 @@ pub(super) fn describe_changes(before: &str, now: &str) -> Vec<String> {
     lines
 }
 
-fn field_names(versions: [&Value; 2]) -> BTreeSet<&String> {
+pub(super) fn field_names(versions: [&Value; 2]) -> BTreeSet<&String> {
     versions.into_iter().filter_map(Value::as_object).flat_map(|fields| fields.keys()).collect()
 }
 

@@ -83,7 +83,7 @@ pub(crate) async fn serve_transcript(
     let summary = load_readable_summary(&shared.deps, &principal, conversation).await?;
     let requester = peer.signed_in_requester(&principal).with_conversation(conversation);
     let place = DownloadPlace::reserve(&shared, &requester)?;
-    audit::record_every_access_unless_own(
+    audit::record_conversation_read(
         &shared,
         &principal,
         peer,

@@ -188,13 +188,12 @@ async fn uploaded_file_is_served_as_a_download() {
     assert!(down.header("content-security-policy").contains("sandbox"));
 
     let supervisor = format!("Bearer {}", fixture.supervisor_token());
-    assert!(
-        fixture.desk.audit_entries().is_empty(),
-        "access to the own conversation is not recorded"
-    );
     let downloaded = send_get(&fixture, &file, &[("authorization", &supervisor)]).await;
     assert_eq!(downloaded.status, StatusCode::OK);
-    assert_eq!(fixture.desk.audit_entries()[0].action, AuditAction::DOWNLOAD_FILE);
+    let entries = fixture.desk.audit_entries();
+    let roles = Vec::from_iter(entries.iter().map(|entry| entry.author.role));
+    assert_eq!(roles, [UserRole::Visitor, UserRole::Administrator]);
+    assert!(entries.iter().all(|entry| entry.action == AuditAction::DOWNLOAD_FILE));
     fixture.reject_call("record_audit_entry", ApiError::Internal("no log".into()));
     let rejected = send_get(&fixture, &file, &[("authorization", &supervisor)]).await;
     assert_eq!(rejected.status, StatusCode::SERVICE_UNAVAILABLE);

@@ -67,6 +67,8 @@ pub(crate) enum ApiKeyScopeArgument {
     Import,
     /// Read, write and publish articles.
     Articles,
+    /// Read the audit log.
+    Audit,
 }
 
 #[derive(Debug, Subcommand)]

@@ -95,6 +95,7 @@ fn scope_to_proto(scope: ApiKeyScopeArgument) -> ApiKeyScope {
         ApiKeyScopeArgument::Privacy => ApiKeyScope::Privacy,
         ApiKeyScopeArgument::Import => ApiKeyScope::Import,
         ApiKeyScopeArgument::Articles => ApiKeyScope::Articles,
+        ApiKeyScopeArgument::Audit => ApiKeyScope::Audit,
     }
 }
 

@@ -69,7 +69,7 @@ async fn only_readers_of_a_conversation_reach_its_files_and_transcript() {
                 assert_eq!((status, body.replace(id, &missing_id)), (404, missing_body), "{case}");
             }
 
-            if is_supervising && route != UPLOAD {
+            if status < 300 && route != UPLOAD {
                 let action =
                     if route == DOWNLOAD { "download_file" } else { "download_transcript" };
                 assert_eq!(fixture.read_new_audit_actions().await, [action], "{case}");

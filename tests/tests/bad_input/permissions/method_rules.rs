@@ -5,6 +5,7 @@ use frontdesk_proto::api_methods::ApiMethod;
 use frontdesk_proto::v1::{ApiKeyScope, Callers};
 use frontdesk_tests::caller::all_methods;
 use http::Method;
+use prost_reflect::MessageDescriptor;
 
 const READ_CONVERSATIONS: &str =
     "GetConversation ListEvents ListConversations ListViews ListAlerts ListReviews";
@@ -84,6 +85,7 @@ fn site_wide_scopes_open_only_their_own_methods() {
         ),
         (ApiKeyScope::Agents, "ListAgents CreateAgent"),
         (ApiKeyScope::Privacy, "ExportCustomer EraseCustomer RemoveMessage RemoveConversation"),
+        (ApiKeyScope::Audit, "ListAuditEntries"),
         (ApiKeyScope::Import, "ImportConversations"),
         (ApiKeyScope::Articles, &*format!("{WRITE_ARTICLES} DeleteArticle")),
     ] {
@@ -100,21 +102,29 @@ fn changes_and_reads_of_messages_are_audited() {
 
     // Searched names could never be erased from the log. Opening a result is logged.
     let searches = "SearchConversations";
-    let shows_messages = [
-        "GetConversation",
-        "ListEvents",
-        "ListConversations",
-        "FollowConversation",
-        "ListCountedConversations",
-        "ListQuestions",
-    ];
+    let shows_messages = |method: &ApiMethod| {
+        contains_events(method.descriptor.output())
+            || ["ListQuestions", "ListCountedConversations"].contains(&method.descriptor.name())
+    };
 
     let all = format!(
         "{without_effect} {harmless} {searches} {COPILOT} {USE_ROOMS} TestModel SendTestPush"
     );
     assert_only(&all, |method| {
-        let needs_entry =
-            method.verb != Method::GET || shows_messages.contains(&method.descriptor.name());
+        let needs_entry = method.verb != Method::GET || shows_messages(method);
         needs_entry && method.rules.callers() != Callers::Anybody && method.rules.audit.is_none()
     });
+}
+
+/// Follows the schema, so that a new method which returns messages cannot be forgotten.
+fn contains_events(answer: MessageDescriptor) -> bool {
+    let mut seen = Vec::new();
+    let mut unseen = vec![answer];
+    while let Some(message) = unseen.pop() {
+        if !seen.contains(&message) {
+            unseen.extend(message.fields().filter_map(|field| field.kind().as_message().cloned()));
+            seen.push(message);
+        }
+    }
+    seen.iter().any(|message| message.full_name() == "frontdesk.v1.Event")
 }

@@ -10,6 +10,7 @@ use crate::live::requests::common::parse_reply_id;
 use crate::live::requests::conversation_editor::ConversationChange;
 use crate::live::requests::guests::notify_mentioned_agents;
 use crate::live::requests::message_files::MessageFiles;
+use frontdesk_core::audit::AuditAction;
 use frontdesk_core::channels::TEMPLATE_PREFIX;
 use frontdesk_core::conversation::{
     Command, CommandError, CommandOutcome, MAX_COPIES, MAX_TEXT_BYTES,
@@ -245,7 +246,8 @@ async fn set_email_copies(
     request: v1::SetEmailCopiesRequest,
 ) -> Result<v1::ConversationState, ApiError> {
     let id = request.conversation_id.parse()?;
-    admit_change(&call, id).await?;
+    let details = json!({ "copies": request.addresses.len() });
+    call.as_editor().admit_change(id, AuditAction::SET_EMAIL_COPIES, details).await?;
     let parsed: Option<Vec<EmailAddress>> =
         request.addresses.iter().map(|text| text.trim().parse().ok()).collect();
     let Some(addresses) = parsed.filter(|all| all.len() <= MAX_COPIES) else {

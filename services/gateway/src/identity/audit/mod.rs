@@ -1,6 +1,6 @@
-//! Records supervisors' actions, and all reads of others' conversations, before they are carried
-//! out. An action that cannot be recorded is refused. Changes by agents and visitors are not
-//! recorded here, because the conversation itself contains them.
+//! Records supervisors' actions, reads of others' conversations, and each way by which a
+//! conversation leaves the desk. An action that cannot be recorded first is rejected. Other changes
+//! by agents and visitors are not recorded here, because the conversation itself contains them.
 
 #[cfg(test)]
 mod tests;
@@ -8,9 +8,11 @@ mod tests;
 use crate::admission::peer_address::PeerAddress;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
-use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry, MAX_DETAILS_BYTES};
+use frontdesk_core::audit::{
+    AuditAction, AuditAuthor, AuditEntry, AuditFrequency, MAX_DETAILS_BYTES,
+};
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::{AuditId, SiteId};
+use frontdesk_core::ids::{AuditId, ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::site::queue_limit::is_uninvolved_agent;
 use frontdesk_core::text::cut_to_bytes;
@@ -22,22 +24,40 @@ use uuid::Uuid;
 /// Enough for a mail address.
 const MAX_DETAIL_TEXT_BYTES: usize = 256;
 
-/// Records what a supervisor is about to do. Does nothing for other callers. `details` is a JSON
-/// object and must not contain chat text.
-pub(crate) async fn record_principal_action_if_supervisor(
+/// Something that a caller is about to do with a conversation.
+pub(crate) struct ConversationAccess {
+    pub(crate) action: AuditAction,
+    pub(crate) conversation: ConversationId,
+    /// A JSON object without data of the customer.
+    pub(crate) details: Value,
+    /// The caller takes no part in the conversation, so every action is recorded.
+    pub(crate) is_uninvolved: bool,
+}
+
+/// The action decides whether a participant's access is recorded.
+pub(crate) async fn record_conversation_access(
     shared: &IdentityState,
     principal: &Principal,
     peer: PeerAddress,
-    act: AuditAction,
-    subject: impl ToString + Send,
-    details: Value,
+    access: ConversationAccess,
 ) -> Result<(), ApiError> {
-    let Some(author) =
-        audit_author(shared, principal, peer).filter(|author| author.role.may_supervise())
-    else {
-        return Ok(());
+    let ConversationAccess { action, conversation, details, is_uninvolved } = access;
+    let frequency = match action.frequency_for_participant(principal.role) {
+        _ if is_uninvolved => AuditFrequency::EveryTime,
+        AuditFrequency::Never => return Ok(()),
+        frequency => frequency,
     };
-    record_action(shared, &principal.site, author, act, subject.to_string(), details).await
+
+    let site = &principal.site;
+    let subject = conversation.to_string();
+    let author = audit_author(shared, principal, peer);
+    let author = author.unwrap_or_else(|| AuditAuthor::visitor(shared.now()));
+    if frequency == AuditFrequency::EveryTime {
+        return record_action(shared, site, author, action, subject, details).await;
+    }
+    let details = details.to_string();
+    let entry = AuditEntry::for_first_time(site.clone(), author, action, subject, details);
+    store_entry(shared, entry).await
 }
 
 /// Records what `author` is about to do, whatever their role.
@@ -56,8 +76,13 @@ pub(crate) async fn record_action(
     }
 
     let id = AuditId::from_uuid(Uuid::now_v7());
-    let by = author.id;
     let entry = AuditEntry { id, site: site.clone(), author, action, subject, details };
+    store_entry(shared, entry).await
+}
+
+async fn store_entry(shared: &IdentityState, entry: AuditEntry) -> Result<(), ApiError> {
+    let site = entry.site.clone();
+    let by = entry.author.id;
     let call = shared.deps.desk.record_audit_entry(entry);
     with_deadline(CALL_DEADLINE, "desk", call).await.map_err(|error| {
         metric_catalog::GATEWAY_AUDIT_FAILURES.increment(1);
@@ -91,21 +116,19 @@ pub(crate) fn audit_author(
     AuditAuthor::from_principal(principal, shared.now(), peer.0.to_string())
 }
 
-/// Records that the caller reads a conversation of somebody else. Returns whether it is one.
-pub(crate) async fn record_every_access_unless_own(
+/// Records a read or a download. Returns whether the conversation is that of somebody else.
+pub(crate) async fn record_conversation_read(
     shared: &IdentityState,
     principal: &Principal,
     peer: PeerAddress,
-    act: AuditAction,
+    action: AuditAction,
     summary: &ConversationSummary,
 ) -> Result<bool, ApiError> {
-    let is_others = is_audited_access(principal, summary);
-    if is_others && let Some(author) = audit_author(shared, principal, peer) {
-        let details = conversation_audit_details(summary);
-        record_action(shared, &principal.site, author, act, summary.id.to_string(), details)
-            .await?;
-    }
-    Ok(is_others)
+    let is_uninvolved = is_audited_access(principal, summary);
+    let details = if is_uninvolved { conversation_audit_details(summary) } else { json!({}) };
+    let access = ConversationAccess { action, conversation: summary.id, details, is_uninvolved };
+    record_conversation_access(shared, principal, peer, access).await?;
+    Ok(is_uninvolved)
 }
 
 pub(crate) fn is_audited_access(principal: &Principal, summary: &ConversationSummary) -> bool {

@@ -1,7 +1,7 @@
 //! Records in the audit log what the staff does over a live connection.
 
 use crate::identity::audit::{
-    record_every_access_unless_own, record_principal_action_if_supervisor,
+    ConversationAccess, record_conversation_access, record_conversation_read,
 };
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::audit::AuditAction;
@@ -20,16 +20,17 @@ const MAX_RECORDED_ACCESSES: usize = 1_000;
 #[derive(Default)]
 pub(crate) struct RecordedAccesses(Mutex<HashSet<(AuditAction, ConversationId)>>);
 
-/// See `record_principal_action_if_supervisor`.
+/// `details` is a JSON object without data of the customer.
 pub(crate) async fn record_action_if_supervisor(
     client: &ConnectedClient,
-    act: AuditAction,
-    subject: impl ToString + Send,
+    action: AuditAction,
+    conversation: ConversationId,
     details: Value,
 ) -> Result<(), ApiError> {
-    let shared = &client.shared;
     let caller = client.principal();
-    record_principal_action_if_supervisor(shared, caller, client.peer, act, subject, details).await
+    let is_uninvolved = caller.role.may_supervise();
+    let access = ConversationAccess { action, conversation, details, is_uninvolved };
+    record_conversation_access(&client.shared, caller, client.peer, access).await
 }
 
 /// Records that the client reads a conversation of somebody else, once per connection.
@@ -42,7 +43,7 @@ pub(crate) async fn record_access_once_unless_own(
     let reader = client.principal();
     let is_recorded = client.recorded_accesses().0.lock().contains(&(act.clone(), summary.id));
     if !is_recorded
-        && record_every_access_unless_own(shared, reader, client.peer, act.clone(), summary).await?
+        && record_conversation_read(shared, reader, client.peer, act.clone(), summary).await?
     {
         let mut recorded = client.recorded_accesses().0.lock();
         if recorded.len() >= MAX_RECORDED_ACCESSES {

@@ -5,7 +5,7 @@
 use super::agent_lookup::load_agent_participant;
 use crate::admission::peer_address::PeerAddress;
 use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
-use crate::identity::audit::{is_own_conversation, record_principal_action_if_supervisor};
+use crate::identity::audit::{ConversationAccess, is_own_conversation, record_conversation_access};
 use crate::identity::queue_limit::load_readable_summary;
 use crate::live::LiveState;
 use crate::live::connection::ConnectedClient;
@@ -177,7 +177,7 @@ impl<'a> ConversationEditor<'a> {
         }
     }
 
-    /// In their own conversations supervisors act as agents, so nothing is recorded.
+    /// In their own conversations supervisors act as agents.
     pub(super) async fn audit_change(
         self,
         summary: &ConversationSummary,
@@ -185,10 +185,9 @@ impl<'a> ConversationEditor<'a> {
         details: Value,
     ) -> Result<(), ApiError> {
         let Self { gateway, caller, peer } = self;
-        if is_own_conversation(caller, summary) {
-            return Ok(());
-        }
-        record_principal_action_if_supervisor(gateway, caller, peer, action, summary.id, details)
-            .await
+        let is_uninvolved = caller.role.may_supervise() && !is_own_conversation(caller, summary);
+        let access =
+            ConversationAccess { action, conversation: summary.id, details, is_uninvolved };
+        record_conversation_access(gateway, caller, peer, access).await
     }
 }

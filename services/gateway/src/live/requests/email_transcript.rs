@@ -15,6 +15,7 @@ use frontdesk_core::principal::{Audience, Origin, UserRole};
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
+use serde_json::json;
 use std::sync::Arc;
 
 pub(super) fn request_transcript_email(
@@ -24,7 +25,7 @@ pub(super) fn request_transcript_email(
     let client = client.clone();
     let id = request.conversation_id.parse()?;
     Ok(RequestExecution::ordered(async move {
-        submit_transcript_request(&client, id, &request.email).await
+        submit_transcript_request(&client, id, request.email.trim()).await
     }))
 }
 
@@ -42,20 +43,21 @@ async fn submit_transcript_request(
 
     // A caller who may not read the conversation gets the same answer as for every other request.
     let summary = client.load_conversation_summary(id).await?;
-    if client.principal().role.may_supervise() {
-        let editor = ConversationEditor::of_client(client);
-        editor.admit_change(id, AuditAction::EMAIL_TRANSCRIPT, serde_json::json!({})).await?;
-    }
+    let earlier = if summary.has_activities { load_requests(client, id).await? } else { vec![] };
+
+    // The address is personal data, so only the conversation's activity has it.
+    let own_address = summary.email_address.as_deref().unwrap_or_default();
+    let is_other = !email.is_empty() && !email.eq_ignore_ascii_case(own_address);
+    let details = json!({ "request": earlier.len() + 1, "to_other_address": is_other });
+    let editor = ConversationEditor::of_client(client);
+    editor.audit_change(&summary, AuditAction::EMAIL_TRANSCRIPT, details).await?;
 
     let site = shared.deps.find_site(&principal.site).await?;
     if !site.is_some_and(|site| site.email.sends_email()) {
         return Err(ApiError::InvalidState("the site sends no mail".into()));
     }
 
-    let earlier = if summary.has_activities { load_requests(client, id).await? } else { vec![] };
-    if let Some(request) =
-        decide_transcript_request(&summary, &earlier, principal.role, email.trim())?
-    {
+    if let Some(request) = decide_transcript_request(&summary, &earlier, principal.role, email)? {
         // The visitor is never the author of an event that the visitor may not see.
         let origin = match principal.role {
             UserRole::Visitor => Origin::System,

@@ -105,7 +105,7 @@ pub(crate) async fn serve_attachment_download(
     let size = record.size_bytes.into();
     shared.limiter.spend(Resource::DownloadBytes, &requester, size).map_err(ApiError::from)?;
 
-    audit::record_every_access_unless_own(
+    audit::record_conversation_read(
         &shared,
         &principal,
         peer,

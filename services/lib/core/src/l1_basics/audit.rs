@@ -1,14 +1,16 @@
-//! The entries of the audit log: sign-ins, and actions of the staff and of operators. This
-//! module holds data only. It never checks rights and never changes an entry.
+//! The entries of the audit log, and which accesses to a conversation get one. The log cannot be
+//! erased, so an entry must never describe a customer.
 
 use crate::ids::{AgentId, AuditId, SiteId};
-use crate::principal::{Principal, UserRole};
+use crate::principal::{Participant, ParticipantKind, Principal, UserRole};
 use crate::time::Timestamp;
+use crate::visitor_ids::derive_uuid;
 use derive_more::Display;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::str::FromStr;
 use std::sync::Arc;
+use uuid::{Uuid, Version};
 
 /// A page of 100 entries stays below 2 MB.
 pub const MAX_DETAILS_BYTES: usize = 16 * 1024;
@@ -16,8 +18,7 @@ pub const MAX_SUBJECT_BYTES: usize = 200;
 pub const MAX_NETWORK_ADDRESS_BYTES: usize = 200;
 pub const MAX_PAGE_ENTRIES: u32 = 100;
 
-/// An audited action. The methods of the API name further ones in the schema. Actions on
-/// conversations are recorded only when another agent has the conversation.
+/// An audited action. The methods of the API name further ones in the schema.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize, Display)]
 #[serde(transparent)]
 pub struct AuditAction(Cow<'static, str>);
@@ -30,6 +31,12 @@ impl AuditAction {
     pub const DOWNLOAD_FILE: Self = Self::new("download_file");
     pub const WHISPER: Self = Self::new("whisper");
     pub const EMAIL_TRANSCRIPT: Self = Self::new("email_transcript");
+    /// Opened a conversation with the link in an email.
+    pub const OPEN_LINK: Self = Self::new("open_link");
+    pub const SET_EMAIL_COPIES: Self = Self::new("set_email_copies");
+    /// Removed or replaced the address to which replies go.
+    pub const CHANGE_RECIPIENT: Self = Self::new("change_recipient");
+    pub const SEND_VERIFICATION_EMAIL: Self = Self::new("send_verification_email");
     pub const JOIN: Self = Self::new("join");
     pub const DISMISS_GUEST: Self = Self::new("dismiss_guest");
     pub const ASSIGN: Self = Self::new("assign");
@@ -74,6 +81,16 @@ impl AuditAction {
     /// Removed the secrets that the encryption key cannot read.
     pub const RESET_WEBHOOK_SECRETS: Self = Self::new("reset_webhook_secrets");
 
+    /// The ways by which a participant takes a conversation out of the desk.
+    const DISCLOSURES: [Self; 6] = [
+        Self::DOWNLOAD_TRANSCRIPT,
+        Self::DOWNLOAD_FILE,
+        Self::EMAIL_TRANSCRIPT,
+        Self::OPEN_LINK,
+        Self::SET_EMAIL_COPIES,
+        Self::SEND_VERIFICATION_EMAIL,
+    ];
+
     const fn new(name: &'static str) -> Self {
         Self(Cow::Borrowed(name))
     }
@@ -81,6 +98,25 @@ impl AuditAction {
     pub fn as_str(&self) -> &str {
         &self.0
     }
+
+    /// How often the log records this action in the actor's own conversation. A visitor must not
+    /// be able to fill the log, and a page downloads its pictures each time it shows them.
+    pub fn frequency_for_participant(&self, role: UserRole) -> AuditFrequency {
+        if !Self::DISCLOSURES.contains(self) {
+            AuditFrequency::Never
+        } else if role == UserRole::Visitor || *self == Self::DOWNLOAD_FILE {
+            AuditFrequency::FirstTime
+        } else {
+            AuditFrequency::EveryTime
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum AuditFrequency {
+    Never,
+    FirstTime,
+    EveryTime,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -115,7 +151,24 @@ pub struct AuditAuthor {
 }
 
 impl AuditAuthor {
-    /// `None` for a visitor: visitors are not audited.
+    /// Has neither an id nor a network address, which would be personal data.
+    pub fn visitor(at: Timestamp) -> Self {
+        let id = AgentId::from_uuid(Uuid::nil());
+        Self { at, id, name: "visitor".into(), role: UserRole::Visitor, network_address: "".into() }
+    }
+
+    /// The member of the staff who has run a macro, or else a rule that has fired by itself.
+    pub fn of_fired_rule(by: &Participant, at: Timestamp) -> Self {
+        let is_supervisor = by.kind == ParticipantKind::Supervisor;
+        let role = if is_supervisor { UserRole::Supervisor } else { UserRole::Agent };
+        let rule = Self { name: "rule".into(), role, ..Self::visitor(at) };
+        match by.agent_id() {
+            Some(id) => Self { id, name: by.name.clone(), ..rule },
+            None => rule,
+        }
+    }
+
+    /// `None` for a visitor.
     pub fn from_principal(
         principal: &Principal,
         at: Timestamp,
@@ -143,6 +196,22 @@ pub struct AuditEntry {
 }
 
 impl AuditEntry {
+    /// An entry that the log stores only the first time, because its id follows from its content.
+    pub fn for_first_time(
+        site: SiteId,
+        author: AuditAuthor,
+        action: AuditAction,
+        subject: String,
+        details: String,
+    ) -> Self {
+        let id = derive_uuid(&format!("audit {site} {} {action} {subject} {details}", author.id));
+        Self { id: AuditId::from_uuid(id), site, author, action, subject, details }
+    }
+
+    pub fn is_for_first_time(&self) -> bool {
+        self.id.as_uuid().get_version() == Some(Version::Custom)
+    }
+
     pub fn position(&self) -> AuditPosition {
         AuditPosition { at: self.author.at, id: self.id }
     }

@@ -5,9 +5,13 @@ use sha2::{Digest as _, Sha256};
 
 /// A UUIDv8 that depends on no key. A change would take their conversations from all customers.
 pub fn derive_visitor_id(text: &str) -> VisitorId {
+    VisitorId::from_uuid(derive_uuid(text))
+}
+
+pub(crate) fn derive_uuid(text: &str) -> uuid::Uuid {
     let mut bytes = [0; 16];
     bytes.copy_from_slice(&Sha256::digest(text)[..16]);
-    VisitorId::from_uuid(uuid::Builder::from_custom_bytes(bytes).into_uuid())
+    uuid::Builder::from_custom_bytes(bytes).into_uuid()
 }
 
 /// A signed-in customer has this id on every device.

@@ -137,6 +137,7 @@ pub enum ApiKeyScope {
     Privacy,
     Import,
     Articles,
+    Audit,
 }
 
 impl ApiKeyScope {

@@ -1,0 +1,116 @@
+//! Limits the changes in the document of an API key. A key must never gain a way to read, redirect
+//! or erase conversations, so each setting is closed to keys until it is listed here.
+
+use super::change_lines::field_names;
+use super::history::CurrentConfig;
+use frontdesk_core::principal::UserRole;
+use frontdesk_rpc::{AgentAccount, ApiError};
+use serde_json::Value;
+
+/// Each with everything below it. `check_account_of_key` limits `agents` further.
+const SETTINGS_OPEN_TO_KEYS: &[&str] = &[
+    "agents",
+    "assistant",
+    "away_after_missed",
+    "calendars",
+    "default_queue",
+    "email.sender_name",
+    "email.templates",
+    "email.unread_after",
+    "fields",
+    "languages",
+    "outdated_translations",
+    "priorities",
+    "questions",
+    "queues",
+    "routes",
+    "rules",
+    "scorecards",
+    "title",
+    "weekly_reviews",
+    "widget.color",
+    "widget.goals",
+    "widget.hide_microphone",
+    "widget.hide_reply_time",
+    "widget.logo",
+    "widget.position",
+    "widget.team_picture",
+    "widget.texts",
+    "widget.theme",
+];
+
+/// Compares two exported documents. A key may repeat a closed setting with its current value.
+pub(super) fn check_settings_of_key(before: &str, now: &str) -> Result<(), ApiError> {
+    let parse =
+        |json: &str| json.parse::<Value>().map_err(|error| ApiError::Internal(error.to_string()));
+    let closed = find_closed_changes("", &parse(before)?, &parse(now)?);
+    if closed.is_empty() {
+        return Ok(());
+    }
+    let closed = closed.join(", ");
+    Err(ApiError::Forbidden(format!("an API key may not change {closed}; ask an administrator")))
+}
+
+fn find_closed_changes(path: &str, before: &Value, now: &Value) -> Vec<String> {
+    if before == now || SETTINGS_OPEN_TO_KEYS.contains(&path) {
+        return Vec::new();
+    }
+    if [before, now].iter().any(|value| !value.is_object() && !value.is_null()) {
+        return vec![path.to_owned()];
+    }
+
+    let of_field = |name: &String| {
+        let path = format!("{path}.{name}");
+        find_closed_changes(path.trim_start_matches('.'), &before[name], &now[name])
+    };
+    field_names([before, now]).into_iter().flat_map(of_field).collect()
+}
+
+/// A new bot is rejected too, because it has a password.
+pub(super) fn check_account_of_key(
+    new: &AgentAccount,
+    current: &CurrentConfig,
+) -> Result<(), ApiError> {
+    let access = |account: &AgentAccount| (account.role, account.disabled, account.profile.bot);
+    let queues_limit_reading = current.site.value.privacy.limit_agents_to_own_queues;
+    let change = match current.accounts.iter().find(|old| old.email == new.email) {
+        None => "create the account",
+        Some(old) if old.disabled && !new.disabled => "enable",
+        Some(old) if old.role < new.role || old.profile.bot && !new.profile.bot => "promote",
+        Some(old) if old.role == UserRole::Administrator && access(old) != access(new) => {
+            "remove the administrator"
+        }
+        Some(old) if queues_limit_reading && old.profile.queues != new.profile.queues => {
+            "change the readable queues of"
+        }
+        Some(_) => return Ok(()),
+    };
+    Err(ApiError::Forbidden(format!("an API key may not {change} {}", new.email)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use frontdesk_core::site::schema::SITE_SCHEMA;
+
+    #[test]
+    fn setting_is_closed_to_keys_until_it_is_listed() {
+        let check = |now| check_settings_of_key(r#"{ "origins": ["a"] }"#, now).is_ok();
+
+        assert!(check(r#"{ "origins": ["a"], "title": "A", "widget": { "color": "red" } }"#));
+        assert!(!check(r#"{ "origins": ["a"], "invented": true }"#));
+        assert!(!check(r#"{ "origins": ["a"], "widget": { "invented": true } }"#));
+        assert!(!check("{}"));
+    }
+
+    #[test]
+    fn settings_open_to_keys_exist_and_are_in_the_handbook() {
+        let handbook = include_str!("../../../docs/api/calls.md");
+        for path in SETTINGS_OPEN_TO_KEYS {
+            let schema = path.split('.').fold(&*SITE_SCHEMA, |of, name| &of["properties"][name]);
+
+            assert!(schema.is_object(), "{path}");
+            assert!(handbook.contains(&format!("`{path}`")), "{path}");
+        }
+    }
+}
