@@ -59,29 +59,10 @@ const DEVICE_SIGNATURES: [&str; 9] = [
 const MAX_SIGNATURE_LINES: usize = 8;
 /// The header of a quoted mail has at most so many lines, with empty ones.
 const MAX_QUOTED_HEADER_LINES: usize = 10;
-/// The secret of a link in our mails follows one of these. Link scanners encode the path.
-const SECRET_LINK_PATHS: [&str; 5] =
-    ["/#link=", "%2F%23link%3D", "/portal/#", "%2Fportal%2F%23", "%2fportal%2f%23"];
 
-/// Removes control characters, and the secrets of quoted links, which the staff must not get.
+/// Removes control characters.
 pub(crate) fn clean_email_text(text: &str) -> String {
-    let is_kept = |c: &char| !c.is_control() || matches!(c, '\n' | '\t');
-    let text: String = text.chars().filter(is_kept).collect();
-    replace_link_secrets(text, "…").trim().to_owned()
-}
-
-pub(crate) fn replace_link_secrets(text: String, mark: &str) -> String {
-    SECRET_LINK_PATHS.into_iter().fold(text, |text, path| replace_secrets_after(&text, path, mark))
-}
-
-fn replace_secrets_after(text: &str, path: &str, mark: &str) -> String {
-    let is_in_secret = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
-    let mut pieces = text.split(path);
-    let mut cleaned = pieces.next().unwrap_or_default().to_owned();
-    for piece in pieces {
-        cleaned.extend([path, mark, piece.trim_start_matches(is_in_secret)]);
-    }
-    cleaned
+    text.replace(|c: char| c.is_control() && !matches!(c, '\n' | '\t'), "").trim().to_owned()
 }
 
 /// One line of at most `max_bytes`, for a name or a subject.
@@ -260,10 +241,8 @@ mod tests {
     }
 
     #[test]
-    fn control_characters_and_link_secrets_are_removed() {
-        let text = "a\0b\r\n> https://chat.example/portal/#s3-cr_et now";
-        assert_eq!(clean_email_text(text), "ab\n> https://chat.example/portal/#… now");
-        assert_eq!(clean_email_text("?url=x%2Fportal%2F%23s3&a"), "?url=x%2Fportal%2F%23…&a");
+    fn control_characters_are_removed() {
+        assert_eq!(clean_email_text("a\0b\r\n> now "), "ab\n> now");
         assert_eq!(clean_email_line(" Re:\r\n\0 \u{202e}Größe", 7), "Re: Gr");
     }
 }

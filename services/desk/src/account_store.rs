@@ -174,6 +174,12 @@ impl DeskStore {
         self.fetch_optional(select, read_link).await
     }
 
+    pub(crate) async fn remove_password_links(&self, hashes: &[LinkTokenHash]) -> StoreResult<()> {
+        let delete =
+            |hash: LinkTokenHash| sql!("DELETE FROM password_links WHERE token_hash = $1", hash);
+        self.transaction(hashes.iter().copied().map(delete).collect()).await.map(drop)
+    }
+
     /// Includes expired links, but no requested ones.
     pub(crate) async fn list_password_links(
         &self,

@@ -233,6 +233,14 @@ impl Desk for DeskService {
         Ok(load_conversation_link(self, secret, now).await?)
     }
 
+    async fn end_password_links(&self, hashes: Vec<LinkTokenHash>) -> Result<(), ApiError> {
+        Ok(self.store.remove_password_links(&hashes).await.map_err(DeskError::from)?)
+    }
+
+    async fn end_conversation_links(&self, hashes: Vec<LinkTokenHash>) -> Result<(), ApiError> {
+        Ok(self.store.remove_conversation_links(&hashes).await.map_err(DeskError::from)?)
+    }
+
     async fn read_password_link(
         &self,
         token_hash: LinkTokenHash,
@@ -286,6 +294,16 @@ impl Desk for DeskService {
         now: Timestamp,
     ) -> Result<Vec<bool>, ApiError> {
         Ok(self.store.are_visitors_blocked(&visitors, now).await.map_err(DeskError::from)?)
+    }
+
+    async fn find_conversation_of_block(
+        &self,
+        site: &SiteId,
+        visitor: VisitorId,
+        now: Timestamp,
+    ) -> Result<Option<ConversationId>, ApiError> {
+        let block = self.store.find_visitor_block(site, visitor, now).await;
+        Ok(block.map_err(DeskError::from)?.map(|block| block.details.conversation))
     }
 
     async fn list_token_revocations(

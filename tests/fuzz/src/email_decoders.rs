@@ -25,7 +25,7 @@ Ada\r
 \r
 On 5 Jan, Shop <\r
 s@shop.example> wrote:\r
-> ##- Above -## /portal/#abc\r
+> ##- Above -## /portal/#fd0link0abc\r
 --b--\r
 --a\r
 Content-Disposition: attachment; filename*0*=utf-8''a%C3; filename*1*=%A4.pdf\r

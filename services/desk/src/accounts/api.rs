@@ -5,8 +5,6 @@ use crate::api::{Call, CallTo, Handlers};
 use crate::error::DeskError;
 use crate::images::store_agent_picture;
 use crate::validate;
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::identity::password_link::LinkPurpose;
 use frontdesk_core::presence::AgentProfile;
@@ -15,7 +13,9 @@ use frontdesk_core::site::agents::default_capacity;
 use frontdesk_proto::convert::participant_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::convert::password_link_to_proto;
-use frontdesk_rpc::{AgentAccount, ApiError, PasswordLinkWithAccount, hash_secret};
+use frontdesk_rpc::{
+    AgentAccount, ApiError, PasswordLinkWithAccount, build_password_token, hash_secret,
+};
 use serde_json::json;
 use std::collections::{BTreeSet, HashMap};
 
@@ -127,7 +127,7 @@ async fn create_password_link(
             return Err(ApiError::invalid_field("purpose", "is missing").into());
         }
     };
-    let token = URL_SAFE_NO_PAD.encode(call.random_bytes);
+    let token = build_password_token(&call.random_bytes);
     let hash = hash_secret(&token);
     let author = call.author.clone();
     let link =

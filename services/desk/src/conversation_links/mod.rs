@@ -11,7 +11,7 @@ use crate::state::DeskState;
 use frontdesk_core::identity::conversation_link::{CONVERSATION_LINK_LIFETIME, ConversationLink};
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::build_link_secret;
+use frontdesk_rpc::{LINK_RANDOM_CHARS, build_link_secret};
 use frontdesk_store::desk::{FeatureTables, PersonalData};
 use frontdesk_store::schema;
 use sha2::{Digest as _, Sha256};
@@ -30,9 +30,6 @@ const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Kept {
     reason: "a link expires, and opens only what the erasure has left",
 }];
 
-/// More than 128 random bits.
-const RANDOM_CHARACTERS: usize = 32;
-
 pub(crate) async fn store_conversation_link(
     desk: &DeskState,
     site: &SiteId,
@@ -40,7 +37,7 @@ pub(crate) async fn store_conversation_link(
     email_address: &str,
     now: Timestamp,
 ) -> Result<String, DeskError> {
-    let secret = build_link_secret(&random_characters(RANDOM_CHARACTERS), email_address);
+    let secret = build_link_secret(&random_characters(LINK_RANDOM_CHARS), email_address);
     let expires_at = now + CONVERSATION_LINK_LIFETIME;
     let link = ConversationLink { site: site.clone(), conversation, expires_at };
     desk.store.add_conversation_link(Sha256::digest(&secret).into(), link, now).await?;

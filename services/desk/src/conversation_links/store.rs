@@ -37,6 +37,16 @@ impl DeskStore {
         self.execute(insert.or_taken("link")).await
     }
 
+    pub(crate) async fn remove_conversation_links(
+        &self,
+        hashes: &[LinkTokenHash],
+    ) -> StoreResult<()> {
+        let delete = |hash: LinkTokenHash| {
+            sql!("DELETE FROM conversation_links WHERE secret_hash = $1", hash)
+        };
+        self.transaction(hashes.iter().copied().map(delete).collect()).await.map(drop)
+    }
+
     /// May return a link that has expired.
     pub(super) async fn find_conversation_link(
         &self,

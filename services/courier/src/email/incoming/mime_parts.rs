@@ -91,7 +91,7 @@ impl<'a> MimePart<'a> {
     }
 
     /// In lower case.
-    pub(super) fn transfer_encoding(&self) -> String {
+    fn transfer_encoding(&self) -> String {
         let encoding = self.header.as_ref().and_then(|header| header.content_transfer_encoding());
         encoding.unwrap_or_default().to_ascii_lowercase()
     }

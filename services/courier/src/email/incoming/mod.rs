@@ -15,13 +15,13 @@ pub(crate) mod link_tests;
 mod linked_conversations;
 mod mailbox_reader;
 mod mime_parts;
-mod original_email;
 mod parsed_email;
 #[cfg(test)]
 mod parsing_tests;
 mod postponed_emails;
 mod receiver;
 mod restore;
+mod returned_secrets;
 mod sender_check;
 pub(crate) mod store;
 #[cfg(test)]

@@ -4,7 +4,7 @@
 use super::automatic_email::{EmailAuthor, classify_email_author, find_permanent_failure};
 use super::email_headers::EmailHeaders;
 use super::mime_parts::{LeafParts, MAX_READ_TEXT_BYTES, MimePart};
-use super::original_email::{blank_signed_names, source_without_secrets};
+use super::returned_secrets::ReturnedSecrets;
 use crate::channels::files::NewFile;
 use crate::email::{is_reply_marker_line, is_usable_message_id};
 use crate::quoted_text::{clean_email_line, clean_email_text, split_quoted_history};
@@ -70,7 +70,9 @@ pub(super) struct ParsedEmail {
     pub(super) reply_text: String,
     /// The rest of `whole_text`.
     pub(super) folded_text: String,
-    pub(super) original: Option<Bytes>,
+    pub(super) original: Bytes,
+    /// They are overwritten in all texts, in the files and in the original.
+    pub(super) secrets: ReturnedSecrets,
     /// Also in an alternative that is not shown.
     pub(super) has_card_number: bool,
     pub(super) files: Vec<NewFile>,
@@ -102,9 +104,9 @@ pub(super) fn parse_email(raw: &RawEmail) -> Option<ParsedEmail> {
     // Attachments come first, and a pasted screenshot comes before the icons of a signature.
     files.sort_by_key(|part| part.is_inline_picture().then_some(part.body.len() < MAX_ICON_BYTES));
     files.into_iter().for_each(|part| email.add_file(part));
-    let mut text = clean_email_text(&email.whole_text).into_bytes();
-    blank_signed_names(&mut text);
-    email.whole_text = String::from_utf8_lossy(&text).into_owned();
+    for text in [&mut email.whole_text, &mut email.subject, &mut email.sender_name] {
+        *text = email.secrets.blank_text(&clean_email_text(text));
+    }
     (email.reply_text, email.folded_text) =
         split_quoted_history(&email.whole_text, is_reply_marker_line);
 
@@ -115,7 +117,10 @@ pub(super) fn parse_email(raw: &RawEmail) -> Option<ParsedEmail> {
         mask_card_numbers(&mut masked);
         *masked != *text
     });
-    email.original = source_without_secrets(&raw.bytes, &leaves).map(Bytes::from);
+
+    let mut original = Vec::from(&raw.bytes[..]);
+    email.secrets.blank_bytes(&mut original);
+    email.original = original.into();
     if email.author == EmailAuthor::MailServer {
         email.read_delivery_report(&leaves.parts);
     }
@@ -201,9 +206,12 @@ impl ParsedEmail {
             self.omissions.insert(EmailOmission::FilesRejected);
             return;
         }
-        let content = Bytes::from(part.decode_bytes().into_owned());
+
+        let mut content = part.decode_bytes().into_owned();
+        self.secrets.blank_bytes(&mut content);
+        let name = self.secrets.blank_text(part.file_name().unwrap_or(&default_name));
         if !content.is_empty() {
-            self.files.push(NewFile::examine(part.file_name().unwrap_or(&default_name), content));
+            self.files.push(NewFile::examine(&name, content.into()));
         }
     }
 
@@ -211,8 +219,8 @@ impl ParsedEmail {
     fn read_delivery_report(&mut self, parts: &[MimePart<'_>]) {
         let is_report = |part: &&MimePart<'_>| part.media_type().1.ends_with("delivery-status");
         let report = parts.iter().find(is_report).map(|part| part.decode_text().0);
-        self.delivery_failure =
-            find_permanent_failure(&report.unwrap_or_default(), &self.subject, &self.whole_text);
+        let report = self.secrets.blank_text(&report.unwrap_or_default());
+        self.delivery_failure = find_permanent_failure(&report, &self.subject, &self.whole_text);
         let find_returned_id = |part: &MimePart<'_>| {
             let (text, _) = part.decode_text();
             let at = text.to_ascii_lowercase().find("message-id:")?;

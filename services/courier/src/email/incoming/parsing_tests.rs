@@ -4,7 +4,7 @@ use super::automatic_email::EmailAuthor;
 use super::parsed_email::EmailOmission;
 use super::parsed_email::{ParsedEmail, parse_email};
 use frontdesk_core::email::incoming::MAX_INCOMING_EMAIL_BYTES;
-use frontdesk_rpc::RawEmail;
+use frontdesk_rpc::{LINK_SECRET_PREFIX, RawEmail};
 
 const FROM: &str = "From: =?utf-8?q?Ada_L=C3=B6w?= <Ada@Customer.example>\r\n";
 
@@ -105,15 +105,20 @@ fn email_from_two_addresses_belongs_to_the_first() {
 }
 
 #[test]
-fn original_lacks_the_secrets_of_our_email_in_every_encoding() {
-    let email = |mac: &str, plain: &str, html: &str| {
-        let plain = format!("Content-Transfer-Encoding: quoted-printable\r\n\r\n=F6 {plain}");
-        let html =
-            format!("Content-Type: text/html\r\nContent-Transfer-Encoding: base64\r\n\r\n{html}");
-        let texts = multipart("alternative", &[&html, &plain]);
-        format!("To: a+{}{}@shop.example\r\n{texts}", "0".repeat(32), mac.repeat(16))
+fn text_files_and_original_lack_the_secrets_of_our_email() {
+    let email = |digit: &str| {
+        let secret = format!("{LINK_SECRET_PREFIX}{0}=\r\n{0}", digit.repeat(24));
+        let reply_address = format!("a+{}{}@shop.example", "0".repeat(32), digit.repeat(16));
+        let text = format!("Content-Transfer-Encoding: quoted-printable\r\n\r\n=F6 #{secret}");
+        let file =
+            format!("Content-Type: message/rfc822\r\n\r\nReply-To: {reply_address}\r\n{text}");
+        format!("To: {reply_address}\r\n{}", multipart("mixed", &[&text, &file]))
     };
-    let parsed = parse_with_sender(email("f", "/por=\r\ntal/#secret", "L3BvcnRhbC8jc2VjcmV0"));
-    let expected = email("x", "/portal/#removed", "L3BvcnRhbC8jcmVtb3ZlZA==");
-    assert_eq!(parsed.original.unwrap(), format!("{FROM}{expected}"));
+
+    let parsed = parse_with_sender(email("e"));
+
+    assert_eq!(parsed.original, format!("{FROM}{}", email("x")));
+    assert_eq!(parsed.whole_text, format!("ö #{LINK_SECRET_PREFIX}{}", "x".repeat(48)));
+    assert!(!String::from_utf8_lossy(&parsed.files[0].content).contains("eee"));
+    assert_eq!(parsed.secrets.link_hashes.len(), 1);
 }

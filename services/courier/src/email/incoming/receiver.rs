@@ -140,6 +140,8 @@ impl EmailReceiver {
         email: &mut ParsedEmail,
         file_need: FileNeed,
     ) -> Result<EmailReceipt, ReceiveError> {
+        self.end_returned_links(email).await?;
+
         let key = self.load_email_key().await?;
         let mut threads = self.find_signed_threads(email, key).await?;
         let site = match site {
@@ -169,6 +171,22 @@ impl EmailReceiver {
             }
             other => other,
         })
+    }
+
+    /// The mailbox keeps the email as it came. A customer's reply quotes her own link, so only a
+    /// bounce ends a link to a conversation.
+    async fn end_returned_links(&self, email: &ParsedEmail) -> Result<(), ApiError> {
+        let hashes = Vec::from_iter(email.secrets.link_hashes.iter().copied());
+        if hashes.is_empty() {
+            return Ok(());
+        }
+
+        let desk = &self.context.desk;
+        if email.delivery_failure.is_some() {
+            with_deadline(CALL_DEADLINE, "desk", desk.end_conversation_links(hashes.clone()))
+                .await?;
+        }
+        with_deadline(CALL_DEADLINE, "desk", desk.end_password_links(hashes)).await
     }
 
     async fn receive_email_for_site(

@@ -2,9 +2,9 @@
 //! skips filters and limits, but must never make a sender more trusted.
 
 use super::automatic_email::EmailAuthor;
-use super::original_email::blank_signed_names;
 use super::parsed_email::{EmailOmission, ParsedEmail};
 use super::receiver::{CALL_DEADLINE, EmailReceiver};
+use super::returned_secrets::ReturnedSecrets;
 use super::sender_check::check_sender;
 use super::threads::ThreadEvidence;
 use crate::channels::conversations::hash_fields;
@@ -30,7 +30,7 @@ impl ParsedEmail {
         let is_allowed = self.files.iter().all(|file| site.privacy.accepts_file_name(&file.name))
             && (site.privacy.file_extensions.is_empty() || self.omissions.is_empty())
             && (site.privacy.keep_card_numbers || !self.has_card_number);
-        self.original.clone().filter(|_| is_allowed)
+        is_allowed.then(|| self.original.clone())
     }
 
     /// The caller has masked card numbers in `subject` and `text`.
@@ -40,7 +40,7 @@ impl ParsedEmail {
         subject: &str,
         text: &str,
     ) -> KeptOutSources {
-        // A robot may attach our own email, with its secret links.
+        // A robot may attach our own email, which no erasure would find here.
         let may_keep_files = match self.author {
             EmailAuthor::Person | EmailAuthor::Machine => true,
             EmailAuthor::AutomaticReply => !self.files.iter().any(|f| f.name.ends_with(".eml")),
@@ -80,7 +80,7 @@ impl ParsedEmail {
             header.extend([name, ": ", line.as_str(), "\r\n"]);
         }
         let mut source = format!("{header}\r\n{text}").into_bytes();
-        blank_signed_names(&mut source);
+        ReturnedSecrets::default().blank_bytes(&mut source);
         RawEmail::from_bytes(source)
     }
 

@@ -6,7 +6,7 @@ use crate::store::{CourierStore, store_error_to_api_error};
 use frontdesk_core::email::EmailAddressHash;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
-use frontdesk_rpc::ApiError;
+use frontdesk_rpc::{ApiError, LINK_SECRET_PREFIX};
 use ring::hmac;
 use uuid::Uuid;
 
@@ -115,7 +115,10 @@ impl EmailKey {
 
     pub(super) fn unsubscribe_token(&self, site: &SiteId, address: &EmailAddress) -> String {
         let hash = Uuid::from_bytes(self.hash_address(site, address)).simple();
-        format!("{hash}{}", self.mac_text("unsubscribe", &format!("{site} {hash}")))
+        format!(
+            "{LINK_SECRET_PREFIX}{hash}{}",
+            self.mac_text("unsubscribe", &format!("{site} {hash}"))
+        )
     }
 
     pub(super) fn parse_unsubscribe_token(
@@ -123,7 +126,7 @@ impl EmailKey {
         site: &SiteId,
         token: &str,
     ) -> Option<EmailAddressHash> {
-        let (hash, mac) = token.split_at_checked(ID_CHARS)?;
+        let (hash, mac) = token.strip_prefix(LINK_SECRET_PREFIX)?.split_at_checked(ID_CHARS)?;
         self.verify_mac("unsubscribe", &format!("{site} {hash}"), mac)?;
         Uuid::try_parse(hash).ok().map(Uuid::into_bytes)
     }
@@ -162,7 +165,7 @@ mod tests {
         let site = "demo".parse().unwrap();
         let address = "ada@shop.example".parse().unwrap();
         let token = key.unsubscribe_token(&site, &address);
-        assert_eq!(token, "9de6e7ccf841e816d5a4882f3f97cbcf57b6587e45f58b05");
+        assert_eq!(token, "fd0link09de6e7ccf841e816d5a4882f3f97cbcf57b6587e45f58b05");
     }
 
     #[test]

@@ -6,15 +6,15 @@ use super::layout::{EmailLink, ShownMessage};
 use super::mailer::{AdmittedEmail, EmailDraft, EmailFailure, Mailer, count_email, sender_address};
 use super::texts::{fill_in_site, texts_for_language};
 use crate::channels::conversations::hash_fields;
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use frontdesk_core::email::EmailClass;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::health::HealthEntry;
 use frontdesk_core::identity::password_link::LinkPurpose;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::{AgentAccount, SiteConfig};
-use frontdesk_rpc::{ApiError, PasswordLinkEmail, SignInTimeAndAddress, with_deadline};
+use frontdesk_rpc::{
+    ApiError, PasswordLinkEmail, SignInTimeAndAddress, build_password_token, with_deadline,
+};
 use sha2::{Digest as _, Sha256};
 use std::sync::Arc;
 use uuid::Uuid;
@@ -117,7 +117,7 @@ impl Mailer {
         let to = request.to.clone();
         // Admitted first, because a new link ends the previous one.
         let email = self.admit_staff_email(&site, to.clone(), EmailClass::PasswordReset).await?;
-        let token = URL_SAFE_NO_PAD.encode(rand::random::<[u8; 32]>());
+        let token = build_password_token(&rand::random());
         let purpose = LinkPurpose::Reset;
         let hash = Sha256::digest(token.as_bytes()).into();
         let desk = &self.context.desk;

@@ -194,6 +194,12 @@ role_calls! {
         async fn read_password_link(token_hash: LinkTokenHash, now: Timestamp)
             -> PasswordLinkWithAccount => any_desk_route();
 
+        /// Ends the password links with these hashes, because they have arrived in an email.
+        async fn end_password_links(hashes: Vec<LinkTokenHash>) -> () => any_desk_route();
+
+        /// The same for links to conversations.
+        async fn end_conversation_links(hashes: Vec<LinkTokenHash>) -> () => any_desk_route();
+
         /// Sets the password and signs the person in, after writing both to the audit log.
         async fn use_password_link(link_use: PasswordLinkUse) -> PasswordOutcome
             => saving_route();
@@ -207,6 +213,10 @@ role_calls! {
         /// Not cached. Gateways ask when a conversation is opened, never for a message.
         async fn are_visitors_blocked(visitors: Vec<(SiteId, VisitorId)>, now: Timestamp)
             -> Vec<bool> => any_desk_route();
+
+        /// The conversation in which the staff has blocked the visitor. `None` without a block.
+        async fn find_conversation_of_block(&site: SiteId, visitor: VisitorId, now: Timestamp)
+            -> Option<ConversationId> => any_desk_route();
 
         /// Repeating it is harmless.
         async fn add_kept_out_email(

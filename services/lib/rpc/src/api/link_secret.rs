@@ -1,3 +1,6 @@
+//! The secrets in the links of emails. All have one shape, by which the courier finds them in an
+//! email that comes back.
+//!
 //! The secret of a conversation's link ends with a check value of the address that it was mailed
 //! to. A link to a mistyped address therefore ends when the visitor corrects the address. The
 //! database holds the hash of the whole secret, so nobody can replace the check value.
@@ -5,16 +8,30 @@
 use super::encode_hex;
 use ring::digest::{SHA256, digest};
 
+/// Letters and digits survive each encoding of a URL, and no sentence has these.
+pub const LINK_SECRET_PREFIX: &str = "fd0link0";
+/// The letters and digits after the prefix.
+pub const LINK_SECRET_CHARS: usize = 48;
 const CHECK_VALUE_CHARS: usize = 16;
+/// More than 128 random bits.
+pub const LINK_RANDOM_CHARS: usize = LINK_SECRET_CHARS - CHECK_VALUE_CHARS;
+
+pub fn build_password_token(random_bytes: &[u8; 32]) -> String {
+    format!("{LINK_SECRET_PREFIX}{}", encode_hex(&random_bytes[..LINK_SECRET_CHARS / 2]))
+}
 
 pub fn build_link_secret(random_part: &str, email_address: &str) -> String {
     let hash =
         digest(&SHA256, format!("{random_part} {}", email_address.to_lowercase()).as_bytes());
-    format!("{random_part}{}", encode_hex(&hash.as_ref()[..CHECK_VALUE_CHARS / 2]))
+    format!(
+        "{LINK_SECRET_PREFIX}{random_part}{}",
+        encode_hex(&hash.as_ref()[..CHECK_VALUE_CHARS / 2])
+    )
 }
 
 pub fn is_link_for_address(secret: &str, email_address: &str) -> bool {
-    let random_part = secret.get(..secret.len().saturating_sub(CHECK_VALUE_CHARS));
+    let random_part =
+        secret.get(LINK_SECRET_PREFIX.len()..secret.len().saturating_sub(CHECK_VALUE_CHARS));
     random_part.is_some_and(|part| build_link_secret(part, email_address) == secret)
 }
 

@@ -51,7 +51,10 @@ pub use frontdesk_core::site::{
 pub use incoming_email::{
     EmailReceipt, IncomingEmail, KeptOutSources, RECEIVE_EMAIL_DEADLINE, RawEmail,
 };
-pub use link_secret::{build_link_secret, is_link_for_address};
+pub use link_secret::{
+    LINK_RANDOM_CHARS, LINK_SECRET_CHARS, LINK_SECRET_PREFIX, build_link_secret,
+    build_password_token, is_link_for_address,
+};
 pub use list_size::{ListByteBudget, MAX_LIST_BYTES, truncate_list_by_bytes};
 pub use outgoing_email::{
     DevEmail, DevEmailDraft, EMAIL_CALL_DEADLINE, OutgoingEmail, PasswordLinkEmail,

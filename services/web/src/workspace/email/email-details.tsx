@@ -43,6 +43,12 @@ export default function EmailDetails({ origin }: { origin: MessageOrigin }) {
       )}
       {cc && <p class="caption">{t("alsoTo", { addresses: cc.replaceAll(" ", ", ") })}</p>}
       {address && <p class="caption">{t("sentBy", { address })}</p>}
+      {address?.includes("@") && origin.senderCheck === "SENDER_CHECK_CLAIMED" && (
+        <p class="caption">
+          {t("relayHint", { address })}{" "}
+          {store.isAdministrator && <a href="#/settings/email">{t("openSettings")}</a>}
+        </p>
+      )}
       {date && <p class="caption">{t("old", { date })}</p>}
       {machine && <p class="caption">{t("machine")}</p>}
     </div>

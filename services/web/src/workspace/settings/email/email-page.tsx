@@ -33,6 +33,9 @@ export default function EmailPage() {
         <Setting path={["email", "only_sender_address"]} />
       </Card>
       <AddressesCard />
+      <Card title={t("relays")}>
+        <Setting path={["email", "trusted_relays"]} placeholder="form@shop.example" />
+      </Card>
       <TemplatesCard />
     </Page>
   );

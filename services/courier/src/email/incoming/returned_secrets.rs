@@ -1,0 +1,202 @@
+//! Overwrites the secrets of our own emails in whatever comes back. Their reader could otherwise
+//! set a colleague's password, or write as the customer. Every length stays, so files stay valid.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use frontdesk_rpc::{LINK_SECRET_CHARS, LINK_SECRET_PREFIX, hash_secret};
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+const BLANK: u8 = b'x';
+/// For one email. Further secrets are still overwritten.
+const MAX_REPORTED_LINKS: usize = 64;
+/// A line break with its quotation marks or its HTML is not longer.
+const MAX_GAP_BYTES: usize = 64;
+const MIN_BASE64_LINE_BYTES: usize = 40;
+/// Our reply addresses and Message-IDs end with a conversation's id, a MAC and one separator.
+const SIGNED_NAME_BYTES: usize = 49;
+const MAC_BYTES: usize = 16;
+
+#[derive(Default)]
+pub(super) struct ReturnedSecrets {
+    pub(super) link_hashes: BTreeSet<[u8; 32]>,
+}
+
+impl ReturnedSecrets {
+    pub(super) fn blank_text(&mut self, text: &str) -> String {
+        let mut bytes = text.as_bytes().to_vec();
+        self.blank_bytes(&mut bytes);
+        String::from_utf8_lossy(&bytes).into_owned()
+    }
+
+    pub(super) fn blank_bytes(&mut self, bytes: &mut [u8]) {
+        for at in 0..bytes.len() {
+            match bytes[at..] {
+                [b'@', ..] | [b'%', b'4', b'0', ..] => blank_signed_name(&mut bytes[..at]),
+                [first, ..] if first == LINK_SECRET_PREFIX.as_bytes()[0] => {
+                    self.blank_link_secret(&mut bytes[at..]);
+                }
+                _ => {}
+            }
+        }
+
+        for block in find_base64_blocks(bytes) {
+            self.blank_base64(&mut bytes[block]);
+        }
+    }
+
+    /// Does nothing unless the bytes begin with a secret. It may be cut off.
+    fn blank_link_secret(&mut self, bytes: &mut [u8]) {
+        let mut at = 0;
+        for expected in LINK_SECRET_PREFIX.bytes() {
+            match find_next_character(bytes, at) {
+                Some((character, place)) if character == expected => at = place.end,
+                _ => return,
+            }
+        }
+
+        let mut secret = LINK_SECRET_PREFIX.to_owned();
+        for _ in 0..LINK_SECRET_CHARS {
+            let Some((character, place)) = find_next_character(bytes, at) else { return };
+            secret.push(character.into());
+            at = place.end;
+            bytes[place].fill(BLANK);
+        }
+        if self.link_hashes.len() < MAX_REPORTED_LINKS {
+            self.link_hashes.insert(hash_secret(&secret));
+        }
+    }
+
+    /// Each level of nesting is a quarter shorter, which bounds the time and the depth.
+    fn blank_base64(&mut self, block: &mut [u8]) {
+        let mut digits = block.to_vec();
+        digits.retain(|byte| is_base64_digit(*byte));
+        digits.resize(digits.len().next_multiple_of(4), b'A');
+        let Ok(mut decoded) = STANDARD.decode(digits) else { return };
+
+        self.blank_bytes(&mut decoded);
+
+        let places = block.iter_mut().filter(|byte| is_base64_digit(**byte));
+        for (place, digit) in places.zip(STANDARD.encode(decoded).into_bytes()) {
+            *place = digit;
+        }
+    }
+}
+
+/// The next letter or digit. Email clients put line breaks, quotation marks, tags and escapes into
+/// a long word, and UTF-16 has a zero beside each letter.
+fn find_next_character(bytes: &[u8], start: usize) -> Option<(u8, Range<usize>)> {
+    let window = &bytes[..bytes.len().min(start + MAX_GAP_BYTES)];
+    let mut at = start;
+    loop {
+        let rest = &window[at..];
+        let length_up_to = |end: u8| rest.iter().position(|byte| *byte == end).map(|last| last + 1);
+        let (character, length) = match *rest.first()? {
+            b'<' => (b' ', length_up_to(b'>')?),
+            b'&' => (b' ', length_up_to(b';')?),
+            b'=' | b'%' => decode_escape(rest).map_or((b' ', 1), |decoded| (decoded, 3)),
+            byte => (byte, 1),
+        };
+        if character.is_ascii_alphanumeric() {
+            return Some((character, at..at + length));
+        }
+        at += length;
+    }
+}
+
+fn decode_escape(escape: &[u8]) -> Option<u8> {
+    u8::from_str_radix(str::from_utf8(escape.get(1..3)?).ok()?, 16).ok()
+}
+
+/// Does nothing unless the bytes end with `+{id}{mac}` or `{id}.{mac}`.
+fn blank_signed_name(bytes: &mut [u8]) {
+    let backwards =
+        bytes.iter_mut().rev().filter(|byte| !matches!(**byte, b'=' | b'\r' | b'\n' | 0));
+    let in_name =
+        backwards.take_while(|byte| byte.is_ascii_hexdigit() || matches!(**byte, b'+' | b'.'));
+    let name = Vec::from_iter(in_name.take(SIGNED_NAME_BYTES));
+
+    // An even area of a picture has only digits or only letters.
+    let is_signed = name.len() == SIGNED_NAME_BYTES
+        && (*name[MAC_BYTES] == b'.' || *name[SIGNED_NAME_BYTES - 1] == b'+')
+        && name.iter().any(|byte| byte.is_ascii_digit())
+        && name.iter().any(|byte| byte.is_ascii_alphabetic());
+    if is_signed {
+        name.into_iter().take(MAC_BYTES).for_each(|byte| *byte = BLANK);
+    }
+}
+
+fn is_base64_digit(byte: u8) -> bool {
+    matches!(byte, b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'+' | b'/')
+}
+
+/// Ignores the headers, because a mail server may paste or quote the source of an email.
+fn find_base64_blocks(bytes: &[u8]) -> Vec<Range<usize>> {
+    let mut blocks: Vec<Range<usize>> = Vec::new();
+    let mut start = 0;
+    for line in bytes.split_inclusive(|byte| *byte == b'\n') {
+        let end = start + line.len();
+        let mut words = line.split(|byte| matches!(byte, b'>' | b' ' | b'=' | b'\r' | b'\n'));
+        let word = words.find(|word| !word.is_empty()).unwrap_or_default();
+        let is_base64 = !word.is_empty()
+            && word.iter().copied().all(is_base64_digit)
+            && words.all(<[u8]>::is_empty);
+
+        match blocks.last_mut() {
+            Some(block) if is_base64 && block.end == start => block.end = end,
+            _ if is_base64 && word.len() >= MIN_BASE64_LINE_BYTES => blocks.push(start..end),
+            _ => {}
+        }
+        start = end;
+    }
+    blocks
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn wrap(text: &str, width: usize, gap: &str) -> String {
+        let lines = text.as_bytes().chunks(width).map(|line| str::from_utf8(line).unwrap());
+        Vec::from_iter(lines).join(gap)
+    }
+
+    fn to_base64(text: &str, gap: &str) -> String {
+        format!("Subject: Returned\r\n\r\n{}\r\n--end", wrap(&STANDARD.encode(text), 76, gap))
+    }
+
+    #[test]
+    fn link_is_found_and_overwritten_in_every_encoding() {
+        let secret = frontdesk_rpc::build_password_token(&[0x5c; 32]);
+        let blank = format!("{LINK_SECRET_PREFIX}{}", "x".repeat(LINK_SECRET_CHARS));
+        let encodings: [fn(&str) -> String; 9] = [
+            |secret| format!("<a href=3D\"https://desk.example/#link=3D{secret}\">"),
+            |secret| format!("https://scanner.example/?url=%252F%2523link%253D{secret}&a"),
+            |secret| wrap(secret, 5, "=\r\n"),
+            |secret| wrap(secret, 7, "=3D\r\n> > "),
+            |secret| wrap(secret, 30, "<w=\r\nbr>"),
+            |secret| wrap(secret, 30, "<br>\n&gt; "),
+            |secret| wrap(secret, 1, "\0"),
+            |secret| to_base64(&format!("Open {secret}"), "\n> "),
+            |secret| to_base64(&to_base64(&wrap(secret, 9, "=\n"), "\r\n"), "\r\n"),
+        ];
+
+        for encode in encodings {
+            let mut found = ReturnedSecrets::default();
+            assert_eq!(found.blank_text(&encode(&secret)), encode(&blank));
+            assert_eq!(Vec::from_iter(found.link_hashes), [hash_secret(&secret)]);
+        }
+    }
+
+    #[test]
+    fn cut_off_link_is_overwritten_and_other_bytes_stay() {
+        let mut found = ReturnedSecrets::default();
+        let cut_off = found.blank_text(&format!("{LINK_SECRET_PREFIX}5c5"));
+        assert_eq!(cut_off, format!("{LINK_SECRET_PREFIX}xxx"));
+
+        let picture = format!("+{}@", "7".repeat(48));
+        for text in ["f<d", "Größe f=", &"z".repeat(41), &picture, &to_base64(&picture, "\n")] {
+            assert_eq!(found.blank_text(text), text);
+        }
+    }
+}
