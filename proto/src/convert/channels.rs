@@ -1,5 +1,6 @@
 //! The origin and the delivery of a message, in both directions.
 
+use super::customer::verification_to_proto;
 use super::enums::{WireEnum as _, required_enum};
 use super::{ConvertError, string_map_from_proto, string_map_to_proto};
 use crate::v1;
@@ -14,6 +15,7 @@ pub(super) fn origin_to_proto(origin: &MessageOrigin) -> v1::MessageOrigin {
         external_id: origin.external_id.to_string(),
         sender: origin.sender.to_string(),
         sender_check: origin.sender_check.to_proto().into(),
+        verification: verification_to_proto(origin.sender_address().and_then(|a| a.verification())),
         may_be_robot: origin.may_be_robot,
         data: string_map_to_proto(&origin.data),
     }
@@ -22,7 +24,7 @@ pub(super) fn origin_to_proto(origin: &MessageOrigin) -> v1::MessageOrigin {
 pub(super) fn origin_from_proto(origin: v1::MessageOrigin) -> MessageOrigin {
     MessageOrigin {
         sender_check: SenderCheck::from_proto(origin.sender_check())
-            .unwrap_or(SenderCheck::Unverified),
+            .unwrap_or(SenderCheck::Claimed),
         channel: origin.channel.into(),
         external_id: origin.external_id.into(),
         sender: origin.sender.into(),

@@ -1,7 +1,7 @@
 //! What lists, queues and agents look like to clients.
 
 use super::consent::consent_to_proto;
-use super::customer::customer_to_proto;
+use super::customer::{customer_address_to_proto, customer_to_proto};
 use super::enums::WireEnum as _;
 use super::tickets;
 use super::{participant_to_proto, string_map_to_proto, timestamp_to_proto};
@@ -101,6 +101,12 @@ pub fn summary_to_conversation_state(
         },
         language: summary.language.to_string(),
         email_address: summary.email_address.as_deref().unwrap_or_default().to_owned(),
+        addresses: summary
+            .addresses
+            .iter()
+            .filter(|_| is_staff)
+            .map(customer_address_to_proto)
+            .collect(),
         queue_position: None,
         offer: None,
         guests: summary.guests.iter().map(participant_to_proto).collect(),

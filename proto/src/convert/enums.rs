@@ -3,6 +3,7 @@
 
 use super::ConvertError;
 use crate::v1;
+use frontdesk_core::addresses::Verification;
 use frontdesk_core::conversation::{
     CustomerState, DeliveryOutcome, ErasedReason, OfferOutcome, Outcome, QueuedReason,
     ReleasedReason, SenderCheck, UnservedReason, WakeReason, WakesOn,
@@ -71,9 +72,10 @@ wire_enum!(OfferOutcome: Declined, Expired, Withdrawn);
 wire_enum!(ParticipantKind: Visitor, Agent, Supervisor, System, Bot);
 wire_enum!(QuestionKind: Choice, Text, Email, Phone, Stars, Score, Code);
 wire_enum!(ReleasedReason: Transferred, AgentLost, TakenOver, Forced);
-wire_enum!(SenderCheck: Verified, Unverified, Failed);
+wire_enum!(SenderCheck: Verified, Unverified, Failed, Claimed, Relayed);
 wire_enum!(Target: Answer, Reply, Resolve);
 wire_enum!(UnservedReason: OutOfHours, QueueFull, WaitedTooLong);
+wire_enum!(Verification: Relay, Sender, Staff, Jwt, Link, Channel);
 wire_enum!(WakesOn: Time, Reply);
 wire_enum!(Outcome: Answered, ClosedWithoutReply, Confirmed, Withdrawn, Expired, Unconfirmed,
     Missed, ByRule, Discarded, Blocked, Erased, Imported

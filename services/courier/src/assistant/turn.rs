@@ -184,7 +184,7 @@ impl AssistantTurn<'_> {
         let webhook = webhook.ok_or(DeliveryError::NoWebhookForLookUp)?;
         if webhook.format == WebhookFormat::Shopify {
             let shop = ShopifyShop { sender: self.sender, site: &self.site.id, webhook };
-            let queries = build_order_queries(identity.external_id, identity.email);
+            let queries = build_order_queries(identity.external_id(), identity.email());
             let data = shop.find_orders(&queries).await?;
             return Ok(
                 ShopifyOrders { data: &data, language: text.language.as_str() }.to_look_up_values()
@@ -197,7 +197,7 @@ impl AssistantTurn<'_> {
             "conversationId": self.summary.id,
             "article": article.slug,
             "language": text.language,
-            "customer": identity,
+            "customer": { "externalId": identity.external_id(), "email": identity.email() },
         });
         let id = format!("look_up_{}", Uuid::now_v7());
         let request = self.sender.start_signed_request(webhook, url, id, &body)?;

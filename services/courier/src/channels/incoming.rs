@@ -8,13 +8,14 @@ use super::conversations::{
 use super::store::SenderThread;
 use super::{ChannelItem, IncomingMessage};
 use crate::store::store_error_to_api_error;
+use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::channels::{ALIAS_ACTIVITY, CHANNEL_PATIENCE};
 use frontdesk_core::conversation::{
     Activity, BUTTON_KEY, Command, ContactDetails, ConversationPhase, ConversationSummary,
     MAX_EMAIL_BYTES, MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MessageOrigin, ReceivedMessage,
     SenderCheck, StaffOpening, StartRequest, WINDOW_KEY, WRITTEN_AT_KEY,
 };
-use frontdesk_core::customers::{CustomerAddress, CustomerFacts};
+use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::files::file_name::changes_text_direction;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
@@ -105,15 +106,16 @@ impl Channel {
     }
 
     fn customer_address(&self, sender: &str) -> CustomerAddress {
-        CustomerAddress {
-            channel: self.config.name.clone(),
-            address: sender.into(),
-            is_verified: true,
-        }
+        CustomerAddress::of_sender(&self.config.name, sender, self.sender_check())
     }
 
+    fn sender_check(&self) -> SenderCheck {
+        if self.adapter.proves_sender() { SenderCheck::Verified } else { SenderCheck::Unverified }
+    }
+
+    /// A messenger's sender is never a mere claim.
     fn sender_id(&self, sender: &str) -> VisitorId {
-        self.customer_address(sender).visitor_id(&self.site.id)
+        self.customer_address(sender).claim().owner_id(&self.site.id)
     }
 
     pub(super) fn customer_requester(&self, address: &str) -> Requester {
@@ -255,10 +257,7 @@ impl Channel {
             channel: self.config.name.as_str().into(),
             external_id: message.id.as_str().into(),
             sender: message.sender.as_str().into(),
-            sender_check: match self.adapter.proves_sender() {
-                true => SenderCheck::Verified,
-                false => SenderCheck::Unverified,
-            },
+            sender_check: self.sender_check(),
             may_be_robot: false,
             data: time
                 .into_iter()

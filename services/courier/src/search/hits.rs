@@ -4,7 +4,6 @@ use crate::CourierContext;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::conversation::email_facts::{FOLDED, SUBJECT};
-use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::search::{
@@ -110,7 +109,6 @@ impl<'r> HitReader<'r> {
         let mut finder = ExcerptFinder::new(searched_text);
         self.find_excerpt(summary.id, &mut finder).await?;
         let excerpt = finder.into_excerpt(&summary.preview).into_iter();
-        let addresses = CustomerFacts::of_conversation(summary, &[]).addresses;
         let brief_summary = summary.clone().without_attributes();
         Ok(v1::SearchHit {
             conversation: Some(summary_to_conversation_state(&brief_summary, Audience::Internal)),
@@ -118,7 +116,7 @@ impl<'r> HitReader<'r> {
             excerpt: excerpt
                 .map(|ExcerptPart { text, is_match }| v1::ExcerptPart { text, is_match })
                 .collect(),
-            addresses: addresses.iter().map(customer_address_to_proto).collect(),
+            addresses: summary.addresses.iter().map(customer_address_to_proto).collect(),
             unverified: false,
         })
     }

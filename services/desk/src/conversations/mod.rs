@@ -164,7 +164,7 @@ async fn choose_visitor(
     let found = find_or_create_customer(call, &reference).await?;
     let given = address.map(|address| Arc::<str>::from(address.as_str()));
     let name = found.record.name;
-    let address = given.or(found.email.map(|e| e.address.into()));
+    let address = given.or(found.email.map(|e| e.as_str().into()));
     match (kind, found.signed_in) {
         // An unread message is mailed, so it must not get an address that is only claimed.
         (Widget, Some((id, signed))) => {

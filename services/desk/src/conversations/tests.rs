@@ -19,7 +19,7 @@ async fn address_of_a_form_is_only_claimed() {
         form.customer.as_mut().unwrap().external_id = external_id.into();
         let visitor = api.call(form).await.unwrap().visitor.unwrap().id.parse().unwrap();
         let record = api.desk.store.find_customer(&site, visitor).await.unwrap().unwrap();
-        assert!(!record.addresses[0].is_verified);
+        assert!(record.addresses[0].verified().is_none());
         assert!(!record.visitors.contains(&email_visitor_id(&site, "ada@x.example")));
     }
 }

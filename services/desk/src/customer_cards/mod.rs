@@ -27,6 +27,6 @@ async fn get_card(call: Call, request: v1::GetCardRequest) -> Result<v1::Custome
     let card = site.active_customer_cards().find(|card| card.id.as_str() == request.name);
     call.audit(record.id, json!({ "card": card.map(|card| &card.id) })).await?;
     let card = card.ok_or(DeskError::NotFound("card"))?.clone();
-    let customer = CustomerCardIdentity::of_record(record);
+    let customer = CustomerCardIdentity::of_record(&record);
     Ok(call.courier.webhooks.load_card(call.site(), card, customer, request.language).await?)
 }

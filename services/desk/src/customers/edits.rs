@@ -1,7 +1,8 @@
 //! Checks the changes that a request asks for, and applies them to a record.
 
+use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, EMAIL_CHANNEL};
 use frontdesk_core::conversation::MAX_CHANNEL_BYTES;
-use frontdesk_core::customers::{CustomerAddress, CustomerAttribute, CustomerEdit, CustomerRecord};
+use frontdesk_core::customers::{CustomerAttribute, CustomerEdit, CustomerRecord};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_proto::convert::timestamp_from_proto;
@@ -33,7 +34,7 @@ pub(super) fn apply_edits(
     }
 
     for removed in &request.remove_addresses {
-        record.remove_address(site, &address_from_proto(removed));
+        record.remove_address(site, address_from_proto(removed).claim());
     }
     for added in request.add_addresses.iter().map(address_from_proto) {
         check_address(&added)?;
@@ -56,15 +57,20 @@ pub(super) fn apply_edits(
 }
 
 pub(super) fn address_from_proto(given: &v1::CustomerAddress) -> CustomerAddress {
-    let email = CustomerAddress::email(&given.address, given.verified);
-    if given.channel.is_empty() || given.channel == email.channel {
-        return email;
+    let channel = if given.channel.is_empty() { EMAIL_CHANNEL } else { &given.channel };
+    address_from_staff(ClaimedAddress::new(channel, &given.address), given.verified)
+}
+
+pub(super) fn address_from_staff(claim: ClaimedAddress, is_vouched_for: bool) -> CustomerAddress {
+    match is_vouched_for {
+        true => CustomerAddress::Verified(claim.verify_by_staff()),
+        false => CustomerAddress::Claimed(claim),
     }
-    CustomerAddress { channel: given.channel.clone(), address: given.address.clone(), ..email }
 }
 
 fn check_address(added: &CustomerAddress) -> Result<(), ApiError> {
-    let CustomerAddress { channel, address, .. } = added;
+    let channel = added.channel();
+    let address = added.as_str();
     let is_of_name = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
     let problem = if channel.len() > MAX_CHANNEL_BYTES || !channel.bytes().all(is_of_name) {
         "needs channels of 1 to 32 characters of a-z, 0-9 and -"

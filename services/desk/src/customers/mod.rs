@@ -10,8 +10,9 @@ mod tests;
 use crate::api::Call;
 use crate::error::DeskError;
 use crate::feature::Feature;
+use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, VerifiedAddress};
 use frontdesk_core::conversation::{ConversationSummary, SignedCustomer};
-use frontdesk_core::customers::{CustomerAddress, CustomerFacts, CustomerRecord};
+use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{AgentId, QueueId, SiteId, VisitorId};
 use frontdesk_core::site::queue_limit::ReadableQueues;
@@ -199,8 +200,9 @@ pub(crate) async fn read_customer_reference(
     };
 
     // A mistyped recipient must not merge two customers.
-    let is_verified = reference.customer_id.is_empty() && (external_id.is_empty() || may_vouch);
-    let given = address.map(|address| CustomerAddress::email(address.as_str(), is_verified));
+    let is_vouched_for = reference.customer_id.is_empty() && (external_id.is_empty() || may_vouch);
+    let claim = address.map(|address| ClaimedAddress::email(address.as_str()));
+    let given = claim.map(|claim| edits::address_from_staff(claim, is_vouched_for));
     let name = reference.name.trim().to_owned();
     let addresses = Vec::from_iter(given);
     let facts =
@@ -222,15 +224,22 @@ pub(crate) async fn store_referenced_customer(
         ApiError::InvalidState("the customer is anonymous or is being erased".into())
     })?;
 
-    let mut email = given.or_else(|| record.addresses.iter().find(|a| a.is_email()).cloned());
-    if let Some(email) = &mut email {
-        email.is_verified = record.visitors.contains(&email.visitor_id(site));
-    }
-    let verified = email.as_ref().filter(|email| email.is_verified);
+    // The record decides, because another customer may own the given address.
+    let email = match given.map(|given| given.claim().clone()) {
+        Some(claim) => {
+            record.find_address(&claim).cloned().or(Some(CustomerAddress::Claimed(claim)))
+        }
+        None => record.addresses.iter().find(|known| known.is_email()).cloned(),
+    };
+    let verified = email.as_ref().and_then(CustomerAddress::verified);
     let signed_in = Some(record.external_id.as_str()).filter(|id| !id.is_empty()).map(|id| {
-        let name = record.name.as_str().into();
-        let email = verified.map_or("", |p| &p.address).into();
-        let signed = SignedCustomer { id: id.into(), name, email, ..SignedCustomer::default() };
+        let signed = SignedCustomer {
+            id: id.into(),
+            name: record.name.as_str().into(),
+            email: verified.map_or("", VerifiedAddress::as_str).into(),
+            email_verification: verified.map(VerifiedAddress::verification),
+            ..SignedCustomer::default()
+        };
         (customer_visitor_id(site, id), Arc::new(signed))
     });
     let sender = verified.map(|email| email.visitor_id(site));

@@ -16,7 +16,7 @@ frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; only_proof_joins_r
 
 fn facts_with_address(visitor: VisitorId, name: &str, is_verified: bool) -> CustomerFacts {
     let name = name.into();
-    let addresses = vec![CustomerAddress::email(ADA, is_verified)];
+    let addresses = vec![edits::address_from_staff(ClaimedAddress::email(ADA), is_verified)];
     let conversation = Some(ConversationId::from_uuid(visitor.as_uuid()));
     let nothing = CustomerFacts::nothing_about(visitor, Timestamp::ZERO);
     CustomerFacts { name, addresses, conversation, ..nothing }
@@ -40,7 +40,7 @@ async fn only_proof_joins_records(desk: &mut TestStore) {
         (&*ada.external_id, ada.display_name(), eve.display_name()),
         ("7", "Ada Núñez", ADA)
     );
-    assert!(!learn(signed_in("8")).await.unwrap().addresses[0].is_verified);
+    assert_eq!(learn(signed_in("8")).await.unwrap().addresses[0].verified(), None);
 
     for (query, count) in [("", 3), (ADA, 3), ("nu AD", 2), ("ada 7", 1), ("7 8", 0), ("?", 0)] {
         let find =

@@ -9,6 +9,7 @@ use crate::api::{Call, Handlers};
 use crate::customers::{read_customer_reference, store_referenced_customer};
 use crate::error::DeskError;
 use crate::feature::Feature;
+use frontdesk_core::addresses::EMAIL_CHANNEL;
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationHistory, EMAIL_ATTRIBUTE, MAX_IMPORTED_MESSAGES,
     MAX_IMPORTS_PER_REQUEST, MAX_NAME_CHARS,
@@ -27,7 +28,6 @@ use uuid::Uuid;
 pub(crate) const FEATURE: Feature =
     Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
 
-const EMAIL_CHANNEL: &str = "email";
 /// An import makes a dozen calls a second, which would bury all other entries of the audit log.
 const AUDIT_INTERVAL_MILLIS: u64 = 3_600_000;
 /// Leaves room in the databases' queues for the calls of live chats.
@@ -190,8 +190,8 @@ impl Importer<'_> {
             if let Some((id, signed)) = customer.signed_in.filter(|_| !is_email) {
                 (visitor.id, history.start.customer) = (id.as_uuid(), Some(signed));
             } else if let Some(email) = customer.email {
-                history.reply_channel = email.is_verified.then(|| EMAIL_CHANNEL.into());
-                history.start.attributes.insert(EMAIL_ATTRIBUTE.into(), email.address.into());
+                history.reply_channel = email.verified().map(|_| EMAIL_CHANNEL.into());
+                history.start.attributes.insert(EMAIL_ATTRIBUTE.into(), email.as_str().into());
             }
         }
 

@@ -13,7 +13,7 @@ use axum::Extension;
 use axum::extract::{Path, Request, State};
 use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
-use frontdesk_core::customers::{CustomerAddress, CustomerFacts};
+use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::visitor_ids::derive_visitor_id;
@@ -98,11 +98,10 @@ async fn use_customer_link(
     let site = &token.principal.site;
     let visitor = VisitorId::from_uuid(token.principal.id);
     // The customer may never have chatted, and then has no record yet.
-    let email = Some(customer.email.trim()).filter(|email| email.contains('@'));
     let facts = CustomerFacts {
         name: customer.name.to_string(),
         external_id: customer.id.to_string(),
-        addresses: Vec::from_iter(email.map(|email| CustomerAddress::email(email, true))),
+        addresses: Vec::from_iter(customer.address()),
         ..CustomerFacts::nothing_about(visitor, shared.deps.clock.now())
     };
     let call = shared.deps.visitor_data.learn_customer_facts(site, facts);

@@ -6,6 +6,7 @@
 use crate::admission::call_rejection::CallRejection;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use frontdesk_core::addresses::Verification;
 use frontdesk_core::conversation::{
     MAX_ATTRIBUTE_KEY_BYTES, MAX_ATTRIBUTE_VALUE_BYTES, MAX_ATTRIBUTES, MAX_EMAIL_BYTES,
     MAX_NAME_CHARS, SignedCustomer,
@@ -187,11 +188,13 @@ fn read_customer(claims: &JsonObject) -> Result<SignedCustomer, &'static str> {
     let email = read_text("email")
         .filter(|email| email.len() <= MAX_EMAIL_BYTES && !email.contains(char::is_control))
         .ok_or("`email` must be an address of at most 254 bytes")?;
+    let is_vouched_for = claims.get("email_verified") == Some(&Value::Bool(true));
     let attributes = find_claim(claims, "attributes").map(read_attributes).transpose()?;
     Ok(SignedCustomer {
         id: id.into(),
         name: name.into(),
         email: email.into(),
+        email_verification: (is_vouched_for && !email.is_empty()).then_some(Verification::Jwt),
         attributes: attributes.unwrap_or_default(),
     })
 }

@@ -143,10 +143,20 @@ fn usual_values_of_back_ends_are_converted() {
         id: "4711".into(),
         name: "é".repeat(80).into(),
         email: "".into(),
+        email_verification: None,
         attributes: [("orders".into(), "3".into()), ("vip".into(), "true".into())].into(),
     };
     assert_eq!(verify_with_claims(&changes).unwrap().customer, expected);
     assert!(verify_with_claims(&json!({ "attributes": [] })).is_ok());
+}
+
+#[test]
+fn address_is_a_claim_unless_the_jwt_vouches_for_it() {
+    for value in [json!(true), json!(false), json!(null), json!("false"), json!("true"), json!(1)] {
+        let changes = json!({ "email": "ada@shop.example", "email_verified": value });
+        let address = verify_with_claims(&changes).unwrap().customer.address().unwrap();
+        assert_eq!(address.verified().is_some(), value.as_bool() == Some(true), "{value}");
+    }
 }
 
 #[test]

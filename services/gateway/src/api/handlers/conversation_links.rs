@@ -11,12 +11,13 @@ use crate::identity::conversation_links::current_link_basis;
 use crate::identity::page_origins::is_origin_allowed;
 use crate::identity::session_basis::ConversationScope;
 use crate::identity::tokens::TokenContent;
-use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::customers::{CustomerAddress, CustomerFacts};
+use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress};
+use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary};
+use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::identity::page_origins::PageOrigin;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Resource;
-use frontdesk_core::principal::Audience;
+use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_core::time::Millis;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, SiteConfig, is_link_for_address};
@@ -45,8 +46,8 @@ async fn open_conversation_link(
     let is_valid = summary.email_address.as_ref().is_some_and(|to| is_link_for_address(secret, to));
     let found = site.zip(basis).filter(|_| is_valid);
     let (site, basis) = found.ok_or_else(|| ApiError::NotFound("link".into()))?;
-    let is_address_claimed = !summary.is_address_verified
-        && !try_proving_address(&call, &summary, &request.visitor_token).await?;
+    let is_address_claimed = !summary.is_private_to_address()
+        && !try_verifying_address(&call, &summary, &request.visitor_token).await?;
     let widget_page = match is_address_claimed {
         true => find_widget_page(&call, &site, summary.id).await?,
         false => None,
@@ -65,9 +66,9 @@ async fn open_conversation_link(
     })
 }
 
-/// A browser with both the link and the claimant's own token proves the address. Returns whether
-/// the claimant's record has it as proven.
-async fn try_proving_address(
+/// A browser with both the link and the claimant's own token verifies the address. Returns
+/// whether it has.
+async fn try_verifying_address(
     call: &PublicCall,
     summary: &ConversationSummary,
     visitor_token: &str,
@@ -79,13 +80,21 @@ async fn try_proving_address(
         (&token.principal.site, token.principal.id) == (&summary.site, summary.visitor.id)
             && token.basis.conversation_scope() == ConversationScope::Any
     });
-    let verified =
-        CustomerAddress::email(summary.email_address.as_deref().unwrap_or_default(), true);
+    let Some(address) = summary.email_address.as_deref().filter(|_| is_claimant) else {
+        return Ok(false);
+    };
+
+    // The record comes first, because a second attempt ends early in a verified conversation.
+    let verified = CustomerAddress::Verified(ClaimedAddress::email(address).verify_by_link());
     let mut facts = CustomerFacts::of_conversation(summary, &[]);
-    facts.addresses.extend(is_claimant.then(|| verified.clone()));
+    facts.addresses.push(verified.clone());
     let learning = call.deps.visitor_data.learn_customer_facts(&summary.site, facts);
-    let record = with_deadline(CALL_DEADLINE, "desk", learning).await?;
-    Ok(record.is_some_and(|record| record.addresses.contains(&verified)))
+    with_deadline(CALL_DEADLINE, "desk", learning).await?;
+
+    let command = Command::SetVerification(Box::new(verified));
+    let envelope = CommandEnvelope { conversation: summary.id, origin: Origin::System, command };
+    with_deadline(CALL_DEADLINE, "sessions", call.deps.sessions.submit_command(envelope)).await?;
+    Ok(true)
 }
 
 /// The claimant chooses the page, and a page of their own could hand their token to any browser.

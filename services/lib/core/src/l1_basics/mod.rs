@@ -1,5 +1,6 @@
 //! Ids, times, texts, limits and other values that know nothing about a conversation's state.
 
+pub mod addresses;
 pub mod audit;
 pub mod cluster;
 pub mod email_address;

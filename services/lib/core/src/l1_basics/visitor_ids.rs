@@ -19,7 +19,7 @@ pub fn customer_visitor_id(site: &SiteId, external_id: &str) -> VisitorId {
     derive_visitor_id(&format!("customer/{site}/{external_id}"))
 }
 
-/// The visitor of the conversations that begin with a mail from this address.
+/// The key for finding the owner of an address. A writer gets it only from a `VerifiedAddress`.
 pub fn email_visitor_id(site: &SiteId, address: &str) -> VisitorId {
-    derive_visitor_id(&format!("mail\n{site}\n{}", address.trim().to_ascii_lowercase()))
+    derive_visitor_id(&format!("mail\n{site}\n{}", address.trim_ascii().to_ascii_lowercase()))
 }

@@ -22,7 +22,8 @@ wire_struct!(ConversationSummary {
     arrival,
     contact_status,
     email_address,
-    is_address_verified,
+    addresses,
+    is_read_only_by_email,
     has_activities,
     alarm_tracker,
     ticket,
@@ -114,4 +115,4 @@ wire_tuple!((Participant, Timestamp) = ParticipantHold { agent, until });
 wire_struct!(AttentionRequest { agent, kind, seq });
 wire_enum!(AttentionRequestKind { Invitation, Mention });
 wire_struct!(MessagePreview { seq, at, text });
-wire_struct!(SignedCustomer { id, name, email, attributes });
+wire_struct!(SignedCustomer { id, name, email, email_verification, attributes });

@@ -2,6 +2,7 @@
 
 use super::{MalformedField, Wire, wire_required, wire_struct, wire_tuple};
 use bytes::Bytes;
+use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, Verification};
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
@@ -73,7 +74,7 @@ wire_values! {
         |levels| BTreeMap::<SkillId, SkillLevel>::from_wire(levels).ok().map(Self::from_iter);
 
     AgentStatus, Audience, ErasedReason, ParticipantKind, QueuedReason, Target, UnservedReason,
-    Outcome, WakesOn as i32:
+    Outcome, Verification, WakesOn as i32:
         |value| value.to_proto().into(),
         |number| number.try_into().ok().and_then(Self::from_proto);
     Timestamp as ProtoTimestamp:
@@ -88,6 +89,12 @@ wire_values! {
     Request as Option<internal::RequestParts>:
         |request| RequestParts::to_wire(request.as_parts()),
         |parts| RequestParts::from_wire(parts).ok().map(Self::from);
+    CustomerAddress as v1::CustomerAddress:
+        |address| convert::customer_address_to_proto(address),
+        |wire| Some(Self::from_stored_verification(
+            ClaimedAddress::new(&wire.channel, &wire.address),
+            Verification::from_proto(wire.verification()),
+        ));
     Consent as v1::Consent:
         |consent| convert::consent_to_proto(consent),
         |consent| convert::consent_from_proto(&consent).ok();

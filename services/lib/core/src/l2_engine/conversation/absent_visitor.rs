@@ -110,8 +110,8 @@ impl Conversation {
     }
 
     fn has_verified_customer(&self) -> bool {
-        self.customer.is_some()
+        self.correspondents.customer().is_some()
             || self.is_in_messenger()
-            || self.visitor_address().is_some_and(|address| self.is_verified_address(address))
+            || self.list_addresses().iter().any(|address| address.verified().is_some())
     }
 }

@@ -9,6 +9,7 @@ use super::event::{Attachment, ContactDetails, ErasedReason, OfferOutcome, Unser
 use super::import::ConversationHistory;
 use super::inbox::AssignRequest;
 use super::snooze::SnoozeRequest;
+use crate::addresses::CustomerAddress;
 use crate::email_address::EmailAddress;
 use crate::ids::{AgentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq};
 use crate::principal::{Audience, Origin, Participant};
@@ -279,6 +280,8 @@ pub enum Command {
     SetEmailCopies { addresses: Vec<EmailAddress> },
     /// From desk. Changes nothing unless the conversation's address was removed.
     CorrectAddress(Box<AddressCorrection>),
+    /// From another role, after a link or the staff's word. A claim withdraws such a verification.
+    SetVerification(Box<CustomerAddress>),
     /// From desk, in the visitor's name. Starts the conversation with its whole history.
     Import(Box<ConversationHistory>),
     /// From queueing, when the queue does not serve the conversation.

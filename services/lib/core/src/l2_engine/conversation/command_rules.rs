@@ -233,6 +233,7 @@ impl Conversation {
             Command::RecordActivity(activity) => vec![EventBody::Activity(activity.clone())],
             Command::RecordDelivery(report) => self.events_for_delivery_report(report),
             Command::SetEmailCopies { addresses } => self.events_for_copies(addresses)?,
+            Command::SetVerification(address) => self.events_for_verification(address),
             Command::CorrectAddress(correction) => self.events_for_address_correction(correction),
             Command::HandleUnserved { queue, reason: unserved_reason, action, opens_at } => {
                 self.events_for_unserved_conversation(queue, *unserved_reason, action, *opens_at)

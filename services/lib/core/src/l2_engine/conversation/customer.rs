@@ -4,7 +4,8 @@
 use super::command::CommandError;
 use super::event::EventBody;
 use super::state::Conversation;
-use crate::email_address::EmailAddress;
+use crate::addresses::{ClaimedAddress, CustomerAddress, Verification};
+use crate::email_address::is_address_text;
 use crate::ids::VisitorId;
 use crate::principal::Participant;
 use serde::{Deserialize, Serialize};
@@ -22,7 +23,18 @@ pub struct SignedCustomer {
     /// May be empty, like `email`.
     pub name: Arc<str>,
     pub email: Arc<str>,
+    /// Without it `email` is a claim, because many shops let customers enter any address.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub email_verification: Option<Verification>,
     pub attributes: BTreeMap<Arc<str>, Arc<str>>,
+}
+
+impl SignedCustomer {
+    pub fn address(&self) -> Option<CustomerAddress> {
+        let claim = ClaimedAddress::email(&self.email);
+        let address = CustomerAddress::from_stored_verification(claim, self.email_verification);
+        is_address_text(address.as_str()).then_some(address)
+    }
 }
 
 /// An anonymous visitor has signed in. The gateway has verified both identities.
@@ -35,28 +47,6 @@ pub struct CustomerSignIn {
 }
 
 impl Conversation {
-    /// The visitor's address, as it was given or corrected. It can be parsed as a `EmailAddress`.
-    pub(super) fn visitor_address(&self) -> Option<&Arc<str>> {
-        if let Some(corrected) = self.corrected_address() {
-            return Some(corrected).filter(|address| !address.is_empty());
-        }
-
-        let candidates = [
-            self.contact_details.as_ref().map(|contact| &contact.email),
-            self.customer.as_ref().map(|customer| &customer.email),
-            self.attributes.get(EMAIL_ATTRIBUTE),
-        ];
-        candidates.into_iter().flatten().find(|text| text.parse::<EmailAddress>().is_ok())
-    }
-
-    /// Whether a JWT has named this address, or the conversation began with a message from it.
-    /// `channel` proves nothing, because a client chooses it.
-    pub(super) fn is_verified_address(&self, address: &str) -> bool {
-        let signed = self.customer.as_ref().map(|customer| &customer.email);
-        let sender = self.channel_state.as_ref().and_then(|state| state.opening_sender.as_ref());
-        signed.into_iter().chain(sender).any(|verified| verified.eq_ignore_ascii_case(address))
-    }
-
     /// The visitor after the sign-in. A customer without a name keeps the one that they have typed.
     pub(super) fn visitor_after_sign_in(&self, sign_in: &CustomerSignIn) -> Participant {
         let signed_name = &sign_in.customer.name;
@@ -72,7 +62,9 @@ impl Conversation {
         if self.visitor_id() == sign_in.visitor {
             return Ok(vec![]);
         }
-        if self.visitor_id() != sign_in.anonymous_visitor || self.customer.is_some() {
+        if self.visitor_id() != sign_in.anonymous_visitor
+            || self.correspondents.customer().is_some()
+        {
             return Err(CommandError::NotFound);
         }
         if self.is_resolved() {
@@ -81,11 +73,10 @@ impl Conversation {
         Ok(vec![EventBody::CustomerIdentified(sign_in.customer.clone())])
     }
 
-    pub(super) fn apply_customer(&mut self, visitor: &Participant, customer: &Arc<SignedCustomer>) {
+    pub(super) fn apply_customer(&mut self, visitor: &Participant, customer: &SignedCustomer) {
         // The customer's client may repeat messages that it has sent anonymously.
         self.recent_messages.replace_sender(self.visitor.id, visitor.id);
         self.visitor = visitor.clone();
         self.attributes.retain(|key, _| !customer.attributes.contains_key(key));
-        self.customer = Some(customer.clone());
     }
 }

@@ -1,6 +1,7 @@
 //! The keys of a mail's `MessageOrigin::data`, and the facts that rules and search take from them.
 
 use super::{EventBody, MessageOrigin};
+use crate::addresses::VerifiedAddress;
 use std::borrow::Cow;
 use std::sync::Arc;
 
@@ -47,7 +48,8 @@ pub(crate) fn subject_with_text<'t>(subject: &str, text: &'t str) -> Cow<'t, str
 }
 
 /// The attributes by which rules know the sender of a first mail.
-pub(crate) fn sender_attributes(sender: &str) -> Option<[(Arc<str>, Arc<str>); 2]> {
+pub(crate) fn sender_attributes(sender: &VerifiedAddress) -> Option<[(Arc<str>, Arc<str>); 2]> {
+    let sender = sender.as_str();
     let (_, domain) = sender.split_once('@')?;
     Some([("sender".into(), sender.into()), ("sender_domain".into(), domain.into())])
 }

@@ -84,7 +84,7 @@ impl Conversation {
                 let copies = [
                     Some((removals.preview, &mut self.preview)),
                     self.rating.as_mut().map(|rating| (removals.rating, &mut rating.1)),
-                    self.contact_details.as_mut().map(|c| (removals.contact, &mut c.text)),
+                    self.correspondents.contact_text_mut().map(|text| (removals.contact, text)),
                 ];
                 for (_, text) in copies.into_iter().flatten().filter(|(source, _)| *source == seq) {
                     *text = Arc::from("");
@@ -99,9 +99,7 @@ impl Conversation {
         self.erased = true;
         self.visitor.name = Arc::from("");
         self.attributes.clear();
-        self.customer = None;
         self.entry_point.page = Arc::from("");
-        self.contact_details = None;
         self.channel_state = None;
         self.latest_messages.of_customer = None;
         self.tags = Box::default();

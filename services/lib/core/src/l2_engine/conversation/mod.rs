@@ -14,6 +14,7 @@ mod channels;
 mod clock_jumps;
 mod command;
 mod command_rules;
+mod correspondents;
 mod customer;
 pub mod email_facts;
 mod erase;
@@ -38,6 +39,7 @@ mod timer_list;
 mod transfer;
 mod unserved;
 
+pub use crate::addresses::SenderCheck;
 pub use crate::protocol_limits::*;
 pub use activity::{Activity, DELIVERY_ACTIVITY, VISITED_PAGES_ACTIVITY};
 pub use apply_command::AppliedCommand;
@@ -58,7 +60,7 @@ pub use channels::write_first::{SUBJECT_ATTRIBUTE, StaffOpening};
 pub use channels::{
     AddressCorrection, DeliveryOutcome, DeliveryReport, DeliveryResult, MAX_COPIES,
     MessageDelivery, MessageOrigin, OPENING_MESSAGE_SEQ, ReceivedMessage, Recipients,
-    SENDING_PATIENCE, SenderCheck,
+    SENDING_PATIENCE,
 };
 pub use command::{
     AcceptedInvitation, Command, CommandEnvelope, CommandError, CommandOutcome, StartRequest,

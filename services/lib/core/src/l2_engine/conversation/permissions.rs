@@ -157,6 +157,7 @@ impl Conversation {
             | Command::IdentifyCustomer(_)
             | Command::RecordDelivery(_)
             | Command::CorrectAddress(_)
+            | Command::SetVerification(_)
             | Command::ResolveBlocked
             | Command::Erase { .. }
             | Command::RemoveMessage { .. }

@@ -6,8 +6,8 @@ use super::automation::rule_reaction::is_rule_message_id;
 use super::automation::rule_state::RuleState;
 use super::begin::EntryPoint;
 use super::channels::ChannelState;
-use super::customer::SignedCustomer;
-use super::event::{Consent, ContactDetails, Event, EventBody, QueuedReason};
+use super::correspondents::Correspondents;
+use super::event::{Consent, Event, EventBody, QueuedReason};
 use super::guests::InvolvedStaff;
 use super::inbox::LatestMessages;
 use super::recent_messages::RecentMessageIds;
@@ -82,8 +82,7 @@ pub struct Conversation {
     pub(super) reference: ConversationReference,
     pub(super) site: SiteId,
     pub(super) visitor: Participant,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) customer: Option<Arc<SignedCustomer>>,
+    pub(super) correspondents: Correspondents,
     pub(super) attributes: BTreeMap<Arc<str>, Arc<str>>,
     pub(super) entry_point: Box<EntryPoint>,
     pub(super) language: Arc<str>,
@@ -97,7 +96,6 @@ pub struct Conversation {
     pub(super) arrival: QueueArrival,
     pub(super) contact_status: ContactStatus,
     pub(super) alarm_tracker: Box<AlarmTracker>,
-    pub(super) contact_details: Option<Box<ContactDetails>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) channel_state: Option<Box<ChannelState>>,
     pub(super) assignment: Box<AssignmentState>,
@@ -148,7 +146,7 @@ impl Conversation {
             reference: *reference,
             site: site.clone(),
             visitor: event.by.clone(),
-            customer: None,
+            correspondents: Correspondents::default(),
             attributes: attributes.clone(),
             entry_point: Box::new(EntryPoint {
                 page: page.clone(),
@@ -171,7 +169,6 @@ impl Conversation {
             request: Box::new(Request::begin_at(event)),
             ticket: Box::default(),
             extra_priority_minutes: 0,
-            contact_details: None,
             channel_state: None,
             assignment: Box::default(),
             involved_staff: None,
@@ -216,6 +213,7 @@ impl Conversation {
 
         self.latest_messages.remember_if_message(event);
         self.update_recipients(event);
+        self.correspondents.apply_event(event);
         self.update_contact_status(event);
         self.update_channel_state(event);
         self.update_involved_staff(event);

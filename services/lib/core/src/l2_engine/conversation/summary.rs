@@ -9,6 +9,7 @@ use super::request::Request;
 use super::state::{Conversation, ConversationPhase};
 use super::ticket::TicketState;
 use super::unserved::{ContactStatus, QueueArrival};
+use crate::addresses::CustomerAddress;
 use crate::ids::{AgentId, ConversationId, QueueId, Seq, SiteId};
 use crate::principal::Participant;
 use crate::skills::Skills;
@@ -38,9 +39,12 @@ pub struct ConversationSummary {
     /// The visitor's e-mail address, as it was given. It can be parsed as a `EmailAddress`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub email_address: Option<Arc<str>>,
-    /// Only the owner of `email_address` can read the conversation. Anybody can claim an address.
+    /// Each address of the visitor once. The account in a messenger comes first, then `email_address`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub addresses: Vec<CustomerAddress>,
+    /// It began with an email from or to `email_address`, so no widget shows it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_address_verified: bool,
+    pub is_read_only_by_email: bool,
     /// Saves a reader who looks for activities from reading all events in vain. Visited pages do
     /// not count, because every chat of a site may have them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -132,7 +136,6 @@ impl Conversation {
     }
 
     pub fn summary(&self) -> ConversationSummary {
-        let address = self.visitor_address();
         ConversationSummary {
             id: self.id,
             reference: self.reference,
@@ -144,8 +147,9 @@ impl Conversation {
             waiting_since: self.waiting_since,
             arrival: self.arrival,
             contact_status: self.contact_status,
-            email_address: address.cloned(),
-            is_address_verified: address.is_some_and(|address| self.is_verified_address(address)),
+            email_address: self.visitor_address().cloned(),
+            addresses: self.list_addresses(),
+            is_read_only_by_email: self.is_read_only_by_email(),
             has_activities: self.has_activities,
             alarm_tracker: AlarmTracker::clone(&self.alarm_tracker),
             ticket: TicketState::clone(&self.ticket),
@@ -166,7 +170,7 @@ impl Conversation {
             resolve_rules_due_at: self.resolve_rules_due_at(),
             tags: self.tags.to_vec(),
             attributes: self.attributes.clone(),
-            customer: self.customer.clone(),
+            customer: self.correspondents.customer().cloned(),
             language: self.language.clone(),
             channel: self.channel.clone(),
             consent: self.consent.as_deref().cloned(),

@@ -83,7 +83,7 @@ impl Conversation {
     ) -> Result<Vec<EventBody>, CommandError> {
         let rejoins_queue =
             !self.phase.is_live() && self.contact_status == ContactStatus::Requested;
-        if self.contact_details.as_deref() == Some(contact) && !rejoins_queue {
+        if self.correspondents.contact() == Some(contact) && !rejoins_queue {
             return Ok(vec![]);
         }
 
@@ -114,10 +114,7 @@ impl Conversation {
     pub(super) fn update_contact_status(&mut self, event: &Event) {
         match &event.body {
             EventBody::ContactRequested { .. } => self.contact_status = ContactStatus::Requested,
-            EventBody::ContactProvided(contact) => {
-                self.contact_status = ContactStatus::Provided;
-                self.contact_details = Some(Box::new(contact.clone()));
-            }
+            EventBody::ContactProvided(_) => self.contact_status = ContactStatus::Provided,
             EventBody::Assigned { .. } | EventBody::Reopened { .. }
                 if self.contact_status == ContactStatus::Requested =>
             {

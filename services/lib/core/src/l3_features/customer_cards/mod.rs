@@ -2,11 +2,12 @@
 
 pub mod shopify;
 
+use crate::addresses::EMAIL_CHANNEL;
 use crate::customers::CustomerRecord;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The proven identity of a customer. The default stands for a customer without one.
+/// The verified identity of a customer. The default stands for a customer without one.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct CustomerCardIdentity {
@@ -18,15 +19,14 @@ pub struct CustomerCardIdentity {
 }
 
 impl CustomerCardIdentity {
-    pub fn of_record(record: CustomerRecord) -> Self {
-        let external_id = Some(record.external_id).filter(|id| !id.is_empty());
+    pub fn of_record(record: &CustomerRecord) -> Self {
+        let external_id = Some(record.external_id.clone()).filter(|id| !id.is_empty());
         let mut customer = Self { external_id, ..Self::default() };
-        for verified in record.addresses.into_iter().filter(|address| address.is_verified) {
-            if verified.is_email() && customer.email.is_none() {
-                customer.email = Some(verified.address.clone());
-            }
-            customer.addresses.entry(verified.channel).or_default().push(verified.address);
+        for verified in record.verified_addresses() {
+            let of_channel = customer.addresses.entry(verified.channel().into()).or_default();
+            of_channel.push(verified.as_str().into());
         }
+        customer.email = customer.addresses.get(EMAIL_CHANNEL).and_then(|all| all.first().cloned());
         customer
     }
 }

@@ -1,11 +1,11 @@
 //! Decides what a record learns from a conversation. Facts only fill gaps, so they may come late or
 //! again. A claimed address must never join two records.
 
-use super::{CustomerAddress, CustomerEdit, CustomerRecord, VisitorAddress, visitor_addresses};
+use super::{CustomerEdit, CustomerRecord};
+use crate::addresses::CustomerAddress;
 use crate::conversation::{ConversationSummary, Event, EventBody, is_messenger};
 use crate::ids::{ConversationId, SiteId, VisitorId};
 use crate::time::Timestamp;
-use crate::visitor_ids::email_visitor_id;
 use serde::{Deserialize, Serialize};
 
 /// A visitor who types one address after another must leave room for those of the staff.
@@ -33,16 +33,11 @@ impl CustomerFacts {
 
     pub fn of_conversation(summary: &ConversationSummary, events: &[Event]) -> Self {
         let visitor = VisitorId::from_uuid(summary.visitor.id);
-        // A forged mail has another visitor than the address's owner.
-        let to_address = |VisitorAddress { address, is_verified }| {
-            let is_sender = email_visitor_id(&summary.site, address) == visitor;
-            CustomerAddress::email(address, is_verified || is_sender)
-        };
         let mut facts = Self {
             conversation: Some(summary.id),
             name: summary.visitor.name.to_string(),
             external_id: summary.customer.iter().map(|signed| &*signed.id).collect(),
-            addresses: visitor_addresses(summary).into_iter().map(to_address).collect(),
+            addresses: summary.addresses.clone(),
             ..Self::nothing_about(visitor, summary.started_at)
         };
 
@@ -50,9 +45,7 @@ impl CustomerFacts {
             if let EventBody::Message { origin: Some(origin), .. } = &event.body
                 && is_messenger(&origin.channel)
             {
-                let channel = origin.channel.to_string();
-                let address = origin.sender.to_string();
-                facts.addresses.push(CustomerAddress { channel, address, is_verified: true });
+                facts.addresses.extend(origin.sender_address());
             }
             if let EventBody::ContactProvided(contact) = &event.body {
                 if !contact.phone.is_empty() {
@@ -60,7 +53,7 @@ impl CustomerFacts {
                 }
                 // A summary names only an address to which Frontdesk can send.
                 if !contact.email.is_ascii() {
-                    facts.addresses.push(CustomerAddress::email(&contact.email, false));
+                    facts.addresses.push(CustomerAddress::claimed_email(&contact.email));
                 }
             }
         }
@@ -74,13 +67,13 @@ impl CustomerFacts {
 
     /// The visitors whose records `learn_facts` needs.
     pub fn named_visitors(&self, site: &SiteId) -> Vec<VisitorId> {
-        let verified = self.addresses.iter().filter(|address| address.is_verified);
+        let verified = self.addresses.iter().filter_map(CustomerAddress::verified);
         verified.map(|address| address.visitor_id(site)).chain([self.visitor]).collect()
     }
 }
 
 impl CustomerRecord {
-    /// Merges in those of `others` that have one of the proven addresses. Two accounts of the shop
+    /// Merges in those of `others` that have one of the verified addresses. Two accounts of the shop
     /// stay two customers, so their shared address is only claimed for the second.
     pub fn learn_facts(&mut self, site: &SiteId, facts: &CustomerFacts, others: &[Self]) {
         for (field, own, told) in [
@@ -92,25 +85,30 @@ impl CustomerRecord {
                 own.clone_from(told);
             }
         }
-        for mut address in facts.addresses.iter().cloned() {
-            let visitor = address.visitor_id(site);
-            let removal = CustomerEdit::RemovedAddress(visitor);
-            if self.edits.contains(&removal) {
-                continue;
-            }
+        for address in &facts.addresses {
+            self.learn_address(site, address.clone(), others);
+        }
+    }
 
-            let holder = others.iter().find(|other| other.visitors.contains(&visitor));
-            if let Some(holder) = holder.filter(|_| !self.visitors.contains(&visitor)) {
-                address.is_verified &= (holder.external_id.is_empty()
-                    || self.external_id.is_empty())
-                    && !holder.edits.contains(&removal);
-                if address.is_verified {
-                    self.join_holder_of_address(site, holder.clone());
-                }
+    fn learn_address(&mut self, site: &SiteId, mut address: CustomerAddress, others: &[Self]) {
+        let removal = CustomerEdit::RemovedAddress(address.claim().owner_id(site));
+        if self.edits.contains(&removal) {
+            return;
+        }
+
+        if let Some(owner) = address.verified().map(|verified| verified.visitor_id(site))
+            && !self.visitors.contains(&owner)
+            && let Some(holder) = others.iter().find(|other| other.visitors.contains(&owner))
+        {
+            let are_two_accounts = !holder.external_id.is_empty() && !self.external_id.is_empty();
+            if are_two_accounts || holder.edits.contains(&removal) {
+                address = CustomerAddress::Claimed(address.claim().clone());
+            } else {
+                self.join_holder_of_address(site, holder.clone());
             }
-            if address.is_verified || self.addresses.len() < MAX_ADDRESSES_WITH_CLAIMS {
-                self.add_address(site, address);
-            }
+        }
+        if address.verified().is_some() || self.addresses.len() < MAX_ADDRESSES_WITH_CLAIMS {
+            self.add_address(site, address);
         }
     }
 

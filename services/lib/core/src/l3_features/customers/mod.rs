@@ -1,21 +1,21 @@
-//! Customers as records. Each proven identity is a visitor id, and a record is a set of them, so a
+//! Customers as records. Each verified identity is a visitor id, and a record is a set of them, so a
 //! merge rewrites no conversation. A record must never give one visitor the rights of another.
 
 mod identity;
 mod learning;
 
-pub use identity::{VerifiedCustomer, VisitorAddress, visitor_addresses};
+pub use identity::VerifiedCustomer;
 pub use learning::CustomerFacts;
 
+use crate::addresses::{ClaimedAddress, CustomerAddress, VerifiedAddress};
 use crate::conversation::MAX_PHONE_BYTES;
 use crate::conversation::{MAX_ATTRIBUTE_KEY_BYTES, MAX_EMAIL_BYTES, MAX_NAME_CHARS};
 use crate::ids::{CustomerId, SiteId, VisitorId};
 use crate::time::Timestamp;
-use crate::visitor_ids::{customer_visitor_id, derive_visitor_id, email_visitor_id};
+use crate::visitor_ids::customer_visitor_id;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-const EMAIL_CHANNEL: &str = "email";
 /// A page of 100 records stays below gRPC's 4 MiB.
 const MAX_RECORD_BYTES: usize = 32 * 1024;
 
@@ -31,22 +31,16 @@ pub struct CustomerRecord {
     pub name: String,
     /// The shop's own id.
     pub external_id: String,
+    /// Always a claim. A verified number is the address of its channel.
     pub phone: String,
     pub note: String,
-    /// The proven ones come first.
+    /// The verified ones come first.
     pub addresses: Vec<CustomerAddress>,
     pub attributes: BTreeMap<String, CustomerAttribute>,
     /// Includes the record's own id, so that id still finds the customer after a merge.
     pub visitors: BTreeSet<VisitorId>,
     /// No conversation may undo these.
     pub edits: BTreeSet<CustomerEdit>,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CustomerAddress {
-    pub channel: String,
-    pub address: String,
-    pub is_verified: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -67,25 +61,6 @@ pub enum CustomerEdit {
     Phone,
     Note,
     RemovedAddress(VisitorId),
-}
-
-impl CustomerAddress {
-    pub fn email(address: &str, is_verified: bool) -> Self {
-        let address = address.trim().to_ascii_lowercase();
-        Self { channel: EMAIL_CHANNEL.into(), address, is_verified }
-    }
-
-    pub fn is_email(&self) -> bool {
-        self.channel == EMAIL_CHANNEL
-    }
-
-    /// The visitor who writes from this address.
-    pub fn visitor_id(&self, site: &SiteId) -> VisitorId {
-        if self.is_email() {
-            return email_visitor_id(site, &self.address);
-        }
-        derive_visitor_id(&format!("channel/{site}/{}/{}", self.channel, self.address))
-    }
 }
 
 impl CustomerRecord {
@@ -109,38 +84,41 @@ impl CustomerRecord {
 
     /// The one name that the staff sees everywhere. May be empty.
     pub fn display_name(&self) -> &str {
-        let address = self.addresses.first().map_or("", |first| &first.address);
+        let address = self.addresses.first().map_or("", CustomerAddress::as_str);
         let names = [self.name.as_str(), address, &self.phone, &self.external_id];
         names.into_iter().find(|name| !name.is_empty()).unwrap_or_default()
     }
 
-    /// The visitors of the external id and of the proven addresses.
-    pub fn verified_visitors(&self, site: &SiteId) -> BTreeSet<VisitorId> {
-        let verified = self.addresses.iter().filter(|address| address.is_verified);
-        let signed_in = Some(&self.external_id).filter(|id| !id.is_empty());
-        let signed_in = signed_in.map(|id| customer_visitor_id(site, id));
-        verified.map(|address| address.visitor_id(site)).chain(signed_in).collect()
+    pub fn verified_addresses(&self) -> impl Iterator<Item = &VerifiedAddress> {
+        self.addresses.iter().filter_map(CustomerAddress::verified)
     }
 
-    /// A proven address stays proven.
+    pub fn find_address(&self, claim: &ClaimedAddress) -> Option<&CustomerAddress> {
+        self.addresses.iter().find(|known| known.claim() == claim)
+    }
+
+    /// The visitors of the external id and of the verified addresses.
+    pub fn verified_visitors(&self, site: &SiteId) -> BTreeSet<VisitorId> {
+        let signed_in = Some(&self.external_id).filter(|id| !id.is_empty());
+        let signed_in = signed_in.map(|id| customer_visitor_id(site, id));
+        self.verified_addresses().map(|address| address.visitor_id(site)).chain(signed_in).collect()
+    }
+
+    /// A verified address stays verified.
     pub fn add_address(&mut self, site: &SiteId, added: CustomerAddress) {
-        let visitor = added.visitor_id(site);
-        if added.is_verified {
+        if let Some(verified) = added.verified() {
+            let visitor = verified.visitor_id(site);
             self.visitors.insert(visitor);
             self.edits.remove(&CustomerEdit::RemovedAddress(visitor));
         }
-        match self.addresses.iter_mut().find(|known| known.visitor_id(site) == visitor) {
-            Some(known) => known.is_verified |= added.is_verified,
-            None => self.addresses.push(added),
-        }
-        self.addresses.sort_by_key(|address| !address.is_verified);
+        added.add_to_list(&mut self.addresses);
+        self.addresses.sort_by_key(|address| address.verified().is_none());
     }
 
     /// Its visitor stays, because it may have conversations.
-    pub fn remove_address(&mut self, site: &SiteId, removed: &CustomerAddress) {
-        let visitor = removed.visitor_id(site);
-        self.addresses.retain(|known| known.visitor_id(site) != visitor);
-        self.edits.insert(CustomerEdit::RemovedAddress(visitor));
+    pub fn remove_address(&mut self, site: &SiteId, removed: &ClaimedAddress) {
+        self.addresses.retain(|known| known.claim() != removed);
+        self.edits.insert(CustomerEdit::RemovedAddress(removed.owner_id(site)));
     }
 
     /// This record's values win, unless only the other's were edited.
@@ -169,7 +147,7 @@ impl CustomerRecord {
     /// The first field that is too large, and its limit.
     pub fn find_exceeded_limit(&self) -> Option<(&'static str, String)> {
         let longest_key = self.attributes.keys().map(String::len).max().unwrap_or(0);
-        let longest_address = self.addresses.iter().map(|a| a.address.len()).max().unwrap_or(0);
+        let longest_address = self.addresses.iter().map(|a| a.as_str().len()).max().unwrap_or(0);
         let bytes = serde_json::to_vec(self).map_or(usize::MAX, |json| json.len());
         let limits = [
             ("name", self.name.chars().count(), MAX_NAME_CHARS, "characters"),

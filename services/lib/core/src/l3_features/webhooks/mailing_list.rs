@@ -27,10 +27,11 @@ impl WebhookConfig {
     }
 }
 
-/// Whether the author of the agreement has proven to own the conversation's address.
+/// Whether the author of the agreement is known to own the conversation's address.
 pub fn is_agreement_verified(summary: &ConversationSummary, agreement: &Event) -> bool {
     let EventBody::Message { origin, .. } = &agreement.body else { return false };
-    let verified = VerifiedCustomer::of_asker(summary, origin.as_deref()).and_then(|one| one.email);
+    let author = VerifiedCustomer::of_asker(summary, origin.as_deref());
+    let verified = author.as_ref().and_then(VerifiedCustomer::email);
     let addresses = verified.zip(summary.email_address.as_deref());
     addresses.is_some_and(|(verified, given)| verified.eq_ignore_ascii_case(given))
 }

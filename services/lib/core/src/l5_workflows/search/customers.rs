@@ -3,6 +3,7 @@
 use super::query::word_terms;
 use super::term::{Term, TermKind};
 use super::tokenizer::{MinPrefixChars, for_each_indexed_word};
+use crate::addresses::CustomerAddress;
 use crate::customers::CustomerRecord;
 use crate::ids::SiteId;
 use std::collections::BTreeSet;
@@ -16,8 +17,8 @@ pub fn terms_of_customer(site: &SiteId, record: &CustomerRecord) -> BTreeSet<Ter
     };
     add_words(&record.name, MinPrefixChars::OF_NAMES);
     let digits = record.phone.replace(|c: char| !c.is_numeric(), "");
-    let addresses = record.addresses.iter().map(|known| &known.address);
-    for text in addresses.chain([&record.external_id, &record.phone, &digits]) {
+    let addresses = record.addresses.iter().map(CustomerAddress::as_str);
+    for text in addresses.chain([&*record.external_id, &*record.phone, &*digits]) {
         add_words(text, MinPrefixChars::OF_TEXTS);
     }
     terms

@@ -5,7 +5,6 @@ use super::term::{Mark, Term, TermKind};
 use super::tokenizer::{MinPrefixChars, for_each_indexed_word};
 use crate::conversation::email_facts::{CC, COLLEAGUE, FOLDED, SUBJECT};
 use crate::conversation::{ConversationSummary, Event, EventBody, QuestionPart};
-use crate::customers::{VisitorAddress, visitor_addresses};
 use crate::ids::{AgentId, ConversationId, QueueId, SiteId};
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -82,8 +81,8 @@ impl<'s> EntryTerms<'s> {
     pub fn add_summary(&mut self, summary: &ConversationSummary) {
         self.add_fact(TermKind::Visitor, summary.visitor.id.as_bytes());
         self.add_name(&summary.visitor.name);
-        for VisitorAddress { address, .. } in visitor_addresses(summary) {
-            self.add_address(address);
+        for address in summary.addresses.iter().filter(|address| address.is_email()) {
+            self.add_address(address.as_str());
         }
 
         if let Some(customer) = &summary.customer {

@@ -179,7 +179,7 @@ impl Conversation {
 
     /// Adds the address or number to the contact details that the visitor has provided.
     fn event_for_contact(&self, answer: &GivenAnswer) -> Result<EventBody, CommandError> {
-        let mut contact = self.contact_details.as_deref().cloned().unwrap_or_else(|| {
+        let mut contact = self.correspondents.contact().cloned().unwrap_or_else(|| {
             ContactDetails { email: Arc::from(""), phone: Arc::from(""), text: Arc::from("") }
         });
         let value = Arc::from(answer.input.value.trim());

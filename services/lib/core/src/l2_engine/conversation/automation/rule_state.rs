@@ -3,6 +3,7 @@
 
 use super::questions::{AskedQuestion, QuestionPart};
 use super::rule_reaction::is_rule_message_id;
+use crate::addresses::CustomerAddress;
 use crate::conversation::ASSISTANT_ASKED;
 use crate::conversation::email_facts::sender_attributes;
 use crate::conversation::event::{Event, EventBody, QueuedReason};
@@ -142,10 +143,10 @@ impl Conversation {
 
     pub(crate) fn rule_facts(&self) -> RuleFacts<'_> {
         let mut attributes = Cow::Borrowed(&self.attributes);
-        if let Some(customer) = &self.customer {
+        if let Some(customer) = self.correspondents.customer() {
             attributes.to_mut().extend(customer.attributes.clone());
         }
-        let sender = self.channel_state.as_ref().and_then(|state| state.opening_sender.as_deref());
+        let sender = self.correspondents.opening_email().and_then(CustomerAddress::verified);
         if let Some(of_sender) = sender.and_then(sender_attributes) {
             attributes.to_mut().extend(of_sender);
         }

@@ -18,6 +18,7 @@ use super::intent::MessageIntent;
 use super::is_messenger;
 use super::messenger_facts::{FILES_OF_KEY, WINDOW_KEY, WRITTEN_AT_KEY};
 use super::state::Conversation;
+use crate::addresses::{CustomerAddress, SenderCheck};
 use crate::ids::{ClientMsgId, Seq};
 use crate::principal::ParticipantKind;
 use crate::protocol_limits::MAX_UNANSWERED_MESSAGES;
@@ -29,16 +30,6 @@ use std::sync::Arc;
 
 /// Directly after `Started`, so it belongs to the command that has started the conversation.
 pub const OPENING_MESSAGE_SEQ: Seq = Seq::new(2);
-
-/// The evidence that a message comes from the sender that it names.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum SenderCheck {
-    Verified,
-    Unverified,
-    /// The channel says that the sender is forged.
-    Failed,
-}
 
 /// Where a message came from.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,6 +47,13 @@ pub struct MessageOrigin {
 }
 
 impl MessageOrigin {
+    /// `None` for a form.
+    pub fn sender_address(&self) -> Option<CustomerAddress> {
+        let has_sender = !self.sender.is_empty();
+        has_sender
+            .then(|| CustomerAddress::of_sender(&self.channel, &self.sender, self.sender_check))
+    }
+
     /// The reply window begins then. A platform may deliver late, and its clock may be ahead.
     pub(crate) fn written_at(&self, received_at: Timestamp) -> Timestamp {
         let told = self.data.get(WRITTEN_AT_KEY).and_then(|millis| millis.parse().ok());
@@ -85,8 +83,6 @@ pub struct ReceivedMessage {
 /// Only a conversation that has received a message, or has chosen recipients, has this state.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct ChannelState {
-    /// The sender of the message that has started the conversation. Nobody else can read it.
-    pub(super) opening_sender: Option<Arc<str>>,
     /// The channel of the visitor's last message. `None` after a message in the chat.
     pub(super) reply_channel: Option<Arc<str>>,
     /// Received messages since the staff last wrote.
@@ -161,7 +157,8 @@ impl Conversation {
     /// and waits for it elsewhere. It finds other unread answers with its periodic check.
     pub fn is_answer_for_absent_visitor(&self, event: &Event) -> bool {
         let EventBody::Message { delivery, .. } = &event.body else { return false };
-        delivery.is_some() || self.contact_details.is_some() && event.by.id != self.visitor.id
+        delivery.is_some()
+            || self.correspondents.contact().is_some() && event.by.id != self.visitor.id
     }
 
     pub(super) fn update_channel_state(&mut self, event: &Event) {
@@ -172,10 +169,6 @@ impl Conversation {
         }
         if let Some(origin) = origin {
             let state = self.channel_state.get_or_insert_default();
-            // A name in a messenger may look like the mail address of somebody else.
-            if event.seq == OPENING_MESSAGE_SEQ && !is_messenger(&origin.channel) {
-                state.opening_sender = Some(origin.sender.clone());
-            }
             state.reply_channel = Some(origin.channel.clone());
             state.window_closes_at = state.window_closes_at.max(origin.window_closes_at(event.at));
             // An automatic answer to a forged message would reach somebody who has not written.

@@ -102,8 +102,8 @@ impl Conversation {
             EventBody::ContactProvided(contact)
                 if !contact.email.is_empty()
                     && self
-                        .contact_details
-                        .as_ref()
+                        .correspondents
+                        .contact()
                         .is_none_or(|old| old.email != contact.email) =>
             {
                 state.recipients.address = None;

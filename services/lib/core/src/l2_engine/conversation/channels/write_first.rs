@@ -13,7 +13,6 @@ use crate::principal::{Origin, Participant, ParticipantKind};
 use crate::rules::RuleEngine;
 use crate::tickets::ConversationReference;
 use crate::time::Timestamp;
-use crate::visitor_ids::email_visitor_id;
 use serde::{Deserialize, Serialize};
 
 /// The attribute with the subject of a form, or of a mail that the staff has written first.
@@ -70,18 +69,14 @@ impl StaffOpening {
 }
 
 impl Conversation {
-    /// Later messages take the way of the first. The address counts as proven only if the visitor
-    /// is the one that nobody but its owner can be.
+    /// Later messages take the way of the first.
     pub(super) fn remember_way_of_first_message(&mut self, event: &Event) {
         if let EventBody::Message { delivery: Some(delivery), .. } = &event.body
             && event.seq == OPENING_MESSAGE_SEQ
         {
-            let address = self.visitor_address().cloned();
-            let verified =
-                address.filter(|to| email_visitor_id(&self.site, to) == self.visitor_id());
-            let state = self.channel_state.get_or_insert_default();
-            (state.opening_sender, state.reply_channel) =
-                (verified, Some(delivery.channel.clone()));
+            self.remember_address_from_staff();
+            self.channel_state.get_or_insert_default().reply_channel =
+                Some(delivery.channel.clone());
         }
     }
 }

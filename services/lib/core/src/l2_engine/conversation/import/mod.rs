@@ -241,9 +241,8 @@ impl Conversation {
         // No delayed rule follows an end in the other system.
         self.rule_state = None;
         if let Some(channel) = mark.data.get("reply_channel") {
-            let address = self.visitor_address().cloned();
-            let state = self.channel_state.get_or_insert_default();
-            (state.opening_sender, state.reply_channel) = (address, Some(channel.clone()));
+            self.remember_address_from_staff();
+            self.channel_state.get_or_insert_default().reply_channel = Some(channel.clone());
         }
     }
 

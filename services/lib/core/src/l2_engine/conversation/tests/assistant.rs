@@ -215,7 +215,7 @@ fn only_a_verified_sender_has_an_identity_for_look_ups() {
     assert!(VerifiedCustomer::of_asker(&summary, Some(&origin)).is_some());
     origin.channel = "forum".into();
     assert_eq!(VerifiedCustomer::of_asker(&summary, Some(&origin)), None);
-    assert!(!start_email(|first| *first = origin).conversation.summary().is_address_verified);
+    assert!(!start_email(|first| *first = origin).conversation.summary().is_private_to_address());
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use super::rule_fixture::*;
 use super::*;
+use crate::addresses::Verification;
 use crate::rules::{Rule, RuleEngine, RuleTrigger};
 
 pub(super) fn received_email(id: &str) -> ReceivedMessage {
@@ -47,10 +48,10 @@ fn first_email_starts_a_conversation_once() {
     let described: Vec<_> = applied.events.iter().map(describe_event).collect();
     assert_eq!(described[..3], ["Started", "Where is my parcel?", "ContactProvided"]);
     assert_eq!(conversation.phase(), &ConversationPhase::Inbox);
-    assert!(conversation.summary().is_address_verified);
+    assert!(conversation.summary().is_private_to_address());
     assert_eq!(conversation.run_command(&visitor, &command, 2), []);
     conversation.run_command(&visitor, &contact_command("bob@customer.example"), 3);
-    assert!(!conversation.summary().is_address_verified);
+    assert!(!conversation.summary().is_private_to_address());
 }
 
 #[test]
@@ -66,15 +67,20 @@ fn email_gets_no_menu() {
 fn typed_address_is_verified_only_by_a_jwt_that_names_it() {
     for (signed, is_verified) in [(None, false), (Some("eve"), false), (Some("Ada"), true)] {
         let email = signed.map(|name| format!("{name}@customer.example").into());
-        let customer =
-            email.map(|email| Arc::new(SignedCustomer { email, ..SignedCustomer::default() }));
+        let customer = email.map(|email| {
+            Arc::new(SignedCustomer {
+                email,
+                email_verification: Some(Verification::Jwt),
+                ..SignedCustomer::default()
+            })
+        });
         let start = StartRequest { customer, channel: Some("email".into()), ..start_request() };
         let mut chat = ChatWithRules::start_with_request(vec![], start);
         chat.run_command(&visitor_origin(), &contact_command("a@b"));
         assert_ne!(chat.conversation.summary().email_address.as_deref(), Some("a@b"));
         chat.run_command(&visitor_origin(), &contact_command("ada@customer.example"));
         chat.run_command(&visitor_origin(), &email_command("m1"));
-        assert_eq!(chat.conversation.summary().is_address_verified, is_verified, "{signed:?}");
+        assert_eq!(chat.conversation.summary().is_private_to_address(), is_verified, "{signed:?}");
     }
 }
 

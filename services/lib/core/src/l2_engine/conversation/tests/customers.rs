@@ -1,7 +1,10 @@
 //! Tests conversations of signed-in customers.
 
 use super::*;
+use crate::addresses::{ClaimedAddress, CustomerAddress};
+use crate::customers::{CustomerFacts, VerifiedCustomer};
 
+const ADA: &str = "ada@customer.example";
 const CUSTOMER: u128 = 2;
 
 fn ada() -> Arc<SignedCustomer> {
@@ -10,6 +13,7 @@ fn ada() -> Arc<SignedCustomer> {
         id: "4711".into(),
         name: "Ada".into(),
         email: "ada@x".into(),
+        email_verification: None,
         attributes,
     })
 }
@@ -87,4 +91,43 @@ fn signed_attributes_replace_typed_ones_until_the_erasure() {
     assert_eq!(conversation.summary().customer, None);
     let erased = applied.events.remove(1).with_content_erased();
     assert_eq!(erased.body, EventBody::CustomerIdentified(Arc::default()));
+}
+
+#[test]
+fn signed_address_without_a_verification_joins_no_record_and_no_look_up() {
+    let customer = SignedCustomer { id: "eve".into(), email: ADA.into(), ..Default::default() };
+    let start = StartRequest { customer: Some(customer.into()), ..start_request() };
+
+    let summary =
+        try_start(&visitor_origin(), &Command::Start(start.into()), 100).unwrap().0.summary();
+
+    assert_eq!(summary.addresses, [CustomerAddress::claimed_email(ADA)]);
+    assert!(!summary.is_private_to_address());
+    assert_eq!(VerifiedCustomer::of_asker(&summary, None).unwrap().email(), None);
+    let facts = CustomerFacts::of_conversation(&summary, &[]);
+    assert_eq!(facts.named_visitors(&summary.site), [visitor_id()]);
+}
+
+#[test]
+fn link_verifies_only_its_address_for_its_visitor() {
+    let verified = CustomerAddress::Verified(ClaimedAddress::email(ADA).verify_by_link());
+    let verify = Command::SetVerification(verified.into());
+    let mut conversation = new_conversation().0;
+    assert_eq!(conversation.run_command(&Origin::System, &verify, 101), []);
+    conversation.run_command(&visitor_origin(), &contact_command(ADA), 101);
+    assert!(conversation.try_command(&visitor_origin(), &verify, 101).is_err());
+
+    conversation.run_command(&Origin::System, &verify, 101);
+
+    assert!(conversation.summary().verified_email().is_some());
+    assert_eq!(conversation.run_command(&Origin::System, &verify, 101), []);
+    for (origin, change) in [
+        (visitor_origin(), contact_command("ben@customer.example")),
+        (Origin::System, sign_in_command(VISITOR, CUSTOMER)),
+        (Origin::System, Command::SetVerification(CustomerAddress::claimed_email(ADA).into())),
+    ] {
+        let mut changed = conversation.clone();
+        changed.run_command(&origin, &change, 102);
+        assert_eq!(changed.summary().verified_email(), None, "{change:?}");
+    }
 }

@@ -108,7 +108,7 @@ fn only_a_removed_address_is_replaced() {
         correct_address(&mut chat, removed, added);
         assert_eq!(recipients_of(reply(&mut chat)).to, expected.map(address));
     }
-    assert!(!chat.conversation.summary().is_address_verified);
+    assert!(!chat.conversation.summary().is_private_to_address());
 }
 
 #[test]

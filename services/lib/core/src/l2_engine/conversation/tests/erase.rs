@@ -168,6 +168,6 @@ fn removed_messages_leave_no_copy_in_the_state() {
         }
     }
     let rating = conversation.rating.unwrap();
-    let contact = conversation.contact_details.unwrap();
+    let contact = conversation.correspondents.contact().unwrap();
     assert_eq!([&*conversation.preview, &*rating.1, &*contact.text], [""; 3]);
 }

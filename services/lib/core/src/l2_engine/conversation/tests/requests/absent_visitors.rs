@@ -19,13 +19,9 @@ fn leave_address(chat: &mut ChatWithRules) {
 }
 
 fn sign_in(chat: &mut ChatWithRules) {
-    let customer = SignedCustomer {
-        id: "ada".into(),
-        name: "Ada".into(),
-        email: "".into(),
-        attributes: BTreeMap::new(),
-    };
-    chat.conversation.customer = Some(Arc::new(customer));
+    let by = chat.conversation.visitor.clone();
+    let body = EventBody::CustomerIdentified(Arc::default());
+    chat.conversation.create_and_apply_event(by, body, at_secs(chat.now_secs));
 }
 
 #[test]

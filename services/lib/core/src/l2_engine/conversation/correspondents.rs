@@ -1,0 +1,160 @@
+//! The things that a conversation knows about its outside reader. A visitor may name any address,
+//! so only evidence for that very address makes it verified.
+
+use super::{
+    Activity, ContactDetails, Conversation, ConversationSummary, EMAIL_ATTRIBUTE, Event, EventBody,
+    OPENING_MESSAGE_SEQ, SignedCustomer,
+};
+use crate::addresses::{ClaimedAddress, CustomerAddress, VerifiedAddress};
+use crate::email_address::{EmailAddress, is_address_text};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// Its data has `address`, and `verification` unless the address is a claim again.
+const VERIFICATION_ACTIVITY: &str = "verification";
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Correspondents {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    customer: Option<Arc<SignedCustomer>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    contact: Option<Box<ContactDetails>>,
+    /// The conversation began with a message from or to this address. No widget shows it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    opening_address: Option<Box<CustomerAddress>>,
+    /// The result of the last link, or the staff's last word.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    confirmed: Option<Box<CustomerAddress>>,
+}
+
+impl Correspondents {
+    pub(super) fn customer(&self) -> Option<&Arc<SignedCustomer>> {
+        self.customer.as_ref()
+    }
+
+    pub(super) fn contact(&self) -> Option<&ContactDetails> {
+        self.contact.as_deref()
+    }
+
+    pub(super) fn contact_text_mut(&mut self) -> Option<&mut Arc<str>> {
+        self.contact.as_mut().map(|contact| &mut contact.text)
+    }
+
+    pub(super) fn opening_email(&self) -> Option<&CustomerAddress> {
+        self.opening_address.as_deref().filter(|address| address.is_email())
+    }
+
+    pub(super) fn apply_event(&mut self, event: &Event) {
+        match &event.body {
+            EventBody::Message { origin: Some(origin), .. } if event.seq == OPENING_MESSAGE_SEQ => {
+                self.opening_address = origin.sender_address().map(Box::new);
+            }
+            EventBody::ContactProvided(contact) => self.contact = Some(Box::new(contact.clone())),
+            EventBody::CustomerIdentified(customer) => {
+                self.customer = Some(customer.clone());
+                // On a shared computer, another person may have confirmed the address.
+                self.confirmed = None;
+            }
+            EventBody::RecipientsChanged(recipients) => {
+                let to = recipients.to.as_ref().map_or("", EmailAddress::as_str);
+                self.confirmed.take_if(|confirmed| !confirmed.equals_email(to));
+            }
+            EventBody::Activity(activity) if &*activity.kind == VERIFICATION_ACTIVITY => {
+                let claim = ClaimedAddress::email(activity.value("address"));
+                let stored = activity.value("verification").parse().ok();
+                let address = CustomerAddress::from_stored_verification(claim, stored);
+                self.confirmed = Some(Box::new(address));
+            }
+            EventBody::Erased { .. } => *self = Self::default(),
+            _ => {}
+        }
+    }
+}
+
+impl Conversation {
+    /// The visitor's address, as it was given or corrected. It can be parsed as a `EmailAddress`.
+    pub(super) fn visitor_address(&self) -> Option<&Arc<str>> {
+        if let Some(corrected) = self.corrected_address() {
+            return Some(corrected).filter(|address| !address.is_empty());
+        }
+
+        let candidates = [
+            self.correspondents.contact().map(|contact| &contact.email),
+            self.correspondents.customer().map(|customer| &customer.email),
+            self.attributes.get(EMAIL_ATTRIBUTE),
+        ];
+        candidates.into_iter().flatten().find(|text| text.parse::<EmailAddress>().is_ok())
+    }
+
+    /// See `ConversationSummary::addresses`. Other attributes may name other people.
+    pub(super) fn list_addresses(&self) -> Vec<CustomerAddress> {
+        let Correspondents { customer, opening_address, confirmed, .. } = &self.correspondents;
+        let opening = opening_address.as_deref();
+        let typed = self.attributes.get(EMAIL_ATTRIBUTE).map(|text| text.trim());
+        let candidates = [
+            opening.filter(|address| !address.is_email()).cloned(),
+            self.visitor_address().map(|address| CustomerAddress::claimed_email(address)),
+            opening.cloned(),
+            customer.as_ref().and_then(|customer| customer.address()),
+            confirmed.as_deref().cloned(),
+            typed.filter(|text| is_address_text(text)).map(CustomerAddress::claimed_email),
+        ];
+
+        let mut addresses = Vec::new();
+        candidates.into_iter().flatten().for_each(|address| address.add_to_list(&mut addresses));
+        addresses
+    }
+
+    pub(super) fn is_read_only_by_email(&self) -> bool {
+        let opening = self.correspondents.opening_email();
+        opening.is_some_and(|own| self.visitor_address().is_some_and(|to| own.equals_email(to)))
+    }
+
+    /// For a conversation that the staff has written first or imported. Its address is verified
+    /// only if the visitor is the one that nobody but the address's owner can be.
+    pub(super) fn remember_address_from_staff(&mut self) {
+        let claim = self.visitor_address().map(|address| ClaimedAddress::email(address));
+        let own = claim.filter(|claim| claim.owner_id(&self.site) == self.visitor_id());
+        self.correspondents.opening_address =
+            own.map(|own| Box::new(CustomerAddress::Verified(own.verify_by_staff())));
+    }
+
+    /// The visitor may have changed the address since the caller has read it.
+    pub(super) fn events_for_verification(&self, address: &CustomerAddress) -> Vec<EventBody> {
+        let is_current = self.visitor_address().is_some_and(|to| address.equals_email(to));
+        let verifies_it = |known: &CustomerAddress| {
+            known.claim() == address.claim() && known.verified().is_some()
+        };
+        let is_change = match address {
+            CustomerAddress::Verified(_) => !self.list_addresses().iter().any(verifies_it),
+            CustomerAddress::Claimed(_) => {
+                self.correspondents.confirmed.as_deref().is_some_and(verifies_it)
+            }
+        };
+        if !(is_current && is_change) {
+            return vec![];
+        }
+
+        let id = format!("verification:{}", self.head_seq.get()).parse().expect("a message id");
+        let verification: &str = address.verification().map_or("", Into::into);
+        let data = [("address", address.as_str()), ("verification", verification)];
+        let state = if verification.is_empty() { "no longer verified" } else { "verified" };
+        let text = format!("{} is {state}", address.as_str());
+        let activity = Activity::for_staff(id, VERIFICATION_ACTIVITY, &data, &text);
+        vec![EventBody::Activity(activity.into())]
+    }
+}
+
+impl ConversationSummary {
+    /// `email_address`, if the conversation's reader is known to own it.
+    pub fn verified_email(&self) -> Option<&VerifiedAddress> {
+        let to = self.email_address.as_deref()?;
+        self.addresses.iter().find(|address| address.equals_email(to))?.verified()
+    }
+
+    /// Whether only the owner of `email_address` can read the conversation. Another person may
+    /// still have written in it.
+    pub fn is_private_to_address(&self) -> bool {
+        self.is_read_only_by_email || self.verified_email().is_some()
+    }
+}
