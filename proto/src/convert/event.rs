@@ -31,6 +31,20 @@ pub fn encode_event(event: &Event) -> Bytes {
     bytes.freeze()
 }
 
+/// The visitor's copy of an encoded event, if it differs. A discard looks like any resolve by a
+/// rule, so that a spammer cannot probe the rules.
+pub fn disguise_discard(encoded_event: &[u8]) -> Option<Bytes> {
+    // The outcome is the last byte of its event, so other events need no decoding.
+    if encoded_event.last() != Some(&(v1::Outcome::Discarded as u8)) {
+        return None;
+    }
+
+    let mut event = v1::Event::decode(encoded_event).ok()?;
+    let Some(ProtoEventBody::Resolved(resolved)) = &mut event.body else { return None };
+    resolved.set_outcome(v1::Outcome::ByRule);
+    Some(event.encode_to_vec().into())
+}
+
 /// Decodes what `encode_event` gave; `previous_public_seq` is stored beside it.
 pub fn decode_event(bytes: &[u8], previous_public_seq: Seq) -> Result<Event, ConvertError> {
     event_from_proto(v1::Event::decode(bytes)?, previous_public_seq)

@@ -12,6 +12,7 @@ use tokio::time::Instant;
 const MAX_RATE_ENTRIES: usize = 50_000;
 
 pub(crate) struct CourierBudgets {
+    limits: LimitSettings,
     started_at: Instant,
     rates: Mutex<BTreeMap<Resource, RateBudgets>>,
 }
@@ -23,7 +24,15 @@ impl CourierBudgets {
             let limits = limits.resource_limits(resource);
             Some((resource, RateBudgets::new(limits, rate, MAX_RATE_ENTRIES)))
         });
-        Self { started_at: Instant::now(), rates: Mutex::new(rates.collect()) }
+        Self {
+            limits: limits.clone(),
+            started_at: Instant::now(),
+            rates: Mutex::new(rates.collect()),
+        }
+    }
+
+    pub(crate) fn limits(&self) -> &LimitSettings {
+        &self.limits
     }
 
     pub(crate) fn spend_budget(

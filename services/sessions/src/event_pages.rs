@@ -8,6 +8,7 @@ use crate::shard::reader_audience;
 use crate::shard_requests::ShardRequest;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
+use frontdesk_proto::convert::disguise_discard;
 use frontdesk_rpc::{
     ApiError, EventPage, EventPageEntry, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
 };
@@ -87,9 +88,13 @@ impl SessionsService {
 }
 
 fn record_to_page_event(record: Record, audience: Audience) -> EventPageEntry {
-    let previous_seq = match audience {
-        Audience::Public => record.previous_public_seq,
-        Audience::Internal => Seq::new(record.seq.get() - 1),
+    let (previous_seq, disguised) = match audience {
+        Audience::Public => (record.previous_public_seq, disguise_discard(&record.payload)),
+        Audience::Internal => (Seq::new(record.seq.get() - 1), None),
     };
-    EventPageEntry { seq: record.seq, previous_seq, encoded_event: record.payload }
+    EventPageEntry {
+        seq: record.seq,
+        previous_seq,
+        encoded_event: disguised.unwrap_or(record.payload),
+    }
 }

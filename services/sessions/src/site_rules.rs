@@ -52,7 +52,7 @@ impl SiteRulesReader {
         let updates = self.updates.borrow().is_none().then(|| self.updates.clone());
         async move {
             if let Some(mut updates) = updates {
-                // Chats without rules are better than no chats.
+                // Running chats go on. The shard asks the senders of new requests to retry.
                 let loaded = updates.wait_for(Option::is_some);
                 drop(tokio::time::timeout(FIRST_LOAD_WAIT, loaded).await);
             }

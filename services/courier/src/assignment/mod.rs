@@ -10,7 +10,7 @@ use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::inbox_assignment::{InboxAssigner, InboxTeam};
 use frontdesk_core::principal::Origin;
 use frontdesk_rpc::{ApiError, ConversationFilter, with_deadline};
-use frontdesk_store::desk::{Row, StoreResult};
+use frontdesk_store::desk::{Row, StoreResult, Versioned};
 use frontdesk_store::sql;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -21,8 +21,8 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const MAX_ROUND_INTERVAL: Duration = Duration::from_secs(4);
 const ROUND_DEADLINE: Duration = Duration::from_secs(30);
 const SUMMARIES_PER_CALL: u32 = 100;
-const FLOOD_WORDS: &str =
-    "too many visitors have asked and left, so the newest are in the view Missed";
+const FLOOD_WORDS: &str = "too many visitors have asked and left, so the newest are in the view Missed \
+    (limits site_left_anonymous_chats and site_left_chats_with_contact)";
 
 pub(crate) struct AssignmentSubject(pub(crate) CourierContext);
 
@@ -75,18 +75,21 @@ impl AssignmentRounds<'_> {
         // like a deleted one.
         let CourierContext { store, desk, presence, sessions, clock, .. } = self.context;
         let site = store.find_site(self.site).await.map_err(store_error_to_api_error)?;
-        let Some(site) = site.map(|site| site.value) else { return Ok(()) };
+        let Some(Versioned { version, value: site }) = site else { return Ok(()) };
 
         let enabled_accounts = desk.list_enabled_account_ids(self.site).await?;
         let agents = presence.list_agents(Some(self.site)).await?;
         let agents = agents.into_iter().map(|agent| (agent.id, agent)).collect();
         let team = InboxTeam { site: &site, enabled_accounts, agents, now: clock.now() };
 
-        let excess = self.assigner.take_excess();
+        let excess = self.assigner.take_excess(self.context.budgets.limits());
         let is_flooded = !excess.is_empty();
         let missed = excess.into_iter().map(|id| (id, Command::ResolveAsMissed));
+        let timers = self.assigner.find_outdated_timers(&site, version);
+        let timers = timers.into_iter().map(|id| (id, Command::CheckTimers));
+
         let mut answers = Vec::new();
-        for (conversation, command) in missed.chain(self.assigner.plan_round(&team)) {
+        for (conversation, command) in missed.chain(timers).chain(self.assigner.plan_round(&team)) {
             self.outdated.insert(conversation);
             let envelope = CommandEnvelope { conversation, origin: Origin::System, command };
             answers.push(sessions.submit_command(envelope));

@@ -20,8 +20,6 @@ const URGENT_STALE_PERIODS: usize = 1_000;
 const CHECK_INTERVAL: Duration = Duration::from_secs(20);
 /// Counting reads all events. So the later messages of a live chat count with its next other event.
 const LONG_CHAT_EVENTS: u32 = 50;
-/// Most live chats have no more. Writing them again is cheaper than reading them first.
-const MAX_UNCOMPARED_SHARES: usize = 2;
 
 /// The shares follow from all events, so no stored state can drift. The caller stores them.
 pub(crate) async fn count_conversation(
@@ -30,7 +28,9 @@ pub(crate) async fn count_conversation(
 ) -> Result<Vec<ReportShare>, ApiError> {
     let is_message = |event: &Event| matches!(event.body, EventBody::Message { .. });
     let is_long_chat = batch.summary.phase.is_live() && batch.cursor > Seq::new(LONG_CHAT_EVENTS);
-    if batch.has_more || (is_long_chat && batch.events.iter().all(is_message)) {
+    // The first batch of a rebuild must replace all shares, because later batches keep the stored ones.
+    let is_middle_batch = batch.has_more && batch.cursor > Seq::ZERO;
+    if is_middle_batch || (is_long_chat && batch.events.iter().all(is_message)) {
         return Ok(Vec::new());
     }
 
@@ -42,7 +42,8 @@ pub(crate) async fn count_conversation(
         head = batch.cursor;
     }
 
-    while head < batch.cursor {
+    let needed = if batch.has_more { batch.head } else { batch.cursor };
+    while head < needed {
         let page = context.sessions.follow_event_page(conversation, head).await?;
         for followed in page.events {
             let event = followed.into_event()?;
@@ -55,16 +56,20 @@ pub(crate) async fn count_conversation(
     }
 
     batch.events.iter().filter(|event| event.seq > head).for_each(|e| counter.apply_event(e));
-    let site = &batch.site.id;
-    let head = head.max(batch.last_seq());
-    let share =
-        |(began_at, cells)| ReportShare { site: site.clone(), conversation, head, began_at, cells };
-    let mut shares = counter.into_shares(&batch.site);
-    if shares.len() > MAX_UNCOMPARED_SHARES {
-        let compared = context.store.drop_unchanged_shares(site, conversation, &mut shares).await;
-        compared.map_err(store_error_to_api_error)?;
+    let shares =
+        counter.into_shares(&batch.site).into_iter().map(|(began_at, share)| ReportShare {
+            site: batch.site.id.clone(),
+            conversation,
+            head: share.changed_by,
+            began_at,
+            cells: share.cells,
+        });
+    let mut shares = Vec::from_iter(shares);
+
+    if shares.iter().any(|share| share.head <= batch.cursor) {
+        context.store.drop_unchanged_shares(&mut shares).await.map_err(store_error_to_api_error)?;
     }
-    Ok(shares.into_iter().map(share).collect())
+    Ok(shares)
 }
 
 pub(crate) struct ReportSumRenewal(pub(crate) CourierContext);

@@ -5,7 +5,7 @@ use crate::api::parse_optional;
 use crate::validate::normalize_name;
 use frontdesk_core::conversation::{
     ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, Activity, ConversationHistory,
-    HistoricMessage, SUBJECT_ATTRIBUTE, StartRequest,
+    HistoricMessage, Outcome, SUBJECT_ATTRIBUTE, StartRequest,
 };
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::principal::{Participant, ParticipantKind};
@@ -45,6 +45,7 @@ impl Importer<'_> {
             tags: given.tags.iter().map(|tag| tag.as_str().into()).collect(),
             rating: (score != 0 || !comment.is_empty()).then(|| (score, comment.as_str().into())),
             resolved_at: given.resolved_at.as_ref().and_then(timestamp_from_proto),
+            outcome: read_outcome(given)?,
             was_live: given.live,
             accepted_at: given.accepted_at.as_ref().and_then(timestamp_from_proto),
             answer_due_at: given.answer_due_at.as_ref().and_then(timestamp_from_proto),
@@ -111,4 +112,20 @@ fn read_assistant_step(outcome: &str) -> Result<Option<Activity>, ApiError> {
         _ => return Err(ApiError::invalid_field("assistant_outcome", "is not valid")),
     };
     Ok(Some(Activity::for_staff("import-assistant".parse()?, kind, &[], text)))
+}
+
+/// The other outcomes name something that only Frontdesk does.
+fn read_outcome(given: &v1::ImportedConversation) -> Result<Option<Outcome>, ApiError> {
+    Ok(Some(match given.outcome() {
+        v1::Outcome::Unspecified | v1::Outcome::Imported => return Ok(None),
+        _ if given.resolved_at.is_none() => {
+            return Err(ApiError::invalid_field("outcome", "needs resolved_at"));
+        }
+        v1::Outcome::Answered => Outcome::Answered,
+        v1::Outcome::ClosedWithoutReply => Outcome::ClosedWithoutReply,
+        v1::Outcome::Confirmed => Outcome::Confirmed,
+        v1::Outcome::Withdrawn => Outcome::Withdrawn,
+        v1::Outcome::Missed => Outcome::Missed,
+        _ => return Err(ApiError::invalid_field("outcome", "cannot be imported")),
+    }))
 }

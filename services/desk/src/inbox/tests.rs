@@ -82,9 +82,13 @@ async fn write_rows(desk: &TestStore, summaries: &[ConversationSummary], now_ms:
 async fn alert_keeps_its_time_and_reaches_the_responsible_people(desk: &mut TestStore) {
     // Only the second is in sales, and only the third is mine.
     let summaries = add_summaries(desk, 3).await;
-    let raise = async |alert: Option<AlertKind>| {
+    let raise = async |alert: Option<AlertKind>, overdue_targets: u32| {
         let now = Timestamp::ZERO;
-        let rows = summaries.iter().map(|one| InboxRow { alert, ..InboxRow::of_summary(one, now) });
+        let rows = summaries.iter().map(|one| InboxRow {
+            alert,
+            overdue_targets,
+            ..InboxRow::of_summary(one, now)
+        });
         let statements = inbox_row_statements(&SITE.id, &Vec::from_iter(rows), now);
         desk.transaction(statements).await.unwrap();
     };
@@ -94,18 +98,24 @@ async fn alert_keeps_its_time_and_reaches_the_responsible_people(desk: &mut Test
         desk.find_alerts(&SITE.id, &reader).await.unwrap()
     };
 
-    raise(Some(AlertKind::MissedTarget)).await;
+    raise(Some(AlertKind::MissedTarget), 1).await;
     let colleague = AgentId::from_uuid(Uuid::nil());
     let mine = list(me(), false).await;
     assert_eq!(mine.total_size, 2);
     assert_eq!(list(colleague, false).await.total_size, 1);
     assert_eq!(list(colleague, true).await.total_size, 3);
 
-    raise(Some(AlertKind::MissedTarget)).await;
+    raise(Some(AlertKind::MissedTarget), 1).await;
     assert_eq!(list(me(), false).await, mine);
-    raise(Some(AlertKind::WindowClosing)).await;
-    assert_ne!(list(me(), false).await.alerts[0].raised_at, mine.alerts[0].raised_at);
-    raise(None).await;
+
+    let mut raised_at = mine.alerts[0].raised_at;
+    for kind in [AlertKind::MissedTarget, AlertKind::WindowClosing] {
+        raise(Some(kind), 2).await;
+        let raised_again_at = list(me(), false).await.alerts[0].raised_at;
+        assert_ne!(raised_again_at, raised_at, "{kind:?}");
+        raised_at = raised_again_at;
+    }
+    raise(None, 0).await;
     assert_eq!(list(me(), true).await.total_size, 0);
 }
 

@@ -1,6 +1,6 @@
 //! Imports two weeks of the sample shop's conversations with its assistant, and sorts most of them.
 
-use super::sample_week::{DAY_SECONDS, call_desk};
+use super::sample_week::{DAY_SECONDS, call_desk, set_sample_outcome};
 use super::{SingleServer, SingleServerError};
 use crate::operator_identity::current_operator;
 use frontdesk_core::ids::SiteId;
@@ -42,6 +42,7 @@ pub(super) async fn import_sample_questions(
         choices.push((days_ago > 2).then_some(article_id));
     }
 
+    conversations.iter_mut().for_each(set_sample_outcome);
     let imported =
         call_desk(server, site, v1::ImportConversationsRequest { conversations }).await?;
     for (v1::ImportResult { conversation_id, .. }, choice) in

@@ -12,8 +12,8 @@ use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1::{
     ApplyConfigurationRequest, CreateArticleRequest, EnsureRoomRequest, ImportConversationsRequest,
-    ImportResult, ImportedConversation, PostToRoomRequest, ReviewComment, SetReviewRequest,
-    UpdateCustomerRequest,
+    ImportResult, ImportedConversation, Outcome, PostToRoomRequest, ReviewComment,
+    SetReviewRequest, UpdateCustomerRequest,
 };
 use frontdesk_rpc::{ApiError, ForwardedCall};
 
@@ -57,6 +57,7 @@ page_parameters: [checkout]";
     }
 
     conversations.extend(generate_routine_conversations(now)?);
+    conversations.iter_mut().for_each(set_sample_outcome);
     for batch in conversations.chunks(MAX_IMPORTS_PER_REQUEST) {
         let import = ImportConversationsRequest { conversations: batch.to_vec() };
         let results = call_desk(server, site, import).await?.results;
@@ -75,6 +76,19 @@ page_parameters: [checkout]";
     let text = "Good news for everybody who is asked: the decaf is back on **Thursday**.".into();
     call_desk(server, site, PostToRoomRequest { room_id, text, ..Default::default() }).await?;
     import_sample_questions(server, site, &articles, now).await
+}
+
+pub(super) fn set_sample_outcome(sample: &mut ImportedConversation) {
+    let has_reply = sample.messages.iter().any(|message| message.agent.is_some() && !message.note);
+    let outcome = match sample.assistant_outcome.as_str() {
+        _ if sample.resolved_at.is_none() => return,
+        "confirmed" => Outcome::Confirmed,
+        _ if has_reply => Outcome::Answered,
+        _ if sample.assignee.is_some() => Outcome::ClosedWithoutReply,
+        _ if sample.customer.is_some() => Outcome::Withdrawn,
+        _ => Outcome::Missed,
+    };
+    sample.set_outcome(outcome);
 }
 
 fn review_by_rating(

@@ -22,6 +22,7 @@ use frontdesk_rpc::{ApiError, GatewayAttachReply, GatewayAttachRequest};
 use std::collections::VecDeque;
 
 const TOO_MANY_WAITING: &str = "too many commands wait for this conversation";
+const NO_SETTINGS: &str = "the settings of the site are not loaded yet";
 const SET_ASIDE: &str = "this conversation is set aside for some minutes because of a bug";
 
 impl Shard {
@@ -119,6 +120,13 @@ impl Shard {
     }
 
     fn run_request(&mut self, id: ConversationId, request: ShardRequest, now: Timestamp) {
+        if let ShardRequest::Command(pending_command) = &request
+            && pending_command.envelope.command.needs_site_settings()
+            && !self.deps.site_rules.are_loaded()
+        {
+            return self.reject_request(request, ApiError::unavailable(NO_SETTINGS));
+        }
+
         // An erasure is repeated when its steps fail, as they do if the journal has lost its event.
         if is_erasure(&request)
             && self.actors.get(id).is_some_and(|active| is_durably_erased(active))

@@ -2,6 +2,7 @@
 
 use crate::testing::*;
 use async_trait::async_trait;
+use frontdesk_core::conversation::Command;
 use frontdesk_core::rules::{Rule, RuleAction, RuleTrigger, SiteRules};
 use frontdesk_rpc::{ApiError, Desk, SiteConfig};
 use frontdesk_runtime::changes::{
@@ -52,7 +53,7 @@ async fn conversations_go_on_with_the_last_known_rules() {
     let fixture = SessionsFixture::start().await;
     let desk = Arc::new(SlowDesk::default());
     fixture.sessions.follow_site_rules(desk.clone());
-    let steps = [(None, ""), (Some("a"), "a"), (None, "a"), (Some("b"), "b")];
+    let steps = [(Some("a"), "a"), (None, "a"), (Some("b"), "b")];
     for ((tag, expected), n) in steps.into_iter().zip(1..) {
         *desk.0.lock() = tag;
         let site = test_visitor(1).site;
@@ -60,4 +61,17 @@ async fn conversations_go_on_with_the_last_known_rules() {
         desk.1.announce(&[Change { site, topic: ChangeTopic::Settings, version }]).await;
         assert_eq!(tags_of_new_conversation(&fixture, n).await, expected);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_request_begins_before_the_rules_are_known() {
+    let fixture = SessionsFixture::start().await;
+    tags_of_new_conversation(&fixture, 1).await;
+    fixture.sessions.follow_site_rules(Arc::new(SlowDesk::default()));
+
+    let start = fixture.submit_command(conversation_id(2), &test_visitor(2), start_command()).await;
+    assert!(matches!(start, Err(ApiError::Unavailable { .. })), "{start:?}");
+
+    let message = Command::send_text("later".parse().unwrap(), "Still there?".into());
+    fixture.submit_command(conversation_id(1), &test_visitor(1), message).await.unwrap();
 }

@@ -4,6 +4,7 @@ use super::common::{history_event_to_push, parse_reply_id};
 use super::request_scopes::address_change_by_link_error;
 use super::{RequestExecution, RequestResult, agent_lookup, submit_for_sent};
 use crate::identity::session_basis::ConversationScope;
+use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::connection::ConnectedClient;
 use crate::live::delivery::history_budget::read_page_within_budget;
 use frontdesk_core::conversation::{Command, ConversationSummary};
@@ -36,15 +37,22 @@ pub(super) fn send_answer(
         answer: answer.clone(),
         previous_message: previous_message.map(str::parse).transpose()?,
     };
-    if client.basis.conversation_scope() == ConversationScope::Any {
+    let may_change_address = client.basis.conversation_scope() == ConversationScope::Any;
+    if may_change_address && answer.comment.is_empty() {
         let sent = submit_for_sent(client, id, client_msg_id, command);
         return Ok(RequestExecution::Concurrent(sent));
     }
 
     let client = client.clone();
-    // Later requests must not overtake the answer while its question is read.
+    // Later requests must not overtake the answer while it is checked.
     Ok(RequestExecution::ordered_start(async move {
-        check_answer_keeps_address(&client, id, &answer).await?;
+        // A comment can reopen a resolved conversation.
+        if !answer.comment.is_empty() {
+            check_visitor_not_blocked(&client.shared, client.principal()).await?;
+        }
+        if !may_change_address {
+            check_answer_keeps_address(&client, id, &answer).await?;
+        }
         Ok(submit_for_sent(&client, id, client_msg_id, command))
     }))
 }

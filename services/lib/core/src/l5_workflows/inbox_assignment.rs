@@ -1,12 +1,13 @@
 //! Decides about conversations that are not live: hands them out in turn, and takes them from
-//! assignees who are gone. It also bounds those that unverified visitors have left behind. It only
-//! proposes: the conversation checks each command again.
+//! assignees who are gone. It also bounds those that unverified visitors have left behind, and brings
+//! changed rules to their timers. It only proposes: the conversation checks each command again.
 
 use crate::agent_matching::requirements::{
     ConversationRequirements, CurrentRequirements, current_requirements,
 };
-use crate::conversation::{Command, ConversationSummary};
+use crate::conversation::{AlarmInputs, Command, ConversationPhase, ConversationSummary};
 use crate::ids::{AgentId, ConversationId, QueueId};
+use crate::limits::{LimitSettings, Resource};
 use crate::presence::{AgentStatus, AgentView};
 use crate::principal::Participant;
 use crate::queue::{PriorityAndWeight, WaitingConversation};
@@ -17,10 +18,6 @@ use std::sync::Arc;
 
 /// The next round does the rest.
 const MAX_COMMANDS_PER_ROUND: usize = 100;
-/// The conversations of unverified visitors who have left that a site keeps in Unassigned. Each
-/// takes memory here, and time in every list.
-const MAX_LEFT_WITHOUT_CONTACT: usize = 1_000;
-const MAX_LEFT_WITH_CONTACT: usize = 10_000;
 /// Eight for the mailbox of each shard.
 const MAX_MISSED_PER_ROUND: usize = 2_048;
 /// Enough for a restart. A bot has no nights and no holidays.
@@ -44,13 +41,17 @@ struct InboxEntry {
     worked_on_at: Timestamp,
     wait: WaitingConversation,
     left_behind: Option<LeftBehind>,
+    /// `None` if no rule may start a timer.
+    alarm_inputs: Option<AlarmInputs>,
+    /// The version of the site's settings with which the timer was compared.
+    timer_checked_for: Option<u64>,
 }
 
 /// The unassigned conversation of an unverified visitor who has left.
 #[derive(Clone, Copy)]
 struct LeftBehind {
     opened_at: Timestamp,
-    has_contact_details: bool,
+    counts_as: Resource,
 }
 
 /// Knows a site's open and snoozed conversations that are not live.
@@ -79,6 +80,9 @@ impl InboxAssigner {
         if !summary.phase.is_open_and_not_live() {
             return self.forget_conversation(summary.id);
         }
+
+        let may_have_timer =
+            summary.phase == ConversationPhase::Inbox && !summary.alarm_tracker.is_wait_inherited;
         let priority = PriorityAndWeight { priority_minutes: 0, weight: 1 };
         let entry = InboxEntry {
             queue: summary.queue.clone(),
@@ -88,22 +92,27 @@ impl InboxAssigner {
             wait: WaitingConversation::from_summary(summary, priority),
             left_behind: summary.left_unassigned_since().map(|_| LeftBehind {
                 opened_at: summary.request.opened_at(),
-                has_contact_details: summary.has_contact_details(),
+                counts_as: match summary.has_contact_details() {
+                    true => Resource::LeftChatsWithContact,
+                    false => Resource::LeftAnonymousChats,
+                },
             }),
+            alarm_inputs: may_have_timer.then(|| AlarmInputs::inputs_from_summary(summary)),
+            timer_checked_for: None,
         };
         self.entries.insert(summary.id, entry);
     }
 
     /// Forgets and returns the conversations that must end as missed, because the site has too many.
     /// These are the newest, so a flood displaces nothing that was there before it.
-    pub fn take_excess(&mut self) -> Vec<ConversationId> {
+    pub fn take_excess(&mut self, limits: &LimitSettings) -> Vec<ConversationId> {
         let mut excess = Vec::new();
-        for (has_contact_details, cap) in
-            [(false, MAX_LEFT_WITHOUT_CONTACT), (true, MAX_LEFT_WITH_CONTACT)]
-        {
+        let resources = [Resource::LeftAnonymousChats, Resource::LeftChatsWithContact];
+        for limit in resources.into_iter().flat_map(|resource| limits.resource_limits(resource)) {
+            let cap = usize::try_from(limit.amount).unwrap_or(usize::MAX);
             let of_kind = self.entries.iter().filter_map(|(id, entry)| {
                 let left = entry.left_behind?;
-                (left.has_contact_details == has_contact_details).then_some((left.opened_at, *id))
+                (left.counts_as == limit.resource).then_some((left.opened_at, *id))
             });
             let mut by_age: Vec<_> = of_kind.collect();
             by_age.sort_unstable();
@@ -113,6 +122,22 @@ impl InboxAssigner {
         excess.truncate(MAX_MISSED_PER_ROUND);
         excess.iter().for_each(|id| self.forget_conversation(*id));
         excess
+    }
+
+    /// The conversations whose stored timer no longer fits the site's rules and opening hours. Each
+    /// needs `Command::CheckTimers`, and an update afterwards.
+    pub fn find_outdated_timers(&mut self, site: &SiteConfig, version: u64) -> Vec<ConversationId> {
+        let outdated = self.entries.iter_mut().filter_map(|(id, entry)| {
+            let is_checked = entry.timer_checked_for.replace(version) == Some(version);
+            let inputs = entry.alarm_inputs.as_ref().filter(|_| !is_checked)?;
+            let queue = site.find_queue(&entry.queue)?;
+
+            let times = site.rules.alarm_times(&queue.id, queue.answer_within);
+            let hours = site.opening_hours_of_queue(queue).map(Arc::as_ref);
+            let due_at = inputs.earliest_pending_alarm(&times, hours).map(|(due_at, _)| due_at);
+            (due_at != inputs.alarm_tracker.next_alarm_at).then_some(*id)
+        });
+        outdated.take(MAX_COMMANDS_PER_ROUND).collect()
     }
 
     /// The caller must update the returned conversations before the next round.
@@ -241,6 +266,8 @@ mod tests {
             worked_on_at: Timestamp::ZERO,
             wait: waiting_request(id, 0).entry,
             left_behind: None,
+            alarm_inputs: None,
+            timer_checked_for: None,
         });
 
         change(&mut queue, &mut agents, &mut entries);

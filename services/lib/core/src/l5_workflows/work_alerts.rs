@@ -29,8 +29,7 @@ pub fn current_alert(summary: &ConversationSummary, now: Timestamp) -> Option<Al
     if window_warning(summary).is_some_and(|period| period.contains(&now)) {
         return Some(AlertKind::WindowClosing);
     }
-    let clocks = summary.request.clocks();
-    if clocks.due_times.iter().any(|due| clocks.missed_targets.contains(&due.target)) {
+    if summary.request.clocks().is_overdue() {
         return Some(AlertKind::MissedTarget);
     }
 

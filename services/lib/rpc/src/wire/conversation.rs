@@ -72,6 +72,7 @@ wire_enum!(ContactStatus { NotRequested, Requested, Provided });
 wire_struct!(AlarmTracker {
     left_at,
     next_alarm_at,
+    is_wait_inherited,
     pending_transfer,
     last_visitor_action_at,
     was_served,
@@ -110,7 +111,7 @@ wire_oneof!(AutomationStep in automation_step {
 wire_oneof!(VisitorConnection in visitor_connection { Connected, Disconnected { since } });
 wire_struct!(TicketState { import, has_met_targets, fields, removals, page_activities });
 wire_struct!(ImportMark { seq, fingerprint, history_ended_at });
-wire_struct!(MessageRemovals { removed, preview, rating, contact });
+wire_struct!(MessageRemovals { removed, preview, contact });
 wire_tuple!((Participant, Timestamp) = ParticipantHold { agent, until });
 wire_struct!(AttentionRequest { agent, kind, seq });
 wire_enum!(AttentionRequestKind { Invitation, Mention });

@@ -7,7 +7,7 @@ use crate::live::frames::outbox::{FollowSignal, FrameDurability, PushOutcome};
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Principal, UserRole};
-use frontdesk_proto::convert::ReadAccessChange;
+use frontdesk_proto::convert::{ReadAccessChange, disguise_discard};
 use frontdesk_telemetry::traces::{self, Span};
 use std::cell::RefCell;
 
@@ -50,6 +50,7 @@ impl ReaderRegistry {
             return result;
         };
 
+        let disguised = disguise_discard(live_event.encoded_event);
         EVENT_ENCODE_BUFFER.with_borrow_mut(|scratch| {
             let mut shared = SharedEventEncoder::new(live_event.encoded_event, scratch);
             topic.followers.retain_mut(|s| {
@@ -58,7 +59,14 @@ impl ReaderRegistry {
                     access_end == Some(at) && s.progress.end_access_before(at)
                 };
                 let keeps_following = !has_ended(s, live_event.seq) && {
-                    deliver_to_follower(s, live_event, &mut shared, &mut result);
+                    match disguised.as_deref().filter(|_| s.reader.audience() == Audience::Public) {
+                        Some(copy) => {
+                            let mut frames = Vec::new();
+                            let mut encoder = SharedEventEncoder::new(copy, &mut frames);
+                            deliver_to_follower(s, live_event, &mut encoder, &mut result);
+                        }
+                        None => deliver_to_follower(s, live_event, &mut shared, &mut result),
+                    }
                     !has_ended(s, live_event.seq.next())
                 };
                 if !keeps_following {

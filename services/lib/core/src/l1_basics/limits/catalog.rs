@@ -102,6 +102,10 @@ pub enum Resource {
     /// Pushes to a person, counted apart for each conversation, room and mentioning colleague.
     /// Further ones are left out. Offers do not count.
     Pushes,
+    /// Unassigned chats whose visitor has left without contact details. Further ones end as missed.
+    LeftAnonymousChats,
+    /// Unassigned chats whose visitor has left unverified contact details. Further ones end as missed.
+    LeftChatsWithContact,
 
     /// Running statistics, trials and counts of rules, audit pages, searches, exports and erasures.
     ExpensiveQueries,
@@ -169,6 +173,7 @@ impl Resource {
             Self::SignedRequests => rate(1, 5),
             Self::ChannelMessages => rate(3_600, 1),
             Self::UnsignedHookBytes => rate(1, 16),
+            Self::LeftAnonymousChats | Self::LeftChatsWithContact => Counting::Held,
             Self::ButtonAnswers | Self::Pushes => rate(60, 5),
             Self::AutomaticSms | Self::TranscribedBytes => rate(86_400, 1),
 
@@ -285,6 +290,9 @@ pub const LIMITS: &[Limit] = &[
     limit("person_transcribed_bytes_per_day", Resource::TranscribedBytes, Person, 32 * MIB),
     limit("site_transcribed_bytes_per_day", Resource::TranscribedBytes, Site, 2_048 * MIB),
     limit("person_pushes_per_minute", Resource::Pushes, Person, 4),
+    // Each takes memory in the courier, and time in every list.
+    limit("site_left_anonymous_chats", Resource::LeftAnonymousChats, Site, 1_000),
+    limit("site_left_chats_with_contact", Resource::LeftChatsWithContact, Site, 10_000),
     // Calls of the API.
     limit("person_expensive_queries", Resource::ExpensiveQueries, Person, 2),
     limit("site_expensive_queries", Resource::ExpensiveQueries, Site, 4),

@@ -19,8 +19,7 @@ impl ConversationSummary {
     /// Since when the conversation of an unverified visitor who has left stands in Unassigned.
     pub(crate) fn left_unassigned_since(&self) -> Option<Timestamp> {
         let is_unassigned = self.phase == ConversationPhase::Inbox && self.assignee.is_none();
-        let left_at = self.alarm_tracker.left_at.filter(|_| is_unassigned)?;
-        Some(left_at.max(self.arrival.at))
+        self.alarm_tracker.left_at.filter(|_| is_unassigned)
     }
 
     pub(crate) fn has_contact_details(&self) -> bool {
@@ -99,12 +98,24 @@ impl Conversation {
             {
                 (!self.has_verified_customer()).then_some(event.at)
             }
-            // The team gets the whole time again after an assignee has given up.
-            EventBody::AssigneeChanged { .. } => self.alarm_tracker.left_at.map(|_| event.at),
+            // A wish in the widget's survey is the visitor's last word.
+            EventBody::Message { question: Some(_), origin: None, intent, .. }
+                if event.by.id == self.visitor.id
+                    && self.phase == ConversationPhase::Inbox
+                    && !intent.is_aside() =>
+            {
+                (!self.has_verified_customer()).then_some(event.at)
+            }
+            EventBody::Reopened { .. } if !self.is_undo(event) => None,
+            EventBody::MovedToInbox { reason: QueuedReason::Reopened, .. } => {
+                self.alarm_tracker.left_at
+            }
+            // The team gets the whole time again after a snooze, a move, or an assignee who has given up.
+            EventBody::MovedToInbox { .. } | EventBody::AssigneeChanged { .. } => {
+                self.alarm_tracker.left_at.map(|_| event.at)
+            }
             EventBody::Message { .. } | EventBody::Snoozed { .. } if is_by_staff => None,
-            EventBody::Queued { .. }
-            | EventBody::CustomerIdentified(_)
-            | EventBody::Resolved { .. } => None,
+            EventBody::Queued { .. } | EventBody::CustomerIdentified(_) => None,
             _ => self.alarm_tracker.left_at,
         }
     }

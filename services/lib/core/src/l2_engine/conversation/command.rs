@@ -328,6 +328,31 @@ impl Command {
         Self::Send { client_msg_id, text, attachments, previous_message: None, seen_seq: None }
     }
 
+    /// The last event that the sender has seen, if the command names it.
+    pub(super) fn seen_seq(&self) -> Option<Seq> {
+        match self {
+            Self::Send { seen_seq, .. }
+            | Self::RunMacro { seen_seq, .. }
+            | Self::Resolve { seen_seq } => *seen_seq,
+            Self::Snooze(request) => request.seen_seq,
+            _ => None,
+        }
+    }
+
+    /// Whether the command would skip a route, a rule or a timer for good without the site's settings.
+    pub fn needs_site_settings(&self) -> bool {
+        matches!(
+            self,
+            Self::Start(_)
+                | Self::WriteFirst(_)
+                | Self::ReceiveMessage(_)
+                | Self::Reopen
+                | Self::CheckTimers
+                | Self::FireResolveRules
+                | Self::FireDelayedRule { .. }
+        )
+    }
+
     /// The message id, for commands that must be applied only once.
     pub fn client_msg_id(&self) -> Option<&ClientMsgId> {
         match self {

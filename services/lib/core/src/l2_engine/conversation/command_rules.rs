@@ -98,6 +98,7 @@ impl Conversation {
             self.authorize_command(principal, command)?;
         }
         self.check_ticket_policy(origin, &by, command, rules)?;
+        self.check_seen_seq_exists(&by, command)?;
         self.check_closing_command(&by, command, rules)?;
 
         let mut event_bodies = self.events_for_command(&by, command, rules, now)?;
@@ -144,7 +145,8 @@ impl Conversation {
             Command::ReceiveMessage(received) => self.events_for_received_message(received, now)?,
             Command::Answer { client_msg_id, answer, previous_message } => {
                 self.check_message_order(by, previous_message.as_ref())?;
-                self.events_for_answer(client_msg_id, answer)?
+                let bodies = self.events_for_answer(client_msg_id, answer)?;
+                self.reopen_for_wish(bodies, self.is_wish_in_comment(&answer.comment))
             }
             Command::RunMacro { client_msg_id, name, .. } => {
                 events_for_macro(rules, client_msg_id, name)?
@@ -177,7 +179,7 @@ impl Conversation {
                 )
             }
             Command::Reopen => self.events_for_reopen_in_inbox(),
-            Command::Rate { score, comment } => self.events_for_rating(*score, comment)?,
+            Command::Rate { score, comment } => self.events_for_rate_command(*score, comment)?,
             Command::Transfer { target, note, warm } => {
                 self.events_for_transfer(target, note, *warm)?
             }
@@ -191,7 +193,7 @@ impl Conversation {
             }
             Command::SetTags { tags } => self.events_for_tags(tags.clone())?,
             Command::ChangeTags { add, remove } => {
-                let kept = self.tags.iter().filter(|tag| !remove.contains(tag));
+                let kept = self.labels.tags().iter().filter(|tag| !remove.contains(tag));
                 self.events_for_tags(kept.chain(add).cloned().collect())?
             }
             Command::SetFields { values } => self.events_for_fields(values, rules)?,
@@ -301,32 +303,24 @@ impl Conversation {
         }])
     }
 
+    /// A number beyond the last event would pass every check for unseen messages.
+    fn check_seen_seq_exists(
+        &self,
+        by: &Participant,
+        command: &Command,
+    ) -> Result<(), CommandError> {
+        match command.seen_seq() > Some(self.head_seq) && by.id != self.visitor.id {
+            true => Err(CommandError::Invalid("seen_seq is beyond the last event")),
+            false => Ok(()),
+        }
+    }
+
     fn check_read_seq(&self, by: &Participant, seq: Seq) -> Result<Vec<EventBody>, CommandError> {
         let audience = if by.id == self.visitor.id { Audience::Public } else { Audience::Internal };
         if seq > self.visible_head_seq(audience) {
             return Err(CommandError::Invalid("seq is beyond the last event"));
         }
         Ok(vec![])
-    }
-
-    pub(super) fn events_for_rating(
-        &self,
-        score: u8,
-        comment: &Arc<str>,
-    ) -> Result<Vec<EventBody>, CommandError> {
-        if !(1..=5).contains(&score) {
-            return Err(CommandError::Invalid("the score is not within 1 to 5"));
-        }
-        if comment.len() > MAX_RATING_COMMENT_BYTES {
-            return Err(CommandError::Invalid("the comment is too long"));
-        }
-        let is_unchanged =
-            self.rating.as_ref().is_some_and(|rating| rating.0 == score && rating.1 == *comment);
-        Ok(if is_unchanged {
-            vec![]
-        } else {
-            vec![EventBody::Rated { score, comment: comment.clone() }]
-        })
     }
 
     pub(super) fn events_for_tags(
@@ -341,7 +335,11 @@ impl Conversation {
         if tags.iter().any(|t| t.trim().is_empty() || t.len() > MAX_TAG_BYTES) {
             return Err(CommandError::Invalid("a tag is empty or too long"));
         }
-        Ok(if *tags == *self.tags { vec![] } else { vec![EventBody::TagsChanged { tags }] })
+        Ok(if *tags == *self.labels.tags() {
+            vec![]
+        } else {
+            vec![EventBody::TagsChanged { tags }]
+        })
     }
 
     fn events_for_offer(

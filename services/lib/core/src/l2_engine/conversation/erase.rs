@@ -24,7 +24,6 @@ const MAX_REMOVED_MESSAGES: usize = 1_000;
 pub struct MessageRemovals {
     pub removed: Vec<Seq>,
     pub preview: Seq,
-    pub rating: Seq,
     pub contact: Seq,
 }
 
@@ -75,7 +74,6 @@ impl Conversation {
         let removals = &mut self.ticket.removals;
         match event.body {
             EventBody::Message { .. } if self.preview.is_empty() => removals.preview = event.seq,
-            EventBody::Rated { .. } => removals.rating = event.seq,
             EventBody::ContactProvided(_) => removals.contact = event.seq,
             EventBody::Erased { .. } => *removals = MessageRemovals::default(),
             EventBody::MessageRemoved { seq, .. } => {
@@ -83,7 +81,6 @@ impl Conversation {
                 self.latest_messages.forget_text_of(seq);
                 let copies = [
                     Some((removals.preview, &mut self.preview)),
-                    self.rating.as_mut().map(|rating| (removals.rating, &mut rating.1)),
                     self.correspondents.contact_text_mut().map(|text| (removals.contact, text)),
                 ];
                 for (_, text) in copies.into_iter().flatten().filter(|(source, _)| *source == seq) {
@@ -102,11 +99,7 @@ impl Conversation {
         self.entry_point.page = Arc::from("");
         self.channel_state = None;
         self.latest_messages.of_customer = None;
-        self.tags = Box::default();
         self.preview = Arc::from("");
-        if let Some(rating) = &mut self.rating {
-            rating.1 = Arc::from("");
-        }
     }
 }
 

@@ -24,6 +24,7 @@ mod import;
 mod inbox;
 mod input_checks;
 mod intent;
+mod labels;
 mod messenger_facts;
 mod openings;
 mod permissions;
@@ -32,6 +33,7 @@ mod request;
 mod snooze;
 mod state;
 mod summary;
+mod surveys;
 #[cfg(test)]
 mod tests;
 mod ticket;

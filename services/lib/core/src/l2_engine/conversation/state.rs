@@ -10,6 +10,7 @@ use super::correspondents::Correspondents;
 use super::event::{Consent, Event, EventBody, QueuedReason};
 use super::guests::InvolvedStaff;
 use super::inbox::LatestMessages;
+use super::labels::ConversationLabels;
 use super::recent_messages::RecentMessageIds;
 use super::request::Request;
 use super::snooze::Snooze;
@@ -105,10 +106,8 @@ pub struct Conversation {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) rule_state: Option<Box<RuleState>>,
     pub(super) ticket: Box<TicketState>,
-    pub(super) extra_priority_minutes: i32,
     pub(super) latest_messages: Box<LatestMessages>,
-    pub(super) tags: Box<[Arc<str>]>,
-    pub(super) rating: Option<Box<(u8, Arc<str>)>>,
+    pub(super) labels: ConversationLabels,
     pub(super) preview: Arc<str>,
     pub(super) started_at: Timestamp,
     pub(super) last_event_at: Timestamp,
@@ -168,14 +167,12 @@ impl Conversation {
             .into(),
             request: Box::new(Request::begin_at(event)),
             ticket: Box::default(),
-            extra_priority_minutes: 0,
             channel_state: None,
             assignment: Box::default(),
             involved_staff: None,
             rule_state: None,
             latest_messages: Box::default(),
-            tags: Box::default(),
-            rating: None,
+            labels: ConversationLabels::default(),
             preview: Arc::from(""),
             started_at: event.at,
             last_event_at: event.at,
@@ -223,6 +220,7 @@ impl Conversation {
         self.update_ticket_state(event);
         self.request.apply_event(event);
         self.assignment.apply_event(event);
+        self.labels.apply_event(event);
         self.update_message_removals(event);
         self.apply_event_body(event);
     }
@@ -234,6 +232,9 @@ impl Conversation {
             | EventBody::AssigneeChanged { .. }
             | EventBody::TransferReturned { .. }
             | EventBody::FieldsChanged { .. }
+            | EventBody::TagsChanged { .. }
+            | EventBody::PriorityChanged { .. }
+            | EventBody::Rated { .. }
             | EventBody::DeliveryReported(_)
             | EventBody::DueTimesChanged { .. }
             | EventBody::TargetMissed { .. }
@@ -281,10 +282,6 @@ impl Conversation {
             EventBody::Assigned { agent } => {
                 self.phase = ConversationPhase::Assigned { agent: agent.clone(), since: event.at };
             }
-            EventBody::PriorityChanged { extra_priority_minutes: minutes } => {
-                self.extra_priority_minutes = *minutes
-            }
-            EventBody::TagsChanged { tags } => self.tags = tags.as_slice().into(),
             EventBody::Resolved { .. } => {
                 self.phase = ConversationPhase::Resolved { at: event.at };
             }
@@ -294,17 +291,12 @@ impl Conversation {
             }
             EventBody::Reopened { continues } => {
                 self.phase = ConversationPhase::Waiting;
-                // Each request gets its own rating, even with the same score.
-                self.rating.take_if(|_| !continues);
                 if !continues || event.by.id == self.visitor.id {
                     self.waiting_since = event.at;
                 }
             }
             EventBody::CustomerIdentified(customer) => self.apply_customer(&event.by, customer),
             EventBody::Erased { .. } => self.erase_content(),
-            EventBody::Rated { score, comment } => {
-                self.rating = Some(Box::new((*score, comment.clone())));
-            }
         }
     }
 

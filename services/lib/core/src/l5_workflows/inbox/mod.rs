@@ -109,6 +109,8 @@ pub struct InboxRow {
     pub due_at: Option<Timestamp>,
     pub wakes_at: Option<Timestamp>,
     pub alert: Option<AlertKind>,
+    /// Each further one raises the alert again.
+    pub overdue_targets: u32,
 }
 
 impl InboxRow {
@@ -148,6 +150,7 @@ impl InboxRow {
             due_at,
             wakes_at: summary.phase.snooze().and_then(|snooze| snooze.until),
             alert: current_alert(summary, now),
+            overdue_targets: summary.request.clocks().count_overdue_targets(),
         }
     }
 }

@@ -5,15 +5,18 @@ use super::cells::{CellValues, write_key_part};
 use super::definitions::{CountStatistic, DurationStatistic};
 use super::periods::SumPeriod;
 use super::table::Dimension;
-use crate::ids::{AgentId, QueueId};
+use crate::conversation::Event;
+use crate::ids::{AgentId, QueueId, Seq};
+use crate::inbox::ListFact;
 use crate::site::SiteConfig;
 use crate::time::{Millis, TimeRange, Timestamp};
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::sync::Arc;
 
 /// The hours and days of all time zones begin at a multiple of this.
 pub const SHARE_SPAN: Millis = Millis::from_mins(15);
-/// For so long, an Undo or a changed rating takes figures back.
+/// For so long, an Undo or a changed rating takes figures back, and changed tags apply to them.
 const CORRECTION_PERIOD: Millis = Millis::from_mins(60);
 
 /// Names the shares of a conversation. A share begins with the first event of its `SHARE_SPAN`.
@@ -25,6 +28,14 @@ impl ShareStarts {
     pub fn start_for_event(&mut self, at: Timestamp) -> Timestamp {
         *self.0.entry(SumPeriod::containing(at, SHARE_SPAN)).or_insert(at)
     }
+}
+
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct CountedShare {
+    /// The last event that has changed the share. A stored share that knows this event must stay,
+    /// because it has the opening hours of its time.
+    pub changed_by: Seq,
+    pub cells: Vec<u8>,
 }
 
 /// Each duration ends at the time of its entry.
@@ -46,29 +57,72 @@ struct LedgerEntry {
     figure: Option<Figure>,
 }
 
-/// Positions of entries that belong together.
+struct ShareState {
+    /// The part of its key that has the digests of its tags.
+    tag_key: Vec<u8>,
+    changed_by: Seq,
+}
+
+/// Positions of entries that one event has made.
 pub(super) type EntryRange = Range<usize>;
 
 #[derive(Default)]
 pub(super) struct FigureLedger {
     entries: Vec<LedgerEntry>,
     share_starts: ShareStarts,
+    shares: BTreeMap<Timestamp, ShareState>,
+    /// `None` if the conversation has never had a tag.
+    tag_key: Option<Vec<u8>>,
+    seq: Seq,
     now: Timestamp,
     share: Timestamp,
     queue: Option<QueueId>,
 }
 
 impl FigureLedger {
-    /// The following entries count for this time and, unless they name another one, this queue.
-    pub(super) fn begin_event(&mut self, at: Timestamp, queue: Option<&QueueId>) {
+    /// The following entries count for this event and, unless they name another one, this queue.
+    pub(super) fn begin_event(&mut self, event: &Event, queue: Option<&QueueId>) {
         // The first message comes before the first queue.
         if self.queue.is_none() {
             self.entries.iter_mut().for_each(|entry| entry.queue = queue.cloned());
         }
 
-        self.now = at;
-        self.share = self.share_starts.start_for_event(at);
+        self.seq = event.seq;
+        self.now = event.at;
+        self.share = self.share_starts.start_for_event(event.at);
         self.queue = queue.cloned();
+    }
+
+    /// The tags apply to all figures that are not final.
+    pub(super) fn set_tags(&mut self, tags: &[Arc<str>]) {
+        let key = self.tag_key.insert(Vec::new());
+        for tag in tags {
+            write_key_part(key, Dimension::Tag, &ListFact::Tag.with_value(tag).0.to_be_bytes());
+        }
+
+        let first_open = self.now.as_millis().saturating_sub(CORRECTION_PERIOD.get());
+        self.apply_tags_since(Timestamp::from_millis(first_open));
+    }
+
+    /// An erasure also takes the tags from final figures.
+    pub(super) fn erase_tags(&mut self) {
+        self.tag_key.iter_mut().for_each(Vec::clear);
+        self.apply_tags_since(Timestamp::ZERO);
+    }
+
+    pub(super) fn apply_tags_since(&mut self, since: Timestamp) {
+        let Some(tag_key) = &self.tag_key else { return };
+        for (_, share) in self.shares.range_mut(since..) {
+            *share = ShareState { tag_key: tag_key.clone(), changed_by: self.seq };
+        }
+    }
+
+    fn mark_share_changed(&mut self, start: Timestamp) {
+        let share = self.shares.entry(start).or_insert_with(|| ShareState {
+            tag_key: self.tag_key.clone().unwrap_or_default(),
+            changed_by: self.seq,
+        });
+        share.changed_by = self.seq;
     }
 
     pub(super) fn add_in_queue(
@@ -77,6 +131,7 @@ impl FigureLedger {
         person: Option<AgentId>,
         figure: Figure,
     ) {
+        self.mark_share_changed(self.share);
         self.entries.push(LedgerEntry {
             at: self.now,
             share: self.share,
@@ -122,6 +177,9 @@ impl FigureLedger {
         }
 
         entries.iter_mut().for_each(|entry| entry.figure = None);
+        if let Some(start) = entries.first().map(|entry| entry.share) {
+            self.mark_share_changed(start);
+        }
         *counted = None;
         true
     }
@@ -130,7 +188,7 @@ impl FigureLedger {
         &self,
         common_key: &[u8],
         site: &SiteConfig,
-    ) -> BTreeMap<Timestamp, Vec<u8>> {
+    ) -> BTreeMap<Timestamp, CountedShare> {
         let mut cells = BTreeMap::<_, CellValues>::new();
         for entry in &self.entries {
             let Some(queue) = &entry.queue else { continue };
@@ -141,17 +199,19 @@ impl FigureLedger {
             );
         }
 
-        let mut shares = BTreeMap::<Timestamp, Vec<u8>>::new();
+        let mut shares = BTreeMap::<Timestamp, CountedShare>::new();
         for ((start, queue, person), values) in cells {
-            let mut key = common_key.to_vec();
+            let Some(state) = self.shares.get(&start) else { continue };
+            let mut key = [common_key, state.tag_key.as_slice()].concat();
             write_key_part(&mut key, Dimension::Queue, queue.as_str().as_bytes());
             if let Some(person) = person {
                 write_key_part(&mut key, Dimension::Agent, person.as_uuid().as_bytes());
             }
 
             let share = shares.entry(start).or_default();
+            share.changed_by = state.changed_by;
             if !values.figures.is_empty() {
-                values.write_cell(&key, share);
+                values.write_cell(&key, &mut share.cells);
             }
         }
         shares

@@ -26,7 +26,7 @@ pub(crate) use agent_presence::merge_close_ranges;
 pub use agent_presence::{ABSENT_AFTER, AgentActivity, AgentConcurrency};
 pub use definitions::{CountStatistic, DurationStatistic};
 pub use figure_counter::{FigureCounter, replying_person};
-pub use ledger::{SHARE_SPAN, ShareStarts};
+pub use ledger::{CountedShare, SHARE_SPAN, ShareStarts};
 pub use periods::{SUM_SPANS, SumPeriod, SumSource, grouping_code, plan_reads, stored_groupings};
 pub use record::{
     AssignmentPeriod, ConversationRecord, Episode, EpisodeEnd, EpisodeStart,

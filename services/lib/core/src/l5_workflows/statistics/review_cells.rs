@@ -1,5 +1,5 @@
 //! Adds quality reviews to reports. A review takes the key of the cell that counts its agent's
-//! replies, so it follows the conversation's tags.
+//! replies, so it has the same tags.
 
 use super::cells::{CellValues, read_chunk, values_in_key};
 use super::{CountStatistic, Dimension, StatisticsRow};

@@ -4,8 +4,9 @@ use super::CountStatistic::*;
 use super::DurationStatistic::*;
 use super::*;
 use crate::conversation::{
-    ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, Activity, ContactDetails, Event,
-    EventBody, OfferOutcome, Outcome, QuestionPart, QueuedReason, ReleasedReason, UnservedReason,
+    ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, Activity, ContactDetails,
+    ErasedReason, Event, EventBody, OfferOutcome, Outcome, QuestionPart, QueuedReason,
+    ReleasedReason, UnservedReason,
 };
 use crate::ids::{ConversationId, OfferId, Seq, VisitorId};
 use crate::opening_hours::OpeningHours;
@@ -160,8 +161,8 @@ fn rows_in_zone(
     for events in chats {
         let mut counter = FigureCounter::new(events[0].conversation);
         events.iter().for_each(|event| counter.apply_event(event));
-        for (at, cells) in counter.into_shares(&site) {
-            table.add_cells(at, &cells).unwrap();
+        for (at, share) in counter.into_shares(&site) {
+            table.add_cells(at, &share.cells).unwrap();
         }
     }
     table.rows().flatten().map(|(key, row)| (key.join(" "), row)).collect()
@@ -445,4 +446,22 @@ fn handling_time_is_grouped_by_concurrency() {
     // 500 s of conversations on two slots, within 150 s and, hours later, 300 s.
     assert_eq!(row.occupancy(&row.present_slot_millis(|_| Some(2))), Some(500.0 / 900.0));
     assert_eq!(row.agent_concurrency().max_concurrency(agent_id(1)), 2);
+}
+
+#[test]
+fn late_tag_counts_only_for_later_work_until_an_erasure() {
+    for (secs, expected) in [(3_600, [1, 1]), (3_601, [0, 1])] {
+        let tagged =
+            (secs, agent_participant(1), EventBody::TagsChanged { tags: vec!["a".into()] });
+        let erased = by_visitor(99_999, EventBody::Erased { reason: ErasedReason::Request });
+        let events = events_after_start(0, "sales", vec![tagged, resolved_at(secs, 1), erased]);
+        let counts_with_tag = |events: &[Event]| {
+            let rows = rows_in_zone(&[Dimension::Tag], "UTC", &[events.to_vec()]);
+            let (_, row) = rows.into_iter().find(|(tag, _)| !tag.is_empty())?;
+            Some(row.counts_of([Arrivals, OutcomeAnswered]))
+        };
+
+        assert_eq!(counts_with_tag(&events[..4]), Some(expected));
+        assert_eq!(counts_with_tag(&events), None);
+    }
 }

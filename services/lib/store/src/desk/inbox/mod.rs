@@ -46,13 +46,13 @@ pub fn inbox_row_statements(site: &SiteId, rows: &[InboxRow], now: Timestamp) ->
     let put_rows = sql!(
         "INSERT INTO inbox (site, conversation, head, visitor, phase, is_unresolved, queue, assignee,
             flags, terms, started_at, active_at, unanswered_since, waiting_since, due_at, wakes_at,
-            changed_at, alert, alerted_at)
+            changed_at, alert, alerted_at, overdue_targets)
         SELECT site, unnest($2::uuid[]), unnest($3::bigint[]), unnest($4::uuid[]),
             unnest($5::text[]), unnest($6::boolean[]), unnest($7::text[]), unnest($8::uuid[]),
             unnest($9::bigint[]), unnest($10::text[]), unnest($11::bigint[]), unnest($12::bigint[]),
             unnest($13::bigint[]), unnest($14::bigint[]), unnest($15::bigint[]),
             unnest($16::bigint[]), changed_at - unnest($17::bigint[]), unnest($18::text[]),
-            changed_at - unnest($17::bigint[])
+            changed_at - unnest($17::bigint[]), unnest($19::bigint[])
         FROM inbox_clocks WHERE site = $1
         ON CONFLICT (conversation) DO UPDATE SET head = excluded.head, visitor = excluded.visitor,
             phase = excluded.phase, is_unresolved = excluded.is_unresolved, queue = excluded.queue,
@@ -60,8 +60,10 @@ pub fn inbox_row_statements(site: &SiteId, rows: &[InboxRow], now: Timestamp) ->
             active_at = excluded.active_at, unanswered_since = excluded.unanswered_since,
             waiting_since = excluded.waiting_since, due_at = excluded.due_at,
             wakes_at = excluded.wakes_at, changed_at = excluded.changed_at, alert = excluded.alert,
+            overdue_targets = excluded.overdue_targets,
             alerted_at = CASE WHEN inbox.alert = excluded.alert AND inbox.queue = excluded.queue
                 AND (inbox.assignee IS NULL OR excluded.assignee IS NOT NULL)
+                AND inbox.overdue_targets >= excluded.overdue_targets
                 THEN inbox.alerted_at ELSE excluded.alerted_at END
         WHERE inbox.head <= excluded.head",
         site,
@@ -81,7 +83,8 @@ pub fn inbox_row_statements(site: &SiteId, rows: &[InboxRow], now: Timestamp) ->
         as_list(rows.iter().map(|row| row.due_at)),
         as_list(rows.iter().map(|row| row.wakes_at)),
         as_list((0..count).rev()),
-        as_list(rows.iter().map(|row| as_name(&row.alert)))
+        as_list(rows.iter().map(|row| as_name(&row.alert))),
+        as_list(rows.iter().map(|row| row.overdue_targets))
     );
 
     let add_terms = sql!(

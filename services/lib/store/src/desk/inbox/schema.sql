@@ -27,6 +27,7 @@ CREATE TABLE inbox (
     alert text,
     -- The `changed_at` of the write that has set `alert`.
     alerted_at bigint,
+    overdue_targets bigint NOT NULL,
     changed_at bigint NOT NULL
 );
 

@@ -34,7 +34,7 @@ const RENEW_TOKEN: &str =
 pub struct ReportShare {
     pub site: SiteId,
     pub conversation: ConversationId,
-    /// A share never replaces one with a higher head.
+    /// The last event that has changed it. A share never replaces one with a higher head.
     pub head: Seq,
     pub began_at: Timestamp,
     pub cells: Vec<u8>,
@@ -89,25 +89,21 @@ pub fn damaged_report_error() -> DeskStoreError {
 }
 
 impl DeskDatabase {
-    /// Keeps only the shares that must be written, so that the sums of the past stay usable.
-    pub async fn drop_unchanged_shares(
-        &self,
-        site: &SiteId,
-        conversation: ConversationId,
-        shares: &mut BTreeMap<Timestamp, Vec<u8>>,
-    ) -> StoreResult<()> {
+    /// Keeps only those shares of one conversation that an event has changed since they were stored.
+    pub async fn drop_unchanged_shares(&self, shares: &mut Vec<ReportShare>) -> StoreResult<()> {
+        let Some(first) = shares.first() else { return Ok(()) };
         let select = sql!(
-            "SELECT began_at, cells FROM report_shares
+            "SELECT began_at, head FROM report_shares
             WHERE site = $1 AND began_at = ANY($2) AND conversation = $3",
-            site,
-            as_list(shares.keys()),
-            conversation
+            &first.site,
+            as_list(shares.iter().map(|share| share.began_at)),
+            first.conversation
         );
-        let stored: Vec<(Timestamp, Vec<u8>)> =
+        let stored: Vec<(Timestamp, Seq)> =
             self.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await?;
 
         let stored = BTreeMap::from_iter(stored);
-        shares.retain(|began_at, cells| stored.get(began_at) != Some(&*cells));
+        shares.retain(|share| stored.get(&share.began_at) < Some(&share.head));
         Ok(())
     }
 

@@ -1,5 +1,5 @@
 -- What a conversation adds to the figures in a quarter of an hour. `began_at` is the time of its
--- first event in that quarter. `head` is the last event that was counted.
+-- first event in that quarter. `head` is the last event that has changed it.
 CREATE TABLE report_shares (
     site text NOT NULL,
     began_at bigint NOT NULL,

@@ -44,7 +44,7 @@ fn generate_shares(head: u32) -> Vec<ReportShare> {
             });
         }
 
-        let cells = counter.into_shares(&SiteConfig::default()).remove(&began_at).unwrap();
+        let cells = counter.into_shares(&SiteConfig::default()).remove(&began_at).unwrap().cells;
         ReportShare { site: site_id("one"), conversation, head: Seq::new(head), began_at, cells }
     };
     (1..=1_250).map(share).collect()
@@ -97,9 +97,9 @@ async fn sums_equal_their_shares(desk: &mut TestDatabase<DeskDatabase>) {
     assert_eq!(desk.list_report_shares(&site_id("one"), START, position).await.unwrap().len(), 250);
 
     for (share, left) in [(&old[0], 1), (&new[0], 2)] {
-        let mut cells = BTreeMap::from([(share.began_at, share.cells.clone()), (END, vec![])]);
-        desk.drop_unchanged_shares(&share.site, share.conversation, &mut cells).await.unwrap();
-        assert_eq!(cells.len(), left);
+        let mut shares = vec![share.clone(), ReportShare { began_at: END, ..share.clone() }];
+        desk.drop_unchanged_shares(&mut shares).await.unwrap();
+        assert_eq!(shares.len(), left);
     }
 
     for shares in [&new, &new, &old] {

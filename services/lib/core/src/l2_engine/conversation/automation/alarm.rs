@@ -38,8 +38,24 @@ impl AlarmTime {
     }
 }
 
-impl Conversation {
+impl AlarmInputs {
     /// The earliest alarm that was not raised yet, and when it is due.
+    pub(crate) fn earliest_pending_alarm(
+        &self,
+        times: &[AlarmTime],
+        hours: Option<&OpeningHours>,
+    ) -> Option<(Timestamp, RaisedAlarm)> {
+        let alarms = times.iter().filter_map(|time| {
+            let since = self.pending_alarm_since(*time)?;
+            let queue = self.queue.clone();
+            let alarm = RaisedAlarm { kind: time.kind, queue, after: time.after, since };
+            Some((time.due_at(since, hours)?, alarm))
+        });
+        alarms.min_by_key(|(due_at, _)| *due_at)
+    }
+}
+
+impl Conversation {
     fn next_alarm(&self, engine: Option<&RuleEngine>) -> Option<(Timestamp, RaisedAlarm)> {
         let engine = engine?;
         let targets = engine.ticket_policy().targets.get(&self.queue);
@@ -50,14 +66,7 @@ impl Conversation {
         }
 
         let inputs = AlarmInputs::inputs_from_summary(&self.summary());
-        let hours = engine.hours_of_queue(&self.queue);
-        let alarms = times.into_iter().filter_map(|time| {
-            let since = inputs.pending_alarm_since(time)?;
-            let queue = self.queue.clone();
-            let alarm = RaisedAlarm { kind: time.kind, queue, after: time.after, since };
-            Some((time.due_at(since, hours)?, alarm))
-        });
-        alarms.min_by_key(|(due_at, _)| *due_at)
+        inputs.earliest_pending_alarm(&times, engine.hours_of_queue(&self.queue))
     }
 
     /// One at a time, because its rules may end the wait.

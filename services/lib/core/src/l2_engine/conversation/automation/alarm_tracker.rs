@@ -46,6 +46,9 @@ pub struct AlarmTracker {
     /// Set only in the inbox.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_alarm_at: Option<Timestamp>,
+    /// The customer's last message was imported, or lay in a mailbox before it was connected.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_wait_inherited: bool,
     /// Set until an agent takes the transfer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pending_transfer: Option<Box<PendingTransfer>>,
@@ -153,7 +156,7 @@ impl AlarmInputs {
     /// The customer does not notice an assignment in the inbox, so the wait lasts until a reply.
     fn inbox_cause_since(&self, kind: AlarmKind, has_assignee: bool) -> Option<Timestamp> {
         let since = self.request.unanswered_since()?.max(self.request.clocks().started_at);
-        let has_reply = self.request.first_reply_at().is_some();
+        let has_reply = self.request.has_first_answer();
         match kind {
             AlarmKind::AnswerOverdue if has_reply => None,
             AlarmKind::LongWait if has_reply && has_assignee => None,
@@ -203,6 +206,9 @@ impl Conversation {
         }
 
         match &event.body {
+            EventBody::Message { .. } if is_by_visitor => {
+                tracker.is_wait_inherited = event.body.is_old_email()
+            }
             EventBody::Message { .. } if event.by.agent_id().is_some() => {
                 tracker.was_served |= !self.phase.is_live();
                 tracker.raised_alarms.retain(|raised| raised.kind != AlarmKind::Unanswered);

@@ -50,8 +50,7 @@ impl Conversation {
 
         // A later rating or answer must not fulfil conditions that failed when the rule was due.
         let has_visitor_returned = self.alarm_tracker.last_visitor_action_at > due_at;
-        let is_present_tag =
-            |action: &RuleAction| matches!(action, RuleAction::Tag(t) if self.tags.contains(t));
+        let is_present_tag = |action: &RuleAction| matches!(action, RuleAction::Tag(t) if self.labels.tags().contains(t));
         if self.has_fired_delayed_rule(&rule.name)
             || has_visitor_returned
             || rule.actions.iter().all(is_present_tag)

@@ -26,8 +26,13 @@ impl Conversation {
         &self,
         tag: &Arc<str>,
     ) -> Option<EventBody> {
-        let position = self.tags.binary_search(tag).err().filter(|_| self.tags.len() < MAX_TAGS)?;
-        let mut tags = self.tags.to_vec();
+        let position = self
+            .labels
+            .tags()
+            .binary_search(tag)
+            .err()
+            .filter(|_| self.labels.tags().len() < MAX_TAGS)?;
+        let mut tags = self.labels.tags().to_vec();
         tags.insert(position, tag.clone());
         Some(EventBody::TagsChanged { tags })
     }
@@ -42,12 +47,12 @@ impl Conversation {
             // A visitor can repeat these causes, and would overtake everybody if they added up.
             ActionSource::Answer
             | ActionSource::Rule(RuleTrigger::Message | RuleTrigger::Answered) => {
-                self.extra_priority_minutes.max(minutes)
+                self.labels.extra_priority_minutes().max(minutes)
             }
-            _ => self.extra_priority_minutes.saturating_add(minutes),
+            _ => self.labels.extra_priority_minutes().saturating_add(minutes),
         };
         let extra_priority_minutes = raised_minutes.min(MAX_EXTRA_PRIORITY_MINUTES);
-        (extra_priority_minutes != self.extra_priority_minutes && !self.is_resolved())
+        (extra_priority_minutes != self.labels.extra_priority_minutes() && !self.is_resolved())
             .then_some(EventBody::PriorityChanged { extra_priority_minutes })
     }
 

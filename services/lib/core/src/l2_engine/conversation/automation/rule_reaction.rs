@@ -143,7 +143,12 @@ impl<'a> RuleReaction<'a> {
             rules.retain(|rule| rule.trigger != RuleTrigger::Resolved);
         }
 
-        match events.first().and_then(RuleCause::from_event) {
+        let main_cause = match command {
+            // A wish in a survey's comment reopens the conversation first, and the survey goes on.
+            Command::Answer { .. } => events.iter().find_map(RuleCause::from_event),
+            _ => events.first().and_then(RuleCause::from_event),
+        };
+        match main_cause {
             Some(RuleCause::Answered(_)) if self.conversation.is_with_assistant() => {
                 self.pass_message_to_assistant(&events[0], &[])
             }

@@ -79,6 +79,9 @@ pub(in crate::l2_engine::conversation) struct RuleState {
     /// The rules on resolve have not fired yet, because of a possible Undo.
     #[serde(default)]
     pub(in crate::l2_engine::conversation) holds_resolve_rules: bool,
+    /// The mark that the resolve has removed. Undo brings it back.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    flag_before_resolve: Option<Arc<str>>,
     /// Each fires once in a conversation, even if it ends again.
     fired_delayed_rules: Vec<Arc<str>>,
     /// Questions whose last answer is the choice `yes`.
@@ -157,9 +160,9 @@ impl Conversation {
             channel: self.channel.as_deref().unwrap_or_default(),
             attributes,
             queue: &self.queue,
-            tags: &self.tags,
+            tags: self.labels.tags(),
             was_served: self.alarm_tracker.was_served,
-            stars: self.rating.as_ref().map(|rating| rating.0),
+            stars: self.labels.rating_score(),
             agreed_questions: self.rule_state.as_ref().map_or(&[][..], |s| &s.agreed_questions),
         }
     }
@@ -212,8 +215,10 @@ impl Conversation {
                 }
             }
             EventBody::Resolved { .. } | EventBody::Reopened { .. } | EventBody::Erased { .. } => {
+                let undone = self.rule_state.as_ref().filter(|_| self.is_undo(event));
+                let flag = undone.and_then(|state| state.flag_before_resolve.clone());
                 self.rule_state = self.rule_state_for_next_phase(event);
-                self.alarm_tracker.flagged_by_rule = None;
+                self.alarm_tracker.flagged_by_rule = flag;
             }
             _ => {}
         }
@@ -223,8 +228,13 @@ impl Conversation {
     fn rule_state_for_next_phase(&mut self, event: &Event) -> Option<Box<RuleState>> {
         let is_erasure = matches!(event.body, EventBody::Erased { .. });
         let previous = self.rule_state.take().filter(|_| !is_erasure);
-        let RuleState { open_question, fired_delayed_rules, agreed_questions, .. } =
-            previous.map(|state| *state).unwrap_or_default();
+        let RuleState {
+            open_question,
+            fired_late_rules,
+            fired_delayed_rules,
+            agreed_questions,
+            ..
+        } = previous.map(|state| *state).unwrap_or_default();
         let resolved_by = match RuleCause::from_event(event) {
             Some(RuleCause::Resolved(side)) => Some(side),
             _ => None,
@@ -232,7 +242,12 @@ impl Conversation {
         // The buttons of a survey stay in the customer's messenger or email.
         let keeps_survey = matches!(event.body, EventBody::Reopened { continues: true })
             && self.delivery_for_answer().is_some();
+        let is_resolve = matches!(event.body, EventBody::Resolved { .. });
+        let keeps_wait = is_resolve || self.is_undo(event);
+
         let next = RuleState {
+            fired_late_rules: if keeps_wait { fired_late_rules } else { Vec::new() },
+            flag_before_resolve: self.alarm_tracker.flagged_by_rule.clone().filter(|_| is_resolve),
             open_question: open_question.filter(|(_, ask)| keeps_survey && ask.kind.is_survey()),
             resolved_by,
             fired_delayed_rules,

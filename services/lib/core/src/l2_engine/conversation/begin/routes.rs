@@ -29,7 +29,7 @@ impl Conversation {
         let routed = engine.and_then(|engine| self.choose_queue(words, engine, now));
         let (queue, minutes) = routed.unwrap_or_else(|| (self.queue.clone(), 0));
         let priority = EventBody::PriorityChanged { extra_priority_minutes: minutes };
-        (queue, (minutes != self.extra_priority_minutes).then_some(priority))
+        (queue, (minutes != self.labels.extra_priority_minutes()).then_some(priority))
     }
 
     /// Routes a request again that has begun with a greeting or without a message.
@@ -43,7 +43,7 @@ impl Conversation {
         let Some((queue, minutes)) = routed else { return };
 
         let priority = EventBody::PriorityChanged { extra_priority_minutes: minutes };
-        let priority = (minutes > self.extra_priority_minutes).then_some(priority);
+        let priority = (minutes > self.labels.extra_priority_minutes()).then_some(priority);
         let moved = match self.phase {
             _ if queue == self.queue => vec![],
             ConversationPhase::Waiting | ConversationPhase::Offered(_)

@@ -2,7 +2,7 @@
 //! conversation resolved, so it must never hide a further wish.
 
 use super::ReceivedMessage;
-use crate::conversation::intent::{MessageIntent, split_rating};
+use crate::conversation::intent::split_rating;
 use crate::conversation::{BUTTON_KEY, Conversation, EventBody, is_messenger};
 use crate::ids::Seq;
 use crate::rules::{AnswerInput, QuestionKind};
@@ -23,19 +23,10 @@ impl Conversation {
             }
             None => self.read_typed_answer(received)?,
         };
-        let mut bodies = self.events_for_answer(&received.client_msg_id, &input).ok()?;
+        let bodies = self.events_for_answer(&received.client_msg_id, &input).ok()?;
 
-        // The rating belongs to the request that has ended, so a further wish continues that one.
-        if let Some(EventBody::Message { intent: intent @ MessageIntent::Rating, .. }) =
-            bodies.first_mut()
-            && self.has_wish_beside_rating(&input.comment, &received.origin)
-        {
-            *intent = MessageIntent::Question;
-            if self.is_resolved() {
-                return Some([self.events_for_reopen_in_inbox(), bodies].concat());
-            }
-        }
-        Some(bodies)
+        let has_wish = self.has_wish_beside_rating(&input.comment, &received.origin);
+        Some(self.reopen_for_wish(bodies, has_wish))
     }
 
     fn read_typed_answer(&self, received: &ReceivedMessage) -> Option<AnswerInput> {

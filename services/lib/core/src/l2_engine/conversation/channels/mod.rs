@@ -85,7 +85,7 @@ pub struct ReceivedMessage {
 pub(super) struct ChannelState {
     /// The channel of the visitor's last message. `None` after a message in the chat.
     pub(super) reply_channel: Option<Arc<str>>,
-    /// Received messages since the staff last wrote.
+    /// Received messages since the staff last wrote. Asides do not count, because no rule answers them.
     unanswered_messages: u8,
     /// Anybody may have written it. The closed notice does not count.
     last_message: Seq,
@@ -162,7 +162,7 @@ impl Conversation {
     }
 
     pub(super) fn update_channel_state(&mut self, event: &Event) {
-        let EventBody::Message { origin, .. } = &event.body else { return };
+        let EventBody::Message { origin, intent, .. } = &event.body else { return };
         self.remember_way_of_first_message(event);
         if !event.is_closed_notice() {
             self.channel_state.iter_mut().for_each(|state| state.last_message = event.seq);
@@ -173,7 +173,7 @@ impl Conversation {
             state.window_closes_at = state.window_closes_at.max(origin.window_closes_at(event.at));
             // An automatic answer to a forged message would reach somebody who has not written.
             let is_suspect = origin.may_be_robot || origin.sender_check == SenderCheck::Failed;
-            let added = if is_suspect { u8::MAX } else { 1 };
+            let added = if is_suspect { u8::MAX } else { u8::from(!intent.is_aside()) };
             state.unanswered_messages = state.unanswered_messages.saturating_add(added);
         } else if let Some(state) = &mut self.channel_state {
             match event.by.kind {

@@ -5,13 +5,14 @@
 
 use super::command_rules::events_for_start;
 use super::input_checks::check_message_content;
+use super::surveys::unasked_survey_answer;
 use super::{
     Activity, AppliedCommand, CommandError, CommandOutcome, Conversation, ConversationSummary,
-    Event, EventBody, MAX_SNOOZE_TIME, Outcome, QuestionPart, QueuedReason, StartRequest, WakesOn,
+    Event, EventBody, MAX_SNOOZE_TIME, Outcome, QueuedReason, StartRequest, WakesOn,
 };
 use crate::ids::{ClientMsgId, ConversationId, Seq};
 use crate::principal::{Origin, Participant};
-use crate::rules::{AnswerInput, GivenAnswer, QuestionKind};
+use crate::rules::QuestionKind;
 use crate::tickets::{ConversationReference, DueTime, Target};
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -20,7 +21,7 @@ use std::sync::Arc;
 pub const MAX_IMPORTS_PER_REQUEST: usize = 100;
 /// In one call, and therefore in one append.
 pub const MAX_IMPORTED_MESSAGES: usize = 5_000;
-pub(super) const IMPORT_ACTIVITY: &str = "imported";
+pub(crate) const IMPORT_ACTIVITY: &str = "imported";
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConversationHistory {
@@ -36,6 +37,8 @@ pub struct ConversationHistory {
     pub tags: Vec<Arc<str>>,
     pub rating: Option<(u8, Arc<str>)>,
     pub resolved_at: Option<Timestamp>,
+    /// How it has ended in the other system, if that is known.
+    pub outcome: Option<Outcome>,
     pub snoozed_until: Option<Timestamp>,
     pub was_live: bool,
     pub accepted_at: Option<Timestamp>,
@@ -107,7 +110,7 @@ impl ConversationHistory {
         let mut state = Conversation::from_started_event(&first).ok_or(CommandError::NotFound)?;
         let tags = state.events_for_tags(self.tags.clone())?.pop();
         let rating = match &self.rating {
-            Some((score, comment)) => state.events_for_rating(*score, comment)?.pop(),
+            Some((score, comment)) => state.event_for_rating(*score, comment)?,
             None => None,
         };
 
@@ -189,7 +192,9 @@ impl ConversationHistory {
 
     fn event_for_state(&self, now: Timestamp) -> Option<EventBody> {
         if self.resolved_at.is_some() {
-            return Some(EventBody::Resolved { outcome: Outcome::Imported });
+            return Some(EventBody::Resolved {
+                outcome: self.outcome.unwrap_or(Outcome::Imported),
+            });
         }
         let until = Some(self.snoozed_until.filter(|at| *at > now)?.min(now + MAX_SNOOZE_TIME));
         Some(EventBody::Snoozed { assignee: self.assignee.clone(), until, wakes_on: WakesOn::Time })
@@ -200,13 +205,8 @@ fn event_for_nps(score: u32) -> Result<EventBody, CommandError> {
     if score > 10 {
         return Err(CommandError::Invalid("nps must be from 0 to 10"));
     }
-    let input =
-        AnswerInput { ask_seq: Seq::ZERO, value: score.to_string().into(), comment: "".into() };
-    let question = "nps".parse().expect("a slug");
-    let kind = QuestionKind::Score;
     let id = "import-nps".parse().expect("a message id");
-    let answer = QuestionPart::Answer(GivenAnswer { question, kind, input });
-    Ok(EventBody::text_message(id, format!("{score}/10").into(), Some(answer)))
+    Ok(unasked_survey_answer(id, QuestionKind::Score, score, ""))
 }
 
 impl HistoricMessage {
@@ -240,6 +240,7 @@ impl Conversation {
 
         // No delayed rule follows an end in the other system.
         self.rule_state = None;
+        self.alarm_tracker.is_wait_inherited = true;
         if let Some(channel) = mark.data.get("reply_channel") {
             self.remember_address_from_staff();
             self.channel_state.get_or_insert_default().reply_channel = Some(channel.clone());

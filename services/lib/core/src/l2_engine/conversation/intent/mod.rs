@@ -79,9 +79,11 @@ impl Conversation {
         // A typed number may answer the agent's "How many?" instead of the survey.
         let may_answer_staff =
             self.latest_messages.has_staff_asked() && origin.fact(BUTTON_KEY).is_empty();
-        may_answer_staff
-            || origin.may_hide_wish()
-            || !comment.is_empty() && !self.classify_signed_text(comment).is_aside()
+        may_answer_staff || origin.may_hide_wish() || self.is_wish_in_comment(comment)
+    }
+
+    pub(super) fn is_wish_in_comment(&self, comment: &str) -> bool {
+        !comment.trim().is_empty() && !self.classify_signed_text(comment).is_aside()
     }
 
     fn classify_signed_text(&self, text: &str) -> MessageIntent {

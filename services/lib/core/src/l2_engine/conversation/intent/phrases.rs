@@ -17,6 +17,9 @@ pub(super) const THANKS: &str = "\
     much appreciated, appreciate it, i appreciate it, great, perfect, awesome, excellent, \
     brilliant, wonderful, lovely, very good, very helpful, great service, great help, great job, \
     that helped, that helps, that worked, it worked, it works now, works now, all good, \
+    friendly, very friendly, kind, very kind, helpful, very quick, very fast, good service, \
+    excellent service, great support, amazing, fantastic, well done, freundlich, sehr freundlich, \
+    sehr hilfreich, sehr schnell, amable, muy útil, aimable, très aimable, très utile, 服务很好, \
     danke, dankeschön, danke schön, danke sehr, vielen dank, vielen lieben dank, lieben dank, \
     besten dank, herzlichen dank, tausend dank, super, perfekt, prima, toll, sehr gut, \
     hat geklappt, das hat geholfen, \
@@ -36,7 +39,8 @@ pub(super) const COURTESIES: &str = "\
     for your reply, for the quick reply, for your quick reply, for the quick help, for the info, \
     for the quick response, for the update, for letting me know, that's all, you too, bye, \
     goodbye, have a nice day, have a good day, have a great day, have a nice weekend, best, \
-    regards, kind regards, best wishes, sincerely, sent from my iphone, \
+    regards, kind regards, best wishes, sincerely, sent from my iphone, quick and, fast and, \
+    schnell und, rápido y, rapide et, \
     alles klar, und, zusammen, dir, ihnen, euch, für die hilfe, für ihre hilfe, für deine hilfe, \
     für die schnelle hilfe, für die antwort, für die schnelle antwort, für die info, tschüss, \
     schönen tag, schönen tag noch, gruß, viele grüße, liebe grüße, mit freundlichen grüßen, lg, \

@@ -142,26 +142,25 @@ impl Conversation {
         let hides = |action: &RuleAction| {
             matches!(action, RuleAction::Resolve | RuleAction::Discard | RuleAction::Snooze(_))
         };
-        let seen_seq = match command {
+        match command {
             Command::Resolve { .. } if self.is_bot_that_owes_reply(by) => {
                 return Err(CommandError::InvalidState(
                     "a bot must reply or transfer before it resolves",
                 ));
             }
-            Command::Resolve { seen_seq } => *seen_seq,
-            Command::Snooze(request) => request.seen_seq,
-            Command::RunMacro { name, seen_seq, .. } => seen_seq.filter(|_| {
-                find_macro(rules, name).is_some_and(|rule| rule.actions.iter().any(hides))
-            }),
+            Command::Resolve { .. } | Command::Snooze(_) => {}
+            Command::RunMacro { name, .. }
+                if find_macro(rules, name).is_some_and(|rule| rule.actions.iter().any(hides)) => {}
             _ => return Ok(()),
-        };
+        }
 
         let last_message = self.latest_messages.of_customer.as_ref().map(|message| message.seq);
         let question = match self.request.0.exchange {
             Exchange::Asked { seq, .. } => Some(seq),
             _ => None,
         };
-        let has_unseen = seen_seq.is_some() && seen_seq < last_message.max(question);
+        let has_unseen =
+            command.seen_seq().is_some_and(|seen| Some(seen) < last_message.max(question));
         match has_unseen && by.id != self.visitor.id && !self.is_resolved() {
             true => Err(CommandError::InvalidState(UNSEEN_MESSAGE)),
             false => Ok(()),

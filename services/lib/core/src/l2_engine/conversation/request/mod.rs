@@ -119,7 +119,11 @@ impl RequestClocks {
 
     /// Whether a running target was missed.
     pub fn is_overdue(&self) -> bool {
-        self.due_times.iter().any(|due| self.missed_targets.contains(&due.target))
+        self.count_overdue_targets() > 0
+    }
+
+    pub(crate) fn count_overdue_targets(&self) -> u32 {
+        self.due_times.iter().map(|due| u32::from(self.missed_targets.contains(&due.target))).sum()
     }
 
     pub(super) fn unmissed_due_times(&self) -> impl Iterator<Item = &DueTime> {
@@ -192,6 +196,12 @@ impl Request {
     /// When an agent or a bot first wrote to the customer.
     pub fn first_reply_at(&self) -> Option<Timestamp> {
         self.0.first_reply_at
+    }
+
+    /// Whether the team has replied. A first reply that has not arrived does not count.
+    pub(super) fn has_first_answer(&self) -> bool {
+        let waits_since = self.unanswered_since();
+        self.0.first_reply_at.is_some_and(|at| waits_since.is_none_or(|since| since >= at))
     }
 
     pub fn last_reply_at(&self) -> Option<Timestamp> {

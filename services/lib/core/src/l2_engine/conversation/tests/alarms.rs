@@ -2,6 +2,7 @@
 
 use super::rule_fixture::*;
 use super::*;
+use crate::inbox_assignment::InboxAssigner;
 use crate::localized_text::LocalizedText;
 use crate::rules::{Rule, RuleEngine, RuleTrigger};
 use crate::time::Millis;
@@ -77,6 +78,38 @@ fn conversation_in_the_inbox_stores_the_time_of_its_rule() {
         assert!(chat.conversation.is_flagged_by_rule());
         assert_eq!(chat.conversation.summary().alarm_tracker.next_alarm_at, None);
     }
+}
+
+#[test]
+fn undo_brings_the_mark_of_a_rule_back() {
+    let mut chat = chat_with_rule_after_a_minute(RuleTrigger::Late);
+    lose_visitor(&mut chat);
+    check_timers_at(&mut chat, 160);
+
+    chat.run_command(&supervisor_origin(), &Command::RESOLVE);
+    assert!(!chat.conversation.is_flagged_by_rule());
+    chat.run_command(&supervisor_origin(), &Command::Reopen);
+
+    assert!(chat.conversation.is_flagged_by_rule());
+    assert!(check_timers_at(&mut chat, 999).is_empty());
+}
+
+#[test]
+fn new_rule_reaches_a_conversation_that_waits_in_the_inbox() {
+    let mut chat = ChatWithRules::start(vec![], Some("Where is it?"));
+    lose_visitor(&mut chat);
+    let mut assigner = InboxAssigner::new(Timestamp::ZERO);
+    assigner.update_conversation(&chat.conversation.summary());
+    assert!(assigner.find_outdated_timers(&site_with_rules(Arc::default()), 1).is_empty());
+
+    let rule = timed_rule(RuleTrigger::Late, 60, RuleAction::Notify);
+    let site = site_with_rules(rules_with_questions(vec![rule]));
+    chat.engine = RuleEngine::new(site.rules.clone(), BTreeMap::new());
+    assert_eq!(assigner.find_outdated_timers(&site, 2), [chat.conversation.id()]);
+
+    assert_eq!(check_timers_at(&mut chat, 120), ["AlarmScheduled"]);
+    assigner.update_conversation(&chat.conversation.summary());
+    assert!(assigner.find_outdated_timers(&site, 2).is_empty());
 }
 
 #[test]

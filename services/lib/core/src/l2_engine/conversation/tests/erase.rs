@@ -167,7 +167,7 @@ fn removed_messages_leave_no_copy_in_the_state() {
             assert_eq!(Vec::from_iter(added.iter().map(|e| e.body.audience())), expected);
         }
     }
-    let rating = conversation.rating.unwrap();
+    assert!(conversation.labels.has_rating(4, ""));
     let contact = conversation.correspondents.contact().unwrap();
-    assert_eq!([&*conversation.preview, &*rating.1, &*contact.text], [""; 3]);
+    assert_eq!([&*conversation.preview, &*contact.text], [""; 2]);
 }

@@ -290,8 +290,8 @@ proptest! {
     #[test]
     fn later_events_change_no_past_report(commands in any_command_sequence(), split in 0..40_usize) {
         let (conversation, mut events) = run_commands(&commands, |_, _, _, _| ());
-        // Only the grouping by tag follows the present.
-        events.retain(|event| !matches!(event.body, EventBody::TagsChanged { .. }));
+        // Only an erasure takes tags from the past.
+        events.retain(|event| !matches!(event.body, EventBody::Erased { .. }));
         let first_queue = events.iter().position(|event| matches!(event.body, EventBody::Queued { .. }));
         let split = events.len().min(first_queue.unwrap() + 1 + split);
         let much_later = at_secs(4_000_000_000);

@@ -199,8 +199,10 @@ impl ChatWithRules {
     fn reported_row(&self, agent: Option<u128>) -> StatisticsRow {
         let mut counter = FigureCounter::new(self.conversation.id());
         self.events.iter().for_each(|event| counter.apply_event(event));
-        let cells =
-            Vec::from_iter(counter.into_shares(&SiteConfig::default()).into_values()).concat();
+        let cells = Vec::from_iter(
+            counter.into_shares(&SiteConfig::default()).into_values().map(|share| share.cells),
+        )
+        .concat();
 
         let mut table = StatisticsTable::new(Vec::new());
         table.add_filter(

@@ -24,7 +24,7 @@ impl Conversation {
                 "the additional priority is not within -1440 to 1440 minutes",
             ));
         }
-        let is_unchanged = extra_priority_minutes == self.extra_priority_minutes;
+        let is_unchanged = extra_priority_minutes == self.labels.extra_priority_minutes();
         Ok(if is_unchanged {
             vec![]
         } else {

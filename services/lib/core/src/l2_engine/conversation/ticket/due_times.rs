@@ -65,6 +65,15 @@ impl TargetClocks {
 }
 
 impl Conversation {
+    /// Whether this event takes back a resolve of the staff. It must not be applied yet.
+    pub(in crate::l2_engine::conversation) fn is_undo(&self, event: &Event) -> bool {
+        let ConversationPhase::Resolved { at } = self.phase else { return false };
+        matches!(event.body, EventBody::Reopened { continues: true })
+            && event.by.agent_id().is_some()
+            && event.at.since(at) <= UNDO_TOLERANCE
+            && self.request.outcome().is_some_and(Outcome::is_by_staff)
+    }
+
     /// `None` if no due time can change.
     pub(in crate::l2_engine::conversation) fn target_clocks(
         &self,
@@ -80,7 +89,7 @@ impl Conversation {
         TargetClocks {
             queue: self.queue.clone(),
             opened_at: is_running.then_some(self.request.clocks().started_at),
-            is_answered: self.request.last_reply_at().is_some(),
+            is_answered: self.request.has_first_answer(),
             unanswered_since: self.request.unanswered_since(),
             customer_turn_since: customer_turn.map(|snooze| snooze.since),
             resolved_at: match self.phase {

@@ -178,8 +178,8 @@ fn real_result_matches_statistics() {
     let (real, _) = compare_with_replay(&records, 0);
     let mut table = StatisticsTable::new(vec![]);
     let site = Default::default();
-    for (at, cells) in records.iter().flat_map(|record| count_record(record).into_shares(&site)) {
-        table.add_cells(at, &cells).unwrap();
+    for (at, share) in records.iter().flat_map(|record| count_record(record).into_shares(&site)) {
+        table.add_cells(at, &share.cells).unwrap();
     }
 
     let (_, row) = table.rows().next().flatten().unwrap();

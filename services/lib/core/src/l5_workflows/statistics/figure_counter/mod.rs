@@ -6,29 +6,26 @@ mod results;
 
 use super::cells::write_key_part;
 use super::definitions::{CountStatistic as Count, DurationStatistic};
-use super::ledger::{EntryRange, Figure, FigureLedger};
+use super::ledger::{CountedShare, EntryRange, Figure, FigureLedger};
 use super::record::EpisodeStart;
 use super::record_builder::{ASSISTANT_STEP, RecordBuilder};
 use super::table::Dimension;
 use crate::conversation::{
-    ASSISTANT_HANDED_OVER, Event, EventBody, MessageIntent, QuestionPart, Request,
+    ASSISTANT_HANDED_OVER, Event, EventBody, IMPORT_ACTIVITY, MessageIntent, QuestionPart, Request,
 };
 use crate::ids::{AgentId, ConversationId};
-use crate::inbox::ListFact;
 use crate::principal::{Participant, ParticipantKind};
 use crate::site::SiteConfig;
 use crate::time::Timestamp;
 use live_work::LiveWork;
 use results::RequestResults;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 /// Takes all events of a conversation, in order.
 pub struct FigureCounter {
     record: RecordBuilder,
     request: Option<Request>,
     ledger: FigureLedger,
-    tags: Vec<Arc<str>>,
     assignee: Option<Participant>,
     /// These three begin again with each request.
     progress: RequestProgress,
@@ -82,7 +79,6 @@ impl FigureCounter {
             record: RecordBuilder::new(conversation),
             request: None,
             ledger: FigureLedger::default(),
-            tags: Vec::new(),
             assignee: None,
             progress: RequestProgress::default(),
             live_work: LiveWork::default(),
@@ -99,7 +95,7 @@ impl FigureCounter {
         }
 
         self.record.apply_event(event);
-        self.count_arrival(event.at);
+        self.count_arrival(event);
         self.follow_progress(event);
         self.count_served();
         self.live_work.count_event(
@@ -118,34 +114,28 @@ impl FigureCounter {
         request.apply_event(event);
     }
 
-    /// The cells of each share, by its beginning. They have digests of the present tags, and no
+    /// The cells of each share, by its beginning. They have digests of tags, and no
     /// personal data. `site` gives the opening hours and the weights of queues.
-    pub fn into_shares(self, site: &SiteConfig) -> BTreeMap<Timestamp, Vec<u8>> {
+    pub fn into_shares(self, site: &SiteConfig) -> BTreeMap<Timestamp, CountedShare> {
         let record = self.record.into_record();
         let mut key = Vec::new();
         write_key_part(&mut key, Dimension::Language, record.language.as_bytes());
         write_key_part(&mut key, Dimension::Channel, record.channel.as_bytes());
-        for tag in &self.tags {
-            write_key_part(
-                &mut key,
-                Dimension::Tag,
-                &ListFact::Tag.with_value(tag).0.to_be_bytes(),
-            );
-        }
 
         self.ledger.write_shares(&key, site)
     }
 
     /// An arrival is nobody's work, because its person may come days later.
-    fn count_arrival(&mut self, at: Timestamp) {
+    fn count_arrival(&mut self, event: &Event) {
+        let at = event.at;
         let progress = &mut self.progress;
         let Some(episode) = self.record.episodes().get(progress.first_episode) else {
             // The customer has not arrived yet, or has just been given quick replies instead.
-            self.ledger.begin_event(at, self.record.current_queue());
+            self.ledger.begin_event(event, self.record.current_queue());
             self.ledger.take_back(&mut progress.arrival);
             return;
         };
-        self.ledger.begin_event(at, Some(&episode.queue));
+        self.ledger.begin_event(event, Some(&episode.queue));
         if progress.arrival.is_some() {
             return;
         }
@@ -184,8 +174,12 @@ impl FigureCounter {
             EventBody::Reopened { .. } if event.by.kind == ParticipantKind::Visitor => {
                 self.progress.waits_since = at;
             }
-            EventBody::TagsChanged { tags } => self.tags.clone_from(tags),
-            EventBody::Erased { .. } => self.tags.clear(),
+            EventBody::TagsChanged { tags } => self.ledger.set_tags(tags),
+            EventBody::Erased { .. } => self.ledger.erase_tags(),
+            // An import does not say when its tags were added.
+            EventBody::Activity(mark) if &*mark.kind == IMPORT_ACTIVITY => {
+                self.ledger.apply_tags_since(Timestamp::ZERO)
+            }
             _ => {}
         }
     }

@@ -14,7 +14,9 @@ use crate::tickets::Target;
 
 #[derive(Default)]
 pub(super) struct RequestResults {
-    is_first_answer_judged: bool,
+    /// A first reply that has failed is judged again.
+    first_answer: Option<EntryRange>,
+    is_first_answer_late: bool,
     /// `None` until a target is met or missed.
     has_met_targets: Option<bool>,
     within_sla: Option<EntryRange>,
@@ -37,13 +39,11 @@ impl RequestResults {
     ) {
         for due in &request.clocks().due_times {
             let Some(is_met) = due.judge_event(event) else { continue };
-            if due.target == Target::Answer && !self.is_first_answer_judged {
-                self.is_first_answer_judged = true;
+            if due.target == Target::Answer && !self.is_first_answer_late {
+                self.is_first_answer_late = !is_met;
                 let person = if is_met { person_id(&event.by) } else { progress.person };
-                ledger.add_counts(
-                    person,
-                    &[(Count::AnswersDue, 1), (Count::AnswersInTime, is_met.into())],
-                );
+                let counts = [(Count::AnswersDue, 1), (Count::AnswersInTime, is_met.into())];
+                replace_counts(&mut self.first_answer, person, &counts, ledger);
             }
 
             let has_met_targets = self.has_met_targets.get_or_insert(true);

@@ -4,6 +4,7 @@ use super::alarms::{check_timers_at, lose_visitor};
 use super::rule_fixture::*;
 use super::*;
 use crate::inbox_assignment::InboxAssigner;
+use crate::limits::LimitSettings;
 
 const WEEK_LATER: u64 = 100 + 7 * 86_400;
 
@@ -80,7 +81,12 @@ fn flood_is_bounded_and_displaces_no_earlier_or_known_customer() {
             RequestParts { opened_at: at_secs(number), ..RequestParts::default() }.into();
         assigner.update_conversation(summary);
         if number % 1_002 == 1_001 {
-            missed.extend(assigner.take_excess().into_iter().map(|id| id.as_uuid().as_u128()));
+            missed.extend(
+                assigner
+                    .take_excess(&LimitSettings::default())
+                    .into_iter()
+                    .map(|id| id.as_uuid().as_u128()),
+            );
         }
     }
 
@@ -90,4 +96,27 @@ fn flood_is_bounded_and_displaces_no_earlier_or_known_customer() {
         anonymous.run_command(&Origin::System, &Command::ResolveAsMissed),
         ["resolved Missed"]
     );
+}
+
+#[test]
+fn undo_keeps_the_time_at_which_a_question_is_missed() {
+    let mut chat = chat_left_after(|_| {});
+    chat.now_secs = 5_000;
+
+    chat.run_command(&supervisor_origin(), &Command::RESOLVE);
+    chat.run_command(&supervisor_origin(), &Command::Reopen);
+    assert_eq!(check_timers_at(&mut chat, WEEK_LATER), ["resolved Missed"]);
+
+    chat.run_command(&supervisor_origin(), &Command::Reopen);
+    assert_eq!(chat.conversation.summary().next_timer_at(), None, "the staff wants to keep it");
+}
+
+#[test]
+fn wish_in_a_rating_counts_against_the_cap() {
+    let mut chat = ChatWithRules::start(vec![], None);
+    chat.run_command(&visitor_origin(), &Command::RESOLVE);
+
+    chat.run_command(&visitor_origin(), &Command::Rate { score: 1, comment: "Call me".into() });
+
+    assert_eq!(chat.run_command(&Origin::System, &Command::ResolveAsMissed), ["resolved Missed"]);
 }

@@ -178,3 +178,14 @@ fn email_is_judged_with_its_subject_and_postscript() {
         assert_eq!(chat.conversation.is_resolved(), stays_resolved, "{subject}");
     }
 }
+
+#[test]
+fn customer_who_thanks_often_is_no_robot() {
+    let mut chat = resolved_with("Done");
+    for _ in 0..20 {
+        write(&mut chat, "Thanks!");
+    }
+    chat.now_secs += 2 * DAY_SECS;
+
+    assert!(write(&mut chat, "A refund please").contains(&"Welcome".into()));
+}

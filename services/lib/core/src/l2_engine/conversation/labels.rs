@@ -1,0 +1,67 @@
+//! The tags, the priority and the rating of a conversation. Only events change them.
+
+use super::event::{Event, EventBody};
+use crate::ids::Seq;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct ConversationLabels {
+    tags: Box<[Arc<str>]>,
+    extra_priority_minutes: i32,
+    rating: Option<Box<GivenRating>>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct GivenRating {
+    seq: Seq,
+    score: u8,
+    comment: Arc<str>,
+}
+
+impl ConversationLabels {
+    /// Sorted.
+    pub(super) fn tags(&self) -> &[Arc<str>] {
+        &self.tags
+    }
+
+    pub(super) fn extra_priority_minutes(&self) -> i32 {
+        self.extra_priority_minutes
+    }
+
+    pub(super) fn rating_score(&self) -> Option<u8> {
+        self.rating.as_ref().map(|rating| rating.score)
+    }
+
+    pub(super) fn has_rating(&self, score: u8, comment: &str) -> bool {
+        self.rating
+            .as_ref()
+            .is_some_and(|rating| rating.score == score && &*rating.comment == comment)
+    }
+
+    pub(super) fn apply_event(&mut self, event: &Event) {
+        match &event.body {
+            EventBody::TagsChanged { tags } => self.tags = tags.as_slice().into(),
+            EventBody::PriorityChanged { extra_priority_minutes } => {
+                self.extra_priority_minutes = *extra_priority_minutes;
+            }
+            EventBody::Rated { score, comment } => {
+                let rating =
+                    GivenRating { seq: event.seq, score: *score, comment: comment.clone() };
+                self.rating = Some(Box::new(rating));
+            }
+            // Each request gets its own rating, even with the same score.
+            EventBody::Reopened { continues: false } => self.rating = None,
+            EventBody::MessageRemoved { seq, .. } => {
+                if let Some(rating) = self.rating.as_mut().filter(|rating| rating.seq == *seq) {
+                    rating.comment = Arc::default();
+                }
+            }
+            EventBody::Erased { .. } => {
+                self.tags = Box::default();
+                self.rating.iter_mut().for_each(|rating| rating.comment = Arc::default());
+            }
+            _ => {}
+        }
+    }
+}

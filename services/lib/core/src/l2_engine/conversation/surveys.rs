@@ -1,0 +1,86 @@
+//! Ratings and scores. They leave a resolved conversation resolved, so their comment must never hide
+//! a further wish.
+
+use super::{CommandError, Conversation, EventBody, MessageIntent, QuestionPart};
+use crate::ids::{ClientMsgId, Seq};
+use crate::protocol_limits::MAX_RATING_COMMENT_BYTES;
+use crate::rules::{AnswerInput, GivenAnswer, QuestionKind};
+use std::sync::Arc;
+
+/// The answer to a survey that no message has asked.
+pub(super) fn unasked_survey_answer(
+    id: ClientMsgId,
+    kind: QuestionKind,
+    number: u32,
+    comment: &str,
+) -> EventBody {
+    let (name, most) = if kind == QuestionKind::Stars { ("rating", 5) } else { ("nps", 10) };
+    let question = name.parse().expect("the constant is a valid name");
+    let input = AnswerInput {
+        ask_seq: Seq::ZERO,
+        value: number.to_string().into(),
+        comment: comment.into(),
+    };
+
+    let answer = QuestionPart::Answer(GivenAnswer { question, kind, input });
+    EventBody::text_message(
+        id,
+        format!("{number}/{most} {comment}").trim_end().into(),
+        Some(answer),
+    )
+}
+
+impl Conversation {
+    /// `None` if the conversation has this rating already.
+    pub(super) fn event_for_rating(
+        &self,
+        score: u8,
+        comment: &Arc<str>,
+    ) -> Result<Option<EventBody>, CommandError> {
+        if !(1..=5).contains(&score) {
+            return Err(CommandError::Invalid("the score is not within 1 to 5"));
+        }
+        if comment.len() > MAX_RATING_COMMENT_BYTES {
+            return Err(CommandError::Invalid("the comment is too long"));
+        }
+
+        let is_new = !self.labels.has_rating(score, comment);
+        Ok(is_new.then(|| EventBody::Rated { score, comment: comment.clone() }))
+    }
+
+    /// After the live chat nobody reads along, so a wish in the comment becomes a message.
+    pub(super) fn events_for_rate_command(
+        &self,
+        score: u8,
+        comment: &Arc<str>,
+    ) -> Result<Vec<EventBody>, CommandError> {
+        let Some(rated) = self.event_for_rating(score, comment)? else { return Ok(vec![]) };
+        if self.phase.is_live() || !self.is_wish_in_comment(comment) {
+            return Ok(vec![rated]);
+        }
+
+        let id = format!("rating-{}", self.public_head_seq);
+        let id = id.parse().expect("a word and a number are a valid id");
+        let answer = unasked_survey_answer(id, QuestionKind::Stars, score.into(), comment);
+        Ok(self.reopen_for_wish(vec![answer, rated], true))
+    }
+
+    /// Makes a question of a survey's answer that has a wish. The rating belongs to the request that
+    /// has ended, so the wish continues that one.
+    pub(super) fn reopen_for_wish(
+        &self,
+        mut answer: Vec<EventBody>,
+        has_wish: bool,
+    ) -> Vec<EventBody> {
+        if has_wish
+            && let Some(EventBody::Message { intent: intent @ MessageIntent::Rating, .. }) =
+                answer.first_mut()
+        {
+            *intent = MessageIntent::Question;
+            if self.is_resolved() {
+                return [self.events_for_reopen_in_inbox(), answer].concat();
+            }
+        }
+        answer
+    }
+}
