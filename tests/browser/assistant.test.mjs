@@ -83,7 +83,7 @@ test("a look-up runs only for a signed-in customer, and its failure calls a pers
   const secret = (await frontdesk.ctl("webhooks", "create-secret", "shop")).trim();
   const email = "ada@customer.example";
   const identitySecret = (await frontdesk.ctl("identity", "create-secret")).trim();
-  const jwtOf = (sub) => signJwt(identitySecret, { sub, email });
+  const jwtOf = (sub) => signJwt(identitySecret, { sub, email, email_verified: true });
   const askForOrder = async (identity, answer) => {
     const chat = await frontdesk.connectVisitor(t, { identity }).start({ text: "Where is my order?", attributes: { email } });
     await retryUntilPassing(() => assert.ok(chat.state.question));

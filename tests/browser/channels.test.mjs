@@ -164,7 +164,8 @@ test("after WhatsApp's window a reply waits, and a template goes out", async () 
 });
 
 test("a link joins the messenger to the customer's account, after a sign-in and a click", async () => {
-  const jwt = signJwt((await frontdesk.ctl("identity", "create-secret")).trim(), { sub: "1", email: "bo@shop.example" });
+  const claims = { sub: "1", email: "bo@shop.example", email_verified: true };
+  const jwt = signJwt((await frontdesk.ctl("identity", "create-secret")).trim(), claims);
   await ada.page.goto(`${frontdesk.demo}#frontdesk-link=${(await insertLink("messenger")).match(/fd-\w+/)}`);
   await ada.page.getByText("Please sign in").waitFor();
   await ada.page.evaluate((jwt) => window.frontdesk("identify", jwt), jwt);

@@ -42,7 +42,7 @@ test("a sign-in during the chat shows the verified data apart, also after a relo
   assert.equal(await verified.count(), 0);
 
   const attributes = { tier: "gold" };
-  const customer = { sub: "4711", name: "Ada", email: "ada@shop.example", attributes };
+  const customer = { sub: "4711", name: "Ada", email: "ada@shop.example", email_verified: true, attributes };
   await requestToken({ previousToken: token, identityToken: signJwt(secret, customer) });
   for (const isReloaded of [false, true]) {
     if (isReloaded) await agent.page.reload();

@@ -10,6 +10,7 @@ import path from "node:path";
 import { createInterface } from "node:readline";
 import { after, test } from "node:test";
 import { promisify } from "node:util";
+import { callApi } from "@frontdesk/client/api";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import {
   expectAnonymousChat,
@@ -119,6 +120,28 @@ test("the WordPress recipe signs users in and out", async () => {
   });
   await expectAnonymousChat(page, url);
   assert.deepEqual(problems, []);
+});
+
+test("a WordPress user with the address of another customer gets nothing of theirs", async () => {
+  const call = (method, request) => frontdesk.callAs("supervisor", method, request);
+  const address = "kim@customer.example";
+  const kim = await call("CreateCustomer", { addresses: [{ address, verified: true }] });
+  // A shop's registration form does this, and sends no confirmation.
+  const register = `require '${folder}/site/wp-load.php';
+    echo wp_insert_user(['user_login' => 'eve', 'user_pass' => '${PASSWORD}', 'user_email' => '${address}']);`;
+  const { stdout: eveId } = await runProgram("php", ["-r", register]);
+
+  const post = (to, options) => visitor.context.request.post(to, { maxRedirects: 0, ...options });
+  await post(`${url}/wp-login.php`, { form: { log: "eve", pwd: PASSWORD } });
+  const identityToken = await (await post(`${url}/wp-admin/admin-ajax.php?action=frontdesk_identity`)).text();
+  const { listen: baseUrl, siteKey } = frontdesk;
+  const { token } = await callApi({ baseUrl }, "IssueVisitorToken", { siteKey, identityToken });
+  const start = { firstMessage: { clientMsgId: "1", text: "Where is my order?" } };
+  await post(`${baseUrl}/v1/frames`, { data: { frames: [{ id: 1, hello: { token } }, { id: 2, start }] } });
+
+  const eve = await call("GetCustomer", { customerId: `external_id=${eveId}` });
+  assert.deepEqual(eve.addresses, [{ address, channel: "email" }]);
+  assert.deepEqual(await call("GetCustomer", { customerId: `email=${address}` }), kim);
 });
 
 test("the WooCommerce recipe shows a customer's orders, and only to Frontdesk", async () => {

@@ -28,7 +28,7 @@ def connected(frontdesk, fake, webhook, issued_secret="", **sections):
 def issue_visitor_token(frontdesk, email, sub):
     request = {"siteKey": frontdesk.call("GET", "/demo/config.json")["siteKey"]}
     if sub:
-        claims = {"sub": sub, "email": email, "exp": int(time.time()) + 600}
+        claims = {"sub": sub, "email": email, "email_verified": True, "exp": int(time.time()) + 600}
         request["identityToken"] = jwt.encode(claims, frontdesk.identity_secret)
     return frontdesk.call("POST", "/v1/auth:issueVisitorToken", request)["token"]
 

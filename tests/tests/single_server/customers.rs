@@ -35,8 +35,10 @@ pub(crate) fn customer_jwt(secret: &str, sub: &str) -> String {
     let email = format!("{sub}@shop.example");
     let exp = seconds_from_now(600);
     let attributes = json!({ "tier": "gold" });
-    let claims =
-        json!({ "sub": sub, "exp": exp, "name": name, "email": email, "attributes": attributes });
+    let claims = json!({
+        "sub": sub, "exp": exp, "name": name, "attributes": attributes,
+        "email": email, "email_verified": true,
+    });
     sign_claims(secret, &claims)
 }
 
@@ -78,6 +80,7 @@ async fn customer_finds_the_chat_on_every_device_and_agent_sees_signed_data() {
     let start = StartConversation {
         visitor_name: "The Queen".into(),
         attributes: typed.into(),
+        channel: "email".into(),
         ..StartConversation::default()
     };
     let id = laptop.request_or_panic(start).await.conversation_id;
@@ -86,10 +89,13 @@ async fn customer_finds_the_chat_on_every_device_and_agent_sees_signed_data() {
     let state = json!(agent.wait_for_offer_and_accept(&id).await);
     let name = "Name of ada";
     let email = "ada@shop.example";
-    let signed =
-        json!({ "id": "ada", "name": name, "email": email, "attributes": { "tier": "gold" } });
+    let signed = json!({
+        "id": "ada", "name": name, "attributes": { "tier": "gold" },
+        "email": email, "emailVerification": "VERIFICATION_JWT",
+    });
     assert_eq!((&state["customer"], &state["attributes"]), (&signed, &json!({ "cart": "3" })));
     assert_eq!((&state["visitor"]["name"], &state["queue"]), (&json!(name), &json!("sales")));
+    assert_ne!(state["channel"], "email", "a chat passes for an email");
 
     let (mut phone, _) = connect_visitor(&server, &customer_jwt(&secret, "ada"), "").await;
     assert_eq!(list_conversation_ids(&mut phone).await, [id]);

@@ -4,11 +4,15 @@ use crate::CourierContext;
 use crate::channels::links::use_received_codes;
 use crate::follow::EventBatch;
 use crate::store::store_error_to_api_error;
-use frontdesk_core::conversation::EventBody;
+use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, Verification};
+use frontdesk_core::conversation::{Command, ConversationSummary, EventBody};
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::ids::{Seq, VisitorId};
-use frontdesk_core::principal::Audience;
+use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_rpc::{ApiError, ConversationFilter};
+
+/// A verification is searched in this many of the latest conversations of a visitor.
+const MAX_EARLIER_CONVERSATIONS: u32 = 20;
 
 /// Safe to repeat.
 pub(crate) async fn link_conversation(
@@ -29,10 +33,41 @@ pub(crate) async fn link_conversation(
     }
 
     let linked = context.store.link_customer(&batch.summary, &batch.events).await;
-    match linked.map_err(store_error_to_api_error)? {
-        Some(record) if has_signed_in && !began_as_same => {
-            take_over_anonymous_record(context, batch, record).await
-        }
+    let Some(record) = linked.map_err(store_error_to_api_error)? else { return Ok(()) };
+    repeat_earlier_verification(context, &batch.summary, &record).await?;
+    if has_signed_in && !began_as_same {
+        take_over_anonymous_record(context, batch, record).await?;
+    }
+    Ok(())
+}
+
+/// A returning visitor need not verify the same address again. The record alone is not enough,
+/// because it must never give one of its visitors the rights of another.
+async fn repeat_earlier_verification(
+    context: &CourierContext,
+    summary: &ConversationSummary,
+    record: &CustomerRecord,
+) -> Result<(), ApiError> {
+    let claimed = summary.email_address.as_deref().filter(|_| !summary.is_private_to_address());
+    let known = claimed.and_then(|address| record.find_address(&ClaimedAddress::email(address)));
+    let Some(known) = known.and_then(CustomerAddress::verified) else { return Ok(()) };
+
+    let site = summary.site.clone();
+    let filter = ConversationFilter::OfVisitor(VisitorId::from_uuid(summary.visitor.id));
+    let latest = context
+        .sessions
+        .list_conversation_summaries(site, filter, MAX_EARLIER_CONVERSATIONS)
+        .await?;
+    // Each JWT must vouch for its address again.
+    let earlier = latest.iter().filter_map(ConversationSummary::verified_email).find(|earlier| {
+        earlier.as_str() == known.as_str() && earlier.verification() != Verification::Jwt
+    });
+    let Some(earlier) = earlier.cloned() else { return Ok(()) };
+
+    let command = Command::SetVerification(Box::new(CustomerAddress::Verified(earlier)));
+    match context.submit_command(summary.id, Origin::System, command).await {
+        Err(error) if error.is_retryable() => Err(error),
+        // The conversation may have been erased meanwhile.
         _ => Ok(()),
     }
 }

@@ -5,6 +5,7 @@ mod history;
 #[cfg(test)]
 mod tests;
 
+use crate::api::parse_optional;
 use crate::api::{Call, Handlers};
 use crate::customers::{read_customer_reference, store_referenced_customer};
 use crate::error::DeskError;
@@ -15,6 +16,7 @@ use frontdesk_core::conversation::{
     MAX_IMPORTS_PER_REQUEST, MAX_NAME_CHARS,
 };
 use frontdesk_core::customers::CustomerFacts;
+use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{AuditId, ConversationId, SiteId};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_proto::v1::{self, ImportOutcome};
@@ -122,7 +124,7 @@ impl Importer<'_> {
 
     async fn plan_import(&self, given: &v1::ImportedConversation) -> Result<ImportPlan, ApiError> {
         let id = self.conversation_id(given);
-        let history = self.read_history(given)?;
+        let mut history = self.read_history(given)?;
         let now = self.call.author.at;
         match self.call.sessions.read_conversation_summary(id, None).await {
             Ok(existing) if existing.erased => return Ok(ImportPlan::Skip(ImportOutcome::Erased)),
@@ -149,11 +151,34 @@ impl Importer<'_> {
             return Ok(ImportPlan::Skip(ImportOutcome::Erased));
         }
 
-        let customer = match [&*customer.customer_id, &*customer.external_id, &*customer.email] {
-            ["", "", ""] => None,
-            _ => Some(read_customer_reference(self.call, &customer, true).await?),
-        };
+        let customer = self.read_customer(customer, &mut history).await?;
         Ok(ImportPlan::Store(NewConversation { visitor, customer, history }.into()))
+    }
+
+    /// An address that nobody vouches for must not join a shop's account with the address's owner.
+    async fn read_customer(
+        &self,
+        mut customer: v1::CustomerReference,
+        history: &mut ConversationHistory,
+    ) -> Result<Option<CustomerFacts>, ApiError> {
+        let has_address = !customer.email.is_empty();
+        if customer.email_verified == Some(false) {
+            let claim = std::mem::take(&mut customer.email);
+            let claim: Option<EmailAddress> = parse_optional("customer.email", claim.trim())?;
+            let attribute = claim.map(|claim| (EMAIL_ATTRIBUTE.into(), claim.as_str().into()));
+            history.start.attributes.extend(attribute);
+        }
+
+        // An email belongs to its address. The account's owner would read it in the widget.
+        let may_vouch = customer.email_verified == Some(true);
+        let is_email = history.start.channel.as_deref() == Some(EMAIL_CHANNEL);
+        if is_email && has_address && !may_vouch {
+            customer.external_id.clear();
+        }
+        Ok(match [&*customer.customer_id, &*customer.external_id, &*customer.email] {
+            ["", "", ""] => None,
+            _ => Some(read_customer_reference(self.call, &customer, may_vouch).await?),
+        })
     }
 
     async fn carry_out_plan(

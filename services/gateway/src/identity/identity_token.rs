@@ -9,7 +9,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use frontdesk_core::addresses::Verification;
 use frontdesk_core::conversation::{
     MAX_ATTRIBUTE_KEY_BYTES, MAX_ATTRIBUTE_VALUE_BYTES, MAX_ATTRIBUTES, MAX_EMAIL_BYTES,
-    MAX_NAME_CHARS, SignedCustomer,
+    MAX_NAME_CHARS, SignedCustomer, clean_visitor_name,
 };
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::{Millis, Timestamp};
@@ -192,7 +192,7 @@ fn read_customer(claims: &JsonObject) -> Result<SignedCustomer, &'static str> {
     let attributes = find_claim(claims, "attributes").map(read_attributes).transpose()?;
     Ok(SignedCustomer {
         id: id.into(),
-        name: name.into(),
+        name: clean_visitor_name(&name),
         email: email.into(),
         email_verification: (is_vouched_for && !email.is_empty()).then_some(Verification::Jwt),
         attributes: attributes.unwrap_or_default(),

@@ -55,6 +55,7 @@ fn sign_demo_customer(shared: &PagesState) -> Option<String> {
         "sub": "demo-robin",
         "name": "Robin Hale",
         "email": "robin.hale@post.example",
+        "email_verified": true,
         "exp": shared.now().as_millis() / 1_000 + 3_600,
     });
     let parts = [json!({ "alg": "EdDSA" }), claims];

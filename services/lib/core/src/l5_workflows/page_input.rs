@@ -1,9 +1,11 @@
 //! Corrects the values with which a web page starts a conversation. A mistake of the page must
 //! never stop a visitor, and a secret in the page's address must never be stored.
 
+use crate::addresses::EMAIL_CHANNEL;
 use crate::conversation::{
     MAX_ALL_ATTRIBUTES_BYTES, MAX_ATTRIBUTE_KEY_BYTES, MAX_ATTRIBUTE_VALUE_BYTES, MAX_ATTRIBUTES,
-    MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MAX_PAGE_URL_BYTES, is_valid_channel_name,
+    MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MAX_PAGE_URL_BYTES, is_reserved_attribute,
+    is_valid_channel_name,
 };
 use crate::ids::QueueId;
 use crate::opening_hours::NamedTimeZone;
@@ -54,6 +56,8 @@ impl PageInputCorrector {
             let value = cut_to_bytes(full_value, MAX_ATTRIBUTE_VALUE_BYTES);
             let correction = if !(1..=MAX_ATTRIBUTE_KEY_BYTES).contains(&key.len()) {
                 "dropped: a name has 1 to 64 bytes"
+            } else if is_reserved_attribute(key) {
+                "dropped: only Frontdesk sets this name"
             } else if kept.len() == MAX_ATTRIBUTES {
                 "dropped: a chat has at most 32 attributes"
             } else if key.len() + value.len() > free_bytes {
@@ -100,7 +104,15 @@ impl PageInputCorrector {
         "".into()
     }
 
-    pub fn correct_channel(&mut self, channel: &str) -> Option<Arc<str>> {
+    /// An app may name itself, but a chat must not pass for an email, a form or a messenger.
+    pub fn correct_channel(&mut self, site: &SiteConfig, channel: &str) -> Option<Arc<str>> {
+        let is_messenger =
+            site.channels.iter().any(|own| own.name == channel || own.kind == channel);
+        if is_messenger || matches!(channel, EMAIL_CHANNEL | "form") {
+            self.warn(format!("the channel was ignored: only Frontdesk sets {channel:?}"));
+            return None;
+        }
+
         let is_valid = is_valid_channel_name(channel);
         if !is_valid && !channel.is_empty() {
             self.warn("the channel was ignored: it has 1 to 32 of a-z, 0-9 and -".into());

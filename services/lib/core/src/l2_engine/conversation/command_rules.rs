@@ -4,6 +4,7 @@
 use super::ECHO_PREFIX;
 use super::automation::rule_reaction::events_for_macro;
 use super::command::{Command, CommandError, CommandOutcome, StartRequest};
+use super::customer::{clean_visitor_name, is_reserved_attribute};
 use super::event::{Attachment, Consent, EventBody, OfferOutcome, QueuedReason, ReleasedReason};
 use super::input_checks::{check_message_content, check_start_request};
 use super::intent::MessageIntent;
@@ -44,10 +45,12 @@ pub(super) fn events_for_start(
     }
 
     check_start_request(start, principal)?;
+    let mut attributes = start.attributes.clone();
+    attributes.retain(|key, _| !is_reserved_attribute(key));
     let mut event_bodies = vec![EventBody::Started {
         site: principal.site.clone(),
         reference,
-        attributes: start.attributes.clone(),
+        attributes,
         page: start.page.clone(),
         language: start.language.clone(),
         channel: start.channel.clone().unwrap_or_else(|| Arc::from("")),
@@ -62,7 +65,8 @@ pub(super) fn events_for_start(
         check_message_content(text, &[])?;
         event_bodies.push(EventBody::text_message(id.clone(), text.clone(), None));
     }
-    Ok((principal.to_participant(), event_bodies))
+    let name = clean_visitor_name(&principal.name);
+    Ok((Participant { name, ..principal.to_participant() }, event_bodies))
 }
 
 impl Conversation {

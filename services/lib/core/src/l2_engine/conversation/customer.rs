@@ -2,18 +2,39 @@
 //! most once, and never from one customer to another.
 
 use super::command::CommandError;
+use super::email_facts::SENDER_ATTRIBUTES;
 use super::event::EventBody;
 use super::state::Conversation;
 use crate::addresses::{ClaimedAddress, CustomerAddress, Verification};
 use crate::email_address::is_address_text;
+use crate::files::file_name::changes_text_direction;
 use crate::ids::VisitorId;
 use crate::principal::Participant;
+use crate::text::fold_words;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The only pre-chat attribute that names the visitor's own address.
 pub const EMAIL_ATTRIBUTE: &str = "email";
+/// Rules find an attribute of the JWT also with this prefix.
+const SIGNED_ATTRIBUTE_PREFIX: &str = "customer.";
+
+/// Rules trust these names, so no page, form or import may set them.
+pub(crate) fn is_reserved_attribute(key: &str) -> bool {
+    key.starts_with(SIGNED_ATTRIBUTE_PREFIX) || SENDER_ATTRIBUTES.contains(&key)
+}
+
+/// Removes email addresses and disguising characters from a name that an outsider has chosen. Staff
+/// see an address in place of a missing name, and would take such a name for the sender's address.
+pub fn clean_visitor_name(name: &str) -> Arc<str> {
+    let is_address = |word: &str| {
+        let folded = fold_words(word);
+        folded.rsplit_once('@').is_some_and(|(local, host)| !local.is_empty() && host.contains('.'))
+    };
+    let visible = name.replace(|c: char| c.is_control() || changes_text_direction(c), "");
+    Vec::from_iter(visible.split(' ').filter(|word| !is_address(word))).join(" ").into()
+}
 
 /// A visitor's identity, as the site's back end has signed it in a JWT.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,6 +51,14 @@ pub struct SignedCustomer {
 }
 
 impl SignedCustomer {
+    /// Each attribute under its own name, which a page can set too, and under its reserved name.
+    pub(crate) fn attributes_for_rules(&self) -> impl Iterator<Item = (Arc<str>, Arc<str>)> {
+        self.attributes.iter().flat_map(|(key, value)| {
+            let reserved = Arc::from(format!("{SIGNED_ATTRIBUTE_PREFIX}{key}"));
+            [key.clone(), reserved].map(|key| (key, value.clone()))
+        })
+    }
+
     pub fn address(&self) -> Option<CustomerAddress> {
         let claim = ClaimedAddress::email(&self.email);
         let address = CustomerAddress::from_stored_verification(claim, self.email_verification);

@@ -23,6 +23,9 @@ pub const SENT_BY: &str = "sent_by";
 /// Milliseconds since 1970. Set only for a mail that is too old for rules.
 pub const SENT_AT: &str = "sent_at";
 
+/// The names under which rules find the sender of a first email, and its domain.
+pub(super) const SENDER_ATTRIBUTES: [&str; 2] = ["sender", "sender_domain"];
+
 impl MessageOrigin {
     /// Empty if the key is absent.
     pub fn fact(&self, key: &str) -> &str {
@@ -51,5 +54,6 @@ pub(crate) fn subject_with_text<'t>(subject: &str, text: &'t str) -> Cow<'t, str
 pub(crate) fn sender_attributes(sender: &VerifiedAddress) -> Option<[(Arc<str>, Arc<str>); 2]> {
     let sender = sender.as_str();
     let (_, domain) = sender.split_once('@')?;
-    Some([("sender".into(), sender.into()), ("sender_domain".into(), domain.into())])
+    let [sender_key, domain_key] = SENDER_ATTRIBUTES;
+    Some([(sender_key.into(), sender.into()), (domain_key.into(), domain.into())])
 }

@@ -68,7 +68,8 @@ pub use command::{
     AcceptedInvitation, Command, CommandEnvelope, CommandError, CommandOutcome, StartRequest,
     TransferTarget, UnservedAction,
 };
-pub use customer::{CustomerSignIn, EMAIL_ATTRIBUTE, SignedCustomer};
+pub(crate) use customer::is_reserved_attribute;
+pub use customer::{CustomerSignIn, EMAIL_ATTRIBUTE, SignedCustomer, clean_visitor_name};
 pub use erase::MessageRemovals;
 pub use event::{
     Attachment, Consent, ContactDetails, ErasedReason, Event, EventBody, OfferOutcome,

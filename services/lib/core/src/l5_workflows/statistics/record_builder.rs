@@ -66,7 +66,7 @@ impl RecordBuilder {
                 self.record.routing_facts.attributes = attributes.clone();
             }
             EventBody::CustomerIdentified(customer) => {
-                self.record.routing_facts.attributes.extend(customer.attributes.clone());
+                self.record.routing_facts.attributes.extend(customer.attributes_for_rules());
             }
             EventBody::Reopened { continues } => match self.record.episodes.last_mut() {
                 Some(episode) if *continues && !is_by_visitor => episode.ended = None,

@@ -147,7 +147,7 @@ impl Conversation {
     pub(crate) fn rule_facts(&self) -> RuleFacts<'_> {
         let mut attributes = Cow::Borrowed(&self.attributes);
         if let Some(customer) = self.correspondents.customer() {
-            attributes.to_mut().extend(customer.attributes.clone());
+            attributes.to_mut().extend(customer.attributes_for_rules());
         }
         let sender = self.correspondents.opening_email().and_then(CustomerAddress::verified);
         if let Some(of_sender) = sender.and_then(sender_attributes) {

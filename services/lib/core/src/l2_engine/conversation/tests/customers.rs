@@ -131,3 +131,31 @@ fn link_verifies_only_its_address_for_its_visitor() {
         assert_eq!(changed.summary().verified_email(), None, "{change:?}");
     }
 }
+
+#[test]
+fn page_cannot_set_the_attributes_that_rules_trust() {
+    let keys = ["sender", "sender_domain", "customer.tier", "customer.plan"];
+    let attributes = keys.map(|key| (key.into(), "typed".into())).into();
+    let start = StartRequest { attributes, customer: Some(ada()), ..start_request() };
+
+    let conversation = try_start(&customer_origin(), &Command::Start(start.into()), 100).unwrap().0;
+
+    let expected: BTreeMap<Arc<str>, Arc<str>> =
+        ["customer.tier", "tier"].map(|key| (key.into(), "gold".into())).into();
+    assert_eq!(conversation.rule_facts().attributes.into_owned(), expected);
+}
+
+#[test]
+fn name_cannot_pass_for_an_address() {
+    for (given, expected) in [
+        ("ada@shop.example", ""),
+        ("Ada <ada＠shop．example>", "Ada"),
+        ("Ada\u{202e}\n", "Ada"),
+        ("@ada.l O'Neil", "@ada.l O'Neil"),
+    ] {
+        let visitor =
+            Principal { name: given.into(), ..principal_with_id(SITE, UserRole::Visitor, VISITOR) };
+        let conversation = try_start(&Origin::Client(visitor), &start_command(), 100).unwrap().0;
+        assert_eq!(&*conversation.summary().visitor.name, expected);
+    }
+}
