@@ -79,7 +79,7 @@ async fn block_visitor(
 
     audit_block(&call, &block).await?;
     call.desk.store.put_visitor_block(block.clone()).await?;
-    resolve_open_conversations(&*call.sessions, &block).await?;
+    resolve_open_conversations(&*call.sessions, &block, &summary).await?;
     Ok(block_to_proto(block))
 }
 
@@ -116,12 +116,14 @@ async fn audit_block(call: &Call, block: &VisitorBlockRecord) -> Result<(), Desk
 async fn resolve_open_conversations(
     sessions: &dyn Sessions,
     block: &VisitorBlockRecord,
+    cause: &ConversationSummary,
 ) -> Result<(), ApiError> {
     let site = block.site.clone();
     let filter = ConversationFilter::OfVisitor(block.visitor);
     let summaries = sessions.list_conversation_summaries(site, filter, MAX_SEARCHED_CONVERSATIONS);
     for summary in summaries.await? {
-        if !matches!(summary.phase, ConversationPhase::Resolved { .. }) {
+        let is_open = !matches!(summary.phase, ConversationPhase::Resolved { .. });
+        if is_open && !cause.has_weaker_evidence_than(summary.email_verification()) {
             let conversation = summary.id;
             let origin = Origin::System;
             let command = Command::ResolveBlocked;

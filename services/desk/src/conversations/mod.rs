@@ -1,5 +1,5 @@
 //! Creates a conversation for a customer: from a form, or with a first message of the staff. An
-//! address alone must never lead a form into the record of the address's proven owner.
+//! address alone must never lead a form into the record of the address's owner.
 
 #[cfg(test)]
 mod tests;
@@ -8,6 +8,7 @@ use crate::api::{Call, Handlers, parse_optional};
 use crate::customers::{find_or_create_customer, find_queue_limit, reject_hidden_customer};
 use crate::error::DeskError;
 use crate::feature::Feature;
+use frontdesk_core::addresses::ClaimedAddress;
 use frontdesk_core::conversation::{
     Command, ContactDetails, EMAIL_ATTRIBUTE, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
     SUBJECT_ATTRIBUTE, SenderCheck, SignedCustomer, StaffOpening, StartRequest,
@@ -15,7 +16,6 @@ use frontdesk_core::conversation::{
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
-use frontdesk_core::visitor_ids::email_visitor_id;
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1::{self, CreateConversationRequest, FirstMessageKind};
 use frontdesk_rpc::{ApiError, CommandEnvelope, SiteConfig};
@@ -145,23 +145,27 @@ async fn choose_visitor(
     if reference.customer_id.is_empty() && reference.external_id.is_empty() && kind != Widget {
         let address = address
             .ok_or_else(|| ApiError::invalid_field("customer", "needs an id or an address"))?;
-        let id = match kind {
-            Email => email_visitor_id(call.site(), address.as_str()),
-            _ => VisitorId::from_uuid(derive_id(call, "visitor")),
-        };
         if kind == Email {
-            reject_hidden_customer(call, id).await?;
+            return choose_owner_of_address(call, address.as_str(), reference.name).await;
         }
+        let id = VisitorId::from_uuid(derive_id(call, "visitor"));
         let address = Some(address.as_str().into());
         return Ok(NewVisitor { id, name: reference.name, address, signed_in: None });
     }
 
     if kind == Form {
-        // The conversation claims the typed address, and keeps the record's proven one.
+        // The conversation claims the typed address, and keeps the record's verified one.
         reference.email.clear();
     }
 
     let found = find_or_create_customer(call, &reference).await?;
+    if kind == Email {
+        let to = found.email.ok_or_else(|| cannot_reach("the customer has no email address"))?;
+        // A claimant must not name the record of the address's owner.
+        let name = to.verified().map(|_| found.record.name).unwrap_or_default();
+        return choose_owner_of_address(call, to.as_str(), name).await;
+    }
+
     let given = address.map(|address| Arc::<str>::from(address.as_str()));
     let name = found.record.name;
     let address = given.or(found.email.map(|e| e.as_str().into()));
@@ -172,9 +176,19 @@ async fn choose_visitor(
         }
         (Widget, None) => Err(cannot_reach("the customer has no external id, so cannot sign in")),
         (Form, Some((id, signed))) => Ok(NewVisitor { id, name, address, signed_in: Some(signed) }),
-        (Email, _) if address.is_none() => Err(cannot_reach("the customer has no e-mail address")),
         _ => Ok(NewVisitor { id: found.visitor, name, address, signed_in: None }),
     }
+}
+
+/// An email that the staff writes first belongs to its address, and never to somebody who typed it.
+async fn choose_owner_of_address(
+    call: &Call,
+    address: &str,
+    name: String,
+) -> Result<NewVisitor, DeskError> {
+    let id = ClaimedAddress::email(address).verify_by_staff().visitor_id(call.site());
+    reject_hidden_customer(call, id).await?;
+    Ok(NewVisitor { id, name, address: Some(address.into()), signed_in: None })
 }
 
 fn cannot_reach(reason: &str) -> DeskError {

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::test_api::TestApi;
+use frontdesk_core::visitor_ids::email_visitor_id;
 
 fn first_message(kind: FirstMessageKind) -> CreateConversationRequest {
     let customer = v1::CustomerReference { email: "ada@x.example".into(), ..Default::default() };

@@ -4,6 +4,8 @@ CREATE TABLE kept_out_emails (
     site text NOT NULL REFERENCES sites (id),
     id text NOT NULL,
     visitor uuid NOT NULL,
+    -- The owner of the address that the email names. Their erasure removes it too.
+    named_sender uuid NOT NULL,
     conversation uuid,
     received_at bigint NOT NULL,
     is_from_robot boolean NOT NULL,

@@ -42,7 +42,6 @@ impl DeskStore {
         sources: KeptOutSources,
         now: Timestamp,
     ) -> StoreResult<()> {
-        let visitor = email_visitor_id(site, &email.sender);
         let is_from_robot = ROBOT_REASONS.contains(&email.reason.as_str());
         let totals = sql!(
             "SELECT count(*) FILTER (WHERE is_from_robot = $2), coalesce(sum(length(source)), 0)
@@ -63,17 +62,18 @@ impl DeskStore {
         let insert = sql!(
             "INSERT INTO kept_out_emails
                 (site, id, visitor, conversation, received_at, is_from_robot, is_for_agents, email,
-                source)
-            VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9) ON CONFLICT DO NOTHING",
+                source, named_sender)
+            VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10) ON CONFLICT DO NOTHING",
             site,
             email.id,
-            visitor,
+            sources.writer,
             email.conversation_id.parse::<ConversationId>().ok(),
             now,
             is_from_robot,
             is_for_agents(email),
             as_json(email),
             source.bytes,
+            email_visitor_id(site, &email.sender),
         );
         self.execute(insert).await
     }
@@ -177,7 +177,7 @@ impl DeskStore {
 
         let clear = sql!(
             "UPDATE kept_out_emails SET received_at = 0, email = '', source = ''
-            WHERE site = $1 AND (visitor = $2 OR conversation = $3
+            WHERE site = $1 AND (visitor = $2 OR named_sender = $2 OR conversation = $3
                 OR received_at <= $4 AND is_from_robot = $5 OR id = $6)",
             site,
             visitor,
@@ -256,9 +256,10 @@ mod tests {
 
     frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; kept_out_emails_expire, agents_find_no_bounce);
 
-    fn sources() -> KeptOutSources {
+    fn sources(writer: &str) -> KeptOutSources {
+        let writer = email_visitor_id(&site_id("one"), writer);
         let whole = Some(RawEmail::from_bytes(b"whole".to_vec()));
-        KeptOutSources { whole, without_files: RawEmail::from_bytes(b"text".to_vec()) }
+        KeptOutSources { writer, whole, without_files: RawEmail::from_bytes(b"text".to_vec()) }
     }
 
     async fn agents_find_no_bounce(desk: &mut TestStore) {
@@ -266,7 +267,7 @@ mod tests {
         let site = site_id("one");
         let email = |id: &str| KeptOutEmail { id: id.into(), reason: id.into(), ..<_>::default() };
         for id in ["bounce", "blocked"] {
-            desk.add_kept_out_email(&site, &email(id), sources(), at_minute(1)).await.unwrap();
+            desk.add_kept_out_email(&site, &email(id), sources(id), at_minute(1)).await.unwrap();
         }
 
         assert_eq!(desk.list_kept_out_emails(&site, false, 0, 9).await, Ok(vec![email("blocked")]));
@@ -283,7 +284,9 @@ mod tests {
         let site = site_id("one");
         let email = |id: &str| KeptOutEmail { id: id.into(), sender: id.into(), ..<_>::default() };
         for (id, minute) in [("a", 1), ("b", 2), ("b", 3), ("c", 4)] {
-            desk.add_kept_out_email(&site, &email(id), sources(), at_minute(minute)).await.unwrap();
+            desk.add_kept_out_email(&site, &email(id), sources(id), at_minute(minute))
+                .await
+                .unwrap();
         }
         assert_eq!(
             desk.list_kept_out_emails(&site, true, 1, 9).await,

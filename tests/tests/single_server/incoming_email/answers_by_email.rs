@@ -10,7 +10,7 @@ use frontdesk_tests::server::{ServerOptions, TestServer};
 use mail_parser::MessageParser;
 use serde_json::{Value, json};
 
-async fn start_servers(rules: &str) -> (MailServer, TestServer) {
+pub(super) async fn start_servers(rules: &str) -> (MailServer, TestServer) {
     let mail_server = MailServer::start().await;
     let options = ServerOptions::default()
         .with_setting("courier.smtp_url", mail_server.smtp_url())
@@ -99,6 +99,7 @@ async fn reply_to_relays_no_subject_starts_no_loop_and_locks_nobody_out() {
     let answer = email.wait_for_emails("ada", 1).await.remove(0);
     assert!(!answer.contains("Cheap pills"), "{answer}");
     poster.expect_outcome("started", &compose_email("ada@example.com", "own@x", "", "Hi")).await;
+    assert_eq!(email.wait_for_emails("ada", 2).await.len(), 2, "the owner has her own limit");
 
     let ours = bracketed_value(&answer, "Message-ID");
     let headers = format!("Reply-To: next@example.com\nIn-Reply-To: <{ours}>\n");

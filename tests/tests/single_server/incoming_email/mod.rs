@@ -2,6 +2,7 @@
 
 mod answers_by_email;
 mod filtered;
+mod impostors;
 mod over_http;
 mod over_imap;
 mod sample_emails;

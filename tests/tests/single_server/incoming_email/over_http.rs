@@ -156,7 +156,7 @@ async fn reference_of_a_chat_that_claims_the_address_leads_to_a_linked_conversat
     assert_eq!(supervisor.read_lines(&linked).await, ["One", &back, "Two"]);
     server.run_ctl(&["customer", "erase", &chat.visitor.expect("there is no visitor").id]);
     assert_eq!(["I am Ada", "My IBAN"].map(|text| is_in_data_folder(&server, text)), [false, true]);
-    assert!(!supervisor.read_lines(&linked).await.contains(&"One".to_owned()));
+    assert!(supervisor.read_lines(&linked).await.contains(&"One".to_owned()));
 }
 
 #[tokio::test(flavor = "multi_thread")]

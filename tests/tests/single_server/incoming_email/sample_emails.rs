@@ -138,7 +138,7 @@ async fn history_is_folded_and_only_a_colleague_in_cc_joins() {
         .expect_outcome("started", &compose_email("eve@evil.test", "claim@x", &claim, "Hi"))
         .await;
     let origin = supervisor.read_messages(&id).await.remove(0).origin.expect("it came by mail");
-    assert_eq!((&*origin.sender, origin.sender_check()), (mara, SenderCheck::Unverified));
+    assert_eq!((&*origin.sender, origin.sender_check()), (mara, SenderCheck::Claimed));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,9 +1,10 @@
 //! Decides who has written a mail: its sender, the person in `Reply-To`, or a colleague in Cc.
-//! Anybody can write these fields, so they must never prove an address.
+//! Anybody can write these fields, so they verify an address only from a trusted relay.
 
 use super::automatic_email::EmailAuthor;
 use super::parsed_email::ParsedEmail;
 use super::receiver::{EmailReceiver, PersonalEmail};
+use super::sender_check::check_sender;
 use super::thread_search::FoundThread;
 use super::threads::ThreadEvidence;
 use crate::email::outgoing::EmailKey;
@@ -24,8 +25,29 @@ pub(super) fn is_own_address(site: &EmailSettings, address: &EmailAddress) -> bo
 }
 
 impl ParsedEmail {
+    /// No mail server checks `Reply-To`, or a `From` with several addresses.
+    pub(super) fn identify_sender(
+        &mut self,
+        site: &EmailSettings,
+        threads: &[FoundThread],
+        trusts_server: bool,
+    ) {
+        let domain = self.from.as_ref().map_or("", EmailAddress::domain);
+        let check_of_from = check_sender(&self.headers, domain, trusts_server);
+        let is_relay = self.from.as_ref().is_some_and(|from| site.trusted_relays.contains(from));
+        self.follow_reply_to(site, threads);
+
+        self.check = match check_of_from {
+            SenderCheck::Failed => SenderCheck::Failed,
+            _ if self.has_several_senders || self.from.is_none() => SenderCheck::Claimed,
+            _ if self.sent_by.is_none() => check_of_from,
+            _ if is_relay => SenderCheck::Relayed,
+            _ => SenderCheck::Claimed,
+        };
+    }
+
     /// Makes the person in `Reply-To` the sender, unless the mail answers one that went to `From`.
-    pub(super) fn follow_reply_to(&mut self, site: &EmailSettings, threads: &[FoundThread]) {
+    fn follow_reply_to(&mut self, site: &EmailSettings, threads: &[FoundThread]) {
         let Some((address, name)) = self.reply_to.take() else { return };
         let is_list = self.headers.values_of("list-id").next().is_some()
             && self.recipients.contains(&address);
@@ -43,16 +65,6 @@ impl ParsedEmail {
         }
         self.sent_by = Some(self.from.replace(address).map_or("<>".into(), String::from));
         self.sender_name = name;
-    }
-
-    /// No mail server has checked `Reply-To` or a second address in `From`.
-    pub(super) fn limit_check(&self, check: SenderCheck) -> SenderCheck {
-        match check {
-            SenderCheck::Verified if self.sent_by.is_some() || self.has_several_senders => {
-                SenderCheck::Unverified
-            }
-            check => check,
-        }
     }
 
     /// "Reply to all" adds these people.
@@ -82,7 +94,7 @@ impl EmailReceiver {
         let PersonalEmail { site, email, from, sender, .. } = *personal;
         let others = email.other_recipients(&site.email);
         let has_own_thread = signed_threads.iter().any(|thread| thread.has_address(from));
-        if others.is_empty() || has_own_thread || sender.check == SenderCheck::Failed {
+        if others.is_empty() || has_own_thread || sender.check.verification().is_none() {
             return Ok(None);
         }
 
@@ -91,14 +103,14 @@ impl EmailReceiver {
             email.references.iter().filter_map(|id| Some(key.parse_message_id(id)?.conversation)),
         );
         for other in others.iter().take(MAX_SEARCHED_RECIPIENTS) {
-            let threads = self.find_unsigned_threads(&site.id, email, other).await?;
+            let threads = self.find_unsigned_threads(&site.id, email, other.as_str()).await?;
             ids.extend(threads.iter().map(|thread| thread.summary.id));
         }
 
         for thread in self.load_threads(ids, ThreadEvidence::Copied).await? {
             let summary = &thread.summary;
             let is_addressed = others.iter().any(|to| thread.has_address(to));
-            if summary.site == site.id && summary.is_address_verified && is_addressed {
+            if summary.site == site.id && summary.verified_email().is_some() && is_addressed {
                 let (events, _) = read_events_before(&self.context, summary.id, Seq::ZERO).await?;
                 if was_in_copy(&events, from) {
                     return Ok(Some(thread));

@@ -27,7 +27,8 @@ use std::sync::Arc;
 const OLD_EMAIL_AGE: Millis = Millis::from_mins(7 * 24 * 60);
 
 impl EmailReceiver {
-    /// The conversations that the sender has started by mail, newest first.
+    /// The conversations that the sender has started by email, newest first. Those with weaker
+    /// evidence are left out, because another person may have started them.
     pub(super) async fn list_latest_conversations(
         &self,
         personal: &PersonalEmail<'_>,
@@ -37,7 +38,11 @@ impl EmailReceiver {
             ConversationFilter::OfVisitor(personal.sender.visitor),
             MAX_UNANSWERED_MESSAGES.into(),
         );
-        with_deadline(CALL_DEADLINE, "sessions", call).await
+        let mut latest = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        latest.retain(|summary| {
+            !summary.has_weaker_evidence_than(personal.email.check.verification())
+        });
+        Ok(latest)
     }
 
     /// A new conversation takes the queue and the language of the `claimed` one that it continues.
@@ -54,7 +59,8 @@ impl EmailReceiver {
         let PersonalEmail { site, email, file_need: need, .. } = *personal;
         let visitor = personal.sender.visitor;
         let budgets = self.choose_budgets(email);
-        let intake = FileIntake { site, visitor, conversation, budgets, need };
+        let spender = personal.sender.budget_id();
+        let intake = FileIntake { site, visitor: spender, conversation, budgets, need };
         let mut files = intake.store_files(&self.context, &email.files).await?;
         let is_reply = existing.is_some() || claimed.is_some();
         let mut received =

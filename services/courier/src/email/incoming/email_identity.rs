@@ -3,22 +3,10 @@
 
 use super::parsed_email::ParsedEmail;
 use crate::channels::conversations::hashed_message_id;
-use frontdesk_core::conversation::SenderCheck;
+use frontdesk_core::addresses::{CustomerAddress, EMAIL_CHANNEL, SenderCheck};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId, VisitorId};
-use frontdesk_core::visitor_ids::{derive_visitor_id, email_visitor_id};
-
-/// A forged mail neither joins the history of the address's owner nor uses their budgets.
-pub(super) fn sender_visitor_id(
-    site: &SiteId,
-    from: &EmailAddress,
-    check: SenderCheck,
-) -> VisitorId {
-    match check {
-        SenderCheck::Failed => derive_visitor_id(&format!("forged-mail\n{site}\n{from}")),
-        SenderCheck::Verified | SenderCheck::Unverified => email_visitor_id(site, from.as_str()),
-    }
-}
+use frontdesk_core::visitor_ids::derive_visitor_id;
 
 /// Includes the sender, so that nobody can suppress a mail by using its Message-ID first.
 pub(super) fn email_id_of_sender(from: &str, message_id: &[u8]) -> ClientMsgId {
@@ -32,12 +20,38 @@ pub(super) fn link_id_of_sender(from: &str, claimed: ConversationId) -> ClientMs
 }
 
 impl ParsedEmail {
+    fn sender_address(&self) -> CustomerAddress {
+        let from = self.from.as_ref().map_or("", EmailAddress::as_str);
+        CustomerAddress::of_sender(EMAIL_CHANNEL, from, self.check)
+    }
+
+    /// A verified sender's address. Each way to claim that address has another key, so a claimant
+    /// shares no record, thread or Message-ID with its owner.
+    pub(super) fn sender_key(&self) -> String {
+        match self.sender_address() {
+            CustomerAddress::Verified(verified) => verified.as_str().to_owned(),
+            claimed @ CustomerAddress::Claimed(_) => {
+                let way = if self.check == SenderCheck::Failed { "forged" } else { "claimed" };
+                let writer = self.sent_by.as_deref().unwrap_or_default();
+                format!("{} {way} by {writer}", claimed.as_str())
+            }
+        }
+    }
+
+    /// The visitor of the conversations that this sender starts.
+    pub(super) fn sender_visitor_id(&self, site: &SiteId) -> VisitorId {
+        match self.sender_address().verified() {
+            Some(verified) => verified.visitor_id(site),
+            None => derive_visitor_id(&format!("claimant\n{site}\n{}", self.sender_key())),
+        }
+    }
+
     pub(super) fn email_id(&self) -> ClientMsgId {
         if let Some(id) = &self.restored_id {
             return id.clone();
         }
 
-        let from = self.from.as_ref().map_or("", EmailAddress::as_str);
+        let from = &self.sender_key();
         match self.message_id.as_str() {
             "" => email_id_of_sender(from, &self.content_hash),
             message_id => email_id_of_sender(from, message_id.as_bytes()),

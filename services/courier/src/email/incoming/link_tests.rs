@@ -35,6 +35,15 @@ impl Desk for DeskWithoutBlocks {
         Ok(Some(Arc::new(TestSite::default().config)))
     }
 
+    async fn find_conversation_of_block(
+        &self,
+        _: &SiteId,
+        _: VisitorId,
+        _: Timestamp,
+    ) -> Result<Option<ConversationId>, ApiError> {
+        Ok(None)
+    }
+
     async fn are_visitors_blocked(
         &self,
         visitors: Vec<(SiteId, VisitorId)>,

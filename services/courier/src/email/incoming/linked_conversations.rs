@@ -2,10 +2,10 @@
 //! read. An activity in each of the two shows the link to the staff.
 
 use super::email_identity::link_id_of_sender;
-use super::receiver::EmailReceiver;
+use super::receiver::{EmailReceiver, PersonalEmail};
 use super::store::IncomingEmailRecord;
 use super::thread_search::FoundThread;
-use super::threads::{EmailSender, ThreadEvidence};
+use super::threads::ThreadEvidence;
 use crate::email::record_activity;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::{Activity, ConversationSummary};
@@ -25,11 +25,12 @@ impl EmailReceiver {
     pub(super) async fn find_link<'a>(
         &self,
         claimed: &'a ConversationSummary,
-        sender: &EmailSender<'_>,
+        personal: &PersonalEmail<'_>,
     ) -> Result<Link<'a>, ApiError> {
+        let PersonalEmail { email, sender, .. } = *personal;
         let mut previous = claimed.id;
         loop {
-            let key = link_id_of_sender(sender.address, previous);
+            let key = link_id_of_sender(&email.sender_key(), previous);
             let record = self.context.store.find_incoming_email(&claimed.site, &key).await;
             let Some(record) = record.map_err(store_error_to_api_error)? else {
                 return Ok(Link { claimed, key, thread: None });

@@ -9,7 +9,7 @@ use crate::channels::files::NewFile;
 use crate::email::{is_reply_marker_line, is_usable_message_id};
 use crate::quoted_text::{clean_email_line, clean_email_text, split_quoted_history};
 use bytes::Bytes;
-use frontdesk_core::conversation::{MAX_ATTACHMENTS, MAX_NAME_CHARS};
+use frontdesk_core::conversation::{MAX_ATTACHMENTS, MAX_NAME_CHARS, SenderCheck};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::ClientMsgId;
 use frontdesk_core::language::Language;
@@ -46,6 +46,8 @@ pub(super) struct ParsedEmail {
     /// The address to which an answer can go.
     pub(super) from: Option<EmailAddress>,
     pub(super) sender_name: String,
+    /// The evidence for `from`, once `identify_sender` has run.
+    pub(super) check: SenderCheck,
     /// A mail server may have checked another one than `from`.
     pub(super) has_several_senders: bool,
     /// With its name.

@@ -5,10 +5,8 @@
 
 use super::automatic_email::EmailAuthor;
 use super::correspondents::is_own_address;
-use super::email_identity::sender_visitor_id;
 use super::kept_out::{BLOCKED, NO_SENDER};
 use super::parsed_email::{ParsedEmail, parse_email};
-use super::sender_check::check_sender;
 use super::store::IncomingEmailRecord;
 use super::thread_search::FoundThread;
 use super::threads::EmailSender;
@@ -25,7 +23,7 @@ use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::limits::{LimitExceeded, LimitScope, Requester, Resource};
 use frontdesk_core::payment_cards::mask_card_numbers;
-use frontdesk_core::visitor_ids::email_visitor_id;
+use frontdesk_core::visitor_ids::{derive_visitor_id, email_visitor_id};
 use frontdesk_rpc::{ApiError, EmailReceipt, RawEmail, SiteConfig, with_deadline};
 use frontdesk_runtime::tasks::spawn_blocking;
 use frontdesk_telemetry::metric_catalog;
@@ -96,10 +94,9 @@ impl EmailReceiver {
 
     /// Mails that failed their check share no budget with others, not even that of the site.
     pub(super) fn choose_budgets(&self, email: &ParsedEmail) -> &CourierBudgets {
-        let domain = email.from.as_ref().map_or("", EmailAddress::domain);
-        match check_sender(&email.headers, domain, false) {
+        match email.check {
             SenderCheck::Failed => &self.forged_email_budgets,
-            SenderCheck::Verified | SenderCheck::Unverified => &self.ordinary_budgets,
+            _ => &self.ordinary_budgets,
         }
     }
 
@@ -160,7 +157,8 @@ impl EmailReceiver {
         };
 
         threads.retain(|thread| thread.summary.site == site.id);
-        email.follow_reply_to(&site.email, &threads);
+        let trusts_server = self.context.settings.trust_authentication_results;
+        email.identify_sender(&site.email, &threads, trusts_server);
         let answered = threads.first().map(|thread| thread.summary.id);
         let received = self.receive_email_for_site(&site, email, key, threads, file_need).await;
         self.update_kept_out_list(&site, email, &received, answered).await?;
@@ -228,10 +226,8 @@ impl EmailReceiver {
             return Ok(rejection(NO_SENDER));
         };
 
-        let trusts_server = self.context.settings.trust_authentication_results;
-        let check = email.limit_check(check_sender(&email.headers, from.domain(), trusts_server));
-        let visitor = sender_visitor_id(&site.id, from, check);
-        let sender = EmailSender { address: from.as_str(), check, visitor };
+        let visitor = email.sender_visitor_id(&site.id);
+        let sender = EmailSender { address: from.as_str(), check: email.check, visitor };
         let personal = PersonalEmail { site, email, from, sender, file_need };
 
         let key = self.load_email_key().await?;
@@ -245,7 +241,7 @@ impl EmailReceiver {
         mut personal: PersonalEmail<'_>,
         mut threads: Vec<FoundThread>,
     ) -> Result<EmailReceipt, ReceiveError> {
-        let PersonalEmail { site, email, from, sender, .. } = personal;
+        let PersonalEmail { site, email, sender, .. } = personal;
         let store = &self.context.store;
         let email_id = email.email_id();
         let known = store.find_incoming_email(&site.id, &email_id).await;
@@ -257,17 +253,18 @@ impl EmailReceiver {
         let signed_count = threads.len();
         let check_of = |thread: &FoundThread| sender.check_for_continuing(&thread.as_candidate());
         if !threads.iter().any(|thread| check_of(thread).is_some()) {
-            threads.extend(self.find_unsigned_threads(&site.id, email, from).await?);
+            threads.extend(self.find_unsigned_threads(&site.id, email, &email.sender_key()).await?);
         }
 
         let is_claimed = |t: &&FoundThread| sender.needs_linked_conversation(&t.as_candidate());
         let link = match threads.iter().find(is_claimed) {
-            Some(claimed) => Some(self.find_link(&claimed.summary, &sender).await?),
+            Some(claimed) => Some(self.find_link(&claimed.summary, &personal).await?),
             None => None,
         };
         let linked_thread = link.as_ref().and_then(|link| link.thread.as_ref());
         let own_thread = threads.iter().find(|t| check_of(t).is_some()).or(linked_thread);
         let new_link = link.as_ref().filter(|_| own_thread.is_none());
+        personal.sender.check = own_thread.and_then(check_of).unwrap_or(sender.check);
         if known.is_none()
             && email.restored_id.is_none()
             && let Some(rejection) = self.find_rejection(&personal, own_thread).await?
@@ -291,8 +288,6 @@ impl EmailReceiver {
         let now = self.context.clock.now();
         let record = store.record_incoming_email(&site.id, &email_id, record, now).await;
         let record = record.map_err(store_error_to_api_error)?;
-        personal.sender.check =
-            email.limit_check(own_thread.and_then(check_of).unwrap_or(sender.check));
 
         let claimed = new_link.map(|link| link.claimed);
         let receipt = self.append_email(&personal, record.conversation, claimed).await?;
@@ -310,37 +305,51 @@ impl EmailReceiver {
         Ok(receipt)
     }
 
+    async fn is_sender_blocked(
+        &self,
+        personal: &PersonalEmail<'_>,
+        thread: Option<&ConversationSummary>,
+    ) -> Result<bool, ApiError> {
+        let PersonalEmail { site, email, from, sender, .. } = *personal;
+        let writer = email.sent_by.as_ref().filter(|_| email.check != SenderCheck::Relayed);
+        let mut visitors = vec![email_visitor_id(&site.id, from.as_str()), sender.visitor];
+        visitors.extend(thread.map(|thread| VisitorId::from_uuid(thread.visitor.id)));
+        visitors.extend(writer.map(|address| email_visitor_id(&site.id, address)));
+        visitors.dedup();
+
+        let now = self.context.clock.now();
+        for visitor in visitors {
+            let call = self.context.desk.find_conversation_of_block(&site.id, visitor, now);
+            let Some(cause) = with_deadline(CALL_DEADLINE, "desk", call).await? else { continue };
+            let summary = self.context.find_summary(cause).await?;
+            let is_spared =
+                summary.is_some_and(|it| it.has_weaker_evidence_than(email.check.verification()));
+            if !is_spared || thread.is_some_and(|thread| thread.id == cause) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// Checks blocks and limits. A limit is an error, so that the email waits.
     async fn find_rejection(
         &self,
         personal: &PersonalEmail<'_>,
         thread: Option<&FoundThread>,
     ) -> Result<Option<EmailReceipt>, ReceiveError> {
-        let PersonalEmail { site, email, from, sender, .. } = *personal;
-        let address_owner = sender_visitor_id(&site.id, from, SenderCheck::Unverified);
-        let thread_visitor = thread.map(|thread| VisitorId::from_uuid(thread.summary.visitor.id));
-        let mut visitors = vec![address_owner, sender.visitor];
-        visitors.extend(thread_visitor);
-        visitors.extend(email.sent_by.as_ref().map(|address| email_visitor_id(&site.id, address)));
-        visitors.dedup();
-
-        for visitor in visitors {
-            if self.context.is_blocked(&site.id, visitor).await? {
-                return Ok(Some(rejection(BLOCKED)));
-            }
+        if self.is_sender_blocked(personal, thread.map(|thread| &thread.summary)).await? {
+            return Ok(Some(rejection(BLOCKED)));
         }
 
-        // Mail that anybody could have written must not use up the budget of a verified sender.
-        let spender = match (sender.check, &email.sent_by) {
-            (SenderCheck::Verified, _) => sender.visitor,
-            (_, Some(relay)) => email_visitor_id(&site.id, &format!("{from} by {relay}")),
-            _ => sender_visitor_id(&site.id, from, SenderCheck::Failed),
-        };
+        let PersonalEmail { site, email, sender, .. } = *personal;
+        let spender = sender.budget_id();
         let requester = Requester::of_email(site.id.clone()).with_person(spender.as_uuid());
         let budgets = self.choose_budgets(email);
         let spent = match thread {
             Some(thread) => {
-                let requester = requester.with_conversation(thread.summary.id);
+                let own_share = derive_visitor_id(&format!("{} {spender}", thread.summary.id));
+                let requester =
+                    requester.with_conversation(ConversationId::from_uuid(own_share.as_uuid()));
                 budgets.spend_budget(Resource::EmailReplies, &requester, 1)
             }
             None => budgets.spend_budget(Resource::DailyEmailStarts, &requester, 1),
@@ -375,7 +384,7 @@ impl EmailReceiver {
             return Ok(());
         }
         // A sender's words must not be stored in the conversation of another person.
-        let is_senders_own = thread.is_address_verified && problem != EmailProblem::OtherSender;
+        let is_senders_own = thread.visitor.id == email.sender_visitor_id(&thread.site).as_uuid();
         let mut detail = Arc::from(if is_senders_own { email.subject.as_str() } else { "" });
         mask_card_numbers(&mut detail);
 

@@ -5,13 +5,11 @@ use super::automatic_email::EmailAuthor;
 use super::parsed_email::{EmailOmission, ParsedEmail};
 use super::receiver::{CALL_DEADLINE, EmailReceiver};
 use super::returned_secrets::ReturnedSecrets;
-use super::sender_check::check_sender;
 use super::threads::ThreadEvidence;
 use crate::channels::conversations::hash_fields;
 use crate::channels::files::FileNeed;
 use bytes::Bytes;
 use frontdesk_core::conversation::SenderCheck;
-use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_proto::v1::KeptOutEmail;
@@ -52,6 +50,7 @@ impl ParsedEmail {
         });
 
         KeptOutSources {
+            writer: self.sender_visitor_id(&site.id),
             whole: whole.map(|source| RawEmail::from_bytes(source.to_vec())),
             without_files: self.to_plain_source(subject, text),
         }
@@ -63,8 +62,7 @@ impl ParsedEmail {
             fields.extend(self.headers.values_of(name).next().map(|value| (name, value)));
         }
 
-        let domain = self.from.as_ref().map_or("", EmailAddress::domain);
-        if check_sender(&self.headers, domain, false) == SenderCheck::Failed {
+        if self.check == SenderCheck::Failed {
             fields.push(("authentication-results", "frontdesk; dmarc=fail"));
         }
         if self.author != EmailAuthor::Person {
@@ -116,7 +114,8 @@ impl EmailReceiver {
         // The source has lost its signatures, and the listed conversation verifies nobody.
         let answered = Vec::from_iter(listed.conversation_id.parse().ok());
         let threads = self.load_threads(answered, ThreadEvidence::Unsigned).await?;
-        email.follow_reply_to(&site.email, &threads);
+        let trusts_server = self.context.settings.trust_authentication_results;
+        email.identify_sender(&site.email, &threads, trusts_server);
         email.mark_as_restored(&listed.id);
 
         Ok(self.receive_from_sender(&site, &email, threads, FileNeed::Required).await?)

@@ -34,7 +34,7 @@ impl FoundThread {
             evidence: self.evidence,
             visitor: VisitorId::from_uuid(self.summary.visitor.id),
             email_address: self.summary.email_address.as_deref(),
-            is_address_verified: self.summary.is_address_verified,
+            verification: self.summary.email_verification(),
         }
     }
 }
@@ -82,11 +82,11 @@ impl EmailReceiver {
         &self,
         site: &SiteId,
         email: &ParsedEmail,
-        from: &EmailAddress,
+        sender_key: &str,
     ) -> Result<Vec<FoundThread>, ApiError> {
         let mut conversations = Vec::new();
         for message_id in email.references.iter().take(MAX_CANDIDATES) {
-            let earlier_email = email_id_of_sender(from.as_str(), message_id.as_bytes());
+            let earlier_email = email_id_of_sender(sender_key, message_id.as_bytes());
             let record = self.context.store.find_incoming_email(site, &earlier_email).await;
             conversations.extend(record.map_err(store_error_to_api_error)?.map(|r| r.conversation));
         }

@@ -1,9 +1,11 @@
 //! Decides whether a mail may continue a conversation. Whatever the mail refers to, it must never
 //! land in the conversation of a stranger, or of somebody who has only claimed its address.
 
+use frontdesk_core::addresses::Verification;
 use frontdesk_core::conversation::{ConversationSummary, MAX_UNANSWERED_MESSAGES, SenderCheck};
 use frontdesk_core::ids::VisitorId;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::visitor_ids::derive_visitor_id;
 
 /// Conversations that began earlier than this do not make a sender suspicious.
 const UNANSWERED_START_MEMORY: Millis = Millis::from_mins(30 * 24 * 60);
@@ -23,7 +25,7 @@ pub(super) enum ThreadEvidence {
 pub(super) struct EmailSender<'a> {
     pub(super) address: &'a str,
     pub(super) check: SenderCheck,
-    /// The visitor of the conversations that this sender starts. A sender who fails the check is
+    /// The visitor of the conversations that this sender starts. A claimant is
     /// another visitor than the address's owner.
     pub(super) visitor: VisitorId,
 }
@@ -35,10 +37,16 @@ pub(super) struct ThreadCandidate<'a> {
     pub(super) visitor: VisitorId,
     /// The address to which its mails go. An erased conversation has none.
     pub(super) email_address: Option<&'a str>,
-    pub(super) is_address_verified: bool,
+    /// `None` if that address is only claimed.
+    pub(super) verification: Option<Verification>,
 }
 
 impl EmailSender<'_> {
+    /// Each kind of evidence has budgets of its own, so that weak evidence uses up no others.
+    pub(super) fn budget_id(&self) -> VisitorId {
+        derive_visitor_id(&format!("{} {:?}", self.visitor, self.check))
+    }
+
     /// The check that the message shows. `None` if the mail may not continue the conversation.
     pub(super) fn check_for_continuing(
         &self,
@@ -47,29 +55,33 @@ impl EmailSender<'_> {
         if candidate.evidence == ThreadEvidence::Copied {
             return Some(self.check);
         }
-        if !(candidate.is_address_verified && self.has_address_of(candidate)) {
+        if !self.has_address_of(candidate) {
             return None;
         }
 
-        match (self.check, candidate.evidence) {
+        let has_started_it = candidate.visitor == self.visitor;
+        let is_signed = candidate.evidence == ThreadEvidence::Signed;
+        match self.check {
             // A sender with a broken mail server can go on in the conversation that they started.
-            (SenderCheck::Failed, ThreadEvidence::Signed) if candidate.visitor == self.visitor => {
-                Some(SenderCheck::Failed)
+            SenderCheck::Failed => (has_started_it && is_signed).then_some(self.check),
+            SenderCheck::Claimed => has_started_it.then_some(self.check),
+            _ if candidate.verification.is_none() => None,
+            // A signed-in customer may have had our emails sent to another address before.
+            SenderCheck::Unverified if has_started_it && is_signed => Some(SenderCheck::Verified),
+            SenderCheck::Unverified | SenderCheck::Verified | SenderCheck::Relayed => {
+                Some(self.check)
             }
-            (SenderCheck::Failed, _) => None,
-            // A signed-in customer may have had our mails sent to another address before.
-            (_, ThreadEvidence::Signed) if candidate.visitor == self.visitor => {
-                Some(SenderCheck::Verified)
-            }
-            (check, _) => Some(check),
         }
     }
 
-    /// Whether the mail must continue in a conversation that is linked to this one.
+    /// Whether the email must continue in a conversation that is linked to this one. A claimant
+    /// must have read our email, because the staff sees linked conversations as one thread.
     pub(super) fn needs_linked_conversation(&self, candidate: &ThreadCandidate<'_>) -> bool {
-        !candidate.is_address_verified
-            && self.has_address_of(candidate)
-            && self.check != SenderCheck::Failed
+        let may_link = match self.check {
+            SenderCheck::Claimed => candidate.evidence == ThreadEvidence::Signed,
+            check => check.verification().is_some(),
+        };
+        may_link && self.has_address_of(candidate) && self.check_for_continuing(candidate).is_none()
     }
 
     fn has_address_of(&self, candidate: &ThreadCandidate<'_>) -> bool {
@@ -90,7 +102,7 @@ pub(super) fn has_unanswered_starts(conversations: &[ConversationSummary], now: 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use SenderCheck::{Failed, Unverified, Verified};
+    use SenderCheck::{Claimed, Failed, Relayed, Unverified, Verified};
     use ThreadEvidence::{Signed, Unsigned};
     use uuid::Uuid;
 
@@ -107,22 +119,26 @@ mod tests {
             (Failed, Signed, Some("ada@x"), 2, None),
             (Failed, Unsigned, Some("ada@x"), 1, None),
             (Failed, Signed, Some("ada@x"), 1, Some(Failed)),
+            (Claimed, Unsigned, Some("ada@x"), 2, None),
+            (Claimed, Unsigned, Some("ada@x"), 1, Some(Claimed)),
+            (Relayed, Signed, Some("ada@x"), 1, Some(Relayed)),
         ] {
             let sender = EmailSender { address: "ada@x", check, visitor: visitor(1) };
             let candidate = ThreadCandidate {
                 evidence,
                 visitor: visitor(owner),
                 email_address,
-                is_address_verified: true,
+                verification: Some(Verification::Sender),
             };
             assert_eq!(
                 sender.check_for_continuing(&candidate),
                 expected,
                 "{check:?} {candidate:?}"
             );
-            let claimed = ThreadCandidate { is_address_verified: false, ..candidate };
-            assert_eq!(sender.check_for_continuing(&claimed), None, "{check:?} {claimed:?}");
-            let is_linked = check != Failed && expected.is_some();
+            let claimed = ThreadCandidate { verification: None, ..candidate };
+            let as_claimant = expected.filter(|check| matches!(check, Claimed | Failed));
+            assert_eq!(sender.check_for_continuing(&claimed), as_claimant, "{check:?} {claimed:?}");
+            let is_linked = expected != as_claimant;
             assert_eq!(sender.needs_linked_conversation(&claimed), is_linked, "{claimed:?}");
         }
     }

@@ -69,7 +69,7 @@ impl ConversationEmails<'_> {
         let recipient =
             if is_for_visitor { EmailRecipient::Visitor } else { EmailRecipient::ThirdParty };
         let id = self.message_id(email.kind, email.seq, recipient).await?;
-        let conversation = Some(self.summary.id);
+        let conversation = Some(self.summary);
         let admitted =
             self.mailer.admit_email(self.site, to, email.class, id, conversation).await?;
         if is_for_visitor {
@@ -136,7 +136,7 @@ impl ConversationEmails<'_> {
         let is_first = earlier.len() == 1 && events.iter().all(is_reply_to_email);
         match self.summary.attributes.get(SUBJECT_ATTRIBUTE) {
             Some(subject) if is_first => draft.subject = subject.to_string(),
-            Some(subject) if self.summary.is_address_verified => {
+            Some(subject) if self.summary.is_private_to_address() => {
                 draft.subject = reply_subject(subject);
             }
             _ => {}
@@ -144,9 +144,9 @@ impl ConversationEmails<'_> {
         draft.content.heading =
             if is_first { draft.subject.clone() } else { texts.answers_heading.into() };
 
-        // A reply from an unproven address starts a linked conversation, and rates nothing.
+        // A reply from a claimed address starts a linked conversation, and rates nothing.
         let scale =
-            events.iter().find_map(asked_scale).filter(|_| self.summary.is_address_verified);
+            events.iter().find_map(asked_scale).filter(|_| self.summary.verified_email().is_some());
         if let Some([min, max]) = scale {
             draft.content.reply_hint = texts.scale_hint.replace("{min}", min).replace("{max}", max);
             if draft.content.messages.len() == 1 {

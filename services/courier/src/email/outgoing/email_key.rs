@@ -113,6 +113,11 @@ impl EmailKey {
         std::array::from_fn(|index| tag.as_ref()[index])
     }
 
+    /// All claims of an address share one set of limits, and leave those of its owner alone.
+    pub(super) fn hash_for_claims(&self, address: EmailAddressHash) -> EmailAddressHash {
+        self.mac_bytes("claims", &Uuid::from_bytes(address).to_string())
+    }
+
     pub(super) fn unsubscribe_token(&self, site: &SiteId, address: &EmailAddress) -> String {
         let hash = Uuid::from_bytes(self.hash_address(site, address)).simple();
         format!(

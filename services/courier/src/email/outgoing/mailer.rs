@@ -10,10 +10,12 @@ use super::texts::EmailTexts;
 use crate::CourierContext;
 use crate::email::status::EmailProblem;
 use crate::store::store_error_to_api_error;
+use frontdesk_core::addresses::Verification;
+use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::email::{EmailClass, EmailLimit, FailureBlame, SmtpFailure};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::health::{HealthKind, HealthSubject};
-use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::ids::SiteId;
 use frontdesk_core::problem;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_rpc::ApiError;
@@ -128,7 +130,7 @@ impl Mailer {
         to: EmailAddress,
         class: EmailClass,
         message_id: String,
-        conversation: Option<ConversationId>,
+        conversation: Option<&ConversationSummary>,
     ) -> Result<AdmittedEmail, EmailFailure> {
         if let EmailTransport::Missing = self.transport {
             if conversation.is_some() {
@@ -143,12 +145,17 @@ impl Mailer {
 
         let store = &self.context.store;
         let site = site.id.clone();
-        let address = self.email_key().await?.hash_address(&site, &to);
+        let key = self.email_key().await?;
+        let mut address = key.hash_address(&site, &to);
         if class.allows_unsubscribing() && store.is_email_address_suppressed(&site, address).await?
         {
             return Err(EmailFailure::Impossible(EmailProblem::Unsubscribed));
         }
 
+        if conversation.is_some_and(|summary| could_anybody_type(summary, &to)) {
+            address = key.hash_for_claims(address);
+        }
+        let conversation = conversation.map(|summary| summary.id);
         let at = self.context.clock.now();
         let record = SentEmailRecord { site, message_id, class, address, conversation, at };
         let _turn = self.admission_turn.acquire().await;
@@ -261,6 +268,11 @@ impl Mailer {
             answer: draft.answer,
         })
     }
+}
+
+fn could_anybody_type(summary: &ConversationSummary, to: &EmailAddress) -> bool {
+    let own = summary.verified_email().filter(|own| own.as_str() == to.as_str());
+    own.is_none_or(|own| own.verification() == Verification::Relay)
 }
 
 fn mail_server_of(site: &SiteId) -> HealthSubject {

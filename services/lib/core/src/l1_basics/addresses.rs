@@ -48,7 +48,7 @@ impl Verification {
 }
 
 /// The evidence that a message comes from the sender that it names.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SenderCheck {
     Verified,
@@ -57,6 +57,7 @@ pub enum SenderCheck {
     /// The channel says that the sender is forged.
     Failed,
     /// The address comes from a field that no channel checks, such as `Reply-To`.
+    #[default]
     Claimed,
     /// The address comes from the `Reply-To` of a trusted relay.
     Relayed,

@@ -5,7 +5,7 @@ use crate::calls::role_calls;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use frontdesk_core::email::incoming::{EMAIL_BEGINNING_BYTES, MAX_INCOMING_EMAIL_BYTES};
-use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_proto::v1;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::time::Duration;
@@ -52,6 +52,8 @@ impl RawEmail {
 /// The two forms from which a filtered email can be restored. The desk keeps one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeptOutSources {
+    /// Only this visitor's export has the email. A claimant is not the owner of the address.
+    pub writer: VisitorId,
     /// `None` if it is too large, or has something that the site must not store.
     pub whole: Option<RawEmail>,
     pub without_files: RawEmail,

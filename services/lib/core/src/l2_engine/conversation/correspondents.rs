@@ -5,7 +5,7 @@ use super::{
     Activity, ContactDetails, Conversation, ConversationSummary, EMAIL_ATTRIBUTE, Event, EventBody,
     OPENING_MESSAGE_SEQ, SignedCustomer,
 };
-use crate::addresses::{ClaimedAddress, CustomerAddress, VerifiedAddress};
+use crate::addresses::{ClaimedAddress, CustomerAddress, Verification, VerifiedAddress};
 use crate::email_address::{EmailAddress, is_address_text};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -150,6 +150,17 @@ impl ConversationSummary {
     pub fn verified_email(&self) -> Option<&VerifiedAddress> {
         let to = self.email_address.as_deref()?;
         self.addresses.iter().find(|address| address.equals_email(to))?.verified()
+    }
+
+    pub fn email_verification(&self) -> Option<Verification> {
+        self.verified_email().map(VerifiedAddress::verification)
+    }
+
+    /// Anybody can write through a relay or with an unchecked `From`. Such a conversation must
+    /// therefore not count against a sender with better evidence, such as in a block.
+    pub fn has_weaker_evidence_than(&self, evidence: Option<Verification>) -> bool {
+        let own = self.email_verification().filter(|_| self.is_read_only_by_email);
+        own.is_some_and(|own| own <= Verification::Sender && Some(own) < evidence)
     }
 
     /// Whether only the owner of `email_address` can read the conversation. Another person may

@@ -1,0 +1,144 @@
+//! Tests that naming a customer's address gives no access to her data, and costs her nothing.
+
+use super::answers_by_email::start_servers;
+use super::over_http::EmailPoster;
+use super::{ADA, Supervisor, compose_email};
+use crate::is_in_data_folder;
+use crate::outgoing_email::start_server_with_document;
+use crate::staff_accounts::call;
+use frontdesk_client::Transport;
+use frontdesk_proto::v1::{ConversationPhase, SenderCheck, StartConversation};
+use frontdesk_tests::server::{ServerOptions, TestServer};
+use frontdesk_tests::test_connection::{new_message, new_uuid};
+use serde_json::json;
+
+const EVE: &str = "eve@evil.test";
+const FORM: &str = "form@shop.test";
+
+async fn start_server_with_relay() -> TestServer {
+    let options = ServerOptions::default()
+        .with_setting("courier.trust_authentication_results", true)
+        .with_setting("gateway.limits.person_email_starts_per_day", 2);
+    start_server_with_document(options, &format!("email: {{ trusted_relays: [{FORM}] }}")).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_from_and_a_trusted_relay_lead_into_a_record() {
+    use SenderCheck::{Claimed, Failed, Relayed, Unverified};
+    let server = start_server_with_relay().await;
+    let poster = EmailPoster::new(&server);
+    let supervisor = Supervisor::sign_in(&server).await;
+    let reply_to = format!("Reply-To: {ADA}\n");
+    let verdict = |verdict| format!("Authentication-Results: mx; dmarc={verdict}\n{reply_to}");
+
+    // Eve knows the Message-ID, and uses it first.
+    poster.expect_outcome("started", &compose_email(EVE, "1@x", &reply_to, "Early")).await;
+    let own = poster.expect_outcome("started", &compose_email(ADA, "1@x", "", "Mine")).await;
+
+    for (from, headers, check) in [
+        (EVE, verdict("pass"), Claimed),
+        (EVE, format!("Sender: {ADA}\nResent-From: {ADA}\nCc: {ADA}\n"), Unverified),
+        (&*format!("{ADA}>, <{EVE}"), verdict("pass"), Claimed),
+        (&*format!("{FORM}>, <{EVE}"), reply_to.clone(), Claimed),
+        (FORM, verdict("fail"), Failed),
+        (FORM, verdict("pass"), Relayed),
+    ] {
+        let headers = format!("{headers}In-Reply-To: <1@x>\n");
+        let text = if check == Relayed { "By form" } else { "Intruder" };
+        let email = compose_email(from, &format!("{}@x", new_uuid()), &headers, text);
+        let (_, id) = poster.post_email(email.as_bytes()).await;
+        let origin = supervisor.read_messages(&id).await.pop().and_then(|last| last.origin);
+        assert_eq!(origin.expect("it came by email").sender_check(), check, "{email}");
+    }
+    let automatic = format!("{reply_to}Auto-Submitted: auto-replied\n");
+    poster.expect_outcome("robot", &compose_email(EVE, "2@x", &automatic, "Intruder")).await;
+
+    assert_eq!(supervisor.read_lines(&own).await, ["Mine", "By form"]);
+    let export = server.run_ctl(&["customer", "export", &format!("email={ADA}")]);
+    assert_eq!(
+        ["Mine", "Early", "Intruder"].map(|text| export.contains(text)),
+        [true, false, false]
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn block_and_budget_of_weak_evidence_spare_the_owner() {
+    let server = start_server_with_relay().await;
+    let poster = EmailPoster::new(&server);
+    let supervisor = Supervisor::sign_in(&server).await;
+    let reply_to = &*format!("Reply-To: {ADA}\n");
+    let passed = "Authentication-Results: mx; dmarc=pass\n";
+    poster.expect_outcome("started", &compose_email(ADA, "1@x", passed, "Mine")).await;
+
+    for (from, headers) in [(EVE, reply_to), (FORM, reply_to), (ADA, "")] {
+        let abuse = || compose_email(from, &format!("{}@x", new_uuid()), headers, "Abuse");
+        poster.expect_outcome("started", &abuse()).await;
+        let id = poster.expect_outcome("started", &abuse()).await;
+        poster.expect_outcome("429", &abuse()).await;
+
+        let block = json!({ "conversationId": id, "reason": "rude", "duration": "86400s" });
+        supervisor.caller.call_json("BlockVisitor", block).await;
+        poster.expect_outcome("422", &abuse()).await;
+    }
+
+    assert_eq!(supervisor.wait_for_conversation("Mine").await.phase(), ConversationPhase::Inbox);
+    poster.expect_outcome("started", &compose_email(ADA, "2@x", passed, "Again")).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn first_email_of_the_staff_belongs_to_the_address_and_not_to_its_claimant() {
+    let (mail_server, server) = start_servers("").await;
+    let caller = server.supervisor().await;
+    let mut eve = server.connect_visitor(Transport::WebSocketJson).await;
+    let start = StartConversation {
+        conversation_id: new_uuid(),
+        attributes: [("email".to_owned(), ADA.to_owned())].into(),
+        first_message: Some(new_message("", "I am Ada")),
+        ..StartConversation::default()
+    };
+    let claimant = eve.request_or_panic(start).await.visitor.expect("there is no visitor").id;
+
+    let mut readers = Vec::new();
+    for customer in [
+        json!({ "customerId": claimant }),
+        json!({ "customerId": claimant, "email": ADA }),
+        json!({ "externalId": "eve", "email": ADA }),
+        json!({ "email": ADA }),
+    ] {
+        let first =
+            json!({ "kind": "FIRST_MESSAGE_KIND_EMAIL", "customer": customer, "text": "Code" });
+        readers.push(caller.call_json("CreateConversation", first).await["visitor"]["id"].clone());
+    }
+
+    assert!(readers.iter().all(|id| *id == readers[3] && *id != *claimant), "{readers:?}");
+    mail_server.wait_for_emails("ada", readers.len()).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn password_link_that_comes_back_is_ended_and_not_stored() {
+    let (mail_server, server) = start_servers("").await;
+    let poster = EmailPoster::new(&server);
+    let caller = server.supervisor().await;
+    let account = server.agent_account(0).email;
+    let ways = [
+        ("mailer-daemon@customer.test", "", "robot"),
+        (ADA, "Content-Type: message/rfc822\n", "started"),
+        (EVE, "", "started"),
+    ];
+
+    for (index, (from, headers, outcome)) in ways.into_iter().enumerate() {
+        let request = json!({ "account": account, "purpose": "PASSWORD_LINK_PURPOSE_RESET" });
+        let link =
+            json!({ "token": caller.call_json("CreatePasswordLink", request).await["token"] });
+        caller.call_json("EmailPasswordLink", link.clone()).await;
+        let ours = mail_server.wait_for_emails("agent", index + 1).await.concat().replace('\r', "");
+
+        poster.expect_outcome(outcome, &compose_email(from, "back@x", headers, &ours)).await;
+
+        assert_eq!(call(&server, "", "ReadPasswordLink", link.clone()).await.0, 404, "{from}");
+        let token = link["token"].as_str().expect("the answer has no token");
+        for start in (8..token.len()).step_by(12) {
+            assert!(!is_in_data_folder(&server, &token[start..start + 12]), "{from}");
+        }
+    }
+}
