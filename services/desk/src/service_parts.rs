@@ -13,6 +13,7 @@ use crate::sign_in::SignIns;
 use crate::state::DeskState;
 use derive_more::Deref;
 use frontdesk_store::desk::DeskDatabase;
+use frontdesk_store::erasure_log::ErasureLog;
 use std::sync::Arc;
 
 /// The desk without the other roles and without jobs. Commands of operators need no more.
@@ -28,6 +29,7 @@ pub struct DeskService {
     pub(crate) articles: Arc<ArticleCache>,
     pub(crate) help: Arc<HelpLibraries>,
     pub(crate) relay: Arc<RelaySettings>,
+    pub(crate) erasure_log: Option<Arc<ErasureLog>>,
 }
 
 impl DeskService {
@@ -37,6 +39,8 @@ impl DeskService {
     /// `Invalid` if the settings are out of range.
     pub async fn new(database: DeskDatabase, settings: &DeskSettings) -> Result<Self, DeskError> {
         let relay = Arc::new(settings.relay.to_checked().map_err(DeskError::Invalid)?);
+        let erasure_log =
+            settings.erasure_log.open_log().map_err(DeskError::Invalid)?.map(Arc::new);
         let passwords = Arc::new(PasswordChecker::new(settings).await?);
         let state = Arc::new(DeskState::new(database));
 
@@ -59,6 +63,17 @@ impl DeskService {
 
         let articles = Arc::new(ArticleCache::new(state.clone()));
         let help = Arc::new(HelpLibraries::new(state.clone(), articles.clone()));
-        Ok(Self { state, documents, accounts, sign_ins, setup, api_keys, articles, help, relay })
+        Ok(Self {
+            state,
+            documents,
+            accounts,
+            sign_ins,
+            setup,
+            api_keys,
+            articles,
+            help,
+            relay,
+            erasure_log,
+        })
     }
 }

@@ -1,6 +1,7 @@
 //! The settings of the desk.
 
 use frontdesk_core::ids::SiteId;
+use frontdesk_store::erasure_log::ErasureLogSettings;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -20,6 +21,9 @@ pub struct DeskSettings {
     pub setup: SetupSettings,
     /// The TURN server that carries calls. Without one, calls work only inside one network.
     pub relay: RelaySettings,
+    /// Keeps the ids of erased data outside the database, so that erasures outlast a restore. The
+    /// default is `erasures` in the target of the backups, or in a cluster's bucket for files.
+    pub erasure_log: ErasureLogSettings,
 }
 
 impl Default for DeskSettings {
@@ -30,6 +34,7 @@ impl Default for DeskSettings {
             password_cost: PasswordCost::default(),
             setup: SetupSettings::default(),
             relay: RelaySettings::default(),
+            erasure_log: ErasureLogSettings::default(),
         }
     }
 }

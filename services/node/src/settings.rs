@@ -7,6 +7,7 @@ use crate::secrets::{find_misplaced_secret, hide_secrets, is_secret_key, seems_t
 use figment::Figment;
 use figment::error::{Actual, Kind};
 use figment::providers::{Env, Format as _, Serialized, Toml};
+use frontdesk_store::erasure_log::ErasureLog;
 use frontdesk_telemetry::{LogSettings, TelemetrySettings};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -14,6 +15,7 @@ use std::path::PathBuf;
 
 /// Variables that start with `FRONTDESK_` but are not settings.
 const IGNORED_VARIABLES: [&str; 4] = ["config", "password", "role", "test_binary"];
+pub(crate) const ERASURE_LOG_FOLDER: &str = "erasures";
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -78,6 +80,32 @@ impl Default for FrontdeskSettings {
 impl FrontdeskSettings {
     pub(crate) fn is_cluster(&self) -> bool {
         !self.cluster.voters.is_empty()
+    }
+
+    /// With the default place of the erasure log, which depends on other sections.
+    pub(crate) fn complete_desk_settings(&self) -> frontdesk_desk::DeskSettings {
+        let mut desk = self.desk.clone();
+        let log = &mut desk.erasure_log;
+        if log.folder.is_some() || log.s3.is_some() {
+            return desk;
+        }
+
+        log.s3 = if self.is_cluster() { &self.attachments.s3 } else { &self.backup.s3 }.clone();
+        if let Some(s3) = &mut log.s3 {
+            let prefix = format!("{}/{ERASURE_LOG_FOLDER}", s3.prefix.trim_end_matches('/'));
+            s3.prefix = prefix.trim_start_matches('/').to_owned();
+        } else if !self.is_cluster() {
+            let outside = self.backup.folder.as_ref().filter(|path| !path.starts_with(&self.data));
+            log.folder = Some(outside.unwrap_or(&self.data).join(ERASURE_LOG_FOLDER));
+        }
+        desk
+    }
+
+    /// `None` if a restore would lose the log.
+    pub(crate) fn open_lasting_erasure_log(&self) -> Result<Option<ErasureLog>, String> {
+        let mut log = self.complete_desk_settings().erasure_log;
+        log.folder.take_if(|folder| !self.is_cluster() && folder.starts_with(&self.data));
+        log.open_log()
     }
 }
 

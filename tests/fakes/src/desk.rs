@@ -261,7 +261,7 @@ impl VisitorData for FakeDesk {
     async fn begin_customer_export(
         &self,
         _: &SiteId,
-        _: &str,
+        _: frontdesk_proto::v1::ExportCustomerRequest,
     ) -> Result<(frontdesk_proto::v1::ExportCustomerPage, Vec<ConversationId>), ApiError> {
         let export = || (Default::default(), self.exported_conversations.lock().clone());
         self.answer("begin_customer_export", export).await

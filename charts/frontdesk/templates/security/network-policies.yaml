@@ -209,7 +209,7 @@ spec:
         - port: {{ int . }}
         {{- end }}
 {{- end }}
-{{- if get $.Values.settings.attachments "s3" }}
+{{- if or (get $.Values.settings.attachments "s3") (dig "desk" "erasure_log" "s3" "" $.Values.settings) }}
 ---
 # Out of gateways, desks and couriers, besides: the object store, wherever it is.
 apiVersion: networking.k8s.io/v1

@@ -20,10 +20,17 @@ use uuid::Uuid;
 
 pub(crate) const TABLES: FeatureTables = FeatureTables {
     schema: Some(frontdesk_store::schema!("follow")),
-    personal_data: &[PersonalData::Kept {
-        tables: &["subscribers"],
-        reason: "subscribers must still get the event `Erased`; the cursors go afterwards",
-    }],
+    personal_data: &[
+        PersonalData::Kept {
+            tables: &["subscribers"],
+            reason: "subscribers must still get the event `Erased`; the cursors go afterwards",
+        },
+        frontdesk_store::searched_texts!(
+            "webhook",
+            "SELECT '', NULL::text, NULL::uuid, '[]' FROM subscriptions
+            WHERE site = $1 AND name LIKE 'webhook:%'"
+        ),
+    ],
 };
 
 /// Rows that one statement changes, so that other calls wait only for milliseconds.

@@ -15,16 +15,22 @@ use frontdesk_core::articles::Article;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::language::Language;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::FeatureTables;
-use frontdesk_store::schema;
+use frontdesk_store::desk::{FeatureTables, PersonalData};
+use frontdesk_store::{schema, searched_texts};
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 pub(crate) const FEATURE: Feature<ArticleCache> = Feature {
-    tables: FeatureTables { schema: Some(schema!("articles")), personal_data: &[] },
+    tables: FeatureTables { schema: Some(schema!("articles")), personal_data: PERSONAL_DATA },
     handlers: &[api::add_handlers],
     jobs: &[],
 };
+
+const PERSONAL_DATA: &[PersonalData] = &[searched_texts!(
+    "article",
+    "SELECT slug, content, NULL::uuid, '[]' FROM articles a
+    JOIN article_versions v ON v.site = a.site AND v.article = a.id WHERE a.site = $1"
+)];
 
 /// The latest versions stay in memory, and any agent can write drafts.
 const MAX_SITE_TEXT_BYTES: usize = 128 * 1024 * 1024;

@@ -19,7 +19,7 @@ pub(super) async fn erase_files(store: DeskStore, erasure: DataErasure<'_>) -> S
         ErasureTarget::Message { attachments, .. } => {
             delete_files_and_records(&store, erasure, attachments).await
         }
-        ErasureTarget::Conversation(id) => {
+        ErasureTarget::Conversation(id, _) => {
             let files = list_conversation_files(&store, erasure.site, id).await?;
             delete_files_and_records(&store, erasure, &files).await
         }

@@ -13,18 +13,24 @@ use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::identity::sign_in_settings::ApiKeyId;
 use frontdesk_core::ids::{AgentId, CustomerId, SiteId};
 use frontdesk_core::principal::UserRole;
+use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{AgentAccount, ProviderSignIn, SignInTimeAndAddress};
-use frontdesk_store::desk::FeatureTables;
-use frontdesk_store::schema;
+use frontdesk_store::desk::{FeatureTables, PersonalData};
+use frontdesk_store::{schema, searched_texts};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use uuid::Uuid;
 
 pub(crate) const FEATURE: Feature = Feature {
-    tables: FeatureTables { schema: Some(schema!("audit")), personal_data: &[] },
+    tables: FeatureTables { schema: Some(schema!("audit")), personal_data: PERSONAL_DATA },
     handlers: &[api::add_handlers],
     jobs: &[],
 };
+
+const PERSONAL_DATA: &[PersonalData] = &[searched_texts!(
+    "audit_log",
+    "SELECT action, details, NULL::uuid, '[]' FROM audit WHERE site = $1"
+)];
 
 /// The name of an identity provider in the log.
 const PROVIDER_AUTHOR_NAME: &str = "provider";
@@ -84,6 +90,14 @@ pub(crate) fn customer_erasure_audit_entry(
     let details = json!({ "conversations": conversations });
     let entry = site_change_audit_entry(site, AuditAction::ERASE_CUSTOMER, author, &details);
     AuditEntry { subject: customer.to_string(), ..entry }
+}
+
+pub(crate) fn repeated_erasure_audit_entry(first: &AuditEntry, at: Timestamp) -> AuditEntry {
+    let origin = SignInTimeAndAddress { at, client_address: String::new() };
+    let author = author_without_account("restore", UserRole::Administrator, &origin);
+    let details = json!({ "action": first.action, "first_entry": first.id });
+    let entry = site_change_audit_entry(&first.site, AuditAction::REPEAT_ERASURE, author, &details);
+    AuditEntry { subject: first.subject.clone(), ..entry }
 }
 
 /// The method of a sign-in.
@@ -206,7 +220,6 @@ mod tests {
     use crate::test_api::TestApi;
     use crate::tests::{demo_site_id, operator_author, read_audit_log, start_demo_desk};
     use frontdesk_core::audit::MAX_DETAILS_BYTES;
-    use frontdesk_core::time::Timestamp;
     use frontdesk_proto::v1;
     use frontdesk_rpc::{ApiError, Desk};
 

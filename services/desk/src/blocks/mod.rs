@@ -32,7 +32,9 @@ pub(crate) const FEATURE: Feature = Feature {
 
 const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Erased {
     tables: &["visitor_blocks"],
-    export: CustomerExport::Omitted { reason: "a block is an internal note of the staff" },
+    export: CustomerExport::With(|database, customer| {
+        Box::pin(store::export_blocks(database.into(), customer))
+    }),
     erase: |database, erasure| Box::pin(erase_blocks(database.into(), erasure)),
 }];
 

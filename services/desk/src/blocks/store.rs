@@ -4,8 +4,13 @@ use crate::store::DeskStore;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::{DataErasure, ErasureTarget, Row, StoreResult, as_json, as_list};
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1;
+use frontdesk_store::desk::{
+    DataErasure, ErasureTarget, ExportedCustomer, Row, StoreResult, as_json, as_list,
+};
 use frontdesk_store::sql;
+use prost::Message as _;
 
 const SELECT_CURRENT: &str = "SELECT site, visitor, created_at, ends_at, details
     FROM visitor_blocks WHERE site = $1 AND ends_at > $2";
@@ -112,6 +117,27 @@ fn read_block(row: &mut Row) -> StoreResult<VisitorBlockRecord> {
     })
 }
 
+pub(super) async fn export_blocks(
+    store: DeskStore,
+    customer: ExportedCustomer<'_>,
+) -> StoreResult<Vec<u8>> {
+    if !customer.with_notes {
+        return Ok(Vec::new());
+    }
+
+    let visitors = as_list(customer.visitors);
+    let select =
+        sql!("{SELECT_CURRENT} AND visitor = ANY($3)", customer.site, Timestamp::ZERO, visitors);
+    let blocks = store.fetch_all(select, read_block).await?;
+    let staff_comments = Vec::from_iter(blocks.into_iter().map(|block| v1::StaffComment {
+        conversation_id: block.details.conversation.to_string(),
+        written_at: Some(timestamp_to_proto(block.created_at)),
+        text: block.details.reason,
+        ..Default::default()
+    }));
+    Ok(v1::ExportCustomerPage { staff_comments, ..Default::default() }.encode_to_vec())
+}
+
 pub(super) async fn erase_blocks(store: DeskStore, erasure: DataErasure<'_>) -> StoreResult<()> {
     let removal = match erasure.target {
         ErasureTarget::Visitor(visitor) => VisitorBlockRemoval::OfVisitor(visitor),
@@ -120,7 +146,7 @@ pub(super) async fn erase_blocks(store: DeskStore, erasure: DataErasure<'_>) -> 
             created_until: retention.conversation_retention_cutoff(now),
         },
         ErasureTarget::Message { .. }
-        | ErasureTarget::Conversation(_)
+        | ErasureTarget::Conversation(..)
         | ErasureTarget::Record(_) => return Ok(()),
     };
     store.remove_visitor_blocks(erasure.site, removal).await

@@ -5,11 +5,17 @@ pub(crate) mod store;
 mod store_tests;
 
 use crate::feature::Feature;
-use frontdesk_store::desk::FeatureTables;
-use frontdesk_store::schema;
+use frontdesk_store::desk::{FeatureTables, PersonalData};
+use frontdesk_store::{schema, searched_texts};
 
 pub(crate) const FEATURE: Feature = Feature {
-    tables: FeatureTables { schema: Some(schema!("config_history")), personal_data: &[] },
+    tables: FeatureTables { schema: Some(schema!("config_history")), personal_data: PERSONAL_DATA },
     handlers: &[],
     jobs: &[],
 };
+
+const PERSONAL_DATA: &[PersonalData] = &[searched_texts!(
+    "settings",
+    "SELECT CAST(version AS text), document || summary, NULL::uuid, '[]'
+    FROM config_versions WHERE site = $1"
+)];

@@ -30,6 +30,7 @@ pub(crate) const FEATURE: Feature =
 pub(crate) const DEFAULT_PAGE_LIMIT: u32 = 25;
 pub(crate) const MAX_PAGE_LIMIT: u32 = 100;
 
+pub(crate) const EMAIL_PREFIX: &str = "email=";
 const EXTERNAL_ID_PREFIX: &str = "external_id=";
 const NO_CUSTOMER: DeskError = DeskError::NotFound("customer");
 /// An agent's right to see a customer is searched in this many conversations of each visitor.
@@ -49,7 +50,7 @@ pub(crate) struct ReferencedCustomer {
 pub(crate) fn parse_customer_id(site: &SiteId, text: &str) -> Result<VisitorId, ApiError> {
     let value_of = |prefix| text.strip_prefix(prefix).filter(|value: &&str| !value.is_empty());
     let signed_in = value_of(EXTERNAL_ID_PREFIX).map(|id| customer_visitor_id(site, id));
-    let sender = value_of("email=").map(|address| email_visitor_id(site, address));
+    let sender = value_of(EMAIL_PREFIX).map(|address| email_visitor_id(site, address));
     signed_in.or(sender).or(text.parse().ok()).ok_or_else(|| {
         ApiError::invalid_field("customer_id", "must be a UUID, external_id=ID or email=ADDRESS")
     })

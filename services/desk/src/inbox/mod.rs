@@ -24,16 +24,22 @@ use frontdesk_proto::convert::{summary_to_conversation_state, timestamp_to_proto
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::{self, event::Body};
 use frontdesk_rpc::{ApiError, ConversationFilter, resolve_page_limit};
-use frontdesk_store::desk::FeatureTables;
-use frontdesk_store::schema;
+use frontdesk_store::desk::{FeatureTables, PersonalData};
+use frontdesk_store::{schema, searched_texts};
 use serde_json::json;
 use store::InboxList;
 
 pub(crate) const FEATURE: Feature = Feature {
-    tables: FeatureTables { schema: Some(schema!("inbox")), personal_data: &[] },
+    tables: FeatureTables { schema: Some(schema!("inbox")), personal_data: PERSONAL_DATA },
     handlers: &[add_handlers],
     jobs: &[],
 };
+
+const PERSONAL_DATA: &[PersonalData] = &[searched_texts!(
+    "view",
+    "SELECT v.name || coalesce(' (' || a.email || ')', ''), v.name || query, NULL::uuid, '[]'
+    FROM saved_views v LEFT JOIN accounts a ON a.id = v.account WHERE v.site = $1"
+)];
 
 const DEFAULT_PAGE_SIZE: u32 = 50;
 const MAX_PAGE_SIZE: u32 = 100;

@@ -10,7 +10,7 @@ use frontdesk_core::email_address::EmailAddress;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, EmailReceipt};
 use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData};
-use frontdesk_store::schema;
+use frontdesk_store::{schema, searched_texts};
 use store::{erase_emails, export_emails};
 
 pub(crate) const FEATURE: Feature = Feature {
@@ -19,13 +19,20 @@ pub(crate) const FEATURE: Feature = Feature {
     jobs: &[],
 };
 
-const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Erased {
-    tables: &["kept_out_emails"],
-    export: CustomerExport::With(|database, customer| {
-        Box::pin(export_emails(database.into(), customer))
-    }),
-    erase: |database, erasure| Box::pin(erase_emails(database.into(), erasure)),
-}];
+const PERSONAL_DATA: &[PersonalData] = &[
+    PersonalData::Erased {
+        tables: &["kept_out_emails"],
+        export: CustomerExport::With(|database, customer| {
+            Box::pin(export_emails(database.into(), customer))
+        }),
+        erase: |database, erasure| Box::pin(erase_emails(database.into(), erasure)),
+    },
+    searched_texts!(
+        "filtered_email",
+        "SELECT id, email, coalesce(conversation, visitor), '[]'
+        FROM kept_out_emails WHERE site = $1"
+    ),
+];
 
 const EMAILS_PER_PAGE: u32 = 50;
 const MAX_SIGNATURE_CHARS: usize = 500;

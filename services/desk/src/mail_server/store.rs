@@ -4,7 +4,7 @@ use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_core::visitor_ids::email_visitor_id;
-use frontdesk_proto::v1::{ExportCustomerPage, KeptOutEmail};
+use frontdesk_proto::v1::{ExportCustomerPage, KeptOutEmail, Leftover};
 use frontdesk_rpc::{KeptOutSources, RawEmail};
 use frontdesk_store::desk::{
     DataErasure, ErasureTarget, ExportedCustomer, Row, StoreResult, as_json,
@@ -18,6 +18,8 @@ const KEPT_OUT_LIFETIME: Millis = Millis::from_mins(30 * 24 * 60);
 const KEPT_EMAILS: u32 = 1_000;
 /// Once the sources of a site take this much, further emails are kept without their files.
 const MAX_SOURCE_BYTES_OF_SITE: u64 = 256 << 20;
+/// They fit into one page of an export.
+const MAX_EXPORTED_EMAILS: usize = 200;
 const ROBOT_REASONS: [&str; 3] = ["bounce", "own_email", "automatic_reply"];
 const SELECT_EMAILS: &str = "SELECT email FROM kept_out_emails WHERE site = $1 AND received_at > 0";
 const NEWEST_FIRST: &str = "ORDER BY received_at DESC, id";
@@ -120,14 +122,16 @@ impl DeskStore {
         self.erase_kept_out_emails(site, KeptOutSelection::WithId(id)).await
     }
 
-    /// The newest 200, which fit into one page of an export.
     pub(crate) async fn list_kept_out_emails_of(
         &self,
         site: &SiteId,
         visitor: VisitorId,
     ) -> StoreResult<Vec<KeptOutEmail>> {
-        let select =
-            sql!("{SELECT_EMAILS} AND visitor = $2 {NEWEST_FIRST} LIMIT 200", site, visitor);
+        let select = sql!(
+            "{SELECT_EMAILS} AND visitor = $2 {NEWEST_FIRST} LIMIT {MAX_EXPORTED_EMAILS}",
+            site,
+            visitor
+        );
         self.fetch_all(select, Row::read_json).await
     }
 
@@ -225,16 +229,22 @@ pub(super) async fn export_emails(
     customer: ExportedCustomer<'_>,
 ) -> StoreResult<Vec<u8>> {
     let mut kept_out_emails = Vec::new();
-    for &visitor in &customer.record.visitors {
+    for &visitor in customer.visitors {
         kept_out_emails.extend(store.list_kept_out_emails_of(customer.site, visitor).await?);
     }
-    Ok(ExportCustomerPage { kept_out_emails, ..Default::default() }.encode_to_vec())
+
+    let is_cut = kept_out_emails.len() >= MAX_EXPORTED_EMAILS;
+    kept_out_emails.truncate(MAX_EXPORTED_EMAILS);
+    let rest = Leftover { place: "filtered_email".into(), name: String::new() };
+    let leftovers = Vec::from_iter(is_cut.then_some(rest));
+    Ok(ExportCustomerPage { kept_out_emails, leftovers, ..Default::default() }.encode_to_vec())
 }
 
 pub(super) async fn erase_emails(store: DeskStore, erasure: DataErasure<'_>) -> StoreResult<()> {
     let selection = match erasure.target {
         // A bounce or an automatic reply may quote any message.
-        ErasureTarget::Message { conversation, .. } | ErasureTarget::Conversation(conversation) => {
+        ErasureTarget::Message { conversation, .. }
+        | ErasureTarget::Conversation(conversation, _) => {
             KeptOutSelection::OfConversation(conversation)
         }
         ErasureTarget::Visitor(visitor) => KeptOutSelection::OfVisitor(visitor),

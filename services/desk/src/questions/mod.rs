@@ -20,7 +20,7 @@ use frontdesk_proto::convert::{event_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData};
-use frontdesk_store::schema;
+use frontdesk_store::{schema, searched_texts};
 use std::collections::HashMap;
 use store::erase_questions;
 
@@ -30,11 +30,20 @@ pub(crate) const FEATURE: Feature<ArticleCache> = Feature {
     jobs: &[],
 };
 
-const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Erased {
-    tables: &["sorted_questions", "help_signals"],
-    export: CustomerExport::Omitted { reason: "questions repeat messages; signals name nobody" },
-    erase: |database, erasure| Box::pin(erase_questions(database.into(), erasure)),
-}];
+const PERSONAL_DATA: &[PersonalData] = &[
+    PersonalData::Erased {
+        tables: &["sorted_questions", "help_signals"],
+        export: CustomerExport::Omitted {
+            reason: "questions repeat messages; signals name nobody",
+        },
+        erase: |database, erasure| Box::pin(erase_questions(database.into(), erasure)),
+    },
+    searched_texts!(
+        "help_search",
+        "SELECT subject, subject, NULL::uuid, '[]' FROM help_signals
+        WHERE site = $1 AND kind = 'found_nothing'"
+    ),
+];
 
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 const RECENT_DAYS: u64 = 30;

@@ -105,7 +105,8 @@ impl DeskStore {
 
 pub(super) async fn erase_questions(store: DeskStore, erasure: DataErasure<'_>) -> StoreResult<()> {
     match erasure.target {
-        ErasureTarget::Message { conversation, .. } | ErasureTarget::Conversation(conversation) => {
+        ErasureTarget::Message { conversation, .. }
+        | ErasureTarget::Conversation(conversation, _) => {
             store.erase_sorted_question(erasure.site, conversation).await
         }
         ErasureTarget::Expired { now, .. } => {

@@ -11,7 +11,7 @@ use frontdesk_core::reviews::ScorecardConfig;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData, Statement, as_list};
-use frontdesk_store::{schema, sql};
+use frontdesk_store::{schema, searched_texts, sql};
 use store::{erase_comments, export_comments};
 use uuid::Uuid;
 
@@ -33,6 +33,11 @@ const PERSONAL_DATA: &[PersonalData] = &[
         tables: &["reviews"],
         reason: "the scores are about agents, and keep reports correct",
     },
+    searched_texts!(
+        "review",
+        "SELECT a.email, body, c.conversation, '[]' FROM review_comments c
+        JOIN reviews r ON r.id = c.review JOIN accounts a ON a.id = r.agent WHERE c.site = $1"
+    ),
 ];
 
 const PAGE_SIZE: usize = 50;

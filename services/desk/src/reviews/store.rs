@@ -121,7 +121,7 @@ pub(super) async fn erase_comments(store: DeskStore, erasure: DataErasure<'_>) -
         ErasureTarget::Message { conversation, seq, .. } => {
             store.erase_review_comments(site, conversation, Some(seq)).await
         }
-        ErasureTarget::Conversation(id) => store.erase_review_comments(site, id, None).await,
+        ErasureTarget::Conversation(id, _) => store.erase_review_comments(site, id, None).await,
         ErasureTarget::Visitor(_) | ErasureTarget::Record(_) | ErasureTarget::Expired { .. } => {
             Ok(())
         }

@@ -12,13 +12,14 @@ use crate::validate::normalize_name;
 use frontdesk_core::conversation::MAX_MENTIONS;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::payment_cards::mask_card_numbers;
+use frontdesk_core::tickets::ConversationReference;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::{self, Room};
 use frontdesk_rpc::{ApiError, StaffAlert};
 use frontdesk_store::desk::{
     CustomerExport, DeskStoreError, FeatureTables, PersonalData, Row, StoreResult, as_json,
 };
-use frontdesk_store::{schema, sql};
+use frontdesk_store::{schema, searched_texts, sql};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,13 +32,27 @@ pub(crate) const FEATURE: Feature = Feature {
     jobs: &[],
 };
 
-const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Erased {
-    tables: &["room_messages"],
-    export: CustomerExport::With(|database, customer| {
-        Box::pin(export_messages(database.into(), customer))
-    }),
-    erase: |database, erasure| Box::pin(erase_messages(database.into(), erasure)),
-}];
+const PERSONAL_DATA: &[PersonalData] = &[
+    PersonalData::Erased {
+        tables: &["room_messages"],
+        export: CustomerExport::With(|database, customer| {
+            Box::pin(export_messages(database.into(), customer))
+        }),
+        erase: |database, erasure| Box::pin(erase_messages(database.into(), erasure)),
+    },
+    searched_texts!(
+        "room",
+        "SELECT name, body, NULL::uuid, links FROM room_messages m JOIN rooms r ON r.id = m.room
+        WHERE m.site = $1 AND name IS NOT NULL
+        UNION ALL SELECT name, name, NULL, '[]' FROM rooms WHERE site = $1 AND name IS NOT NULL"
+    ),
+    // A search would let an administrator test them for any word.
+    searched_texts!(
+        "direct_messages",
+        "SELECT '', NULL::text, NULL::uuid, '[]' FROM rooms
+        WHERE site = $1 AND name IS NULL AND last_seq > 0"
+    ),
+];
 
 const MAX_TEAM_ROOMS: u32 = 50;
 const MAX_TEXT_BYTES: usize = 4096;
@@ -197,6 +212,10 @@ async fn store_room_message(
     addressees: &BTreeSet<AgentId>,
 ) -> StoreResult<u32> {
     let words = request.text.split(|c: char| !c.is_ascii_hexdigit() && c != '-');
+    let ids = words.flat_map(Uuid::try_parse).map(|id| id.to_string());
+    let references = ConversationReference::find_in_text(text).map(|found| found.to_string());
+    let links = Vec::from_iter(ids.chain(references));
+
     let count =
         sql!("UPDATE rooms SET last_seq = last_seq + 1 WHERE id = $1 RETURNING last_seq", room);
     let insert = sql!(
@@ -210,7 +229,7 @@ async fn store_room_message(
         call.author.name,
         call.author.at,
         as_json(addressees),
-        as_json(&Vec::from_iter(words.flat_map(Uuid::try_parse))),
+        as_json(&links),
         text
     );
     let all = vec![count, insert, next_revision_statement(call.site())];

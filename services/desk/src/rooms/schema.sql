@@ -10,7 +10,8 @@ CREATE TABLE rooms (
     UNIQUE (site, first_member, second_member)
 );
 
--- `addressees` and `links` are JSON lists of ids. For the padding, see DeskDatabase::erase_rows.
+-- `addressees` and `links` are JSON lists of ids; `links` also has references of conversations.
+-- For the padding, see DeskDatabase::erase_rows.
 CREATE TABLE room_messages (
     id bytea PRIMARY KEY,
     site text NOT NULL,

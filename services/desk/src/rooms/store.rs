@@ -47,10 +47,10 @@ impl DeskStore {
     async fn export_room_links(
         &self,
         site: &SiteId,
-        targets: &BTreeSet<Uuid>,
+        targets: &BTreeSet<String>,
     ) -> StoreResult<Vec<v1::StaffComment>> {
         let select = sql!("SELECT id, links {LINKING}", site).long_read();
-        let mut linking: Vec<(Vec<u8>, BTreeSet<Uuid>)> =
+        let mut linking: Vec<(Vec<u8>, BTreeSet<String>)> =
             self.fetch_all(select, |row| Ok((row.read()?, row.read_json()?))).await?;
         linking.retain(|(_, links)| !links.is_disjoint(targets));
         let select = sql!(
@@ -67,8 +67,8 @@ impl DeskStore {
         self.fetch_all(select.long_read(), read_message).await
     }
 
-    /// `target` is a conversation or a customer.
-    async fn erase_room_links(&self, site: &SiteId, target: Uuid) -> StoreResult<()> {
+    /// `target` is an id or a reference.
+    async fn erase_room_links(&self, site: &SiteId, target: String) -> StoreResult<()> {
         let select = sql!("SELECT id {LINKING} AND links LIKE $2", site, format!("%{target}%"));
         self.erase_room_messages(site, select.long_read()).await
     }
@@ -117,20 +117,23 @@ pub(super) async fn export_messages(
     store: DeskStore,
     customer: ExportedCustomer<'_>,
 ) -> StoreResult<Vec<u8>> {
-    let visitors = customer.record.visitors.iter().map(|id| id.as_uuid());
-    let targets = visitors.chain(customer.conversations.iter().map(|id| id.as_uuid())).collect();
-    let staff_comments = store.export_room_links(customer.site, &targets).await?;
+    let staff_comments = store.export_room_links(customer.site, customer.links).await?;
     Ok(v1::ExportCustomerPage { staff_comments, ..Default::default() }.encode_to_vec())
 }
 
 pub(super) async fn erase_messages(store: DeskStore, erasure: DataErasure<'_>) -> StoreResult<()> {
     let site = erasure.site;
     match erasure.target {
-        ErasureTarget::Conversation(id) => store.erase_room_links(site, id.as_uuid()).await,
+        ErasureTarget::Conversation(id, reference) => {
+            if let Some(reference) = reference {
+                store.erase_room_links(site, reference.to_string()).await?;
+            }
+            store.erase_room_links(site, id.to_string()).await
+        }
         // The visitors include the record's id, and those of the records that were merged into it.
         ErasureTarget::Record(record) => {
             for visitor in &record.visitors {
-                store.erase_room_links(site, visitor.as_uuid()).await?;
+                store.erase_room_links(site, visitor.to_string()).await?;
             }
             Ok(())
         }

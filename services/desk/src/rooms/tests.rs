@@ -52,9 +52,11 @@ async fn export_and_erasure_find_links_to_both_of_two_merged_customers() {
     let merged = api.call(v1::MergeCustomerRequest { customer_id, other_customer_id }).await;
     let customer_id = merged.unwrap().customer_id;
     let site = "demo".parse().unwrap();
-    let (export, _) = api.visitor_data.begin_customer_export(&site, &customer_id).await.unwrap();
+    let request =
+        v1::ExportCustomerRequest { customer_id: customer_id.clone(), ..Default::default() };
+    let (export, _) = api.visitor_data.begin_customer_export(&site, request).await.unwrap();
     assert_eq!(export.staff_comments.len(), 2);
-    api.call(v1::EraseCustomerRequest { customer_id, dry_run: false }).await.unwrap();
+    api.call(v1::EraseCustomerRequest { customer_id, ..Default::default() }).await.unwrap();
     assert_eq!(list_seqs(&api).await, [3]);
 }
 

@@ -1,6 +1,8 @@
 //! Erases a customer on request.
 
 use super::VisitorDataService;
+use super::logged_erasures::{ErasedIds, LoggedErasure};
+use super::selection::{CustomerConversations, Summaries};
 use crate::api::{CallTo, Handlers};
 use crate::attachments::list_conversation_files;
 use crate::audit;
@@ -8,8 +10,9 @@ use crate::error::DeskError;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::conversation::ErasedReason;
 use frontdesk_core::customers::CustomerRecord;
-use frontdesk_core::ids::SiteId;
+use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
+use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::{ChangeAttempts, ErasureTarget};
@@ -23,7 +26,14 @@ async fn erase_customer(
     request: v1::EraseCustomerRequest,
 ) -> Result<v1::EraseCustomerResponse, DeskError> {
     let author = (!request.dry_run).then(|| call.author.clone());
-    call.feature.erase_or_count_customer(call.site(), &request.customer_id, author).await
+    call.feature
+        .erase_or_count_customer(
+            call.site(),
+            &request.customer_id,
+            &request.include_customer_ids,
+            author,
+        )
+        .await
 }
 
 impl VisitorDataService {
@@ -32,28 +42,46 @@ impl VisitorDataService {
         &self,
         site: &SiteId,
         customer_id: &str,
+        included_ids: &[String],
         author: Option<AuditAuthor>,
     ) -> Result<v1::EraseCustomerResponse, DeskError> {
-        let old = self.load_complete_customer(site, customer_id).await?;
-        let conversations = self.select_conversations(site, &old).await?.all;
-        let mut response =
-            v1::EraseCustomerResponse { customer_id: old.id.to_string(), ..Default::default() };
-        for summary in conversations.values() {
+        let selection = self.select_customer(site, customer_id, included_ids).await?;
+        let mut response = v1::EraseCustomerResponse {
+            customer_id: selection.named.iter().map(|record| record.id.to_string()).collect(),
+            related_customers: selection.related_to_proto(),
+            ..Default::default()
+        };
+        response.leftovers = self.find_leftovers(site, &selection).await;
+        for summary in selection.conversations.values() {
             response.conversation_count += u32::from(!summary.erased);
             response.attachment_count +=
                 list_conversation_files(&self.desk.store, site, summary.id).await?.len() as u32;
         }
-
         let Some(author) = author else { return Ok(response) };
-        let entry = audit::customer_erasure_audit_entry(site, old.id, author, conversations.len());
-        self.desk.write_audit_entry(entry).await?;
-        let record = self.begin_customer_erasure(site, &old).await?;
-        let remnants = self.finish_customer_erasure(site, &record).await.map_err(|error| {
-            ApiError::unavailable(format!(
-                "the erasure is not complete, Frontdesk continues it in the background: {error}"
-            ))
-        })?;
-        response.remains_until_vacuum = remnants == ErasedDataRemnants::UntilVacuum;
+
+        // All begin before the first can fail, so that the background continues all.
+        let mut begun = Vec::new();
+        for record in selection.records() {
+            let ids = selection.conversation_ids_of(record);
+            let audit =
+                audit::customer_erasure_audit_entry(site, record.id, author.clone(), ids.len());
+            self.desk.write_audit_entry(audit.clone()).await?;
+            begun.push((audit.id, self.begin_customer_erasure(site, record).await?));
+
+            let visitors = record.visitors.iter().copied().collect();
+            let erased = ErasedIds::Conversations { ids, visitors };
+            self.log_erasure(&LoggedErasure { audit, erased }).await?;
+        }
+
+        for (logged, record) in begun {
+            let remnants = self.finish_customer_erasure(site, &record).await.map_err(|error| {
+                ApiError::unavailable(format!(
+                    "the erasure is not complete, Frontdesk continues it in the background: {error}"
+                ))
+            })?;
+            self.mark_erasure_as_done(logged).await?;
+            response.remains_until_vacuum |= remnants == ErasedDataRemnants::UntilVacuum;
+        }
         Ok(response)
     }
 
@@ -80,7 +108,7 @@ impl VisitorDataService {
                 return Ok(marked);
             }
         }
-        let reason = "the customer was merged or changed meanwhile, so nothing was erased";
+        let reason = "the customer was merged or changed meanwhile, so it was not erased";
         Err(ApiError::InvalidState(reason.into()).into())
     }
 
@@ -90,28 +118,65 @@ impl VisitorDataService {
         site: &SiteId,
         record: &CustomerRecord,
     ) -> Result<ErasedDataRemnants, DeskError> {
+        let found =
+            self.scan_conversations(self.list_own_conversations(site, record).await?).await?;
+        let visitors = Vec::from_iter(record.visitors.iter().copied());
+        self.erase_customer_data(site, &found, &visitors, std::slice::from_ref(record)).await
+    }
+
+    /// Spares the conversations and records that are newer than the erasure.
+    pub(super) async fn erase_again(
+        &self,
+        site: &SiteId,
+        conversations: &[ConversationId],
+        visitors: &[VisitorId],
+        erased_at: Timestamp,
+    ) -> Result<ErasedDataRemnants, DeskError> {
+        let mut own = Summaries::new();
+        for &id in conversations {
+            let summary = self.find_summary(id).await?.filter(|summary| summary.site == *site);
+            own.extend(summary.map(|summary| (id, summary)));
+        }
+        let mut found = self.scan_conversations(own).await?;
+        if visitors.is_empty() {
+            found.starters.clear();
+        }
+
+        let records = self.desk.store.find_customers_of_visitors(site, visitors).await?;
+        let mut records = Vec::from_iter(records.into_values());
+        records.retain(|record| record.created_at <= erased_at);
+        self.erase_customer_data(site, &found, visitors, &records).await
+    }
+
+    async fn erase_customer_data(
+        &self,
+        site: &SiteId,
+        found: &CustomerConversations,
+        visitors: &[VisitorId],
+        records: &[CustomerRecord],
+    ) -> Result<ErasedDataRemnants, DeskError> {
         let store = &self.desk.store;
-        let found = self.select_conversations(site, record).await?;
         // Includes conversations that are erased already, because their erasure may be unfinished.
         let erasure = |summary| PendingErasure::of_conversation(summary, ErasedReason::Request);
-        let erasures: Vec<_> = found.all.values().map(erasure).collect();
+        let erasures: Vec<_> = found.own.values().map(erasure).collect();
         self.remember_erasures(&erasures).await?;
-        store.forbid_learning_from(site, &Vec::from_iter(found.all.keys().copied())).await?;
-        for &visitor in &record.visitors {
+        store.forbid_learning_from(site, &Vec::from_iter(found.own.keys().copied())).await?;
+        for &visitor in visitors {
             self.erase_in_features(site, ErasureTarget::Visitor(visitor)).await?;
         }
 
         let remnants = self.run_erasures(&erasures).await;
-        // Another record goes too, if all that it knows comes from these conversations.
-        for &visitor in &found.other_visitors {
-            let Some(other) = store.find_customer(site, visitor).await? else { continue };
-            let its_own = self.list_own_conversations(site, &other).await?;
-            let is_emptied = its_own.values().all(|s| s.erased || found.all.contains_key(&s.id));
-            if is_emptied && other.edits.is_empty() && other.attributes.is_empty() {
+        for &visitor in &found.starters {
+            if !visitors.contains(&visitor)
+                && let Some(other) = store.find_customer(site, visitor).await?
+                && self.knows_only(site, &other, &found.own).await?
+            {
                 self.erase_in_features(site, ErasureTarget::Record(&other)).await?;
             }
         }
-        self.erase_in_features(site, ErasureTarget::Record(record)).await?;
+        for record in records {
+            self.erase_in_features(site, ErasureTarget::Record(record)).await?;
+        }
         Ok(remnants?)
     }
 }

@@ -2,6 +2,8 @@
 //! retention time is over. Logs must never contain such data. The audit log may contain only ids.
 
 mod erasure;
+mod leftovers;
+mod logged_erasures;
 mod pending_erasures;
 mod removal;
 mod retention;
@@ -16,6 +18,7 @@ use crate::state::DeskState;
 use async_trait::async_trait;
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
+use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::customer_record_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, Sessions, VisitorData};
@@ -24,18 +27,24 @@ use frontdesk_store::attachments::AttachmentStore;
 use frontdesk_store::desk::{
     DataErasure, ErasureTarget, ExportedCustomer, FeatureTables, PersonalData, PersonalDataCatalog,
 };
+use frontdesk_store::erasure_log::ErasureLog;
 use frontdesk_store::schema;
+use parking_lot::Mutex;
 use std::sync::Arc;
 
 pub(crate) const FEATURE: Feature<VisitorDataService> = Feature {
     tables: FeatureTables { schema: Some(schema!("visitor_data")), personal_data: PERSONAL_DATA },
     handlers: &[erasure::add_handlers, removal::add_handlers],
-    jobs: &[retention::retention_job, pending_erasures::pending_erasures_job],
+    jobs: &[
+        retention::retention_job,
+        pending_erasures::pending_erasures_job,
+        logged_erasures::erasure_log_job,
+    ],
 };
 
 const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Kept {
-    tables: &["pending_removals"],
-    reason: "a row lets a removal outlast a crash, and goes at its end",
+    tables: &["pending_removals", "logged_erasures"],
+    reason: "the ids let an erasure outlast a crash and a restore",
 }];
 
 pub struct VisitorDataService {
@@ -44,14 +53,21 @@ pub struct VisitorDataService {
     files: Arc<dyn AttachmentStore>,
     catalog: PersonalDataCatalog,
     clock: Arc<dyn Clock>,
+    erasure_log: Option<Arc<ErasureLog>>,
+    next_log_comparison: Mutex<Timestamp>,
 }
 
 impl VisitorDataService {
     /// Export and erasure cover `tables` and the shared ones.
-    pub(crate) fn new(context: DeskContext, tables: &[FeatureTables]) -> Self {
+    pub(crate) fn new(
+        context: DeskContext,
+        tables: &[FeatureTables],
+        erasure_log: Option<Arc<ErasureLog>>,
+    ) -> Self {
         let DeskContext { desk, sessions, files, clock } = context;
         let catalog = PersonalDataCatalog::new((*desk.store).clone(), tables);
-        Self { desk, sessions, files, catalog, clock }
+        let next_log_comparison = Mutex::new(Timestamp::ZERO);
+        Self { desk, sessions, files, catalog, clock, erasure_log, next_log_comparison }
     }
 
     async fn erase_in_features(
@@ -78,21 +94,32 @@ impl VisitorData for VisitorDataService {
     async fn begin_customer_export(
         &self,
         site: &SiteId,
-        customer_id: &str,
+        request: v1::ExportCustomerRequest,
     ) -> Result<(v1::ExportCustomerPage, Vec<ConversationId>), ApiError> {
-        let mut record = self.load_complete_customer(site, customer_id).await?;
-        record.note.clear();
-        let found = self.select_conversations(site, &record).await?;
-        let readable: Vec<_> =
-            found.all.into_keys().filter(|id| !found.unreadable.contains(id)).collect();
-
-        let customer = ExportedCustomer { site, record: &record, conversations: &readable };
-        let first_page = v1::ExportCustomerPage {
-            customer: Some(customer_record_to_proto(&record)),
-            withheld_conversation_ids: found.unreadable.iter().map(ToString::to_string).collect(),
-            ..self.export_from_features(customer).await?
+        let v1::ExportCustomerRequest { customer_id, include_customer_ids, include_notes } =
+            request;
+        let selection = self.select_customer(site, &customer_id, &include_customer_ids).await?;
+        let conversations = Vec::from_iter(selection.conversations.keys().copied());
+        let customer = ExportedCustomer {
+            site,
+            visitors: &selection.visitors(),
+            conversations: &conversations,
+            links: &selection.links(),
+            with_notes: include_notes,
         };
-        Ok((first_page, readable))
+
+        let mut page = self.export_from_features(customer).await?;
+        page.leftovers.extend(self.find_leftovers(site, &selection).await);
+        page.customer = selection.named.as_ref().map(customer_record_to_proto);
+        page.included_customers = selection.included.iter().map(customer_record_to_proto).collect();
+        page.related_customers = selection.related_to_proto();
+        if !include_notes {
+            for record in page.customer.iter_mut().chain(&mut page.included_customers) {
+                record.note.clear();
+            }
+            page.leftovers.push(v1::Leftover { place: "notes".into(), name: String::new() });
+        }
+        Ok((page, conversations))
     }
 
     async fn remove_unsent_message(

@@ -131,8 +131,9 @@ impl VisitorDataService {
         // The files come after the command, because nothing can be uploaded from then on. They are
         // also deleted if the events cannot be erased.
         let erased_events = self.erase_remaining_events(erasure).await;
-        let erased_rows = self.erase_in_features(site, ErasureTarget::Conversation(conversation));
-        erased_rows.await.and(erased_events)
+        let reference = self.find_summary(conversation).await?.map(|summary| summary.reference);
+        let target = ErasureTarget::Conversation(conversation, reference);
+        self.erase_in_features(site, target).await.and(erased_events)
     }
 
     async fn erase_remaining_events(&self, erasure: &PendingErasure) -> Result<(), ApiError> {

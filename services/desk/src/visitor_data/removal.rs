@@ -2,13 +2,16 @@
 //! message is stored first, with the ids of its files, which its marker no longer has.
 
 use super::VisitorDataService;
+use super::logged_erasures::{ErasedIds, LoggedErasure};
 use crate::api::{Call, CallTo, Handlers};
 use crate::error::DeskError;
+use frontdesk_core::audit::AuditEntry;
 use frontdesk_core::conversation::email_facts::ORIGINAL;
 use frontdesk_core::conversation::{Command, ConversationSummary, ErasedReason, EventBody};
-use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, SiteId};
+use frontdesk_core::ids::{AttachmentId, AuditId, ConversationId, Seq, SiteId};
 use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_core::site::privacy::PendingErasure;
+use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::event::Body;
@@ -43,9 +46,13 @@ async fn remove_message(
     request: v1::RemoveMessageRequest,
 ) -> Result<v1::RemoveMessageResponse, DeskError> {
     let id = find_conversation(&call, &request.conversation_id).await?.id;
-    call.audit(id, json!({ "seq": request.seq })).await?;
     let seq = Seq::new(request.seq);
+    let audit = call.audit_entry(id, json!({ "seq": request.seq }))?;
+    let erased = ErasedIds::Message { conversation: id, seq };
+
+    let logged = call.feature.record_removal(audit, erased).await?;
     call.feature.remove_message(call.site(), id, seq).await?;
+    call.feature.mark_erasure_as_done(logged).await?;
     Ok(v1::RemoveMessageResponse {})
 }
 
@@ -54,14 +61,53 @@ async fn remove_conversation(
     request: v1::RemoveConversationRequest,
 ) -> Result<v1::RemoveConversationResponse, DeskError> {
     let summary = find_conversation(&call, &request.conversation_id).await?;
-    call.audit(summary.id, json!({})).await?;
+    let audit = call.audit_entry(summary.id, json!({}))?;
+    let erased = ErasedIds::Conversations { ids: vec![summary.id], visitors: Vec::new() };
+    let logged = call.feature.record_removal(audit, erased).await?;
+
     let erasures = [PendingErasure::of_conversation(&summary, ErasedReason::Request)];
     call.feature.remember_erasures(&erasures).await?;
     call.feature.run_erasures(&erasures).await?;
+    call.feature.mark_erasure_as_done(logged).await?;
     Ok(v1::RemoveConversationResponse {})
 }
 
 impl VisitorDataService {
+    async fn record_removal(
+        &self,
+        audit: AuditEntry,
+        erased: ErasedIds,
+    ) -> Result<AuditId, DeskError> {
+        let id = audit.id;
+        self.desk.write_audit_entry(audit.clone()).await?;
+        self.log_erasure(&LoggedErasure { audit, erased }).await?;
+        Ok(id)
+    }
+
+    /// After a restore, the message may be missing, and a later one may have its `seq`.
+    pub(super) async fn remove_message_again(
+        &self,
+        site: &SiteId,
+        conversation: ConversationId,
+        seq: Seq,
+        removed_at: Timestamp,
+    ) -> Result<(), ApiError> {
+        if self.find_summary(conversation).await?.is_none_or(|summary| summary.head_seq < seq) {
+            return Ok(());
+        }
+
+        let after = Seq::new(seq.get().saturating_sub(1));
+        let page = self.sessions.scan_event_page(conversation, Audience::Internal, after).await?;
+        let event =
+            page.events.into_iter().take(1).flat_map(|e| event_from_proto(e, Seq::ZERO)).next();
+        if event.is_none_or(|event| event.at > removed_at) {
+            return Ok(());
+        }
+
+        let result = self.remove_message(site, conversation, seq).await.map_err(ApiError::from);
+        if is_final(&result) { Ok(()) } else { result }
+    }
+
     pub(super) async fn remove_message(
         &self,
         site: &SiteId,
@@ -121,9 +167,7 @@ impl VisitorDataService {
 
     async fn finish_removal(&self, removal: PendingRemoval) -> Result<(), DeskError> {
         let result = self.run_removal_steps(&removal).await;
-        if let Ok(())
-        | Err(ApiError::NotFound(_) | ApiError::InvalidState(_) | ApiError::Conflict(_)) = result
-        {
+        if is_final(&result) {
             let delete = sql!(
                 "DELETE FROM pending_removals WHERE conversation = $1 AND seq = $2",
                 removal.conversation,
@@ -179,6 +223,14 @@ impl VisitorDataService {
         let erased = self.erase_in_features(&removal.site, message).await;
         self.sessions.finish_erasures(Vec::new()).await.and(erased).map(drop)
     }
+}
+
+/// Whether another attempt would change nothing.
+fn is_final(removal: &Result<(), ApiError>) -> bool {
+    matches!(
+        removal,
+        Ok(()) | Err(ApiError::NotFound(_) | ApiError::InvalidState(_) | ApiError::Conflict(_))
+    )
 }
 
 #[cfg(test)]

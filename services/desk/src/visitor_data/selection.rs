@@ -1,16 +1,17 @@
 //! Finds everything that belongs to a customer. It asks the journal, because the courier may be
-//! behind. A claimed address must never select anything.
+//! behind. A claimed address or a link must never select anything: they only propose a record.
 
 use super::VisitorDataService;
-use crate::customers::{load_customer, parse_customer_id};
+use crate::customers::{EMAIL_PREFIX, load_customer, parse_customer_id};
 use crate::error::DeskError;
+use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::conversation::{ConversationSummary, EventBody};
 use frontdesk_core::customers::CustomerRecord;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::visitor_ids::email_visitor_id;
-use frontdesk_proto::convert::event_from_proto;
+use frontdesk_proto::convert::{customer_record_to_proto, event_from_proto};
+use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, ConversationPageStart};
 use frontdesk_store::desk::empty_customer_record;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,22 +19,186 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Maximum number of conversations of one customer: 20 MiB at about 1 KiB each.
 const MAX_CUSTOMER_CONVERSATIONS: usize = 20_000;
 const CONVERSATIONS_PER_PAGE: u32 = 500;
+/// An answer with this many records stays below gRPC's 4 MiB. A request may include as many.
+const MAX_RELATED_RECORDS: usize = 100;
+/// For each address. The search also finds addresses that only have the same words.
+const MAX_COMPARED_RECORDS: u32 = 1_000;
 const FIRST_PAGE: ConversationPageStart =
     ConversationPageStart { changed_since: Timestamp::ZERO, after_id: None };
 
-type Summaries = BTreeMap<ConversationId, ConversationSummary>;
+pub(super) type Summaries = BTreeMap<ConversationId, ConversationSummary>;
 
 #[derive(Default)]
 pub(super) struct CustomerConversations {
-    /// The customer's own, and those that are linked to them.
-    pub(super) all: Summaries,
-    /// Linked ones with an address that the customer has not proven.
-    pub(super) unreadable: BTreeSet<ConversationId>,
-    /// The visitors of linked ones, and the anonymous ids from before a sign-in.
-    pub(super) other_visitors: BTreeSet<VisitorId>,
+    pub(super) own: Summaries,
+    /// The visitors who began them. These include the anonymous ids from before a sign-in.
+    pub(super) starters: BTreeSet<VisitorId>,
+    linked: BTreeSet<ConversationId>,
+}
+
+/// The data that an export or an erasure covers, and the records that it leaves.
+#[derive(Default)]
+pub(super) struct CustomerSelection {
+    /// `None` for an address that is only claimed.
+    pub(super) named: Option<CustomerRecord>,
+    pub(super) included: Vec<CustomerRecord>,
+    pub(super) conversations: Summaries,
+    /// Also claimed ones, and phone numbers.
+    pub(super) addresses: BTreeSet<String>,
+    pub(super) related: Vec<CustomerRecord>,
+    pub(super) has_more_related: bool,
+}
+
+impl CustomerSelection {
+    pub(super) fn records(&self) -> Vec<&CustomerRecord> {
+        self.named.iter().chain(&self.included).collect()
+    }
+
+    pub(super) fn visitors(&self) -> Vec<VisitorId> {
+        self.records().into_iter().flat_map(|record| &record.visitors).copied().collect()
+    }
+
+    pub(super) fn conversation_ids_of(&self, record: &CustomerRecord) -> Vec<ConversationId> {
+        let is_own = |s: &&ConversationSummary| {
+            record.visitors.contains(&VisitorId::from_uuid(s.visitor.id))
+        };
+        self.conversations.values().filter(is_own).map(|summary| summary.id).collect()
+    }
+
+    /// The ids and references by which a text can point to the selection.
+    pub(super) fn links(&self) -> BTreeSet<String> {
+        let summaries = self.conversations.values();
+        let links = summaries.flat_map(|s| [s.id.to_string(), s.reference.to_string()]);
+        links.chain(self.visitors().iter().map(ToString::to_string)).collect()
+    }
+
+    pub(super) fn related_to_proto(&self) -> Vec<v1::Customer> {
+        self.related.iter().map(customer_record_to_proto).collect()
+    }
+
+    /// Compares visitors, because a record that is not stored has no lasting id.
+    fn has_record(&self, record: &CustomerRecord) -> bool {
+        let mut known = self.records().into_iter().chain(&self.related);
+        known.any(|known| !known.visitors.is_disjoint(&record.visitors))
+    }
+}
+
+fn list_addresses_and_phone(record: &CustomerRecord) -> Vec<String> {
+    let all = record.addresses.iter().map(CustomerAddress::as_str).chain([record.phone.as_str()]);
+    all.filter(|text| !text.is_empty()).map(str::to_owned).collect()
+}
+
+/// People write a phone number in many ways, so only its digits count.
+fn to_comparable_address(address: &str) -> String {
+    if address.contains(char::is_alphabetic) {
+        return address.trim().to_lowercase();
+    }
+    address.replace(|c: char| !c.is_numeric(), "")
 }
 
 impl VisitorDataService {
+    pub(super) async fn select_customer(
+        &self,
+        site: &SiteId,
+        customer_id: &str,
+        included_ids: &[String],
+    ) -> Result<CustomerSelection, DeskError> {
+        if included_ids.len() > MAX_RELATED_RECORDS {
+            let reason = format!("must be at most {MAX_RELATED_RECORDS}");
+            return Err(ApiError::invalid_field("include_customer_ids", reason).into());
+        }
+
+        let address = customer_id.strip_prefix(EMAIL_PREFIX);
+        let named = match self.load_complete_customer(site, customer_id).await {
+            Err(DeskError::NotFound(_)) if address.is_some() => None,
+            loaded => Some(loaded?),
+        };
+        let mut selection = CustomerSelection { named, ..Default::default() };
+        for id in included_ids {
+            let record = self.load_complete_customer(site, id).await?;
+            if !selection.has_record(&record) {
+                selection.included.push(record);
+            }
+        }
+
+        let mut own = Summaries::new();
+        let mut addresses = BTreeSet::from_iter(address.map(to_comparable_address));
+        for record in selection.records() {
+            own.extend(self.list_own_conversations(site, record).await?);
+            addresses.extend(list_addresses_and_phone(record));
+        }
+        selection.addresses = addresses;
+
+        let found = self.scan_conversations(own).await?;
+        self.add_related_records(site, &mut selection, &found).await?;
+        if selection.records().is_empty() && selection.related.is_empty() {
+            return Err(DeskError::NotFound("customer"));
+        }
+        Ok(CustomerSelection { conversations: found.own, ..selection })
+    }
+
+    async fn add_related_records(
+        &self,
+        site: &SiteId,
+        selection: &mut CustomerSelection,
+        found: &CustomerConversations,
+    ) -> Result<(), DeskError> {
+        let store = &self.desk.store;
+        let mut visitors = found.starters.clone();
+        for &id in &found.linked {
+            let linked = self.find_summary(id).await?.filter(|linked| !linked.erased);
+            visitors.extend(linked.map(|linked| VisitorId::from_uuid(linked.visitor.id)));
+        }
+        let mut candidates = Vec::new();
+        for visitor in visitors {
+            candidates.extend(load_customer(store, &*self.sessions, site, visitor).await?);
+        }
+
+        for address in &selection.addresses {
+            let wanted = to_comparable_address(address);
+            if wanted.is_empty() || candidates.len() > MAX_COMPARED_RECORDS as usize {
+                continue;
+            }
+            let mut same = store.list_customers(site, &wanted, None, MAX_COMPARED_RECORDS).await?;
+            selection.has_more_related |= same.len() == MAX_COMPARED_RECORDS as usize;
+            same.retain(|other| {
+                list_addresses_and_phone(other)
+                    .iter()
+                    .any(|own| to_comparable_address(own) == wanted)
+            });
+            candidates.extend(same);
+        }
+
+        for record in candidates {
+            let is_starter = !record.visitors.is_disjoint(&found.starters);
+            if selection.has_record(&record)
+                || is_starter && self.knows_only(site, &record, &found.own).await?
+            {
+                continue;
+            }
+            if selection.related.len() == MAX_RELATED_RECORDS {
+                selection.has_more_related = true;
+                break;
+            }
+            selection.related.push(record);
+        }
+        Ok(())
+    }
+
+    /// Whether all that an anonymous record knows comes from these conversations. It goes with them.
+    pub(super) async fn knows_only(
+        &self,
+        site: &SiteId,
+        record: &CustomerRecord,
+        conversations: &Summaries,
+    ) -> Result<bool, ApiError> {
+        let own = self.list_own_conversations(site, record).await?;
+        Ok(own.values().all(|summary| summary.erased || conversations.contains_key(&summary.id))
+            && record.verified_visitors(site).is_empty()
+            && record.edits.is_empty()
+            && record.attributes.is_empty())
+    }
+
     pub(super) async fn load_complete_customer(
         &self,
         site: &SiteId,
@@ -44,14 +209,13 @@ impl VisitorDataService {
         let sessions = &*self.sessions;
         let mut record = load_customer(store, sessions, site, visitor).await?;
         let visitors = record.as_ref().map_or([visitor].into(), |r| r.verified_visitors(site));
-        // Only a JWT adds visitors to a record. Without an external id, any visitor may have one
-        // with the customer's address.
+        // Without an external id, any visitor may have verified the customer's address.
         let unlinked = match &record {
             Some(record) if !record.external_id.is_empty() => {
                 self.list_own_conversations(site, record).await?.into_keys().collect()
             }
             _ if visitors.is_empty() => Vec::new(),
-            _ => self.find_conversations_with_signed_address(site, &visitors).await?,
+            _ => self.find_conversations_with_address(site, &visitors).await?,
         };
 
         for conversation in unlinked {
@@ -67,7 +231,7 @@ impl VisitorDataService {
     }
 
     /// Reads the summaries of all conversations of the site.
-    async fn find_conversations_with_signed_address(
+    async fn find_conversations_with_address(
         &self,
         site: &SiteId,
         senders: &BTreeSet<VisitorId>,
@@ -81,8 +245,13 @@ impl VisitorDataService {
                 .list_changed_conversation_summaries(of_site, from, CONVERSATIONS_PER_PAGE)
                 .await?;
             for summary in page.summaries {
-                let sender = summary.customer.map(|signed| email_visitor_id(site, &signed.email));
-                found.extend(sender.filter(|id| senders.contains(id)).map(|_| summary.id));
+                // A flood of claims must not displace a verified one.
+                let takes_claims = found.len() < MAX_RELATED_RECORDS;
+                let has_address = summary.addresses.iter().any(|address| {
+                    (takes_claims || address.verified().is_some())
+                        && senders.contains(&address.claim().owner_id(site))
+                });
+                found.extend(has_address.then_some(summary.id));
             }
             next_page = page.next_page;
         }
@@ -119,45 +288,30 @@ impl VisitorDataService {
         Ok(found)
     }
 
-    pub(super) async fn select_conversations(
+    pub(super) async fn scan_conversations(
         &self,
-        site: &SiteId,
-        record: &CustomerRecord,
+        own: Summaries,
     ) -> Result<CustomerConversations, ApiError> {
-        let all = self.list_own_conversations(site, record).await?;
-        let mut found = CustomerConversations { all, ..Default::default() };
-        let mut links = vec![];
-        for &conversation in found.all.keys() {
+        let mut found = CustomerConversations { own, ..Default::default() };
+        for &conversation in found.own.keys() {
             let mut next_page = Some(Seq::ZERO);
             while let Some(after) = next_page {
                 let page = self.sessions.scan_event_page(conversation, Audience::Internal, after);
                 let Some(page) = ignore_damage(page.await)? else { break };
                 for event in page.events.into_iter().flat_map(|e| event_from_proto(e, Seq::ZERO)) {
                     if let EventBody::Started { .. } = event.body {
-                        found.other_visitors.insert(VisitorId::from_uuid(event.by.id));
+                        found.starters.insert(VisitorId::from_uuid(event.by.id));
                     } else if let EventBody::Activity(activity) = event.body {
-                        links.extend(activity.linked_conversation());
+                        found.linked.extend(activity.linked_conversation());
                     }
                 }
                 next_page = page.next_page;
             }
         }
-
-        links.retain(|linked| !found.all.contains_key(linked));
-        for conversation in links {
-            let Some(linked) = self.find_summary(conversation).await? else { continue };
-            let reader = linked.email_address.as_ref().map(|to| email_visitor_id(site, to));
-            if !reader.is_some_and(|reader| record.visitors.contains(&reader)) {
-                found.unreadable.insert(conversation);
-            }
-            found.other_visitors.insert(VisitorId::from_uuid(linked.visitor.id));
-            found.all.insert(conversation, linked);
-        }
-        found.other_visitors.retain(|visitor| !record.visitors.contains(visitor));
         Ok(found)
     }
 
-    async fn find_summary(
+    pub(super) async fn find_summary(
         &self,
         conversation: ConversationId,
     ) -> Result<Option<ConversationSummary>, ApiError> {

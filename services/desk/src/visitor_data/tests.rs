@@ -11,6 +11,7 @@ use crate::test_chats::TestChats;
 use crate::tests::{demo_site_id, operator_author, read_audit_log, start_demo_desk};
 use async_trait::async_trait;
 use bytes::Bytes;
+use frontdesk_core::addresses::Verification;
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::conversation::{Activity, Command, EventBody, SignedCustomer};
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
@@ -19,6 +20,7 @@ use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::{customer_visitor_id, email_visitor_id};
 use frontdesk_fakes::at_minute;
+use frontdesk_proto::v1;
 use frontdesk_rpc::{AttachmentRecord, Desk as _, Sessions as _, VisitorData as _};
 use frontdesk_runtime::clock::Clock as _;
 use frontdesk_store::attachments::{
@@ -53,7 +55,7 @@ impl VisitorDataFixture {
             files: files.clone(),
             clock: sessions.clock.clone(),
         };
-        let service = VisitorDataService::new(context, crate::DESK_TABLES);
+        let service = VisitorDataService::new(context, crate::DESK_TABLES, None);
         Self { _folder: folder, desk, sessions, files, service }
     }
 
@@ -274,7 +276,7 @@ async fn interrupted_visitor_erasure_is_resumed() {
     let site = demo_site_id();
     let id = visitor.to_string();
     let mut erasure =
-        Box::pin(fixture.service.erase_or_count_customer(&site, &id, Some(operator_author())));
+        Box::pin(fixture.service.erase_or_count_customer(&site, &id, &[], Some(operator_author())));
     while fixture.count_erasures(chats[0]) == 0 {
         assert!(futures::poll!(&mut erasure).is_pending());
         tokio::task::yield_now().await;
@@ -298,7 +300,12 @@ async fn record_selects_conversations_without_the_courier_and_stays_erased() {
     let site = demo_site_id();
     let ada = format!("email={ADA}");
     let [eve, ben] = [(); 2].map(|()| new_visitor_id());
-    let signed = SignedCustomer { id: "7".into(), email: ADA.into(), ..Default::default() };
+    let signed = SignedCustomer {
+        id: "7".into(),
+        email: ADA.into(),
+        email_verification: Some(Verification::Jwt),
+        ..Default::default()
+    };
     let signed_in = sessions.start_conversation_with(customer_visitor_id(&site, "7"), |start| {
         start.customer = Some(Arc::new(signed));
     });
@@ -309,23 +316,30 @@ async fn record_selects_conversations_without_the_courier_and_stays_erased() {
         let link = Command::RecordActivity(Box::new(link));
         sessions.role.apply_command(from, &Origin::System, &link).unwrap();
     }
-    let (page, exported) = service.begin_customer_export(&site, &eve.to_string()).await.unwrap();
-    assert_eq!(
-        (exported, page.withheld_conversation_ids),
-        (vec![claimed], vec![reply.to_string()])
-    );
-    let counted = service.erase_or_count_customer(&site, &eve.to_string(), None).await.unwrap();
-    assert_eq!(counted.conversation_count, 2);
-    let (_, exported) = service.begin_customer_export(&site, &ada).await.unwrap();
-    assert_eq!(exported, [signed_in, claimed, reply]);
+    let export = async |customer_id| {
+        let request = v1::ExportCustomerRequest { customer_id, ..Default::default() };
+        let (page, exported) = service.begin_customer_export(&site, request).await.unwrap();
+        (exported, Vec::from_iter(page.related_customers.into_iter().map(|c| c.customer_id)))
+    };
+    let (exported, related) = export(ada.clone()).await;
+    assert_eq!(exported, [signed_in, reply]);
+    assert_eq!(related, [eve.to_string(), ben.to_string()]);
+    assert_eq!(export(eve.to_string()).await.0, [claimed]);
+    let counted =
+        service.erase_or_count_customer(&site, &eve.to_string(), &[], None).await.unwrap();
+    assert_eq!((counted.conversation_count, counted.related_customers.len()), (1, 2));
 
     let block = VisitorBlockRecord { site: site.clone(), visitor: eve, ..sample_block(0, 0, 1) };
     desk.store.put_visitor_block(block).await.unwrap();
     let late = sessions.role.read_conversation_summary(signed_in, None).await.unwrap();
-    let erased = service.erase_or_count_customer(&site, &ada, Some(operator_author())).await;
+    let included = [ben.to_string()];
+    let erased =
+        service.erase_or_count_customer(&site, &ada, &included, Some(operator_author())).await;
     assert_eq!(erased.unwrap().conversation_count, 3);
     assert_eq!(desk.store.link_customer(&late, &[]).await, Ok(None));
-    assert_eq!(desk.store.list_customers(&site, "", None, 9).await, Ok(vec![]));
+    let left = desk.store.list_customers(&site, "", None, 9).await.unwrap();
+    assert_eq!(Vec::from_iter(left.iter().map(|record| record.id.as_uuid())), [eve.as_uuid()]);
+    assert!(!sessions.role.summary(claimed).erased, "a link must erase nothing");
     let block = desk.store.find_visitor_block(&site, eve, Timestamp::ZERO).await.unwrap();
     assert!(block.is_some(), "typing another person's address must lift no block");
 }
@@ -362,7 +376,12 @@ async fn failed_visitor_erasure_still_erases_other_conversations() {
     let file = fixture.upload_file(chats[1]).await;
     let erased = fixture
         .service
-        .erase_or_count_customer(&demo_site_id(), &visitor.to_string(), Some(operator_author()))
+        .erase_or_count_customer(
+            &demo_site_id(),
+            &visitor.to_string(),
+            &[],
+            Some(operator_author()),
+        )
         .await;
     assert!(erased.is_err());
     assert_eq!(chats.map(|chat| fixture.count_erasures(chat)), [1, 1]);
@@ -383,7 +402,10 @@ async fn visitor_erasure_fails_unless_it_is_logged() {
     let file = fixture.upload_file(ada_chat).await;
     let other_file = fixture.upload_file(bob_chat).await;
     let erase = async |author| {
-        fixture.service.erase_or_count_customer(&demo_site_id(), &ada.to_string(), author).await
+        fixture
+            .service
+            .erase_or_count_customer(&demo_site_id(), &ada.to_string(), &[], author)
+            .await
     };
 
     let counted = erase(None).await.unwrap();
@@ -433,6 +455,6 @@ async fn retention_and_erasure_reach_sorted_questions() {
     service.erase_expired_data(&mut RetentionProgress::new()).await.unwrap();
     assert_eq!(desk.list_test_questions(&site).await.unwrap(), [(chats[1].to_string(), None)]);
     let author = Some(operator_author());
-    service.erase_or_count_customer(&site, &visitor.to_string(), author).await.unwrap();
+    service.erase_or_count_customer(&site, &visitor.to_string(), &[], author).await.unwrap();
     assert!(desk.list_test_questions(&site).await.unwrap().is_empty());
 }

@@ -110,7 +110,7 @@ fn read_columns(row: &mut Row) -> StoreResult<([u8; 32], Vec<u8>, u64)> {
 }
 
 pub(super) async fn erase_calls(store: DeskStore, erasure: DataErasure<'_>) -> StoreResult<()> {
-    let ErasureTarget::Conversation(id) = erasure.target else { return Ok(()) };
+    let ErasureTarget::Conversation(id, _) = erasure.target else { return Ok(()) };
     store.erase_call(erasure.site, id).await
 }
 

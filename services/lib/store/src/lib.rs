@@ -12,6 +12,7 @@ mod commit_spans;
 pub mod conformance;
 pub mod desk;
 mod dialect;
+pub mod erasure_log;
 pub mod free_port;
 pub mod journal;
 pub mod migrations;

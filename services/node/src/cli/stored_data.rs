@@ -52,6 +52,16 @@ pub(crate) enum RecoverCommand {
     },
 }
 
+/// The records of one person.
+#[derive(Debug, Args)]
+pub(crate) struct CustomerArgs {
+    /// Id of a customer or a visitor, external_id=ID, or email=ADDRESS for a verified address.
+    pub(crate) customer: String,
+    /// Further records of the same person, separated by commas. `erase --dry-run` proposes them.
+    #[arg(long, value_name = "IDS", value_delimiter = ',')]
+    pub(crate) include: Vec<String>,
+}
+
 /// Commands for customers.
 #[derive(Debug, Subcommand)]
 pub(crate) enum CustomerCommand {
@@ -69,17 +79,20 @@ pub(crate) enum CustomerCommand {
     },
     /// Write all data of a customer to a new folder: the record, conversations and files.
     Export {
-        /// Id of a customer or a visitor, external_id=ID, or email=ADDRESS for a proven address.
-        customer: String,
+        #[command(flatten)]
+        selection: CustomerArgs,
         /// New folder for the data. Only its owner can read it.
         #[arg(long, value_name = "DIR")]
         output_folder: PathBuf,
+        /// Also write the staff's notes and tags.
+        #[arg(long)]
+        notes: bool,
     },
     /// Erase a customer permanently: end the conversations, and delete their texts and
     /// files.
     Erase {
-        /// Id of a customer or a visitor, external_id=ID, or email=ADDRESS for a proven address.
-        customer: String,
+        #[command(flatten)]
+        selection: CustomerArgs,
         /// Only print what would be erased.
         #[arg(long)]
         dry_run: bool,

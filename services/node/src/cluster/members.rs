@@ -66,7 +66,7 @@ pub(super) async fn run_routing(mut process: RoleProcess) -> Result<(), ClusterR
 pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
     let Some(store) = open_desk_store(&mut process).await? else { return Ok(()) };
     let Some(files) = open_attachment_store(&mut process).await? else { return Ok(()) };
-    let desk = Arc::new(DeskService::new(store, &process.settings.desk).await?);
+    let desk = Arc::new(DeskService::new(store, &process.settings.complete_desk_settings()).await?);
     desk.setup.set_up_from_settings(current_operator()).await?;
 
     let mut member = process.join_cluster(NodeRole::Desk).await?;

@@ -6,11 +6,13 @@ use crate::cli::{BackupArgs, OutputFormat, RestoreArgs};
 use crate::clock::now;
 use crate::keys::encryption::ENCRYPTION_KEY_FILE;
 use crate::plural::format_count;
-use crate::settings;
+use crate::settings::{self, ERASURE_LOG_FOLDER};
+use frontdesk_store::erasure_log::ErasureLog;
 use frontdesk_store::postgres::PostgresSettings;
 use frontdesk_store::sqlite::backup::{
     self, BackupContentCounts, BackupError, BackupManifest, BackupTarget,
 };
+use std::io;
 use std::path::{Path, PathBuf};
 
 /// A voter's data folder contains this folder, but no embedded store.
@@ -56,6 +58,10 @@ pub(super) async fn restore_backup(
         },
     )?;
 
+    let settings = settings::load_settings_file(config.clone())?;
+    let lasting_log = settings.open_lasting_erasure_log().map_err(CtlError::Usage)?;
+    let erasure_log = lasting_log.or_else(|| find_erasure_log_near(&backup_folder));
+
     let folder = data.clone();
     let manifest = if from_bucket {
         restore_from_bucket(config, &backup_folder.to_string_lossy(), &data).await?
@@ -65,6 +71,40 @@ pub(super) async fn restore_backup(
     print_backup_summary(output, "was restored", &data, &manifest)?;
     let key_file = data.join(ENCRYPTION_KEY_FILE);
     eprintln!("Copy your key to {}, unless you set encryption.secret.", key_file.display());
+    if let Err(error) = carry_over_erasures(erasure_log, &data).await {
+        eprintln!("Warning: cannot copy the erasure log, so erased data may be back: {error}");
+    }
+    Ok(())
+}
+
+/// By default it lies beside the backups, or in the data folder that contains them.
+fn find_erasure_log_near(backup: &Path) -> Option<ErasureLog> {
+    let backup = backup.canonicalize().ok()?;
+    let target = backup.parent()?;
+    let old_data = target.parent().filter(|folder| backup::is_data_folder(folder));
+    let mut logs = [target].into_iter().chain(old_data).map(|path| path.join(ERASURE_LOG_FOLDER));
+    logs.find(|folder| folder.is_dir()).map(ErasureLog::Folder)
+}
+
+/// Copies the log to the place that a server uses if its settings name no other.
+async fn carry_over_erasures(log: Option<ErasureLog>, data: &Path) -> io::Result<()> {
+    let Some(log) = log else {
+        eprintln!(
+            "Warning: no erasure log was found, so data that was erased after the backup may be \
+             back. Unless your settings name a place for it, copy the folder {ERASURE_LOG_FOLDER} \
+             from the old data folder to {} before you start.",
+            data.display()
+        );
+        return Ok(());
+    };
+
+    let copy = ErasureLog::Folder(data.join(ERASURE_LOG_FOLDER));
+    let entries = log.list_entries().await?;
+    for &id in &entries {
+        copy.write_entry(id, log.read_entry(id).await?).await?;
+    }
+    let count = format_count(entries.len(), "erasure");
+    eprintln!("{} has {count}. The next start repeats those after the backup.", log.location());
     Ok(())
 }
 

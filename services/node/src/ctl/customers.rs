@@ -7,7 +7,7 @@ use crate::cli::{CustomerCommand, OutputFormat};
 use crate::plural::format_count;
 use frontdesk_proto::v1::{
     Attachment, ConversationState, Customer, EraseCustomerRequest, Event, ExportCustomerPage,
-    ExportCustomerRequest, ListCustomersRequest, MergeCustomerRequest,
+    ExportCustomerRequest, Leftover, ListCustomersRequest, MergeCustomerRequest,
 };
 use serde::Serialize;
 use std::fs::{DirBuilder, File, OpenOptions};
@@ -52,11 +52,21 @@ pub(super) async fn run_customer_command(
             let merged = api.call(MergeCustomerRequest { customer_id, other_customer_id }).await?;
             print_answer(output, &merged, |merged| print_customers(std::slice::from_ref(merged)))
         }
-        CustomerCommand::Export { customer, output_folder } => {
-            export_customer_data(api, output, customer, output_folder).await
+        CustomerCommand::Export { selection, output_folder, notes } => {
+            let request = ExportCustomerRequest {
+                customer_id: selection.customer,
+                include_customer_ids: selection.include,
+                include_notes: notes,
+            };
+            export_customer_data(api, output, request, output_folder).await
         }
-        CustomerCommand::Erase { customer, dry_run } => {
-            erase_customer_data(api, output, customer, dry_run).await
+        CustomerCommand::Erase { selection, dry_run } => {
+            let request = EraseCustomerRequest {
+                customer_id: selection.customer,
+                include_customer_ids: selection.include,
+                dry_run,
+            };
+            erase_customer_data(api, output, request).await
         }
     }
 }
@@ -75,25 +85,40 @@ fn print_customers(customers: &[Customer]) {
     print_table(&heading, customers.iter().map(to_row).collect());
 }
 
+fn print_leftovers(related: &[Customer], leftovers: &[Leftover]) {
+    if !related.is_empty() {
+        println!("\nThese records are left out. Add those of the same person with --include:");
+        print_customers(related);
+    }
+
+    let to_row = |Leftover { place, name }: &Leftover| {
+        let name = if name.is_empty() { "(not searched in full)" } else { name.as_str() };
+        [place.as_str(), name].map(terminal::replace_control_characters).to_vec()
+    };
+    if !leftovers.is_empty() {
+        println!("\nThese places are left out, and may name the customer:");
+        print_table(&["PLACE", "NAME"], leftovers.iter().map(to_row).collect());
+    }
+}
+
 async fn erase_customer_data(
     api: &ApiClient,
     output: OutputFormat,
-    customer: String,
-    dry_run: bool,
+    request: EraseCustomerRequest,
 ) -> Result<(), CtlError> {
-    let request = EraseCustomerRequest { customer_id: customer, dry_run };
+    let verb = if request.dry_run { "Would erase" } else { "Erased" };
     let erased = api.with_deadline(ERASE_TIMEOUT).call(request).await?;
     if output == OutputFormat::Json {
         return Ok(print_json(&erased)?);
     }
 
-    let verb = if dry_run { "Would erase" } else { "Erased" };
-    println!(
-        "{verb} {} and {} of customer {}.",
-        format_count(erased.conversation_count, "conversation"),
-        format_count(erased.attachment_count, "file"),
-        erased.customer_id
-    );
+    let conversations = format_count(erased.conversation_count, "conversation");
+    let files = format_count(erased.attachment_count, "file");
+    match erased.customer_id.as_str() {
+        "" => println!("{verb} {conversations} and {files}. Nobody has verified this address."),
+        id => println!("{verb} {conversations} and {files} of customer {id}."),
+    }
+    print_leftovers(&erased.related_customers, &erased.leftovers);
     if erased.remains_until_vacuum {
         println!("{VACUUM_NOTICE}");
     }
@@ -103,11 +128,11 @@ async fn erase_customer_data(
 async fn export_customer_data(
     api: &ApiClient,
     output: OutputFormat,
-    customer: String,
+    request: ExportCustomerRequest,
     output_folder: PathBuf,
 ) -> Result<(), CtlError> {
     // Requested before the folder is created, so that an unknown customer leaves no empty folder.
-    let mut pages = api.stream(ExportCustomerRequest { customer_id: customer }).await?;
+    let mut pages = api.stream(request).await?;
     let files_folder = output_folder.join("files");
     let created = DirBuilder::new().mode(0o700).create(&output_folder);
     created
@@ -115,10 +140,6 @@ async fn export_customer_data(
         .map_err(file_error_for_path(&output_folder))?;
 
     let first_page = pages.message().await?.unwrap_or_default();
-    for id in &first_page.withheld_conversation_ids {
-        eprintln!("Left out the linked conversation {id}: its address is not proven.");
-    }
-
     let mut exported: Vec<ExportedConversation> = Vec::new();
     let mut current_file: Option<(PathBuf, File)> = None;
     while let Some(page) = pages.message().await? {
@@ -145,8 +166,9 @@ async fn export_customer_data(
     }
 
     let path = output_folder.join("customer.json");
-    let whole = serde_json::json!({
+    let mut whole = serde_json::json!({
         "customer": first_page.customer,
+        "includedCustomers": first_page.included_customers,
         "conversations": exported,
         "keptOutEmails": first_page.kept_out_emails,
         "staffComments": first_page.staff_comments,
@@ -156,10 +178,14 @@ async fn export_customer_data(
         .and_then(|mut file| file.write_all(&json))
         .map_err(file_error_for_path(&path))?;
 
+    // They name other people, so they stay out of the file.
+    whole["relatedCustomers"] = serde_json::json!(first_page.related_customers);
+    whole["leftovers"] = serde_json::json!(first_page.leftovers);
     print_answer(output, &whole, |_| {
         let conversations = format_count(exported.len(), "conversation");
         let files = format_count(exported.iter().map(|e| e.files.len()).sum::<usize>(), "file");
         println!("Exported {conversations} and {files} to {}.", output_folder.display());
+        print_leftovers(&first_page.related_customers, &first_page.leftovers);
     })
 }
 

@@ -3,6 +3,7 @@
 //! removes again.
 
 mod encryption;
+mod erasure_log;
 mod file_store;
 mod finding;
 mod health;
@@ -61,6 +62,7 @@ async fn run_all_checks(
 ) -> Result<Vec<DoctorFinding>, DoctorError> {
     if !settings.is_cluster() {
         let mut findings = one_machine::check_one_machine(&settings).await;
+        findings.push(erasure_log::check_erasure_log(&settings).await);
         findings.extend(secret_files::check_secret_file_permissions(settings_file, &settings));
         return Ok(findings);
     }
@@ -78,6 +80,7 @@ async fn run_all_checks(
     findings.extend(uses_postgres.then_some(postgres_tls));
     findings.extend(uses_redis.then_some(redis_tls));
     findings.extend(file_store::check_file_store(settings.attachments.s3.as_ref()).await);
+    findings.push(erasure_log::check_erasure_log(&settings).await);
 
     let link = ClusterLink::open_cluster_link(settings)?;
     let ((postgres, examination), redis, (group, view)) = tokio::join!(

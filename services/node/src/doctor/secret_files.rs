@@ -28,8 +28,8 @@ pub(super) fn check_secret_file_permissions(
             .cloned(),
     );
     files.extend(settings.gateway.oidc.as_ref().and_then(|oidc| oidc.client_secret_file.clone()));
-    files.extend(settings.attachments.s3.as_ref().and_then(|s3| s3.credentials_file.clone()));
-    files.extend(settings.backup.s3.as_ref().and_then(|s3| s3.credentials_file.clone()));
+    let buckets = [&settings.attachments.s3, &settings.backup.s3, &settings.desk.erasure_log.s3];
+    files.extend(buckets.into_iter().flatten().filter_map(|s3| s3.credentials_file.clone()));
     files.extend(Some(settings.data.join(ENCRYPTION_KEY_FILE)).filter(|file| file.exists()));
     files.sort();
     files.dedup();

@@ -231,7 +231,8 @@ async fn start_roles(
         files: storage.files.clone(),
         clock: storage.clock.clone(),
     };
-    let FrontdeskSettings { sessions, queueing, routing, desk, courier, .. } = settings;
+    let FrontdeskSettings { sessions, queueing, routing, courier, .. } = settings;
+    let desk = &settings.complete_desk_settings();
     Ok(start_all_roles(RoleSettings { sessions, queueing, routing, desk, courier }, parts).await?)
 }
 

@@ -7,16 +7,30 @@ use crate::store::CourierStore;
 use frontdesk_core::email::incoming::{EMAIL_MEMORY, MailboxCursor};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::{FeatureTables, PersonalData, Row, StoreResult};
-use frontdesk_store::sql;
+use frontdesk_store::desk::{
+    CustomerExport, DataErasure, DeskDatabase, ErasureTarget, FeatureTables, PersonalData, Row,
+    StoreResult,
+};
+use frontdesk_store::{searched_texts, sql};
 use std::ops::RangeInclusive;
 
 pub(crate) const TABLES: FeatureTables = FeatureTables {
     schema: Some(frontdesk_store::schema!("email/incoming")),
-    personal_data: &[PersonalData::Kept {
-        tables: &["incoming_emails"],
-        reason: "the hashes keep an email that is read again from bringing erased words back",
-    }],
+    personal_data: &[
+        PersonalData::Kept {
+            tables: &["incoming_emails"],
+            reason: "the hashes keep an email that is read again from bringing erased words back",
+        },
+        PersonalData::Erased {
+            tables: &[],
+            export: CustomerExport::Omitted { reason: "the desk exports the filtered emails" },
+            erase: |database, erasure| Box::pin(drop_waiting_emails(database, erasure)),
+        },
+        searched_texts!(
+            "mailbox",
+            "SELECT '', NULL::text, NULL::uuid, '[]' FROM sites, mailbox_cursors WHERE id = $1"
+        ),
+    ],
 };
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -184,6 +198,22 @@ impl CourierStore {
         );
         self.execute(delete).await
     }
+}
+
+/// An email over its sender's limit waits on the mail server, and the desk lists it. From now on it
+/// counts as received. The courier's tables are erased first, so the list still has it.
+async fn drop_waiting_emails(database: DeskDatabase, erasure: DataErasure<'_>) -> StoreResult<()> {
+    let ErasureTarget::Visitor(visitor) = erasure.target else { return Ok(()) };
+    let insert = sql!(
+        "INSERT INTO incoming_emails (site, email, conversation, is_appended, received_at)
+        SELECT site, id, $3::uuid, true, received_at FROM kept_out_emails
+        WHERE site = $1 AND visitor = $2
+        ON CONFLICT (site, email) DO UPDATE SET is_appended = true",
+        erasure.site,
+        visitor,
+        uuid::Uuid::nil(),
+    );
+    database.execute(insert).await
 }
 
 fn read_record(row: &mut Row) -> StoreResult<IncomingEmailRecord> {

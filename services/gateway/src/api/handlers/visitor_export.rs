@@ -32,10 +32,13 @@ async fn export_customer(
     request: v1::ExportCustomerRequest,
 ) -> Result<AnswerStream<ExportCustomerPage>, ApiError> {
     let download = DownloadPlace::reserve(&call, &call.peer.signed_in_requester(call.caller()))?;
+    let with_notes = request.include_notes;
     let (first_page, conversations) =
-        call.deps.visitor_data.begin_customer_export(call.site(), &request.customer_id).await?;
-    let id: String = first_page.customer.iter().map(|record| record.customer_id.as_str()).collect();
-    call.audit(id, json!({ "conversations": conversations.len() })).await?;
+        call.deps.visitor_data.begin_customer_export(call.site(), request).await?;
+    for record in first_page.customer.iter().chain(&first_page.included_customers) {
+        let details = json!({ "conversations": conversations.len(), "notes": with_notes });
+        call.audit(record.customer_id.clone(), details).await?;
+    }
 
     let (pages, stream) = mpsc::channel(MAX_QUEUED_PAGES);
     // The task ends when everything is sent, the caller disconnects or the gateway stops.
@@ -43,7 +46,7 @@ async fn export_customer(
         let send_all = async {
             send(&pages, first_page).await?;
             for conversation in conversations {
-                send_conversation_pages(&call, conversation, &pages).await?;
+                send_conversation_pages(&call, conversation, with_notes, &pages).await?;
             }
             Ok(())
         };
@@ -72,24 +75,24 @@ fn is_customers_data(event: &v1::Event) -> bool {
 async fn send_conversation_pages(
     shared: &ApiState,
     conversation: ConversationId,
+    with_notes: bool,
     pages: &ExportPageSender,
 ) -> Result<(), ApiError> {
     let complete_summary = shared.deps.sessions.read_conversation_summary(conversation, None);
     let summary = &with_deadline(CALL_DEADLINE, "sessions", complete_summary).await?;
-    // The staff's own notes about a visitor are not part of the visitor's data.
-    let state = v1::ConversationState {
-        tags: Vec::new(),
-        due_times: Vec::new(),
-        extra_priority_minutes: 0,
-        ..summary_to_conversation_state(summary, Audience::Internal)
-    };
+    let mut state = summary_to_conversation_state(summary, Audience::Internal);
+    if !with_notes {
+        state.tags.clear();
+        state.due_times.clear();
+        state.extra_priority_minutes = 0;
+    }
     send(pages, ExportCustomerPage { conversation: Some(state), ..Default::default() }).await?;
 
     let mut next_page = Some(Seq::ZERO);
     while let Some(after) = next_page {
         let call = shared.deps.sessions.scan_event_page(summary.id, Audience::Internal, after);
         let mut page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
-        page.events.retain(is_customers_data);
+        page.events.retain(|event| with_notes || is_customers_data(event));
         for events in page.events.chunks(EVENTS_PER_PAGE) {
             send(pages, ExportCustomerPage { events: events.to_vec(), ..Default::default() })
                 .await?;

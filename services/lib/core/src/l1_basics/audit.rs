@@ -44,6 +44,8 @@ impl AuditAction {
     pub const UPDATE_CONVERSATION: Self = Self::new("update_conversation");
     pub const SET_UP_SITE: Self = Self::new("set_up_site");
     pub const ERASE_CUSTOMER: Self = Self::new("erase_customer");
+    /// Erased data again that a restore had brought back.
+    pub const REPEAT_ERASURE: Self = Self::new("repeat_erasure");
     /// Created an account for a person verified by an OpenID provider.
     pub const CREATE_ACCOUNT: Self = Self::new("create_account");
     /// Changed an account's role because the OpenID provider reports another one.

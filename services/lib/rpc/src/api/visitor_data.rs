@@ -16,7 +16,7 @@ role_calls! {
         /// The first page of an export, and the conversations that follow it.
         async fn begin_customer_export(
             &site: SiteId,
-            &customer_id: str,
+            request: v1::ExportCustomerRequest,
         ) -> (v1::ExportCustomerPage, Vec<ConversationId>)
             => any_desk_route().with_deadline(EXPORT_DEADLINE);
 

@@ -1,13 +1,15 @@
 //! A feature declares its tables together with their export and erasure. This module runs both for
 //! all features, and must name none of them.
 
-use super::{DeskDatabase, SHARED_TABLES, Schema, StoreResult};
+use super::{DeskDatabase, SHARED_TABLES, Schema, StoreResult, TextPlace};
 use crate::attachments::AttachmentStore;
 use frontdesk_core::customers::CustomerRecord;
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::site::privacy::RetentionPeriods;
+use frontdesk_core::tickets::ConversationReference;
 use frontdesk_core::time::Timestamp;
 use futures::future::BoxFuture;
+use std::collections::BTreeSet;
 
 /// Each database has its own SQL for the index, so no shared schema declares it.
 const SEARCH_INDEX: PersonalData = PersonalData::Erased {
@@ -71,6 +73,8 @@ pub enum PersonalData {
     },
     /// Rows that outlast an erasure. Of a customer they may hold only ids, hashes and figures.
     Kept { tables: &'static [&'static str], reason: &'static str },
+    /// Free text, which has no source to follow. Export and erasure name it: see `searched_texts!`.
+    Searched(TextPlace),
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -85,9 +89,11 @@ pub enum CustomerExport {
 #[derive(Clone, Copy)]
 pub struct ExportedCustomer<'a> {
     pub site: &'a SiteId,
-    pub record: &'a CustomerRecord,
-    /// Only those that the customer may read.
+    pub visitors: &'a [VisitorId],
     pub conversations: &'a [ConversationId],
+    /// These ids and the references of the conversations, as texts.
+    pub links: &'a BTreeSet<String>,
+    pub with_notes: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -105,7 +111,8 @@ pub enum ErasureTarget<'a> {
         seq: Seq,
         attachments: &'a [AttachmentId],
     },
-    Conversation(ConversationId),
+    /// A damaged conversation has no known reference.
+    Conversation(ConversationId, Option<ConversationReference>),
     Visitor(VisitorId),
     /// A record also goes by itself, when its retention is over.
     Record(&'a CustomerRecord),
@@ -126,6 +133,14 @@ impl PersonalDataCatalog {
     pub fn new(database: DeskDatabase, of_roles: &[FeatureTables]) -> Self {
         let declared = SHARED_TABLES.iter().chain(of_roles).flat_map(|tables| tables.personal_data);
         Self { database, personal_data: declared.copied().chain([SEARCH_INDEX]).collect() }
+    }
+
+    pub fn text_places(&self) -> Vec<TextPlace> {
+        let places = self.personal_data.iter().filter_map(|data| match data {
+            PersonalData::Searched(place) => Some(*place),
+            PersonalData::Erased { .. } | PersonalData::Kept { .. } => None,
+        });
+        places.collect()
     }
 
     /// Protobuf reads the joined parts as one message.
@@ -163,6 +178,6 @@ async fn erase_from_search_index(
     database: DeskDatabase,
     erasure: DataErasure<'_>,
 ) -> StoreResult<()> {
-    let ErasureTarget::Conversation(id) = erasure.target else { return Ok(()) };
+    let ErasureTarget::Conversation(id, _) = erasure.target else { return Ok(()) };
     database.search_index().erase_index_entry(erasure.site, id).await
 }

@@ -19,6 +19,7 @@ mod sites;
 mod statement;
 #[cfg(test)]
 mod tests;
+mod text_places;
 mod value;
 
 pub use crate::dialect::SqlText;
@@ -35,6 +36,7 @@ pub use reports::{ReportShare, StalePeriod, damaged_report_error, report_share_s
 pub use sent_emails::SentEmailRecord;
 pub use sites::Versioned;
 pub use statement::Statement;
+pub use text_places::{FoundText, MAX_FOUND_TEXTS, TextPlace};
 pub use value::{FromValue, Row, ToValue, Value, as_json, as_list, as_name};
 
 pub(crate) use statement::StatementOutcome;

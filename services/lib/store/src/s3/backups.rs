@@ -37,11 +37,20 @@ impl BackupBucket {
         Ok(keys.filter_map(|key| key.filename().map(str::to_owned)).collect())
     }
 
+    pub(crate) async fn write_small_file(&self, path: &str, content: Vec<u8>) -> io::Result<()> {
+        self.0.store.put(&self.key(path), content.into()).await.map(drop).map_err(to_io_error)
+    }
+
+    pub(crate) async fn read_small_file(&self, path: &str) -> io::Result<Vec<u8>> {
+        let file = self.0.store.get(&self.key(path)).await.map_err(to_io_error)?;
+        Ok(file.bytes().await.map_err(to_io_error)?.to_vec())
+    }
+
     pub(crate) async fn upload_file(&self, mut file: File, path: &str) -> io::Result<()> {
         let key = self.key(path);
         let mut part = read_part(&mut file).await?;
         if (part.len() as u64) < PART_BYTES {
-            return self.0.store.put(&key, part.into()).await.map(drop).map_err(to_io_error);
+            return self.write_small_file(path, part).await;
         }
 
         let mut upload = self.0.store.put_multipart(&key).await.map_err(to_io_error)?;

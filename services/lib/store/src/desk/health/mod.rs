@@ -9,8 +9,13 @@ use frontdesk_core::health::{
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::{Millis, Timestamp};
 
-pub(super) const TABLES: FeatureTables =
-    FeatureTables { schema: Some(crate::schema!("health")), personal_data: &[] };
+pub(super) const TABLES: FeatureTables = FeatureTables {
+    schema: Some(crate::schema!("health")),
+    personal_data: &[crate::searched_texts!(
+        "health",
+        "SELECT kind, words, NULL::uuid, '[]' FROM health_entries WHERE scope IN ($1, '')"
+    )],
+};
 
 const FLOOD_REPORT_INTERVAL: Millis = Millis::from_mins(1);
 const COLUMNS: &str = "scope, kind, name, failures, since, reported_at, words";

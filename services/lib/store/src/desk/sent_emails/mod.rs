@@ -91,6 +91,6 @@ fn read_counts(row: &mut Row) -> StoreResult<SentEmailCounts> {
 }
 
 async fn erase_sent_emails(database: DeskDatabase, erasure: DataErasure<'_>) -> StoreResult<()> {
-    let ErasureTarget::Conversation(id) = erasure.target else { return Ok(()) };
+    let ErasureTarget::Conversation(id, _) = erasure.target else { return Ok(()) };
     database.remove_sent_emails(id).await
 }

@@ -128,7 +128,7 @@ async fn back_up_into(
     task.await.map_err(|panic| file_error(folder)(panic.into()))?
 }
 
-async fn list_local_folder(folder: &Path) -> io::Result<Vec<String>> {
+pub(crate) async fn list_local_folder(folder: &Path) -> io::Result<Vec<String>> {
     let mut names = Vec::new();
     let Some(mut entries) = unless_missing(fs::read_dir(folder).await)? else { return Ok(names) };
     while let Some(entry) = entries.next_entry().await? {

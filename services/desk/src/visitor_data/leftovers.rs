@@ -1,0 +1,120 @@
+//! Names the places that an export or an erasure does not cover. A search that fails must not
+//! prevent either of them, so its place is named as a whole.
+
+use super::VisitorDataService;
+use super::selection::CustomerSelection;
+use crate::error::DeskError;
+use frontdesk_core::ids::{SiteId, VisitorId};
+use frontdesk_core::search::{IndexQuery, SearchFilter};
+use frontdesk_core::text::cut_to_bytes;
+use frontdesk_proto::v1::Leftover;
+use frontdesk_store::desk::{MAX_FOUND_TEXTS, TextPlace};
+use std::collections::BTreeSet;
+
+const MAX_NAMES_OF_PLACE: usize = 20;
+/// Each word is compared with every text of the site.
+const MAX_SEARCHED_WORDS: usize = 20;
+/// The newest conversations add their references and their first words.
+const SEARCHED_CONVERSATIONS: usize = 10;
+/// Shorter ones would match almost any text.
+const MIN_WORD_BYTES: usize = 3;
+const MIN_QUOTE_BYTES: usize = 20;
+const MAX_QUOTE_BYTES: usize = 60;
+
+/// The names of the matches in one place. An empty name says that there may be more.
+type FoundNames = BTreeSet<String>;
+
+impl VisitorDataService {
+    pub(super) async fn find_leftovers(
+        &self,
+        site: &SiteId,
+        selection: &CustomerSelection,
+    ) -> Vec<Leftover> {
+        let mut places =
+            vec![("conversation", self.search_other_conversations(site, selection).await)];
+        let words = list_searched_words(selection);
+        let links = selection.links();
+        for place in self.catalog.text_places() {
+            places.push((place.name, self.search_place(site, place, &words, &links).await));
+        }
+        if selection.has_more_related {
+            places.push(("customer", Ok([String::new()].into())));
+        }
+
+        let mut leftovers = Vec::new();
+        for (place, found) in places {
+            let mut names = found.unwrap_or_else(|error| {
+                tracing::debug!(place, %error, "failed to search a place, naming it as a whole");
+                [String::new()].into()
+            });
+            names.extend((names.len() > MAX_NAMES_OF_PLACE).then(String::new));
+            let listed = names.into_iter().take(MAX_NAMES_OF_PLACE);
+            leftovers.extend(listed.map(|name| Leftover { place: place.into(), name }));
+        }
+        leftovers
+    }
+
+    async fn search_place(
+        &self,
+        site: &SiteId,
+        place: TextPlace,
+        words: &BTreeSet<String>,
+        links: &BTreeSet<String>,
+    ) -> Result<FoundNames, DeskError> {
+        let found = self.desk.store.search_text_place(site, place, words).await?;
+        let more = (found.len() == MAX_FOUND_TEXTS as usize).then(String::new);
+        let left = found.into_iter().filter(|text| text.sources.is_disjoint(links));
+        Ok(left.map(|text| text.name).chain(more).collect())
+    }
+
+    /// Finds the customer as a recipient of copies, or in the messages and notes of other people.
+    async fn search_other_conversations(
+        &self,
+        site: &SiteId,
+        selection: &CustomerSelection,
+    ) -> Result<FoundNames, DeskError> {
+        let index = self.desk.store.search_index();
+        let mut names = FoundNames::new();
+        let mut others = BTreeSet::new();
+        for text in list_names_and_addresses(selection) {
+            let query = IndexQuery::from_filter(site, &SearchFilter { text, ..Default::default() });
+            let found = index.find_index_matches(&query, MAX_FOUND_TEXTS).await?;
+            names.extend((found.len() == MAX_FOUND_TEXTS as usize).then(String::new));
+            others.extend(found.into_iter().map(|found| found.conversation));
+        }
+
+        others.retain(|id| !selection.conversations.contains_key(id));
+        for id in others {
+            let Some(other) = self.find_summary(id).await? else { continue };
+            let visitor = VisitorId::from_uuid(other.visitor.id);
+            if !other.erased && !selection.related.iter().any(|r| r.visitors.contains(&visitor)) {
+                names.insert(other.reference.to_string());
+            }
+            if names.len() > MAX_NAMES_OF_PLACE {
+                break;
+            }
+        }
+        Ok(names)
+    }
+}
+
+fn list_names_and_addresses(selection: &CustomerSelection) -> Vec<String> {
+    let names = BTreeSet::from_iter(selection.records().into_iter().map(|record| &record.name));
+    let all = selection.addresses.iter().chain(names).filter(|word| word.len() >= MIN_WORD_BYTES);
+    all.take(MAX_SEARCHED_WORDS).cloned().collect()
+}
+
+fn list_searched_words(selection: &CustomerSelection) -> BTreeSet<String> {
+    let mut words = BTreeSet::from_iter(list_names_and_addresses(selection));
+    let surname = selection.named.as_ref().and_then(|record| record.name.rsplit(' ').next());
+    words.extend(surname.filter(|name| name.len() > MIN_WORD_BYTES).map(str::to_owned));
+
+    for summary in selection.conversations.values().rev().take(SEARCHED_CONVERSATIONS) {
+        words.insert(summary.reference.to_string());
+        // The workspace proposes a question as the title of a new article.
+        if summary.preview.len() >= MIN_QUOTE_BYTES {
+            words.insert(cut_to_bytes(&summary.preview, MAX_QUOTE_BYTES).to_owned());
+        }
+    }
+    words
+}

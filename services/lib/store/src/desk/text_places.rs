@@ -1,0 +1,74 @@
+//! Searches free text for a customer's name. Anybody can choose a name, so a match must never lead
+//! to an erasure or an export by itself.
+
+use super::{DeskDatabase, Row, Statement, StoreResult, Value, as_json};
+use frontdesk_core::ids::SiteId;
+use std::collections::BTreeSet;
+use uuid::Uuid;
+
+/// For one place.
+pub const MAX_FOUND_TEXTS: u32 = 200;
+
+/// Makes a `PersonalData::Searched`. The query gets the site as `$1`, and has these columns:
+///
+/// 1. a name by which the staff finds the text;
+/// 2. the text, or NULL if Frontdesk cannot or must not read it, which always matches;
+/// 3. the visitor or the conversation with which the row is erased, or NULL;
+/// 4. a JSON list of further such ids or references.
+#[macro_export]
+macro_rules! searched_texts {
+    ($place:literal, $query:literal $(,)?) => {
+        $crate::desk::PersonalData::Searched($crate::desk::TextPlace {
+            name: $place,
+            search: |site, words| {
+                const TEXTS: &str = $query;
+                $crate::sql!(
+                    "WITH texts (name, body, source, links) AS ({TEXTS})
+                    SELECT DISTINCT name, source, links FROM texts
+                    WHERE body IS NULL OR EXISTS (SELECT 1
+                        FROM /*sqlite json_each*/ /*postgres json_array_elements_text*/ ($2::text::json)
+                        WHERE /*sqlite instr*/ /*postgres strpos*/ (lower(body), value) > 0)
+                    LIMIT $3",
+                    site,
+                    words,
+                    $crate::desk::MAX_FOUND_TEXTS,
+                )
+            },
+        })
+    };
+}
+
+#[derive(Debug, Clone, Copy)]
+pub struct TextPlace {
+    /// As in `Leftover.place` of the API.
+    pub name: &'static str,
+    pub search: fn(&SiteId, Value) -> Statement,
+}
+
+pub struct FoundText {
+    pub name: String,
+    /// The text is erased together with any of these ids and references.
+    pub sources: BTreeSet<String>,
+}
+
+impl DeskDatabase {
+    /// Finds the texts that contain one of the words. It ignores the case of ASCII letters.
+    pub async fn search_text_place(
+        &self,
+        site: &SiteId,
+        place: TextPlace,
+        words: &BTreeSet<String>,
+    ) -> StoreResult<Vec<FoundText>> {
+        // PostgreSQL rejects NUL.
+        let words = Vec::from_iter(words.iter().map(|w| w.replace('\0', " ").to_ascii_lowercase()));
+        self.fetch_all((place.search)(site, as_json(&words)).long_read(), read_found_text).await
+    }
+}
+
+fn read_found_text(row: &mut Row) -> StoreResult<FoundText> {
+    let name = row.read()?;
+    let source: Option<Uuid> = row.read()?;
+    let mut sources: BTreeSet<String> = row.read_json()?;
+    sources.extend(source.map(|id| id.to_string()));
+    Ok(FoundText { name, sources })
+}
