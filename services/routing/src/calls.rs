@@ -4,6 +4,7 @@
 use backon::{ExponentialBuilder, Retryable as _};
 use frontdesk_rpc::{ApiError, with_deadline};
 use std::future::Future;
+use std::hash::{BuildHasher as _, RandomState};
 use std::time::Duration;
 
 /// Limit for one attempt at a step.
@@ -26,7 +27,9 @@ where
     let pauses = ExponentialBuilder::new()
         .with_min_delay(FIRST_RETRY_PAUSE)
         .with_max_times(MAX_ATTEMPTS - 1)
-        .with_jitter();
+        .with_jitter()
+        // The default seed comes from the real clock, so a simulation could not repeat it.
+        .with_jitter_seed(RandomState::new().hash_one(call_name));
     (|| with_deadline(ATTEMPT_DEADLINE, call_name, call()))
         .retry(pauses)
         .when(ApiError::is_retryable)

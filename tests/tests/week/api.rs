@@ -71,10 +71,19 @@ impl Api {
         panic!("the server stays busy for {route}");
     }
 
-    pub(crate) async fn try_call(&self, token: &str, route: &str, body: Value) -> ApiAnswer {
+    pub(crate) async fn read_text(
+        &self,
+        token: &str,
+        route: &str,
+        body: Value,
+    ) -> Result<String, String> {
         let bearer = format!("Bearer {token}");
         let header = if token.is_empty() { ("accept", "*/*") } else { ("authorization", &*bearer) };
-        let answer = self.exchange(route, header, &body).await?;
+        self.exchange(route, header, &body).await
+    }
+
+    pub(crate) async fn try_call(&self, token: &str, route: &str, body: Value) -> ApiAnswer {
+        let answer = self.read_text(token, route, body).await?;
         Ok(serde_json::from_str(&answer).expect("the answer is not JSON"))
     }
 

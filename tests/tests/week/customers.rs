@@ -43,20 +43,26 @@ impl Week {
 
     /// It replies to the shop's last email, and lands in the shop's mailbox whatever `to` says.
     pub(crate) fn send_email(&self, customer: CustomerNumber, to: &str, text: &str) {
-        let from = &self.ledger.customers[customer].address;
-        let mut outside = self.outside.lock();
-        let last = outside.arrivals.iter().rfind(|email| email.address == *from);
-        let thread = last.map(|email| format!("In-Reply-To: <{}>\r\n", email.message_id));
-        let prefix = if thread.is_some() { "Re: " } else { "" };
+        let address = &self.ledger.customers[customer].address;
+        let last =
+            self.outside.lock().arrivals_at(address).next_back().map(|got| got.message_id.clone());
+        self.send_email_in_thread(customer, to, last, text);
+    }
 
-        let raw = format!(
-            "From: {from}\r\nTo: {to}\r\nSubject: {prefix}My order\r\n\
-             Message-ID: <{}@home.example>\r\n\
-             {}Content-Type: text/plain; charset=utf-8\r\n\r\n{text}\r\n",
-            outside.mailbox.len(),
-            thread.unwrap_or_default(),
-        );
-        outside.mailbox.push((now(), raw));
+    pub(crate) fn send_email_in_thread(
+        &self,
+        customer: CustomerNumber,
+        to: &str,
+        in_reply_to: Option<String>,
+        text: &str,
+    ) {
+        let customer = &self.ledger.customers[customer];
+        let thread = match in_reply_to {
+            Some(id) => format!("Subject: Re: My order\nIn-Reply-To: <{id}>"),
+            None => "Subject: My order".into(),
+        };
+        let headers = format!("From: {}\nTo: {to}\n{thread}", customer.address);
+        self.outside.lock().receive_email(customer.dmarc, &headers, text);
     }
 
     pub(crate) async fn submit_form(
@@ -85,7 +91,10 @@ impl Week {
 
         if id.is_empty() || self.api.send_frame(&token, "send", next).await.is_err() {
             let start = json!({ "language": "en", "firstMessage": first });
-            let started = self.api.send_frame(&token, "start", start).await.expect("no chat");
+            let started = match self.api.send_frame(&token, "start", start).await {
+                Ok(started) => started,
+                Err(error) => return self.ledger.tell(number, &format!("is rejected: {error}")),
+            };
             *id = text_of(&started["conversation"]["conversationId"]).into();
         }
 
@@ -112,18 +121,25 @@ impl Week {
 
     async fn issue_widget_token(&self, number: CustomerNumber) -> String {
         let customer = &self.ledger.customers[number];
-        let mut request = json!({ "siteKey": self.shop.site_key });
         if customer.channel == Channel::SignedInWidget {
-            let claims =
-                json!({ "sub": number, "email": customer.address, "exp": now() + 50 * MINUTE });
-            let key =
-                EncodingKey::from_secret(self.shop.identity_secret.as_bytes()).expect("bad key");
-            let jwt = jsonwebtoken::encode(&Header::default(), &claims, &key);
-            request["identityToken"] = jwt.expect("cannot sign the JWT").into();
+            self.sign_in_to_widget(
+                json!({ "sub": number, "email": customer.address, "email_verified": true }),
+            )
+            .await
         } else {
-            request["previousToken"] = customer.widget_token.as_str().into();
+            self.issue_visitor_token("previousToken", &customer.widget_token).await
         }
+    }
 
+    pub(crate) async fn sign_in_to_widget(&self, mut claims: Value) -> String {
+        claims["exp"] = (now() + 50 * MINUTE).into();
+        let key = EncodingKey::from_secret(self.shop.identity_secret.as_bytes()).expect("bad key");
+        let jwt = jsonwebtoken::encode(&Header::default(), &claims, &key);
+        self.issue_visitor_token("identityToken", &jwt.expect("cannot sign the JWT")).await
+    }
+
+    pub(crate) async fn issue_visitor_token(&self, field: &str, token: &str) -> String {
+        let request = json!({ "siteKey": self.shop.site_key, field: token });
         let issued = self.api.call("", "POST /v1/auth:issueVisitorToken", request).await;
         text_of(&issued["token"]).into()
     }

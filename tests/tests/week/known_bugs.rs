@@ -3,8 +3,12 @@
 //! The product has no switches for bugs. Each is imitated from outside the roles, behind the back
 //! of the ledger.
 
-use crate::checker::{LOST_QUESTION, NO_PUSH, NO_ROUTE, SILENT_OUTAGE, WRONG_RECIPIENT};
+use crate::checker::{
+    FOREIGN_EXPORT, LOST_QUESTION, NO_PUSH, NO_ROUTE, READ_BY_IMPOSTOR, SHARED_RECORD,
+    SILENT_OUTAGE, WRONG_RECIPIENT,
+};
 use crate::plan::WeekPlan;
+use crate::scenes::{Attempt, Trick};
 use crate::seed_processes::assert_some_seed_breaks;
 use crate::shop::{apply_document, build_routes};
 use crate::week::{Week, simulate_week};
@@ -17,6 +21,9 @@ pub(crate) enum DeskBug {
     ReturnSkipsRoutes,
     RemovedAddressStays,
     FailedReceiptIsIgnored,
+    CodeGoesToClaimant,
+    ReplyToJoinsRecord,
+    ExportFollowsLinks,
 }
 
 impl DeskBug {
@@ -27,6 +34,9 @@ impl DeskBug {
             Self::ReturnSkipsRoutes => NO_ROUTE,
             Self::RemovedAddressStays => WRONG_RECIPIENT,
             Self::FailedReceiptIsIgnored => SILENT_OUTAGE,
+            Self::CodeGoesToClaimant => READ_BY_IMPOSTOR,
+            Self::ReplyToJoinsRecord => SHARED_RECORD,
+            Self::ExportFollowsLinks => FOREIGN_EXPORT,
         }
     }
 }
@@ -56,14 +66,36 @@ impl Week {
     pub(crate) fn lose_signals_if_buggy(&self) {
         let mut outside = self.outside.lock();
         match self.bug {
-            Some(DeskBug::OnlyWidgetPushes) => outside.pushes.retain(|(_, topic)| {
-                self.widget_conversations().any(|id| id.replace('-', "") == *topic)
-            }),
+            Some(DeskBug::OnlyWidgetPushes) => outside
+                .pushes
+                .retain(|push| self.widget_conversations().any(|id| *id == push.topic.to_string())),
             Some(DeskBug::FailedReceiptIsIgnored) => {
                 outside.receipts.retain(|receipt| receipt["status"] != "failed")
             }
             _ => {}
         }
+    }
+
+    pub(crate) async fn show_code_if_buggy(&self, conversation: &str, code: &str) {
+        if self.bug == Some(DeskBug::CodeGoesToClaimant) {
+            let route = format!("POST /v1/conversations/{conversation}/messages");
+            self.api.call(&self.shop.owner, &route, json!({ "text": code })).await;
+        }
+    }
+
+    pub(crate) async fn join_records_if_buggy(&self, attempt: &Attempt) {
+        let is_joined = match attempt.trick {
+            Trick::Headers(_) => self.bug == Some(DeskBug::ReplyToJoinsRecord),
+            Trick::Contact(_) => self.bug == Some(DeskBug::ExportFollowsLinks),
+            _ => false,
+        };
+        let Some(thread) = self.find_attempt(attempt).filter(|_| is_joined) else { return };
+
+        let address = &self.ledger.customers[attempt.victim].address;
+        let route = format!("POST /v1/customers/email={address}:merge");
+        self.api
+            .call(&self.shop.owner, &route, json!({ "otherCustomerId": thread.visitor_id() }))
+            .await;
     }
 
     pub(crate) async fn route_by_word_if_buggy(&self, word: &str) {
@@ -78,7 +110,10 @@ impl Week {
 #[track_caller]
 fn assert_week_finds(bug: DeskBug) {
     assert_some_seed_breaks(bug.expected_failure(), |seed| {
-        simulate_week(WeekPlan { bug: Some(bug), ..WeekPlan::random_week(seed) })
+        let is_about_privacy = bug.expected_failure().starts_with("P14");
+        let plan =
+            if is_about_privacy { WeekPlan::day_of_the_impostor } else { WeekPlan::random_week };
+        simulate_week(WeekPlan { bug: Some(bug), ..plan(seed) })
     });
 }
 
@@ -105,4 +140,19 @@ fn reply_to_a_removed_address_is_found() {
 #[test]
 fn messenger_that_fails_in_silence_is_found() {
     assert_week_finds(DeskBug::FailedReceiptIsIgnored);
+}
+
+#[test]
+fn code_in_the_chat_of_a_claimant_is_found() {
+    assert_week_finds(DeskBug::CodeGoesToClaimant);
+}
+
+#[test]
+fn reply_to_header_that_joins_a_record_is_found() {
+    assert_week_finds(DeskBug::ReplyToJoinsRecord);
+}
+
+#[test]
+fn export_with_a_linked_chat_is_found() {
+    assert_week_finds(DeskBug::ExportFollowsLinks);
 }

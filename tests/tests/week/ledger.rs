@@ -2,6 +2,7 @@
 //! which the checker finds it again.
 
 use crate::calendar::{Seconds, describe_time, now};
+use crate::outside::mark_order_of;
 use std::collections::BTreeMap;
 
 /// A position in `Ledger::customers`.
@@ -38,7 +39,8 @@ pub(crate) struct SimulatedCustomer {
     pub(crate) copies: Vec<String>,
     pub(crate) widget_token: String,
     pub(crate) widget_conversation: String,
-    pub(crate) has_thanked: bool,
+    /// The verdict of the shop's mail server on the customer's emails.
+    pub(crate) dmarc: &'static str,
     story: Vec<String>,
 }
 
@@ -68,6 +70,8 @@ pub(crate) struct Ledger {
     pub(crate) customers: Vec<SimulatedCustomer>,
     pub(crate) questions: Vec<AskedQuestion>,
     pub(crate) replies: Vec<WrittenReply>,
+    /// When an agent has replied to the impostor.
+    pub(crate) impostor_replies: Vec<Seconds>,
     /// When an agent has resolved a conversation.
     pub(crate) resolves: Vec<(Seconds, CustomerNumber)>,
     /// The first story of each kind of failure.
@@ -87,7 +91,7 @@ impl Ledger {
             copies: Vec::new(),
             widget_token: String::new(),
             widget_conversation: String::new(),
-            has_thanked: false,
+            dmarc: if rand::random() { "pass" } else { "none" },
             story: Vec::new(),
         });
         number
@@ -118,6 +122,30 @@ impl Ledger {
         question: &AskedQuestion,
     ) -> impl Iterator<Item = &WrittenReply> {
         self.replies.iter().filter(|reply| reply.answers.contains(&question.mark))
+    }
+
+    /// The marks of the texts that are private to this customer.
+    pub(crate) fn list_private_marks(&self, number: CustomerNumber) -> Vec<String> {
+        let questions = self.questions.iter().map(|asked| (asked.customer, &asked.mark));
+        let replies = self.replies.iter().map(|reply| (reply.customer, &reply.mark));
+        let own = questions.chain(replies).filter(|(customer, _)| *customer == number);
+        let order = mark_order_of(&self.customers[number].address);
+        own.map(|(_, mark)| mark.clone()).chain([order]).collect()
+    }
+
+    pub(crate) fn next_reply_mark(&self) -> String {
+        format!("(R{})", self.replies.len())
+    }
+
+    pub(crate) fn add_reply(&mut self, number: CustomerNumber, answers: Vec<String>) {
+        let customer = &self.customers[number];
+        self.replies.push(WrittenReply {
+            mark: self.next_reply_mark(),
+            customer: number,
+            at: now(),
+            answers,
+            recipients: [&customer.address].into_iter().chain(&customer.copies).cloned().collect(),
+        });
     }
 
     pub(crate) fn tell(&mut self, number: CustomerNumber, what: &str) {

@@ -1,9 +1,13 @@
 //! A week at the desk: the real roles in one thread, on a paused clock. A seed chooses the settings
-//! and the scenes, and a checker with its own ledger holds the desk to the guarantees P10 to P13.
+//! and the scenes, and a checker with its own ledger holds the desk to the guarantees P10 to P14.
 //!
 //! `SIM_SEED=n` with `--nocapture` prints the whole story of that seed.
 
+// Only a debug build can inject the panics that restart a role.
+#![cfg(debug_assertions)]
+
 mod api;
+mod articles;
 mod calendar;
 mod checker;
 mod customers;
@@ -14,6 +18,7 @@ mod known_bugs;
 mod ledger;
 mod outside;
 mod plan;
+mod role_restarts;
 mod scenes;
 #[path = "../sim/engine/seed_processes.rs"]
 mod seed_processes;
@@ -36,6 +41,11 @@ fn no_customer_is_left_behind() {
 #[test]
 fn monday_shows_every_question_of_the_weekend() {
     assert_seeds_pass(1, |seed| simulate_week(WeekPlan::first_weekend(seed)));
+}
+
+#[test]
+fn impostor_gets_nothing_at_any_entrance() {
+    assert_seeds_pass(1, |seed| simulate_week(WeekPlan::day_of_the_impostor(seed)));
 }
 
 #[test]

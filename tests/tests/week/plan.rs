@@ -4,15 +4,23 @@ use crate::calendar::{DAY, FIRST_DAY, HOUR, MINUTE, Seconds, is_office_time};
 use crate::known_bugs::DeskBug;
 use crate::ledger::Channel;
 use crate::outside::Outage;
-use crate::scenes::Scene;
+use crate::role_restarts::RESTARTABLE_ROLES;
+use crate::scenes::{ATTACKS, Attack, Scene};
 use crate::shop::ShopSettings;
 use rand::rngs::SmallRng;
 use rand::seq::SliceRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
 
+/// In hours since the start of the week. A reply window closes between these two.
+const SATURDAY_AFTERNOON: u64 = 2 * 24 + 14;
+const MONDAY_MORNING: u64 = 4 * 24 + 9;
+/// The times at which something happens: ten shifts, and the rest outside the opening hours.
+const BUSY_HOURS: usize = 14;
+const INBOX_CHANNELS: [Channel; 3] = [Channel::Email, Channel::WhatsApp, Channel::Telegram];
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Step {
-    /// Jumps to a time, and checks the guarantees. Any outage ends two hours before.
+    /// Jumps to a time, and checks the guarantees. Any outage ends in time for the check.
     SkipTo(Seconds),
     Play(Scene),
     /// An agent goes through the lists, with all bad habits.
@@ -20,6 +28,8 @@ pub(crate) enum Step {
     /// An agent answers everything.
     ClearInbox,
     Crash,
+    /// One role restarts, and the others go on.
+    Restart(&'static str),
     /// Everybody leaves. Half an hour later the guarantees are checked.
     Leave,
 }
@@ -36,21 +46,29 @@ impl WeekPlan {
         let mut rng = SmallRng::seed_from_u64(seed);
         let settings = ShopSettings::choose(|| rng.random_bool(0.7));
         let mut incidents = list_incidents(&mut rng);
+        let mut side_stories = list_side_stories(&mut rng);
 
         let mut steps = Vec::new();
-        for hour in (0..7).flat_map(|day| [9, 14, 21].map(|hour| day * 24 + hour)) {
+        for hour in choose_hours(&mut rng) {
             let at = FIRST_DAY + hour * HOUR + rng.random_range(10..60) * MINUTE;
             steps.push(Step::SkipTo(at));
 
-            let mut acts =
-                vec![Step::Play(choose_visit(&mut rng)), Step::Play(choose_return(&mut rng))];
+            let visit = if hour == SATURDAY_AFTERNOON {
+                Scene::Ask(Channel::WhatsApp)
+            } else {
+                choose_visit(&mut rng)
+            };
+            let mut acts = vec![Step::Play(visit), Step::Play(choose_return(&mut rng))];
+            acts.extend(side_stories.pop().flatten().map(Step::Play));
             if is_office_time(at) {
                 acts.insert(rng.random_range(0..=2), Step::Work);
                 acts.extend(incidents.pop().map(Step::Play));
             }
-            if rng.random_bool(0.15) {
-                acts.insert(rng.random_range(1..=acts.len()), Step::Crash);
+            if let Some(fault) = choose_fault(&mut rng) {
+                acts.insert(rng.random_range(1..=acts.len()), fault);
             }
+
+            steps.extend((hour == MONDAY_MORNING).then_some(Step::Play(Scene::AnswerLate)));
             steps.extend(acts);
             steps.push(Step::Leave);
         }
@@ -74,6 +92,62 @@ impl WeekPlan {
         steps.extend(last_day(FIRST_DAY + 4 * DAY));
         Self { seed, settings: ShopSettings::choose(|| true), steps, bug: None }
     }
+
+    /// Every attack plays twice: after the real customer has written, and before.
+    pub(crate) fn day_of_the_impostor(seed: u64) -> Self {
+        let mut steps = vec![Step::SkipTo(FIRST_DAY + 10 * HOUR)];
+        for is_first in [false, true] {
+            steps.extend(
+                ATTACKS.map(|attack| Step::Play(Scene::Impersonate(Attack { is_first, ..attack }))),
+            );
+        }
+
+        steps.push(Step::Leave);
+        Self { seed, settings: ShopSettings::choose(|| true), steps, bug: None }
+    }
+}
+
+fn choose_hours(rng: &mut SmallRng) -> Vec<u64> {
+    let mut hours = Vec::from_iter((0..7).flat_map(|day| [9, 14, 21].map(|hour| day * 24 + hour)));
+    hours.shuffle(rng);
+    hours.sort_by_key(|hour| {
+        *hour != SATURDAY_AFTERNOON && !is_office_time(FIRST_DAY + hour * HOUR)
+    });
+
+    hours.truncate(BUSY_HOURS);
+    hours.sort_unstable();
+    hours
+}
+
+fn choose_fault(rng: &mut SmallRng) -> Option<Step> {
+    match rng.random_range(0..7) {
+        0 => Some(Step::Crash),
+        1..4 => Some(Step::Restart(choose(rng, &RESTARTABLE_ROLES))),
+        _ => None,
+    }
+}
+
+/// At most one for each busy hour.
+fn list_side_stories(rng: &mut SmallRng) -> Vec<Option<Scene>> {
+    let attack = Attack { is_first: rng.random(), ..choose(rng, &ATTACKS) };
+    let scenes = [
+        Scene::Impersonate(attack),
+        Scene::AskSimpleQuestion(choose(
+            rng,
+            &[Channel::Widget, Channel::Email, Channel::Telegram],
+        )),
+        Scene::Rate(choose(rng, &INBOX_CHANNELS)),
+        choose(rng, &[Scene::WriteInBcc, Scene::ExceedLimit]),
+        Scene::ReuseRequestId,
+        Scene::CommentWithWish,
+        Scene::Bounce,
+        Scene::DropPhone,
+    ];
+
+    let mut stories = Vec::from(scenes.map(Some));
+    stories.resize(BUSY_HOURS, None);
+    stories.shuffle(rng);
+    stories
 }
 
 /// The check of the next morning reads this day's report.
@@ -90,7 +164,7 @@ fn choose_visit(rng: &mut SmallRng) -> Scene {
     match rng.random_range(0..11) {
         0 | 1 => Scene::GreetAndAsk(chat),
         2 => Scene::AskForPerson(chat),
-        3 => choose(rng, &[Scene::WriteInBcc, Scene::ReuseRequestId]),
+        3 => Scene::WriteThroughRelay,
         4..7 => Scene::Ask(choose(rng, &[Channel::Email, Channel::Form])),
         7 => Scene::ChooseArticle,
         8 => Scene::LeaveAddress,
@@ -104,15 +178,14 @@ fn choose_return(rng: &mut SmallRng) -> Scene {
 
 /// One for each of the ten shifts, so that every week has them all.
 fn list_incidents(rng: &mut SmallRng) -> Vec<Scene> {
-    let channels = [Channel::Email, Channel::WhatsApp, Channel::Telegram];
     let outages = [Outage::MailServer, Outage::Mailbox, Outage::UnpaidWhatsApp, Outage::Telegram];
     let mut incidents = vec![
         Scene::MistypeAddress,
         Scene::FailCopy,
         Scene::Holiday,
-        Scene::Vanish(choose(rng, &channels)),
-        Scene::CrossResolve(choose(rng, &channels)),
-        Scene::Undo(choose(rng, &channels)),
+        Scene::Vanish(choose(rng, &INBOX_CHANNELS)),
+        Scene::CrossResolve(choose(rng, &INBOX_CHANNELS)),
+        Scene::Undo(choose(rng, &INBOX_CHANNELS)),
     ];
 
     incidents.extend(outages.map(Scene::Break));

@@ -24,6 +24,8 @@ use std::time::Duration;
 use tempfile::TempDir;
 
 pub(crate) const SETUP_TOKEN: &str = "simulation-simulation-simulation";
+/// New conversations of one sender. The limit is low, so that a scene reaches it quickly.
+pub(crate) const DAILY_EMAIL_STARTS: usize = 4;
 
 /// Everything that outlasts a crash.
 pub(crate) struct ServerDisk {
@@ -65,8 +67,12 @@ impl ServerDisk {
                 "public_url": "https://desk.shop.example",
                 "smtp_url": "smtp://localhost",
                 "imap_url": "imap://support:secret@localhost/INBOX",
+                "trust_authentication_results": true,
             }))?,
         };
+        let mut courier = settings.courier.clone();
+        courier.limits.set_limit("person_email_starts_per_day", DAILY_EMAIL_STARTS as u64)?;
+        let settings = RoleSettings { courier: &courier, ..settings };
         let (mut wiring, _) = start_all_roles(settings, self.open_parts().await?).await?;
 
         let always_ready = Arc::new(|| std::future::ready(Ok(())).boxed());

@@ -1,11 +1,19 @@
 //! Sets the shop up through the API, as its owner would.
 
 use crate::api::{Api, items_of, text_of};
-use crate::outside::{APP_SECRET, PHONE_NUMBER_ID};
+use crate::articles::publish_articles;
+use crate::outside::{APP_SECRET, ORDERS_URL, PHONE_NUMBER_ID};
 use crate::server::SETUP_TOKEN;
 use serde_json::{Value, json};
 
 pub(crate) const SUPPORT_ADDRESS: &str = "support@shop.example";
+pub(crate) const OWNER_ADDRESS: &str = "sam@shop.example";
+pub(crate) const FIRST_AGENT_ADDRESS: &str = "alex@shop.example";
+/// The shop's contact form sends emails from here, with the customer in `Reply-To`.
+pub(crate) const RELAY_ADDRESS: &str = "contact@forms.example";
+/// A rule gives this tag to a conversation on one of `LATE_CHANNELS` that has waited five minutes.
+pub(crate) const LATE_TAG: &str = "late";
+pub(crate) const LATE_CHANNELS: [&str; 3] = ["email", "whatsapp", "telegram"];
 /// A route takes questions with this word to the queue `billing`.
 pub(crate) const ROUTED_WORD: &str = "refund";
 /// A rule makes a tag of this word.
@@ -22,6 +30,8 @@ const DEVICE_KEY: &str =
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ShopSettings {
     pub(crate) has_assistant: bool,
+    /// The assistant then answers outright.
+    pub(crate) has_sorted_questions: bool,
     pub(crate) has_hours: bool,
     pub(crate) has_targets: bool,
     pub(crate) has_templates: bool,
@@ -32,8 +42,10 @@ pub(crate) struct ShopSettings {
 impl ShopSettings {
     pub(crate) fn choose(mut is_on: impl FnMut() -> bool) -> Self {
         let has_templates = is_on();
+        let has_assistant = is_on();
         Self {
-            has_assistant: is_on(),
+            has_assistant,
+            has_sorted_questions: has_assistant && is_on(),
             has_hours: is_on(),
             // The template that escalates needs a target.
             has_targets: has_templates || is_on(),
@@ -66,6 +78,12 @@ impl ShopSettings {
             "on": "message",
             "when": { "text": [TAGGED_WORD] },
             "do": [{ "tag": TAGGED_WORD }],
+        }, {
+            "name": "waiting",
+            "on": "late",
+            "after": "5m",
+            "when": { "channel": LATE_CHANNELS },
+            "do": [{ "tag": LATE_TAG }],
         }] });
         let parts = [
             Some(&own),
@@ -88,9 +106,11 @@ impl ShopSettings {
                 "sender_address": SUPPORT_ADDRESS,
                 "addresses": [{ "address": SUPPORT_ADDRESS }],
                 "templates": templates["emails"],
+                "trusted_relays": [RELAY_ADDRESS],
             },
+            "webhooks": [{ "name": "orders", "format": "card", "url": ORDERS_URL }],
             "agents": [
-                { "email": "alex@shop.example", "name": "Alex" },
+                { "email": FIRST_AGENT_ADDRESS, "name": "Alex" },
                 { "email": "kim@shop.example", "name": "Kim" },
             ],
         })
@@ -116,7 +136,7 @@ impl Shop {
             "token": SETUP_TOKEN,
             "siteName": "Shop",
             "name": "Sam",
-            "email": "sam@shop.example",
+            "email": OWNER_ADDRESS,
             "password": "oolong-kettle-71-zebra",
         });
         let site = api.call("", "POST /v1/setup", account.clone()).await;
@@ -129,7 +149,8 @@ impl Shop {
         }
 
         connect_messengers(api, &owner).await;
-        publish_articles(api, &owner).await;
+        api.call(&owner, "POST /v1/webhooks/orders:createSecret", json!({})).await;
+        publish_articles(api, &owner, settings.has_sorted_questions).await;
         let identity = api.call(&owner, "POST /v1/identitySecrets", json!({})).await;
         Self {
             site_key: text_of(&site["siteKey"]).into(),
@@ -151,14 +172,19 @@ async fn sign_in_with_phone(api: &Api, account: &Value) -> String {
     let signed_in = api.call("", "POST /v1/auth:signIn", login).await;
     let token = text_of(&signed_in["token"]);
 
+    subscribe_phone(api, token, email).await;
+    token.to_owned()
+}
+
+/// The endpoint is new each time, and ends in the account's address.
+pub(crate) async fn subscribe_phone(api: &Api, token: &str, email: &str) {
     let device = json!({
-        "endpoint": format!("https://push.example/{email}"),
+        "endpoint": format!("https://push.example/{}/{email}", rand::random::<u32>()),
         "publicKey": DEVICE_KEY,
         "authSecret": "BTBZMqHH6r4Tts7J_aSIgg",
     });
     api.call(token, "POST /v1/pushKey:ensure", json!({})).await;
     api.call(token, "POST /v1/profile/pushSubscription", device).await;
-    token.to_owned()
 }
 
 async fn connect_messengers(api: &Api, owner: &str) {
@@ -174,17 +200,5 @@ async fn connect_messengers(api: &Api, owner: &str) {
         let request = json!({ "kind": kind, "settings": settings });
         let channel = api.call(owner, &format!("POST /v1/channels/{kind}"), request).await;
         assert_eq!(text_of(&channel["error"]), "");
-    }
-}
-
-async fn publish_articles(api: &Api, owner: &str) {
-    for (slug, title, body) in [
-        ("shipping", "What does shipping cost?", "Shipping costs 4 euros."),
-        ("cancel", "How do I cancel my order?", "Write to us before it ships."),
-        ("returns", "Can I get my money back?", "We take unopened tea back."),
-    ] {
-        let text = json!({ "language": "en", "title": title, "body": body, "examples": [title] });
-        let request = json!({ "article": { "slug": slug, "texts": [text] } });
-        api.call(owner, "POST /v1/articles", request).await;
     }
 }

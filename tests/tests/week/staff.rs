@@ -1,9 +1,10 @@
 //! How agents work. They find conversations only in their lists.
 
 use crate::api::{ApiAnswer, text_of};
-use crate::calendar::{HOUR, Seconds, now, to_rfc3339};
+use crate::calendar::{HOUR, MINUTE, Seconds, now, to_rfc3339};
 use crate::checker::Thread;
-use crate::ledger::{CustomerNumber, WrittenReply};
+use crate::ledger::CustomerNumber;
+use crate::outside::Outage;
 use crate::week::Week;
 use serde_json::{Value, json};
 
@@ -51,18 +52,21 @@ impl Week {
 
     /// Returns whether the agent may change the conversation now.
     async fn pick_if_live(&mut self, screen: &Screen) -> bool {
-        self.threads[&screen.id].state["phase"] == "CONVERSATION_PHASE_INBOX"
-            || self.act(screen, ":pick", json!({})).await.is_ok()
+        !self.threads[&screen.id].is_live() || self.act(screen, ":pick", json!({})).await.is_ok()
     }
 
-    /// The agent goes online, and reads the open conversations that meet one of the conditions.
-    async fn open_lists(&mut self, agent: &str, conditions: &[&str]) -> Vec<Screen> {
+    pub(crate) async fn go_online(&mut self, agent: &str) {
         let frames = json!([
             { "id": 1, "hello": { "token": agent } },
             { "id": 2, "setStatus": { "status": "AGENT_STATUS_ONLINE" } },
         ]);
         self.api.open_tab(&mut self.tabs, frames).await;
         self.wait(3).await;
+    }
+
+    /// The agent goes online, and reads the open conversations that meet one of the conditions.
+    async fn open_lists(&mut self, agent: &str, conditions: &[&str]) -> Vec<Screen> {
+        self.go_online(agent).await;
         self.read_threads().await;
 
         let mut screens = Vec::<Screen>::new();
@@ -78,7 +82,7 @@ impl Week {
         screens
     }
 
-    fn show_thread(&self, agent: &str, thread: &Thread) -> Option<Screen> {
+    pub(crate) fn show_thread(&self, agent: &str, thread: &Thread) -> Option<Screen> {
         let questions = self.ledger.questions.iter();
         let questions =
             Vec::from_iter(questions.filter(|question| thread.count(&question.mark) > 0));
@@ -110,19 +114,12 @@ impl Week {
     }
 
     pub(crate) async fn reply(&mut self, screen: &mut Screen) -> Result<(), String> {
-        let mark = format!("(R{})", self.ledger.replies.len());
+        let mark = self.ledger.next_reply_mark();
         let text = format!("We have taken care of it. {mark}");
         let request = json!({ "text": text, "seenSeq": screen.seen_seq, "requestId": mark });
         screen.seen_seq = self.act(screen, "/messages", request).await?["seq"].clone();
 
-        let customer = &self.ledger.customers[screen.customer];
-        self.ledger.replies.push(WrittenReply {
-            mark,
-            customer: screen.customer,
-            at: now(),
-            answers: screen.questions.clone(),
-            recipients: [&customer.address].into_iter().chain(&customer.copies).cloned().collect(),
-        });
+        self.ledger.add_reply(screen.customer, screen.questions.clone());
         Ok(())
     }
 
@@ -153,17 +150,19 @@ impl Week {
     }
 
     /// The other side works again, and the owner presses the test buttons.
-    pub(crate) async fn repair_outage_at(&self, at: Seconds) {
-        if self.outside.lock().outage.is_none() {
-            return;
-        }
+    pub(crate) async fn repair_outage_before(&self, check_at: Seconds) {
+        let Some(outage) = self.outside.lock().outage else { return };
 
-        self.skip(at - now()).await;
+        // The courier asks for an unreadable email only once an hour.
+        let delay = if outage == Outage::Mailbox { HOUR } else { 0 };
+        self.skip(check_at - delay - 33 * MINUTE - now()).await;
         self.outside.lock().outage = None;
         for name in ["whatsapp", "telegram"] {
             let route = format!("POST /v1/channels/{name}/test");
             self.api.call(&self.shop.owner, &route, json!({})).await;
         }
+
+        self.skip(delay).await;
         self.wait_half_an_hour().await;
     }
 }

@@ -1,12 +1,13 @@
 //! Plays a plan. Each life of the server has a runtime of its own.
 
 use crate::api::Api;
-use crate::calendar::{HOUR, MINUTE, Seconds, describe_time, follow_this_runtime, now, stop_clock};
+use crate::calendar::{MINUTE, Seconds, describe_time, follow_this_runtime, now, stop_clock};
 use crate::checker::{CheckerMemory, Threads};
 use crate::known_bugs::DeskBug;
 use crate::ledger::Ledger;
 use crate::outside::{Outside, post_whatsapp_event};
 use crate::plan::{Step, WeekPlan};
+use crate::role_restarts::{InjectedPanics, hide_injected_panics};
 use crate::server::ServerDisk;
 use crate::shop::{Shop, ShopSettings};
 use crate::simulated_time_and_randomness::simulate_on_this_thread;
@@ -33,6 +34,7 @@ pub(crate) struct Week {
     /// The live connections of customers and agents.
     pub(crate) tabs: JoinSet<()>,
     pub(crate) holiday_since: Option<Seconds>,
+    pub(crate) panics: InjectedPanics,
 }
 
 /// Returns the stories of the broken guarantees.
@@ -53,6 +55,7 @@ fn play_plan(plan: &WeekPlan, disk: &ServerDisk) -> Week {
     let outside = Outside::default();
     simulate_on_this_thread(plan.seed);
     simulate_surroundings(Arc::new(outside.clone()));
+    hide_injected_panics();
     println!("{:?}", plan.settings);
 
     let mut earlier = None;
@@ -79,6 +82,11 @@ fn play_plan(plan: &WeekPlan, disk: &ServerDisk) -> Week {
     earlier.expect("the plan has no steps")
 }
 
+/// The roles are then in the middle of their work on the last step.
+async fn wait_a_moment() {
+    sleep(Duration::from_millis(rand::random_range(0..300))).await;
+}
+
 impl Week {
     async fn begin(api: Api, plan: &WeekPlan, outside: Outside) -> Self {
         Self {
@@ -92,6 +100,7 @@ impl Week {
             checked: CheckerMemory::default(),
             tabs: JoinSet::new(),
             holiday_since: None,
+            panics: InjectedPanics::default(),
         }
     }
 
@@ -103,7 +112,7 @@ impl Week {
         println!("{} {step:?}", describe_time(now()));
         match step {
             Step::SkipTo(at) => {
-                self.repair_outage_at(at - 2 * HOUR).await;
+                self.repair_outage_before(at).await;
                 self.skip(at - MINUTE - now()).await;
                 self.skip(MINUTE).await;
                 self.check_guarantees().await;
@@ -111,7 +120,12 @@ impl Week {
             Step::Play(scene) => self.play_scene(scene).await,
             Step::Work => self.work_through_lists().await,
             Step::ClearInbox => self.clear_inbox().await,
-            Step::Crash => sleep(Duration::from_millis(rand::random_range(0..300))).await,
+            Step::Crash => wait_a_moment().await,
+            Step::Restart(role) => {
+                wait_a_moment().await;
+                self.panics.restart_role(role);
+                self.wait(3).await;
+            }
             Step::Leave => {
                 self.tabs.abort_all();
                 self.wait_half_an_hour().await;

@@ -17,8 +17,10 @@ pub(crate) fn list_summaries(
         ConversationListQuery::OpenOfVisitor(site, visitor) => {
             row.site == *site && row.visitor.id == visitor.as_uuid() && is_open(row)
         }
-        ConversationListQuery::OfVisitorChangedSince { .. } => {
-            unreachable!("the simulation erases no visitor")
+        ConversationListQuery::OfVisitorChangedSince { site, visitor, changed_since, after_id } => {
+            row.site == *site
+                && row.visitor.id == visitor.as_uuid()
+                && (row.last_event_at, Some(row.id)) > (*changed_since, *after_id)
         }
         ConversationListQuery::OfAgent { site, agent, include_resolved } => {
             let is_this_agent =
@@ -41,6 +43,7 @@ pub(crate) fn list_summaries(
         content.summaries.values().filter(is_wanted).cloned().collect();
     match query {
         ConversationListQuery::ChangedSince { .. }
+        | ConversationListQuery::OfVisitorChangedSince { .. }
         | ConversationListQuery::OpenChangedSince { .. } => {
             rows.sort_by_key(|row| (row.last_event_at, row.id))
         }

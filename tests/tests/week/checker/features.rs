@@ -1,15 +1,26 @@
 //! P12: every feature works on every channel, also for a customer who returns.
 
 use super::Thread;
-use crate::api::items_of;
-use crate::calendar::{MINUTE, is_office_time, now};
+use crate::api::{items_of, text_of};
+use crate::calendar::{MINUTE, Seconds, is_office_time, now, parse_time};
 use crate::ledger::{AskedQuestion, Channel};
-use crate::shop::{ROUTED_WORD, SURVEY, TAGGED_WORD};
+use crate::shop::{LATE_CHANNELS, LATE_TAG, ROUTED_WORD, SURVEY, TAGGED_WORD};
 use crate::week::Week;
 use serde_json::Value;
 
 pub(crate) const NO_ROUTE: &str = "P12: a route has not applied";
 pub(crate) const NO_PUSH: &str = "P12: nobody got a push for an unassigned question";
+
+/// The conversation has asked for a rating, and was not reopened until shortly before this time.
+fn is_survey_current(thread: &Thread, at: Seconds) -> bool {
+    let mut newest_first = thread.events.iter().rev();
+    let verdict = newest_first.find_map(|event| {
+        let age = at.checked_sub(parse_time(&event["at"]))?;
+        let is_survey = text_of(&event["message"]["text"]).contains(SURVEY);
+        (is_survey || event["reopened"].is_object() && age > 2 * MINUTE).then_some(is_survey)
+    });
+    verdict == Some(true)
+}
 
 impl Week {
     pub(super) async fn check_features(&self) {
@@ -24,12 +35,15 @@ impl Week {
         }
 
         let alerts = self.api.get(&self.shop.agents[0], "/v1/alerts").await;
+        let escalations = self.api.get(&self.shop.owner, "/v1/alerts").await;
         for (question, thread) in self.list_open_questions() {
             if !thread.is_resolved() && thread.state["snoozed"].is_null() {
                 self.check_waiting(question, thread, items_of(&alerts["alerts"]));
+                self.check_escalation(question, thread, items_of(&escalations["alerts"]));
             }
         }
         self.check_surveys();
+        self.check_late_surveys();
     }
 
     fn check_beginning(&self, question: &AskedQuestion, thread: &Thread) {
@@ -71,8 +85,7 @@ impl Week {
             self.fail_question(question, "P12: a waiting question has no SLA target");
         }
 
-        let is_open = !self.settings.has_hours || is_office_time(now());
-        if !is_open || !thread.state["assignee"].is_null() {
+        if !self.is_desk_open() || !thread.state["assignee"].is_null() {
             return;
         }
         if !alerts.iter().any(|alert| alert["conversationId"] == thread.id()) {
@@ -82,8 +95,52 @@ impl Week {
             );
         }
         // One push may stand for all conversations of a minute.
-        if !self.outside.lock().pushes.iter().any(|(at, _)| at + MINUTE >= question.at) {
+        let outside = self.outside.lock();
+        if !outside
+            .pushes
+            .iter()
+            .any(|push| !push.topic.is_nil() && push.at + MINUTE >= question.at)
+        {
             self.fail_question(question, NO_PUSH);
+        }
+    }
+
+    fn is_desk_open(&self) -> bool {
+        !self.settings.has_hours || is_office_time(now())
+    }
+
+    fn check_escalation(&self, question: &AskedQuestion, thread: &Thread, alerts: &[Value]) {
+        let mut due_times = items_of(&thread.state["dueTimes"]).iter();
+        let is_overdue = due_times.any(|due| parse_time(&due["at"]) + 2 * MINUTE < now());
+        if is_overdue && !alerts.iter().any(|alert| alert["conversationId"] == thread.id()) {
+            self.fail_question(question, "P12: no supervisor hears of a missed SLA target");
+        }
+
+        let has_late_rule = LATE_CHANNELS.contains(&text_of(&thread.state["channel"]));
+        let is_untouched =
+            thread.events.iter().all(|event| event["by"]["kind"] != "PARTICIPANT_KIND_AGENT");
+        if has_late_rule && is_untouched && self.is_desk_open() && !thread.has_tag(LATE_TAG) {
+            self.fail_question(question, "P12: a rule on a long wait has not fired");
+        }
+    }
+
+    fn check_late_surveys(&self) {
+        let outside = self.outside.lock();
+        for got in
+            outside.arrivals[self.checked.arrivals..].iter().filter(|got| got.text.contains(SURVEY))
+        {
+            let is_recipient = |question: &&AskedQuestion| {
+                self.ledger.customers[question.customer].address == got.address
+            };
+            let questions = Vec::from_iter(self.ledger.questions.iter().filter(is_recipient));
+            let mut threads = questions.iter().filter_map(|question| self.find_thread(question));
+            let is_current = threads.any(|thread| is_survey_current(thread, got.at));
+            if let Some(question) = questions.last().filter(|_| !is_current) {
+                self.fail_question(
+                    question,
+                    "P12: a survey has arrived after its conversation came back",
+                );
+            }
         }
     }
 

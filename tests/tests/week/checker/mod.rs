@@ -2,25 +2,28 @@
 //! asks the desk whose turn it is. It runs only when nobody has acted for half an hour.
 
 mod features;
+mod health;
+mod privacy;
 mod reports;
 mod threads;
 
 pub(crate) use features::{NO_PUSH, NO_ROUTE};
+pub(crate) use health::SILENT_OUTAGE;
+pub(crate) use privacy::{FOREIGN_EXPORT, READ_BY_IMPOSTOR, SHARED_RECORD};
 pub(crate) use threads::{Thread, Threads};
 
-use crate::api::{items_of, text_of};
+use crate::api::text_of;
+use crate::articles::{STORE_ANSWER, STORE_QUESTION};
 use crate::calendar::{DAY, MINUTE, now, to_rfc3339};
 use crate::ledger::{AskedQuestion, Channel, WrittenReply};
-use crate::outside::Outage;
+use crate::outside::{Arrival, Outage};
 use crate::week::Week;
-use frontdesk_runtime::supervision::{find_fatal_failure, list_supervised_tasks};
 use serde_json::Value;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) const LOST_QUESTION: &str = "P10: an unanswered question is in no list";
 pub(crate) const WRONG_RECIPIENT: &str =
     "P11: a reply went to a recipient that its author did not see";
-pub(crate) const SILENT_OUTAGE: &str = "P13: Health does not show a broken connection";
 
 /// The progress of earlier checks.
 #[derive(Default)]
@@ -28,6 +31,9 @@ pub(crate) struct CheckerMemory {
     changed_since: Option<String>,
     questions: usize,
     replies: usize,
+    arrivals: usize,
+    /// The ids of the conversations that have each mark of a question.
+    question_threads: BTreeMap<String, BTreeSet<String>>,
     /// The counts of each past day, as they were first read.
     reports: Vec<Value>,
 }
@@ -38,12 +44,18 @@ impl Week {
         self.check_inputs();
         self.check_lists().await;
         self.check_deliveries();
+        self.check_readers_of_arrivals();
         self.check_features().await;
         self.check_health().await;
         self.check_reports().await;
 
+        // The replies that wait for a server are checked after the repair.
+        let outside = self.outside.lock();
+        self.checked.arrivals = outside.arrivals.len();
         self.checked.questions = self.ledger.questions.len();
-        self.checked.replies = self.ledger.replies.len();
+        if !matches!(outside.outage, Some(Outage::MailServer | Outage::Telegram)) {
+            self.checked.replies = self.ledger.replies.len();
+        }
     }
 
     pub(crate) fn fail_question(&self, question: &AskedQuestion, failure: &'static str) {
@@ -66,8 +78,7 @@ impl Week {
     }
 
     fn has_received(&self, address: &str, words: &str) -> bool {
-        let outside = self.outside.lock();
-        outside.arrivals.iter().any(|got| got.address == address && got.text.contains(words))
+        self.outside.lock().arrivals_at(address).any(|got| got.text.contains(words))
     }
 
     fn channel_of(&self, question: &AskedQuestion) -> Channel {
@@ -82,17 +93,29 @@ impl Week {
         })
     }
 
-    fn list_open_questions(&self) -> impl Iterator<Item = (&AskedQuestion, &Thread)> {
+    /// Only in a chat, and only with an article that needs no action.
+    fn is_left_to_assistant(&self, question: &AskedQuestion, thread: &Thread) -> bool {
+        Channel::CHATS.contains(&self.channel_of(question))
+            && question.text.starts_with(STORE_QUESTION)
+            && thread.count(STORE_ANSWER) > 0
+    }
+
+    pub(crate) fn list_open_questions(&self) -> impl Iterator<Item = (&AskedQuestion, &Thread)> {
         let questions = self.ledger.questions.iter();
         let open =
             questions.filter(|question| !question.is_dismissed && !self.is_answered(question));
         open.filter_map(|question| Some((question, self.find_thread(question)?)))
+            .filter(|(question, thread)| !self.is_left_to_assistant(question, thread))
     }
 
     fn check_inputs(&self) {
         let is_mailbox_broken = self.outside.lock().outage == Some(Outage::Mailbox);
         for question in &self.ledger.questions {
-            match self.threads.values().map(|thread| thread.count(&question.mark)).sum::<usize>() {
+            match self
+                .threads_with(question)
+                .map(|thread| thread.count(&question.mark))
+                .sum::<usize>()
+            {
                 0 if is_mailbox_broken && self.channel_of(question) == Channel::Email => {}
                 0 => self.fail_question(question, "P13: a question has not become a message"),
                 1 => {}
@@ -145,17 +168,21 @@ impl Week {
     fn check_deliveries(&self) {
         let outside = self.outside.lock();
         for (number, reply) in self.ledger.replies.iter().enumerate() {
-            let arrivals = outside.arrivals.iter().filter(|got| got.text.contains(&reply.mark));
-            let reached = Vec::from_iter(arrivals.map(|arrival| &arrival.address));
-            for stranger in reached.iter().filter(|address| !reply.recipients.contains(address)) {
-                self.fail_reply(reply, WRONG_RECIPIENT, stranger);
+            let has_reply = |got: &Arrival| got.text.contains(&reply.mark);
+            for got in &outside.arrivals[self.checked.arrivals..] {
+                if has_reply(got) && !reply.recipients.contains(&got.address) {
+                    self.fail_reply(reply, WRONG_RECIPIENT, &got.address);
+                }
             }
 
             let must_arrive = number >= self.checked.replies
                 && outside.outage.is_none()
                 && !self.ledger.customers[reply.customer].channel.is_widget();
             for address in &reply.recipients {
-                if must_arrive && outside.can_reach(address) && !reached.contains(&address) {
+                if must_arrive
+                    && outside.can_reach(address)
+                    && !outside.arrivals_at(address).any(has_reply)
+                {
                     self.fail_reply(
                         reply,
                         "P11: a reply has not reached a working address",
@@ -163,24 +190,6 @@ impl Week {
                     );
                 }
             }
-        }
-    }
-
-    async fn check_health(&self) {
-        let restarted = list_supervised_tasks().into_iter().find(|task| task.restarts > 0);
-        assert_eq!((restarted, find_fatal_failure()), (None, None), "a task has failed");
-
-        let health = self.api.get(&self.shop.owner, "/v1/health").await;
-        let mut broken =
-            items_of(&health["entries"]).iter().filter(|entry| entry["state"] == "broken");
-        let kind = match self.outside.lock().outage {
-            Some(Outage::MailServer) => "mail_server",
-            Some(Outage::Mailbox) => "mailbox",
-            Some(Outage::UnpaidWhatsApp | Outage::Telegram) => "messenger",
-            None => return,
-        };
-        if !broken.any(|entry| entry["kind"] == kind) {
-            self.ledger.fail(SILENT_OUTAGE, &format!("{kind} in {health}"));
         }
     }
 }

@@ -52,12 +52,13 @@ impl Week {
         let date = &to_rfc3339(day)[..10];
         let period = day..day + DAY;
         let starts = self.threads.values().map(|thread| text_of(&thread.state["startedAt"]));
-        let replies = self.ledger.replies.iter().filter(|reply| period.contains(&reply.at));
+        let replies =
+            self.ledger.replies.iter().map(|reply| &reply.at).chain(&self.ledger.impostor_replies);
         let resolves = self.threads.values().flat_map(list_lasting_resolves);
 
         for (figure, by_hand) in [
             ("conversations", starts.filter(|start| start.starts_with(date)).count()),
-            ("staff_messages", replies.count()),
+            ("staff_messages", replies.filter(|at| period.contains(at)).count()),
             ("resolved", resolves.filter(|at| period.contains(at)).count()),
         ] {
             if number_of(&counts[figure]) != by_hand as u64 {

@@ -1,7 +1,7 @@
 //! The conversations as the API shows them to the shop's owner.
 
 use crate::api::{items_of, text_of};
-use crate::ledger::AskedQuestion;
+use crate::ledger::{AskedQuestion, CustomerNumber};
 use crate::week::Week;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -20,6 +20,15 @@ pub(crate) struct Thread {
 impl Thread {
     pub(crate) fn id(&self) -> &str {
         text_of(&self.state["conversationId"])
+    }
+
+    pub(crate) fn visitor_id(&self) -> &str {
+        text_of(&self.state["visitor"]["id"])
+    }
+
+    pub(crate) fn is_live(&self) -> bool {
+        let phase = text_of(&self.state["phase"]);
+        ["WAITING", "OFFERED", "ASSIGNED"].iter().any(|live| phase.ends_with(live))
     }
 
     pub(crate) fn count(&self, words: &str) -> usize {
@@ -66,12 +75,35 @@ impl Week {
             let id = text_of(&state["conversationId"]);
             let path = format!("/v1/conversations/{id}/events?pageSize=100");
             let events = self.api.list(owner, &path, "events").await;
-            let texts = events.iter().map(|event| text_of(&event["message"]["text"])).collect();
+            let texts: String =
+                events.iter().map(|event| text_of(&event["message"]["text"])).collect();
+            for question in self.ledger.questions.iter().filter(|asked| texts.contains(&asked.mark))
+            {
+                self.checked
+                    .question_threads
+                    .entry(question.mark.clone())
+                    .or_default()
+                    .insert(id.into());
+            }
             self.threads.insert(id.into(), Thread { state: state.clone(), events, texts });
         }
     }
 
+    /// The conversations that have a private text of this customer.
+    pub(crate) fn threads_of(&self, customer: CustomerNumber) -> impl Iterator<Item = &Thread> {
+        let marks = self.ledger.list_private_marks(customer);
+        self.threads.values().filter(move |thread| marks.iter().any(|mark| thread.count(mark) > 0))
+    }
+
     pub(crate) fn find_thread(&self, question: &AskedQuestion) -> Option<&Thread> {
-        self.threads.values().find(|thread| thread.count(&question.mark) > 0)
+        self.threads_with(question).next()
+    }
+
+    pub(super) fn threads_with(
+        &self,
+        question: &AskedQuestion,
+    ) -> impl Iterator<Item = &Thread> + use<'_> {
+        let ids = self.checked.question_threads.get(&question.mark).into_iter().flatten();
+        ids.map(|id| &self.threads[id])
     }
 }

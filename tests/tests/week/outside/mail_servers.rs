@@ -1,7 +1,7 @@
 //! As much of an SMTP server and of an IMAP server as the courier uses.
 
 use super::{Outage, Outside, OutsideState};
-use crate::calendar::to_rfc3339;
+use crate::calendar::{now, to_rfc3339};
 use mail_parser::MessageParser;
 use std::io;
 use std::time::Duration;
@@ -30,6 +30,7 @@ pub(super) async fn serve_smtp(outside: Outside, mut socket: Socket) -> io::Resu
         return write_line(&mut socket, "421 4.3.2 Service not available").await;
     }
 
+    let mut sender = String::new();
     let mut recipients = Vec::new();
     let mut answer = "220 mail.shop.example";
     loop {
@@ -38,8 +39,12 @@ pub(super) async fn serve_smtp(outside: Outside, mut socket: Socket) -> io::Resu
         let address = line.split(['<', '>']).nth(1).unwrap_or_default();
 
         answer = match &line[..4] {
+            "MAIL" => {
+                address.clone_into(&mut sender);
+                "250 2.1.0 Ok"
+            }
             "RCPT" if address.starts_with("full") => "450 4.2.2 Mailbox full",
-            "RCPT" if !outside.lock().can_reach(address) => "550 5.1.1 User unknown",
+            "RCPT" if !outside.lock().accepts_recipient(address) => "550 5.1.1 User unknown",
             "RCPT" => {
                 recipients.push(address.to_owned());
                 "250 2.1.5 Ok"
@@ -47,7 +52,7 @@ pub(super) async fn serve_smtp(outside: Outside, mut socket: Socket) -> io::Resu
             "DATA" => {
                 write_line(&mut socket, "354 Go ahead").await?;
                 let raw = read_until(&mut socket, "\r\n.\r\n").await?;
-                outside.lock().deliver_email(&std::mem::take(&mut recipients), &raw);
+                outside.lock().deliver_email(&sender, &std::mem::take(&mut recipients), &raw);
                 "250 2.0.0 Queued"
             }
             _ => "250 Ok",
@@ -91,12 +96,35 @@ async fn announce_emails(
 }
 
 impl OutsideState {
-    fn deliver_email(&mut self, recipients: &[String], raw: &str) {
+    fn accepts_recipient(&self, address: &str) -> bool {
+        self.can_reach(address) || self.bouncing_addresses.contains(address)
+    }
+
+    fn deliver_email(&mut self, sender: &str, recipients: &[String], raw: &str) {
         let email = MessageParser::default().parse(raw).expect("the email is unreadable");
         let text = email.body_text(0).unwrap_or_default();
         for recipient in recipients {
-            self.deliver(recipient, &text, email.message_id().unwrap_or_default());
+            if self.can_reach(recipient) {
+                self.deliver(recipient, &text, email.message_id().unwrap_or_default());
+            } else {
+                self.bounce_email(sender, recipient, raw);
+            }
         }
+    }
+
+    /// A report as in RFC 3464.
+    fn bounce_email(&mut self, sender: &str, recipient: &str, raw: &str) {
+        let report = format!(
+            "Return-Path: <>\r\nFrom: MAILER-DAEMON@mail.shop.example\r\nTo: {sender}\r\n\
+             Subject: Undelivered Mail Returned to Sender\r\nMessage-ID: <{}@shop.example>\r\n\
+             Content-Type: multipart/report; report-type=delivery-status; boundary=report\r\n\r\n\
+             --report\r\nContent-Type: text/plain\r\n\r\nUser unknown\r\n\
+             --report\r\nContent-Type: message/delivery-status\r\n\r\n\
+             Final-Recipient: rfc822; {recipient}\r\nAction: failed\r\nStatus: 5.1.1\r\n\r\n\
+             --report\r\nContent-Type: message/rfc822\r\n\r\n{raw}\r\n--report--\r\n",
+            self.mailbox.len(),
+        );
+        self.mailbox.push((now(), report));
     }
 
     /// The untagged lines, or `None` for a failure.

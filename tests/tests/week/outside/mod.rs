@@ -4,7 +4,8 @@ mod mail_servers;
 mod platforms;
 
 pub(crate) use platforms::{
-    APP_SECRET, PHONE_NUMBER_ID, post_telegram_update, post_whatsapp_event,
+    APP_SECRET, ORDERS_URL, PHONE_NUMBER_ID, mark_order_of, post_telegram_update,
+    post_whatsapp_event,
 };
 
 use crate::calendar::{Seconds, now};
@@ -18,6 +19,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{BufReader, DuplexStream, duplex};
+use uuid::Uuid;
 
 const SOCKET_BUFFER_BYTES: usize = 64 * 1024;
 
@@ -43,14 +45,27 @@ pub(crate) struct Arrival {
     pub(crate) message_id: String,
 }
 
+#[derive(Debug, Hash)]
+pub(crate) struct ArrivedPush {
+    pub(crate) at: Seconds,
+    /// The address of the account.
+    pub(crate) address: String,
+    /// The id of the conversation. It is nil for a notice of Health.
+    pub(crate) topic: Uuid,
+}
+
 #[derive(Default)]
 pub(crate) struct OutsideState {
     pub(crate) outage: Option<Outage>,
+    pub(crate) outage_began_at: Seconds,
     /// Addresses that do not exist, and customers who have blocked the shop.
     pub(crate) dead_addresses: BTreeSet<String>,
+    /// The mail server accepts emails to these dead addresses, and then returns them.
+    pub(crate) bouncing_addresses: BTreeSet<String>,
     pub(crate) arrivals: Vec<Arrival>,
-    /// The time and the topic of each push to the staff.
-    pub(crate) pushes: Vec<(Seconds, String)>,
+    pub(crate) pushes: Vec<ArrivedPush>,
+    /// The push service answers with this status for the first agent's phone.
+    pub(crate) push_rejection: Option<u16>,
     /// The shop's emails with their times. The first has the UID 1.
     pub(crate) mailbox: Vec<(Seconds, String)>,
     /// WhatsApp has yet to post these.
@@ -68,6 +83,21 @@ impl OutsideState {
             text: text.into(),
             message_id: message_id.into(),
         });
+    }
+
+    pub(crate) fn arrivals_at(&self, address: &str) -> impl DoubleEndedIterator<Item = &Arrival> {
+        self.arrivals.iter().filter(move |arrival| arrival.address == address)
+    }
+
+    /// `headers` has one header on each line. The mail server puts its DMARC verdict on top.
+    pub(crate) fn receive_email(&mut self, dmarc: &str, headers: &str, text: &str) {
+        let raw = format!(
+            "Authentication-Results: mail.shop.example; dmarc={dmarc}\n{headers}\n\
+             Message-ID: <{}@home.example>\n\
+             Content-Type: text/plain; charset=utf-8\n\n{text}\n",
+            self.mailbox.len(),
+        );
+        self.mailbox.push((now(), raw.replace('\n', "\r\n")));
     }
 
     pub(crate) fn can_reach(&self, address: &str) -> bool {

@@ -1,8 +1,9 @@
-//! WhatsApp, Telegram and a push service.
+//! WhatsApp, Telegram, a push service and the server with the shop's orders.
 
-use super::{Outage, Outside, OutsideState};
+use super::{ArrivedPush, Outage, Outside, OutsideState};
 use crate::api::{Api, text_of};
 use crate::calendar::now;
+use crate::shop::FIRST_AGENT_ADDRESS;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use frontdesk_rpc::encode_hex;
@@ -11,6 +12,20 @@ use serde_json::{Value, json};
 
 pub(crate) const APP_SECRET: &str = "0123456789abcdef0123456789abcdef";
 pub(crate) const PHONE_NUMBER_ID: &str = "1001";
+pub(crate) const ORDERS_URL: &str = "https://shop.example/orders";
+
+/// Every address has one order. Markdown leaves its mark as it is.
+pub(crate) fn mark_order_of(address: &str) -> String {
+    format!("order{}", address.to_lowercase().replace(['@', '.'], ""))
+}
+
+/// The answer suits both a card and a look-up.
+fn find_orders(customer: &Value) -> Value {
+    let identities = customer.to_string();
+    let addresses = identities.split('"').filter(|text| text.contains(char::is_numeric));
+    let order = Vec::from_iter(addresses.map(mark_order_of)).join(" ");
+    json!({ "order": order, "sections": [{ "rows": [{ "label": "Order", "value": order }] }] })
+}
 
 impl OutsideState {
     pub(super) fn answer_as_platform(&mut self, request: &reqwest::Request) -> (u16, Value) {
@@ -22,13 +37,21 @@ impl OutsideState {
             Some("graph.facebook.com") if method == "messages" => self.send_on_whatsapp(&body),
             Some("graph.facebook.com") => (200, json!({ "verified_name": "Shop", "data": [] })),
             Some("api.telegram.org") => self.answer_as_telegram(method, &body),
-            Some("push.example") => {
-                let topic = request.headers()["topic"].to_str().unwrap_or_default();
-                self.pushes.push((now(), topic.to_owned()));
-                (201, Value::Null)
-            }
+            Some("push.example") => (self.push_to_phone(method, request), Value::Null),
+            _ if request.url().as_str() == ORDERS_URL => (200, find_orders(&body["customer"])),
             _ => panic!("the desk calls an unknown server: {}", request.url()),
         }
+    }
+
+    fn push_to_phone(&mut self, address: &str, request: &reqwest::Request) -> u16 {
+        if let Some(status) = self.push_rejection.filter(|_| address == FIRST_AGENT_ADDRESS) {
+            return status;
+        }
+
+        let topic = request.headers()["topic"].to_str().unwrap_or_default();
+        let topic = topic.parse().expect("the topic is no UUID");
+        self.pushes.push(ArrivedPush { at: now(), address: address.into(), topic });
+        201
     }
 
     /// WhatsApp accepts every message. Only its receipt tells the truth.

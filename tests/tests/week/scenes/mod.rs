@@ -1,11 +1,20 @@
 //! The scenes of the week. A new one needs a variant here, and a place in `plan.rs`.
 
-use crate::api::text_of;
-use crate::calendar::{DAY, HOUR, MINUTE, Seconds, now};
-use crate::known_bugs::DeskBug;
-use crate::ledger::{Channel, CustomerNumber, SimulatedCustomer};
+mod failures;
+mod impostor;
+mod returns;
+mod tricks;
+
+pub(crate) use impostor::{Attempt, impostor_domain};
+pub(crate) use tricks::{ATTACKS, Attack, Trick};
+
+use crate::articles::{
+    CANCEL_QUESTION, PARCEL_QUESTION, SHIPPING_QUESTION, STORE_ANSWER, STORE_QUESTION,
+};
+use crate::calendar::{MINUTE, now};
+use crate::ledger::{Channel, CustomerNumber};
 use crate::outside::Outage;
-use crate::shop::{ROUTED_WORD, SURVEY};
+use crate::shop::{RELAY_ADDRESS, SUPPORT_ADDRESS, SURVEY};
 use crate::staff::Screen;
 use crate::week::Week;
 use rand::seq::{IndexedRandom as _, IteratorRandom as _};
@@ -13,19 +22,14 @@ use serde_json::json;
 
 const QUESTIONS: &[&str] = &[
     "The tea was mouldy, I want my money back",
-    "Please cancel my order 10533",
-    "I was charged twice for shipping",
+    CANCEL_QUESTION,
+    SHIPPING_QUESTION,
+    PARCEL_QUESTION,
     "refund please",
     "The lid is broken, can I get a refund?",
     "Wo bleibt mein Paket?",
 ];
 const GREETINGS: &[&str] = &["Hi", "Hello!", "Guten Tag", "你好"];
-const THANKS: &[&str] = &["Thanks!", "Thank you very much", "Vielen Dank", "merci", "谢谢"];
-const THANKS_WITH_WISH: &[&str] = &[
-    "Thanks, but it is still broken",
-    "1\nStill broken, please send a new one",
-    "Danke! Bitte noch die Rechnung",
-];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Scene {
@@ -36,13 +40,20 @@ pub(crate) enum Scene {
     ChooseArticle,
     /// A visitor asks, and leaves an address.
     LeaveAddress,
+    /// Its answer needs no action. It may follow a question that does.
+    AskSimpleQuestion(Channel),
     WriteInBcc,
+    WriteThroughRelay,
     /// The shop's form sends two customers' questions with one request id.
     ReuseRequestId,
     /// A customer who has been served asks something new.
     Return,
     Thank,
     ThankAndAsk,
+    /// A customer answers the survey, with or without a further wish.
+    Rate(Channel),
+    /// A visitor writes a wish into the comment of a rating.
+    CommentWithWish,
     /// Any customer writes again, whatever has become of their conversation.
     Insist,
     MistypeAddress,
@@ -55,6 +66,14 @@ pub(crate) enum Scene {
     /// An agent leaves for the rest of the week.
     Holiday,
     Break(Outage),
+    Bounce,
+    /// An agent replies after WhatsApp's reply window has closed.
+    AnswerLate,
+    /// One sender starts more conversations by email than a day allows.
+    ExceedLimit,
+    /// The push service drops the phone of an agent who is on call.
+    DropPhone,
+    Impersonate(Attack),
 }
 
 fn any_of(texts: &[&'static str]) -> &'static str {
@@ -81,12 +100,13 @@ impl Week {
             Scene::LeaveAddress => self.leave_address().await?,
             Scene::WriteInBcc => self.write_in_bcc(),
             Scene::ReuseRequestId => self.reuse_request_id().await,
-            Scene::Return => self.return_and_ask().await?,
+            Scene::AskSimpleQuestion(channel) => self.ask_simple_question(channel).await?,
+            Scene::WriteThroughRelay => self.write_through_relay(),
+            Scene::Return => self.return_and_ask(any_of(QUESTIONS)).await?,
             Scene::Thank => self.thank().await?,
-            Scene::ThankAndAsk => {
-                let (_, customer) = self.choose_served_customer(|_| true).await?;
-                self.ask(customer, any_of(THANKS_WITH_WISH), false).await;
-            }
+            Scene::ThankAndAsk => self.thank_and_ask().await?,
+            Scene::Rate(channel) => self.rate(channel).await?,
+            Scene::CommentWithWish => self.comment_with_wish().await?,
             Scene::Insist => {
                 let customer = (0..self.ledger.customers.len()).choose(&mut rand::rng())?;
                 self.ask(customer, "Is there any news?", false).await;
@@ -98,6 +118,11 @@ impl Week {
             Scene::Undo(channel) => self.undo_resolve(channel).await?,
             Scene::Holiday => self.holiday_since = Some(now()),
             Scene::Break(outage) => self.work_during(outage).await?,
+            Scene::Bounce => self.bounce().await?,
+            Scene::AnswerLate => self.answer_late().await?,
+            Scene::ExceedLimit => self.exceed_limit().await,
+            Scene::DropPhone => self.drop_phone().await?,
+            Scene::Impersonate(attack) => self.impersonate(attack).await,
         }
         Some(())
     }
@@ -144,6 +169,39 @@ impl Week {
         self.act_in_widget(customer, "provideContact", contact).await
     }
 
+    async fn ask_simple_question(&mut self, channel: Channel) -> Option<()> {
+        if rand::random() {
+            let screen = self.open_new_question(channel).await?;
+            self.ask(screen.customer, STORE_QUESTION, false).await;
+            return Some(());
+        }
+
+        let customer = self.ledger.add_customer(channel);
+        self.ask(customer, STORE_QUESTION, true).await;
+        let screen = self.open_last_question().await?;
+        if self.settings.has_sorted_questions && self.threads[&screen.id].count(STORE_ANSWER) == 0 {
+            self.fail_screen(
+                &screen,
+                "P12: the assistant has not answered a question that it knows",
+            );
+        }
+        Some(())
+    }
+
+    fn fail_screen(&self, screen: &Screen, failure: &'static str) {
+        self.ledger.fail_customer(screen.customer, failure, &self.threads[&screen.id].describe());
+    }
+
+    fn write_through_relay(&mut self) {
+        let customer = self.ledger.add_customer(Channel::Email);
+        let text = self.ledger.add_question(customer, any_of(QUESTIONS), true);
+        self.ledger.tell(customer, &format!("writes {text:?} through the shop's contact form"));
+
+        let address = &self.ledger.customers[customer].address;
+        let headers = format!("From: {RELAY_ADDRESS}\nReply-To: {address}\nTo: {SUPPORT_ADDRESS}");
+        self.outside.lock().receive_email("pass", &headers, &text);
+    }
+
     fn write_in_bcc(&mut self) {
         let customer = self.ledger.add_customer(Channel::Email);
         let text = self.ledger.add_question(customer, any_of(QUESTIONS), true);
@@ -161,107 +219,6 @@ impl Week {
                 self.write_as_customer(customer, &text).await;
             }
         }
-    }
-
-    /// A customer whose questions are all answered and resolved, and the time of the last resolve.
-    async fn choose_served_customer(
-        &mut self,
-        suits: impl Fn(&SimulatedCustomer) -> bool,
-    ) -> Option<(Seconds, CustomerNumber)> {
-        self.wait(2).await;
-        self.read_threads().await;
-
-        let resolves = &self.ledger.resolves;
-        let served = resolves.iter().filter(|(_, customer)| {
-            suits(&self.ledger.customers[*customer]) && self.is_served(*customer)
-        });
-        let (_, chosen) = served.choose(&mut rand::rng())?;
-        resolves.iter().rfind(|(_, customer)| customer == chosen).copied()
-    }
-
-    fn is_served(&self, customer: CustomerNumber) -> bool {
-        let mut questions = self.ledger.questions.iter().filter(|asked| asked.customer == customer);
-        questions.all(|question| {
-            self.is_answered(question)
-                && self.find_thread(question).is_some_and(|thread| thread.is_resolved())
-        })
-    }
-
-    async fn return_and_ask(&mut self) -> Option<()> {
-        let (resolved_at, customer) = self.choose_served_customer(|_| true).await?;
-
-        self.route_by_word_if_buggy("nothing").await;
-        self.ask(customer, any_of(QUESTIONS), now() > resolved_at + DAY + HOUR).await;
-        self.route_by_word_if_buggy(ROUTED_WORD).await;
-        Some(())
-    }
-
-    /// A customer thanks only once, because the desk takes a persistent sender for a robot.
-    async fn thank(&mut self) -> Option<()> {
-        let may_thank = |customer: &SimulatedCustomer| {
-            !customer.has_thanked
-                && (customer.channel.is_messenger() || customer.channel == Channel::Email)
-        };
-        let (_, customer) = self.choose_served_customer(may_thank).await?;
-        self.ledger.customers[customer].has_thanked = true;
-
-        self.write_as_customer(customer, any_of(THANKS)).await;
-        self.wait(3).await;
-
-        self.read_threads().await;
-        if !self.is_served(customer) {
-            let question =
-                self.ledger.questions.iter().rfind(|asked| asked.customer == customer)?;
-            self.fail_question(question, "P12: thanks have reopened a conversation");
-        }
-        Some(())
-    }
-
-    async fn mistype_address(&mut self) -> Option<()> {
-        let customer = self.ledger.add_customer(Channel::Form);
-        let right = self.ledger.customers[customer].address.clone();
-        let wrong = right.replace("home", "hmoe");
-        self.ledger.customers[customer].address.clone_from(&wrong);
-        self.ask(customer, any_of(QUESTIONS), true).await;
-        let screen = self.open_last_question().await?;
-
-        let id = text_of(&self.threads[&screen.id].state["visitor"]["id"]);
-        let change = json!({
-            "removeAddresses": [{ "address": wrong }],
-            "addAddresses": [{ "address": right }],
-        });
-        if self.bug != Some(DeskBug::RemovedAddressStays) {
-            self.api.call(&self.shop.agents[0], &format!("PATCH /v1/customers/{id}"), change).await;
-        }
-        self.ledger.tell(customer, &format!("an agent replaces {wrong} with {right}"));
-        self.ledger.customers[customer].address = right;
-
-        self.serve(screen).await;
-        Some(())
-    }
-
-    async fn fail_copy(&mut self) -> Option<()> {
-        let mut screen = self.open_new_question(Channel::Email).await?;
-        let failing = any_of(&["full@work.example", "gone@work.example"]);
-        self.outside.lock().dead_addresses.insert(failing.into());
-
-        for copies in [vec![failing.to_owned(), "boss@work.example".into()], Vec::new()] {
-            self.act(&screen, ":setEmailCopies", json!({ "addresses": copies })).await.ok()?;
-            self.ledger.customers[screen.customer].copies = copies;
-            self.reply(&mut screen).await.ok()?;
-            self.wait(10).await;
-        }
-        self.resolve(&screen).await.then_some(())
-    }
-
-    async fn vanish(&mut self, channel: Channel) -> Option<()> {
-        let screen = self.open_new_question(channel).await?;
-        let address = self.ledger.customers[screen.customer].address.clone();
-        self.outside.lock().dead_addresses.insert(address);
-        self.ledger.tell(screen.customer, "can no longer be reached");
-
-        self.serve(screen).await;
-        Some(())
     }
 
     async fn cross_resolve(&mut self, channel: Channel) -> Option<()> {
@@ -291,24 +248,7 @@ impl Week {
         self.read_threads().await;
         let thread = &self.threads[&screen.id];
         if thread.state["dueTimes"] != due_before || thread.count(SURVEY) > 0 {
-            let failure = "P12: Undo has changed the clocks, or a survey was sent";
-            self.ledger.fail_customer(screen.customer, failure, &thread.describe());
-        }
-        Some(())
-    }
-
-    async fn work_during(&mut self, outage: Outage) -> Option<()> {
-        let channel = match outage {
-            Outage::MailServer | Outage::Mailbox => Channel::Email,
-            Outage::UnpaidWhatsApp => Channel::WhatsApp,
-            Outage::Telegram => Channel::Telegram,
-        };
-        self.outside.lock().outage = Some(outage);
-
-        for _ in 0..3 {
-            let screen = self.open_new_question(channel).await?;
-            self.ledger.tell(screen.customer, &format!("meets the outage {outage:?}"));
-            self.serve(screen).await;
+            self.fail_screen(&screen, "P12: Undo has changed the clocks, or a survey was sent");
         }
         Some(())
     }
