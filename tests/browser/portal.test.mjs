@@ -45,7 +45,7 @@ async function waitForEmail(text) {
   return retryUntilPassing(async () => {
     const mailbox = await (await fetch(frontdesk.mailbox)).text();
     assert.ok(mailbox.includes(text), mailbox);
-    return mailbox.match(/http:[\w.:/]+\/portal\/#\w+/)[0];
+    return mailbox.match(/http:[\w.:/]+\/portal\/(\?verify)?#\w+/)[0];
   });
 }
 
@@ -75,6 +75,44 @@ test("the link opens the conversation, also after a reload", async () => {
   await expectGoodPage(customer, "portal");
 });
 
+test("a link verifies nothing in another browser, or with a token that it did not ask for", async () => {
+  const { page } = customer;
+  const failure = page.getByText("Your address is not verified.");
+  await page.getByRole("button", { name: "It was me" }).click();
+  await failure.waitFor();
+
+  await visitor.page.goto(shop.addPage());
+  const stored = await visitor.page.evaluate(
+    () => Object.entries(localStorage).find(([key]) => key.endsWith("token"))[1],
+  );
+  await page.goto(shop.addPage());
+  await page.goto(link.replace(/#.*/, `#visitor=${encodeURIComponent(stored)}`), {
+    referer: new URL("/", page.url()).href,
+  });
+  await failure.waitFor();
+});
+
+test("one click of the agent and one of the customer verify an address everywhere", async () => {
+  const places = [".conversation-row", ".conversation-header", ".reply-readers", ".customer-address"];
+  const waitForMarks = async (name) => {
+    for (const place of places) await agent.page.locator(place).getByRole("img", { name }).waitFor();
+  };
+  await waitForMarks("Not verified");
+  assert.deepEqual(await agent.page.locator(".reply-readers li").allTextContents(), [
+    "the visitor on your website",
+    "emmy@customer.example",
+    "anybody with the email’s link",
+  ]);
+  await saveScreenshot(agent.page, "address-claimed");
+
+  await click(agent, "Ask to verify");
+  await visitor.page.goto(await waitForEmail("Verify my address"), { waitUntil: "commit" });
+
+  await visitor.page.getByText("Your address is verified.").waitFor();
+  await waitForMarks("Verified with a link");
+  await expectGoodPage(agent, "address-verified");
+});
+
 test("the customer sees when the conversation is resolved, and can continue it", async () => {
   await endChat(customer);
   await waitForState("Resolved");
@@ -85,17 +123,6 @@ test("the customer sees when the conversation is resolved, and can continue it",
   await click(customer, "Continue chat");
   await waitForState("We are on it");
   assert.deepEqual(customer.problems, []);
-});
-
-test("only the browser that has started the chat proves the address", async () => {
-  for (const { page } of [customer, visitor]) {
-    await page.goto("about:blank");
-    await page.goto(link);
-    const button = page.getByRole("button", { name: "It was me" });
-    await Promise.all([page.waitForEvent("load"), button.click()]);
-    await page.getByRole("log").waitFor();
-    assert.equal(await button.count(), page === visitor.page ? 0 : 1);
-  }
 });
 
 test("an unknown link explains what to do", async () => {

@@ -20,6 +20,8 @@ pub(crate) enum EmailKind {
     /// The same answers, for one recipient in Cc.
     Copy,
     Transcript,
+    /// The link that verifies a claimed address.
+    Verification,
     /// A template, sent by the rule action `email`.
     Rule,
     /// Messages of rules to a visitor who has written by mail.

@@ -6,6 +6,7 @@ use super::{find_queue_limit, list_latest_conversations, parse_customer_id};
 use crate::api::Call;
 use crate::error::DeskError;
 use frontdesk_core::addresses::CustomerAddress;
+use frontdesk_core::audit::{AuditAction, AuditEntry};
 use frontdesk_core::conversation::{AddressCorrection, Command, ConversationSummary};
 use frontdesk_core::customers::CustomerRecord;
 use frontdesk_core::email_address::EmailAddress;
@@ -59,6 +60,9 @@ pub(super) async fn correct_reply_addresses(
             correction
                 .replacement
                 .take_if(|new| summary.is_private_to_address() && !trusted.contains(new));
+            if summary.email_address.is_some() {
+                audit_changed_recipient(call, &summary, &correction).await?;
+            }
             let command = Command::CorrectAddress(correction);
             let envelope =
                 CommandEnvelope { conversation: summary.id, origin: Origin::System, command };
@@ -89,6 +93,16 @@ async fn pass_on_staffs_word(
         call.sessions.submit_command(envelope).await?;
     }
     Ok(())
+}
+
+async fn audit_changed_recipient(
+    call: &Call,
+    summary: &ConversationSummary,
+    correction: &AddressCorrection,
+) -> Result<(), DeskError> {
+    let details = serde_json::json!({ "is_replaced": correction.replacement.is_some() });
+    let entry = call.audit_entry(summary.id, details)?;
+    call.desk.write_audit_entry(AuditEntry { action: AuditAction::CHANGE_RECIPIENT, ..entry }).await
 }
 
 /// An added address comes first, then a verified one. `None` if no conversation can be affected.

@@ -74,10 +74,7 @@ async fn audit_once_an_hour(call: &Call) -> Result<(), DeskError> {
     let key = format!("{} {}", call.author.id, call.author.at.as_millis() / AUDIT_INTERVAL_MILLIS);
     let mut entry = call.audit_entry(call.site(), serde_json::json!({}))?;
     entry.id = AuditId::from_uuid(derive_uuid(call.site(), "audit", &key));
-    match call.desk.write_audit_entry(entry).await {
-        Err(DeskError::Taken(_)) => Ok(()),
-        result => result,
-    }
+    call.desk.write_audit_entry(entry).await
 }
 
 struct Importer<'a> {

@@ -11,11 +11,13 @@ import { choosePageLanguage } from "../widget/loader/page-language";
 import { WidgetController } from "../widget/loader/widget-controller";
 import type { PortalLink } from "../widget/loader-contract";
 import { linkExpiredText, linkExpiredTitle, loadFailed } from "../widget/texts/en.json";
+import { askShopForVisitor, takeLinkFromAddress } from "./address-verification";
 import panelStyles from "./panel.css?inline";
 
 const HTTP_NOT_FOUND = 404;
 
 const baseUrl = new URL("..", location.href).href.replace(/\/$/, "");
+const { secret, visitorToken, verifiesAtOnce, isBackFromShop } = takeLinkFromAddress();
 
 class PortalController extends WidgetController {
   portal: PortalLink | undefined;
@@ -25,27 +27,23 @@ class PortalController extends WidgetController {
   override close(): void {}
 }
 
-/** Only a page of the shop can read the widget's token, so that page opens for a moment. */
-function proveAddress(secret: string, widgetPage: string): void {
-  const shop = open(`${widgetPage}#frontdesk-confirm`);
-  window.onmessage = async ({ source, origin, data }) => {
-    if (source !== shop || origin !== new URL(widgetPage).origin) return;
-    if (typeof data?.frontdeskVisitor !== "string") return;
-    shop?.close();
-    const stored = JSON.parse(data.frontdeskVisitor || "{}");
-    await openConversationLink(baseUrl, secret, stored.token?.token);
-    location.reload();
-  };
-}
-
-function showConversation(secret: string, link: OpenConversationLinkResponse): void {
+function showConversation(link: OpenConversationLinkResponse): void {
   const { conversationId, siteKey, siteTitle = "", language, isAddressClaimed = false } = link;
   document.title = siteTitle || document.title;
   document.documentElement.lang = language || navigator.language;
   const widget = new PortalController(baseUrl, siteKey, undefined);
   const { widgetPage } = link;
-  const confirmAddress = widgetPage ? () => proveAddress(secret, widgetPage) : undefined;
-  widget.portal = { secret, conversationId, siteTitle, isAddressClaimed, confirmAddress };
+  const confirmAddress = widgetPage ? () => askShopForVisitor(secret, widgetPage) : undefined;
+  if (verifiesAtOnce) confirmAddress?.();
+  const hasTriedVerifying = isBackFromShop || (verifiesAtOnce && !confirmAddress);
+  widget.portal = {
+    secret,
+    conversationId,
+    siteTitle,
+    isAddressClaimed,
+    confirmAddress,
+    hasTriedVerifying,
+  };
   widget.set({ launcher: false });
   widget.addStyles(panelStyles);
   widget.loadFirstDocument();
@@ -68,5 +66,4 @@ async function showFailure(error: unknown): Promise<void> {
 
 // A browser does not load the page again for a link that differs only after the `#`.
 addEventListener("hashchange", () => location.reload());
-const secret = location.hash.slice(1);
-openConversationLink(baseUrl, secret).then((link) => showConversation(secret, link), showFailure);
+openConversationLink(baseUrl, secret, visitorToken).then(showConversation, showFailure);

@@ -74,6 +74,11 @@ export function ChatPanel({ store }: { store: PanelStore }) {
     >
       <PanelHeader store={store} showDialog={setDialog} />
       {chat && <TicketStatus store={store} chat={chat} />}
+      {portal?.hasTriedVerifying && (
+        <p class="shared-link-note" role="status">
+          <strong>{portal.isAddressClaimed ? texts.wrongBrowser : texts.addressVerified}</strong>
+        </p>
+      )}
       {portal?.isAddressClaimed && (
         <p class="shared-link-note">
           {texts.linkIsShared}{" "}

@@ -58,8 +58,9 @@ export interface PortalLink {
   siteTitle: string;
   /** Somebody has only typed the address on the web site, and reads this conversation too. */
   isAddressClaimed: boolean;
-  /** Proves the address if this browser has started the chat. Needs a click. */
+  /** Verifies the address if this browser has started the chat. */
   confirmAddress: (() => void) | undefined;
+  hasTriedVerifying: boolean;
 }
 
 /** The loader, as the app sees it. The app reads the values again in `WidgetApp.update`. */

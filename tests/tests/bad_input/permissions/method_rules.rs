@@ -41,9 +41,11 @@ fn few_methods_are_open_to_strangers_and_visitors() {
 
 #[test]
 fn few_methods_are_open_to_agents_and_their_bots() {
-    let reading =
-        "SearchConversations GetWaitingCount GetCannedReplyUses ListChannels GetReplyWindow";
-    let sending = &format!("BlockVisitor ListChannelTemplates CountCannedReplyUse {COPILOT}");
+    let reading = "SearchConversations GetWaitingCount GetCannedReplyUses ListChannels GetReplyWindow \
+         GetReplyReaders";
+    let sending = &format!(
+        "BlockVisitor ListChannelTemplates CountCannedReplyUse SendVerificationEmail {COPILOT}"
+    );
     assert_only(reading, |method| method.rules.scope() == ApiKeyScope::Read);
     assert_only(sending, |method| method.rules.scope() == ApiKeyScope::Send);
     let own = "ChangeOwnProfile ChangeOwnPassword ListOwnSignIns EndOwnSignIn GetOwnTwoFactor \

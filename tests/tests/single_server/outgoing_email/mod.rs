@@ -2,6 +2,7 @@
 
 mod dev_mailbox;
 mod portal;
+mod readers;
 mod to_staff;
 mod to_visitors;
 

@@ -73,7 +73,7 @@ impl ConversationEmails<'_> {
         let admitted =
             self.mailer.admit_email(self.site, to, email.class, id, conversation).await?;
         if is_for_visitor {
-            self.add_ways_to_answer(&mut draft).await?;
+            self.add_ways_to_answer(&mut draft, email.kind).await?;
         }
         self.mailer.send_email(self.site, admitted, draft).await
     }
@@ -100,6 +100,7 @@ impl ConversationEmails<'_> {
             PlannedContent::Messages(events) => self.draft_answers(email, events).await?,
             PlannedContent::Transcript(_) => self.draft_transcript(email.seq).await?,
             PlannedContent::Template(name) => self.draft_template(name)?,
+            PlannedContent::Verification => self.draft_verification(),
         };
         let texts = self.texts();
         let reference = self.summary.reference;
@@ -267,15 +268,32 @@ impl ConversationEmails<'_> {
         Ok(draft)
     }
 
-    async fn add_ways_to_answer(&self, draft: &mut EmailDraft) -> Result<(), ApiError> {
+    /// Has no words of the visitor, who may have typed a stranger's address.
+    fn draft_verification(&self) -> EmailDraft {
+        let texts = self.texts();
+        let subject = fill_in_site(texts.verification_subject, &self.site.title);
+        let mut draft = EmailDraft::automatic(texts, subject);
+        draft.content.introduction = texts.verification_text.into();
+        draft
+    }
+
+    async fn add_ways_to_answer(
+        &self,
+        draft: &mut EmailDraft,
+        kind: EmailKind,
+    ) -> Result<(), ApiError> {
         let context = &self.mailer.context;
         let id = self.summary.id;
         let to = self.summary.email_address.as_deref().unwrap_or_default();
         let call =
             context.desk.create_conversation_link(&self.site.id, id, to, context.clock.now());
         let secret = with_deadline(CALL_DEADLINE, "desk", call).await?;
-        let url = self.mailer.public_link(&format!("portal/#{secret}"))?;
-        draft.content.button = Some(EmailLink { label: self.texts().open_conversation, url });
+        let (label, query) = match kind {
+            EmailKind::Verification => (self.texts().verify_address, "?verify"),
+            _ => (self.texts().open_conversation, ""),
+        };
+        let url = self.mailer.public_link(&format!("portal/{query}#{secret}"))?;
+        draft.content.button = Some(EmailLink { label, url });
         let tag = self.mailer.email_key().await?.plus_tag(id);
         // Without the tag, the Message-ID still finds the conversation.
         draft.reply_to = self.reply_address(draft).map(|a| a.with_plus_tag(&tag).unwrap_or(a));

@@ -10,6 +10,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::email::copies::was_removed_from_copy;
 use frontdesk_core::email::transcript::{may_email_transcript, transcript_recipient};
+use frontdesk_core::email::verification::verification_recipient;
 use frontdesk_core::email::{EmailClass, EmailSettings};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::Seq;
@@ -32,6 +33,7 @@ pub(super) enum PlannedContent {
     Transcript(Option<Arc<str>>),
     /// The name of a template.
     Template(Arc<str>),
+    Verification,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -60,7 +62,9 @@ impl PlannedEmail {
     pub(super) fn messages(&self) -> &[Event] {
         match &self.content {
             PlannedContent::Messages(messages) => messages,
-            PlannedContent::Transcript(_) | PlannedContent::Template(_) => &[],
+            PlannedContent::Transcript(_)
+            | PlannedContent::Template(_)
+            | PlannedContent::Verification => &[],
         }
     }
 
@@ -211,6 +215,13 @@ fn plan_emails_of_event(summary: &ConversationSummary, event: &Event) -> Vec<Pla
         let class = class_unless_by_agent(EmailClass::Requested);
         email(EmailKind::Transcript, class, PlannedContent::Transcript(to))
     };
+
+    if let Some(to) = verification_recipient(event) {
+        let class = class_unless_by_agent(EmailClass::Requested);
+        let planned = email(EmailKind::Verification, class, PlannedContent::Verification);
+        let is_cancelled = summary.email_address.as_deref() != Some(to);
+        return vec![PlannedEmail { is_cancelled, ..planned }];
+    }
     match &event.body {
         EventBody::RuleFired(fired) => {
             let class = class_unless_by_agent(EmailClass::Unrequested);

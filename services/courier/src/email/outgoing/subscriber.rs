@@ -5,7 +5,8 @@ use super::CALL_DEADLINE;
 use super::conversation_emails::ConversationEmails;
 use super::mailer::{EmailFailure, EmailTransport, Mailer, count_email};
 use super::plan::{
-    EMAIL_PATIENCE, PlannedEmail, deferred_email_delay, email_retry_delay, plan_emails,
+    EMAIL_PATIENCE, PlannedContent, PlannedEmail, deferred_email_delay, email_retry_delay,
+    plan_emails,
 };
 use crate::channels::conversations::report_delivery;
 use crate::email::status::{
@@ -16,6 +17,7 @@ use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
 use async_trait::async_trait;
+use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
 use frontdesk_core::conversation::{ConversationSummary, Event, SENDING_PATIENCE};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::problem::Problem;
@@ -76,7 +78,10 @@ impl EmailSubscriber {
                 Some(reason) if !email.is_cancelled => {
                     Err(EmailFailure::ServerAway(reason.clone()))
                 }
-                _ => writer.send_planned_email(&email).await,
+                _ => {
+                    self.audit_transcript_of_rule(&summary, &email, &events).await?;
+                    writer.send_planned_email(&email).await
+                }
             };
             if let Err(EmailFailure::ServerAway(reason)) = &result {
                 outage = Some(reason.clone());
@@ -111,6 +116,28 @@ impl EmailSubscriber {
             None => NextCall::At(due_at),
         };
         Ok(BatchOutcome { cursor, next })
+    }
+
+    /// The gateway records the transcripts that somebody requests.
+    async fn audit_transcript_of_rule(
+        &self,
+        summary: &ConversationSummary,
+        email: &PlannedEmail,
+        events: &[Event],
+    ) -> Result<(), ApiError> {
+        if email.content != PlannedContent::Transcript(None) || summary.email_address.is_none() {
+            return Ok(());
+        }
+        let Some(fired) = events.iter().find(|event| event.seq == email.seq) else { return Ok(()) };
+
+        let entry = AuditEntry::for_first_time(
+            summary.site.clone(),
+            AuditAuthor::of_fired_rule(&fired.by, fired.at),
+            AuditAction::EMAIL_TRANSCRIPT,
+            summary.id.to_string(),
+            serde_json::json!({ "to_other_address": false }).to_string(),
+        );
+        with_deadline(CALL_DEADLINE, "desk", self.0.context.desk.record_audit_entry(entry)).await
     }
 
     /// The batch may lack the visitor's read position, and the status of a mail that was just sent.

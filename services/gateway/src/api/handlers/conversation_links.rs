@@ -2,8 +2,10 @@
 //! none of the visitor's other conversations.
 
 use super::Handlers;
+use crate::api::ApiState;
 use crate::api::calls::PublicCall;
 use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::audit::record_conversation_read;
 use crate::identity::auth::{
     EXPIRED_VISITOR_TOKEN_GRACE, issue_token_with_lifetime, visitor_principal,
 };
@@ -12,6 +14,7 @@ use crate::identity::page_origins::is_origin_allowed;
 use crate::identity::session_basis::ConversationScope;
 use crate::identity::tokens::TokenContent;
 use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress};
+use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary};
 use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::identity::page_origins::PageOrigin;
@@ -46,6 +49,11 @@ async fn open_conversation_link(
     let is_valid = summary.email_address.as_ref().is_some_and(|to| is_link_for_address(secret, to));
     let found = site.zip(basis).filter(|_| is_valid);
     let (site, basis) = found.ok_or_else(|| ApiError::NotFound("link".into()))?;
+
+    let principal = visitor_principal(&link.site, summary.visitor.id, summary.visitor.name.clone());
+    record_conversation_read(&call, &principal, call.peer, AuditAction::OPEN_LINK, &summary)
+        .await?;
+
     let is_address_claimed = !summary.is_private_to_address()
         && !try_verifying_address(&call, &summary, &request.visitor_token).await?;
     let widget_page = match is_address_claimed {
@@ -53,7 +61,6 @@ async fn open_conversation_link(
         false => None,
     };
 
-    let principal = visitor_principal(&link.site, summary.visitor.id, summary.visitor.name);
     let content = TokenContent { principal: &principal, basis: &basis, generation: 0 };
     Ok(v1::OpenConversationLinkResponse {
         token: Some(issue_token_with_lifetime(&call, content, now, LINK_TOKEN_LIFETIME)?),
@@ -98,15 +105,15 @@ async fn try_verifying_address(
 }
 
 /// The claimant chooses the page, and a page of their own could hand their token to any browser.
-async fn find_widget_page(
-    call: &PublicCall,
+pub(super) async fn find_widget_page(
+    gateway: &ApiState,
     site: &SiteConfig,
     conversation: ConversationId,
 ) -> Result<Option<String>, ApiError> {
-    let asked = call.deps.sessions.scan_event_page(conversation, Audience::Public, Seq::ZERO);
+    let asked = gateway.deps.sessions.scan_event_page(conversation, Audience::Public, Seq::ZERO);
     let events = with_deadline(CALL_DEADLINE, "sessions", asked).await?.events;
     let first = events.into_iter().next().and_then(|event| event.body);
     let Some(v1::event::Body::Started(started)) = first else { return Ok(None) };
     let origin = PageOrigin::of_page(&started.page).filter(|origin| !origin.is_opaque());
-    Ok(origin.filter(|origin| is_origin_allowed(call, site, origin)).map(|_| started.page))
+    Ok(origin.filter(|origin| is_origin_allowed(gateway, site, origin)).map(|_| started.page))
 }

@@ -10,6 +10,7 @@ mod conversations;
 mod help;
 mod identity_secrets;
 mod passwords;
+mod reply_readers;
 mod routing;
 mod rule_counts;
 mod setup;
@@ -51,6 +52,7 @@ impl Handlers {
         help::add_handlers(&mut handlers);
         identity_secrets::add_handlers(&mut handlers);
         passwords::add_handlers(&mut handlers);
+        reply_readers::add_handlers(&mut handlers);
         routing::add_handlers(&mut handlers);
         rule_counts::add_handlers(&mut handlers);
         setup::add_handlers(&mut handlers);

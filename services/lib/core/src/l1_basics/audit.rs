@@ -4,13 +4,13 @@
 use crate::ids::{AgentId, AuditId, SiteId};
 use crate::principal::{Participant, ParticipantKind, Principal, UserRole};
 use crate::time::Timestamp;
-use crate::visitor_ids::derive_uuid;
+use crate::visitor_ids::{derive_uuid, is_derived_uuid};
 use derive_more::Display;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::str::FromStr;
 use std::sync::Arc;
-use uuid::{Uuid, Version};
+use uuid::Uuid;
 
 /// A page of 100 entries stays below 2 MB.
 pub const MAX_DETAILS_BYTES: usize = 16 * 1024;
@@ -211,7 +211,7 @@ impl AuditEntry {
     }
 
     pub fn is_for_first_time(&self) -> bool {
-        self.id.as_uuid().get_version() == Some(Version::Custom)
+        is_derived_uuid(self.id.as_uuid())
     }
 
     pub fn position(&self) -> AuditPosition {

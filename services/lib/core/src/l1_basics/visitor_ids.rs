@@ -8,6 +8,10 @@ pub fn derive_visitor_id(text: &str) -> VisitorId {
     VisitorId::from_uuid(derive_uuid(text))
 }
 
+pub(crate) fn is_derived_uuid(id: uuid::Uuid) -> bool {
+    id.get_version() == Some(uuid::Version::Custom)
+}
+
 pub(crate) fn derive_uuid(text: &str) -> uuid::Uuid {
     let mut bytes = [0; 16];
     bytes.copy_from_slice(&Sha256::digest(text)[..16]);

@@ -24,6 +24,7 @@ wire_struct!(ConversationSummary {
     email_address,
     addresses,
     is_read_only_by_email,
+    email_copies,
     has_activities,
     alarm_tracker,
     ticket,

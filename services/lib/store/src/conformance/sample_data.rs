@@ -149,6 +149,7 @@ pub(crate) fn waiting_summary(
         email_address: None,
         addresses: Vec::new(),
         is_read_only_by_email: false,
+        email_copies: Vec::new(),
         has_activities: false,
         alarm_tracker: AlarmTracker::default(),
         request: Default::default(),

@@ -14,6 +14,7 @@ import type {
   WidgetHost,
 } from "../loader-contract";
 import { SiteStorage } from "../site-storage";
+import { followLink, VISITOR_ANSWER, VISITOR_QUESTION } from "../visitor-handover";
 import { decodeWidgetDocument, type WidgetDocument } from "../widget-document";
 import type { WidgetTexts } from "../widget-texts";
 import { AppFiles } from "./app-files";
@@ -108,9 +109,10 @@ export class WidgetController implements InviterHost {
     this.#refresh();
     this.emit("ready", {});
     if (location.hash.startsWith("#frontdesk-link=")) this.open();
-    // The page of a mail's link asks who has chatted here. No other origin gets the answer.
-    if (location.hash === "#frontdesk-confirm")
-      window.opener?.postMessage({ frontdeskVisitor: this.#storage.read("token") }, this.baseUrl);
+    if (location.hash === VISITOR_QUESTION) {
+      const stored = encodeURIComponent(this.#storage.read("token"));
+      followLink(`${this.baseUrl}/portal/${VISITOR_ANSWER}${stored}`, "origin");
+    }
   }
 
   // ---- Calls of the page ---------------------------------------------------

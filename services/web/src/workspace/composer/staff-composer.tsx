@@ -6,6 +6,7 @@ import type { RenderableProps } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { UploadListView, type UploadTexts } from "../../ui/file-upload";
 import type { UploadList } from "../../ui/uploads";
+import { type ReadersProps, ReplyReaderList } from "../addresses/reply-readers";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { useCopilot } from "../copilot/use-copilot";
 import { Button } from "../kit";
@@ -32,7 +33,7 @@ const MODES = {
 };
 const HAS_TOUCH_KEYBOARD = globalThis.matchMedia?.("(pointer: coarse)").matches;
 
-export function StaffComposer(props: ChatProps) {
+export function StaffComposer(props: ChatProps & ReadersProps) {
   const { store, chat } = props;
   const mode = chat.activeMode;
   const controls = useRef<FieldControls>(null);
@@ -76,6 +77,7 @@ export function StaffComposer(props: ChatProps) {
             insert={(text) => field.insert(text, { beginsWord: true })}
           />
         </ComposerModes>
+        {mode === "reply" && <ReplyReaderList {...props} />}
         {mode === "reply" && chat.wroteByEmail && store.welcome?.sendsEmail && (
           <EmailCopies {...props} />
         )}

@@ -3,9 +3,11 @@
 import "./customers.css";
 import { type Consent, parseTimestampMs, type SignedCustomer } from "@frontdesk/client/staff";
 import { ArrowUpRightIcon } from "lucide-preact";
+import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { parseWebAddress } from "../../ui/links";
 import { useCurrentTime } from "../../ui/observable-store";
+import { MarkedAddress } from "../addresses/verification-mark";
 import { readBrowserLanguage } from "../copilot/chat-facts";
 import { CustomerCard } from "../customer-cards";
 import { Avatar, FoldingSection, LoadFailure, Loading } from "../kit";
@@ -49,7 +51,7 @@ function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
       event.contactProvided ??
       event.customerIdentified ??
       event.started ??
-      event.activity?.kind === "customer_linked",
+      ["customer_linked", "verification"].includes(event.activity?.kind ?? ""),
   );
   const { customer, error, isMissing, reload } = useCustomer(id, told?.at);
   return (
@@ -95,7 +97,7 @@ function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
   );
 }
 
-function PropertyList({ rows }: { rows: [name: string, value: string | undefined][] }) {
+function PropertyList({ rows }: { rows: [name: string, value: ComponentChildren][] }) {
   return (
     <dl class="properties">
       {rows.map(([name, value], index) => (
@@ -115,7 +117,10 @@ function SignedSection({ customer }: { customer: SignedCustomer }) {
       <PropertyList
         rows={[
           [t("name"), name],
-          [t("email"), email],
+          [
+            t("email"),
+            email && <MarkedAddress address={email} verification={customer.emailVerification} />,
+          ],
           [t("externalId"), id],
           ...Object.entries(attributes),
         ]}
@@ -130,10 +135,11 @@ function VisitSection({ chat }: { chat: StaffChat }) {
   const signed = chat.customer?.attributes ?? {};
   const { email, subject, browserLanguage: _, ...attributes } = chat.attributes;
   const languages = [chat.language, readBrowserLanguage(chat)].filter(Boolean);
-  const rows: [string, string | undefined][] = [
+  const phone = chat.contactDetails?.phone;
+  const rows: [string, ComponentChildren][] = [
     [t("subject"), subject],
     [t("email"), chat.contactDetails?.email || email],
-    [t("phone"), chat.contactDetails?.phone],
+    [t("phone"), phone && <MarkedAddress address={phone} />],
     [t("language"), languages.map(languageName).join(" · ")],
     [t("localTime"), localTime],
     [t("page"), chat.startPageUrl],

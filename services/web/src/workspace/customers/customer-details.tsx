@@ -3,6 +3,7 @@
 import type { Customer, CustomerAddress } from "@frontdesk/client/api";
 import { BadgeCheckIcon, CircleHelpIcon, PlusIcon, Trash2Icon } from "lucide-preact";
 import { useState } from "preact/hooks";
+import { VerificationMark } from "../addresses/verification-mark";
 import { channelTitle } from "../channels/site-channels";
 import { Form, Labeled, Menu, Popover, Segments } from "../kit";
 import { Property } from "../kit/property";
@@ -69,7 +70,12 @@ export function CustomerDetails({ id, customer }: { id: string; customer: Custom
             <AddressRow address={address} save={save} />
           </Property>
         ))}
-        <EditableProperty {...bind("phone")} type="tel" />
+        <Property name={t("phone")}>
+          <div class="customer-phone">
+            <InlineField {...bind("phone")} type="tel" />
+            {customer.phone && <VerificationMark />}
+          </div>
+        </Property>
         <EditableProperty {...bind("externalId")} />
         {attributes.map(([name, attribute]) => {
           const kind = getAttributeKind(attribute);
@@ -102,28 +108,26 @@ function AddressRow({ address, save }: { address: CustomerAddress; save: Save })
   const { verified = false } = address;
   const [mailbox, ...domain] = address.address?.split(/(?=@)/) ?? [];
   const remove = { removeAddresses: [address] };
-  const toggleProof = {
+  const toggleVerified = {
     ...(verified && remove),
     addAddresses: [{ ...address, verified: !verified }],
   };
   return (
-    <div class="customer-address" data-verified={verified}>
-      <span>
+    <div class="customer-address">
+      <span class="grow">
         {mailbox}
         <wbr />
         {domain}
       </span>
+      <VerificationMark verification={address.verification} />
       <Menu
-        label={t(verified ? "verifiedAddress" : "claimedAddress", {
-          address: address.address ?? "",
-        })}
+        label={t("addressActions", { address: address.address ?? "" })}
         class="icon-button small"
-        Icon={verified ? BadgeCheckIcon : CircleHelpIcon}
         items={[
           {
             label: t(verified ? "markClaimed" : "markVerified"),
             Icon: verified ? CircleHelpIcon : BadgeCheckIcon,
-            run: () => save(toggleProof),
+            run: () => save(toggleVerified),
           },
           { label: t("removeAddress"), Icon: Trash2Icon, danger: true, run: () => save(remove) },
         ]}

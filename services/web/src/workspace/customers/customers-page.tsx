@@ -2,8 +2,9 @@
 
 import "./customers.css";
 import type { Customer } from "@frontdesk/client/api";
-import { CircleHelpIcon, PlusIcon, SearchXIcon, UsersIcon } from "lucide-preact";
+import { PlusIcon, SearchXIcon, UsersIcon } from "lucide-preact";
 import { useRef, useState } from "preact/hooks";
+import { VerificationMark } from "../addresses/verification-mark";
 import { addressTitle, ChannelIcon } from "../channels/site-channels";
 import { Avatar, Button, EmptyState, LoadFailure, Loading, Page, SearchField, Table } from "../kit";
 import { useCommands } from "../navigation/commands";
@@ -103,13 +104,7 @@ function CustomerRow({ customer, columns }: { customer: Customer; columns: Optio
         <span class="customer-address">
           {first && <ChannelIcon name={first.channel} />}
           <span class="truncated">{addressTitle(first)}</span>
-          {first && !first.verified && (
-            <CircleHelpIcon
-              role="img"
-              aria-label={t("notVerified")}
-              data-tooltip={t("notVerified")}
-            />
-          )}
+          {first && <VerificationMark verification={first.verification} />}
           {addresses.length > 1 && <span class="badge">+{addresses.length - 1}</span>}
         </span>
       </td>

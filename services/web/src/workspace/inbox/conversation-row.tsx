@@ -6,6 +6,7 @@ import type { ConversationState } from "@frontdesk/client/staff";
 import { FlagIcon, PencilIcon } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
+import { VerificationMark } from "../addresses/verification-mark";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentName } from "../agents/agent-name";
 import { ChannelIcon, channelTitle, findChannel } from "../channels/site-channels";
@@ -68,6 +69,7 @@ function RowContent(props: ConversationRowProps) {
       <Avatar name={name} status={isHere ? "AGENT_STATUS_ONLINE" : undefined} />
       <span class="row-heading">
         <bdi class="row-name truncated">{name}</bdi>
+        {row.addresses?.[0] && <VerificationMark verification={row.addresses[0].verification} />}
         <Described as={channelTitle(row.channel)}>
           <ChannelIcon name={row.channel} />
         </Described>

@@ -1,8 +1,11 @@
 // The bar above a conversation: the customer, the assignee, and the actions with one main button.
 
 import { AlarmClockIcon, ArrowLeftIcon, UserRoundIcon } from "lucide-preact";
+import type { ReadersProps } from "../addresses/reply-readers";
+import { VerificationMark } from "../addresses/verification-mark";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentName } from "../agents/agent-name";
+import { addressTitle } from "../channels/site-channels";
 import { Badge, Button, IconButton, Menu, type MenuEntry } from "../kit";
 import { keysLabel, type UngroupedCommand } from "../navigation/commands";
 import type { ChatProps } from "../store/chat-props";
@@ -19,10 +22,14 @@ const findAction = (actions: readonly UngroupedCommand[], name: ActionName) =>
 const describeKeys = (action?: UngroupedCommand) => action?.keys?.[0] && keysLabel(action.keys[0]);
 
 export function ConversationHeader(
-  props: ChatProps & ActionProps & Pick<ConversationPaneProps, "onBack" | "headerEnd">,
+  props: ChatProps &
+    ActionProps &
+    ReadersProps &
+    Pick<ConversationPaneProps, "onBack" | "headerEnd">,
 ) {
   const { store, chat, actions, onBack } = props;
   const snooze = findAction(actions, "snooze");
+  const address = props.readers.data?.addresses?.[0];
   const isReadable = chat.allowedModes.length > 0;
   return (
     <header class="pane-header conversation-header">
@@ -37,7 +44,10 @@ export function ConversationHeader(
       <div class="conversation-title grow">
         <h2 class="truncated">{chat.phase ? chat.visitorName : t("conversation")}</h2>
         <p class="caption truncated">
-          {[chat.attributes.subject, store.queueTitle(chat.queue)].filter(Boolean).join(" · ")}
+          {address && <VerificationMark verification={address.verification} />}{" "}
+          {[address && addressTitle(address), chat.attributes.subject, store.queueTitle(chat.queue)]
+            .filter(Boolean)
+            .join(" · ")}
         </p>
       </div>
       {chat.isOpen && chat.flaggedByRule && <Badge tone="bad">{chat.flaggedByRule}</Badge>}

@@ -4,6 +4,7 @@ import type { ConversationState } from "@frontdesk/client/staff";
 import { EyeOffIcon, MessageCircleIcon } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { useReplyReaders } from "../addresses/reply-readers";
 import { StaffComposer } from "../composer/staff-composer";
 import { useCustomer } from "../customers/use-customer";
 import { EmptyState } from "../kit";
@@ -57,12 +58,13 @@ function ChatPane({
   useEffect(() => void ConversationDialog.preload(), []);
   useCustomer(chat.events.length > 0 && !chat.isErased ? chat.visitor.id : undefined);
   useCustomerName(chat.visitor);
+  const readers = useReplyReaders(chat);
   const parts = { store, chat, actions, linkedChats: useLinkedChats(store, chat) };
   const isHidden = chat.isInaccessible && chat.events.length === 0;
   const canPick = actions.some(({ id }) => id === "pick");
   return (
     <section class="conversation-pane" aria-label={t("conversation")}>
-      <ConversationHeader {...parts} onBack={onBack} headerEnd={headerEnd} />
+      <ConversationHeader {...parts} readers={readers} onBack={onBack} headerEnd={headerEnd} />
       {isHidden ? (
         <EmptyState
           Icon={canPick ? MessageCircleIcon : EyeOffIcon}
@@ -77,7 +79,7 @@ function ChatPane({
       <div class="conversation-foot">
         {!isHidden && <ConversationStatus {...parts} />}
         {(chat.allowedModes.length > 0 || chat.draft !== "") && (
-          <StaffComposer store={store} chat={chat} />
+          <StaffComposer store={store} chat={chat} readers={readers} />
         )}
       </div>
       {dialog && (

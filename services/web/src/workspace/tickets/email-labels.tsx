@@ -2,6 +2,7 @@
 
 import type { MessageOrigin } from "@frontdesk/client";
 import { MailIcon, TriangleAlertIcon } from "lucide-preact";
+import { MarkedAddress } from "../addresses/verification-mark";
 import type { AnswerEmail } from "./email-status";
 import { t } from "./texts";
 
@@ -17,18 +18,22 @@ export function IncomingEmailHeading({ origin }: { origin: MessageOrigin }) {
 }
 
 export function OriginWarnings({ origin }: { origin: MessageOrigin }) {
-  const senderText = t.optional(`sender.${origin.senderCheck}`, { address: origin.sender ?? "" });
   const omitted = origin.data?.omissions?.split(" ") ?? [];
   const omissions = omitted.flatMap((one) => t.optional(`omission.${one}`) ?? []);
   const isSuspect = origin.mayBeRobot && !origin.data?.machine && !origin.data?.sent_at;
   const hints = new Set(isSuspect ? [t("mayBeRobot"), ...omissions] : omissions);
-  if (!senderText && hints.size === 0) return null;
+  // The header shows the account in a messenger, where each line has the same sender.
+  if (origin.channel !== "email" && origin.verification === "VERIFICATION_CHANNEL" && !hints.size)
+    return null;
   const isForged = origin.senderCheck === "SENDER_CHECK_FAILED";
   return (
     <ul class="email-warnings">
-      {senderText && (
-        <li data-forged={isForged}>
-          {isForged && <TriangleAlertIcon />} {senderText}
+      <li>
+        <MarkedAddress address={origin.sender} verification={origin.verification} showsWords />
+      </li>
+      {isForged && (
+        <li data-forged="true">
+          <TriangleAlertIcon /> {t("sender.SENDER_CHECK_FAILED", { address: origin.sender ?? "" })}
         </li>
       )}
       {[...hints].map((text) => (

@@ -68,7 +68,7 @@ export function activityText(event: ConversationEvent): string | undefined {
   const { activity } = event;
   const status = getEmailStatus(event);
   const find = (end = "") => t.optional(`activity.${activity?.kind}${end}`, activity?.data);
-  const state = activity?.data?.state ?? activity?.data?.reason;
+  const state = activity?.data?.state ?? activity?.data?.reason ?? activity?.data?.verification;
   if (!status) return activity && (find(`.${state}`) ?? find() ?? activity.text);
   const kind = t.optional(`emailKind.${status.content}`) ?? t("email");
   const email = status.cc ? `${kind} (${status.cc})` : kind;

@@ -45,6 +45,9 @@ pub struct ConversationSummary {
     /// It began with an email from or to `email_address`, so no widget shows it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_read_only_by_email: bool,
+    /// The addresses in Cc of the next reply.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub email_copies: Vec<Arc<str>>,
     /// Saves a reader who looks for activities from reading all events in vain. Visited pages do
     /// not count, because every chat of a site may have them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -150,6 +153,7 @@ impl Conversation {
             email_address: self.visitor_address().cloned(),
             addresses: self.list_addresses(),
             is_read_only_by_email: self.is_read_only_by_email(),
+            email_copies: self.copies_of_next_reply(),
             has_activities: self.has_activities,
             alarm_tracker: AlarmTracker::clone(&self.alarm_tracker),
             ticket: TicketState::clone(&self.ticket),

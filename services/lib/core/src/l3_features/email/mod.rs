@@ -7,6 +7,7 @@ mod limits;
 mod settings;
 mod smtp_failure;
 pub mod transcript;
+pub mod verification;
 
 pub use limits::{
     EmailAddressHash, EmailClass, EmailLimit, EmailLimitScope, SENT_EMAIL_RETENTION,

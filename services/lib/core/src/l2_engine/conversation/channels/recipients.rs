@@ -1,8 +1,10 @@
 //! The addresses to which a reply goes by email. As in an email client, the staff chooses the copies
 //! again after each incoming email. A forged email can therefore add no reader by its `Cc`.
 
-use crate::conversation::{CommandError, Conversation, Event, EventBody};
+use crate::addresses::CustomerAddress;
+use crate::conversation::{CommandError, Conversation, ConversationSummary, Event, EventBody};
 use crate::email_address::EmailAddress;
+use crate::visitor_ids::is_derived_uuid;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -41,6 +43,11 @@ impl Conversation {
         let chosen = self.channel_state.iter().flat_map(|state| &state.recipients.copies);
         let copies = chosen.filter(|copy| Some(*copy) != to.as_ref()).cloned().collect();
         Recipients { to, copies }
+    }
+
+    pub(in crate::l2_engine::conversation) fn copies_of_next_reply(&self) -> Vec<Arc<str>> {
+        let copies = self.delivery_for_answer().into_iter().flat_map(|way| way.recipients.copies);
+        copies.map(|copy| copy.as_str().into()).collect()
     }
 
     pub(in crate::l2_engine::conversation) fn events_for_copies(
@@ -110,5 +117,18 @@ impl Conversation {
             }
             _ => {}
         }
+    }
+}
+
+impl ConversationSummary {
+    /// An anonymous browser never gets the token of a visitor whose id is derived.
+    pub fn is_readable_in_widget(&self) -> bool {
+        self.customer.is_some() || !(self.is_read_only_by_email || is_derived_uuid(self.visitor.id))
+    }
+
+    /// The account in a messenger and `email_address`. Other addresses of the visitor get nothing.
+    pub fn reply_addresses(&self) -> impl Iterator<Item = &CustomerAddress> {
+        let to = self.email_address.as_deref().unwrap_or_default();
+        self.addresses.iter().filter(move |one| !one.is_email() || one.equals_email(to))
     }
 }

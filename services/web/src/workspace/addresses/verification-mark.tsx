@@ -1,0 +1,43 @@
+// Shows whether an address or a phone number is claimed or verified, and how. All pages use it.
+
+import type { CustomerAddress } from "@frontdesk/client/api";
+import { BadgeCheckIcon, CheckIcon, CircleHelpIcon } from "lucide-preact";
+import { t } from "./texts";
+import "./addresses.css";
+
+const ICONS = { claimed: CircleHelpIcon, unchecked: CheckIcon, verified: BadgeCheckIcon };
+
+interface MarkProps {
+  /** Absent for a claim. */
+  verification?: CustomerAddress["verification"];
+  /** Otherwise the words are a tooltip. */
+  showsWords?: boolean;
+}
+
+export function VerificationMark({ verification, showsWords }: MarkProps) {
+  const how = t.optional(`how.${verification}`);
+  const isWeak = verification === "VERIFICATION_SENDER" || verification === "VERIFICATION_RELAY";
+  const strength = isWeak ? "unchecked" : "verified";
+  const level = how ? strength : "claimed";
+  const Icon = ICONS[level];
+  const words = how ?? t("claimed");
+  return (
+    <span
+      class="verification-mark"
+      data-level={level}
+      data-tooltip={showsWords ? undefined : words}
+    >
+      {showsWords ? <Icon /> : <Icon role="img" aria-label={words} />}
+      {showsWords && words}
+    </span>
+  );
+}
+
+export function MarkedAddress({ address, ...mark }: MarkProps & { address?: string }) {
+  return (
+    <span class="marked-address">
+      <bdi>{address}</bdi>
+      <VerificationMark {...mark} />
+    </span>
+  );
+}
