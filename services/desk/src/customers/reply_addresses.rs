@@ -60,13 +60,7 @@ pub(super) async fn correct_reply_addresses(
             correction
                 .replacement
                 .take_if(|new| summary.is_private_to_address() && !trusted.contains(new));
-            if summary.email_address.is_some() {
-                audit_changed_recipient(call, &summary, &correction).await?;
-            }
-            let command = Command::CorrectAddress(correction);
-            let envelope =
-                CommandEnvelope { conversation: summary.id, origin: Origin::System, command };
-            call.sessions.submit_command(envelope).await?;
+            submit_audited_correction(call, &summary, correction).await?;
         }
     }
     Ok(())
@@ -95,14 +89,32 @@ async fn pass_on_staffs_word(
     Ok(())
 }
 
-async fn audit_changed_recipient(
+/// Only the conversation knows whether it had an address earlier, and takes a new one in its place.
+/// That case is recorded afterwards.
+async fn submit_audited_correction(
     call: &Call,
     summary: &ConversationSummary,
-    correction: &AddressCorrection,
+    correction: Box<AddressCorrection>,
 ) -> Result<(), DeskError> {
+    let id = summary.id;
     let details = serde_json::json!({ "is_replaced": correction.replacement.is_some() });
-    let entry = call.audit_entry(summary.id, details)?;
-    call.desk.write_audit_entry(AuditEntry { action: AuditAction::CHANGE_RECIPIENT, ..entry }).await
+    let entry =
+        AuditEntry { action: AuditAction::CHANGE_RECIPIENT, ..call.audit_entry(id, details)? };
+    let has_address = summary.email_address.is_some();
+    if has_address {
+        call.desk.write_audit_entry(entry.clone()).await?;
+    }
+
+    let command = Command::CorrectAddress(correction);
+    let envelope = CommandEnvelope { conversation: id, origin: Origin::System, command };
+    call.sessions.submit_command(envelope).await?;
+
+    if !has_address
+        && call.sessions.read_conversation_summary(id, None).await?.email_address.is_some()
+    {
+        call.desk.write_audit_entry(entry).await?;
+    }
+    Ok(())
 }
 
 /// An added address comes first, then a verified one. `None` if no conversation can be affected.
