@@ -12,15 +12,17 @@ interface MarkProps {
   verification?: CustomerAddress["verification"];
   /** Otherwise the words are a tooltip. */
   showsWords?: boolean;
+  /** Needed beside a name, because nobody has verified that. */
+  subject?: string;
 }
 
-export function VerificationMark({ verification, showsWords }: MarkProps) {
+export function VerificationMark({ verification, showsWords, subject }: MarkProps) {
   const how = t.optional(`how.${verification}`);
   const isWeak = verification === "VERIFICATION_SENDER" || verification === "VERIFICATION_RELAY";
   const strength = isWeak ? "unchecked" : "verified";
   const level = how ? strength : "claimed";
   const Icon = ICONS[level];
-  const words = how ?? t("claimed");
+  const words = [subject, how ?? t("claimed")].filter(Boolean).join(" · ");
   return (
     <span
       class="verification-mark"

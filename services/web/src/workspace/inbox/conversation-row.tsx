@@ -63,13 +63,16 @@ function RowContent(props: ConversationRowProps) {
   const clock = chooseRowClock(row, now);
   const isHere = /WAITING|OFFERED|ASSIGNED/.test(row.phase ?? "") && !chat?.hasVisitorLeft(now);
   const isUnread = row.unread && getListedState(row) === "LISTED_STATE_OPEN";
+  const address = row.addresses?.[0];
   const showsQueue = !row.assignee && !query?.queue && (store.team?.queues?.length ?? 0) > 1;
   return (
     <a class="conversation-row" href={href} aria-current={isCurrent} data-unread={isUnread}>
       <Avatar name={name} status={isHere ? "AGENT_STATUS_ONLINE" : undefined} />
       <span class="row-heading">
         <bdi class="row-name truncated">{name}</bdi>
-        {row.addresses?.[0] && <VerificationMark verification={row.addresses[0].verification} />}
+        {address && (
+          <VerificationMark subject={address.address} verification={address.verification} />
+        )}
         <Described as={channelTitle(row.channel)}>
           <ChannelIcon name={row.channel} />
         </Described>
