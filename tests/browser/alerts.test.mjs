@@ -95,3 +95,18 @@ test("a message that crosses Resolve stops the agent once", async (t) => {
   await click(page, "Resolve");
   await expectEventually(readPhase, "CONVERSATION_PHASE_RESOLVED");
 });
+
+test("the view Missed lists a question until an agent reopens it", async () => {
+  const { page } = fixture.agent;
+  const at = new Date(Date.now() - 60_000).toJSON();
+  const messages = [{ at, text: "Is anybody there?" }];
+  const missed = { externalId: "missed", live: true, messages, resolvedAt: at, outcome: "OUTCOME_MISSED" };
+  await call("ImportConversations", { conversations: [missed] });
+
+  await page.getByRole("link", { name: "Missed" }).click();
+  await page.locator(".conversation-row", { hasText: "Is anybody there?" }).click();
+  assert.equal(await page.locator(".conversation-row").count(), 1);
+
+  await click(page, "Reopen");
+  await expectEventually(async () => (await call("ListConversations", { outcome: "OUTCOME_MISSED" })).conversations ?? [], []);
+});

@@ -22,6 +22,7 @@ test("an unsaved article with a picture outlasts a reload, and is published", as
   await click(sam, "New article");
   await findField("Title").fill("Refunds");
   await findField("Text").fill("In 5 days.");
+  await sam.page.getByRole("switch", { name: "Needs no action" }).click();
   const picture = { name: "box.png", mimeType: "image/png", buffer: PICTURE };
   await sam.page.locator("[type=file]").setInputFiles(picture);
   const readWidth = () => sam.page.locator(".article-body img").evaluate((img) => img.naturalWidth);
@@ -30,6 +31,8 @@ test("an unsaved article with a picture outlasts a reload, and is published", as
   await sam.page.reload();
   await click(sam, "Publish");
   await findLink("English").waitFor();
+  const { articles } = await frontdesk.callAs("supervisor", "ListArticles", {});
+  assert.equal(articles[0].needsNoAction, true);
   await expectEventually(readWidth, 1);
 });
 

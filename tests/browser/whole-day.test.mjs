@@ -112,7 +112,7 @@ test("Sam follows the bad rating up from Reports, and Ada's minimised widget sho
   await sam.page.locator("a[href*='reports/ratings']").first().click();
   await sam.page.getByRole("link", { name: "Nobody helped me" }).click();
   await expectInThread(sam, "It is too late for that");
-  await click(sam, "Reopen");
+  // The complaint in the comment has reopened the conversation.
   await sendAgentMessage(sam, "Sorry, Ada. You get your money back.");
   await click(ada, "Sam Sorry, Ada. You get your money back.");
   await expectInThread(ada, "You get your money back.");

@@ -95,6 +95,30 @@ pub(crate) fn unquoted_lines(text: &str) -> Vec<&str> {
     lines
 }
 
+/// The lines of a folded text that a person may have typed: all but those with `>`, and those that
+/// an email client adds.
+pub(crate) fn typed_lines(folded: &str) -> Vec<&str> {
+    // An attribution over two lines is recognised only after an empty line.
+    let mut lines = vec![""];
+    for line in folded.lines().filter(|line| !is_quoted(line)) {
+        lines.push(line);
+        if has_label(line, &SUBJECT_LABELS) {
+            let mut header = lines.len().saturating_sub(MAX_QUOTED_HEADER_LINES)..lines.len();
+            let from_at = header.rfind(|&at| has_label(lines[at], &FROM_LABELS));
+            lines.truncate(from_at.unwrap_or(lines.len()));
+        } else if line.trim_end().ends_with([':', '：']) {
+            let kept = without_attribution(&lines).len();
+            lines.truncate(kept);
+        }
+    }
+
+    lines.retain(|line| {
+        let title = line.trim_matches(['-', ' ']).to_lowercase();
+        !ORIGINAL_MESSAGE_TITLES.contains(&&*title) && !DEVICE_SIGNATURES.contains(&&*title)
+    });
+    lines
+}
+
 fn is_quoted(line: &str) -> bool {
     line.starts_with('>')
 }

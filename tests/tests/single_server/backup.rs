@@ -55,7 +55,7 @@ async fn create_resolved_conversation(
     agent.send_message(&id, "All is well").await;
     agent.resolve_conversation(&id).await;
 
-    let comment = "quick".to_owned();
+    let comment = "very quick".to_owned();
     visitor
         .request_or_panic(RateConversation { conversation_id: id.clone(), score: 5, comment })
         .await;

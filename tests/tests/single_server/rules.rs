@@ -5,7 +5,8 @@ use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
-    AcceptedInvitation, Answer, Event, ListMacros, RunMacro, SendMessage, StartConversation,
+    AcceptedInvitation, Answer, Event, ListMacros, Outcome, Resolved, RunMacro, SendMessage,
+    StartConversation,
 };
 use frontdesk_tests::server::ServerOptions;
 use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message, new_uuid};
@@ -122,5 +123,24 @@ async fn chat_goes_from_invitation_to_survey_and_is_erased() {
     server.run_ctl(&["customer", "erase", &starter.id]);
     for text in ["survey-comment", "ada@survey.example", "Refunded, Ada"] {
         assert!(!is_in_data_folder(&server, text), "{text}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_the_staff_learns_of_a_discard() {
+    let server = TestServer::start().await;
+    server.apply_document(
+        "rules: [{ name: spam, on: message, when: { text: [casino] }, do: [discard] }]",
+    );
+    let (mut visitor, id) = server.start_chat(Transport::WebSocketJson, "Hello").await;
+    let resolved = |outcome: Outcome| Body::Resolved(Resolved { outcome: outcome.into() });
+
+    visitor.send_message(&id, "Visit my casino").await;
+
+    assert_eq!(visitor.wait_for_event_type("resolved").await, resolved(Outcome::ByRule));
+    let supervisor = server.connect_supervisor(Transport::WebSocketJson).await;
+    for (mut reader, outcome) in [(visitor, Outcome::ByRule), (supervisor, Outcome::Discarded)] {
+        let last = reader.read_history(&id).await.pop().and_then(|push| push.event?.body);
+        assert_eq!(last, Some(resolved(outcome)));
     }
 }

@@ -96,11 +96,11 @@ async fn create_resolved_conversation(
     agent
         .request_or_panic(SetTags { conversation_id: id.clone(), tags: vec![TAG_MARKER.into()] })
         .await;
-    agent.resolve_conversation(&id).await;
 
     let conversation_id = id.clone();
     let comment = COMMENT_MARKER.to_owned();
     visitor.request_or_panic(RateConversation { conversation_id, score: 2, comment }).await;
+    agent.resolve_conversation(&id).await;
     id
 }
 

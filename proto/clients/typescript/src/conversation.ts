@@ -162,9 +162,12 @@ export class Conversation extends Observable {
     this.host.client.outbox.removeEntry(messageId, this.#id);
   }
 
-  /** Ends the chat, after all earlier messages are stored. */
-  resolve(): Delivery {
-    return this.deliver({ resolve: { conversationId: this.#id } });
+  /**
+   * Ends the chat, after all earlier messages are stored. Staff can pass `seenSeq`, the last event
+   * that they have handled. The server then rejects the request if the visitor has written since.
+   */
+  resolve({ seenSeq }: { seenSeq?: number | undefined } = {}): Delivery {
+    return this.deliver({ resolve: { conversationId: this.#id, ...(seenSeq && { seenSeq }) } });
   }
 
   /**

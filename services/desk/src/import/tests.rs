@@ -29,6 +29,8 @@ async fn rejected_conversation_leaves_no_customer() {
         (json!({ "messages": [{ "at": at, "text": "Hi", "note": true }] }), "needs an agent"),
         (json!({ "rating": 261 }), "1 to 5"),
         (json!({ "nps": 11 }), "0 to 10"),
+        (json!({ "outcome": "OUTCOME_ANSWERED" }), "needs resolved_at"),
+        (json!({ "outcome": "OUTCOME_ERASED", "resolvedAt": at }), "cannot be imported"),
         (json!({ "live": true }), "must be resolved"),
         (json!({ "answerDueAt": at }), "before the first message"),
         (json!({ "queue": "missing" }), "does not exist"),

@@ -81,11 +81,11 @@ pub(super) async fn create_resolved_conversation(
     agent.add_note(&id, "note", ERASED_DATA_MARK).await.expect("the agent cannot add a note");
     let tags = SetTags { conversation_id: id.clone(), tags: vec![ERASED_DATA_MARK.to_lowercase()] };
     agent.send_typed_request(tags).await.expect("the agent cannot set tags");
-    agent.resolve_conversation(&id).await.expect("the agent cannot resolve the conversation");
     let conversation_id = id.clone();
     let comment = ERASED_DATA_MARK.to_owned();
     let rating = RateConversation { conversation_id, score: 5, comment };
     visitor.send_typed_request(rating).await.expect("the visitor cannot rate the conversation");
+    agent.resolve_conversation(&id).await.expect("the agent cannot resolve the conversation");
     id
 }
 

@@ -91,11 +91,14 @@ class Chat:
         )
         return self._outbox.add_request(ClientFrame(send=message), self._read_sent)
 
-    def resolve(self) -> asyncio.Future[None]:
-        """Ends the conversation for all participants."""
-        return self._enqueue(
-            ClientFrame(resolve=schema.ResolveConversation(conversation_id=self.id))
-        )
+    def resolve(self, *, seen_seq: int = 0) -> asyncio.Future[None]:
+        """Ends the conversation for all participants.
+
+        Staff can pass `seen_seq`, the last event that they have handled. The server then rejects
+        the request if the visitor has written since.
+        """
+        request = schema.ResolveConversation(conversation_id=self.id, seen_seq=seen_seq)
+        return self._enqueue(ClientFrame(resolve=request))
 
     def email_transcript(self, email: str = "") -> asyncio.Future[None]:
         """Mails the public messages to `email`, by default to the visitor. At most 5 times."""

@@ -226,7 +226,13 @@ impl Chat {
 
     /// Resolves the conversation for everybody.
     pub async fn resolve(&self) -> Result<(), ClientError> {
-        let request = ResolveConversation { conversation_id: self.id().to_owned(), seen_seq: 0 };
+        self.resolve_after_seen(0).await
+    }
+
+    /// For staff: like [`Self::resolve`], but rejected if the visitor has written after the event
+    /// `seen_seq`. 0 skips this check.
+    pub async fn resolve_after_seen(&self, seen_seq: u32) -> Result<(), ClientError> {
+        let request = ResolveConversation { conversation_id: self.id().to_owned(), seen_seq };
         self.client.request(request).await.map(drop)
     }
 }

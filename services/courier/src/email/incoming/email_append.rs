@@ -9,7 +9,7 @@ use crate::channels::conversations::{Arrival, visitor_origin};
 use crate::channels::files::{FileIntake, FileNeed, NewFile, store_file};
 use crate::email::EMAIL_CHANNEL;
 use frontdesk_core::conversation::email_facts::{
-    CC, COLLEAGUE, FOLDED, ORIGINAL, RESTORED, SENT_AT, SENT_BY, SUBJECT, TO,
+    CC, COLLEAGUE, FOLDED, FOLDS_NEW_WORDS, ORIGINAL, RESTORED, SENT_AT, SENT_BY, SUBJECT, TO,
 };
 use frontdesk_core::conversation::{
     CONTINUES_CONVERSATION, Command, ContactDetails, ConversationSummary, MAX_TEXT_BYTES,
@@ -71,6 +71,12 @@ impl EmailReceiver {
             start.is_queue_named = true;
             received.origin.data.insert(CONTINUES_CONVERSATION.into(), "true".into());
         }
+        if let Some(resolved) = existing.as_ref().filter(|one| one.request.outcome().is_some())
+            && self.folds_new_words(personal, resolved).await?
+        {
+            received.origin.data.insert(FOLDS_NEW_WORDS.into(), "true".into());
+        }
+
         received.attachments = files.to_attachments();
         received.origin.may_be_robot |= may_be_robot;
         if let Some(original) = self.store_original(&intake, email).await? {

@@ -6,6 +6,7 @@ mod correspondents;
 mod email_append;
 mod email_headers;
 mod email_identity;
+mod folded_words;
 mod html_text;
 mod imap_account;
 mod imap_connection;

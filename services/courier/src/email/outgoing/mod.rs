@@ -24,6 +24,7 @@ pub use smtp::check_smtp_server;
 
 pub(crate) use email_key::{EmailKey, EmailRecipient};
 pub(crate) use service::OutgoingEmailService;
+pub(crate) use texts::framing_words;
 
 use std::time::Duration;
 

@@ -1,6 +1,8 @@
 //! The words that Frontdesk adds to mails. `{site}` stands for the site's title.
 
+use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::language::Language;
+use frontdesk_core::site::SiteConfig;
 
 pub(super) struct EmailTexts {
     pub(super) language: &'static str,
@@ -48,6 +50,29 @@ pub(super) fn texts_for_language(tag: &str) -> &'static EmailTexts {
 
 pub(super) fn fill_in_site(text: &str, site_title: &str) -> String {
     text.replace("{site}", site_title)
+}
+
+/// The words around the messages in the emails of this conversation.
+pub(crate) fn framing_words(site: &SiteConfig, summary: &ConversationSummary) -> String {
+    let texts = texts_for_language(&summary.language);
+    let reference = summary.reference.to_string();
+    let stars_hint = texts.scale_hint.replace("{min}", "1").replace("{max}", "5");
+    let score_hint = texts.scale_hint.replace("{min}", "0").replace("{max}", "10");
+
+    let parts = [
+        texts.answers_heading,
+        texts.survey_heading,
+        texts.open_conversation,
+        texts.reply_hint,
+        &stars_hint,
+        &score_hint,
+        &site.title,
+        texts.reference,
+        &reference,
+        texts.why_sent,
+        texts.unsubscribe,
+    ];
+    fill_in_site(&parts.join(" "), &site.title)
 }
 
 static ENGLISH: EmailTexts = EmailTexts {

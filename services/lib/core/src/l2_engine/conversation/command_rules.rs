@@ -149,8 +149,7 @@ impl Conversation {
             Command::ReceiveMessage(received) => self.events_for_received_message(received, now)?,
             Command::Answer { client_msg_id, answer, previous_message } => {
                 self.check_message_order(by, previous_message.as_ref())?;
-                let bodies = self.events_for_answer(client_msg_id, answer)?;
-                self.reopen_for_wish(bodies, self.is_wish_in_comment(&answer.comment))
+                self.events_for_answer_command(client_msg_id, answer)?
             }
             Command::RunMacro { client_msg_id, name, .. } => {
                 events_for_macro(rules, client_msg_id, name)?

@@ -65,6 +65,20 @@ impl Conversation {
         Ok(self.reopen_for_wish(vec![answer, rated], true))
     }
 
+    /// A written answer after the resolve is read like a comment.
+    pub(super) fn events_for_answer_command(
+        &self,
+        id: &ClientMsgId,
+        input: &AnswerInput,
+    ) -> Result<Vec<EventBody>, CommandError> {
+        let answer = self.events_for_answer(id, input)?;
+        let is_text = self.open_question().is_some_and(|(_, ask)| ask.kind == QuestionKind::Text);
+        if is_text && self.is_resolved() && self.is_wish_in_comment(&input.value) {
+            return Ok([self.events_for_reopen_in_inbox(), answer].concat());
+        }
+        Ok(self.reopen_for_wish(answer, self.is_wish_in_comment(&input.comment)))
+    }
+
     /// Makes a question of a survey's answer that has a wish. The rating belongs to the request that
     /// has ended, so the wish continues that one.
     pub(super) fn reopen_for_wish(

@@ -209,6 +209,12 @@ impl Conversation {
             EventBody::Message { intent, .. } if intent.is_aside() => {
                 return None;
             }
+            // The survey goes on after a wish in its comment, and must not ring an agent.
+            EventBody::Message { question: Some(_), .. }
+                if self.arrival.reason == QueuedReason::Reopened =>
+            {
+                false
+            }
             EventBody::Message { origin, .. } => origin.is_none(),
             EventBody::RuleFired(run) if run.actions.contains(&RuleActionKind::Message) => false,
             _ => return None,

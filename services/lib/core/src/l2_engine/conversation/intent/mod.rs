@@ -8,7 +8,7 @@ mod wording;
 pub(super) use ratings::split_rating;
 pub(super) use wording::classify_text;
 
-use super::email_facts::{FOLDED, RESTORED, SUBJECT};
+use super::email_facts::{FOLDS_NEW_WORDS, RESTORED, SUBJECT};
 use super::{BUTTON_KEY, Conversation, EventBody, MessageOrigin, Outcome, is_messenger};
 use crate::text::fold_words;
 use phrases::REPLY_SUBJECTS;
@@ -99,13 +99,9 @@ impl MessageOrigin {
         REPLY_SUBJECTS.split(',').any(|known| fold_words(known.trim()) == title.trim())
     }
 
-    /// An email may ask for something in a subject of its own, or in a postscript.
+    /// An email may ask for something in a subject of its own, below its signature, or inside a quotation.
     fn may_hide_wish(&self) -> bool {
-        let is_postscript = |line: &str| {
-            let word = line.trim_start().split([' ', ':']).next().unwrap_or_default();
-            word.replace('.', "").eq_ignore_ascii_case("ps")
-        };
         !self.fact(SUBJECT).is_empty() && !self.has_reply_subject()
-            || self.fact(FOLDED).lines().any(is_postscript)
+            || !self.fact(FOLDS_NEW_WORDS).is_empty()
     }
 }

@@ -29,7 +29,7 @@ fn recipients_of(reply: Event) -> Recipients {
     *delivery.unwrap().recipients
 }
 
-fn report(chat: &mut ChatWithRules, seq: Seq, outcome: DeliveryOutcome) {
+pub(super) fn report(chat: &mut ChatWithRules, seq: Seq, outcome: DeliveryOutcome) {
     let id = format!("d{}", chat.events.len()).parse().unwrap();
     let activity = Activity::for_staff(id, DELIVERY_ACTIVITY, &[], "");
     let result = Some(DeliveryResult { first_seq: seq, seq, outcome });

@@ -41,6 +41,25 @@ fn answer_as_ann(chat: &mut ChatWithRules) -> Vec<String> {
 }
 
 #[test]
+fn first_answer_that_has_failed_is_due_again() {
+    let mut chat = chat_with_targets([10, 60, 900], None, vec![]);
+    chat.assign_to_agent(ANN);
+    chat.send_as_visitor("Where is it?");
+    let reply = chat.conversation.head_seq().next();
+    chat.now_secs = 105;
+    answer_as_ann(&mut chat);
+
+    delivery::report(&mut chat, reply, DeliveryOutcome::Failed);
+    assert_eq!(due_secs(&chat)[0], (Target::Answer, 110));
+
+    alarms::check_timers_at(&mut chat, 110);
+    assert_eq!(
+        ["answers_due", "answers_in_time"].map(|name| chat.reported_count(None, name)),
+        [1, 0]
+    );
+}
+
+#[test]
 fn due_times_follow_the_turns() {
     let mut chat = chat_with_targets([10, 60, 900], None, vec![]);
     assert_eq!(due_secs(&chat), [(Target::Answer, 110), (Target::Resolve, 1_000)]);

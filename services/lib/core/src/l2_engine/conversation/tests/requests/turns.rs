@@ -112,3 +112,15 @@ fn only_a_wish_in_the_comment_of_a_widget_survey_reopens() {
         }
     }
 }
+
+#[test]
+fn written_answer_after_the_resolve_reaches_the_team() {
+    for (text, is_wish) in [("Thanks", false), ("It is still broken", true)] {
+        let mut chat = question_for_ann(vec![asking_rule(RuleTrigger::Resolved, "text")]);
+        chat.run_command(&agent_origin(ANN), &Command::RESOLVE);
+
+        chat.answer_question(text);
+
+        assert_eq!(chat.conversation.request.has_open_question(), is_wish);
+    }
+}
