@@ -68,6 +68,11 @@ async fn invited_person_chooses_and_changes_the_password() {
     server.caller(new_token).call_json("GetWaitingCount", json!({})).await;
     assert_eq!(sign_in_status(&server, &email, "first password").await, 401);
     assert_eq!(sign_in_status(&server, &email, "second password").await, 200);
+    let key = server.run_ctl(&["bots", "create", "Relay", "--scope", "email"]);
+    let end_of_key = key[key.len() - 20..].trim();
+    assert!(
+        !is_in_data_folder(&server, "second password") && !is_in_data_folder(&server, end_of_key)
+    );
     for action in ["create_password_link", "change_password"] {
         let entries = server.run_ctl_json(&["audit", "--action", action]);
         assert_eq!(entries.as_array().map(Vec::len), Some(2), "{entries}");

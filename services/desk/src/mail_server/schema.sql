@@ -1,4 +1,4 @@
--- `email` is JSON. `visitor` comes from the sender's address. An erased row has the time 0.
+-- `email` is JSON. `visitor` is its writer. An erased row has the time 0.
 -- `source` is the MIME text from which it is restored.
 CREATE TABLE kept_out_emails (
     site text NOT NULL REFERENCES sites (id),

@@ -30,3 +30,14 @@ impl RelaySettings {
         v1::CallRelay { urls: self.urls.clone(), username, credential }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn relay_password_lasts_five_minutes() {
+        let access = RelaySettings::default().grant_access("call", Timestamp::from_millis(7_000));
+        assert_eq!(access.username, "307:call");
+    }
+}

@@ -4,7 +4,7 @@ use super::answers_by_email::start_servers;
 use super::over_http::EmailPoster;
 use super::{ADA, Supervisor, compose_email};
 use crate::is_in_data_folder;
-use crate::outgoing_email::start_server_with_document;
+use crate::outgoing_email::{ReadEmail, start_server_with_document};
 use crate::staff_accounts::call;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{ConversationPhase, SenderCheck, StartConversation};
@@ -54,7 +54,8 @@ async fn only_from_and_a_trusted_relay_lead_into_a_record() {
     poster.expect_outcome("robot", &compose_email(EVE, "2@x", &automatic, "Intruder")).await;
 
     assert_eq!(supervisor.read_lines(&own).await, ["Mine", "By form"]);
-    let export = server.run_ctl(&["customer", "export", &format!("email={ADA}")]);
+    let customer = json!({ "customerId": format!("email={ADA}") });
+    let export = server.run_ctl(&["call", "ExportCustomer", &customer.to_string()]);
     assert_eq!(
         ["Mine", "Early", "Intruder"].map(|text| export.contains(text)),
         [true, false, false]
@@ -140,5 +141,28 @@ async fn password_link_that_comes_back_is_ended_and_not_stored() {
         for start in (8..token.len()).step_by(12) {
             assert!(!is_in_data_folder(&server, &token[start..start + 12]), "{from}");
         }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn link_to_a_conversation_outlasts_a_reply_but_not_a_bounce() {
+    let (mail_server, server) = start_servers("").await;
+    let poster = EmailPoster::new(&server);
+    let id = poster.expect_outcome("started", &compose_email(ADA, "1@x", "", "When?")).await;
+    let answer = json!({ "conversationId": id, "text": "Monday" });
+    server.supervisor().await.call_json("CreateMessage", answer).await;
+    let ours = mail_server.wait_for_emails("ada", 1).await.remove(0).replace('\r', "");
+    let secret = ReadEmail::parse(&ours).word_after("/portal/#").to_owned();
+
+    for (from, outcome, status) in
+        [(ADA, "continued", 200), ("mailer-daemon@x.test", "bounce", 404)]
+    {
+        poster
+            .expect_outcome(outcome, &compose_email(from, "2@x", "In-Reply-To: <1@x>\n", &ours))
+            .await;
+
+        let opened = call(&server, "", "OpenConversationLink", json!({ "secret": secret })).await;
+        assert_eq!(opened.0, status);
+        assert!(!is_in_data_folder(&server, &secret[20..40]));
     }
 }

@@ -176,3 +176,24 @@ async fn rules_see_subject_and_sender_and_answer_no_machine_or_old_email() {
     assert!(!lines.iter().any(|line| line == "reopened" || line.contains("Choose")), "{lines:?}");
     assert_eq!(supervisor.wait_for_conversation(&lines[0]).await.rating, 5);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn site_may_keep_card_numbers_until_their_conversation_is_removed() {
+    let server = start_shop(ServerOptions::default(), "keep_card_numbers: true").await;
+    let supervisor = Supervisor::sign_in(&server).await;
+    let card = "4242 4242 4242 4242";
+    let email = compose_email("a@b.example", "card@x", "", card);
+    let id = EmailPoster::new(&server).expect_outcome("started", &email).await;
+    let customer = json!({ "customerId": "email=a@b.example" });
+    let record = supervisor.caller.call_json("GetCustomer", customer.clone()).await;
+    assert_eq!(supervisor.read_lines(&id).await, [card]);
+
+    supervisor.caller.call_json("RemoveConversation", json!({ "conversationId": id })).await;
+
+    wait_until("the number is in no file", || async {
+        (!is_in_data_folder(&server, card)).then_some(())
+    })
+    .await;
+    let kept = supervisor.caller.call_json("GetCustomer", customer).await;
+    assert_eq!(kept["addresses"], record["addresses"]);
+}

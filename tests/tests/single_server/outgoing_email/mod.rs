@@ -71,7 +71,7 @@ async fn wait_for_status(
 }
 
 /// A mail as its reader sees it.
-struct ReadEmail {
+pub(crate) struct ReadEmail {
     raw: String,
     subject: String,
     text: String,
@@ -79,7 +79,7 @@ struct ReadEmail {
 }
 
 impl ReadEmail {
-    fn parse(raw: &str) -> Self {
+    pub(crate) fn parse(raw: &str) -> Self {
         let email = MessageParser::default().parse(raw.as_bytes()).expect("this is no mail");
         Self {
             raw: raw.to_owned(),
@@ -96,7 +96,7 @@ impl ReadEmail {
     }
 
     /// The word of the text that follows `start`.
-    fn word_after(&self, start: &str) -> &str {
+    pub(crate) fn word_after(&self, start: &str) -> &str {
         let (_, rest) = self.text.split_once(start).expect("the mail lacks this text");
         rest.split_whitespace().next().unwrap_or_default()
     }

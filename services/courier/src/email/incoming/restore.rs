@@ -62,7 +62,7 @@ impl ParsedEmail {
             fields.extend(self.headers.values_of(name).next().map(|value| (name, value)));
         }
 
-        if self.check == SenderCheck::Failed {
+        if self.check == SenderCheck::Failed || self.has_several_senders {
             fields.push(("authentication-results", "frontdesk; dmarc=fail"));
         }
         if self.author != EmailAuthor::Person {

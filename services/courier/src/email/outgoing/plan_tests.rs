@@ -232,3 +232,15 @@ fn retry_delay_doubles_up_to_ten_minutes() {
     assert_eq!(delays, [5, 10, 600, 600]);
     assert_eq!(email_retry_delay(0, 1_249).get(), 3_751);
 }
+
+#[test]
+fn removed_reply_is_not_emailed() {
+    let mut chat = EmailedChat::new();
+    chat.choose_copies(&["ivo"]);
+    let reply = chat.write_at(Agent, 200);
+    assert_eq!(chat.planned_emails().len(), 2);
+
+    chat.summary.ticket.removals.removed.extend([reply]);
+
+    assert!(chat.planned_emails().is_empty());
+}
