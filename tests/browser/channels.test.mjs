@@ -93,7 +93,11 @@ test("a wrong token shows the platform's error, and raises an alarm until it is 
   await page.getByRole("alert").getByText("Unauthorized").waitFor();
   await expectAccessibleAtAllSizes(sam, "channel-broken");
   await openFeature(sam, "Live");
-  await page.getByRole("alert").getByRole("link", { name: "Repair" }).click();
+  await page.getByRole("alert").getByRole("link", { name: "See what to do" }).click();
+  const entry = page.getByRole("listitem").filter({ hasText: "Unauthorized" });
+  await entry.getByText("Needs attention").waitFor();
+  await expectAccessibleAtAllSizes(sam, "admin-health");
+  await entry.getByRole("link", { name: "Open the settings" }).click();
   await page.getByLabel("Bot token").fill("1:working");
   await click(sam, "Save and test");
   await page.getByText("Connected as @tea_bot").waitFor();

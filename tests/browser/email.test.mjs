@@ -236,17 +236,6 @@ test("the owner moves a filtered email to the inbox", async () => {
   await owner.page.getByText("The email is in the inbox.").waitFor();
 });
 
-test("a banner leads the owner to a broken connection", async () => {
-  const entry = { kind: "mailbox", state: "broken", error: "cannot sign in", advice: "Check." };
-  const json = { entries: [{ ...entry, since: new Date().toISOString() }] };
-  await owner.page.route("**/v1/health*", (route) => route.fulfill({ json }));
-  await owner.page.reload();
-  await owner.page.getByRole("link", { name: "See what to do" }).click();
-  await owner.page.getByText("cannot sign in").waitFor();
-  await expectGoodPage(owner, "admin-health");
-  await owner.page.unrouteAll();
-});
-
 test("the owner emails an invitation", async () => {
   await openAdminPage(owner, "People");
   await click(owner, "Invite a colleague");

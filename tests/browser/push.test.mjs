@@ -160,7 +160,7 @@ test("the next sign-in on the telephone gets pushes again by itself", async () =
 
 test("an agent whose device is dropped goes off call, is told, and can test the new one", async () => {
   const findText = (text) => phone.waitForSelector(`::-p-text(${text})`);
-  service.dropDevices();
+  service.dropDevices(410);
   await mentionAlex("Are you there?");
   await expectEventually(async () => (await readAlex()).onCall, undefined);
 
@@ -169,4 +169,13 @@ test("an agent whose device is dropped goes off call, is told, and can test the 
   await expectEventually(async () => (await readAlex()).onCall, true);
   await chooseInMenu("Send a test push");
   await findText("The test push has arrived");
+});
+
+test("an agent goes off call when the push service rejects the site's key", async () => {
+  await lockPhone();
+  service.dropDevices(403);
+
+  await mentionAlex("Are you still there?");
+
+  await expectEventually(async () => (await readAlex()).onCall, undefined);
 });

@@ -4,7 +4,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor, wait
 
 import pytest
-from fake_platform import File, Request
+from fake_platform import REJECTION_TEXT, File, Request
 from harness import PICTURE, wait_until
 from platforms.messenger import Instagram, Messenger, build_event
 from platforms.meta import DAY
@@ -13,6 +13,27 @@ from platforms.whatsapp import WhatsApp
 
 def notify(customer, **content):
     customer.channel.deliver(customer.platform.sign_events(build_event(customer.sender, **content)))
+
+
+@pytest.mark.parametrize("platform", [WhatsApp, Messenger, Instagram])
+def test_wrong_app_secret_fails_the_test(connect, platform):
+    assert REJECTION_TEXT in connect(platform).save(app_secret="mistyped")["error"]
+
+
+@pytest.mark.parametrize("has_received", [False, True])
+def test_wrong_signature_shows_in_health_until_the_secret_fits(connect, frontdesk, has_received):
+    def is_shown():
+        entries = frontdesk.call("GET", "/v1/health")["entries"]
+        return any(one["kind"] == "signature" and one["name"] == channel.name for one in entries)
+
+    channel = connect(Instagram)
+    if has_received:
+        channel.new_customer()
+
+    assert channel.post(Request(b"{}")).status == 403
+    assert is_shown() != has_received
+    channel.new_customer()
+    assert not is_shown()
 
 
 @pytest.mark.parametrize("platform", [WhatsApp, Messenger, Instagram])

@@ -44,7 +44,7 @@ def test_blocked_sender_is_dropped_until_the_block_ends(connect, frontdesk):
     assert not customer.find_message("Blocked")
 
 
-def test_flood_leaves_a_notice_and_repeats_cost_nothing(tmp_path):
+def test_surplus_messages_wait_and_a_flood_is_cut_off(tmp_path):
     limit = {"GATEWAY__LIMITS__PERSON_CHANNEL_MESSAGES_PER_HOUR": "3"}
     with Frontdesk(tmp_path, **limit) as server, Channel(server, Generic) as channel:
         customer = channel.new_customer()
@@ -53,6 +53,16 @@ def test_flood_leaves_a_notice_and_repeats_cost_nothing(tmp_path):
             customer.write(str(number))
         # The last stored message overdraws the budget.
         assert customer.texts()[1:] == ["0", "1", "2"]
+        assert "channel_flood" not in str(customer.events())
+        assert server.call("GET", "/v1/health")["entries"][0]["kind"] == "flood"
+
+        # A start fills the budget again.
+        server.restart()
+        customer.wait_for_text("6")
+        assert customer.texts()[1:] == list("0123456")
+
+        for _ in range(200):
+            customer.write("Flood")
         # One notice for each hour of the clock.
         assert str(customer.events()).count("channel_flood") in (1, 2)
         channel.new_customer()

@@ -64,10 +64,6 @@ def test_receipt_of_an_unpaid_account_holds_replies_until_the_repair(connect, fr
     assert customer.sent()[-1].text == "Your refund" and not channel.state().get("error")
 
 
-def test_wrong_app_secret_fails_the_test(connect):
-    assert REJECTION_TEXT in connect(WhatsApp).save(app_secret="mistyped")["error"]
-
-
 def test_receipt_replaces_a_lost_answer(connect):
     customer = connect(WhatsApp).new_customer()
     customer.platform.faults[customer.sender] = ["lost_answer"] + ["outage"] * 9

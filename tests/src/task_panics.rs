@@ -24,6 +24,7 @@ pub const PANIC_LOG_LINES: [&str; 3] =
 pub struct SupervisedTask {
     pub name: String,
     policy: String,
+    running: usize,
     restarting: usize,
     restarts: u64,
 }
@@ -35,6 +36,10 @@ pub async fn list_supervised_tasks(process: &TestHttpClient) -> Vec<SupervisedTa
 impl SupervisedTask {
     pub fn is_vital(&self) -> bool {
         self.policy == "vital"
+    }
+
+    pub fn is_paused(&self) -> bool {
+        self.running + self.restarting == 0
     }
 
     /// Waits until the process has started the task.

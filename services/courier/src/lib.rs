@@ -44,6 +44,7 @@ use frontdesk_store::desk::{FeatureTables, Schema};
 /// The desk exports and erases these too. A schema comes after those that it refers to.
 pub const COURIER_TABLES: &[FeatureTables] = &[
     channels::store::TABLES,
+    channels::waiting::store::TABLES,
     cursors::store::TABLES,
     email::incoming::store::TABLES,
     email::outgoing::store::TABLES,

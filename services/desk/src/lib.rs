@@ -12,7 +12,6 @@ mod api_keys;
 mod articles;
 mod attachments;
 mod audit;
-mod backups;
 mod blocks;
 mod channels;
 mod config_history;
@@ -64,10 +63,10 @@ mod voice_calls;
 mod webhooks;
 
 pub use accounts::{Accounts, CreatedAgentWithPassword, NewAgent};
-pub use backups::BackupStatus;
 pub use configuration::outcome::SiteConfigProblem;
 pub use configuration::{ConfigPreview, preview_config};
 pub use error::DeskError;
+pub use health::health_advice;
 pub use passwords::Password;
 pub use running::RunningDesk;
 pub use service_parts::DeskService;
@@ -100,7 +99,6 @@ features! {
     articles: &service.articles,
     attachments,
     audit,
-    backups,
     blocks,
     channels,
     config_history,

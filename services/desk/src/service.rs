@@ -135,6 +135,16 @@ impl Desk for DeskService {
         Ok(record.map(|record| record.display_name().into()))
     }
 
+    async fn report_bug(
+        &self,
+        site: &SiteId,
+        conversation: Option<ConversationId>,
+        now: Timestamp,
+    ) -> Result<(), ApiError> {
+        self.store.report_bug(site, conversation, now).await;
+        Ok(())
+    }
+
     async fn report_model_call(
         &self,
         site: &SiteId,

@@ -1,9 +1,8 @@
 //! Backs up one machine on a schedule. The names in the target are the schedule's only memory, so it
 //! survives restarts. It must never remove anything that has another kind of name.
 
-use frontdesk_core::health::{HealthKind, HealthSubject};
+use frontdesk_core::health::{HealthKind, HealthSubject, ScheduledSuccess};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk::BackupStatus;
 use frontdesk_runtime::Restartable;
 use frontdesk_runtime::clock::Clock;
 use frontdesk_store::desk::DeskDatabase;
@@ -81,21 +80,18 @@ pub(crate) struct BackupSchedule {
 impl Restartable for BackupSchedule {
     /// May be aborted at any point. The next start removes an unfinished backup.
     async fn run(&mut self) {
-        let subject = HealthSubject::of_server(HealthKind::Backup);
         let Some(target) = self.target.as_ref().filter(|_| self.settings.enabled) else {
-            let _again_at_the_next_start = self.database.remove_health_entry(&subject).await;
-            return self.publish_status(None).await;
+            return self.forget_earlier_target().await;
         };
 
-        let earlier = BackupStatus::load(&self.database).await.ok().flatten();
-        let location = target.location().display().to_string();
-        let mut status = BackupStatus {
-            last_backup_at: earlier.filter(|s| s.target == location).and_then(|s| s.last_backup_at),
-            target: location,
-            interval: Millis::from_mins(60 * u64::from(self.settings.interval_hours)),
-            last_error: None,
-        };
-        self.publish_status(Some(&status)).await;
+        let name = target.location().display().to_string();
+        let subject = HealthSubject { name, ..HealthSubject::of_server(HealthKind::Backup) };
+        let earlier = self.database.find_health_entry(&subject).await.ok().flatten();
+        if earlier.is_none() {
+            self.forget_earlier_target().await;
+        }
+        let mut last_backup_at = earlier.and_then(|entry| Some(entry.last_success?.at));
+        self.publish_gauges(last_backup_at);
 
         // A server that starts on a new disk must not replace real backups with empty ones.
         while !self.database.list_site_versions().await.is_ok_and(|sites| !sites.is_empty()) {
@@ -103,47 +99,65 @@ impl Restartable for BackupSchedule {
         }
 
         loop {
-            let result = self.back_up_if_due(target, &mut status).await;
-            status.last_error = result.err().map(|error| advise_on_failure(&error));
+            let result = self.back_up_if_due(target, &mut last_backup_at).await;
+            self.publish_gauges(last_backup_at);
+
             let mut pause = CHECK_INTERVAL;
-            if let Some(error) = &status.last_error {
-                tracing::error!(event = "backup.failed", "{error}");
-                self.database.report_broken(&subject, error, self.clock.now()).await;
-            } else if let Some(at) = status.last_backup_at {
-                pause = pause.min((at + status.interval).since(self.clock.now()));
-                self.database.report_working(&subject, self.clock.now()).await;
+            if let Err(error) = result {
+                let words = advise_on_failure(&error);
+                tracing::error!(event = "backup.failed", "{words}");
+                self.database.report_broken(&subject, &words, self.clock.now()).await;
+            } else if let Some(at) = last_backup_at {
+                pause = pause.min((at + self.interval()).since(self.clock.now()));
+                let success = ScheduledSuccess { at, next_due_at: at + self.patience() };
+                self.database.report_scheduled_success(&subject, success).await;
             }
-            self.publish_status(Some(&status)).await;
             tokio::time::sleep(pause.to_duration()).await;
         }
     }
 }
 
 impl BackupSchedule {
+    fn interval(&self) -> Millis {
+        Millis::from_mins(60 * u64::from(self.settings.interval_hours))
+    }
+
+    /// A backup that is due has half an interval to finish.
+    fn patience(&self) -> Millis {
+        Millis::new(self.interval().get() * 3 / 2)
+    }
+
+    async fn forget_earlier_target(&self) {
+        if let Err(error) = self.database.remove_health_of_kind(HealthKind::Backup).await {
+            tracing::debug!(%error, "failed to remove an earlier backup target from Health");
+        }
+    }
+
     async fn back_up_if_due(
         &self,
         target: &BackupTarget,
-        status: &mut BackupStatus,
+        last_backup_at: &mut Option<Timestamp>,
     ) -> Result<(), BackupError> {
         let now = self.clock.now();
         // A target that refuses removals must still get its backups.
-        let pruned = self.prune_backups(target, status).await;
-        if status.last_backup_at.is_some_and(|at| now < at + status.interval) {
+        let pruned = self.prune_backups(target, last_backup_at).await;
+        if last_backup_at.is_some_and(|at| now < at + self.interval()) {
             return pruned;
         }
         let added = target.add_backup(&self.data, &backup_name(now), now).await;
         if added.is_ok() {
-            status.last_backup_at = Some(now);
-            tracing::info!(name = backup_name(now), location = status.target, "made a backup");
+            *last_backup_at = Some(now);
+            let location = target.location().display().to_string();
+            tracing::info!(name = backup_name(now), location, "made a backup");
         }
-        added.and(self.prune_backups(target, status).await)
+        added.and(self.prune_backups(target, last_backup_at).await)
     }
 
     /// Notes the newest backup. Then removes unfinished ones, and those beyond the number to keep.
     async fn prune_backups(
         &self,
         target: &BackupTarget,
-        status: &mut BackupStatus,
+        last_backup_at: &mut Option<Timestamp>,
     ) -> Result<(), BackupError> {
         let mut names = target.list_names().await?;
         let mut kept = vec![];
@@ -163,7 +177,7 @@ impl BackupSchedule {
             }
         }
 
-        status.last_backup_at = kept.first().copied();
+        *last_backup_at = kept.first().copied();
         let mut removed = Ok(());
         for name in unwanted {
             removed = removed.and(target.remove_backup(&name).await);
@@ -171,19 +185,11 @@ impl BackupSchedule {
         removed
     }
 
-    async fn publish_status(&self, status: Option<&BackupStatus>) {
-        if let Some(status) = status {
-            let seconds = status.last_backup_at.map_or(0, |at| at.as_millis() / 1_000);
-            metric_catalog::BACKUP_LAST_SUCCESS_TIMESTAMP_SECONDS.set(seconds as f64);
-            metric_catalog::BACKUP_OVERDUE.set(f64::from(status.is_overdue(self.clock.now())));
-        }
-        if let Err(error) = BackupStatus::store(status, &self.database).await {
-            tracing::warn!(
-                event = "backup.status_not_stored",
-                %error,
-                "cannot store the status of backups, so the API shows an earlier one"
-            );
-        }
+    fn publish_gauges(&self, last_backup_at: Option<Timestamp>) {
+        let seconds = last_backup_at.map_or(0, |at| at.as_millis() / 1_000);
+        let is_overdue = last_backup_at.is_none_or(|at| at + self.patience() < self.clock.now());
+        metric_catalog::BACKUP_LAST_SUCCESS_TIMESTAMP_SECONDS.set(seconds as f64);
+        metric_catalog::BACKUP_OVERDUE.set(f64::from(is_overdue));
     }
 }
 
@@ -195,8 +201,8 @@ fn advise_on_failure(error: &BackupError) -> String {
         ),
         None => {
             format!(
-                "backups fail ({error}): check backup.folder or backup.s3, its permissions, \
-                 and ReadWritePaths under systemd"
+                "backups fail: check backup.folder or backup.s3, its permissions, \
+                 and ReadWritePaths under systemd ({error})"
             )
         }
     }

@@ -5,6 +5,7 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tasks of tests need no names"))]
 
 mod actor_map;
+mod bug_reports;
 mod change_notifier;
 mod conversation_inspection;
 mod conversation_lists;

@@ -1,5 +1,6 @@
 //! The public interface of the role. It puts requests into the mailbox of their shard.
 
+use crate::bug_reports::BugReports;
 use crate::change_notifier::ChangeNotifier;
 use crate::courier_notifier::CourierNotifier;
 use crate::error::SessionsStartError;
@@ -73,6 +74,7 @@ pub struct SessionsService {
     removed_gateways: watch::Sender<RemovedGateways>,
     site_rules: SiteRulesSender,
     courier_notifier: Arc<CourierNotifier>,
+    bug_reports: BugReports,
     /// The statistics of the owned shards.
     shard_statistics: Mutex<BTreeMap<ShardId, Arc<ShardStatistics>>>,
 }
@@ -100,6 +102,7 @@ impl SessionsService {
                 notifier,
                 courier_notifier: courier_notifier.clone(),
                 first_records: Arc::default(),
+                bug_reports: BugReports::new(),
                 load_turns: Arc::default(),
                 metrics: metrics.clone(),
                 removed_gateways: removed_receiver,
@@ -113,6 +116,7 @@ impl SessionsService {
                 open_conversation_limit: OpenConversationLimit::new(),
                 journal: deps.journal,
                 first_records: shard_deps.first_records.clone(),
+                bug_reports: shard_deps.bug_reports.clone(),
                 metrics,
                 shard_deps: Mutex::new(Some(shard_deps)),
                 shard_tasks: Mutex::default(),
@@ -135,6 +139,13 @@ impl SessionsService {
         let refresh =
             refresh_site_rules(desk, self.site_rules.clone(), self.courier_notifier.clone());
         self.endless_tasks.spawn_vital("sessions.rules", refresh);
+    }
+
+    /// Tells Health about conversations that reject their commands, from now on. Call it once.
+    pub fn report_bugs(&self, desk: Arc<dyn Desk>) {
+        let reports = self.bug_reports.clone();
+        let sending = move || reports.clone().send_reports(desk.clone());
+        self.endless_tasks.spawn_restarting("sessions.bug_reports", sending);
     }
 
     /// Notifies the courier of new events from now on. Call it once.

@@ -50,6 +50,7 @@ impl Wiring {
         let sessions = Arc::new(SessionsService::start(settings, shards, deps).await?);
 
         sessions.follow_site_rules(self.peers.desk());
+        sessions.report_bugs(self.peers.desk());
         if let Some(cluster) = self.peers.cluster.clone() {
             sessions.notify_courier(self.peers.courier().notices);
             let cleanup = with_clone(&(cluster, sessions.clone()), |(cluster, sessions)| {

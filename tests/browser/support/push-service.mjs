@@ -12,13 +12,14 @@ import { WebSocketServer } from "ws";
 const ES256 = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 const decode = (text) => Buffer.from(text, "base64url");
 
-/** `requests` has the path and the headers of each push. An unknown path is answered with 410. */
+/** `requests` has the path and the headers of each push. An unknown path is rejected. */
 export async function startPushService() {
   const server = http.createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const url = `http://127.0.0.1:${server.address().port}`;
   const requests = [];
   const keysByChannel = new Map();
+  let rejection = 410;
   const sockets = new WebSocketServer({ server });
   const send = (message) => [...sockets.clients].at(-1)?.send(JSON.stringify(message));
   const uaid = randomUUID().replaceAll("-", "");
@@ -36,14 +37,18 @@ export async function startPushService() {
     const channelID = request.url.slice(1);
     const data = (await buffer(request)).toString("base64url");
     requests.push({ path: request.url, ...request.headers });
-    if (!keysByChannel.has(channelID)) return response.writeHead(410).end();
+    if (!keysByChannel.has(channelID)) return response.writeHead(rejection).end();
     await checkProof(request.headers.authorization, keysByChannel.get(channelID), url);
     const headers = { encoding: request.headers["content-encoding"] };
     send({ messageType: "notification", channelID, version: randomUUID(), data, headers });
     response.writeHead(201).end();
   });
   server.unref();
-  return { url, requests, dropDevices: () => keysByChannel.clear() };
+  const dropDevices = (status) => {
+    rejection = status;
+    keysByChannel.clear();
+  };
+  return { url, requests, dropDevices };
 }
 
 async function checkProof(authorization, subscribedKey, audience) {

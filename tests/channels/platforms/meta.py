@@ -34,8 +34,9 @@ class Meta(Platform):
         ]
 
     def check_bearer(self, request):
-        self.check_token(request.headers["authorization"].removeprefix("Bearer "))
-        proof = hmac.digest(self.app_secret.encode(), self.token.encode(), "sha256").hex()
+        token = request.headers["authorization"].removeprefix("Bearer ")
+        self.check_token(token)
+        proof = hmac.digest(self.app_secret.encode(), token.encode(), "sha256").hex()
         if request.query.get("appsecret_proof", proof) != proof:
             raise Rejection("proof")
 

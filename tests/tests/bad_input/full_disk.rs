@@ -8,7 +8,7 @@ use frontdesk_client::Transport;
 use frontdesk_core::presence::{PresenceAction, RequestId, build_node_id};
 use frontdesk_presence::{FounderSettings, LocalRouter, PresenceService, PresenceSettings};
 use frontdesk_proto::v1::client_frame::Request;
-use frontdesk_proto::v1::{AgentStatus, ErrorCode, GetBackupStatusRequest, SendMessage};
+use frontdesk_proto::v1::{AgentStatus, ErrorCode, GetHealthRequest, SendMessage};
 use frontdesk_rpc::{ApiError, Voter};
 use frontdesk_runtime::clock::SystemClock;
 use frontdesk_tests::binary_paths;
@@ -125,8 +125,8 @@ async fn full_backup_target_keeps_the_old_backup_and_the_service() {
         .with_setting("backup.keep", 1);
     let mut server = options.expect_log_event("backup.failed").start_server().await;
     assert!(server.wait_for_backup_verdict("FAIL").await.contains("free some space"));
-    let status = server.supervisor().await.call(GetBackupStatusRequest {}).await;
-    assert!(status.overdue && status.last_error.contains("free some space"), "{status:?}");
+    let status = server.supervisor().await.call(GetHealthRequest {}).await.entries.remove(0);
+    assert!(status.state == "broken" && status.error.contains("free some space"), "{status:?}");
     assert_eq!(list_file_names(disk.path()), names_before);
     server.start_chat(Transport::WebSocketJson, "Still there?").await;
 

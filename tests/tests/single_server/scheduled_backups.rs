@@ -1,7 +1,7 @@
 //! Tests scheduled backups to a folder and to a bucket.
 
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::v1::GetBackupStatusRequest;
+use frontdesk_proto::v1::GetHealthRequest;
 use frontdesk_store::s3::BackupBucket;
 use frontdesk_store::s3::test_server::TestS3Server;
 use frontdesk_store::sqlite::backup::BackupTarget;
@@ -27,8 +27,9 @@ async fn schedule_survives_restart_and_removes_only_its_own_old_backups() {
     expect_success(server.run_on_data(&["doctor"]));
 
     server.kill_and_restart().await;
-    let status = server.supervisor().await.call(GetBackupStatusRequest {}).await;
-    assert!(status.scheduled && status.last_backup_at.is_some() && !status.overdue);
+    let status = server.supervisor().await.call(GetHealthRequest {}).await.entries.remove(0);
+    assert_eq!([status.kind, status.state], ["backup", "working"]);
+    assert!(status.last_success_at.is_some());
     let metrics = server.operator_http_client().get("/metrics").await.body_text();
     assert!(metrics.contains("frontdesk_backup_overdue 0"));
     server.terminate();
@@ -49,6 +50,7 @@ async fn backup_reaches_the_bucket_after_an_outage_and_is_restored() {
     store.kill_server();
     let mut server = options.expect_log_event("backup.failed").start_server().await;
     assert!(server.wait_for_backup_verdict("FAIL").await.contains("backup.s3"));
+    assert!(server.doctor_line("health").contains("New data has no backup"));
     let data = server.data_folder().to_owned();
     assert!(!data.join("backup-upload").exists());
 

@@ -16,7 +16,6 @@ test_stored_samples! {
     agent_profile: model::presence::AgentProfile,
     article: model::articles::Article,
     attachment_state: model::site::AttachmentState,
-    backup_status: frontdesk_desk::BackupStatus,
     block_details: model::limits::visitor_block::VisitorBlockDetails,
     call: model::voice_calls::VoiceCallState,
     config_version: model::site::history::ConfigVersion,

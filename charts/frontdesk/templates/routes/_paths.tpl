@@ -29,7 +29,6 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.ArticleService
 - frontdesk.v1.AuditService
 - frontdesk.v1.AuthService
-- frontdesk.v1.BackupService
 - frontdesk.v1.BlockService
 - frontdesk.v1.ChannelService
 - frontdesk.v1.ChatService

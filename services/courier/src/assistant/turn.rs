@@ -14,6 +14,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::customer_cards::shopify::{ShopifyOrders, build_order_queries};
 use frontdesk_core::customers::VerifiedCustomer;
+use frontdesk_core::health::{HealthKind, HealthSubject};
 use frontdesk_core::help::article_url;
 use frontdesk_core::ids::{ArticleId, Seq};
 use frontdesk_core::principal::ParticipantKind;
@@ -139,7 +140,12 @@ impl AssistantTurn<'_> {
         let has_look_up = !article.look_up_url.is_empty() && !text.look_up_template.is_empty();
         let identity = VerifiedCustomer::of_asker(self.summary, question.origin);
         if let Some(identity) = identity.filter(|_| has_look_up) {
-            let values = self.look_up_values(article, text, identity).await.map_err(|error| {
+            let values = self.look_up_values(article, text, identity).await;
+            let subject = HealthSubject::of_site(&self.site.id, HealthKind::LookUp, &article.slug);
+            let failure = values.as_ref().err().map(ToString::to_string);
+            self.context.store.report_attempt(&subject, failure, self.context.clock.now()).await;
+
+            let values = values.map_err(|error| {
                 tracing::warn!(
                     event = "courier.look_up_failed",
                     site = %self.site.id,

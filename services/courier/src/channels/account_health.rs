@@ -40,6 +40,31 @@ impl Channel {
         HealthSubject::of_site(&self.site.id, HealthKind::Messenger, &self.config.name)
     }
 
+    fn signature_subject(&self) -> HealthSubject {
+        HealthSubject { kind: HealthKind::Signature, ..self.health_subject() }
+    }
+
+    /// Not every platform lets a test check the secret of its requests. Anybody can send a wrong
+    /// signature, so it counts only until the secret has fitted once.
+    pub(super) async fn note_wrong_signature(&self) -> Result<(), ApiError> {
+        if self.note_time(ChannelEntry::LastRejected).await?
+            && self.read_entry(ChannelEntry::LastGenuine).await?.1 == Timestamp::ZERO
+        {
+            let words = "requests arrive, but none has a matching signature";
+            let now = self.context.clock.now();
+            self.context.store.report_failure(&self.signature_subject(), words, now).await;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn note_genuine_item(&self) -> Result<(), ApiError> {
+        if self.note_time(ChannelEntry::LastGenuine).await? {
+            let removed = self.context.store.remove_health_entry(&self.signature_subject()).await;
+            removed.map_err(store_error_to_api_error)?;
+        }
+        Ok(())
+    }
+
     /// `None` unless the account is broken.
     pub(super) async fn find_outage(&self) -> Result<Option<HealthEntry>, ApiError> {
         let entry = self.context.store.find_health_entry(&self.health_subject()).await;

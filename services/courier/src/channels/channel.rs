@@ -37,6 +37,8 @@ pub(super) enum ChannelEntry {
     FailedStep,
     LastReceived,
     LastRejected,
+    /// The last item that has arrived with the present secrets.
+    LastGenuine,
 }
 
 pub(super) struct Channel {
@@ -55,6 +57,7 @@ pub(super) struct Channel {
 pub(super) struct ChannelMemory {
     pub(super) pull_hint: watch::Sender<String>,
     pub(super) recent_replies: Mutex<RecentReplies>,
+    pub(super) new_waiting_message: tokio::sync::Notify,
     token_renewal: tokio::sync::Mutex<()>,
     new_token: tokio::sync::Notify,
     noted_at: Mutex<BTreeMap<ChannelEntry, Timestamp>>,
@@ -99,7 +102,10 @@ impl Channel {
     /// Has the values on which the entry depends. After a change of one, the entry is unreadable and
     /// counts as absent, also if a late call with the old values writes it.
     fn entry_context(&self, entry: ChannelEntry) -> String {
-        let needs_secrets = matches!(entry, ChannelEntry::Token | ChannelEntry::FailedStep);
+        let needs_secrets = matches!(
+            entry,
+            ChannelEntry::Token | ChannelEntry::FailedStep | ChannelEntry::LastGenuine
+        );
         let settings = self.adapter.profile().settings.iter().filter(|(name, setting, _)| {
             *setting == SettingType::Required
                 || name.ends_with("url")
@@ -136,15 +142,15 @@ impl Channel {
         store.put_channel_entry((&self.site.id, &self.config.name, entry.into()), sealed, at).await
     }
 
-    /// Stores the present time, at most once a minute.
-    pub(super) async fn note_time(&self, entry: ChannelEntry) -> Result<(), ApiError> {
+    /// Stores the present time, at most once a minute. Returns whether it did.
+    pub(super) async fn note_time(&self, entry: ChannelEntry) -> Result<bool, ApiError> {
         let now = self.context.clock.now();
         let minute = |time: Timestamp| time.as_millis() / 60_000;
         let previous = self.memory.noted_at.lock().insert(entry, now);
         if previous.map(minute) == Some(minute(now)) {
-            return Ok(());
+            return Ok(false);
         }
-        self.write_entry(entry, "", now).await
+        self.write_entry(entry, "", now).await.map(|()| true)
     }
 
     /// Renews the token if it is due, or if it is the one that the platform has refused.

@@ -28,7 +28,7 @@ use tokio::time::{Instant, timeout_at};
 use uuid::Uuid;
 
 /// The time that one request may spend on calls to its platform. WeChat waits 5 s for the answer.
-const PLATFORM_TIME: Duration = Duration::from_secs(2);
+pub(super) const PLATFORM_TIME: Duration = Duration::from_secs(2);
 const ECHO_FILE_TIME: Duration = Duration::from_secs(10);
 const MAX_ID_BYTES: usize = 500;
 
@@ -58,6 +58,10 @@ impl Channel {
     ) -> Result<(), ApiError> {
         let start = Instant::now();
         self.note_time(ChannelEntry::LastReceived).await?;
+        if !items.is_empty() {
+            self.note_genuine_item().await?;
+        }
+
         for item in items {
             let deadline = (if is_pulled { Instant::now() } else { start }) + PLATFORM_TIME;
             match self.receive_item(item, deadline).await {
@@ -66,24 +70,28 @@ impl Channel {
                     count_item("postponed");
                     return Err(error);
                 }
-                Err(error) => {
-                    count_item("dropped");
-                    tracing::warn!(
-                        event = "channel.item_dropped",
-                        site = %self.site.id,
-                        channel = self.config.name,
-                        %error,
-                        "cannot store an item of a channel, going on with the next"
-                    );
-                }
+                Err(error) => self.log_dropped_item(&error),
             }
         }
         Ok(())
     }
 
+    pub(super) fn log_dropped_item(&self, error: &ApiError) {
+        count_item("dropped");
+        tracing::warn!(
+            event = "channel.item_dropped",
+            site = %self.site.id,
+            channel = self.config.name,
+            %error,
+            "cannot store an item of a channel, going on with the next"
+        );
+    }
+
     async fn receive_item(&self, item: ChannelItem, deadline: Instant) -> Result<(), ApiError> {
         match item {
-            ChannelItem::Message(message) => self.receive_message(message, deadline).await?,
+            ChannelItem::Message(message) => {
+                self.receive_or_hold_message(message, deadline).await?
+            }
             ChannelItem::Echo(echo) if self.is_own_echo(&echo, deadline).await? => {}
             ChannelItem::Echo(echo) => self.receive_foreign_echo(echo).await?,
             ChannelItem::Receipt { customer, of, state } => {
@@ -114,7 +122,7 @@ impl Channel {
     }
 
     /// A messenger's sender is never a mere claim.
-    fn sender_id(&self, sender: &str) -> VisitorId {
+    pub(super) fn sender_id(&self, sender: &str) -> VisitorId {
         self.customer_address(sender).claim().owner_id(&self.site.id)
     }
 
@@ -175,7 +183,7 @@ impl Channel {
         Ok(Some((thread, started_at.is_some())))
     }
 
-    async fn receive_message(
+    pub(super) async fn receive_message(
         &self,
         mut message: IncomingMessage,
         deadline: Instant,
@@ -187,9 +195,7 @@ impl Channel {
         };
         let requester =
             Requester::of_email(self.site.id.clone()).with_person(thread.visitor.as_uuid());
-        if self.context.budgets.spend_budget(Resource::ChannelMessages, &requester, 0).is_err() {
-            return self.report_flood(thread.conversation).await;
-        }
+        self.check_message_budget(&requester).await?;
 
         let mut origin = self.describe_origin(&message);
         if !message.button.is_empty() {
@@ -234,18 +240,14 @@ impl Channel {
         Ok(())
     }
 
-    /// A refusal would make the platform repeat the flood, so the staff gets a notice each hour.
-    async fn report_flood(&self, conversation: ConversationId) -> Result<(), ApiError> {
-        let now = self.context.clock.now();
-        let limit = "person_channel_messages_per_hour";
-        let words = "a customer writes too many messages, and some are not stored";
-        self.context.store.report_flood(&self.site.id, limit, words, now).await;
+    async fn check_message_budget(&self, requester: &Requester) -> Result<(), ApiError> {
+        let spent = self.context.budgets.spend_budget(Resource::ChannelMessages, requester, 0);
+        let Err(exceeded) = spent else { return Ok(()) };
 
-        let hour = now.as_millis() / 3_600_000;
-        let id = hashed_message_id("flood", &[&hour.to_be_bytes()]);
-        let text = "the customer writes too many messages, and some are not stored";
-        let notice = Activity::for_staff(id, "channel_flood", &[], text);
-        record_activity(&self.context, conversation, notice).await
+        let words = "a customer writes too many messages, so they wait, and a flood is cut off";
+        let now = self.context.clock.now();
+        self.context.store.report_flood(&self.site.id, exceeded.limit.name, words, now).await;
+        Err(exceeded.into())
     }
 
     fn describe_origin(&self, message: &IncomingMessage) -> MessageOrigin {

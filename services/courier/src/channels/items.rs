@@ -35,7 +35,7 @@ pub(crate) enum ChannelItem {
     },
 }
 
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct IncomingMessage {
     /// The platform's id of the customer. Answers go to exactly this address.
     pub(crate) sender: String,
@@ -143,4 +143,4 @@ pub(crate) struct TemplateParameter {
 }
 
 #[cfg(test)]
-frontdesk_fakes::test_stored_samples!(late_file: IncomingFile);
+frontdesk_fakes::test_stored_samples!(late_file: IncomingFile, waiting_message: IncomingMessage);

@@ -20,6 +20,7 @@ mod settings;
 pub(crate) mod store;
 #[cfg(test)]
 mod tests;
+pub(crate) mod waiting;
 
 use adapter::*;
 use frontdesk_core::channels::{ChannelLimits, TextLimit};

@@ -1,6 +1,6 @@
 //! Keeps the channels of the sites that this courier owns, and answers the calls about them.
 
-use super::channel::{Channel, ChannelEntry, UNREADABLE_SECRETS};
+use super::channel::{Channel, UNREADABLE_SECRETS};
 use super::incoming::count_item;
 use super::outgoing::ChannelSubscriber;
 use super::removed::fail_waiting_answers;
@@ -15,7 +15,7 @@ use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, ChannelProblem, ChannelValues, Channels, SiteConfig};
 use frontdesk_runtime::outbound::OutboundClient;
-use futures::future::{join, join_all, try_join_all};
+use futures::future::{join_all, join3, try_join_all};
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -99,7 +99,10 @@ impl ChannelEngine {
                 Err(error) => tokio::time::sleep(failures.record_failure("channels", &error)).await,
             }
         };
-        join_all(channels.iter().map(|one| join(one.keep_checking(), one.keep_pulling()))).await;
+        let timers = channels.iter().map(|one| {
+            join3(one.keep_checking(), one.keep_pulling(), one.keep_releasing_messages())
+        });
+        join_all(timers).await;
         std::future::pending().await
     }
 }
@@ -157,7 +160,7 @@ impl Channels for ChannelEngine {
             }
             Err(HookRejection::BadSignature) => {
                 count_item("forged");
-                channel.note_time(ChannelEntry::LastRejected).await?;
+                channel.note_wrong_signature().await?;
                 Err(ApiError::Forbidden("the signature is missing or wrong".into()))
             }
         }

@@ -43,6 +43,10 @@ pub(super) enum EmailProblem {
     TooManyEmails,
     Unsubscribed,
     NoAddress,
+    /// The site has no sender address.
+    NoSender,
+    /// An automatic message was held up, and no longer fits the conversation.
+    Outdated,
     TemplateMissing,
     /// An incoming mail was written by a robot.
     AutomaticReply,

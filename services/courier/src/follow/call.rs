@@ -34,6 +34,12 @@ pub(super) async fn call_subscriber(
         Ok(found) => found,
         Err(error) => {
             count_batch(kind, "unreadable");
+            if let ApiError::Internal(_) = error {
+                site.context
+                    .store
+                    .report_bug(&site.id, Some(cursor.conversation), clock.now())
+                    .await;
+            }
             let pause = pause_after_read_error(&cursor, &error);
             return postpone_cursor(cursor, clock.now(), pause);
         }

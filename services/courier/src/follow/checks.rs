@@ -4,6 +4,7 @@
 use super::followed_site::{FollowedSite, LaneGroup};
 use super::lane::LaneHandle;
 use super::pauses::{FailureStreak, with_jitter};
+use super::site_health::{check_interval, report_site_health};
 use crate::cursors::records::RaisedHead;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::ids::ConversationId;
@@ -33,7 +34,7 @@ const BACKGROUND_CHATS_PER_PAGE: u32 = 64;
 
 /// Checks at once and then regularly. Never returns.
 pub(super) async fn run_checks(site: &FollowedSite) {
-    let interval = Duration::from_secs(site.context.settings.check_secs.clamp(1, 3_600));
+    let interval = check_interval(site);
     let mut failures = FailureStreak::default();
     let mut last_check = Instant::now();
     let mut next_deep_check = last_check + FIRST_DEEP_CHECK_DELAY;
@@ -79,6 +80,7 @@ async fn check_site(
         // Another process may have changed cursors.
         lane.wake.notify_one();
     }
+    report_site_health(site, from).await?;
 
     if is_deep {
         // No later check lists these conversations, so their cursors are not created again.

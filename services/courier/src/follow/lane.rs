@@ -90,6 +90,8 @@ struct Lane {
     calls: JoinSet<CallResult>,
     started: HashMap<Id, (SubscriberCursor, AbortHandle)>,
     unsaved: Vec<CursorUpdate>,
+    /// Health has not heard of this panic yet.
+    panicked_in: Option<ConversationId>,
 }
 
 /// When the next round must begin, unless something else happens first.
@@ -109,7 +111,8 @@ pub(super) async fn run_lane(
     let calls = JoinSet::new();
     let started = HashMap::new();
     let unsaved = Vec::new();
-    let mut lane = Lane { site, handle, subscription: None, calls, started, unsaved };
+    let mut lane =
+        Lane { site, handle, subscription: None, calls, started, unsaved, panicked_in: None };
     stop.run_until_cancelled(lane.run_rounds()).await;
     lane.finish_calls().await;
 }
@@ -225,6 +228,7 @@ impl Lane {
                 let panicked = self.started.remove(&error.id()).filter(|_| error.is_panic());
                 if let Some((cursor, _)) = panicked {
                     let now = self.site.context.clock.now();
+                    self.panicked_in = Some(cursor.conversation);
                     self.unsaved.push(postpone_cursor(cursor, now, PAUSE_AFTER_DEFECT));
                 }
             }
@@ -244,6 +248,10 @@ impl Lane {
             let saved = context.store.save_cursors(&self.site.id, name, updates, now).await;
             saved.map_err(store_error_to_api_error)?;
             self.unsaved.clear();
+
+            if let Some(conversation) = self.panicked_in.take() {
+                context.store.report_bug(&self.site.id, Some(conversation), now).await;
+            }
         }
         Ok(())
     }

@@ -13,6 +13,7 @@ mod lane;
 mod metrics;
 mod pages;
 mod pauses;
+mod site_health;
 mod subscriber;
 mod subscriptions;
 #[cfg(test)]

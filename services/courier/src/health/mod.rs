@@ -11,7 +11,7 @@ use crate::webhooks::WebhookService;
 use async_trait::async_trait;
 use frontdesk_core::health::HealthEntry;
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::time::Millis;
+use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{AgentAccount, ApiError, SiteConfig, StaffAlert, StaffPushes, with_deadline};
 use frontdesk_store::desk::StoreResult;
 use frontdesk_telemetry::metric_catalog;
@@ -48,8 +48,10 @@ impl HealthMonitor {
     async fn keep_checking(&self) {
         let mut failures = FailureStreak::default();
         loop {
+            // After a start or a jump of the clock, overdue work gets this pause to catch up.
+            let judged_at = self.context.clock.now();
             tokio::time::sleep(self.check_interval().to_duration()).await;
-            match self.check_all_sites().await {
+            match self.check_all_sites(judged_at).await {
                 Ok(()) => failures.reset(),
                 Err(error) => tokio::time::sleep(failures.record_failure("health", &error)).await,
             }
@@ -57,7 +59,7 @@ impl HealthMonitor {
     }
 
     /// A failure in one site does not stop the others. Returns the first error.
-    async fn check_all_sites(&self) -> Result<(), ApiError> {
+    async fn check_all_sites(&self, judged_at: Timestamp) -> Result<(), ApiError> {
         let sites =
             with_deadline(CALL_DEADLINE, "desk", self.context.desk.list_site_configs()).await?;
         let mut result = Ok(());
@@ -65,7 +67,8 @@ impl HealthMonitor {
             result = result.and(self.webhooks.report_webhook_health(site).await);
         }
 
-        let mut broken = self.prune_entries(&sites).await.map_err(store_error_to_api_error)?;
+        let mut broken =
+            self.prune_entries(&sites, judged_at).await.map_err(store_error_to_api_error)?;
         broken.retain(HealthEntry::is_broken);
         publish_broken_counts(&broken);
 
@@ -77,7 +80,11 @@ impl HealthMonitor {
     }
 
     /// Removes the entries that have expired or whose subject is gone, and returns the others.
-    async fn prune_entries(&self, sites: &[Arc<SiteConfig>]) -> StoreResult<Vec<HealthEntry>> {
+    async fn prune_entries(
+        &self,
+        sites: &[Arc<SiteConfig>],
+        judged_at: Timestamp,
+    ) -> StoreResult<Vec<HealthEntry>> {
         let store = &self.context.store;
         let now = self.context.clock.now();
         let sites: HashMap<_, _> = sites.iter().map(|site| (&site.id, site)).collect();
@@ -87,7 +94,7 @@ impl HealthMonitor {
             let is_in_use = entry.subject.site.as_ref().is_none_or(|id| {
                 sites.get(id).is_some_and(|site| site.has_health_subject(&entry.subject))
             });
-            if is_in_use && !entry.has_expired(now) {
+            if is_in_use && let Some(entry) = entry.clone().into_current(judged_at) {
                 current.push(entry);
             } else if entry.reported_at + self.check_interval() <= now {
                 // A younger entry may belong to a channel that `sites` does not have yet.
@@ -104,8 +111,7 @@ impl HealthMonitor {
     ) -> Result<(), ApiError> {
         let store = &self.context.store;
         let now = self.context.clock.now();
-        let concerns_site =
-            |entry: &&HealthEntry| entry.subject.site.iter().all(|id| *id == site.id);
+        let concerns_site = |entry: &&HealthEntry| site.has_health_subject(&entry.subject);
         let broken = Vec::from_iter(broken.iter().filter(concerns_site).cloned());
 
         for medium in [NoticeMedium::Push, NoticeMedium::Email] {

@@ -164,13 +164,7 @@ impl PushSubject {
                 self.context.store.report_working(&health, now).await;
                 "sent"
             }
-            Err(DeliveryError::Outbound(Status(404 | 410))) => {
-                // If this fails, the agent stays on call until the grace period ends.
-                let _ =
-                    with_deadline(EMAIL_CALL_DEADLINE, "desk", self.drop_device(push.site, device))
-                        .await;
-                "gone"
-            }
+            Err(DeliveryError::Outbound(Status(404 | 410))) => "gone",
             Err(error) => {
                 tracing::warn!(
                     event = "push.not_sent",
@@ -183,6 +177,13 @@ impl PushSubject {
             }
         };
         metric_catalog::COURIER_PUSHES.with_labels([outcome]).increment(1);
+
+        // With 401 and 403, the service rejects the site's key for this subscription.
+        if let Err(DeliveryError::Outbound(Status(401 | 403 | 404 | 410))) = result {
+            // If this fails, the next push tries again, or the grace period ends On call.
+            let _ = with_deadline(EMAIL_CALL_DEADLINE, "desk", self.drop_device(push.site, device))
+                .await;
+        }
         result
     }
 

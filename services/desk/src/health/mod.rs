@@ -3,14 +3,26 @@
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::health::HealthEntry;
+use frontdesk_core::health::{HealthEntry, HealthKind};
 use frontdesk_core::principal::UserRole;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_store::desk::FeatureTables;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 pub(crate) const FEATURE: Feature =
     Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
+
+/// The consequence of a failure and its remedy, in the English words of the page Health.
+pub fn health_advice(kind: HealthKind) -> &'static str {
+    static PAGE_TEXTS: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
+        let json = include_str!("../../../web/src/workspace/settings/health/texts/en.json");
+        serde_json::from_str(json).unwrap_or_default()
+    });
+    PAGE_TEXTS.get(&format!("advice.{kind}")).map_or("", String::as_str)
+}
 
 fn add_handlers(handlers: &mut Handlers) {
     handlers.add(get_health);
@@ -21,11 +33,12 @@ async fn get_health(
     _: v1::GetHealthRequest,
 ) -> Result<v1::GetHealthResponse, DeskError> {
     let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
-    let mut entries = call.desk.store.list_health_entries(call.site()).await?;
+    let stored = call.desk.store.list_health_entries(call.site()).await?;
 
-    entries.retain(|entry| {
-        site.has_health_subject(&entry.subject) && !entry.has_expired(call.author.at)
-    });
+    let current = stored.into_iter().filter_map(|entry| entry.into_current(call.author.at));
+    let mut entries =
+        Vec::from_iter(current.filter(|entry| site.has_health_subject(&entry.subject)));
+    entries.sort_by_key(|entry| Reverse(entry.failures));
     if call.caller.role != UserRole::Administrator {
         entries.retain(|entry| entry.subject.kind.delays_customers());
     }
@@ -36,8 +49,8 @@ fn entry_to_proto(entry: HealthEntry) -> v1::HealthStatus {
     let kind = entry.subject.kind;
     let (state, advice) = match entry.failures {
         0 => ("working", ""),
-        _ if entry.is_broken() => ("broken", kind.advice()),
-        _ => ("failing", kind.advice()),
+        _ if entry.is_broken() => ("broken", health_advice(kind)),
+        _ => ("failing", health_advice(kind)),
     };
 
     v1::HealthStatus {
@@ -47,5 +60,18 @@ fn entry_to_proto(entry: HealthEntry) -> v1::HealthStatus {
         since: Some(timestamp_to_proto(entry.since)),
         error: entry.words,
         advice: advice.into(),
+        last_success_at: entry.last_success.map(|success| timestamp_to_proto(success.at)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_kind_has_advice() {
+        for &name in frontdesk_telemetry::metric_catalog::HEALTH_KIND.values {
+            assert_ne!(health_advice(serde_json::from_value(name.into()).unwrap()), "", "{name}");
+        }
     }
 }

@@ -24,7 +24,7 @@ pub(crate) fn build_locked_page() -> Response {
         main class="card alone stack" {
             h1 { "Mailbox" }
             p {
-                "This page shows the mails that Frontdesk would have sent. Open it once with the \
+                "This page shows the emails that Frontdesk would have sent. Open it once with the \
                  link that " code { "frontdesk dev" } " has printed after the word Mailbox."
             }
             form action="./" {
@@ -40,7 +40,7 @@ pub(crate) fn build_mailbox_page(view: &MailboxView<'_>) -> Response {
     let body = html! {
         header {
             h1 { "Mailbox" }
-            p class="muted" { "No mail server is set, so mails end here. You play the customer." }
+            p class="muted" { "No mail server is set, so emails end here. You play the customer." }
             a href="./" { "Refresh" }
             a class="button" href="?new=true" { "New email" }
         }
@@ -53,9 +53,9 @@ pub(crate) fn build_mailbox_page(view: &MailboxView<'_>) -> Response {
                 } @else if let Some(email) = view.shown_email {
                     (email_to_html(view.key, email))
                 } @else {
-                    h2 { "No mail yet" }
+                    h2 { "No email yet" }
                     p {
-                        "Leave an e-mail address in the " a href="../demo/" { "demo shop" }
+                        "Leave an email address in the " a href="../demo/" { "demo shop" }
                         " and close its tab. Then answer in the "
                         a href="../" { "workspace" } ". The unread answer arrives here."
                     }
@@ -75,7 +75,7 @@ pub(crate) fn build_mailbox_page(view: &MailboxView<'_>) -> Response {
 fn list_to_html(view: &MailboxView<'_>) -> Markup {
     let shown_number = view.shown_email.map(|email| email.number);
     html! {
-        nav aria-label="Mails" {
+        nav aria-label="Emails" {
             @for email in view.emails {
                 @let current = (Some(email.number) == shown_number).then_some("true");
                 a href={ "?email=" (email.number) } aria-current=[current] {
@@ -99,7 +99,7 @@ fn email_to_html(key: &str, email: &DevEmail) -> Markup {
     html! {
         h2 { (email.subject) }
         p class="muted" { "From " (email.from) " to " (email.to) }
-        iframe title="The mail" srcdoc=(email.html)
+        iframe title="The email" srcdoc=(email.html)
             sandbox="allow-popups allow-popups-to-escape-sandbox" {}
         @if email.can_be_answered {
             form method="post" action="./" {
@@ -116,7 +116,7 @@ fn new_email_form(key: &str, incoming_addresses: &[&str]) -> Markup {
     html! {
         h2 { "New email" }
         @if incoming_addresses.is_empty() {
-            p { "First add an incoming address on the page Mail of the " a href="../#/settings/email" { "settings" } "." }
+            p { "First add an incoming address on the page Email of the " a href="../#/settings/email" { "settings" } "." }
         } @else {
             form method="post" action="./" {
                 input type="hidden" name="key" value=(key);

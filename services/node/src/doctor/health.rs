@@ -8,12 +8,13 @@ use frontdesk_store::desk::DeskDatabase;
 
 /// They are warnings, because one site's broken webhook must not fail the check of a deployment.
 pub(super) async fn check_health_entries(database: &DeskDatabase) -> Vec<DoctorFinding> {
-    let mut entries = match database.list_health_of_all_sites().await {
+    let stored = match database.list_health_of_all_sites().await {
         Ok(entries) => entries,
         Err(error) => return vec![DoctorFinding::new_failed("health", error.to_string())],
     };
 
-    entries.retain(|entry| entry.is_broken() && !entry.has_expired(now()));
+    let current = stored.into_iter().filter_map(|entry| entry.into_current(now()));
+    let entries = Vec::from_iter(current.filter(HealthEntry::is_broken));
     if entries.is_empty() {
         return vec![DoctorFinding::new_passed("health", "no site reports a broken connection")];
     }
@@ -24,7 +25,7 @@ fn describe_broken_entry(entry: &HealthEntry) -> DoctorFinding {
     let HealthEntry { subject, since, words, .. } = entry;
     let site = subject.site.as_ref().map_or("all sites", |site| site.as_str());
     let age = format_count(now().since(*since).get() / 60_000, "minute");
-    let advice = subject.kind.advice();
+    let advice = frontdesk_desk::health_advice(subject.kind);
 
     let detail = format!("{} of {site}, for {age}: {words}. {advice}", subject.title());
     DoctorFinding::new_warning("health", detail)

@@ -9,7 +9,7 @@ use crate::recover::open_desk_database;
 use crate::scheduled_backups::backup_name;
 use crate::settings::FrontdeskSettings;
 use crate::single_server::acme::CERTIFICATE_LINK;
-use frontdesk_desk::BackupStatus;
+use frontdesk_core::health::{HealthEntry, HealthKind};
 use frontdesk_rpc::tls::read_validities_in_file;
 use frontdesk_store::sqlite::DataFolder;
 use std::path::Path;
@@ -26,10 +26,10 @@ pub(super) async fn check_one_machine(settings: &FrontdeskSettings) -> Vec<Docto
             check_server_runs(&settings.data),
             check_free_space(&settings.data),
             check_stored_secrets(database).await,
-            match (settings.backup.open_target(), BackupStatus::load(database).await) {
+            match (settings.backup.open_target(), database.list_health_of_all_sites().await) {
                 (Err(error), _) => DoctorFinding::new_failed("backup", error),
                 (_, Err(error)) => DoctorFinding::new_failed("backup", error.to_string()),
-                (_, Ok(status)) => evaluate_backups(status),
+                (_, Ok(entries)) => evaluate_backups(&entries),
             },
         ],
     };
@@ -83,21 +83,23 @@ fn check_free_space(data: &Path) -> DoctorFinding {
     }
 }
 
-fn evaluate_backups(status: Option<BackupStatus>) -> DoctorFinding {
-    let Some(status) = status else {
-        let advice = "backups are off: check backup.enabled, and set backup.folder or backup.s3";
+fn evaluate_backups(entries: &[HealthEntry]) -> DoctorFinding {
+    let Some(entry) = entries.iter().find(|entry| entry.subject.kind == HealthKind::Backup) else {
+        let advice =
+            "no scheduled backup has run: check backup.enabled, and backup.folder or backup.s3";
         return DoctorFinding::new_warning("backup", advice);
     };
+    let Some(success) = entry.last_success else {
+        return DoctorFinding::new_failed("backup", entry.words.clone());
+    };
 
-    let last = status.last_backup_at.map_or("there is no backup yet".into(), |at| {
-        let age = format_count(now().since(at).get() / 3_600_000, "hour");
-        format!("{} in {} is {age} old", backup_name(at), status.target)
-    });
-    match &status.last_error {
-        Some(error) => DoctorFinding::new_failed("backup", format!("{error}; {last}")),
-        None if status.is_overdue(now()) => {
-            DoctorFinding::new_warning("backup", format!("{last}: check that the server runs"))
-        }
-        None => DoctorFinding::new_passed("backup", last),
+    let age = format_count(now().since(success.at).get() / 3_600_000, "hour");
+    let last = format!("{} in {} is {age} old", backup_name(success.at), entry.subject.name);
+    if entry.is_broken() {
+        DoctorFinding::new_failed("backup", format!("{}; {last}", entry.words))
+    } else if success.next_due_at < now() {
+        DoctorFinding::new_warning("backup", format!("{last}: check that the server runs"))
+    } else {
+        DoctorFinding::new_passed("backup", last)
     }
 }

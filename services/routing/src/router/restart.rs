@@ -2,10 +2,15 @@
 //! conversations and agents again, and repairs the operations that were cut off.
 
 use super::{Router, RouterMessage, STOP_TIMEOUT};
-use frontdesk_rpc::FairReceiver;
+use crate::deps::RoutingDeps;
+use frontdesk_core::ids::SiteId;
+use frontdesk_rpc::{FairReceiver, with_deadline};
 use frontdesk_runtime::{Blame, Restartable, Supervisor};
+use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
+
+const REPORT_DEADLINE: Duration = Duration::from_secs(2);
 
 struct RouterTask {
     router: Router,
@@ -32,7 +37,9 @@ pub(crate) fn start_router(
 impl Restartable for RouterTask {
     async fn run(&mut self) {
         let Some((mailbox, shard_changes)) = &mut self.mailboxes else { return };
-        self.router.run_until_stopped(mailbox, shard_changes, &self.stop).await;
+        let deps = self.router.saga.deps().clone();
+        let reports = report_set_aside_sites(&deps, self.router.quarantine.list_set_aside());
+        tokio::join!(self.router.run_until_stopped(mailbox, shard_changes, &self.stop), reports);
 
         if self.stop.is_cancelled() {
             // Dropping them rejects the waiting requests.
@@ -46,5 +53,12 @@ impl Restartable for RouterTask {
         let deps = self.router.saga.deps().clone();
         self.router = Router { quarantine, ..Router::new(deps, self.router.reconcile_interval) };
         self.router.quarantine.blame_panic()
+    }
+}
+
+async fn report_set_aside_sites(deps: &RoutingDeps, sites: Vec<SiteId>) {
+    for site in sites {
+        let report = deps.desk.report_bug(&site, None, deps.clock.now());
+        let _again_after_the_next_panic = with_deadline(REPORT_DEADLINE, "desk", report).await;
     }
 }

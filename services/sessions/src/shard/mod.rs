@@ -23,6 +23,7 @@ mod trace_spans;
 mod visitor_presence;
 
 use crate::actor_map::ActorMap;
+use crate::bug_reports::BugReports;
 use crate::change_notifier::ChangeNotifier;
 use crate::courier_notifier::CourierNotifier;
 use crate::first_records::FirstRecords;
@@ -85,6 +86,7 @@ pub(crate) struct ShardDeps {
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) notifier: ChangeNotifier,
     pub(crate) courier_notifier: Arc<CourierNotifier>,
+    pub(crate) bug_reports: BugReports,
     pub(crate) first_records: Arc<FirstRecords>,
     pub(crate) load_turns: Arc<LoadTurns>,
     pub(crate) metrics: SessionsMetrics,

@@ -211,6 +211,13 @@ impl Shard {
 
     /// Refuses a request with an error. A request without an answer is carried out or dropped.
     pub(super) fn reject_request(&mut self, request: ShardRequest, error: ApiError) {
+        if let (ShardRequest::Command(pending), ApiError::Internal(_)) = (&request, &error)
+            && let Origin::Client(client) = &pending.envelope.origin
+        {
+            let now = self.deps.clock.now();
+            self.deps.bug_reports.queue_report(&client.site, request.conversation_id(), now);
+        }
+
         match request {
             ShardRequest::Detach(gateway, id, scope) => self.detach_gateway(&gateway, id, scope),
             ShardRequest::Command(_) => {

@@ -158,11 +158,8 @@ impl Adapter for MetaMessenger {
 impl MetaMessenger {
     async fn fetch_profile_name(&self, platform: &Platform, id: &str) -> PlatformResult<String> {
         let fields = if *self == Self::Facebook { "name" } else { "name,username" };
-        let mut request =
-            PlatformRequest::get(graph_url(platform, id)).query(&[("fields", fields)]);
-        if *self == Self::Facebook {
-            request = meta::prove_app_secret(platform, request);
-        }
+        let request = PlatformRequest::get(graph_url(platform, id)).query(&[("fields", fields)]);
+        let request = meta::prove_app_secret(platform, current_token(platform), request);
         let profile = platform.call(request.bearer(current_token(platform))).await?.json;
         Ok(first_text([&profile["name"], &profile["username"]]))
     }

@@ -58,10 +58,11 @@ pub(super) fn receive_signed(
 /// while Frontdesk rejects all messages.
 pub(super) fn prove_app_secret(
     channel: &ChannelSetup,
+    token: &str,
     request: PlatformRequest,
 ) -> PlatformRequest {
     let key = hmac::Key::new(hmac::HMAC_SHA256, channel.setting("app_secret").as_bytes());
-    let proof = encode_hex(hmac::sign(&key, channel.setting("access_token").as_bytes()).as_ref());
+    let proof = encode_hex(hmac::sign(&key, token.as_bytes()).as_ref());
     request.query(&[("appsecret_proof", &proof)])
 }
 

@@ -99,7 +99,8 @@ impl Adapter for WhatsApp {
     async fn connect(&self, platform: &Platform) -> PlatformResult<String> {
         let request = PlatformRequest::get(number_url(platform, ""))
             .query(&[("fields", "verified_name,display_phone_number")]);
-        let number = call_api(platform, meta::prove_app_secret(platform, request)).await?;
+        let request = meta::prove_app_secret(platform, platform.setting("access_token"), request);
+        let number = call_api(platform, request).await?;
         // Without this subscription, the address check succeeds but no message arrives.
         call_api(platform, PlatformRequest::post(account_url(platform, "/subscribed_apps")))
             .await?;

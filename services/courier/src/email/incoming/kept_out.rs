@@ -9,6 +9,8 @@ use crate::email::status::{EmailKind, EmailProblem, EmailState, EmailStatus, fin
 use crate::event_pages::read_events_before;
 use crate::quoted_text::clean_email_line;
 use frontdesk_core::conversation::{ConversationSummary, MAX_EMAIL_BYTES, MAX_TEXT_BYTES};
+use frontdesk_core::email::SmtpFailure;
+use frontdesk_core::health::{HealthKind, HealthSubject};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::text::cut_to_bytes;
@@ -116,6 +118,15 @@ impl EmailReceiver {
             status = status.with_mark(email.email_id().as_str());
         }
         report_delivery(&self.context, thread.id, status.to_report(false)).await?;
+
+        // A recipient can invent a bounce. So only the staff's reply counts, once in a conversation.
+        let is_by_staff =
+            events.iter().any(|event| event.seq == seq && event.by.agent_id().is_some());
+        let is_first = finished.iter().all(|earlier| earlier.state != EmailState::Bounced);
+        if is_by_staff && is_first && SmtpFailure::bounce_blames_sender(reason) {
+            let subject = HealthSubject::of_site(&thread.site, HealthKind::Bounce, "");
+            self.context.store.report_failure(&subject, reason, self.context.clock.now()).await;
+        }
         Ok(EmailReceipt::Bounce)
     }
 }

@@ -350,7 +350,9 @@ fn to_obstacle(error: ReceiveError) -> Result<EmailObstacle, MailboxError> {
         ReceiveError::SenderLimit(site, exceeded) => {
             Ok(EmailObstacle::SenderLimit { site, retry_after: exceeded.retry_after.into() })
         }
-        ReceiveError::NoSite(reason) => Ok(EmailObstacle::NoSite(reason.into())),
+        ReceiveError::NoSite(reason, likely_sites) => {
+            Ok(EmailObstacle::NoSite { reason: reason.into(), likely_sites })
+        }
         ReceiveError::Other(
             error @ (ApiError::Unavailable { .. }
             | ApiError::OwnedByOtherNode

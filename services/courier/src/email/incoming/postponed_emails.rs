@@ -9,7 +9,7 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_store::desk::DeskStoreError;
 use frontdesk_telemetry::LogLimit;
 
-/// Is broken while an email waits that no site's staff can see.
+/// Is broken while an email cannot be read. It may belong to any site.
 pub(super) fn stuck_emails_subject() -> HealthSubject {
     HealthSubject { name: "stuck_emails".into(), ..HealthSubject::of_server(HealthKind::Mailbox) }
 }
@@ -49,10 +49,7 @@ pub(super) async fn postpone_email(
             "cannot take an email yet, it waits in the mailbox"
         );
     }
-    if let EmailObstacle::NoSite(reason) | EmailObstacle::Unreadable(reason) = obstacle {
-        let words = format!("the email with the UID {uid} waits: {reason}");
-        store.report_broken(&stuck_emails_subject(), &words, now).await;
-    }
+    report_stuck_email(store, uid, obstacle, now).await;
 
     let site = obstacle.addressed_site().cloned();
     store
@@ -60,15 +57,39 @@ pub(super) async fn postpone_email(
         .await
 }
 
+async fn report_stuck_email(
+    store: &CourierStore,
+    uid: u32,
+    obstacle: &EmailObstacle,
+    now: Timestamp,
+) {
+    let (reason, subject, sites) = match obstacle {
+        EmailObstacle::Unreadable(reason) => (reason, stuck_emails_subject(), &[][..]),
+        EmailObstacle::NoSite { reason, likely_sites } => {
+            (reason, HealthSubject::of_server(HealthKind::UnplacedEmail), likely_sites.as_slice())
+        }
+        EmailObstacle::SiteLimit(_) | EmailObstacle::SenderLimit { .. } => return,
+    };
+
+    let words = format!("the email with the UID {uid} waits: {reason}");
+    store.report_broken(&subject, &words, now).await;
+    for site in sites {
+        store.report_broken(&HealthSubject::of_site(site, subject.kind, ""), &words, now).await;
+    }
+}
+
 pub(super) async fn clear_health_unless_stuck(
     store: &CourierStore,
     mailbox: &str,
 ) -> Result<(), DeskStoreError> {
-    let subject = stuck_emails_subject();
-    if store.find_health_entry(&subject).await?.is_some()
-        && store.count_postponed_emails(mailbox, None).await? == 0
-    {
-        store.remove_health_entry(&subject).await?;
+    let unreadable = stuck_emails_subject();
+    let unplaced = HealthSubject::of_server(HealthKind::UnplacedEmail);
+    let is_reported = store.find_health_entry(&unreadable).await?.is_some()
+        || store.find_health_entry(&unplaced).await?.is_some();
+
+    if is_reported && store.count_postponed_emails(mailbox, None).await? == 0 {
+        store.remove_health_entry(&unreadable).await?;
+        store.remove_health_of_kind(unplaced.kind).await?;
     }
     Ok(())
 }
@@ -92,6 +113,8 @@ pub(super) async fn rewind_to_postponed_emails(
 mod tests {
     use super::*;
     use crate::store::TestStore;
+    use frontdesk_core::site::SiteConfig;
+    use frontdesk_fakes::TestSite;
 
     #[tokio::test]
     async fn postponed_email_counts_as_new_after_a_renumbering() {
@@ -110,5 +133,28 @@ mod tests {
         let renumbered = MailboxCursor::resume_reading(Some(rewound), 8, 5, at_day(10));
         assert_eq!([1, 3].map(|day| renumbered.is_old_email(1, at_day(day))), [true, false]);
         assert_eq!(store.list_due_emails("inbox", 1, at_day(10)).await, Ok(vec![]));
+    }
+
+    #[tokio::test]
+    async fn unplaced_email_alarms_only_the_likely_site_until_it_is_gone() {
+        let store = &TestStore::on_sqlite(crate::COURIER_SCHEMAS).await;
+        let now = Timestamp::ZERO;
+        let sites = ["likely", "other"]
+            .map(|id| SiteConfig { id: id.parse().unwrap(), ..TestSite::default().config });
+        let cursor = MailboxCursor::resume_reading(None, 7, 0, now);
+        let email = PostponedEmail::before_first_retry(1, cursor, now);
+        let obstacle =
+            EmailObstacle::NoSite { reason: "no".into(), likely_sites: vec![sites[0].id.clone()] };
+
+        postpone_email(store, "inbox", &email, &obstacle, now).await.unwrap();
+
+        let entries = store.list_health_of_all_sites().await.unwrap();
+        let alarms = sites
+            .map(|site| entries.iter().filter(|it| site.has_health_subject(&it.subject)).count());
+        assert_eq!(alarms, [1, 0]);
+
+        store.remove_postponed_emails("inbox", 1..=1).await.unwrap();
+        clear_health_unless_stuck(store, "inbox").await.unwrap();
+        assert_eq!(store.list_health_of_all_sites().await, Ok(vec![]));
     }
 }

@@ -61,7 +61,8 @@ pub(super) enum ReceiveError {
     /// Only mails to this site must wait.
     SiteLimit(SiteId, ApiError),
     SenderLimit(SiteId, LimitExceeded),
-    NoSite(&'static str),
+    /// With the sites that it may be meant for.
+    NoSite(&'static str, Vec<SiteId>),
     #[from]
     Other(ApiError),
 }
@@ -71,7 +72,7 @@ impl From<ReceiveError> for ApiError {
         match error {
             ReceiveError::SiteLimit(_, error) | ReceiveError::Other(error) => error,
             ReceiveError::SenderLimit(_, exceeded) => exceeded.into(),
-            ReceiveError::NoSite(reason) => Self::InvalidArgument(reason.into()),
+            ReceiveError::NoSite(reason, _) => Self::InvalidArgument(reason.into()),
         }
     }
 }
@@ -110,7 +111,7 @@ impl EmailReceiver {
         let result = match self.parse_on_thread(raw).await {
             Some(mut email) => self.receive_parsed_email(site, &mut email, file_need).await,
             None if site.is_some() => Ok(rejection(UNREADABLE)),
-            None => Err(ReceiveError::NoSite(UNREADABLE)),
+            None => Err(ReceiveError::NoSite(UNREADABLE, Vec::new())),
         };
         let outcome = result.as_ref().map_or("postponed", <&str>::from);
         metric_catalog::COURIER_INCOMING_EMAILS.with_labels([outcome]).increment(1);
@@ -152,7 +153,10 @@ impl EmailReceiver {
         let Some(site) = site else {
             return match email.author {
                 EmailAuthor::AutomaticReply | EmailAuthor::MailServer => Ok(EmailReceipt::Robot),
-                _ => Err(ReceiveError::NoSite("no single site has its address")),
+                _ => {
+                    let likely_sites = self.list_likely_sites(email).await?;
+                    Err(ReceiveError::NoSite("no single site has its address", likely_sites))
+                }
             };
         };
 

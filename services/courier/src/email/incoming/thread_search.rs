@@ -117,6 +117,21 @@ impl EmailReceiver {
         let mailbox = self.mailbox_address.as_ref();
         Ok(site.or_else(|| choose_mailbox_owner(&sites, &email.recipients, mailbox)).cloned())
     }
+
+    pub(super) async fn list_likely_sites(
+        &self,
+        email: &ParsedEmail,
+    ) -> Result<Vec<SiteId>, ApiError> {
+        let call = self.context.desk.list_site_configs();
+        let mut sites = with_deadline(CALL_DEADLINE, "desk", call).await?;
+
+        let recipients = email.recipients.iter().chain(&self.mailbox_address);
+        let domains = Vec::from_iter(recipients.map(EmailAddress::domain));
+        sites.retain(|site| {
+            site.email.addresses.iter().any(|own| domains.contains(&own.address.domain()))
+        });
+        Ok(sites.iter().map(|site| site.id.clone()).collect())
+    }
 }
 
 /// An email in a site's own mailbox is that site's, also with support in Bcc or to an unlisted alias.

@@ -134,11 +134,7 @@ impl Mailer {
     ) -> Result<AdmittedEmail, EmailFailure> {
         if let EmailTransport::Missing = self.transport {
             if conversation.is_some() {
-                let now = self.context.clock.now();
-                self.context
-                    .store
-                    .report_broken(&mail_server_of(&site.id), NO_SMTP_SERVER, now)
-                    .await;
+                self.report_missing_setting(&site.id, NO_SMTP_SERVER).await;
             }
             return Err(EmailFailure::ServerAway(NO_SMTP_SERVER.into()));
         }
@@ -183,11 +179,17 @@ impl Mailer {
                 self.judge_attempt(&site, result, composed.answer.copy_to.is_some()).await
             }
             EmailTransport::DevMailbox(mailbox) => {
+                self.context.store.report_working(&mail_server_of(&site), at).await;
                 mailbox.add_email(site, conversation, at, composed);
                 Ok(())
             }
             EmailTransport::Missing => Err(EmailFailure::ServerAway(NO_SMTP_SERVER.into())),
         }
+    }
+
+    pub(super) async fn report_missing_setting(&self, site: &SiteId, words: &str) {
+        let now = self.context.clock.now();
+        self.context.store.report_broken(&mail_server_of(site), words, now).await;
     }
 
     /// Tells Health. Several rejections in a row mean a broken account, so the emails then wait.

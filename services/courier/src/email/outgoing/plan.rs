@@ -6,7 +6,8 @@ use crate::backoff::Backoff;
 use crate::email::EMAIL_CHANNEL;
 use crate::email::status::{EmailKind, EmailState, EmailStatus, finished_email};
 use frontdesk_core::conversation::{
-    ConversationSummary, Event, EventBody, OPENING_MESSAGE_SEQ, Recipients, is_messenger,
+    ContactStatus, ConversationSummary, Event, EventBody, OPENING_MESSAGE_SEQ, Recipients,
+    is_messenger,
 };
 use frontdesk_core::email::copies::was_removed_from_copy;
 use frontdesk_core::email::transcript::{may_email_transcript, transcript_recipient};
@@ -57,6 +58,18 @@ impl PlannedEmail {
     pub(super) fn waits_for_limit(&self) -> bool {
         self.class == EmailClass::Answer
             || self.class == EmailClass::BotAnswer && self.first_seq == OPENING_MESSAGE_SEQ
+    }
+
+    /// Whether the customer expects this reply of the staff as an email.
+    pub(super) fn is_awaited(&self, summary: &ConversationSummary) -> bool {
+        self.kind == EmailKind::Answers
+            && self.messages().iter().any(|message| message.by.agent_id().is_some())
+            && (self.recipients().is_some() || summary.contact_status == ContactStatus::Provided)
+    }
+
+    pub(super) fn is_outdated_by(&self, events: &[Event], now: Timestamp) -> bool {
+        let PlannedContent::Messages(messages) = &self.content else { return false };
+        messages.iter().all(|message| message.is_outdated_by(events, now))
     }
 
     pub(super) fn messages(&self) -> &[Event] {
@@ -272,7 +285,9 @@ fn collect_messages(mut messages: &[&Event], unread_after: Millis) -> Vec<Planne
     // A visitor could otherwise make rules write to any address, without a person noticing.
     let may_begin = |event: &&Event| match event.body {
         EventBody::Message { delivery: Some(_), .. }
-            if event.by.is_assistant() || event.is_closed_notice() =>
+            if event.by.is_assistant()
+                || event.is_closed_notice()
+                || asked_scale(event).is_some() =>
         {
             true
         }

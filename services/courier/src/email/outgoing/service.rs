@@ -134,10 +134,8 @@ fn failure_to_api_error(failure: EmailFailure) -> ApiError {
 
 #[async_trait]
 impl Subject for OutgoingEmailService {
-    fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
-        if !site.email.sends_email() {
-            return Vec::new();
-        }
+    /// Also without a sender address, because a reply that cannot leave must come back.
+    fn subscribers_of_site(&self, _: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         vec![Arc::new(EmailSubscriber(self.mailer.clone()))]
     }
 

@@ -19,6 +19,7 @@ use crate::follow::{
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
 use frontdesk_core::conversation::{ConversationSummary, Event, SENDING_PATIENCE};
+use frontdesk_core::email::EmailSettings;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::problem::Problem;
 use frontdesk_core::time::{Millis, Timestamp};
@@ -50,7 +51,7 @@ impl Subscriber for EmailSubscriber {
         {
             mailbox.remove_conversation_emails(batch.summary.id);
         }
-        if plan_emails(&batch.site.email, &batch.summary, &batch.events).is_empty() {
+        if plan_emails_of_site(&batch.site.email, &batch.summary, &batch.events).is_empty() {
             return BatchOutcome::done(batch);
         }
         self.send_due_emails(batch).await.unwrap_or_else(|error| BatchOutcome {
@@ -66,7 +67,7 @@ impl EmailSubscriber {
         let writer = ConversationEmails { mailer: &self.0, site: &batch.site, summary: &summary };
         let mut unfinished: Vec<(Seq, Timestamp)> = Vec::new();
         let mut outage: Option<String> = None;
-        for email in plan_emails(&batch.site.email, &summary, &events) {
+        for email in plan_emails_of_site(&batch.site.email, &summary, &events) {
             // The cursor must move on if a whole batch lies behind it.
             let is_crowded = batch.has_more && email.first_seq == batch.cursor.next();
             if email.due_at > batch.now && !is_crowded {
@@ -75,6 +76,9 @@ impl EmailSubscriber {
             }
 
             let result = match &outage {
+                _ if email.is_outdated_by(&events, batch.now) => {
+                    Err(EmailFailure::Impossible(EmailProblem::Outdated))
+                }
                 Some(reason) if !email.is_cancelled => {
                     Err(EmailFailure::ServerAway(reason.clone()))
                 }
@@ -83,12 +87,17 @@ impl EmailSubscriber {
                     writer.send_planned_email(&email).await
                 }
             };
-            if let Err(EmailFailure::ServerAway(reason)) = &result {
-                outage = Some(reason.clone());
+            match &result {
+                Err(EmailFailure::ServerAway(reason)) => outage = Some(reason.clone()),
+                Err(failure @ EmailFailure::NoSender) => {
+                    self.0.report_missing_setting(&summary.site, &failure.to_string()).await;
+                }
+                _ => {}
             }
 
             let mut status = status_of_attempt(&email, result, batch.now)?;
-            let is_deferred = status.problem == Some(EmailProblem::Deferred);
+            let is_deferred =
+                matches!(status.problem, Some(EmailProblem::Deferred | EmailProblem::NoSender));
             // A copy must not hide the replies in the next batch.
             if is_deferred && is_crowded && email.copy_to.is_some() {
                 let failed = email.status_with_state(EmailState::Failed);
@@ -189,6 +198,18 @@ impl EmailSubscriber {
     }
 }
 
+/// A site without a sender address may want no email. Only the replies that customers expect wait
+/// for one.
+fn plan_emails_of_site(
+    settings: &EmailSettings,
+    summary: &ConversationSummary,
+    events: &[Event],
+) -> Vec<PlannedEmail> {
+    let mut emails = plan_emails(settings, summary, events);
+    emails.retain(|email| settings.sends_email() || email.is_awaited(summary));
+    emails
+}
+
 fn retry_later(batch: &EventBatch, error: String) -> NextCall {
     NextCall::Retry {
         at: batch.now + email_retry_delay(batch.attempts, rand::random()),
@@ -207,7 +228,7 @@ fn status_of_attempt(
         EmailFailure::Impossible(problem) => (problem, String::new(), false),
         EmailFailure::ServerAway(reason) => (EmailProblem::ServerAway, reason, true),
         EmailFailure::Deferred(reason) => (EmailProblem::Deferred, reason, true),
-        EmailFailure::NoSender => (EmailProblem::ServerAway, failure.to_string(), true),
+        EmailFailure::NoSender => (EmailProblem::NoSender, String::new(), true),
         EmailFailure::Rejected(reason) => (EmailProblem::Rejected, reason, false),
         EmailFailure::LimitReached(limit) => {
             (EmailProblem::TooManyEmails, limit.to_string(), email.waits_for_limit())

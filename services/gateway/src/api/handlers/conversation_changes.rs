@@ -13,7 +13,7 @@ use crate::live::requests::message_files::MessageFiles;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::channels::TEMPLATE_PREFIX;
 use frontdesk_core::conversation::{
-    Command, CommandError, CommandOutcome, MAX_COPIES, MAX_TEXT_BYTES,
+    Command, CommandError, CommandOutcome, MAX_COPIES, MAX_TEXT_BYTES, RESEND_MARK,
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
@@ -224,7 +224,7 @@ async fn resend_message(
         text: reply.text,
         attachment_ids: reply.attachments.into_iter().map(|file| file.id).collect(),
         seen_seq: 0,
-        request_id: format!("{kind}again:{seq}"),
+        request_id: format!("{kind}{RESEND_MARK}{seq}"),
     };
     create_message(&call, request).await
 }

@@ -1,7 +1,7 @@
 //! The health of everything that can fail without anybody watching: connections to the outside,
 //! and work in the background. An entry must never name a customer.
 
-use crate::ids::SiteId;
+use crate::ids::{ConversationId, SiteId};
 use crate::models::ModelJob;
 use crate::text::cut_to_bytes;
 use crate::time::{Millis, Timestamp};
@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 pub const FAILURES_UNTIL_BROKEN: u32 = 3;
 /// A connection that breaks again and again causes one notice in this time.
 pub const NOTICE_PAUSE: Millis = Millis::from_mins(6 * 60);
+const OVERDUE_WORDS: &str = "the work is overdue";
 const MAX_WORDS_BYTES: usize = 500;
 /// Error codes and ports are shorter.
 const MIN_PHONE_DIGITS: usize = 9;
@@ -33,12 +34,23 @@ const MIN_PHONE_DIGITS: usize = 9;
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum HealthKind {
+    /// The courier's work for a site: lists, notifications and replies.
+    Processing,
+    /// A conversation or a site that a bug or damaged data holds up.
+    Bug,
     Mailbox,
+    /// An email in the mailbox that belongs to no site.
+    UnplacedEmail,
     MailServer,
+    /// Other mail servers distrust the site as a sender.
+    Bounce,
     Messenger,
+    /// A messenger's requests do not match its secret.
+    Signature,
     Model,
     Webhook,
     Card,
+    LookUp,
     Push,
     Backup,
     Retention,
@@ -46,41 +58,19 @@ pub enum HealthKind {
 }
 
 impl HealthKind {
-    /// The consequence of a failure, and the remedy.
-    pub fn advice(self) -> &'static str {
-        match self {
-            Self::Mailbox => {
-                "Emails wait. Check the IMAP server, its password and the site's addresses."
-            }
-            Self::MailServer => {
-                "Emails are not sent. Check the SMTP server, then send a test email."
-            }
-            Self::Messenger => "Replies do not arrive. Check the account, then test the channel.",
-            Self::Model => "Frontdesk works without this model. Check its address, key and credit.",
-            Self::Webhook => "Events do not arrive. Check the receiver, then retry the deliveries.",
-            Self::Card => "Agents do not see this card. Check the shop's endpoint.",
-            Self::Push => {
-                "Notifications do not arrive. Check that the server reaches the push service."
-            }
-            Self::Backup => "New data has no backup. Check the folder or the bucket.",
-            Self::Retention => "Expired data is not erased. Check the database and the file store.",
-            Self::Flood => {
-                "More arrives than a limit allows. Block the sender, or raise the limit."
-            }
-        }
-    }
-
     /// Supervisors see these kinds too, because customers wait while one is broken.
     pub fn delays_customers(self) -> bool {
-        matches!(self, Self::Mailbox | Self::MailServer | Self::Messenger | Self::Flood)
+        use HealthKind::{Backup, Card, LookUp, Model, Push, Retention, Webhook};
+        !matches!(self, Model | Webhook | Card | LookUp | Push | Backup | Retention)
     }
 
-    /// Nothing reports the end of a flood, and a push service may never be used again. Their
-    /// entries go after this time without a report.
+    /// Nothing may ever report the end of these failures. Their entries go after this time without
+    /// a report.
     fn lifetime(self) -> Option<Millis> {
         match self {
-            Self::Flood => Some(Millis::from_mins(60)),
-            Self::Push => Some(Millis::from_mins(3 * 24 * 60)),
+            Self::Flood | Self::Bug => Some(Millis::from_mins(60)),
+            Self::Bounce | Self::UnplacedEmail => Some(Millis::from_mins(6 * 60)),
+            Self::Push | Self::LookUp | Self::Signature => Some(Millis::from_mins(3 * 24 * 60)),
             _ => None,
         }
     }
@@ -89,7 +79,7 @@ impl HealthKind {
 /// The thing that works or fails.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HealthSubject {
-    /// `None` if all sites share it. The administrators of every site then see it.
+    /// `None` if all sites share it.
     pub site: Option<SiteId>,
     pub kind: HealthKind,
     /// Empty for the only one of its kind. It must come from a bounded set, such as the settings.
@@ -127,10 +117,19 @@ pub struct HealthEntry {
     pub failures: u32,
     /// The first of these failures, or the time since which it works.
     pub since: Timestamp,
-    /// The last failure, or else `since`.
+    /// The last report that was written.
     pub reported_at: Timestamp,
     /// The other side's words about the last failure.
     pub words: String,
+    /// Only work with a schedule has it.
+    pub last_success: Option<ScheduledSuccess>,
+}
+
+/// Work that has stopped cannot report that, so each success promises the next one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ScheduledSuccess {
+    pub at: Timestamp,
+    pub next_due_at: Timestamp,
 }
 
 impl HealthEntry {
@@ -138,13 +137,31 @@ impl HealthEntry {
         self.failures >= FAILURES_UNTIL_BROKEN
     }
 
-    pub fn has_expired(&self, now: Timestamp) -> bool {
-        self.subject.kind.lifetime().is_some_and(|lifetime| self.reported_at + lifetime <= now)
+    /// The stored entry as it stands at `now`: broken if it is overdue, and `None` if it has expired.
+    pub fn into_current(mut self, now: Timestamp) -> Option<Self> {
+        if let Some(success) = self.last_success.filter(|success| success.next_due_at < now) {
+            if self.failures == 0 {
+                self.since = success.next_due_at;
+                self.words = OVERDUE_WORDS.into();
+            }
+            self.failures = FAILURES_UNTIL_BROKEN;
+        }
+
+        let lifetime = self.subject.kind.lifetime();
+        lifetime.is_none_or(|lifetime| now < self.reported_at + lifetime).then_some(self)
     }
 
     pub fn needs_notice(&self, last_notice_at: Option<Timestamp>, now: Timestamp) -> bool {
         let is_news = |at: Timestamp| at < self.since && at + NOTICE_PAUSE <= now;
         self.is_broken() && last_notice_at.is_none_or(is_news)
+    }
+}
+
+/// Without a conversation, the bug concerns the whole site.
+pub fn describe_bug(conversation: Option<ConversationId>) -> String {
+    match conversation {
+        Some(id) => format!("cannot process the conversation {id}"),
+        None => "cannot offer live chats to agents".into(),
     }
 }
 
@@ -159,7 +176,9 @@ fn hide_recipient(word: &str) -> &str {
     let mut digit_runs = word.split(|letter: char| !letter.is_ascii_digit());
     if word.contains('@') {
         "[address]"
-    } else if digit_runs.any(|digits| digits.len() >= MIN_PHONE_DIGITS) {
+    } else if digit_runs.any(|digits| digits.len() >= MIN_PHONE_DIGITS)
+        && word.parse::<ConversationId>().is_err()
+    {
         "[number]"
     } else {
         word
@@ -177,7 +196,14 @@ mod tests {
     fn failing_entry(kind: HealthKind, failures: u32) -> HealthEntry {
         let subject = HealthSubject::of_server(kind);
         let since = at_hour(10);
-        HealthEntry { subject, failures, since, reported_at: since, words: "no".into() }
+        HealthEntry {
+            subject,
+            failures,
+            since,
+            reported_at: since,
+            words: "no".into(),
+            last_success: None,
+        }
     }
 
     #[test]
@@ -193,9 +219,22 @@ mod tests {
 
     #[test]
     fn flood_ends_by_itself_and_an_outage_does_not() {
-        assert!(!failing_entry(HealthKind::Flood, 3).has_expired(at_hour(10)));
-        assert!(failing_entry(HealthKind::Flood, 3).has_expired(at_hour(11)));
-        assert!(!failing_entry(HealthKind::Mailbox, 3).has_expired(at_hour(9_999)));
+        let lasts_until = |kind, hour| failing_entry(kind, 3).into_current(at_hour(hour)).is_some();
+
+        assert!(lasts_until(HealthKind::Flood, 10));
+        assert!(!lasts_until(HealthKind::Flood, 11));
+        assert!(lasts_until(HealthKind::Mailbox, 9_999));
+    }
+
+    #[test]
+    fn work_that_stops_reporting_becomes_broken() {
+        let last_success = Some(ScheduledSuccess { at: at_hour(10), next_due_at: at_hour(12) });
+        let working = HealthEntry { last_success, ..failing_entry(HealthKind::Backup, 0) };
+
+        let overdue = working.clone().into_current(at_hour(13)).unwrap();
+
+        assert_eq!(working.clone().into_current(at_hour(12)), Some(working));
+        assert!(overdue.is_broken() && overdue.since == at_hour(12));
     }
 
     #[test]

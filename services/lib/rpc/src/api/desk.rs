@@ -132,6 +132,10 @@ role_calls! {
             now: Timestamp,
         ) -> ModelAccess => any_desk_route();
 
+        /// Tells Health that a bug holds up a conversation, or else the site's offers.
+        async fn report_bug(&site: SiteId, conversation: Option<ConversationId>, now: Timestamp)
+            -> () => any_desk_route();
+
         /// Tells Health how a call of the model has ended.
         async fn report_model_call(
             &site: SiteId,

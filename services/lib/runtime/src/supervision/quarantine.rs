@@ -41,6 +41,10 @@ impl<S: Ord + Clone + Display> Quarantine<S> {
         self.current_subject = None;
     }
 
+    pub fn list_set_aside(&self) -> Vec<S> {
+        self.panics.keys().filter(|subject| self.is_set_aside(subject)).cloned().collect()
+    }
+
     pub fn is_set_aside(&self, subject: &S) -> bool {
         self.panics.get(subject).is_some_and(|panics| {
             panics.count >= PANICS_BEFORE_SET_ASIDE && Instant::now() < panics.forget_at

@@ -3,7 +3,7 @@
 import { XIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { useStore } from "../../ui/observable-store";
-import { ChannelAlarm } from "../channels/channel-alarm";
+import { useCurrentChannels } from "../channels/use-current-channels";
 import { Button, IconButton, Notice } from "../kit";
 import { pageVersion } from "../navigation/page-version";
 import { routeHref, useRoute } from "../navigation/router";
@@ -16,6 +16,7 @@ const HEALTH_INTERVAL_MS = 60_000;
 
 export function Banners() {
   const { client, connectionWarning, welcome } = useWorkspace();
+  useCurrentChannels();
   const isRejected = client.state.stopReason === "protocol";
   const retry = (
     <Button class="secondary small" onClick={client.ensureConnected}>
@@ -30,7 +31,6 @@ export function Banners() {
           {t("reconnecting")}
         </Notice>
       )}
-      <ChannelAlarm />
       <HealthBanner />
       {welcome && !connectionWarning.visible && <StatusBanner />}
     </div>
@@ -52,14 +52,14 @@ export function ReloadBanner({ isRejected = false }) {
   );
 }
 
-/** A broken messenger has its own line, which names the channel. */
 function HealthBanner() {
   const { isSupervisor } = useWorkspace();
   const { feature, path } = useRoute();
   const isWatched = isSupervisor && !(feature === "settings" && path[0] === "health");
-  const options = { intervalMs: HEALTH_INTERVAL_MS };
+  // Settings may break or repair a connection.
+  const options = { deps: [feature === "settings"], intervalMs: HEALTH_INTERVAL_MS };
   const entries = useQuery("GetHealth", isWatched ? {} : undefined, options).data?.entries;
-  if (!entries?.some(({ kind, state }) => state === "broken" && kind !== "messenger")) return null;
+  if (!entries?.some(({ state }) => state === "broken")) return null;
   return (
     <Notice tone="bad" action={<a href={routeHref(["settings", "health"])}>{t("showHealth")}</a>}>
       {t("healthProblem")}

@@ -46,5 +46,7 @@ export function needsResending(events: readonly ConversationEvent[], seq: number
       (report.firstSeq ?? 0) <= seq &&
       seq <= (report.seq ?? 0),
   );
-  return hasFailed && !events.some(({ message }) => message?.clientMsgId?.endsWith(`again:${seq}`));
+  const isResend = ({ by, message }: ConversationEvent) =>
+    by?.kind !== "PARTICIPANT_KIND_VISITOR" && message?.clientMsgId?.endsWith(`again:${seq}`);
+  return hasFailed && !events.some(isResend);
 }

@@ -101,6 +101,9 @@ impl Conversation {
         if let Origin::Client(principal) = origin {
             self.authorize_command(principal, command)?;
         }
+        if let outcome @ Some(_) = self.find_resend_by_colleague(&by, command) {
+            return Ok(CommandDecision { by, event_bodies: vec![], outcome });
+        }
         self.check_ticket_policy(origin, &by, command, rules)?;
         self.check_seen_seq_exists(&by, command)?;
         self.check_closing_command(&by, command, rules)?;

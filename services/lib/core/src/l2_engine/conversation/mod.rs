@@ -61,7 +61,7 @@ pub use automation::rule_state::FiredRule;
 pub use channels::write_first::{SUBJECT_ATTRIBUTE, StaffOpening};
 pub use channels::{
     AddressCorrection, DeliveryOutcome, DeliveryReport, DeliveryResult, MAX_COPIES,
-    MessageDelivery, MessageOrigin, OPENING_MESSAGE_SEQ, ReceivedMessage, Recipients,
+    MessageDelivery, MessageOrigin, OPENING_MESSAGE_SEQ, RESEND_MARK, ReceivedMessage, Recipients,
     SENDING_PATIENCE,
 };
 pub use command::{

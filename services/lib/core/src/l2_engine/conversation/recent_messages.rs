@@ -86,6 +86,16 @@ impl RecentMessageIds {
             .map(|(_, seq, at)| (seq, at))
     }
 
+    pub(super) fn find_of_other_sender(
+        &self,
+        excluded: Uuid,
+        id: &ClientMsgId,
+    ) -> Option<(Seq, Timestamp)> {
+        let entries = Vec::<RecentMessage>::from(self.clone());
+        let found = entries.iter().find(|entry| entry.id == *id && entry.sender != excluded)?;
+        Some((found.seq, found.at))
+    }
+
     pub(super) fn remember_message_id(
         &mut self,
         sender: Uuid,

@@ -150,6 +150,7 @@ impl ChannelHistory {
 
         let allowance = self.reply_allowance(part.record.is_by_person);
         let problem = match part.content {
+            _ if messages.iter().all(|one| one.is_outdated_by(&self.events, now)) => "outdated",
             PlannedPartContent::Template(_) => "",
             _ if allowance.closes_at.is_some_and(|end| end <= now) => "window_closed",
             _ if allowance.parts_left == Some(0) => "allowance_used",

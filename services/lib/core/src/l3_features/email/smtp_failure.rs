@@ -2,6 +2,7 @@
 //! problem of the operator's account must never cost a reply.
 
 const CLOSING_CONNECTION: u16 = 421;
+const PERMANENT_REJECTION: u16 = 550;
 const LOGIN_REJECTIONS: [u16; 6] = [432, 454, 530, 534, 535, 538];
 /// Enhanced status codes without their class: a bad sender, a sending quota, a forbidden sender.
 const ACCOUNT_STATUSES: [&str; 5] = ["1.7", "1.8", "4.5", "2.252", "7.60"];
@@ -34,15 +35,27 @@ impl SmtpFailure {
         self.code >= Some(500)
     }
 
+    /// Whether a bounce blames the sender's account or reputation. Bounces have many forms, and most
+    /// concern one recipient, so an unknown cause does not count.
+    pub fn bounce_blames_sender(words: &str) -> bool {
+        let failure = Self { code: Some(PERMANENT_REJECTION), words: words.into() };
+        failure.blame() == FailureBlame::Account || failure.enhanced_status().starts_with("7.")
+    }
+
+    /// Without its class. Empty if the words have none.
+    fn enhanced_status(&self) -> &str {
+        let mut words = self.words.split(|letter: char| letter.is_whitespace() || letter == '-');
+        words
+            .find_map(|word| word.strip_prefix("4.").or(word.strip_prefix("5.")))
+            .unwrap_or_default()
+    }
+
     pub fn blame(&self) -> FailureBlame {
         let Some(code) = self.code.filter(|code| *code != CLOSING_CONNECTION) else {
             return FailureBlame::Server;
         };
         let words = self.words.to_ascii_lowercase();
-        let status = words
-            .split_whitespace()
-            .find_map(|word| word.strip_prefix("4.").or(word.strip_prefix("5.")))
-            .unwrap_or_default();
+        let status = self.enhanced_status();
 
         if LOGIN_REJECTIONS.contains(&code)
             || ACCOUNT_STATUSES.contains(&status)
@@ -78,6 +91,16 @@ mod tests {
         ] {
             let failure = SmtpFailure { code: Some(code), words: words.into() };
             assert_eq!(failure.blame(), blame, "{words}");
+        }
+    }
+
+    #[test]
+    fn only_a_policy_or_the_account_makes_a_bounce_the_senders() {
+        for words in ["550-5.7.26 unauthenticated", "554 Client host rejected", "5.7.1"] {
+            assert!(SmtpFailure::bounce_blames_sender(words), "{words}");
+        }
+        for words in ["550-5.1.1 no such user", "5.4.4 no such domain", "returned"] {
+            assert!(!SmtpFailure::bounce_blames_sender(words), "{words}");
         }
     }
 }

@@ -226,12 +226,17 @@ impl SiteConfig {
         cards.filter(|card| card.secrets.newest_key().is_some())
     }
 
-    /// False after the channel, the webhook or the card was removed.
+    /// Whether the site's staff should hear of it. False after its channel, webhook or card was removed.
     pub fn has_health_subject(&self, subject: &HealthSubject) -> bool {
         let name = subject.name.as_str();
         let webhook = self.webhooks.iter().find(|webhook| webhook.id.as_str() == name);
         match subject.kind {
-            HealthKind::Messenger => self.channels.iter().any(|channel| channel.name == name),
+            _ if subject.site.as_ref().is_some_and(|site| *site != self.id) => false,
+            // Only the operator can place an email that points to no site.
+            HealthKind::UnplacedEmail => subject.site.is_some(),
+            HealthKind::Messenger | HealthKind::Signature => {
+                self.channels.iter().any(|channel| channel.name == name)
+            }
             HealthKind::Webhook => webhook.is_some_and(|webhook| !webhook.format.is_card()),
             HealthKind::Card => webhook.is_some_and(|webhook| webhook.format.is_card()),
             _ => true,

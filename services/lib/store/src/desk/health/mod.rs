@@ -4,9 +4,10 @@
 use super::{DeskDatabase, DeskStoreError, FeatureTables, Row, StoreResult, as_name};
 use crate::sql;
 use frontdesk_core::health::{
-    FAILURES_UNTIL_BROKEN, HealthEntry, HealthKind, HealthSubject, clean_health_words,
+    FAILURES_UNTIL_BROKEN, HealthEntry, HealthKind, HealthSubject, ScheduledSuccess,
+    clean_health_words, describe_bug,
 };
-use frontdesk_core::ids::SiteId;
+use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};
 
 pub(super) const TABLES: FeatureTables = FeatureTables {
@@ -19,6 +20,7 @@ pub(super) const TABLES: FeatureTables = FeatureTables {
 
 const FLOOD_REPORT_INTERVAL: Millis = Millis::from_mins(1);
 const COLUMNS: &str = "scope, kind, name, failures, since, reported_at, words";
+const SCHEDULE: &str = "succeeded_at, next_due_at";
 const IS_SUBJECT: &str = "scope = $1 AND kind = $2 AND name = $3";
 
 impl DeskDatabase {
@@ -54,6 +56,37 @@ impl DeskDatabase {
             now,
         );
         self.execute(upsert).await.unwrap_or_else(|error| log_lost_report(&error));
+    }
+
+    pub async fn report_scheduled_success(
+        &self,
+        subject: &HealthSubject,
+        success: ScheduledSuccess,
+    ) {
+        let upsert = sql!(
+            "INSERT INTO health_entries AS known ({COLUMNS}, {SCHEDULE})
+            VALUES ($1, $2, $3, 0, $4, $4, '', $4, $5)
+            ON CONFLICT (scope, kind, name) DO UPDATE SET
+                since = CASE WHEN known.failures = 0 AND known.next_due_at >= $4
+                    THEN known.since ELSE $4 END,
+                failures = 0, reported_at = $4, words = '', succeeded_at = $4, next_due_at = $5",
+            scope_of(subject),
+            as_name(&subject.kind),
+            subject.name,
+            success.at,
+            success.next_due_at,
+        );
+        self.execute(upsert).await.unwrap_or_else(|error| log_lost_report(&error));
+    }
+
+    pub async fn report_bug(
+        &self,
+        site: &SiteId,
+        conversation: Option<ConversationId>,
+        now: Timestamp,
+    ) {
+        let subject = HealthSubject::of_site(site, HealthKind::Bug, "");
+        self.report_broken(&subject, &describe_bug(conversation), now).await;
     }
 
     /// Reports one call, whose `failure` may pass.
@@ -93,7 +126,7 @@ impl DeskDatabase {
                 since = CASE WHEN known.failures = 0 THEN $5 ELSE known.since END,
                 reported_at = $5,
                 words = $6
-            RETURNING {COLUMNS}",
+            RETURNING {COLUMNS}, {SCHEDULE}",
             scope_of(subject),
             as_name(&subject.kind),
             subject.name,
@@ -116,12 +149,17 @@ impl DeskDatabase {
         self.execute(delete).await
     }
 
+    /// In all sites.
+    pub async fn remove_health_of_kind(&self, kind: HealthKind) -> StoreResult<()> {
+        self.execute(sql!("DELETE FROM health_entries WHERE kind = $1", as_name(&kind))).await
+    }
+
     pub async fn find_health_entry(
         &self,
         subject: &HealthSubject,
     ) -> StoreResult<Option<HealthEntry>> {
         let select = sql!(
-            "SELECT {COLUMNS} FROM health_entries WHERE {IS_SUBJECT}",
+            "SELECT {COLUMNS}, {SCHEDULE} FROM health_entries WHERE {IS_SUBJECT}",
             scope_of(subject),
             as_name(&subject.kind),
             subject.name,
@@ -129,18 +167,19 @@ impl DeskDatabase {
         self.fetch_optional(select, read_health_entry).await
     }
 
-    /// The site's own entries and the shared ones, the worst first.
+    /// The site's own entries and the shared ones.
     pub async fn list_health_entries(&self, site: &SiteId) -> StoreResult<Vec<HealthEntry>> {
         let select = sql!(
-            "SELECT {COLUMNS} FROM health_entries WHERE scope IN ($1, '')
-            ORDER BY failures DESC, kind, name, scope",
+            "SELECT {COLUMNS}, {SCHEDULE} FROM health_entries WHERE scope IN ($1, '')
+            ORDER BY kind, name, scope",
             site,
         );
         self.fetch_all(select, read_health_entry).await
     }
 
     pub async fn list_health_of_all_sites(&self) -> StoreResult<Vec<HealthEntry>> {
-        let select = sql!("SELECT {COLUMNS} FROM health_entries ORDER BY scope, kind, name");
+        let select =
+            sql!("SELECT {COLUMNS}, {SCHEDULE} FROM health_entries ORDER BY scope, kind, name");
         self.fetch_all(select, read_health_entry).await
     }
 }
@@ -157,7 +196,14 @@ fn read_health_entry(row: &mut Row) -> StoreResult<HealthEntry> {
         since: row.read()?,
         reported_at: row.read()?,
         words: row.read()?,
+        last_success: read_scheduled_success(row)?,
     })
+}
+
+fn read_scheduled_success(row: &mut Row) -> StoreResult<Option<ScheduledSuccess>> {
+    let at: Option<Timestamp> = row.read()?;
+    let next_due_at: Option<Timestamp> = row.read()?;
+    Ok(at.zip(next_due_at).map(|(at, next_due_at)| ScheduledSuccess { at, next_due_at }))
 }
 
 fn log_lost_report(error: &DeskStoreError) {
@@ -171,6 +217,7 @@ mod tests {
 
     crate::test_on_both_databases!(&[];
         only_failures_in_a_row_break_a_connection,
+        failure_keeps_the_last_scheduled_success,
         site_sees_its_own_and_the_shared_entries
     );
 
@@ -203,5 +250,23 @@ mod tests {
 
         let entries = desk.list_health_entries(&site_id("one")).await.unwrap();
         assert_eq!(Vec::from_iter(entries.into_iter().map(|entry| entry.subject)), [shared, own]);
+    }
+
+    async fn failure_keeps_the_last_scheduled_success(desk: &mut TestDatabase<DeskDatabase>) {
+        let backup = HealthSubject::of_server(HealthKind::Backup);
+        let at = Timestamp::from_millis;
+        let success = |time| ScheduledSuccess { at: at(time), next_due_at: at(time + 5) };
+
+        for (time, works_since) in [(1, 1), (2, 1), (9, 9)] {
+            desk.report_scheduled_success(&backup, success(time)).await;
+            assert_eq!(
+                desk.find_health_entry(&backup).await.unwrap().unwrap().since,
+                at(works_since)
+            );
+        }
+        desk.report_broken(&backup, "full", at(10)).await;
+
+        let entry = desk.find_health_entry(&backup).await.unwrap().unwrap();
+        assert_eq!(entry.last_success, Some(success(9)));
     }
 }

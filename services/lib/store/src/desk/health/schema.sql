@@ -1,4 +1,5 @@
 -- `scope` is a site, or empty for a connection that all sites share. `failures` is 0 while it works.
+-- Only work with a schedule has `succeeded_at` and `next_due_at`.
 CREATE TABLE health_entries (
     scope text NOT NULL,
     kind text NOT NULL,
@@ -7,5 +8,7 @@ CREATE TABLE health_entries (
     since bigint NOT NULL,
     reported_at bigint NOT NULL,
     words text NOT NULL,
+    succeeded_at bigint,
+    next_due_at bigint,
     PRIMARY KEY (scope, kind, name)
 );

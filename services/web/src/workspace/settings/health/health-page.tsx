@@ -16,7 +16,9 @@ const TONES: Record<string, "good" | "bad"> = { working: "good", broken: "bad" }
 const SETTINGS_PAGES: Record<string, string> = {
   mailbox: "email",
   mail_server: "email",
+  unplaced_email: "email",
   messenger: "channels",
+  signature: "channels",
   model: "models",
   webhook: "webhooks",
   card: "cards",
@@ -44,7 +46,7 @@ export default function HealthPage() {
 }
 
 function HealthRow({ entry }: { entry: HealthStatus }) {
-  const { kind = "", state = "", name, since, error, advice } = entry;
+  const { kind = "", state = "", name, since, error, advice, lastSuccessAt } = entry;
   const page = useWorkspace().isAdministrator && SETTINGS_PAGES[kind];
   const title = [t.optional(`kind.${kind}`) ?? kind, name].filter(Boolean).join(" · ");
   return (
@@ -52,9 +54,16 @@ function HealthRow({ entry }: { entry: HealthStatus }) {
       <div class="row-text">
         <strong>{title}</strong>
         <span class="muted">{t("since", { time: describeTime(since) })}</span>
+        {lastSuccessAt && (
+          <span class="muted">{t("lastSuccess", { time: describeTime(lastSuccessAt) })}</span>
+        )}
         {error && <ProblemText>{error}</ProblemText>}
         {advice && <span>{t.optional(`advice.${kind}`) ?? advice}</span>}
-        {advice && page && <a href={settingsHref(page)}>{t("openSettings")}</a>}
+        {advice && page && (
+          <a href={page === "channels" && name ? settingsHref(page, name) : settingsHref(page)}>
+            {t("openSettings")}
+          </a>
+        )}
       </div>
       <Badge tone={TONES[state] ?? "warning"}>{t.optional(`state.${state}`)}</Badge>
     </li>

@@ -3,15 +3,21 @@
 
 use super::Recipients;
 use crate::conversation::{
-    Activity, Conversation, ECHO_PREFIX, EventBody, Outcome, Turn, is_messenger,
+    Activity, Command, CommandOutcome, Conversation, ECHO_PREFIX, Event, EventBody, Outcome, Turn,
+    is_messenger,
 };
 use crate::ids::Seq;
+use crate::principal::Participant;
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// A conversation returns to the team if its reply has not left after this time.
 pub const SENDING_PATIENCE: Millis = Millis::from_mins(15);
+/// In the client message id of a reply that is sent again, before the `seq` of the original.
+pub const RESEND_MARK: &str = "again:";
+/// An automatic message that leaves within this time has not been held up.
+const PROMPT_DELIVERY: Millis = Millis::from_mins(1);
 
 /// Where a message must go, as its author saw it. Later events say whether it has arrived.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -68,7 +74,38 @@ impl EventBody {
     }
 }
 
+impl Event {
+    /// Whether this automatic message was held up, and `events` have made it wrong meanwhile. The
+    /// staff's reply replaces every such message, and a reopening replaces a survey or a notice.
+    pub fn is_outdated_by(&self, events: &[Self], now: Timestamp) -> bool {
+        let replaces_it = |later: &Self| match later.body {
+            EventBody::Message { .. } => later.by.agent_id().is_some(),
+            EventBody::Reopened { .. } => !self.by.is_assistant(),
+            _ => false,
+        };
+        self.by.agent_id().is_none()
+            && now.since(self.at) >= PROMPT_DELIVERY
+            && events.iter().filter(|event| event.seq > self.seq).any(replaces_it)
+    }
+}
+
 impl Conversation {
+    /// Two agents may choose "Send again" at once, and the customer must get one message.
+    pub(in crate::l2_engine::conversation) fn find_resend_by_colleague(
+        &self,
+        by: &Participant,
+        command: &Command,
+    ) -> Option<CommandOutcome> {
+        let Command::Send { client_msg_id, .. } = command else { return None };
+        if by.agent_id().is_none() || !client_msg_id.as_str().contains(RESEND_MARK) {
+            return None;
+        }
+
+        let (seq, at) =
+            self.recent_messages.find_of_other_sender(self.visitor.id, client_msg_id)?;
+        Some(CommandOutcome::Sent { seq, at, duplicate: true })
+    }
+
     pub(super) fn delivery_on_channel(&self, channel: Arc<str>) -> MessageDelivery {
         if is_messenger(&channel) {
             return MessageDelivery::on_channel(channel);

@@ -7,7 +7,7 @@ mod recipients;
 pub(super) mod write_first;
 
 pub use delivery::{
-    DeliveryOutcome, DeliveryReport, DeliveryResult, MessageDelivery, SENDING_PATIENCE,
+    DeliveryOutcome, DeliveryReport, DeliveryResult, MessageDelivery, RESEND_MARK, SENDING_PATIENCE,
 };
 pub use recipients::{AddressCorrection, MAX_COPIES, Recipients};
 

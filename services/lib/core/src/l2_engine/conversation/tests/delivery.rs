@@ -140,3 +140,35 @@ fn only_a_new_address_of_the_customer_ends_a_correction() {
         );
     }
 }
+
+#[test]
+fn reply_that_two_agents_resend_leaves_once() {
+    let (mut chat, seq) = answered_email();
+    report(&mut chat, seq, Failed);
+    let resend = send_command(&format!("{RESEND_MARK}{seq}"), "Tomorrow");
+    let Origin::Client(mut colleague) = supervisor_origin() else { panic!("this is no client") };
+    colleague.id = uuid::Uuid::max();
+
+    let first = chat.try_command(&supervisor_origin(), &resend).unwrap();
+    let second = chat.try_command(&Origin::Client(colleague), &resend).unwrap();
+
+    assert!(first.events[0].body.needs_delivery());
+    assert!(second.events.is_empty());
+}
+
+#[test]
+fn held_up_survey_is_outdated_by_a_reopening_or_a_reply() {
+    let (mut chat, seq) = answered_email();
+    let answer = reply(&mut chat);
+    let survey =
+        Event { by: crate::principal::Participant::system_participant(), ..answer.clone() };
+    chat.run_command(&supervisor_origin(), &Command::RESOLVE);
+    assert!(!survey.is_outdated_by(&chat.events, at_secs(9_000)));
+
+    report(&mut chat, seq, Overdue);
+
+    assert!(survey.is_outdated_by(&chat.events, at_secs(9_000)));
+    assert!(survey.is_outdated_by(&[reply(&mut chat)], at_secs(9_000)));
+    assert!(!survey.is_outdated_by(&chat.events, at_secs(203)));
+    assert!(!answer.is_outdated_by(&chat.events, at_secs(9_000)));
+}

@@ -17,7 +17,11 @@ pub enum EmailObstacle {
         retry_after: Millis,
     },
     /// It has no header, or no single site has its address.
-    NoSite(String),
+    NoSite {
+        reason: String,
+        /// The sites with an address in the domain of a recipient or of the mailbox.
+        likely_sites: Vec<SiteId>,
+    },
     /// The server does not hand it over, or it meets a bug.
     Unreadable(String),
 }
@@ -26,7 +30,7 @@ impl EmailObstacle {
     pub fn addressed_site(&self) -> Option<&SiteId> {
         match self {
             Self::SiteLimit(site) | Self::SenderLimit { site, .. } => Some(site),
-            Self::NoSite(_) | Self::Unreadable(_) => None,
+            Self::NoSite { .. } | Self::Unreadable(_) => None,
         }
     }
 
@@ -35,9 +39,9 @@ impl EmailObstacle {
         let growing = Millis::new(waited.get() / 4);
         match self {
             Self::SiteLimit(_) => Some(Millis::ZERO),
-            Self::SenderLimit { .. } | Self::NoSite(_) if waited >= PATIENCE => None,
+            Self::SenderLimit { .. } | Self::NoSite { .. } if waited >= PATIENCE => None,
             Self::SenderLimit { retry_after, .. } => Some(growing.max(*retry_after)),
-            Self::NoSite(_) | Self::Unreadable(_) => Some(growing.min(LONGEST_PAUSE)),
+            Self::NoSite { .. } | Self::Unreadable(_) => Some(growing.min(LONGEST_PAUSE)),
         }
     }
 }

@@ -1,0 +1,39 @@
+//! Tells Health about a conversation that is damaged or set aside, without delaying the shards.
+
+use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::time::Timestamp;
+use frontdesk_rpc::{Desk, with_deadline};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+
+const REPORT_DEADLINE: Duration = Duration::from_secs(5);
+const PAUSE_BETWEEN_REPORTS: Duration = Duration::from_secs(1);
+
+/// Keeps only the latest rejected command. The next rejection replaces a lost report.
+#[derive(Clone)]
+pub(crate) struct BugReports(watch::Sender<Option<(SiteId, ConversationId, Timestamp)>>);
+
+impl BugReports {
+    pub(crate) fn new() -> Self {
+        Self(watch::Sender::new(None))
+    }
+
+    pub(crate) fn queue_report(&self, site: &SiteId, conversation: ConversationId, now: Timestamp) {
+        self.0.send_replace(Some((site.clone(), conversation, now)));
+    }
+
+    /// Never returns.
+    pub(crate) async fn send_reports(self, desk: Arc<dyn Desk>) {
+        let mut reports = self.0.subscribe();
+        while reports.changed().await.is_ok() {
+            let latest = reports.borrow_and_update().clone();
+            let Some((site, conversation, at)) = latest else { continue };
+
+            let report = desk.report_bug(&site, Some(conversation), at);
+            let _again_with_the_next_rejection =
+                with_deadline(REPORT_DEADLINE, "desk", report).await;
+            tokio::time::sleep(PAUSE_BETWEEN_REPORTS).await;
+        }
+    }
+}
