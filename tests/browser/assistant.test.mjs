@@ -96,6 +96,8 @@ test("a look-up runs only for a signed-in customer, and its failure calls a pers
   assert.ok(await verifyWebhook(secret, requests[0].headers, requests[0].body));
   status = 500;
   await askForOrder(() => jwtOf("4712"), /^See your account.*on to our team/s);
+  const { entries } = await frontdesk.callAs("supervisor", "GetHealth", {});
+  assert.match(entries.find(({ kind }) => kind === "look_up").error, /500/);
 });
 
 test("out of hours the assistant still replies, and the hand-over follows the opening hours", async (t) => {

@@ -173,6 +173,10 @@ class Metrics(unittest.TestCase):
         self.assertTrue(by_name["FrontdeskGatewayNearlyFull"]["expr"].endswith("> 1500"))
         self.assertEqual({r["labels"]["team"] for r in by_name.values()}, {"chat"})
 
+    def test_health_alert_covers_every_kind(self):
+        [rule] = [r for r in alert_rules() if r["alert"] == "FrontdeskConnectionBroken"]
+        self.assertRegex(rule["expr"], r"^max by \(kind\) \(frontdesk_health_broken\{((?!kind).)*\}\) > 0$")
+
     def test_alerts_can_be_disabled_by_name(self):
         def rule_names(*disabled):
             return {rule["alert"] for rule in alert_rules(disabled=disabled)}

@@ -101,7 +101,7 @@ async fn paused_subscriber_is_named() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn broken_webhook_shows_until_it_is_removed() {
-    let server = options_with_quick_checks().expect_log_event("WEBHOOKEVENT").start_server().await;
+    let server = options_with_quick_checks().start_server().await;
     let administrator = server.supervisor().await;
     add_webhook(&server, "crm", "url: 'http://127.0.0.1:1/'");
 
@@ -124,7 +124,7 @@ async fn broken_card_causes_a_push_to_the_administrator() {
         "publicKey": "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4",
         "authSecret": "BTBZMqHH6r4Tts7J_aSIgg",
     });
-    administrator.call_json("PUSHKEY", json!({})).await;
+    administrator.call_json("EnsurePushKey", json!({})).await;
     administrator.call_json("SetOwnPushSubscription", device).await;
     add_webhook(&server, "orders", "url: 'http://127.0.0.1:1/', format: card");
 

@@ -4,9 +4,12 @@ use crate::testing::{
     SessionsFixture, conversation_id, gateway_id, message_command, run_ready_tasks, test_agent,
 };
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::ids::ConversationId;
-use frontdesk_rpc::ApiError;
+use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::time::Timestamp;
+use frontdesk_rpc::{ApiError, Desk};
+use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::mpsc;
 use tokio::time::sleep;
 
 /// A followed conversation, and another one of its shard. Each has four events.
@@ -88,4 +91,34 @@ async fn gateways_learn_the_heads_after_a_restart_during_an_outage_of_the_journa
     sleep(Duration::from_secs(3)).await;
 
     assert_eq!(fixture.bus.published_beacons(&gateway_id()).last(), Some(&(4, 4)));
+}
+
+struct DeskWithHealth(mpsc::Sender<Option<ConversationId>>);
+
+#[async_trait::async_trait]
+impl Desk for DeskWithHealth {
+    async fn report_bug(
+        &self,
+        _: &SiteId,
+        conversation: Option<ConversationId>,
+        _: Timestamp,
+    ) -> Result<(), ApiError> {
+        self.0.try_send(conversation).unwrap();
+        Ok(())
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn conversation_that_rejects_its_commands_reaches_health() {
+    let (first_owner, _, broken) = start_neighbours().await;
+    let fixture = first_owner.start_next_owner().await;
+    let (sender, mut reports) = mpsc::channel(1);
+    fixture.sessions.report_bugs(Arc::new(DeskWithHealth(sender)));
+    fixture.journal.lock_state().panics_on_load = Some(broken);
+    run_ready_tasks().await;
+
+    fixture.submit_command(broken, &test_agent(7), message_command("key")).await.unwrap_err();
+
+    run_ready_tasks().await;
+    assert_eq!(reports.try_recv(), Ok(Some(broken)));
 }

@@ -6,6 +6,7 @@ mod impostors;
 mod over_http;
 mod over_imap;
 mod sample_emails;
+mod undelivered;
 
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;

@@ -193,9 +193,10 @@ fn messages_of_rules_are_emailed_only_in_reply_to_an_email() {
 }
 
 #[test]
-fn survey_does_not_count_as_the_hours_automatic_reply() {
+fn survey_reaches_a_form_customer_and_is_no_automatic_reply_of_the_hour() {
     let mut chat = EmailedChat::new();
     chat.receive_email();
+    chat.delivery.as_mut().unwrap().channel = "form".into();
     chat.write_at(System, 900);
     let EventBody::Message { question, .. } = &mut chat.events.last_mut().unwrap().body else {
         panic!("the last event is no message")

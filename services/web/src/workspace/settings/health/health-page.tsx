@@ -60,7 +60,7 @@ function HealthRow({ entry }: { entry: HealthStatus }) {
         {error && <ProblemText>{error}</ProblemText>}
         {advice && <span>{t.optional(`advice.${kind}`) ?? advice}</span>}
         {advice && page && (
-          <a href={page === "channels" && name ? settingsHref(page, name) : settingsHref(page)}>
+          <a href={settingsHref(page === "channels" ? `${page}/${name}` : page)}>
             {t("openSettings")}
           </a>
         )}
