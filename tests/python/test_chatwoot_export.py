@@ -29,6 +29,6 @@ async def test_chatwoot_history_is_imported(frontdesk, tmp_path):
     assert picture["text"].endswith("cup.jpg")
     assert note["note"] is True
     assert (reply["agent"]["email"], email["rating"]) == ("agent@demo.example", 4)
-    assert "externalId" not in chat["customer"]
+    assert chat["customer"]["emailVerified"] is False
     (tmp_path / "history.jsonl").write_bytes(lines)
     assert "imported: 2" in frontdesk.ctl("import", "-f", tmp_path / "history.jsonl")

@@ -1,6 +1,7 @@
 //! Checks the repository's own rules: layout, imports between crates, length and first comment of
 //! files, forbidden words, links, and the documentation of the schema.
 
+mod address_evidence;
 mod claims;
 mod crate_dependencies;
 mod document_links;

@@ -61,8 +61,10 @@ def convert_conversation(conversation: Any, emails: dict[int, str]) -> Any:
         "tags": conversation["labels"],
         "messages": [part for message in messages for part in convert_message(message, emails)],
     }
-    # An id with an address would vouch for that address, which a visitor may only have claimed.
-    if meta.get("hmac_verified") and not contact["email"]:
+    # Outside an email, a visitor may only have typed the address.
+    if channel != "email":
+        line["customer"]["emailVerified"] = False
+    if meta.get("hmac_verified"):
         line["customer"]["externalId"] = contact["identifier"]
     if assignee := meta.get("assignee"):
         line["assignee"] = {"name": assignee["name"], "email": assignee.get("email")}

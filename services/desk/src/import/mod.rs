@@ -5,8 +5,7 @@ mod history;
 #[cfg(test)]
 mod tests;
 
-use crate::api::parse_optional;
-use crate::api::{Call, Handlers};
+use crate::api::{Call, Handlers, parse_optional};
 use crate::customers::{read_customer_reference, store_referenced_customer};
 use crate::error::DeskError;
 use crate::feature::Feature;

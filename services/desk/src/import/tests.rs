@@ -58,3 +58,24 @@ async fn each_site_imports_an_id_once_and_an_erasure_lasts() {
     let customer_id = "email=ada@customer.test".into();
     assert!(api.call(v1::GetCustomerRequest { customer_id }).await.is_err());
 }
+
+#[tokio::test]
+async fn account_joins_an_address_only_if_the_import_vouches_for_it() {
+    for channel in ["web", "email"] {
+        for is_vouched_for in [None, Some(false), Some(true)] {
+            let api = TestApi::start().await;
+            let email = "ada@customer.test";
+            let customer =
+                json!({ "externalId": "7", "email": email, "emailVerified": is_vouched_for });
+
+            let result =
+                import(&api, "demo", json!({ "customer": customer, "channel": channel })).await;
+
+            assert_eq!(result.outcome(), ImportOutcome::Imported);
+            let owner =
+                api.call(v1::GetCustomerRequest { customer_id: format!("email={email}") }).await;
+            let is_joined = owner.is_ok_and(|owner| owner.external_id == "7");
+            assert_eq!(is_joined, is_vouched_for == Some(true), "{channel}: {is_vouched_for:?}");
+        }
+    }
+}

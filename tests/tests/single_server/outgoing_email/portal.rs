@@ -85,6 +85,12 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
         let (_, answer) = call(&server, "", "OpenConversationLink", request).await;
         assert_eq!(answer["isAddressClaimed"], true, "only the claimant's own token is a proof");
     }
+    for token in [own_token.as_str(), ""] {
+        let request = json!({ "secret": secret, "visitorToken": token });
+        let (status, answer) = call(&server, "", "OpenConversationLink", request).await;
+        assert_eq!(status, 200);
+        assert_ne!(answer["isAddressClaimed"], true, "the conversation keeps its verification");
+    }
     let claimant = opened["token"]["subject"]["id"].as_str().expect("the token has no subject");
     server.run_ctl(&["customer", "erase", claimant]);
     assert_eq!(open_link(&server, secret).await.0, 404);

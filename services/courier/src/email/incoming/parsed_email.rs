@@ -9,7 +9,7 @@ use crate::channels::files::NewFile;
 use crate::email::{is_reply_marker_line, is_usable_message_id};
 use crate::quoted_text::{clean_email_line, clean_email_text, split_quoted_history};
 use bytes::Bytes;
-use frontdesk_core::conversation::{MAX_ATTACHMENTS, MAX_NAME_CHARS, SenderCheck};
+use frontdesk_core::conversation::{MAX_ATTACHMENTS, MAX_NAME_CHARS, SenderCheck, clean_visitor_name};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::ClientMsgId;
 use frontdesk_core::language::Language;
@@ -139,7 +139,8 @@ fn read_mailbox(field: Option<&Address<'_>>) -> Option<(EmailAddress, String)> {
         names.extend(entry.name().or(entry.address().filter(|word| !word.contains('@'))));
         entry.address()?.trim_matches(['\'', '"', ' ', '.']).parse().ok()
     })?;
-    let name = Some(clean_email_line(&names.join(", "), 4 * MAX_NAME_CHARS));
+    let name = clean_email_line(&names.join(", "), 4 * MAX_NAME_CHARS);
+    let name = Some(clean_visitor_name(&name).to_string());
     let name = name.filter(|name| !name.is_empty()).unwrap_or_else(|| address.to_string());
     Some((address, name.chars().take(MAX_NAME_CHARS).collect()))
 }

@@ -5,9 +5,11 @@ use super::command::{Command, CommandError, CommandOutcome};
 use super::command_rules::events_for_start;
 use super::event::{Event, EventBody, QueuedReason};
 use super::state::Conversation;
+use super::{MAX_NAME_CHARS, is_messenger};
 use crate::ids::{ConversationId, Seq};
 use crate::principal::{Audience, Origin, Participant};
 use crate::rules::{RuleActionKind, RuleEngine};
+use crate::text::cut_to_bytes;
 use crate::tickets::ConversationReference;
 use crate::time::Timestamp;
 
@@ -53,9 +55,12 @@ impl Conversation {
             _ => return Err(CommandError::NotFound),
         };
 
-        let (by, mut event_bodies) = events_for_start(origin, start, reference, now)?;
+        let (mut by, mut event_bodies) = events_for_start(origin, start, reference, now)?;
         if let Some(received) = received {
             event_bodies.splice(1..1, received.events_for_opening()?);
+            if by.name.is_empty() && !is_messenger(&received.origin.channel) {
+                by.name = cut_to_bytes(&received.origin.sender, MAX_NAME_CHARS).into();
+            }
         }
 
         let mut event_bodies = event_bodies.into_iter().peekable();

@@ -1,0 +1,42 @@
+//! Lists the code that may call an address verified. The compiler cannot check that a caller has
+//! really seen the evidence, so each new caller needs a review and a line here.
+
+use super::{assert_no_violations, read_files_with_endings};
+
+const DEFINING_FILES: [&str; 2] = ["l1_basics/addresses.rs", "l1_basics/visitor_ids.rs"];
+
+/// A piece of code, and parts of the paths that may contain it.
+const ALLOWED_CALLERS: &[(&str, &[&str])] = &[
+    (".verify_by_link(", &["handlers/conversation_links.rs"]),
+    (".verify_by_staff(", &["customers/edits.rs", "desk/src/conversations/mod.rs", "conversation/correspondents.rs"]),
+    (
+        "CustomerAddress::of_sender(",
+        &["channels/incoming.rs", "incoming/email_identity.rs", "conversation/channels/mod.rs"],
+    ),
+    (
+        "::from_stored_verification(",
+        &["conversation/correspondents.rs", "conversation/customer.rs", "rpc/src/wire/values.rs"],
+    ),
+    (
+        ".owner_id(",
+        &["channels/incoming.rs", "conversation/correspondents.rs", "l3_features/customers/", "visitor_data/selection.rs"],
+    ),
+    ("email_visitor_id(", &["desk/src/customers/mod.rs", "incoming/receiver.rs", "mail_server/store.rs"]),
+];
+
+#[test]
+fn only_listed_files_verify_an_address_or_derive_its_owner() {
+    let mut violations = Vec::new();
+    for file in read_files_with_endings(&[".rs"]) {
+        let is_in = |places: &[&str]| places.iter().any(|place| file.path.contains(place));
+        if is_in(&DEFINING_FILES) || is_in(&["tests/", "tests.rs"]) {
+            continue;
+        }
+
+        let code = file.text.split("\nmod tests {").next().unwrap_or_default();
+        let found =
+            ALLOWED_CALLERS.iter().filter(|(call, places)| code.contains(call) && !is_in(places));
+        violations.extend(found.map(|(call, _)| format!("{}: {call}", file.path)));
+    }
+    assert_no_violations("take a VerifiedAddress instead, or list the file", violations);
+}
