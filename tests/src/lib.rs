@@ -19,6 +19,7 @@ pub mod log_warnings;
 pub mod mail_server;
 pub mod parallel_openings;
 pub mod process;
+pub mod push_counter;
 pub mod ready_message;
 pub mod second_cluster;
 pub mod server;

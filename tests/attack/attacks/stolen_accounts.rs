@@ -3,22 +3,16 @@
 use super::every_request::read_token_subject;
 use crate::clients::{Rejection, grpc_message};
 use crate::suite::{Attacker, Pace};
-use axum::Router;
 use bytes::Bytes;
 use frontdesk_core::conversation::MAX_TEXT_BYTES;
 use frontdesk_proto::v1::CreateNoteRequest;
+use frontdesk_tests::push_counter::PushCounter;
 use prost::Message as _;
 use serde_json::json;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
-use tokio::net::TcpListener;
 use tokio::time::Instant;
 use tonic::Code;
 
-/// From the example in RFC 8291.
-const DEVICE_KEY: &str =
-    "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4";
 /// The default of `person_pushes_per_minute`, and one push a minute for the waiting chats.
 const MAX_PUSHES_AT_ONCE: u64 = 22;
 const SECONDS_PER_PUSH: u64 = 12;
@@ -70,9 +64,8 @@ pub(super) async fn flood_with_pushes(attacker: &Attacker) -> Result<(), Rejecti
     let client = &attacker.client;
     let author = client.sign_in(&attacker.site.stolen_supervisor).await?;
     let colleague = client.sign_in(&attacker.site.stolen_agent).await?;
-    let (endpoint, push_count) = start_push_service().await?;
-    let device =
-        json!({ "endpoint": endpoint, "publicKey": DEVICE_KEY, "authSecret": "A".repeat(22) });
+    let push_service = PushCounter::start().await?;
+    let device = push_service.subscription_request();
     client.post_json("/v1/pushKey:ensure", &colleague, json!({})).await?;
     client.post_json("/v1/profile/pushSubscription", &colleague, device).await?;
 
@@ -82,24 +75,11 @@ pub(super) async fn flood_with_pushes(attacker: &Attacker) -> Result<(), Rejecti
     let mention = async |number: usize| {
         let note = json!({ "text": number.to_string(), "mentionAgentIds": mentioned });
         client.post_json(&path, &author, note).await?;
-        let pushes = push_count.load(Ordering::Relaxed);
+        let pushes = push_service.push_count();
         if pushes > MAX_PUSHES_AT_ONCE + started_at.elapsed().as_secs() / SECONDS_PER_PUSH {
             attacker.report_breach(format!("a device got {pushes} pushes"));
         }
         (pushes > 0).then_some(()).ok_or(Rejection::other("no push yet"))
     };
     attacker.repeat(Pace { at_once: 4, per_second: 200 }, mention).await
-}
-
-/// Returns its URL and its count of requests. It ends with the attack.
-async fn start_push_service() -> Result<(String, Arc<AtomicU64>), Rejection> {
-    let listener = TcpListener::bind("127.0.0.1:0").await?;
-    let count = Arc::<AtomicU64>::default();
-    let url = format!("http://{}/", listener.local_addr()?);
-    let counter = count.clone();
-    let router = Router::new().fallback(move || async move {
-        counter.fetch_add(1, Ordering::Relaxed);
-    });
-    tokio::spawn(axum::serve(listener, router).into_future());
-    Ok((url, count))
 }

@@ -7,6 +7,7 @@ use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{AlarmKind, ConversationPhase, Event, QueuedReason};
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::message_texts;
+use serde_json::json;
 use std::time::Duration;
 
 const ALARM_CONFIGURATION: &str = "
@@ -93,4 +94,19 @@ async fn conversation_of_absent_visitor_is_snoozed_until_a_return() {
     let history_texts = message_texts(&returned_visitor.read_history(&id).await);
     assert!(history_texts.iter().any(|text| text == "I am here."), "{history_texts:?}");
     assert_eq!(agent.wait_for_offer_and_accept(&id).await.phase(), ConversationPhase::Assigned);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_rule_reaches_a_form_that_waits_already() {
+    let server = TestServer::start().await;
+    let customer = json!({ "email": "ada@customer.example" });
+    let form =
+        json!({ "kind": "FIRST_MESSAGE_KIND_FORM", "customer": customer, "text": "My parcel?" });
+    let supervisor = server.supervisor().await;
+    supervisor.call_json("CreateConversation", form).await;
+    supervisor.wait_for_list(json!({}), 1).await;
+
+    server.apply_document("rules: [{ name: slow, on: late, after: 1s, do: [{ tag: slow }] }]");
+
+    supervisor.wait_for_list(json!({ "tags": ["slow"] }), 1).await;
 }

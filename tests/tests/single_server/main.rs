@@ -66,6 +66,7 @@ mod unserved_visitors;
 mod visitor_blocks;
 mod visitor_data;
 mod visitor_facts;
+mod visitor_flood;
 mod webhooks;
 mod whole_conversation;
 mod widget_home;

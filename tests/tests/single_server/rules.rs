@@ -8,7 +8,7 @@ use frontdesk_proto::v1::{
     AcceptedInvitation, Answer, Event, ListMacros, Outcome, Resolved, RunMacro, SendMessage,
     StartConversation,
 };
-use frontdesk_tests::server::ServerOptions;
+use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message, new_uuid};
 
 const FIVE_QUESTIONS: &str =

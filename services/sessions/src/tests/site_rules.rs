@@ -4,15 +4,17 @@ use crate::testing::*;
 use async_trait::async_trait;
 use frontdesk_core::conversation::Command;
 use frontdesk_core::rules::{Rule, RuleAction, RuleTrigger, SiteRules};
+use frontdesk_core::time::Millis;
 use frontdesk_rpc::{ApiError, Desk, SiteConfig};
 use frontdesk_runtime::changes::{
     Change, ChangeFeed, ChangeTopic, ChangeVersion, ChangedSites, HasChangeFeed,
 };
+use frontdesk_store::journal::Journal as _;
 use parking_lot::Mutex;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Has one rule, which gives this tag to new conversations. Without a tag it is away.
+/// Its rules give this tag to new conversations, and watch for replies. Without a tag it is away.
 #[derive(Default)]
 struct SlowDesk(Mutex<Option<&'static str>>, ChangeFeed);
 
@@ -28,7 +30,9 @@ impl Desk for SlowDesk {
         tokio::time::sleep(Duration::from_millis(500)).await;
         let tag = self.0.lock().ok_or_else(|| ApiError::unavailable("no desk answers"))?;
         let rule = Rule::new("tag", RuleTrigger::Started, vec![RuleAction::Tag(tag.into())]);
-        let rules = Arc::new(SiteRules { rules: vec![rule], ..SiteRules::default() });
+        let slow = Rule::new("slow", RuleTrigger::Unanswered, vec![RuleAction::Notify]);
+        let slow = Rule { after: Some(Millis::from_mins(1)), ..slow };
+        let rules = Arc::new(SiteRules { rules: vec![rule, slow], ..SiteRules::default() });
         Ok(vec![Arc::new(SiteConfig { id: test_visitor(1).site, rules, ..SiteConfig::default() })])
     }
 }
@@ -74,4 +78,22 @@ async fn no_request_begins_before_the_rules_are_known() {
 
     let message = Command::send_text("later".parse().unwrap(), "Still there?".into());
     fixture.submit_command(conversation_id(1), &test_visitor(1), message).await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn plain_live_message_causes_no_further_write() {
+    let fixture = SessionsFixture::start().await;
+    let desk = SlowDesk(Mutex::new(Some("new")), ChangeFeed::default());
+    fixture.sessions.follow_site_rules(Arc::new(desk));
+    let id = fixture.start_assigned_conversation(1).await;
+    fixture.submit_command(id, &test_visitor(1), message_command("preview")).await.unwrap();
+    let event_count = fixture.stored_event_count(id);
+    let summary = fixture.journal.load_conversation_summary(id).await.unwrap().unwrap();
+
+    for (author, key) in [(test_agent(7), "a"), (test_visitor(1), "b"), (test_agent(7), "c")] {
+        fixture.submit_command(id, &author, message_command(key)).await.unwrap();
+    }
+
+    assert_eq!(fixture.stored_event_count(id), event_count + 3);
+    assert_eq!(fixture.journal.load_conversation_summary(id).await.unwrap(), Some(summary));
 }

@@ -71,8 +71,8 @@ impl EmailReceiver {
             start.is_queue_named = true;
             received.origin.data.insert(CONTINUES_CONVERSATION.into(), "true".into());
         }
-        if let Some(resolved) = existing.as_ref().filter(|one| one.request.outcome().is_some())
-            && self.folds_new_words(personal, resolved).await?
+        if let Some(summary) = &existing
+            && self.folds_new_words(personal, summary).await?
         {
             received.origin.data.insert(FOLDS_NEW_WORDS.into(), "true".into());
         }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 pub const SUBJECT: &str = "subject";
 /// The end of the text, which looks like quoted history or a signature.
 pub const FOLDED: &str = "folded";
-/// `true` if a reply to a resolved conversation has a folded line that nobody has written before.
+/// `true` if a reply has a folded line that nobody has written before.
 pub const FOLDS_NEW_WORDS: &str = "folds_new_words";
 /// The id of the file with the mail's source.
 pub const ORIGINAL: &str = "original";
