@@ -174,6 +174,9 @@ test("an agent whose device is dropped goes off call, is told, and can test the 
 test("an agent goes off call when the push service rejects the site's key", async () => {
   await lockPhone();
   service.dropDevices(403);
+  // Each conversation has its own budget of pushes.
+  await chat.resolve().stored;
+  chat = await visitor.start({ name: "Ada", text: "One more thing" });
 
   await mentionAlex("Are you still there?");
 
