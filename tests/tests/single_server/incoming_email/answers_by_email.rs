@@ -5,6 +5,7 @@ use super::over_imap::bracketed_value;
 use super::sample_emails::{read_sample, start_shop};
 use super::{Supervisor, compose_email};
 use crate::staff_accounts::call;
+use frontdesk_proto::v1::SenderCheck;
 use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use mail_parser::MessageParser;
@@ -58,6 +59,14 @@ async fn reply_to_all_has_signature_and_file_and_gives_the_colleague_no_secret()
     poster.post_sample("continued", "reply-from-cc").await;
     caller.call_json("CreateMessage", json!({ "conversationId": id, "text": "Private" })).await;
     assert!(!email.wait_for_emails("mara.quill", 3).await[2].contains(ivo));
+
+    // Ivo may have learnt this id from a reply to all.
+    let ours = email.read_mailbox("mara.quill").remove(0);
+    let headers = format!("In-Reply-To: <{}>\n", bracketed_value(&ours, "Message-ID"));
+    let forged = compose_email("mara.quill@example.com", "2@x", &headers, "My orders?");
+    poster.expect_outcome("continued", &forged).await;
+    let origin = supervisor.read_messages(&id).await.pop().and_then(|last| last.origin);
+    assert_eq!(origin.expect("it came by email").sender_check(), SenderCheck::Unverified);
 }
 
 #[tokio::test(flavor = "multi_thread")]

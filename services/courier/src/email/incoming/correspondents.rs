@@ -6,11 +6,12 @@ use super::parsed_email::ParsedEmail;
 use super::receiver::{EmailReceiver, PersonalEmail};
 use super::sender_check::check_sender;
 use super::thread_search::FoundThread;
-use super::threads::ThreadEvidence;
+use super::threads::{EmailSender, ThreadEvidence};
 use crate::email::outgoing::EmailKey;
 use crate::event_pages::read_events_before;
 use frontdesk_core::conversation::MAX_COPIES;
 use frontdesk_core::conversation::SenderCheck;
+use frontdesk_core::conversation::email_facts::CC;
 use frontdesk_core::email::EmailSettings;
 use frontdesk_core::email::copies::was_in_copy;
 use frontdesk_core::email_address::EmailAddress;
@@ -83,6 +84,24 @@ impl ParsedEmail {
 }
 
 impl EmailReceiver {
+    /// Our signed ids verify a reply only while nobody else can know them. A customer's "Reply to
+    /// all" gives them to the other recipients.
+    pub(super) async fn check_sender_in_thread(
+        &self,
+        sender: EmailSender<'_>,
+        thread: &FoundThread,
+    ) -> Result<SenderCheck, ApiError> {
+        let check = sender.check_for_continuing(&thread.as_candidate()).unwrap_or(sender.check);
+        if check == sender.check {
+            return Ok(check);
+        }
+
+        let (events, has_earlier) =
+            read_events_before(&self.context, thread.summary.id, Seq::ZERO).await?;
+        let had_copies = events.iter().any(|event| !event.body.origin_fact(CC).is_empty());
+        Ok(if had_copies || has_earlier { sender.check } else { check })
+    }
+
     /// The conversation in which the sender was in Cc. Its customer must be a recipient of this
     /// mail, because the customer can read the conversation.
     pub(super) async fn find_thread_of_colleague(

@@ -268,7 +268,10 @@ impl EmailReceiver {
         let linked_thread = link.as_ref().and_then(|link| link.thread.as_ref());
         let own_thread = threads.iter().find(|t| check_of(t).is_some()).or(linked_thread);
         let new_link = link.as_ref().filter(|_| own_thread.is_none());
-        personal.sender.check = own_thread.and_then(check_of).unwrap_or(sender.check);
+
+        if let Some(thread) = own_thread {
+            personal.sender.check = self.check_sender_in_thread(sender, thread).await?;
+        }
         if known.is_none()
             && email.restored_id.is_none()
             && let Some(rejection) = self.find_rejection(&personal, own_thread).await?
