@@ -51,7 +51,9 @@ impl Channel {
         }
 
         let mut text = Arc::from(cut_to_bytes(&message.text, MAX_TEXT_BYTES));
-        mask_card_numbers(&mut text);
+        if !self.site.privacy.keep_card_numbers {
+            mask_card_numbers(&mut text);
+        }
         message.text = text.to_string();
 
         let channel = &self.config.name;

@@ -22,6 +22,7 @@ pub(crate) const TABLES: FeatureTables = FeatureTables {
     }],
 };
 
+const SENDERS_PER_ROUND: usize = 10_000;
 /// Leaves out the rows that an erasure has cleared.
 const OF_SENDER: &str = "waiting_channel_messages WHERE site = $1 AND sender = $2 AND place > 0";
 const CLEAR: &str = "UPDATE waiting_channel_messages SET message = '', place = 0 WHERE site = $1";
@@ -73,7 +74,7 @@ impl CourierStore {
     ) -> StoreResult<Vec<VisitorId>> {
         let select = sql!(
             "SELECT sender FROM waiting_channel_messages WHERE site = $1 AND channel = $2
-            GROUP BY sender ORDER BY min(received_at)",
+            GROUP BY sender ORDER BY min(received_at) LIMIT {SENDERS_PER_ROUND}",
             site,
             channel,
         );

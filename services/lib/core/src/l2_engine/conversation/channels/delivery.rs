@@ -97,7 +97,8 @@ impl Conversation {
         command: &Command,
     ) -> Option<CommandOutcome> {
         let Command::Send { client_msg_id, .. } = command else { return None };
-        if by.agent_id().is_none() || !client_msg_id.as_str().contains(RESEND_MARK) {
+        let is_resend = client_msg_id.as_str().split_inclusive(':').any(|part| part == RESEND_MARK);
+        if by.agent_id().is_none() || !is_resend {
             return None;
         }
 
