@@ -21,8 +21,8 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const MAX_ROUND_INTERVAL: Duration = Duration::from_secs(4);
 const ROUND_DEADLINE: Duration = Duration::from_secs(30);
 const SUMMARIES_PER_CALL: u32 = 100;
-const FLOOD_WORDS: &str = "too many visitors have asked and left, so the newest are in the view Missed \
-    (limits site_left_anonymous_chats and site_left_chats_with_contact)";
+const FLOOD_WORDS: &str =
+    "too many visitors have asked and left, so the newest are in the view Missed";
 
 pub(crate) struct AssignmentSubject(pub(crate) CourierContext);
 
@@ -83,8 +83,8 @@ impl AssignmentRounds<'_> {
         let team = InboxTeam { site: &site, enabled_accounts, agents, now: clock.now() };
 
         let excess = self.assigner.take_excess(self.context.budgets.limits());
-        let is_flooded = !excess.is_empty();
-        let missed = excess.into_iter().map(|id| (id, Command::ResolveAsMissed));
+        let reached_limits = BTreeSet::from_iter(excess.iter().map(|(_, limit)| *limit));
+        let missed = excess.into_iter().map(|(id, _)| (id, Command::ResolveAsMissed));
         let timers = self.assigner.find_outdated_timers(&site, version);
         let timers = timers.into_iter().map(|id| (id, Command::CheckTimers));
 
@@ -95,8 +95,8 @@ impl AssignmentRounds<'_> {
             answers.push(sessions.submit_command(envelope));
         }
 
-        if is_flooded {
-            store.report_flood(self.site, "visitors", FLOOD_WORDS, team.now).await;
+        for limit in reached_limits {
+            store.report_flood(self.site, limit, FLOOD_WORDS, team.now).await;
         }
         futures::future::join_all(answers).await.into_iter().try_for_each(|answer| answer.map(drop))
     }

@@ -104,8 +104,9 @@ impl InboxAssigner {
     }
 
     /// Forgets and returns the conversations that must end as missed, because the site has too many.
-    /// These are the newest, so a flood displaces nothing that was there before it.
-    pub fn take_excess(&mut self, limits: &LimitSettings) -> Vec<ConversationId> {
+    /// These are the newest, so a flood displaces nothing that was there before it. Each comes
+    /// with the name of its limit.
+    pub fn take_excess(&mut self, limits: &LimitSettings) -> Vec<(ConversationId, &'static str)> {
         let mut excess = Vec::new();
         let resources = [Resource::LeftAnonymousChats, Resource::LeftChatsWithContact];
         for limit in resources.into_iter().flat_map(|resource| limits.resource_limits(resource)) {
@@ -116,11 +117,11 @@ impl InboxAssigner {
             });
             let mut by_age: Vec<_> = of_kind.collect();
             by_age.sort_unstable();
-            excess.extend(by_age.into_iter().skip(cap).map(|(_, id)| id));
+            excess.extend(by_age.into_iter().skip(cap).map(|(_, id)| (id, limit.name)));
         }
 
         excess.truncate(MAX_MISSED_PER_ROUND);
-        excess.iter().for_each(|id| self.forget_conversation(*id));
+        excess.iter().for_each(|(id, _)| self.forget_conversation(*id));
         excess
     }
 

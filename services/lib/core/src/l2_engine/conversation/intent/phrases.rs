@@ -27,6 +27,7 @@ pub(super) const THANKS: &str = "\
     excelente, merci, merci bien, mille mercis, un grand merci, je vous remercie, parfait, \
     grazie, grazie mille, perfetto, obrigado, obrigada, muito obrigado, muito obrigada, valeu, \
     bedankt, dank je, dank je wel, dankjewel, dank u, dank u wel, tack, takk, kiitos, dziękuję, \
+    tack så mycket, tusen takk, mange tak, kiitos paljon, dziękuję bardzo, hartelijk dank, \
     dzięki, děkuji, teşekkürler, teşekkür ederim, terima kasih, ευχαριστώ, спасибо, \
     спасибо большое, большое спасибо, дякую, شكرا, شكرا جزيلا, תודה, תודה רבה, \
     谢谢, 謝謝, 多谢, 感谢, 非常感谢, 太感谢了, 谢了, 辛苦了, 太好了, 很好, 很满意, 非常满意, \

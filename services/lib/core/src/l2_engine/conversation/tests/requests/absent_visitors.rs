@@ -85,7 +85,7 @@ fn flood_is_bounded_and_displaces_no_earlier_or_known_customer() {
                 assigner
                     .take_excess(&LimitSettings::default())
                     .into_iter()
-                    .map(|id| id.as_uuid().as_u128()),
+                    .map(|(id, _)| id.as_uuid().as_u128()),
             );
         }
     }
