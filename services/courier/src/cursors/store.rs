@@ -353,6 +353,25 @@ impl CourierStore {
         self.change_in_steps(update).await
     }
 
+    /// Ends the pause of failed cursors. Their revision stays, so a running call is not repeated.
+    pub(crate) async fn make_retries_due(
+        &self,
+        site: &SiteId,
+        name: &str,
+        now: Timestamp,
+    ) -> StoreResult<()> {
+        let update = sql!(
+            "UPDATE subscribers SET due_at = $3 WHERE {OF_SUBSCRIBER} AND conversation = ANY(ARRAY(
+                SELECT conversation FROM {FAILED_CURSORS} WHERE {OF_SUBSCRIBER}
+                    AND failing_since IS NOT NULL AND due_at > $3
+                LIMIT {ROWS_PER_STEP} /*postgres FOR NO KEY UPDATE SKIP LOCKED*/))",
+            site,
+            name,
+            now,
+        );
+        self.execute(update).await
+    }
+
     /// Removes the cursors that were finished with an erased conversation before `before`.
     pub(crate) async fn remove_erased_cursors(
         &self,

@@ -92,7 +92,7 @@ impl Adapter for Generic {
     fn classify(&self, answer: &PlatformAnswer) -> PlatformResult<()> {
         match answer.status {
             410 => Err(PlatformError::WindowClosed(answer.text())),
-            _ => answer.classify_by_status(&answer.text()),
+            _ => answer.classify_by_status(&format!("HTTP {} {}", answer.status, answer.text())),
         }
     }
 

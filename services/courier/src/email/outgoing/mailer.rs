@@ -8,6 +8,7 @@ use super::mime::{AnswerParts, ComposedEmail, EmailAuthor};
 use super::smtp::SmtpServer;
 use super::texts::EmailTexts;
 use crate::CourierContext;
+use crate::email::EMAIL_CHANNEL;
 use crate::email::status::EmailProblem;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::addresses::Verification;
@@ -203,7 +204,10 @@ impl Mailer {
         let subject = mail_server_of(site);
         let now = self.context.clock.now();
         let Err(failure) = result else {
-            store.report_working(&subject, now).await;
+            if store.report_working(&subject, now).await {
+                let _else_after_their_pause =
+                    store.make_retries_due(site, EMAIL_CHANNEL, now).await;
+            }
             return Ok(());
         };
 

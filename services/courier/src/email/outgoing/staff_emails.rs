@@ -8,7 +8,7 @@ use super::texts::{fill_in_site, texts_for_language};
 use crate::channels::conversations::hash_fields;
 use frontdesk_core::email::EmailClass;
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::health::HealthEntry;
+use frontdesk_core::health::{HealthEntry, HealthKind};
 use frontdesk_core::identity::password_link::LinkPurpose;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::{AgentAccount, SiteConfig};
@@ -60,6 +60,10 @@ impl Mailer {
         let texts = texts_for_language(site.languages.first().map_or("", |first| first.as_str()));
         let mut draft =
             EmailDraft::automatic(texts, fill_in_site(texts.health_subject, &site.title));
+        // Such a notice can only leave after the repair.
+        if entries.iter().any(|entry| entry.subject.kind == HealthKind::MailServer) {
+            draft.content.introduction = texts.mail_server_is_back.into();
+        }
         draft.content.messages = entries.iter().map(show_health_entry).collect();
         draft.content.button =
             Some(EmailLink { label: texts.open_health, url: self.public_link(page)? });

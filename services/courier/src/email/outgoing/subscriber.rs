@@ -9,6 +9,7 @@ use super::plan::{
     plan_emails,
 };
 use crate::channels::conversations::report_delivery;
+use crate::email::EMAIL_CHANNEL;
 use crate::email::status::{
     EmailKind, EmailProblem, EmailState, EmailStatus, email_status_activity,
 };
@@ -37,7 +38,7 @@ pub(super) struct EmailSubscriber(pub(super) Arc<Mailer>);
 impl Subscriber for EmailSubscriber {
     fn profile(&self) -> SubscriberProfile {
         SubscriberProfile {
-            name: "email".into(),
+            name: EMAIL_CHANNEL.into(),
             kind: "email",
             pace: Pace::ForEmail,
             start: SubscriberStart::WhenAdded,

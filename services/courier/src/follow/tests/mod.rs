@@ -182,6 +182,28 @@ async fn failing_conversation_waits_and_holds_up_no_other() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn repair_ends_the_pause_before_a_retry() {
+    let prompt = prompt_recorder();
+    let test = Fixture::new(5, &[&prompt]).await;
+    let chat = test.start_chat(test.now());
+    prompt.fail_in(chat.conversation, |batch| NextCall::Retry {
+        at: batch.now + Millis::from_mins(1_000_000),
+        error: Problem::without_code("away"),
+    });
+    let _follower = test.start_follower().await;
+    let site = demo_site();
+    test.wait_until(async || {
+        test.context.cursors.count(&site, "prompt").await.unwrap().failing == 1
+    })
+    .await;
+
+    prompt.answer_with(BatchOutcome::done);
+    test.context.store.make_retries_due(&site, "prompt", test.now()).await.unwrap();
+
+    test.wait_until(async || prompt.has_reached(chat)).await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn timer_survives_a_restart_and_repeats_kept_events() {
     let lazy = lazy_recorder();
     let test = Fixture::new(RARE_CHECK_SECS, &[&lazy]).await;

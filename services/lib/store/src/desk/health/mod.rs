@@ -39,11 +39,12 @@ impl DeskDatabase {
         self.add_failures(subject, 1, words, now).await
     }
 
-    /// Costs one read while nothing changes, so every success may call it.
-    pub async fn report_working(&self, subject: &HealthSubject, now: Timestamp) {
-        let known = self.find_health_entry(subject).await;
-        if known.is_ok_and(|entry| entry.is_some_and(|entry| entry.failures == 0)) {
-            return;
+    /// Costs one read while nothing changes, so every success may call it. Returns whether an outage
+    /// has ended.
+    pub async fn report_working(&self, subject: &HealthSubject, now: Timestamp) -> bool {
+        let known = self.find_health_entry(subject).await.ok().flatten();
+        if known.as_ref().is_some_and(|entry| entry.failures == 0) {
+            return false;
         }
 
         let upsert = sql!(
@@ -56,6 +57,7 @@ impl DeskDatabase {
             now,
         );
         self.execute(upsert).await.unwrap_or_else(|error| log_lost_report(&error));
+        known.is_some_and(|entry| entry.is_broken())
     }
 
     pub async fn report_scheduled_success(
@@ -235,7 +237,7 @@ mod tests {
         assert_eq!((entry.since, entry.words.as_str()), (at(3), "no credit"));
         assert_eq!(desk.list_health_of_all_sites().await, Ok(vec![entry]));
 
-        desk.report_working(&model, at(6)).await;
+        assert!(desk.report_working(&model, at(6)).await);
         assert!(!desk.find_health_entry(&model).await.unwrap().unwrap().is_broken());
     }
 
