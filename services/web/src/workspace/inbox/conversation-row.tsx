@@ -13,6 +13,7 @@ import { ChannelIcon, channelTitle, findChannel } from "../channels/site-channel
 import { useRenameCheck } from "../customers/use-customer";
 import { Avatar, Badge, RatingBadge } from "../kit";
 import { useCustomerName } from "../store/customer-name";
+import { ALERT_TITLES } from "../store/incoming/alert-list";
 import { useStaffStore } from "../store/use-workspace";
 import { outcomeName } from "../tickets/outcomes";
 import { priorityText } from "../tickets/ticket-texts";
@@ -43,6 +44,7 @@ export function ConversationRow(props: ConversationRowProps) {
     typist,
     findChannel(props.conversation.channel)?.title,
     !chat?.draft,
+    store.alerts.isUndelivered(props.conversation.conversationId),
     chat?.hasVisitorLeft(now),
   ];
   return useMemo(
@@ -129,6 +131,9 @@ function RowBadges({ conversation: row, isCurrent, query }: ConversationRowProps
         <Badge tone="info">
           <PencilIcon /> {t("draft")}
         </Badge>
+      )}
+      {store.alerts.isUndelivered(row.conversationId) && (
+        <Badge tone="bad">{ALERT_TITLES.undelivered}</Badge>
       )}
       {!!alarm && <Badge tone="bad">{alarm}</Badge>}
       {isResolved && !query?.state && !query?.outcome && (

@@ -153,7 +153,9 @@ impl RouteConditions {
             }
         }
 
-        if !any(&self.channel, &|channel| channel == visit.channel) {
+        // The workspace also shows a chat without a channel as one on the website.
+        let visited = if visit.channel.is_empty() { "web" } else { visit.channel };
+        if !any(&self.channel, &|channel| channel == visited) {
             return Some(FailedCondition::Channel);
         }
 
@@ -315,6 +317,12 @@ mod tests {
             failed_condition(page, "vat", &without),
             Some(FailedCondition::Attribute("id".into()))
         );
+    }
+
+    #[test]
+    fn chat_without_a_channel_counts_as_web() {
+        let web = RouteConditions { channel: vec!["web".into()], ..RouteConditions::default() };
+        assert_eq!(web.check_visit(&visit(&BTreeMap::new(), "")), None);
     }
 
     #[test]

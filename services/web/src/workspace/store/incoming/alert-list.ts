@@ -35,6 +35,11 @@ export class AlertList {
     return this.#alerts?.some(({ conversationId }) => conversationId === id) ?? false;
   }
 
+  isUndelivered(id: string): boolean {
+    const alert = this.#alerts?.find(({ conversationId }) => conversationId === id);
+    return alert?.kind === "ALERT_KIND_UNDELIVERED";
+  }
+
   /** Call this after each InboxPush. The next one repeats a load that has failed. */
   readonly reloadIfChanged = serialTask(async () => {
     const change = this.#store.inboxChangedAt ?? "";
