@@ -98,15 +98,24 @@ test("an agent finds the customer, but can neither export nor erase", async () =
 });
 
 test("an administrator exports the data without the note, and erases the customer", async () => {
+  const customer = { email: ADDRESS, name: "A. L." };
+  await call("CreateConversation", { kind: "FIRST_MESSAGE_KIND_FORM", customer, text: "Oolong?" });
+  await call("CreateView", { name: "Lovelace case" });
   const download = page.waitForEvent("download");
   await click(page, "More actions");
   await press("e", "Enter");
+  await page.getByRole("dialog").getByText("Lovelace case").waitFor();
+  await expectGoodPage(sam, "customer-export");
+  await click(page, "Export the data");
   const exported = await readFile(await (await download).path(), "utf8");
   assert.match(exported, /Where is my parcel/);
-  assert.doesNotMatch(exported, /Prefers email/);
+  assert.doesNotMatch(exported, /Prefers email|Oolong/);
 
-  await press("Enter", "End", "Enter");
+  await click(page, "More actions");
+  await press("End", "Enter");
   await page.getByText("1 conversation and 0 files").waitFor();
+  await page.getByRole("switch", { name: "A. L." }).check();
+  await page.getByText("2 conversations and 0 files").waitFor();
   await click(page, "Erase for good");
   await page.getByText("No customers yet").waitFor();
   assert.deepEqual(sam.problems, []);

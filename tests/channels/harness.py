@@ -26,6 +26,8 @@ ENVIRONMENT = {name: text for name, text in os.environ.items() if "FRONTDESK_" n
 }
 # Only a test that fails waits so long.
 WAIT_SECONDS = int(os.environ.get("WAIT_SECONDS", 45))
+ROLES = ["presence", "sessions", "gateways", "queueing", "routing", "couriers"]
+CLUSTER = ["cluster", "up", "--base-port=0", "--restart-delay-ms=0", *(f"--{r}=1" for r in ROLES)]
 FINAL_STATES = ["sent", "delivered", "read", "failed"]
 
 
@@ -54,7 +56,7 @@ class Frontdesk:
             self.process = subprocess.Popen(command, env=self.environment, **streams)
         line = self.process.stdout.readline()
         assert line, self.log.read_text()
-        ready = json.loads(line)
+        self.ready = ready = json.loads(line)
         self.url = ready.get("listen") or ready["gateways"][0]
         if not self.token:
             account = next(one for one in ready["agents"] if one["role"] == "administrator")
@@ -87,6 +89,15 @@ class Frontdesk:
     def api_key(self):
         key = {"bot": "Shop", "scopes": ["API_KEY_SCOPE_CONVERSATIONS_WRITE"]}
         return self.call("POST", "/v1/apiKeys", key)["apiKey"]
+
+    @cached_property
+    def email_key(self):
+        key = {"bot": "Mail server", "scopes": ["API_KEY_SCOPE_EMAIL"]}
+        return self.call("POST", "/v1/apiKeys", key)["apiKey"]
+
+    def post_email(self, text):
+        headers = {"Authorization": f"Bearer {self.email_key}", "Content-Type": "message/rfc822"}
+        return self.send("POST", "/v1/email", text.replace("\n", "\r\n").encode(), headers).json()
 
     @cached_property
     def identity_secret(self):

@@ -33,22 +33,29 @@ def issue_visitor_token(frontdesk, email, sub):
     return frontdesk.call("POST", "/v1/auth:issueVisitorToken", request)["token"]
 
 
+def new_conversation_id():
+    return str(UUID(f"{int(time.time() * 1_000):012x}70008000{secrets.token_hex(6)}"))
+
+
+def send_frame(frontdesk, token, kind, fields):
+    frames = [{"id": 1, "hello": {"token": token}}, {"id": 2, kind: fields}]
+    answer = frontdesk.send("POST", "/v1/frames", {"frames": frames})
+    assert answer.status == 200 and b'"error"' not in answer.body, (kind, answer.body[-300:])
+
+
 class Visitor:
     """Signs in if it has a `sub`. Otherwise it only claims its address."""
 
     def __init__(self, frontdesk, text="Hi", email=ADA, sub=None):
         self.frontdesk = frontdesk
         self.token = issue_visitor_token(frontdesk, email, sub)
-        self.chat = str(UUID(f"{int(time.time() * 1_000):012x}70008000{secrets.token_hex(6)}"))
+        self.chat = new_conversation_id()
         message = {"clientMsgId": "first", "text": text}
         self.request("start", firstMessage=message, attributes={"email": email} if email else {})
         self.id = self.events()[0]["by"]["id"]
 
     def request(self, kind, **fields):
-        hello = {"id": 1, "hello": {"token": self.token}}
-        frames = [hello, {"id": 2, kind: {"conversationId": self.chat} | fields}]
-        answer = self.frontdesk.send("POST", "/v1/frames", {"frames": frames})
-        assert answer.status == 200 and b'"error"' not in answer.body, answer
+        send_frame(self.frontdesk, self.token, kind, {"conversationId": self.chat} | fields)
 
     def events(self):
         return self.frontdesk.call("GET", f"/v1/conversations/{self.chat}/events")["events"]

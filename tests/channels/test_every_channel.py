@@ -64,11 +64,7 @@ class ByEmail(Person):
             lines += [f"Message-ID: <2.{self.address}>", f"In-Reply-To: <1.{self.address}>"]
         else:
             lines += [f"Message-ID: <1.{self.address}>"]
-        request = {"bot": f"Mail server {next_number()}", "scopes": ["API_KEY_SCOPE_EMAIL"]}
-        key = self.frontdesk.call("POST", "/v1/apiKeys", request)["apiKey"]
-        headers = {"Authorization": f"Bearer {key}", "Content-Type": "message/rfc822"}
-        email = "\r\n".join([*lines, "", text]).encode()
-        receipt = self.frontdesk.call("POST", "/v1/email", email, headers)
+        receipt = self.frontdesk.post_email("\n".join([*lines, "", text]))
         assert self.conversation in [None, receipt["conversationId"]]
         self.conversation = receipt["conversationId"]
 

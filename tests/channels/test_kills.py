@@ -14,13 +14,11 @@ from pathlib import Path
 
 import pytest
 from fake_platform import SECRET_MARK, Incoming, next_number
-from harness import Channel, Frontdesk, wait_until
+from harness import CLUSTER, Channel, Frontdesk, wait_until
 from platforms import list_platforms
 
 KILL_COUNT = 20
 # Only the courier fails, so one process of each other role is enough.
-ROLES = ["presence", "sessions", "gateways", "queueing", "routing", "couriers"]
-CLUSTER = ["cluster", "up", "--base-port=0", "--restart-delay-ms=0", *(f"--{r}=1" for r in ROLES)]
 
 
 def chat_until(is_done, customer):

@@ -123,7 +123,7 @@ class RenderedSettings(unittest.TestCase):
         for file in (chart.REPOSITORY_FOLDER / "services/node/src/cluster").glob("*.rs"):
             for function in re.split(r"\bfn ", file.read_text()):
                 name = re.match(r"\w*", function)[0]
-                used_sections = set(re.findall(rf"settings\s*\.({'|'.join(roles)})\b", function))
+                used_sections = set(re.findall(rf"settings\s*\.(?:complete_)?({'|'.join(roles)})(?:_settings)?\b", function))
                 self.assertLessEqual(used_sections, allowed_sections.get(name, set()), name)
                 all_used_sections |= used_sections
         self.assertEqual(all_used_sections, {"gateway", "sessions", "queueing", "routing", "desk", "courier"})

@@ -135,7 +135,8 @@ async fn only_file_requests_fail_without_object_store() {
 
     let visitor_id = conversation.visitor.expect("the conversation has no visitor").id;
     gateway.run_ctl(&["customer", "erase", &visitor_id]);
-    assert_eq!(read_objects(&object_store), []);
+    let keys = Vec::from_iter(read_objects(&object_store).into_iter().map(|(key, _)| key));
+    assert!(matches!(&keys[..], [logged] if logged.contains("erasures/")), "{keys:?}");
     assert_eq!(agent_files.download_file(&file.id).await.status, 404);
     cluster.stop();
 }

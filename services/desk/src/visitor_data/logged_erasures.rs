@@ -86,7 +86,7 @@ impl VisitorDataService {
 
     /// Completes both sides, so a new log gets all earlier erasures. A failure does not stop the
     /// other entries. Returns the first error.
-    pub(super) async fn compare_with_log(&self, log: &ErasureLog) -> Result<(), DeskError> {
+    async fn compare_with_log(&self, log: &ErasureLog) -> Result<(), DeskError> {
         // The log is read first, because a running erasure writes its row first.
         let entries = log.list_entries().await.map_err(log_error)?;
         let select = sql!("SELECT id, is_done FROM logged_erasures").long_read();

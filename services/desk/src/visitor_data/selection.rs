@@ -156,7 +156,8 @@ impl VisitorDataService {
 
         for address in &selection.addresses {
             let wanted = to_comparable_address(address);
-            if wanted.is_empty() || candidates.len() > MAX_COMPARED_RECORDS as usize {
+            selection.has_more_related |= candidates.len() > MAX_COMPARED_RECORDS as usize;
+            if wanted.is_empty() || selection.has_more_related {
                 continue;
             }
             let mut same = store.list_customers(site, &wanted, None, MAX_COMPARED_RECORDS).await?;

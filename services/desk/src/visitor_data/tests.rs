@@ -347,6 +347,28 @@ async fn record_selects_conversations_without_the_courier_and_stays_erased() {
 }
 
 #[tokio::test]
+async fn repeated_erasure_spares_newer_data() {
+    let VisitorDataFixture { sessions, service, _folder, .. } = VisitorDataFixture::new().await;
+    let site = demo_site_id();
+    let visitor = new_visitor_id();
+    let old = sessions.start_conversation(visitor, "");
+    let lost = ConversationId::from_uuid(Uuid::now_v7());
+    sessions.clock.set(at_day(2));
+    let new = sessions.start_conversation(visitor, "");
+    sessions.resolve_conversation(new, visitor);
+    sessions.rate_conversation(new, visitor);
+    let before = sessions.role.summary(new);
+
+    service.erase_again(&site, &[old, lost], &[visitor], at_day(1)).await.unwrap();
+    for seq in [before.head_seq, before.head_seq.next()] {
+        service.remove_message_again(&site, new, seq, at_day(1)).await.unwrap();
+    }
+
+    assert!(sessions.role.summary(old).erased);
+    assert_eq!(sessions.role.summary(new), before);
+}
+
+#[tokio::test]
 async fn record_expires_with_its_last_conversation() {
     let fixture = VisitorDataFixture::new().await;
     let sessions = &fixture.sessions;

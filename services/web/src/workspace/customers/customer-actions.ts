@@ -1,11 +1,6 @@
 // Changes and exports a customer's record.
 
-import {
-  type ApiRequest,
-  type Customer,
-  type ExportCustomerPage,
-  HttpError,
-} from "@frontdesk/client/api";
+import { type ApiRequest, type ExportCustomerPage, HttpError } from "@frontdesk/client/api";
 import { saveBlob } from "../../ui/save-blob";
 import { requestErrorText } from "../problems/request-error-texts";
 import { customerCache } from "../store/customer-name";
@@ -36,13 +31,14 @@ export async function saveCustomer(store: StaffStore, customerId: string, edits:
   }
 }
 
-export async function exportCustomer(store: StaffStore, { customerId }: Customer): Promise<void> {
-  store.showToast(t("exporting"));
-  const pages = await store.call("ExportCustomer", { customerId });
+export async function exportCustomer(
+  store: StaffStore,
+  request: ApiRequest<"ExportCustomer">,
+): Promise<void> {
+  const pages = await store.call("ExportCustomer", request);
   const json = JSON.stringify(joinExportPages(pages), undefined, 2);
-  saveBlob(new Blob([json], { type: "application/json" }), `customer-${customerId}.json`);
-  const count = pages[0]?.withheldConversationIds?.length;
-  store.showToast(count ? t("exportWithheld", { count }) : t("exported"));
+  saveBlob(new Blob([json], { type: "application/json" }), `customer-${request.customerId}.json`);
+  store.showToast(t("exported"));
 }
 
 /** One document, with the content of each file in Base64. */
@@ -58,6 +54,6 @@ export function joinExportPages(pages: ExportCustomerPage[]) {
     if (file) file.content += atob(attachmentContent);
   }
   for (const file of conversations.flatMap(({ files }) => files)) file.content = btoa(file.content);
-  const { customer, keptOutEmails, staffComments } = pages[0] ?? {};
-  return { customer, conversations, keptOutEmails, staffComments };
+  const { customer, includedCustomers, keptOutEmails, staffComments } = pages[0] ?? {};
+  return { customer, includedCustomers, conversations, keptOutEmails, staffComments };
 }

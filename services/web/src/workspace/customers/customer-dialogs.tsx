@@ -1,4 +1,4 @@
-// Creates, merges and erases customers.
+// Creates and merges customers.
 
 import type { Customer } from "@frontdesk/client/api";
 import { createRandomId } from "@frontdesk/client/staff";
@@ -10,18 +10,17 @@ import {
   FormDialog,
   Labeled,
   LoadFailure,
-  Loading,
   OptionList,
   Switch,
 } from "../kit";
 import { navigate, routeHref } from "../navigation/router";
 import { customerCache, getRecordName } from "../store/customer-name";
 import { usePagedAnswer } from "../store/paged-answer";
-import { useQuery, useStaffStore } from "../store/use-workspace";
+import { useStaffStore } from "../store/use-workspace";
 import { customerErrorText } from "./customer-actions";
 import { t } from "./texts";
 
-interface CustomerDialogProps {
+export interface CustomerDialogProps {
   customer: Customer;
   close(): void;
 }
@@ -136,36 +135,5 @@ function DuplicateChooser({
       />
       <LoadFailure {...answer} />
     </Dialog>
-  );
-}
-
-export function EraseDialog({ customer, close }: CustomerDialogProps) {
-  const store = useStaffStore();
-  const { customerId } = customer;
-  const trial = useQuery("EraseCustomer", { customerId, dryRun: true });
-  const erase = async () => {
-    await store.call("EraseCustomer", { customerId });
-    navigate(routeHref(["customers"]), { replace: true });
-    customerCache.remove(customer);
-    store.showToast(t("erased"));
-  };
-  const counts = trial.data && {
-    conversations: t("conversationCount", { count: trial.data.conversationCount ?? 0 }),
-    files: t("fileCount", { count: trial.data.attachmentCount ?? 0 }),
-  };
-  return (
-    <FormDialog
-      title={t("eraseTitle", { name: getRecordName(customer) })}
-      submitLabel={t("erase")}
-      danger
-      canSubmit={Boolean(counts)}
-      submit={erase}
-      describeError={customerErrorText}
-      close={close}
-    >
-      {trial.isLoading && <Loading rows={2} />}
-      {counts && <p>{t("eraseHelp", counts)}</p>}
-      <LoadFailure {...trial} />
-    </FormDialog>
   );
 }

@@ -10,15 +10,20 @@ import { lazyComponent } from "../navigation/lazy";
 import { routeHref, usePageTitle } from "../navigation/router";
 import { getRecordName } from "../store/customer-name";
 import { useStaffStore, useWorkspace } from "../store/use-workspace";
-import { exportCustomer } from "./customer-actions";
 import { CustomerDetails } from "./customer-details";
-import { EraseDialog, MergeDialog } from "./customer-dialogs";
+import { MergeDialog } from "./customer-dialogs";
 import { CustomerConversations, formatDate, RatingsCard } from "./customer-history";
+import { EraseDialog, ExportDialog } from "./privacy-dialogs";
 import { t } from "./texts";
 import { useCustomer } from "./use-customer";
 
 const NewConversationDialog = lazyComponent(() => import("../composer/new-conversation-dialog"));
-const DIALOGS = { write: NewConversationDialog, merge: MergeDialog, erase: EraseDialog };
+const DIALOGS = {
+  write: NewConversationDialog,
+  merge: MergeDialog,
+  export: ExportDialog,
+  erase: EraseDialog,
+};
 
 export function CustomerProfile({ id }: { id: string }) {
   const { customer, error, isMissing, reload } = useCustomer(id);
@@ -74,10 +79,13 @@ function ProfileActions({ customer }: { customer: Customer }) {
   const store = useStaffStore();
   const [dialog, setDialog] = useState<keyof typeof DIALOGS>();
   const OpenDialog = dialog && DIALOGS[dialog];
-  const download = () => store.attempt(() => exportCustomer(store, customer));
   const items = [
     { label: t("mergeWith"), Icon: MergeIcon, run: () => setDialog("merge") },
-    store.isAdministrator && { label: t("export"), Icon: DownloadIcon, run: download },
+    store.isAdministrator && {
+      label: t("exportCustomer"),
+      Icon: DownloadIcon,
+      run: () => setDialog("export"),
+    },
     store.isAdministrator && {
       label: t("eraseCustomer"),
       Icon: Trash2Icon,

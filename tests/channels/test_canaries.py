@@ -1,0 +1,197 @@
+"""Enters unique words wherever a customer's data can enter, and then exports and erases her."""
+
+import json
+import re
+import subprocess
+import time
+import tomllib
+from base64 import b64decode
+
+import jwt
+import pytest
+from canaries import FRAMES, ROUTES, Canaries, list_entrances
+from harness import CLUSTER, Channel, Frontdesk
+from platforms.generic import Generic
+from shop_fixtures import new_conversation_id, send_frame
+
+SETTINGS = {
+    "queues": [{"name": "general"}, {"name": "sales"}],
+    "fields": [{"name": "order", "title": "Order", "kind": "text"}],
+    "scorecards": [{"name": "Support", "categories": [{"name": "Tone"}]}],
+    "widget": {"show_visited_pages": True},
+    "email": {"sender_address": "support@shop.example"},
+}
+NOT_ENTERED = {
+    "DeclineOffer": "needs an agent who is online",
+    "ForceRelease": "needs an agent who is online",
+    "InviteAgent": "needs an agent who is online",
+    "RunMacro": "only names a macro",
+    "EmailTranscript": "needs a mail server, which the cluster lacks",
+}
+NEVER_STORED = {"Typing.text", "SearchConversationsRequest", "ImportedConversation.external_id"}
+
+
+class Person:
+    def __init__(self, server, name):
+        self.server, self.words = server, Canaries(name)
+        self.address = self.words.new_word("From") + "@mail.example"
+        self.records = []
+
+    def call(self, request, **given):
+        verb, path = ROUTES[request]
+        body = self.words.fill(request, **given)
+        return self.server.call(verb, re.sub(r"\{(\w+)\}", lambda m: body.pop(m[1]), path), body)
+
+    def send_frame(self, token, request, **given):
+        send_frame(self.server, token, FRAMES[request], self.words.fill(request, **given))
+
+    def chat(self):
+        word = self.words.new_word
+        site = {"siteKey": self.server.ready["siteKey"]}
+        claims = {"sub": word("JWT sub"), "name": word("JWT name"), "exp": int(time.time()) + 600}
+        claims["attributes"] = {"plan": word("JWT attribute")}
+        signed = {"identityToken": jwt.encode(claims, self.server.identity_secret)}
+        token = self.server.call("POST", "/v1/auth:issueVisitorToken", site | signed)["token"]
+        send_frame(self.server, token, "start", {"conversationId": new_conversation_id()})
+        self.records.append(f"external_id={claims['sub']}")
+
+        issued = self.server.call("POST", "/v1/auth:issueVisitorToken", site)
+        token, chat = issued["token"], {"conversation_id": new_conversation_id()}
+        self.records.append(issued["subject"]["id"])
+
+        self.send_frame(token, "StartConversation", **chat)
+        self.send_frame(token, "SendMessage", **chat, client_msg_id="1")
+        self.send_frame(token, "ViewPage", **chat)
+        self.send_frame(token, "Typing", **chat, typing=True)
+        self.send_frame(token, "ProvideContact", **chat, email=self.address)
+        self.work_on(chat)
+        self.send_frame(token, "RateConversation", **chat, score=2)
+        self.call("BlockVisitorRequest", **chat, duration="86400s")
+
+    def work_on(self, chat):
+        staff = self.server.token
+        account = next(one for one in self.server.ready["agents"] if one["role"] == "agent")
+        login = {"site": "demo", "email": account["email"], "password": account["password"]}
+        agent = self.server.call("POST", "/v1/auth:signIn", login)
+
+        # In the inbox, nobody needs to be online.
+        self.call("ResolveConversationRequest", **chat)
+        self.call("ReopenConversationRequest", **chat)
+        self.call("CreateMessageRequest", **chat)
+        for request in ["SetTags", "SetFields"]:
+            self.send_frame(staff, request, **chat)
+        for request in ["AddNote", "SendWhisper"]:
+            self.send_frame(staff, request, **chat, client_msg_id=request)
+        for request in ["CreateNoteRequest", "OfferCallRequest", "SortQuestionRequest"]:
+            self.call(request, **chat)
+        self.call("UpdateConversationRequest", **chat, remove_tags=None)
+        self.send_frame(staff, "TransferConversation", **chat, queue="sales")
+        self.send_frame(agent["token"], "SendMessage", **chat, client_msg_id="2")
+        state = self.call("ResolveConversationRequest", **chat)
+
+        review = {
+            "scorecard": "Support",
+            "ratings": {"Tone": 3},
+            "agent_id": agent["subject"]["id"],
+        }
+        self.call("SetReviewRequest", **chat, **review, comments=[self.words.fill("ReviewComment")])
+        room = self.call("EnsureRoomRequest", name="Team")["roomId"]
+        text = f"{self.words.new_word('room')} in {state['reference'].lower()}"
+        self.call("PostToRoomRequest", room_id=room, text=text)
+
+    def write_emails(self):
+        word = self.words.new_word
+        headers = f"From: {word('From name')} <{self.address}>\nSubject: {word('Subject')}\n"
+        parts = (
+            f"Cc: {word('Cc')}@mail.example\nX-Other: {word('header')}\n"
+            f"Message-ID: <{word('Message-ID')}@x>\nContent-Type: multipart/mixed; boundary=b\n\n"
+            f"--b\nContent-Type: text/html\n\n<p>{word('body')}</p>\n"
+            f"--b\nContent-Disposition: attachment; filename={word('file name')}.bin\n"
+            f"Content-Type: application/octet-stream\n\n{word('file')}\n--b--\n"
+        )
+        conversation = self.server.post_email(headers + parts)["conversationId"]
+        self.server.post_email(f"{headers}Auto-Submitted: auto-replied\n\n{word('filtered')}")
+        self.call("SetEmailCopiesRequest", conversation_id=conversation)
+
+    def enter_by_api(self):
+        fill = self.words.fill
+        plan = {"plan": fill("CustomerAttribute")}
+        self.call("UpdateCustomerRequest", customer_id=f"email={self.address}", attributes=plan)
+        self.records.append(self.call("CreateCustomerRequest")["customerId"])
+        self.call("SearchConversationsRequest", reference=None, page_token=None)
+
+        claim = fill("CustomerReference", email=self.address, external_id=None)
+        form = self.call("CreateConversationRequest", customer=claim, kind=1)
+        self.records.append(form["visitor"]["id"])
+
+        at = "2020-01-01T00:00:00Z"
+        history = {"messages": [fill("ImportedMessage", at=at)], "rating": 3, "resolved_at": at}
+        customer = fill("CustomerReference")
+        imported = fill("ImportedConversation", customer=customer, channel="email", **history)
+        [result] = self.call("ImportConversationsRequest", conversations=[imported])["results"]
+        assert "problem" not in result
+        self.records.append(f"external_id={customer['external_id']}")
+
+    def write_in_messenger(self, channel):
+        customer = channel.new_customer(self.words.new_word("messenger address"))
+        customer.write(self.words.new_word("messenger text"))
+        self.records.append(self.server.call("GET", customer.path)["conversation"]["visitor"]["id"])
+
+    def select(self, action, **fields):
+        path = f"/v1/customers/email={self.address}:{action}"
+        answer = self.server.send("POST", path, {"includeCustomerIds": self.records, **fields})
+        assert answer.status == 200, answer.body
+        return [json.loads(line) for line in answer.body.splitlines()]
+
+
+def read_all_storage(server):
+    """PostgreSQL's own files keep erased bytes for a while, so its tables stand for them."""
+    files = [path for path in server.folder.rglob("*") if "postgres" not in path.parts]
+    contents = {str(path): path.read_bytes() for path in files if path.is_file()}
+    if "settings" in server.ready:
+        url = tomllib.loads(contents[server.ready["settings"]].decode())["postgres"]["url"]
+        dump = subprocess.check_output(["pg_dump", "--data-only", url])
+        contents |= {table.split()[0].decode(): table for table in dump.split(b"\nCOPY ")}
+    return contents
+
+
+def check_export(person, other):
+    pages = person.select("export", includeNotes=True)
+    text = json.dumps(pages)
+    files = b"".join(map(b64decode, re.findall(r'"attachmentContent": "(.*?)"', text)))
+    export = text.encode() + files
+
+    missing = set(person.words.places.values()) - person.words.find_places(export)
+    assert not {place for place in missing if not place.startswith(tuple(NEVER_STORED))}
+    assert not other.words.find_places(export)
+
+
+@pytest.mark.parametrize("command", [("dev", "--empty"), CLUSTER], ids=["sqlite", "postgresql"])
+def test_every_word_is_exported_and_erased(tmp_path, command):
+    settings = {"DESK__ERASURE_LOG__FOLDER": str(tmp_path / "erasures")}
+    settings["SESSIONS__SNAPSHOT_EVENTS"] = "3"
+    with (
+        Frontdesk(tmp_path, command, **settings) as server,
+        server.configured(SETTINGS),
+        Channel(server, Generic) as channel,
+    ):
+        ada, ben = Person(server, "ada"), Person(server, "ben")
+        for person in [ada, ben]:
+            person.chat()
+            person.write_emails()
+            person.enter_by_api()
+            person.write_in_messenger(channel)
+        assert list_entrances() - ada.words.messages == NOT_ENTERED.keys()
+        check_export(ada, ben)
+        assert "SendMessage.text" in ada.words.find_places(
+            b"".join(read_all_storage(server).values())
+        )
+
+        [erased] = ada.select("erase")
+
+        assert not erased.keys() & {"leftovers", "relatedCustomers"}, erased
+        found = {
+            name: ada.words.find_places(data) for name, data in read_all_storage(server).items()
+        }
+        assert not {name: places for name, places in found.items() if places}
+        check_export(ben, ada)
