@@ -45,7 +45,7 @@ impl<'a> StartBuilder<'a> {
         self
     }
 
-    /// The channel that the visitor uses, such as `app`: 1–32 characters of `a-z0-9-`.
+    /// The channel that the visitor uses: `web` or `app`.
     pub fn channel(mut self, name: impl Into<String>) -> Self {
         self.request.channel = name.into();
         self

@@ -121,7 +121,7 @@ fn build_start_request(
 
     let page = corrector.correct_page(&request.page, &site.privacy.page_parameters);
     let language = corrector.correct_language(&request.language);
-    let channel = corrector.correct_channel(site, &request.channel);
+    let channel = corrector.correct_channel(&request.channel);
     Ok(StartRequest {
         attributes,
         page,

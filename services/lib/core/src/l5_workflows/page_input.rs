@@ -1,11 +1,9 @@
 //! Corrects the values with which a web page starts a conversation. A mistake of the page must
 //! never stop a visitor, and a secret in the page's address must never be stored.
 
-use crate::addresses::EMAIL_CHANNEL;
 use crate::conversation::{
     MAX_ALL_ATTRIBUTES_BYTES, MAX_ATTRIBUTE_KEY_BYTES, MAX_ATTRIBUTE_VALUE_BYTES, MAX_ATTRIBUTES,
     MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MAX_PAGE_URL_BYTES, is_reserved_attribute,
-    is_valid_channel_name,
 };
 use crate::ids::QueueId;
 use crate::opening_hours::NamedTimeZone;
@@ -104,18 +102,11 @@ impl PageInputCorrector {
         "".into()
     }
 
-    /// An app may name itself, but a chat must not pass for an email, a form or a messenger.
-    pub fn correct_channel(&mut self, site: &SiteConfig, channel: &str) -> Option<Arc<str>> {
-        let is_messenger =
-            site.channels.iter().any(|own| own.name == channel || own.kind == channel);
-        if is_messenger || matches!(channel, EMAIL_CHANNEL | "form") {
-            self.warn(format!("the channel was ignored: only Frontdesk sets {channel:?}"));
-            return None;
-        }
-
-        let is_valid = is_valid_channel_name(channel);
+    /// A chat must not pass for an email or a messenger. The channel also outlasts an erasure.
+    pub fn correct_channel(&mut self, channel: &str) -> Option<Arc<str>> {
+        let is_valid = matches!(channel, "web" | "app");
         if !is_valid && !channel.is_empty() {
-            self.warn("the channel was ignored: it has 1 to 32 of a-z, 0-9 and -".into());
+            self.warn("the channel was ignored: it must be web or app".into());
         }
         is_valid.then(|| channel.into())
     }
