@@ -13,6 +13,7 @@ use frontdesk_core::customers::CustomerRecord;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::time::Timestamp;
+use frontdesk_proto::convert::customer_record_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::{ChangeAttempts, ErasureTarget};
@@ -48,10 +49,10 @@ impl VisitorDataService {
         let selection = self.select_customer(site, customer_id, included_ids).await?;
         let mut response = v1::EraseCustomerResponse {
             customer_id: selection.named.iter().map(|record| record.id.to_string()).collect(),
-            related_customers: selection.related_to_proto(),
+            related_customers: selection.related.iter().map(customer_record_to_proto).collect(),
+            leftovers: selection.leftovers.clone(),
             ..Default::default()
         };
-        response.leftovers = self.find_leftovers(site, &selection).await;
         for summary in selection.conversations.values() {
             response.conversation_count += u32::from(!summary.erased);
             response.attachment_count +=

@@ -109,10 +109,10 @@ impl VisitorData for VisitorDataService {
         };
 
         let mut page = self.export_from_features(customer).await?;
-        page.leftovers.extend(self.find_leftovers(site, &selection).await);
+        page.leftovers.extend(selection.leftovers);
         page.customer = selection.named.as_ref().map(customer_record_to_proto);
         page.included_customers = selection.included.iter().map(customer_record_to_proto).collect();
-        page.related_customers = selection.related_to_proto();
+        page.related_customer_ids = selection.related.iter().map(|r| r.id.to_string()).collect();
         if !include_notes {
             for record in page.customer.iter_mut().chain(&mut page.included_customers) {
                 record.note.clear();

@@ -10,7 +10,7 @@ use frontdesk_core::customers::CustomerRecord;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::convert::{customer_record_to_proto, event_from_proto};
+use frontdesk_proto::convert::event_from_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, ConversationPageStart};
 use frontdesk_store::desk::empty_customer_record;
@@ -36,7 +36,7 @@ pub(super) struct CustomerConversations {
     linked: BTreeSet<ConversationId>,
 }
 
-/// The data that an export or an erasure covers, and the records that it leaves.
+/// The data that an export or an erasure covers, and the data that it leaves.
 #[derive(Default)]
 pub(super) struct CustomerSelection {
     /// `None` for an address that is only claimed.
@@ -47,6 +47,7 @@ pub(super) struct CustomerSelection {
     pub(super) addresses: BTreeSet<String>,
     pub(super) related: Vec<CustomerRecord>,
     pub(super) has_more_related: bool,
+    pub(super) leftovers: Vec<v1::Leftover>,
 }
 
 impl CustomerSelection {
@@ -70,10 +71,6 @@ impl CustomerSelection {
         let summaries = self.conversations.values();
         let links = summaries.flat_map(|s| [s.id.to_string(), s.reference.to_string()]);
         links.chain(self.visitors().iter().map(ToString::to_string)).collect()
-    }
-
-    pub(super) fn related_to_proto(&self) -> Vec<v1::Customer> {
-        self.related.iter().map(customer_record_to_proto).collect()
     }
 
     /// Compares visitors, because a record that is not stored has no lasting id.
@@ -131,10 +128,14 @@ impl VisitorDataService {
 
         let found = self.scan_conversations(own).await?;
         self.add_related_records(site, &mut selection, &found).await?;
-        if selection.records().is_empty() && selection.related.is_empty() {
+        selection.conversations = found.own;
+        selection.leftovers = self.find_leftovers(site, &selection).await;
+
+        let is_mentioned = selection.leftovers.iter().any(|leftover| !leftover.name.is_empty());
+        if selection.records().is_empty() && selection.related.is_empty() && !is_mentioned {
             return Err(DeskError::NotFound("customer"));
         }
-        Ok(CustomerSelection { conversations: found.own, ..selection })
+        Ok(selection)
     }
 
     async fn add_related_records(

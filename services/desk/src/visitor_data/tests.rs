@@ -321,7 +321,7 @@ async fn record_selects_conversations_without_the_courier_and_stays_erased() {
     let export = async |customer_id| {
         let request = v1::ExportCustomerRequest { customer_id, ..Default::default() };
         let (page, exported) = service.begin_customer_export(&site, request).await.unwrap();
-        (exported, Vec::from_iter(page.related_customers.into_iter().map(|c| c.customer_id)))
+        (exported, page.related_customer_ids)
     };
     let (exported, related) = export(ada.clone()).await;
     assert_eq!(exported, [signed_in, reply]);

@@ -26,6 +26,9 @@ overwrites them, and in its logs, replicas and backups until you delete those. T
 copies in unused space at once, run VACUUM FULL: see \"Protect personal data\" in the
 handbook.";
 
+const RELATED_NOTICE: &str =
+    "These records are left out. Add those of the same person with --include:";
+
 /// One conversation of an export.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -85,12 +88,7 @@ fn print_customers(customers: &[Customer]) {
     print_table(&heading, customers.iter().map(to_row).collect());
 }
 
-fn print_leftovers(related: &[Customer], leftovers: &[Leftover]) {
-    if !related.is_empty() {
-        println!("\nThese records are left out. Add those of the same person with --include:");
-        print_customers(related);
-    }
-
+fn print_leftovers(leftovers: &[Leftover]) {
     let to_row = |Leftover { place, name }: &Leftover| {
         let name = if name.is_empty() { "(not searched in full)" } else { name.as_str() };
         [place.as_str(), name].map(terminal::replace_control_characters).to_vec()
@@ -118,7 +116,11 @@ async fn erase_customer_data(
         "" => println!("{verb} {conversations} and {files}. Nobody has verified this address."),
         id => println!("{verb} {conversations} and {files} of customer {id}."),
     }
-    print_leftovers(&erased.related_customers, &erased.leftovers);
+    if !erased.related_customers.is_empty() {
+        println!("\n{RELATED_NOTICE}");
+        print_customers(&erased.related_customers);
+    }
+    print_leftovers(&erased.leftovers);
     if erased.remains_until_vacuum {
         println!("{VACUUM_NOTICE}");
     }
@@ -179,13 +181,16 @@ async fn export_customer_data(
         .map_err(file_error_for_path(&path))?;
 
     // They name other people, so they stay out of the file.
-    whole["relatedCustomers"] = serde_json::json!(first_page.related_customers);
+    whole["relatedCustomerIds"] = serde_json::json!(first_page.related_customer_ids);
     whole["leftovers"] = serde_json::json!(first_page.leftovers);
     print_answer(output, &whole, |_| {
         let conversations = format_count(exported.len(), "conversation");
         let files = format_count(exported.iter().map(|e| e.files.len()).sum::<usize>(), "file");
         println!("Exported {conversations} and {files} to {}.", output_folder.display());
-        print_leftovers(&first_page.related_customers, &first_page.leftovers);
+        if !first_page.related_customer_ids.is_empty() {
+            println!("\n{RELATED_NOTICE}\n{}", first_page.related_customer_ids.join("\n"));
+        }
+        print_leftovers(&first_page.leftovers);
     })
 }
 

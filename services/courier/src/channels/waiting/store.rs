@@ -111,7 +111,7 @@ async fn erase_waiting_messages(
 ) -> StoreResult<()> {
     let site = erasure.site;
     let clear = match erasure.target {
-        ErasureTarget::Conversation(id) => sql!("{CLEAR} AND conversation = $2", site, id),
+        ErasureTarget::Conversation(id, _) => sql!("{CLEAR} AND conversation = $2", site, id),
         ErasureTarget::Visitor(id) => sql!("{CLEAR} AND visitor = $2", site, id),
         ErasureTarget::Expired { now, .. } => {
             sql!("{CLEAR} AND received_at < $2", site, now - CHANNEL_PATIENCE)

@@ -35,9 +35,11 @@ async fn export_customer(
     let with_notes = request.include_notes;
     let (first_page, conversations) =
         call.deps.visitor_data.begin_customer_export(call.site(), request).await?;
-    for record in first_page.customer.iter().chain(&first_page.included_customers) {
-        let details = json!({ "conversations": conversations.len(), "notes": with_notes });
-        call.audit(record.customer_id.clone(), details).await?;
+    let details = json!({ "conversations": conversations.len(), "notes": with_notes });
+    let id: String = first_page.customer.iter().map(|record| record.customer_id.as_str()).collect();
+    call.audit(id, details.clone()).await?;
+    for record in &first_page.included_customers {
+        call.audit(record.customer_id.clone(), details.clone()).await?;
     }
 
     let (pages, stream) = mpsc::channel(MAX_QUEUED_PAGES);
