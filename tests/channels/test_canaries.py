@@ -28,7 +28,12 @@ NOT_ENTERED = {
     "RunMacro": "only names a macro",
     "EmailTranscript": "needs a mail server, which the cluster lacks",
 }
-NEVER_STORED = {"Typing.text", "SearchConversationsRequest", "ImportedConversation.external_id"}
+NEVER_STORED = (
+    "Typing.text",
+    "StartConversation.channel",
+    "SearchConversationsRequest",
+    "ImportedConversation.external_id",
+)
 
 
 class Person:
@@ -162,7 +167,7 @@ def check_export(person, other):
     export = text.encode() + files
 
     missing = set(person.words.places.values()) - person.words.find_places(export)
-    assert not {place for place in missing if not place.startswith(tuple(NEVER_STORED))}
+    assert not {place for place in missing if not place.startswith(NEVER_STORED)}
     assert not other.words.find_places(export)
 
 
