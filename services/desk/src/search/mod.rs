@@ -32,7 +32,8 @@ async fn search_conversations(
     let mut filter = parse_filter(request)?;
     if !customer_id.is_empty() {
         let record = load_visible_customer(&call, &customer_id).await?;
-        let addresses = record.addresses.into_iter().map(|known| known.address).collect();
+        // A claim must not list the conversations of the address's owner.
+        let addresses = record.verified_addresses().map(|own| own.as_str().to_owned()).collect();
         filter.customer = Some((record.visitors.into_iter().collect(), addresses));
     }
 
