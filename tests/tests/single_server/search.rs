@@ -138,6 +138,7 @@ async fn agent_finds_and_reads_resolved_chats_of_others_but_no_live_ones() {
     let marks: Vec<bool> = (0..3).map(|n| page["hits"][n]["unverified"] == true).collect();
     assert_eq!(marks, [true, false, false]);
     assert_eq!(page["hits"][1]["conversation"]["visitor"]["name"], "Ada King");
+    expect_found(&supervisor, json!({ "customerId": visitor_id(&eve_state) }), &[live]).await;
 
     let token = server.sign_in(&server.agent_account(0)).await.token;
     let mut agent = server.connect_with_token(Transport::Grpc, &token).await;
