@@ -7,6 +7,7 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, Desk};
+use frontdesk_runtime::changes::{ChangeFeed, HasChangeFeed};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
@@ -93,7 +94,13 @@ async fn gateways_learn_the_heads_after_a_restart_during_an_outage_of_the_journa
     assert_eq!(fixture.bus.published_beacons(&gateway_id()).last(), Some(&(4, 4)));
 }
 
-struct DeskWithHealth(mpsc::Sender<Option<ConversationId>>);
+struct DeskWithHealth(mpsc::Sender<Option<ConversationId>>, ChangeFeed);
+
+impl HasChangeFeed for DeskWithHealth {
+    fn change_feed(&self) -> &ChangeFeed {
+        &self.1
+    }
+}
 
 #[async_trait::async_trait]
 impl Desk for DeskWithHealth {
@@ -113,7 +120,7 @@ async fn conversation_that_rejects_its_commands_reaches_health() {
     let (first_owner, _, broken) = start_neighbours().await;
     let fixture = first_owner.start_next_owner().await;
     let (sender, mut reports) = mpsc::channel(1);
-    fixture.sessions.report_bugs(Arc::new(DeskWithHealth(sender)));
+    fixture.sessions.report_bugs(Arc::new(DeskWithHealth(sender, ChangeFeed::default())));
     fixture.journal.lock_state().panics_on_load = Some(broken);
     run_ready_tasks().await;
 
