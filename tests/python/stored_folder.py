@@ -73,6 +73,8 @@ def add_to_sample_week(server, token):
     file = call(server, token, f"{chat}/attachments", b"Paid", headers)["id"]
     reply = {"text": "Here it is.", "attachmentIds": [file], "requestId": "sample"}
     post(f"{chat}/messages", **reply)
+    erased = post("customers", name="Erased")["customerId"]
+    post(f"customers/{erased}:erase")
     # The requests read only resolved conversations, because timers change the others.
     post(f"{chat}:resolve")
     start, end = (f"{datetime.now(UTC) - timedelta(days):%FT00:00:00Z}" for days in (8, 0))
