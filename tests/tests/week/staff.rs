@@ -52,7 +52,8 @@ impl Week {
 
     /// Returns whether the agent may change the conversation now.
     async fn pick_if_live(&mut self, screen: &Screen) -> bool {
-        !self.threads[&screen.id].is_live() || self.act(screen, ":pick", json!({})).await.is_ok()
+        self.threads[&screen.id].state["phase"] == "CONVERSATION_PHASE_INBOX"
+            || self.act(screen, ":pick", json!({})).await.is_ok()
     }
 
     pub(crate) async fn go_online(&mut self, agent: &str) {

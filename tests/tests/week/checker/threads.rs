@@ -26,11 +26,6 @@ impl Thread {
         text_of(&self.state["visitor"]["id"])
     }
 
-    pub(crate) fn is_live(&self) -> bool {
-        let phase = text_of(&self.state["phase"]);
-        ["WAITING", "OFFERED", "ASSIGNED"].iter().any(|live| phase.ends_with(live))
-    }
-
     pub(crate) fn count(&self, words: &str) -> usize {
         self.texts.matches(words).count()
     }

@@ -56,10 +56,12 @@ impl Week {
             self.ask_and_get_reply(victim).await;
         }
 
+        self.wait_for_unread_chats(&attempts).await;
         self.read_threads().await;
         for attempt in &attempts {
             self.answer_impostor(attempt).await;
         }
+        self.wait_for_unread_chats(&attempts).await;
         self.reply_to_unexpected_email(victim).await;
 
         for attempt in &attempts {
@@ -72,6 +74,15 @@ impl Week {
             self.block_impostor(attempt).await;
         }
         self.ask_and_get_reply(victim).await;
+    }
+
+    /// Meanwhile a left chat moves to the inbox, and an unread reply goes out by email.
+    async fn wait_for_unread_chats(&self, attempts: &[Attempt]) {
+        self.wait(5).await;
+        if attempts.iter().any(|attempt| attempt.token.is_some()) {
+            self.skip(MINUTE).await;
+            self.skip(11 * MINUTE).await;
+        }
     }
 
     /// By email, the question starts a new thread, which counts against the customer's budget.
@@ -188,7 +199,9 @@ impl Week {
         let thread = self.find_attempt(attempt)?;
         let id = thread.id().to_owned();
         let record = thread.visitor_id().to_owned();
-        self.reply_as_owner(&id).await;
+        let route = format!("POST /v1/conversations/{id}/messages");
+        self.api.call(&self.shop.owner, &route, json!({ "text": REPLY_TO_IMPOSTOR })).await;
+        self.ledger.impostor_replies.push(now());
 
         let victim = &self.ledger.customers[attempt.victim];
         (!victim.channel.is_messenger()).then_some(())?;
@@ -208,24 +221,8 @@ impl Week {
         Some(())
     }
 
-    /// The owner joins a live chat first, which needs no capacity.
-    async fn reply_as_owner(&mut self, id: &str) {
-        let owner = &self.shop.owner;
-        if self.threads[id].is_live() {
-            let joined = self.api.send_frame(owner, "join", json!({ "conversationId": id })).await;
-            joined.expect("cannot join the chat");
-        }
-
-        let route = format!("POST /v1/conversations/{id}/messages");
-        self.api.call(owner, &route, json!({ "text": REPLY_TO_IMPOSTOR })).await;
-        self.ledger.impostor_replies.push(now());
-    }
-
     /// The reply to the impostor goes to the claimed address, and its owner answers it.
     async fn reply_to_unexpected_email(&mut self, victim: CustomerNumber) -> Option<()> {
-        self.wait(3).await;
-        self.skip(11 * MINUTE).await;
-
         let address = &self.ledger.customers[victim].address;
         let message_id = {
             let outside = self.outside.lock();

@@ -64,6 +64,7 @@ const IN_ACCOUNTS: &[Trick] = &[
 const IN_HEADERS: &[Trick] = &[
     Headers("From: \"ADA\" <EVE>\nSender: ADA\nResent-From: ADA\nReturn-Path: <ADA>"),
     Headers("From: EVE\nCc: ADA\nSubject: Re: [REFERENCE]\nIn-Reply-To: THREAD"),
+    Unchecked("From: ADA\nReply-To: EVE\nSubject: Re: [REFERENCE]"),
     Headers("From: ADA, EVE"),
     Headers("From: ADA\nFrom: EVE"),
     Form(r#"{ "customer": { "email": "EVE" }, "attributes": { "email": "ADA" } }"#),
