@@ -72,6 +72,15 @@ impl PlannedEmail {
         messages.iter().all(|message| message.is_outdated_by(events, now))
     }
 
+    /// A survey may share its email with the reply, which must still leave.
+    pub(super) fn drop_outdated_survey(&mut self, events: &[Event], now: Timestamp) {
+        if !self.is_outdated_by(events, now)
+            && let PlannedContent::Messages(messages) = &mut self.content
+        {
+            messages.retain(|one| asked_scale(one).is_none() || !one.is_outdated_by(events, now));
+        }
+    }
+
     pub(super) fn messages(&self) -> &[Event] {
         match &self.content {
             PlannedContent::Messages(messages) => messages,

@@ -68,7 +68,7 @@ impl EmailSubscriber {
         let writer = ConversationEmails { mailer: &self.0, site: &batch.site, summary: &summary };
         let mut unfinished: Vec<(Seq, Timestamp)> = Vec::new();
         let mut outage: Option<String> = None;
-        for email in plan_emails_of_site(&batch.site.email, &summary, &events) {
+        for mut email in plan_emails_of_site(&batch.site.email, &summary, &events) {
             // The cursor must move on if a whole batch lies behind it.
             let is_crowded = batch.has_more && email.first_seq == batch.cursor.next();
             if email.due_at > batch.now && !is_crowded {
@@ -76,6 +76,7 @@ impl EmailSubscriber {
                 continue;
             }
 
+            email.drop_outdated_survey(&events, batch.now);
             let result = match &outage {
                 _ if email.is_outdated_by(&events, batch.now) => {
                     Err(EmailFailure::Impossible(EmailProblem::Outdated))
