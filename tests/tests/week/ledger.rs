@@ -51,7 +51,7 @@ pub(crate) struct AskedQuestion {
     pub(crate) at: Seconds,
     /// The customer is new, or was last served more than a day ago.
     pub(crate) begins_request: bool,
-    /// An agent has read it, and has chosen to resolve without a reply.
+    /// The customer, or an agent who has read it, has chosen to end it without a reply.
     pub(crate) is_dismissed: bool,
 }
 

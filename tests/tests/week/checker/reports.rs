@@ -20,6 +20,13 @@ fn list_lasting_resolves(thread: &Thread) -> Vec<Seconds> {
     times
 }
 
+/// A name that ends in `*` stands for all figures that begin like it.
+fn add_up(counts: &Value, name: &str) -> u64 {
+    let Some(prefix) = name.strip_suffix('*') else { return number_of(&counts[name]) };
+    let figures = counts.as_object().into_iter().flatten();
+    figures.filter(|(name, _)| name.starts_with(prefix)).map(|(_, count)| number_of(count)).sum()
+}
+
 impl Week {
     /// Once a day, it reads all past days.
     pub(super) async fn check_reports(&mut self) {
@@ -59,9 +66,9 @@ impl Week {
         for (figure, by_hand) in [
             ("conversations", starts.filter(|start| start.starts_with(date)).count()),
             ("staff_messages", replies.filter(|at| period.contains(at)).count()),
-            ("resolved", resolves.filter(|at| period.contains(at)).count()),
+            ("outcome_*", resolves.filter(|at| period.contains(at)).count()),
         ] {
-            if number_of(&counts[figure]) != by_hand as u64 {
+            if add_up(counts, figure) != by_hand as u64 {
                 let details = format!("{date} had {by_hand} {figure}, but it says {counts}");
                 self.ledger.fail("P10: a report differs from the count by hand", &details);
             }

@@ -200,7 +200,7 @@ impl Week {
         let id = thread.id().to_owned();
         let record = thread.visitor_id().to_owned();
         let route = format!("POST /v1/conversations/{id}/messages");
-        self.api.call(&self.shop.owner, &route, json!({ "text": REPLY_TO_IMPOSTOR })).await;
+        self.api.call(&self.shop.agents[0], &route, json!({ "text": REPLY_TO_IMPOSTOR })).await;
         self.ledger.impostor_replies.push(now());
 
         let victim = &self.ledger.customers[attempt.victim];
@@ -244,7 +244,13 @@ impl Week {
     }
 
     async fn block_impostor(&mut self, attempt: &Attempt) {
-        let Some(thread) = self.find_attempt(attempt) else { return };
+        let Some(id) = self.find_attempt(attempt).map(Thread::id) else { return };
+        let thread = &self.threads[id];
+        // The owner ends this one conversation on purpose, also if the customer has written in it.
+        for question in &mut self.ledger.questions {
+            question.is_dismissed |= attempt.may_join_record() && thread.count(&question.mark) > 0;
+        }
+
         let block =
             json!({ "conversationId": thread.id(), "reason": "Fraud", "duration": "864000s" });
         self.api.call(&self.shop.owner, "POST /v1/blocks", block).await;

@@ -36,7 +36,7 @@ pub(crate) enum Scene {
     Ask(Channel),
     GreetAndAsk(Channel),
     AskForPerson(Channel),
-    /// The customer chooses the first article that the assistant offers, and is then silent.
+    /// The customer chooses the first offered article, or confirms an answer, and is then silent.
     ChooseArticle,
     /// A visitor asks, and leaves an address.
     LeaveAddress,
@@ -158,6 +158,7 @@ impl Week {
 
         let answer = json!({ "askSeq": offer["seq"], "value": choice["value"] });
         let click = json!({ "clientMsgId": "click", "text": choice["label"], "answer": answer });
+        self.ledger.questions.last_mut()?.is_dismissed = choice["value"] == "helped";
         self.act_in_widget(screen.customer, "send", click).await
     }
 
