@@ -114,12 +114,11 @@ function AddressRow({ address, save }: { address: CustomerAddress; save: Save })
   };
   return (
     <div class="customer-address">
-      <span class="grow">
-        {mailbox}
+      <span>
+        <VerificationMark verification={address.verification} /> {mailbox}
         <wbr />
         {domain}
       </span>
-      <VerificationMark verification={address.verification} />
       <Menu
         label={t("addressActions", { address: address.address ?? "" })}
         class="icon-button small"
