@@ -91,6 +91,12 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
         assert_eq!(status, 200);
         assert_ne!(answer["isAddressClaimed"], true, "the conversation keeps its verification");
     }
+    for (action, count) in [("open_link", 2), ("change_recipient", 1)] {
+        let filter = json!({ "action": action, "actor": "visitor" });
+        let log = server.supervisor().await.call_json("ListAuditEntries", filter).await;
+        assert_eq!(log["entries"].as_array().map(Vec::len), Some(count), "{action}");
+    }
+
     let claimant = opened["token"]["subject"]["id"].as_str().expect("the token has no subject");
     server.run_ctl(&["customer", "erase", claimant]);
     assert_eq!(open_link(&server, secret).await.0, 404);

@@ -141,12 +141,14 @@ impl EmailSubscriber {
         }
         let Some(fired) = events.iter().find(|event| event.seq == email.seq) else { return Ok(()) };
 
+        // A visitor can make a rule fire again and again, so only macros get an entry each.
+        let macro_seq = fired.by.agent_id().map(|_| fired.seq.get());
         let entry = AuditEntry::for_first_time(
             summary.site.clone(),
             AuditAuthor::of_fired_rule(&fired.by, fired.at),
             AuditAction::EMAIL_TRANSCRIPT,
             summary.id.to_string(),
-            serde_json::json!({ "to_other_address": false }).to_string(),
+            serde_json::json!({ "macro_seq": macro_seq, "to_other_address": false }).to_string(),
         );
         with_deadline(CALL_DEADLINE, "desk", self.0.context.desk.record_audit_entry(entry)).await
     }

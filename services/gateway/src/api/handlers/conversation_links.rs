@@ -5,7 +5,7 @@ use super::Handlers;
 use crate::api::ApiState;
 use crate::api::calls::PublicCall;
 use crate::deps::{CALL_DEADLINE, with_deadline};
-use crate::identity::audit::record_conversation_read;
+use crate::identity::audit::{ConversationAccess, record_conversation_access};
 use crate::identity::auth::{
     EXPIRED_VISITOR_TOKEN_GRACE, issue_token_with_lifetime, visitor_principal,
 };
@@ -23,7 +23,8 @@ use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_core::time::Millis;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, SiteConfig, is_link_for_address};
+use frontdesk_rpc::{ApiError, SiteConfig, encode_hex, is_link_for_address};
+use ring::digest::{SHA256, digest};
 
 /// An open page loses its access at most this long after its link has expired.
 const LINK_TOKEN_LIFETIME: Millis = Millis::from_mins(60);
@@ -51,7 +52,7 @@ async fn open_conversation_link(
     let (site, basis) = found.ok_or_else(|| ApiError::NotFound("link".into()))?;
 
     let principal = visitor_principal(&link.site, summary.visitor.id, summary.visitor.name.clone());
-    record_conversation_read(&call, &principal, call.peer, AuditAction::OPEN_LINK, &summary)
+    record_conversation_access(&call, &principal, call.peer, access_by_link(summary.id, secret))
         .await?;
 
     let is_address_claimed = !summary.is_private_to_address()
@@ -71,6 +72,18 @@ async fn open_conversation_link(
         is_address_claimed,
         widget_page: widget_page.unwrap_or_default(),
     })
+}
+
+/// Each link gets one entry, so the limits on emails bound them. The hash only tells links apart.
+fn access_by_link(conversation: ConversationId, secret: &str) -> ConversationAccess {
+    let hash = digest(&SHA256, secret.as_bytes());
+    let details = serde_json::json!({ "link": encode_hex(&hash.as_ref()[..4]) });
+    ConversationAccess {
+        action: AuditAction::OPEN_LINK,
+        conversation,
+        details,
+        is_uninvolved: false,
+    }
 }
 
 /// A browser with both the link and the claimant's own token verifies the address. Returns

@@ -1,5 +1,6 @@
 //! Requests that only visitors may send.
 
+use super::conversation_editor::ConversationEditor;
 use super::conversation_opening::submit_opening_command;
 use super::conversation_start::{self, NewConversation};
 use super::{
@@ -9,6 +10,7 @@ use crate::deps::{COMMAND_DEADLINE, with_deadline};
 use crate::identity::customers::check_anonymous_visitors_allowed;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::connection::ConnectedClient;
+use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{Command, ContactDetails, ConversationPhase};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::Resource;
@@ -94,14 +96,22 @@ pub(super) fn provide_contact_details(
     client.require_visitor()?;
     let v1::ProvideContact { conversation_id, email, phone, text } = request;
     let [email, phone, text] = [email, phone, text].map(|given| given.trim().into());
-    let command = Command::ProvideContact(ContactDetails { email, phone, text });
+    let contact = ContactDetails { email, phone, text };
     let client = client.clone();
     let id = conversation_id.parse()?;
     Ok(RequestExecution::ordered(async move {
-        // Contact details reopen a resolved conversation, so the limits for reopening apply to it.
         let visitor = Some(client.principal().clone());
         let call = client.shared.deps.sessions.read_conversation_summary(id, visitor);
         let summary = with_deadline(COMMAND_DEADLINE, "sessions", call).await?;
+        let old_address = summary.email_address.as_deref().filter(|_| !contact.email.is_empty());
+        if old_address.is_some_and(|old| !old.eq_ignore_ascii_case(&contact.email)) {
+            let details = serde_json::json!({ "is_replaced": true });
+            let editor = ConversationEditor::of_client(&client);
+            editor.audit_change(&summary, AuditAction::CHANGE_RECIPIENT, details).await?;
+        }
+
+        // Contact details reopen a resolved conversation, so the limits for reopening apply to it.
+        let command = Command::ProvideContact(contact);
         if matches!(summary.phase, ConversationPhase::Resolved { .. }) {
             client.shared.limiter.spend_both(CHAT_START_RESOURCES, &client.requester, 1)?;
             return submit_reopening_command(&client, id, command).await;

@@ -84,12 +84,13 @@ impl AuditAction {
     pub const RESET_WEBHOOK_SECRETS: Self = Self::new("reset_webhook_secrets");
 
     /// The ways by which a participant takes a conversation out of the desk.
-    const DISCLOSURES: [Self; 6] = [
+    const DISCLOSURES: [Self; 7] = [
         Self::DOWNLOAD_TRANSCRIPT,
         Self::DOWNLOAD_FILE,
         Self::EMAIL_TRANSCRIPT,
         Self::OPEN_LINK,
         Self::SET_EMAIL_COPIES,
+        Self::CHANGE_RECIPIENT,
         Self::SEND_VERIFICATION_EMAIL,
     ];
 
