@@ -1,7 +1,9 @@
 """All tests share one Frontdesk. A test of every platform runs for all of them at the same time."""
 
+import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from pathlib import Path
 
 import pytest
 from fake_platform import SECRET_MARK
@@ -14,6 +16,14 @@ RESULT = pytest.StashKey()
 def frontdesk(tmp_path_factory):
     with Frontdesk(tmp_path_factory.mktemp("frontdesk")) as server:
         yield server
+
+
+@pytest.fixture
+def cluster_folder():
+    """As root, PostgreSQL runs as another user, who must be able to enter."""
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder).chmod(0o711)
+        yield Path(folder)
 
 
 @pytest.fixture

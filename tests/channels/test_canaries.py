@@ -172,11 +172,11 @@ def check_export(person, other):
 
 
 @pytest.mark.parametrize("command", [("dev", "--empty"), CLUSTER], ids=["sqlite", "postgresql"])
-def test_every_word_is_exported_and_erased(tmp_path, command):
-    settings = {"DESK__ERASURE_LOG__FOLDER": str(tmp_path / "erasures")}
+def test_every_word_is_exported_and_erased(cluster_folder, command):
+    settings = {"DESK__ERASURE_LOG__FOLDER": str(cluster_folder / "erasures")}
     settings["SESSIONS__SNAPSHOT_EVENTS"] = "3"
     with (
-        Frontdesk(tmp_path, command, **settings) as server,
+        Frontdesk(cluster_folder, command, **settings) as server,
         server.configured(SETTINGS),
         Channel(server, Generic) as channel,
     ):

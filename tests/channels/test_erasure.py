@@ -25,7 +25,7 @@ def run_ctl(server, *words):
 
 
 def send_email(server, text, sender=f"Ada Lovelace <{ADA}>"):
-    return server.post_email(f"From: {sender}\nMessage-ID: <{text.split()[0]}@x>\n\n{text}")
+    return server.post_email(f"From: {sender}\nMessage-ID: <{hash(text)}@x>\n\n{text}")
 
 
 def erase_ada(server, **fields):

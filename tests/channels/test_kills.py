@@ -4,13 +4,11 @@ import json
 import os
 import random
 import signal
-import tempfile
 import threading
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
-from pathlib import Path
 
 import pytest
 from fake_platform import SECRET_MARK, Incoming, next_number
@@ -53,12 +51,9 @@ def kill_courier(frontdesk, platform, during_send):
 
 
 @pytest.mark.kills
-def test_killed_courier_loses_no_message_and_stores_each_once():
+def test_killed_courier_loses_no_message_and_stores_each_once(cluster_folder):
     with ExitStack() as stack:
-        folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        # As root, PostgreSQL runs as another user, who must be able to enter.
-        folder.chmod(0o711)
-        frontdesk = stack.enter_context(Frontdesk(folder, CLUSTER))
+        frontdesk = stack.enter_context(Frontdesk(cluster_folder, CLUSTER))
         channels = [stack.enter_context(Channel(frontdesk, one)) for one in list_platforms()]
         customers = [channel.new_customer() for channel in channels * 2]
         pool, is_done = stack.enter_context(ThreadPoolExecutor(len(customers))), threading.Event()
@@ -80,4 +75,6 @@ def test_killed_courier_loses_no_message_and_stores_each_once():
             totals.update(questions=len(questions), replies=len(replies), repeated_sends=repeats)
         print(dict(totals))
         assert totals["repeated_sends"], "no kill has interrupted a send"
-        assert not any(SECRET_MARK in log.read_text() for log in folder.rglob("courier*.log"))
+        assert not any(
+            SECRET_MARK in log.read_text() for log in cluster_folder.rglob("courier*.log")
+        )

@@ -29,7 +29,7 @@ const PERSONAL_DATA: &[PersonalData] = &[
     },
     searched_texts!(
         "filtered_email",
-        "SELECT id, email, coalesce(conversation, visitor), '[]'
+        "SELECT id, email, coalesce(CASE WHEN is_from_robot THEN conversation END, visitor), '[]'
         FROM kept_out_emails WHERE site = $1"
     ),
 ];
