@@ -64,6 +64,6 @@ pub fn customer_address_to_proto(address: &CustomerAddress) -> v1::CustomerAddre
     }
 }
 
-pub(super) fn verification_to_proto(verification: Option<Verification>) -> i32 {
+pub fn verification_to_proto(verification: Option<Verification>) -> i32 {
     verification.map_or(0, |verification| verification.to_proto().into())
 }

@@ -35,7 +35,9 @@ pub use client_views::{
     summary_to_conversation_state,
 };
 pub use consent::{consent_from_proto, consent_text_to_proto, consent_to_proto};
-pub use customer::{customer_address_to_proto, customer_record_to_proto, customer_to_proto};
+pub use customer::{
+    customer_address_to_proto, customer_record_to_proto, customer_to_proto, verification_to_proto,
+};
 pub use enums::{WireEnum, scope_from_proto, scope_to_proto};
 pub use envelope::{
     decode_command_envelope, encode_command_envelope, principal_from_proto, principal_to_proto,

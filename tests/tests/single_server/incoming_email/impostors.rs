@@ -53,11 +53,13 @@ async fn only_from_and_a_trusted_relay_lead_into_a_record() {
     let automatic = format!("{reply_to}Auto-Submitted: auto-replied\n");
     poster.expect_outcome("robot", &compose_email(EVE, "2@x", &automatic, "Intruder")).await;
 
-    assert_eq!(supervisor.read_lines(&own).await, ["Mine", "By form"]);
+    assert_eq!(supervisor.read_lines(&own).await, ["Mine"]);
+    let filtered = supervisor.caller.call_json("ListKeptOutEmails", json!({})).await;
+    assert!(!filtered.to_string().contains("VERIFICATION_SENDER"), "{filtered}");
     let customer = json!({ "customerId": format!("email={ADA}") });
     let export = server.run_ctl(&["call", "ExportCustomer", &customer.to_string()]);
     assert_eq!(
-        ["Mine", "Early", "Intruder"].map(|text| export.contains(text)),
+        ["By form", "Early", "Intruder"].map(|text| export.contains(text)),
         [true, false, false]
     );
 }
@@ -69,11 +71,15 @@ async fn block_and_budget_of_weak_evidence_spare_the_owner() {
     let supervisor = Supervisor::sign_in(&server).await;
     let reply_to = &*format!("Reply-To: {ADA}\n");
     let passed = "Authentication-Results: mx; dmarc=pass\n";
-    poster.expect_outcome("started", &compose_email(ADA, "1@x", passed, "Mine")).await;
+    let own = poster.expect_outcome("started", &compose_email(ADA, "1@x", passed, "Mine")).await;
 
     for (from, headers) in [(EVE, reply_to), (FORM, reply_to), (ADA, "")] {
-        let abuse = || compose_email(from, &format!("{}@x", new_uuid()), headers, "Abuse");
-        poster.expect_outcome("started", &abuse()).await;
+        let headers = format!("{headers}In-Reply-To: <1@x>\n");
+        let abuse = || compose_email(from, &format!("{}@x", new_uuid()), &headers, "Abuse");
+        let guessed_id = format!("next.{from}");
+        poster
+            .expect_outcome("started", &compose_email(from, &guessed_id, &headers, "Abuse"))
+            .await;
         let id = poster.expect_outcome("started", &abuse()).await;
         poster.expect_outcome("429", &abuse()).await;
 
@@ -83,7 +89,10 @@ async fn block_and_budget_of_weak_evidence_spare_the_owner() {
     }
 
     assert_eq!(supervisor.wait_for_conversation("Mine").await.phase(), ConversationPhase::Inbox);
-    poster.expect_outcome("started", &compose_email(ADA, "2@x", passed, "Again")).await;
+    poster
+        .expect_outcome("started", &compose_email(ADA, &format!("next.{ADA}"), passed, "Again"))
+        .await;
+    assert_eq!(supervisor.read_messages(&own).await.len(), 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]

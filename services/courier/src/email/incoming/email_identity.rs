@@ -9,8 +9,9 @@ use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::visitor_ids::derive_visitor_id;
 
 /// Includes the sender, so that nobody can suppress a mail by using its Message-ID first.
-pub(super) fn email_id_of_sender(from: &str, message_id: &[u8]) -> ClientMsgId {
-    hashed_message_id("mail", &[from.as_bytes(), message_id])
+pub(super) fn email_id_of_sender(from: &str, passed_dmarc: bool, message_id: &[u8]) -> ClientMsgId {
+    let kind = if passed_dmarc { "auth" } else { "mail" };
+    hashed_message_id(kind, &[from.as_bytes(), message_id])
 }
 
 /// The key of the conversation in which this sender continues another. It equals the id of no mail,
@@ -52,9 +53,10 @@ impl ParsedEmail {
         }
 
         let from = &self.sender_key();
+        let passed_dmarc = self.check == SenderCheck::Verified;
         match self.message_id.as_str() {
-            "" => email_id_of_sender(from, &self.content_hash),
-            message_id => email_id_of_sender(from, message_id.as_bytes()),
+            "" => email_id_of_sender(from, passed_dmarc, &self.content_hash),
+            message_id => email_id_of_sender(from, passed_dmarc, message_id.as_bytes()),
         }
     }
 }

@@ -14,7 +14,7 @@ use frontdesk_core::health::{HealthKind, HealthSubject};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::text::cut_to_bytes;
-use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::convert::{timestamp_to_proto, verification_to_proto};
 use frontdesk_proto::v1::KeptOutEmail;
 use frontdesk_rpc::{ApiError, EmailReceipt, SiteConfig, with_deadline};
 use std::sync::Arc;
@@ -81,6 +81,7 @@ impl EmailReceiver {
             received_at: Some(timestamp_to_proto(now)),
             reason: reason.to_owned(),
             sender: clean_email_line(sender, MAX_EMAIL_BYTES),
+            verification: verification_to_proto(email.check.verification()),
             subject,
             text: cut_to_bytes(&text, MAX_LISTED_TEXT_BYTES).to_owned(),
             conversation_id: answered.map(|id| id.to_string()).unwrap_or_default(),

@@ -85,7 +85,7 @@ async fn replies_share_a_linked_conversation_after_a_failure_and_after_an_erasur
     roles.sessions.apply_command(chat, &claimant, &Command::Start(Box::new(start))).unwrap();
     // The simplest way for a mail to refer to the chat.
     let record = IncomingEmailRecord { conversation: chat, is_appended: true };
-    let answered = email_id_of_sender(ADA, b"0@x");
+    let answered = email_id_of_sender(ADA, false, b"0@x");
     context.store.record_incoming_email(&site, &answered, record, Timestamp::ZERO).await.unwrap();
     let service = IncomingEmailService::new(&context).unwrap();
     let reply = async |number: u32| {

@@ -86,9 +86,13 @@ impl EmailReceiver {
     ) -> Result<Vec<FoundThread>, ApiError> {
         let mut conversations = Vec::new();
         for message_id in email.references.iter().take(MAX_CANDIDATES) {
-            let earlier_email = email_id_of_sender(sender_key, message_id.as_bytes());
-            let record = self.context.store.find_incoming_email(site, &earlier_email).await;
-            conversations.extend(record.map_err(store_error_to_api_error)?.map(|r| r.conversation));
+            for passed_dmarc in [true, false] {
+                let earlier_email =
+                    email_id_of_sender(sender_key, passed_dmarc, message_id.as_bytes());
+                let record = self.context.store.find_incoming_email(site, &earlier_email).await;
+                conversations
+                    .extend(record.map_err(store_error_to_api_error)?.map(|r| r.conversation));
+            }
         }
 
         let references: Vec<_> =

@@ -61,11 +61,15 @@ impl EmailSender<'_> {
 
         let has_started_it = candidate.visitor == self.visitor;
         let is_signed = candidate.evidence == ThreadEvidence::Signed;
+        let began_with = |evidence| candidate.verification == Some(evidence);
         match self.check {
             // A sender with a broken mail server can go on in the conversation that they started.
             SenderCheck::Failed => (has_started_it && is_signed).then_some(self.check),
             SenderCheck::Claimed => has_started_it.then_some(self.check),
             _ if candidate.verification.is_none() => None,
+            // A block for such an email would otherwise hit the better evidence of the owner.
+            SenderCheck::Relayed if !is_signed && !began_with(Verification::Relay) => None,
+            SenderCheck::Unverified if !is_signed && began_with(Verification::Channel) => None,
             // A signed-in customer may have had our emails sent to another address before.
             SenderCheck::Unverified if has_started_it && is_signed => Some(SenderCheck::Verified),
             SenderCheck::Unverified | SenderCheck::Verified | SenderCheck::Relayed => {
@@ -79,7 +83,7 @@ impl EmailSender<'_> {
     pub(super) fn needs_linked_conversation(&self, candidate: &ThreadCandidate<'_>) -> bool {
         let may_link = match self.check {
             SenderCheck::Claimed => candidate.evidence == ThreadEvidence::Signed,
-            check => check.verification().is_some(),
+            check => check.verification().is_some() && candidate.verification.is_none(),
         };
         may_link && self.has_address_of(candidate) && self.check_for_continuing(candidate).is_none()
     }

@@ -113,9 +113,13 @@ impl EmailKey {
         std::array::from_fn(|index| tag.as_ref()[index])
     }
 
-    /// All claims of an address share one set of limits, and leave those of its owner alone.
-    pub(super) fn hash_for_claims(&self, address: EmailAddressHash) -> EmailAddressHash {
-        self.mac_bytes("claims", &Uuid::from_bytes(address).to_string())
+    /// A group of emails to an address shares one set of limits, and leaves those of its owner alone.
+    pub(super) fn hash_for_group(
+        &self,
+        address: EmailAddressHash,
+        group: &str,
+    ) -> EmailAddressHash {
+        self.mac_bytes(group, &Uuid::from_bytes(address).to_string())
     }
 
     pub(super) fn unsubscribe_token(&self, site: &SiteId, address: &EmailAddress) -> String {

@@ -149,8 +149,8 @@ impl Mailer {
             return Err(EmailFailure::Impossible(EmailProblem::Unsubscribed));
         }
 
-        if conversation.is_some_and(|summary| could_anybody_type(summary, &to)) {
-            address = key.hash_for_claims(address);
+        if let Some(group) = conversation.and_then(|summary| weak_evidence_group(summary, &to)) {
+            address = key.hash_for_group(address, group);
         }
         let conversation = conversation.map(|summary| summary.id);
         let at = self.context.clock.now();
@@ -276,9 +276,14 @@ impl Mailer {
     }
 }
 
-fn could_anybody_type(summary: &ConversationSummary, to: &EmailAddress) -> bool {
+/// `None` if no stranger can have chosen this recipient.
+fn weak_evidence_group(summary: &ConversationSummary, to: &EmailAddress) -> Option<&'static str> {
     let own = summary.verified_email().filter(|own| own.as_str() == to.as_str());
-    own.is_none_or(|own| own.verification() == Verification::Relay)
+    match own.map(|own| own.verification()) {
+        None | Some(Verification::Relay) => Some("typed"),
+        Some(Verification::Sender) => Some("unchecked"),
+        Some(_) => None,
+    }
 }
 
 fn mail_server_of(site: &SiteId) -> HealthSubject {

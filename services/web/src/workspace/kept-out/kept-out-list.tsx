@@ -3,6 +3,7 @@
 import type { ApiResponse } from "@frontdesk/client/api";
 import { ChevronDownIcon, MailXIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
+import { VerificationMark } from "../addresses/verification-mark";
 import { describeTime } from "../dates";
 import { Badge, Button, EmptyState, LoadFailure, Loading } from "../kit";
 import { conversationHref } from "../navigation/router";
@@ -56,6 +57,7 @@ function EmailRow({ email, reload }: { email: KeptOutEmail; reload(): void }) {
           <span class="row-text">
             <strong dir="auto">{email.subject || t("noSubject")}</strong>
             <span class="muted">
+              <VerificationMark verification={email.verification} />{" "}
               {[email.sender, describeTime(email.receivedAt)].filter(Boolean).join(" · ")}
             </span>
           </span>
