@@ -131,7 +131,7 @@ class Person:
 
         at = "2020-01-01T00:00:00Z"
         history = {"messages": [fill("ImportedMessage", at=at)], "rating": 3, "resolved_at": at}
-        customer = fill("CustomerReference")
+        customer = fill("CustomerReference", email_verified=True)
         imported = fill("ImportedConversation", customer=customer, channel="email", **history)
         [result] = self.call("ImportConversationsRequest", conversations=[imported])["results"]
         assert "problem" not in result

@@ -15,7 +15,7 @@ from servers import REPOSITORY
 
 NOW = datetime.now(UTC)
 YESTERDAY = NOW - timedelta(days=1)
-ADA = {"externalId": "4711", "email": "ada@shop.example"}
+ADA = {"externalId": "4711", "email": "ada@shop.example", "emailVerified": True}
 MESSAGE = {"at": YESTERDAY.isoformat(), "text": "Asked yesterday"}
 HISTORY = {"conversations": [{"externalId": "1", "customer": ADA, "messages": [MESSAGE]}]}
 # The beginning of each task's heading, and a part of its output.
