@@ -54,7 +54,7 @@ fn first_answer_that_has_failed_is_due_again() {
 
     alarms::check_timers_at(&mut chat, 110);
     assert_eq!(
-        ["answers_due", "answers_in_time"].map(|name| chat.reported_count(None, name)),
+        ["answers_due", "answers_in_time"].map(|name| chat.reported_count(Some(ANN), name)),
         [1, 0]
     );
 }
