@@ -106,7 +106,7 @@ def test_migration_comes_after_a_backup_that_expires(frontdesk):
     assert not backups.exists()
     # Two migrations are missing. The second fails, because its table exists.
     forget = "DELETE FROM migrations WHERE schema_name = 'frontdesk-desk/{}';".format
-    execute_sql(data / "desk.db", f"{forget('health')} DROP TABLE health_entries")
+    execute_sql(data / "desk.db", f"{forget('blocks')} DROP TABLE visitor_blocks")
     execute_sql(data / "desk.db", forget("seen_origins"))
     assert "start the server" in run(data, "recover", "secrets").stderr
     backups.touch()
@@ -117,7 +117,7 @@ def test_migration_comes_after_a_backup_that_expires(frontdesk):
     original, half_migrated = sorted(backups.iterdir())
     run(frontdesk.folder / "restored", "ctl", "restore", original).check_returncode()
     with pytest.raises(sqlite3.OperationalError, match="no such table"):
-        execute_sql(frontdesk.folder / "restored/desk.db", "SELECT * FROM health_entries")
+        execute_sql(frontdesk.folder / "restored/desk.db", "SELECT * FROM visitor_blocks")
 
     execute_sql(data / "desk.db", "DROP TABLE seen_origins")
     os.utime(original, (0, time.time() - 8 * 24 * 3600))

@@ -217,12 +217,14 @@ async fn failed_retention_is_repeated_and_blocks_no_other_data() {
         *fixture.files.locked_file.lock().unwrap() = locked_file;
         let result = fixture.service.erase_expired_data(&mut progress).await;
         assert_eq!(result.is_err(), locked_file.is_some());
-        let health = fixture.desk.store.list_health_entries(&demo_site_id()).await.unwrap();
-        assert_eq!(health.iter().any(|entry| entry.failures > 0), locked_file.is_some());
         assert_eq!(fixture.count_erasures(first), 1);
         assert_eq!(fixture.has_file(files[0]).await, locked_file.is_some());
         assert_eq!(fixture.count_erasures(second), 1);
         assert!(!fixture.has_file(files[1]).await && !fixture.has_file(files[2]).await);
+
+        fixture.service.resume_pending_erasures().await.unwrap();
+        let health = fixture.desk.store.list_health_entries(&demo_site_id()).await.unwrap();
+        assert_eq!(health.iter().any(|entry| entry.failures > 0), locked_file.is_some());
     }
 }
 

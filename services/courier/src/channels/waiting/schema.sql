@@ -13,3 +13,6 @@ CREATE TABLE waiting_channel_messages (
     message text NOT NULL,
     PRIMARY KEY (site, sender, id)
 );
+
+-- ANALYZE would copy messages into the planner's statistics, where they outlast an erasure.
+/*postgres ALTER TABLE waiting_channel_messages ALTER COLUMN message SET STATISTICS 0;*/
