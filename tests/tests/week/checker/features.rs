@@ -68,8 +68,9 @@ impl Week {
 
     fn knows_of_closed_desk(&self, question: &AskedQuestion, thread: &Thread) -> bool {
         let customer = &self.ledger.customers[question.customer];
+        let is_dead = self.outside.lock().dead_addresses.contains(&customer.address);
         // Anybody can type an address into a form, so no automatic email goes there.
-        if customer.channel.is_widget() || customer.channel == Channel::Form {
+        if customer.channel.is_widget() || customer.channel == Channel::Form || is_dead {
             let is_notice = |event: &Value| event["contactRequested"].is_object();
             return thread.count("closed") > 0 || thread.events.iter().any(is_notice);
         }
