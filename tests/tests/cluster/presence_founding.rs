@@ -91,7 +91,7 @@ fn has_presence_file(data_folder: &Path, name: &str) -> bool {
 #[tokio::test(flavor = "multi_thread")]
 async fn presence_group_is_founded_once_by_all_founders() {
     let voters = VoterProcesses::new(3);
-    let first = voters.start_voter(1);
+    let _first = voters.start_voter(1);
     let mut second = voters.start_voter(2);
     // A majority is enough to elect a leader but not to create the group.
     tokio::time::sleep(Duration::from_secs(2)).await;
@@ -100,16 +100,8 @@ async fn presence_group_is_founded_once_by_all_founders() {
         !has_presence_file(&voters.voter_data_folder(1), "founding")
             && !has_presence_file(&voters.voter_data_folder(2), "founding")
     );
-    let third = voters.start_voter(3);
+    let _third = voters.start_voter(3);
     assert_eq!(voter_ids(&voters.wait_for_leader_status().await), [1, 2, 3]);
-    // Two founders can elect a leader before the last one has started.
-    wait_until("all founders have started", || async {
-        [&first, &second, &third]
-            .iter()
-            .all(|voter| voter.recent_output().contains("presence started"))
-            .then_some(())
-    })
-    .await;
 
     // A founder that has lost its disk neither creates another group nor votes with its old id.
     second.kill();

@@ -4,7 +4,7 @@
 //! founder with an empty disk therefore asks the other founders first:
 //!
 //! 1. If all of them are empty, too, it stores a note that it is prepared.
-//! 2. If all of them are prepared, it founds the group.
+//! 2. If all of them are prepared, or one has founded the group, it founds the group.
 //!
 //! No founder founds the group before all have stored this note. If a founder without the note
 //! finds an existing group, it has therefore lost its disk, or was never a member.
@@ -48,6 +48,8 @@ pub fn next_founding_step(prepared: bool, others: &[Option<FoundingProgress>]) -
         false if all_answered(|progress| progress != FoundingProgress::Founded) => {
             FoundingStep::Prepare
         }
+        // All were prepared then, even if one has stopped or lost its disk since.
+        true if founded => FoundingStep::Found,
         true if all_answered(|progress| progress != FoundingProgress::Empty) => FoundingStep::Found,
         _ => FoundingStep::Wait,
     }
@@ -101,6 +103,14 @@ mod tests {
             next_founding_step(false, &[Some(FoundingProgress::Empty), None]),
             FoundingStep::Wait
         );
+    }
+
+    #[test]
+    fn slow_founder_follows_although_another_one_is_lost() {
+        for lost in [None, Some(FoundingProgress::Empty)] {
+            let others = [Some(FoundingProgress::Founded), lost];
+            assert_eq!(next_founding_step(true, &others), FoundingStep::Found);
+        }
     }
 
     proptest! {
