@@ -166,6 +166,7 @@ test("a reply that could not leave is sent again to the corrected address", asyn
   const edit = (field, address) =>
     frontdesk.callAs("supervisor", "UpdateCustomer", {
       customerId: "email=mara.quill@example.com",
+      conversationId: agent.page.url().match(/[\da-f-]{36}/)[0],
       [field]: [{ address }],
     });
   await edit("removeAddresses", "mara.quill@example.com");

@@ -1,5 +1,6 @@
 //! Calls the desk's methods of the public API as a gateway would, for tests.
 
+use crate::test_chats::TestChats;
 use crate::tests::{operator_author, start_desk};
 use crate::{DeskDeps, DeskService, VisitorDataService};
 use frontdesk_core::principal::UserRole;
@@ -19,6 +20,7 @@ use tempfile::TempDir;
 pub(crate) struct TestApi {
     pub(crate) desk: Arc<DeskService>,
     pub(crate) visitor_data: Arc<VisitorDataService>,
+    pub(crate) chats: TestChats,
     api: Arc<dyn DeskApi>,
     _folder: TempDir,
 }
@@ -30,6 +32,7 @@ impl TestApi {
         let desk = Arc::new(start_desk(folder.path()).await);
         desk.setup.ensure_dev_site().await.unwrap();
         let sessions = FakeRoles::new(clock.clone()).sessions;
+        let chats = TestChats { role: sessions.clone(), ..TestChats::new() };
         let files = Arc::new(LocalAttachments::open(folder.path().join("files")).unwrap());
 
         let supervisor = Supervisor::new();
@@ -40,7 +43,7 @@ impl TestApi {
 
         let api =
             running.public_api(CourierCalls::absent(), Arc::new(frontdesk_rpc::AbsentAssistant));
-        Self { desk, visitor_data: running.visitor_data, api, _folder: folder }
+        Self { desk, visitor_data: running.visitor_data, chats, api, _folder: folder }
     }
 
     pub(crate) async fn call<R: UnaryRequest>(&self, request: R) -> Result<R::Answer, ApiError> {

@@ -1,9 +1,14 @@
 //! Chats of visitors in the fake `sessions`, at times that a test sets.
 
-use frontdesk_core::conversation::{Command, StartRequest};
+use crate::tests::demo_site_id;
+use frontdesk_core::addresses::{EMAIL_CHANNEL, SenderCheck};
+use frontdesk_core::conversation::{
+    Command, ContactDetails, MessageOrigin, ReceivedMessage, StartRequest,
+};
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::time::Timestamp;
+use frontdesk_core::visitor_ids::email_visitor_id;
 use frontdesk_fakes::{FakeRoles, FakeSessions, TestClock, start_request, test_principal};
 use std::sync::Arc;
 use uuid::Uuid;
@@ -34,6 +39,36 @@ impl TestChats {
         let mut start = start_request("general");
         adapt(&mut start);
         self.apply_visitor_command(id, visitor, &Command::Start(Box::new(start)));
+        id
+    }
+
+    /// Starts a conversation of the address's owner.
+    pub(crate) fn receive_email(
+        &self,
+        from: &str,
+        sender_check: SenderCheck,
+        queue: &str,
+    ) -> ConversationId {
+        let origin = MessageOrigin {
+            channel: EMAIL_CHANNEL.into(),
+            external_id: "".into(),
+            sender: from.into(),
+            sender_check,
+            may_be_robot: false,
+            data: Default::default(),
+        };
+        let email = ReceivedMessage {
+            client_msg_id: "email".parse().unwrap(),
+            text: "Where is my parcel?".into(),
+            attachments: Vec::new(),
+            origin,
+            start: Some(start_request(queue)),
+            contact: Some(ContactDetails { email: from.into(), phone: "".into(), text: "".into() }),
+        };
+
+        let id = ConversationId::from_uuid(Uuid::now_v7());
+        let visitor = email_visitor_id(&demo_site_id(), from);
+        self.apply_visitor_command(id, visitor, &Command::ReceiveMessage(email.into()));
         id
     }
 

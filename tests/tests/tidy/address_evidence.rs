@@ -8,7 +8,10 @@ const DEFINING_FILES: [&str; 2] = ["l1_basics/addresses.rs", "l1_basics/visitor_
 /// A piece of code, and parts of the paths that may contain it.
 const ALLOWED_CALLERS: &[(&str, &[&str])] = &[
     (".verify_by_link(", &["handlers/conversation_links.rs"]),
-    (".verify_by_staff(", &["customers/edits.rs", "desk/src/conversations/mod.rs", "conversation/correspondents.rs"]),
+    (
+        ".verify_by_staff(",
+        &["customers/edits.rs", "desk/src/conversations/mod.rs", "conversation/correspondents.rs"],
+    ),
     (
         "CustomerAddress::of_sender(",
         &["channels/incoming.rs", "incoming/email_identity.rs", "conversation/channels/mod.rs"],
@@ -19,9 +22,17 @@ const ALLOWED_CALLERS: &[(&str, &[&str])] = &[
     ),
     (
         ".owner_id(",
-        &["channels/incoming.rs", "conversation/correspondents.rs", "l3_features/customers/", "visitor_data/selection.rs"],
+        &[
+            "channels/incoming.rs",
+            "conversation/correspondents.rs",
+            "l3_features/customers/",
+            "visitor_data/selection.rs",
+        ],
     ),
-    ("email_visitor_id(", &["desk/src/customers/mod.rs", "incoming/receiver.rs", "mail_server/store.rs"]),
+    (
+        "email_visitor_id(",
+        &["desk/src/customers/mod.rs", "incoming/receiver.rs", "mail_server/store.rs"],
+    ),
 ];
 
 #[test]
@@ -29,7 +40,7 @@ fn only_listed_files_verify_an_address_or_derive_its_owner() {
     let mut violations = Vec::new();
     for file in read_files_with_endings(&[".rs"]) {
         let is_in = |places: &[&str]| places.iter().any(|place| file.path.contains(place));
-        if is_in(&DEFINING_FILES) || is_in(&["tests/", "tests.rs"]) {
+        if is_in(&DEFINING_FILES) || is_in(&["tests/", "tests.rs", "/test_"]) {
             continue;
         }
 

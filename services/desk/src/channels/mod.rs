@@ -2,9 +2,10 @@
 //! audit log must get only the names of settings.
 
 use crate::api::{Call, Handlers, parse_optional};
-use crate::customers::find_queue_limit;
+use crate::customers::{find_queue_limit, require_right_to_vouch};
 use crate::error::DeskError;
 use crate::feature::Feature;
+use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::channels::{ChannelConfig, MAX_CHANNELS};
 use frontdesk_core::conversation::{
     ConversationSummary, MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, is_messenger, is_valid_channel_name,
@@ -151,7 +152,18 @@ async fn create_customer_link(
     call: Call,
     request: v1::CreateCustomerLinkRequest,
 ) -> Result<v1::CustomerLink, DeskError> {
-    let id = find_conversation(&call, &request.conversation_id).await?.id;
+    let summary = find_conversation(&call, &request.conversation_id).await?;
+    require_right_to_vouch(&call).await?;
+    // A stranger may have begun this conversation, and may get its replies in Cc.
+    let is_weak_email = |address: &CustomerAddress| {
+        address.is_email() && address.verification().is_some_and(|how| !how.allows_look_ups())
+    };
+    if summary.addresses.iter().any(is_weak_email) {
+        let reason = "no mail server has verified the sender, so the code could reach a stranger";
+        return Err(ApiError::InvalidState(reason.into()).into());
+    }
+
+    let id = summary.id;
     call.audit(id, json!({})).await?;
     let site = call.desk.find_site_config(call.site()).await?.ok_or(NO_SITE)?;
     let code = call.courier.channels.create_customer_code(&site.id, id).await?;

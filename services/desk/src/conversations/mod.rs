@@ -2,7 +2,7 @@
 //! address alone must never lead a form into the record of the address's owner.
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 use crate::api::{Call, Handlers, parse_optional};
 use crate::customers::{find_or_create_customer, find_queue_limit, reject_hidden_customer};

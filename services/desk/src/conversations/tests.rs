@@ -62,7 +62,7 @@ async fn writing_first_neither_merges_customers_nor_shows_hidden_ones() {
     assert_eq!(error.to_string(), "not found: customer");
 }
 
-async fn limit_agent_to_sales(api: &TestApi) -> Principal {
+pub(crate) async fn limit_agent_to_sales(api: &TestApi) -> Principal {
     let alex = "{ email: agent@demo.example, name: Alex, queues: [sales] }";
     let document = format!("limit_agents_to_own_queues: true\nagents: [{alex}]");
     api.call(v1::ApplyConfigurationRequest { document, ..Default::default() }).await.unwrap();

@@ -5,7 +5,7 @@ use super::reply_addresses::correct_reply_addresses;
 use super::{
     DEFAULT_PAGE_LIMIT, EXTERNAL_ID_PREFIX, MAX_PAGE_LIMIT, NO_CUSTOMER, find_queue_limit,
     list_latest_conversations, load_visible_customer, may_see_customer, parse_customer_id,
-    retain_visible,
+    reject_partly_hidden_customer, require_right_to_vouch, retain_visible,
 };
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
@@ -138,6 +138,15 @@ async fn merge_customer(
         if !kept.visitors.is_disjoint(&other.visitors) {
             return Ok(customer_record_to_proto(&other));
         }
+
+        reject_partly_hidden_customer(&call, &kept).await?;
+        reject_partly_hidden_customer(&call, &other).await?;
+        if [&kept, &other].iter().all(|one| {
+            !one.verified_visitors(call.site()).is_empty() || one.has_unconfirmed_owner()
+        }) {
+            require_right_to_vouch(&call).await?;
+        }
+
         let mut merged = kept.clone();
         merged.merge_with(call.site(), other.clone());
         if let Some(merged) = try_replacing(&call, &[kept, other], merged).await? {
@@ -160,13 +169,9 @@ async fn try_edits(
     let site = call.site();
     let mut record = old.clone();
     apply_edits(site, &mut record, request)?;
-
-    // Cards would show the orders of any person whom the agent names.
-    if !record.verified_visitors(site).is_subset(&old.verified_visitors(site))
-        && find_queue_limit(call).await?.is_some()
-    {
-        let reason = "only an agent of all queues may set an external id or a proven address";
-        return Err(DeskError::Forbidden(reason.into()));
+    check_new_identities(call, &old, &record).await?;
+    if !request.remove_addresses.is_empty() {
+        reject_partly_hidden_customer(call, &old).await?;
     }
 
     if call.desk.find_site_config(site).await?.is_some_and(|s| !s.privacy.keep_card_numbers) {
@@ -192,7 +197,7 @@ async fn try_edits(
         } else if !(request.allow_missing && holder.external_id.is_empty()) {
             let id = holder.id;
             let reason =
-                format!("customer {id} has this external id or proven address; merge them");
+                format!("customer {id} has this external id or verified address; merge them");
             return Err(ApiError::InvalidState(reason).into());
         }
         record.merge_with(site, holder.clone());
@@ -202,11 +207,31 @@ async fn try_edits(
     // A CRM that sends all its addresses every night must not load all conversations.
     let mut edits = replaced[0].edits.iter().chain(&record.edits);
     let has_lost_address = edits.any(|edit| matches!(edit, CustomerEdit::RemovedAddress(_)));
+    let is_routine = request.allow_missing && replaced[0].addresses == record.addresses;
     let stored = try_replacing(call, &replaced, record.clone()).await?;
-    if stored.is_some() && has_lost_address {
+    if stored.is_some() && (has_lost_address || !is_routine) {
         correct_reply_addresses(call, &record, request).await?;
     }
     Ok(stored)
+}
+
+async fn check_new_identities(
+    call: &Call,
+    old: &CustomerRecord,
+    new: &CustomerRecord,
+) -> Result<(), DeskError> {
+    let identities = new.verified_visitors(call.site());
+    if identities.is_subset(&old.verified_visitors(call.site())) {
+        return Ok(());
+    }
+
+    require_right_to_vouch(call).await?;
+    if old.has_unconfirmed_owner() && !identities.is_subset(&old.visitors) {
+        let reason = "this record gets the emails of an address that may be another person's; \
+                      add the new address as a claim, or verify the first one";
+        return Err(DeskError::Forbidden(reason.into()));
+    }
+    Ok(())
 }
 
 async fn try_replacing(

@@ -3,6 +3,8 @@
 
 mod api;
 mod edits;
+#[cfg(test)]
+mod impostor_tests;
 mod reply_addresses;
 #[cfg(test)]
 mod tests;
@@ -10,7 +12,7 @@ mod tests;
 use crate::api::Call;
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, VerifiedAddress};
+use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, Verification, VerifiedAddress};
 use frontdesk_core::conversation::{ConversationSummary, SignedCustomer};
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::email_address::EmailAddress;
@@ -33,8 +35,8 @@ pub(crate) const MAX_PAGE_LIMIT: u32 = 100;
 pub(crate) const EMAIL_PREFIX: &str = "email=";
 const EXTERNAL_ID_PREFIX: &str = "external_id=";
 const NO_CUSTOMER: DeskError = DeskError::NotFound("customer");
-/// An agent's right to see a customer is searched in this many conversations of each visitor.
-const MAX_CHECKED_CONVERSATIONS: u32 = 50;
+/// Rights and corrections cover this many of the latest conversations of each visitor.
+const MAX_CHECKED_CONVERSATIONS: u32 = 100;
 
 /// The customer of a new conversation.
 pub(crate) struct ReferencedCustomer {
@@ -116,7 +118,8 @@ pub(crate) async fn find_queue_limit(call: &Call) -> Result<Option<ReadableQueue
     Ok(Some(ReadableQueues::of_account(&config, &account)).filter(|queues| !queues.0.is_empty()))
 }
 
-/// Asks the inbox, which is faster than `may_see_customer`, but may be behind and ignores guests.
+/// First asks the inbox, which is faster than `may_see_customer`, but may be behind and ignores
+/// guests.
 async fn retain_visible(call: &Call, records: &mut Vec<CustomerRecord>) -> Result<(), DeskError> {
     let Some(ReadableQueues(queues)) = find_queue_limit(call).await? else { return Ok(()) };
     let select = sql!(
@@ -129,22 +132,61 @@ async fn retain_visible(call: &Call, records: &mut Vec<CustomerRecord>) -> Resul
     let mut rows: Vec<(VisitorId, QueueId, bool)> =
         call.desk.store.fetch_all(select, |r| Ok((r.read()?, r.read_name()?, r.read()?))).await?;
     rows.retain(|(_, queue, is_assignee)| *is_assignee || queues.contains(queue));
-    records.retain(|record| rows.iter().any(|(visitor, ..)| record.visitors.contains(visitor)));
+    for record in std::mem::take(records) {
+        let is_listed = rows.iter().any(|(visitor, ..)| record.visitors.contains(visitor));
+        if is_listed && may_see_customer(call, &record).await? {
+            records.push(record);
+        }
+    }
     Ok(())
 }
 
-async fn may_see_customer(call: &Call, record: &CustomerRecord) -> Result<bool, DeskError> {
-    let (site, Some(queues)) = (call.site(), find_queue_limit(call).await?) else {
-        return Ok(true);
-    };
+async fn list_conversations_of_record(
+    call: &Call,
+    record: &CustomerRecord,
+) -> Result<Vec<ConversationSummary>, DeskError> {
+    let mut summaries = Vec::new();
     for visitor in &record.visitors {
-        let latest =
-            list_latest_conversations(&*call.sessions, site, *visitor, MAX_CHECKED_CONVERSATIONS);
-        if latest.await?.iter().any(|summary| queues.allow_assigning(&call.caller, summary)) {
-            return Ok(true);
-        }
+        let latest = list_latest_conversations(
+            &*call.sessions,
+            call.site(),
+            *visitor,
+            MAX_CHECKED_CONVERSATIONS,
+        );
+        summaries.extend(latest.await?.into_iter().filter(|summary| !summary.erased));
     }
-    Ok(false)
+    Ok(summaries)
+}
+
+/// An agent can type any address into a relay's form, so that opens no known customer's record.
+async fn may_see_customer(call: &Call, record: &CustomerRecord) -> Result<bool, DeskError> {
+    let Some(queues) = find_queue_limit(call).await? else { return Ok(true) };
+    let opens_record = |summary: &ConversationSummary| {
+        let is_relayed = summary.best_verification() == Some(Verification::Relay);
+        queues.allow_assigning(&call.caller, summary)
+            && (!is_relayed || record.has_unconfirmed_owner())
+    };
+    Ok(list_conversations_of_record(call, record).await?.iter().any(opens_record))
+}
+
+/// For a change that affects all conversations of the customer.
+async fn reject_partly_hidden_customer(
+    call: &Call,
+    record: &CustomerRecord,
+) -> Result<(), DeskError> {
+    let Some(queues) = find_queue_limit(call).await? else { return Ok(()) };
+    let summaries = list_conversations_of_record(call, record).await?;
+    if summaries.iter().all(|summary| queues.allow_assigning(&call.caller, summary)) {
+        return Ok(());
+    }
+    Err(DeskError::Forbidden("the customer also has conversations outside your queues".into()))
+}
+
+/// Cards would show the orders of any person that a limited agent names.
+pub(crate) async fn require_right_to_vouch(call: &Call) -> Result<(), DeskError> {
+    let reason =
+        "only an agent of all queues may give a customer an external id or a verified address";
+    find_queue_limit(call).await?.map_or(Ok(()), |_| Err(DeskError::Forbidden(reason.into())))
 }
 
 /// Checks no rights.

@@ -2,7 +2,7 @@
 //! must get no further reply, and its links must open nothing.
 
 use super::edits::address_from_proto;
-use super::{find_queue_limit, list_latest_conversations, parse_customer_id};
+use super::{find_queue_limit, list_conversations_of_record, parse_customer_id};
 use crate::api::Call;
 use crate::error::DeskError;
 use frontdesk_core::addresses::CustomerAddress;
@@ -14,53 +14,32 @@ use frontdesk_core::principal::Origin;
 use frontdesk_proto::v1;
 use frontdesk_rpc::CommandEnvelope;
 
-/// The latest ones of each visitor.
-const MAX_CORRECTED_CONVERSATIONS: u32 = 100;
-
 /// `record` has the changes of `request`. Safe to repeat.
 pub(super) async fn correct_reply_addresses(
     call: &Call,
     record: &CustomerRecord,
     request: &v1::UpdateCustomerRequest,
 ) -> Result<(), DeskError> {
-    let Some(correction) = plan_correction(record, request) else { return Ok(()) };
-    let named = parse_customer_id(call.site(), &request.customer_id).ok();
-    let limit = find_queue_limit(call).await?;
-    let verified = record.addresses.iter().filter(|address| address.verified().is_some()).cloned();
-    let trusted =
-        email_addresses(verified.chain(request.add_addresses.iter().map(address_from_proto)));
+    if request.add_addresses.is_empty() && request.remove_addresses.is_empty() {
+        return Ok(());
+    }
+    let named = parse_customer_id(call.site(), &request.customer_id).ok().map(|id| id.as_uuid());
+    let limit = find_queue_limit(call).await?.unwrap_or_default();
+    let summaries = list_conversations_of_record(call, record).await?;
 
-    for visitor in &record.visitors {
-        let latest = list_latest_conversations(
-            &*call.sessions,
-            call.site(),
-            *visitor,
-            MAX_CORRECTED_CONVERSATIONS,
-        );
-        for summary in latest.await? {
-            let is_hidden =
-                limit.as_ref().is_some_and(|own| !own.allow_assigning(&call.caller, &summary));
-            // A shop's upsert vouches for its account, not for chats that were merged with it.
-            if !is_hidden && (!request.allow_missing || named == Some(*visitor)) {
-                pass_on_staffs_word(call, record, request, &summary).await?;
-            }
+    for summary in &summaries {
+        if !limit.allow_assigning(&call.caller, summary) {
+            continue;
+        }
+        // A shop's upsert vouches for its account, not for chats that were merged with it.
+        if !request.allow_missing || named == Some(summary.visitor.id) {
+            pass_on_staffs_word(call, record, request, summary).await?;
+        }
 
-            let address =
-                summary.email_address.as_ref().and_then(|text| text.parse::<EmailAddress>().ok());
-            if summary.erased || address.is_some_and(|own| !correction.removed.contains(&own)) {
-                continue;
-            }
-
-            // The next reply has a link, which must not open a hidden conversation to the caller.
-            let mut correction = Box::new(correction.clone());
-            if is_hidden {
-                correction.replacement = None;
-            }
-            // Nor may it open a verified one to an address that somebody has only typed.
-            correction
-                .replacement
-                .take_if(|new| summary.is_private_to_address() && !trusted.contains(new));
-            submit_audited_correction(call, &summary, correction).await?;
+        let is_chosen = summary.id.to_string() == request.conversation_id
+            || summaries.len() == 1 && summary.best_verification().is_none();
+        if let Some(correction) = plan_correction(record, request, summary, is_chosen) {
+            submit_audited_correction(call, summary, Box::new(correction)).await?;
         }
     }
     Ok(())
@@ -117,19 +96,35 @@ async fn submit_audited_correction(
     Ok(())
 }
 
-/// An added address comes first, then a verified one. `None` if no conversation can be affected.
+/// The next reply opens the conversation to its new address, and a stranger may have asked for the
+/// correction. So only the chosen conversation takes an address that it never had.
 fn plan_correction(
     record: &CustomerRecord,
     request: &v1::UpdateCustomerRequest,
+    summary: &ConversationSummary,
+    is_chosen: bool,
 ) -> Option<AddressCorrection> {
-    let kept = email_addresses(record.addresses.iter().cloned());
-    let added = email_addresses(request.add_addresses.iter().map(address_from_proto));
-    let mut removed = email_addresses(request.remove_addresses.iter().map(address_from_proto));
-    removed.retain(|address| !kept.contains(address));
+    let removed = request.remove_addresses.iter().map(address_from_proto);
+    let removed =
+        email_addresses(removed.filter(|gone| record.find_address(gone.claim()).is_none()));
 
-    let is_needed = !(added.is_empty() && removed.is_empty());
-    let replacement = added.into_iter().chain(kept).next();
-    is_needed.then_some(AddressCorrection { removed, replacement })
+    let is_own =
+        |new: &CustomerAddress| summary.addresses.iter().any(|own| own.claim() == new.claim());
+    let added = request.add_addresses.iter().map(address_from_proto);
+    let added = added.filter(|new| is_chosen || is_own(new));
+    // A claimant must not learn a verified address, and a claim must not get a verified thread.
+    let is_verified = summary.best_verification().is_some();
+    let kept = record
+        .addresses
+        .iter()
+        .filter(|kept| is_chosen && kept.verified().is_some() == is_verified);
+    let replacement = email_addresses(added.chain(kept.cloned())).into_iter().next();
+
+    let is_affected = match &summary.email_address {
+        Some(own) => removed.iter().any(|gone| own.eq_ignore_ascii_case(gone.as_str())),
+        None => replacement.is_some(),
+    };
+    is_affected.then_some(AddressCorrection { removed, replacement })
 }
 
 fn email_addresses(addresses: impl Iterator<Item = CustomerAddress>) -> Vec<EmailAddress> {

@@ -11,14 +11,14 @@ use crate::test_chats::TestChats;
 use crate::tests::{demo_site_id, operator_author, read_audit_log, start_demo_desk};
 use async_trait::async_trait;
 use bytes::Bytes;
-use frontdesk_core::addresses::Verification;
+use frontdesk_core::addresses::{SenderCheck, Verification};
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::conversation::{Activity, Command, EventBody, SignedCustomer};
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::visitor_ids::{customer_visitor_id, email_visitor_id};
+use frontdesk_core::visitor_ids::customer_visitor_id;
 use frontdesk_fakes::at_minute;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{AttachmentRecord, Desk as _, Sessions as _, VisitorData as _};
@@ -313,8 +313,8 @@ async fn record_selects_conversations_without_the_courier_and_stays_erased() {
     let signed_in = sessions.start_conversation_with(customer_visitor_id(&site, "7"), |start| {
         start.customer = Some(Arc::new(signed));
     });
-    let [claimed, _, reply] =
-        [eve, ben, email_visitor_id(&site, ADA)].map(|id| sessions.start_conversation(id, ADA));
+    let [claimed, _] = [eve, ben].map(|id| sessions.start_conversation(id, ADA));
+    let reply = sessions.receive_email(ADA, SenderCheck::Unverified, "general");
     for (from, to) in [(claimed, reply), (reply, claimed)] {
         let link = Activity::for_staff(format!("link:{to}").parse().unwrap(), "link", &[], "link");
         let link = Command::RecordActivity(Box::new(link));

@@ -11,6 +11,7 @@ use frontdesk_core::conversation::{
     MAX_ATTRIBUTE_KEY_BYTES, MAX_ATTRIBUTE_VALUE_BYTES, MAX_ATTRIBUTES, MAX_EMAIL_BYTES,
     MAX_NAME_CHARS, SignedCustomer, clean_visitor_name,
 };
+use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;
@@ -188,13 +189,15 @@ fn read_customer(claims: &JsonObject) -> Result<SignedCustomer, &'static str> {
     let email = read_text("email")
         .filter(|email| email.len() <= MAX_EMAIL_BYTES && !email.contains(char::is_control))
         .ok_or("`email` must be an address of at most 254 bytes")?;
+    // An address with other characters may look exactly like that of another person.
+    let is_plain = email.trim_ascii().parse::<EmailAddress>().is_ok();
     let is_vouched_for = claims.get("email_verified") == Some(&Value::Bool(true));
     let attributes = find_claim(claims, "attributes").map(read_attributes).transpose()?;
     Ok(SignedCustomer {
         id: id.into(),
         name: clean_visitor_name(&name),
         email: email.into(),
-        email_verification: (is_vouched_for && !email.is_empty()).then_some(Verification::Jwt),
+        email_verification: (is_vouched_for && is_plain).then_some(Verification::Jwt),
         attributes: attributes.unwrap_or_default(),
     })
 }

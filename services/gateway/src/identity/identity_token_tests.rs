@@ -157,6 +157,9 @@ fn address_is_a_claim_unless_the_jwt_vouches_for_it() {
         let address = verify_with_claims(&changes).unwrap().customer.address().unwrap();
         assert_eq!(address.verified().is_some(), value.as_bool() == Some(true), "{value}");
     }
+
+    let similar = json!({ "email": "ada@shop.example\u{200b}", "email_verified": true });
+    assert_eq!(verify_with_claims(&similar).unwrap().customer.email_verification, None);
 }
 
 #[test]

@@ -55,6 +55,8 @@ fn random_value(field: &FieldDescriptor, rng: &mut StdRng) -> Value {
         (Kind::String, _) => Value::String(Uuid::from_u128(rng.random()).to_string()),
         (Kind::Bytes, "delivery_key") => Value::Bytes(vec![rng.random::<u8>(); 32].into()),
         (Kind::Bytes, _) => Value::Bytes(vec![rng.random_range(b'a'..=b'z'); 16].into()),
+        // It follows from `verification`, which is always set.
+        (Kind::Bool, "verified") => Value::Bool(true),
         (Kind::Bool, _) => Value::Bool(rng.random()),
         (Kind::Int32, "nanos") => Value::I32(7_000_000),
         (Kind::Int32, _) => Value::I32(rng.random()),

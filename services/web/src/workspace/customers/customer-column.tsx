@@ -62,7 +62,7 @@ function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
         <ArrowUpRightIcon />
       </a>
       <div class="customer-record">
-        {customer && <CustomerDetails id={id} customer={customer} />}
+        {customer && <CustomerDetails id={id} customer={customer} conversationId={chat.id} />}
         {!customer && !error && <Loading rows={5} />}
         {isMissing ? (
           <p class="muted">{t("missingHelp")}</p>

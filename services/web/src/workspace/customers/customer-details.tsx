@@ -33,9 +33,16 @@ const FLAG_CHOICES = [
   ["", "–"],
 ] as const;
 
-export function CustomerDetails({ id, customer }: { id: string; customer: Customer }) {
+interface CustomerDetailsProps {
+  id: string;
+  customer: Customer;
+  /** The open conversation. Only it takes a corrected address. */
+  conversationId?: string;
+}
+
+export function CustomerDetails({ id, customer, conversationId = "" }: CustomerDetailsProps) {
   const store = useStaffStore();
-  const save: Save = (edits) => saveCustomer(store, id, edits);
+  const save: Save = (edits) => saveCustomer(store, id, { ...edits, conversationId });
   const bind = (field: "name" | "phone" | "externalId" | "note") => ({
     label: t(field),
     value: customer[field],

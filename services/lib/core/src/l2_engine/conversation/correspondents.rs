@@ -146,6 +146,11 @@ impl Conversation {
 }
 
 impl ConversationSummary {
+    /// The strongest evidence for any of the visitor's addresses.
+    pub fn best_verification(&self) -> Option<Verification> {
+        self.addresses.iter().filter_map(CustomerAddress::verification).max()
+    }
+
     /// `email_address`, if the conversation's reader is known to own it.
     pub fn verified_email(&self) -> Option<&VerifiedAddress> {
         let to = self.email_address.as_deref()?;

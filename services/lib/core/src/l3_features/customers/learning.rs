@@ -2,7 +2,7 @@
 //! again. A claimed address must never join two records.
 
 use super::{CustomerEdit, CustomerRecord};
-use crate::addresses::CustomerAddress;
+use crate::addresses::{CustomerAddress, Verification};
 use crate::conversation::{ConversationSummary, Event, EventBody, is_messenger};
 use crate::ids::{ConversationId, SiteId, VisitorId};
 use crate::time::Timestamp;
@@ -76,6 +76,7 @@ impl CustomerRecord {
     /// Merges in those of `others` that have one of the verified addresses. Two accounts of the shop
     /// stay two customers, so their shared address is only claimed for the second.
     pub fn learn_facts(&mut self, site: &SiteId, facts: &CustomerFacts, others: &[Self]) {
+        self.learn_from_owner(site, facts);
         for (field, own, told) in [
             (CustomerEdit::Name, &mut self.name, &facts.name),
             (CustomerEdit::ExternalId, &mut self.external_id, &facts.external_id),
@@ -87,6 +88,25 @@ impl CustomerRecord {
         }
         for address in &facts.addresses {
             self.learn_address(site, address.clone(), others);
+        }
+    }
+
+    /// A stranger may have named the record of an address, or have had that address removed.
+    fn learn_from_owner(&mut self, site: &SiteId, facts: &CustomerFacts) {
+        let is_own = |address: &&CustomerAddress| {
+            address.verified().is_some_and(|verified| verified.visitor_id(site) == facts.visitor)
+        };
+        let Some(own) = facts.addresses.iter().find(is_own) else { return };
+
+        if facts.at > self.changed_at {
+            self.edits.remove(&CustomerEdit::RemovedAddress(facts.visitor));
+        }
+        let is_stronger =
+            self.has_unconfirmed_owner() && own.verification() > Some(Verification::Relay);
+        let has_name = !facts.name.is_empty() && facts.name != own.as_str();
+        let is_removed = self.edits.contains(&CustomerEdit::RemovedAddress(facts.visitor));
+        if is_stronger && has_name && !is_removed && !self.edits.contains(&CustomerEdit::Name) {
+            self.name.clone_from(&facts.name);
         }
     }
 

@@ -7,7 +7,7 @@ mod learning;
 pub use identity::VerifiedCustomer;
 pub use learning::CustomerFacts;
 
-use crate::addresses::{ClaimedAddress, CustomerAddress, VerifiedAddress};
+use crate::addresses::{ClaimedAddress, CustomerAddress, Verification, VerifiedAddress};
 use crate::conversation::MAX_PHONE_BYTES;
 use crate::conversation::{MAX_ATTRIBUTE_KEY_BYTES, MAX_EMAIL_BYTES, MAX_NAME_CHARS};
 use crate::ids::{CustomerId, SiteId, VisitorId};
@@ -91,6 +91,18 @@ impl CustomerRecord {
 
     pub fn verified_addresses(&self) -> impl Iterator<Item = &VerifiedAddress> {
         self.addresses.iter().filter_map(CustomerAddress::verified)
+    }
+
+    /// Whether the record only collects the emails of an address that a stranger may have typed into
+    /// a relay's form, or that the staff has removed. The address's owner may be another person.
+    pub fn has_unconfirmed_owner(&self) -> bool {
+        let is_removed = |id: &VisitorId| self.edits.contains(&CustomerEdit::RemovedAddress(*id));
+        let strongest = self.verified_addresses().map(VerifiedAddress::verification).max();
+        let is_weak = match strongest {
+            Some(strongest) => strongest == Verification::Relay,
+            None => self.visitors.iter().any(is_removed),
+        };
+        is_weak && self.external_id.is_empty()
     }
 
     pub fn find_address(&self, claim: &ClaimedAddress) -> Option<&CustomerAddress> {

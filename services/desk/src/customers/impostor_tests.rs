@@ -1,0 +1,114 @@
+//! Tests that the staff's edits give nothing to a stranger who has typed a customer's address.
+
+use super::*;
+use crate::conversations::tests::limit_agent_to_sales;
+use crate::test_api::TestApi;
+use crate::tests::demo_site_id;
+use frontdesk_core::addresses::SenderCheck;
+use frontdesk_core::ids::ConversationId;
+use frontdesk_core::time::Timestamp;
+use serde_json::{Value, from_value, json};
+
+const ADA: &str = "ada@shop.example";
+const EVE: &str = "eve@evil.example";
+
+fn edit_of_ada(fields: Value) -> v1::UpdateCustomerRequest {
+    v1::UpdateCustomerRequest { customer_id: format!("email={ADA}"), ..from_value(fields).unwrap() }
+}
+
+fn recipient_of(api: &TestApi, id: ConversationId) -> String {
+    api.chats.role.summary(id).email_address.as_deref().unwrap_or_default().to_owned()
+}
+
+#[tokio::test]
+async fn correction_redirects_only_the_chosen_conversation() {
+    let api = TestApi::start().await;
+    let [own, typed] = [SenderCheck::Verified, SenderCheck::Relayed]
+        .map(|check| api.chats.receive_email(ADA, check, "general"));
+
+    for (field, address, expected) in [
+        ("removeAddresses", ADA, ["", ""]),
+        ("addAddresses", EVE, ["", EVE]),
+        ("addAddresses", ADA, [ADA, EVE]),
+    ] {
+        let edit = json!({ field: [{ "address": address }], "conversationId": typed.to_string() });
+        api.call(edit_of_ada(edit)).await.unwrap();
+        assert_eq!([own, typed].map(|id| recipient_of(&api, id)), expected);
+    }
+}
+
+#[tokio::test]
+async fn relayed_address_gives_no_other_identity_and_no_code() {
+    let api = TestApi::start().await;
+    let conversation_id = api.chats.receive_email(ADA, SenderCheck::Relayed, "general").to_string();
+    let vouch = edit_of_ada(json!({ "addAddresses": [{ "address": EVE, "verified": true }] }));
+
+    let code = api.call(v1::CreateCustomerLinkRequest { conversation_id }).await;
+    assert!(matches!(code, Err(ApiError::InvalidState(_))), "{code:?}");
+    assert!(matches!(api.call(vouch.clone()).await, Err(ApiError::Forbidden(_))));
+    api.call(edit_of_ada(json!({ "removeAddresses": [{ "address": ADA }] }))).await.unwrap();
+    assert!(matches!(api.call(vouch).await, Err(ApiError::Forbidden(_))));
+}
+
+#[test]
+fn owner_gets_back_the_name_and_the_address_of_their_record() {
+    let site = demo_site_id();
+    let owner = email_visitor_id(&site, ADA);
+    let facts = |name: &str, check, millis| CustomerFacts {
+        name: name.into(),
+        addresses: vec![CustomerAddress::of_sender("email", ADA, check)],
+        ..CustomerFacts::nothing_about(owner, Timestamp::from_millis(millis))
+    };
+    let mut record = empty_customer_record(owner, Timestamp::ZERO);
+    record.learn_facts(&site, &facts("Eve", SenderCheck::Relayed, 0), &[]);
+    record.remove_address(&site, &ClaimedAddress::email(ADA));
+
+    record.learn_facts(&site, &facts("Ada", SenderCheck::Verified, 1), &[]);
+
+    assert_eq!((&*record.name, record.verified_addresses().count()), ("Ada", 1));
+}
+
+#[tokio::test]
+async fn limited_agent_neither_opens_nor_changes_a_hidden_customer_by_email() {
+    let api = TestApi::start().await;
+    let alex = limit_agent_to_sales(&api).await;
+    let read = v1::GetCustomerRequest { customer_id: format!("email={ADA}") };
+    let own = api.chats.receive_email(ADA, SenderCheck::Verified, "general");
+    api.call(read.clone()).await.unwrap();
+
+    api.chats.receive_email(ADA, SenderCheck::Relayed, "sales");
+    let found = api.call_with(read.clone(), |call| call.caller = alex.clone()).await;
+    assert!(matches!(found, Err(ApiError::NotFound(_))), "{found:?}");
+
+    for from in [ADA, EVE] {
+        api.chats.receive_email(from, SenderCheck::Unverified, "sales");
+    }
+    let removal = edit_of_ada(json!({ "removeAddresses": [{ "address": ADA }] }));
+    let merge = v1::MergeCustomerRequest {
+        customer_id: format!("email={EVE}"),
+        other_customer_id: read.customer_id,
+    };
+    for result in [
+        api.call_with(removal, |call| call.caller = alex.clone()).await,
+        api.call_with(merge, |call| call.caller = alex.clone()).await,
+    ] {
+        assert!(matches!(result, Err(ApiError::Forbidden(_))), "{result:?}");
+    }
+    assert_eq!(recipient_of(&api, own), ADA);
+}
+
+#[tokio::test]
+async fn staffs_word_verifies_the_conversation_and_can_be_withdrawn() {
+    let api = TestApi::start().await;
+    let visitor = VisitorId::from_uuid(uuid::Uuid::now_v7());
+    let id = api.chats.start_conversation(visitor, ADA);
+
+    for (is_vouched_for, removed) in [(true, json!([])), (false, json!([{ "address": ADA }]))] {
+        let added = json!([{ "address": ADA, "verified": is_vouched_for }]);
+        let edit = edit_of_ada(json!({ "addAddresses": added, "removeAddresses": removed }));
+        api.call(v1::UpdateCustomerRequest { customer_id: visitor.to_string(), ..edit })
+            .await
+            .unwrap();
+        assert_eq!(api.chats.role.summary(id).verified_email().is_some(), is_vouched_for);
+    }
+}
