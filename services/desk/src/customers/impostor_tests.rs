@@ -76,12 +76,14 @@ async fn limited_agent_neither_opens_nor_changes_a_hidden_customer_by_email() {
     let own = api.chats.receive_email(ADA, SenderCheck::Verified, "general");
     api.call(read.clone()).await.unwrap();
 
-    api.chats.receive_email(ADA, SenderCheck::Relayed, "sales");
+    for weak in [SenderCheck::Relayed, SenderCheck::Unverified] {
+        api.chats.receive_email(ADA, weak, "sales");
+    }
     let found = api.call_with(read.clone(), |call| call.caller = alex.clone()).await;
     assert!(matches!(found, Err(ApiError::NotFound(_))), "{found:?}");
 
     for from in [ADA, EVE] {
-        api.chats.receive_email(from, SenderCheck::Unverified, "sales");
+        api.chats.receive_email(from, SenderCheck::Verified, "sales");
     }
     let removal = edit_of_ada(json!({ "removeAddresses": [{ "address": ADA }] }));
     let merge = v1::MergeCustomerRequest {

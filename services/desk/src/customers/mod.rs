@@ -12,7 +12,7 @@ mod tests;
 use crate::api::Call;
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, Verification, VerifiedAddress};
+use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, VerifiedAddress};
 use frontdesk_core::conversation::{ConversationSummary, SignedCustomer};
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::email_address::EmailAddress;
@@ -158,13 +158,11 @@ async fn list_conversations_of_record(
     Ok(summaries)
 }
 
-/// An agent can type any address into a relay's form, so that opens no known customer's record.
 async fn may_see_customer(call: &Call, record: &CustomerRecord) -> Result<bool, DeskError> {
     let Some(queues) = find_queue_limit(call).await? else { return Ok(true) };
     let opens_record = |summary: &ConversationSummary| {
-        let is_relayed = summary.best_verification() == Some(Verification::Relay);
         queues.allow_assigning(&call.caller, summary)
-            && (!is_relayed || record.has_unconfirmed_owner())
+            && record.is_opened_by(summary.best_verification())
     };
     Ok(list_conversations_of_record(call, record).await?.iter().any(opens_record))
 }

@@ -105,6 +105,14 @@ impl CustomerRecord {
         is_weak && self.external_id.is_empty()
     }
 
+    /// Whether a conversation with this evidence shows the record to an agent of its queue. Anybody
+    /// can produce weak evidence, so it opens only a record that rests on nothing stronger.
+    pub fn is_opened_by(&self, evidence: Option<Verification>) -> bool {
+        let Some(weak) = evidence.filter(|how| !how.allows_look_ups()) else { return true };
+        self.external_id.is_empty()
+            && self.verified_addresses().all(|own| own.verification() <= weak)
+    }
+
     pub fn find_address(&self, claim: &ClaimedAddress) -> Option<&CustomerAddress> {
         self.addresses.iter().find(|known| known.claim() == claim)
     }
