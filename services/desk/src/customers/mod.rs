@@ -161,8 +161,7 @@ async fn list_conversations_of_record(
 async fn may_see_customer(call: &Call, record: &CustomerRecord) -> Result<bool, DeskError> {
     let Some(queues) = find_queue_limit(call).await? else { return Ok(true) };
     let opens_record = |summary: &ConversationSummary| {
-        queues.allow_assigning(&call.caller, summary)
-            && record.is_opened_by(summary.best_verification())
+        queues.allow_assigning(&call.caller, summary) && record.is_opened_by(summary)
     };
     Ok(list_conversations_of_record(call, record).await?.iter().any(opens_record))
 }

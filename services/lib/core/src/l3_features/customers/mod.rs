@@ -8,7 +8,7 @@ pub use identity::VerifiedCustomer;
 pub use learning::CustomerFacts;
 
 use crate::addresses::{ClaimedAddress, CustomerAddress, Verification, VerifiedAddress};
-use crate::conversation::MAX_PHONE_BYTES;
+use crate::conversation::{ConversationSummary, MAX_PHONE_BYTES};
 use crate::conversation::{MAX_ATTRIBUTE_KEY_BYTES, MAX_EMAIL_BYTES, MAX_NAME_CHARS};
 use crate::ids::{CustomerId, SiteId, VisitorId};
 use crate::time::Timestamp;
@@ -105,12 +105,15 @@ impl CustomerRecord {
         is_weak && self.external_id.is_empty()
     }
 
-    /// Whether a conversation with this evidence shows the record to an agent of its queue. Anybody
+    /// Whether this conversation of the customer shows the record to an agent of its queue. Anybody
     /// can produce weak evidence, so it opens only a record that rests on nothing stronger.
-    pub fn is_opened_by(&self, evidence: Option<Verification>) -> bool {
-        let Some(weak) = evidence.filter(|how| !how.allows_look_ups()) else { return true };
-        self.external_id.is_empty()
-            && self.verified_addresses().all(|own| own.verification() <= weak)
+    pub fn is_opened_by(&self, summary: &ConversationSummary) -> bool {
+        let evidence = summary.best_verification();
+        // A chat without a verified address belongs to the record by its visitor's token.
+        let is_strong =
+            evidence.map_or(!summary.is_read_only_by_email, Verification::allows_look_ups);
+        let has_stronger = self.addresses.iter().any(|own| own.verification() > evidence);
+        is_strong || self.external_id.is_empty() && !has_stronger
     }
 
     pub fn find_address(&self, claim: &ClaimedAddress) -> Option<&CustomerAddress> {
