@@ -125,8 +125,11 @@ async fn only_its_sender_continues_a_conversation() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn reference_of_a_chat_that_claims_the_address_leads_to_a_linked_conversation() {
-    let server =
-        ServerOptions::default().with_setting("courier.check_secs", 1).start_server().await;
+    let server = ServerOptions::default()
+        .expect_log_event("gateway.page_input_corrected")
+        .with_setting("courier.check_secs", 1)
+        .start_server()
+        .await;
     let poster = EmailPoster::new(&server);
     let supervisor = Supervisor::sign_in(&server).await;
     let mut stranger = server.connect_visitor(Transport::WebSocketJson).await;
