@@ -9,7 +9,7 @@ use frontdesk_proto::v1::{
 };
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::documented_commands::find_code_blocks;
-use frontdesk_tests::server::TestServer;
+use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, message_text, message_texts, new_message};
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use serde_json::{Value, json};
@@ -69,7 +69,8 @@ async fn list_conversation_ids(connection: &mut TestConnection) -> Vec<String> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn customer_finds_the_chat_on_every_device_and_agent_sees_signed_data() {
-    let server = TestServer::start().await;
+    let options = ServerOptions::default().expect_log_event("gateway.page_input_corrected");
+    let server = options.start_server().await;
     let secret = create_secret(&server, &[]);
     let route = "{ name: vip, when: { attributes: { tier: [gold] } }, queue: sales }";
     server.replace_document(&format!(
