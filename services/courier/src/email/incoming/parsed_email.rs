@@ -9,7 +9,9 @@ use crate::channels::files::NewFile;
 use crate::email::{is_reply_marker_line, is_usable_message_id};
 use crate::quoted_text::{clean_email_line, clean_email_text, split_quoted_history};
 use bytes::Bytes;
-use frontdesk_core::conversation::{MAX_ATTACHMENTS, MAX_NAME_CHARS, SenderCheck, clean_visitor_name};
+use frontdesk_core::conversation::{
+    MAX_ATTACHMENTS, MAX_NAME_CHARS, SenderCheck, clean_visitor_name,
+};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::ClientMsgId;
 use frontdesk_core::language::Language;
