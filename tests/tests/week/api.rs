@@ -96,7 +96,7 @@ impl Api {
     }
 
     /// The entries of `field` on all pages. `path` ends in a query.
-    pub(crate) async fn list(&self, token: &str, path: &str, field: &str) -> Vec<Value> {
+    async fn list(&self, token: &str, path: &str, field: &str) -> Vec<Value> {
         let mut entries = Vec::new();
         let mut page = self.get(token, path).await;
         loop {

@@ -22,6 +22,11 @@ fn is_survey_current(thread: &Thread, at: Seconds) -> bool {
     verdict == Some(true)
 }
 
+/// A wish beside a rating continues the rated request, however late it comes.
+fn is_rating_comment(question: &AskedQuestion, thread: &Thread) -> bool {
+    thread.events.iter().any(|event| text_of(&event["rated"]["comment"]).contains(&question.mark))
+}
+
 impl Week {
     pub(super) async fn check_features(&self) {
         for question in &self.ledger.questions[self.checked.questions..] {
@@ -29,7 +34,7 @@ impl Week {
             if question.text.contains(TAGGED_WORD) && !thread.has_tag(TAGGED_WORD) {
                 self.fail_question(question, "P12: a rule has not fired");
             }
-            if question.begins_request {
+            if question.begins_request && !is_rating_comment(question, thread) {
                 self.check_beginning(question, thread);
             }
         }
@@ -58,7 +63,8 @@ impl Week {
         }
 
         let is_closed = self.settings.has_hours && !is_office_time(question.at);
-        if is_closed && !self.knows_of_closed_desk(question, thread) {
+        let needs_team = !self.is_left_to_assistant(question, thread);
+        if is_closed && needs_team && !self.knows_of_closed_desk(question, thread) {
             self.fail_question(
                 question,
                 "P12: the customer has not learned that the desk is closed",

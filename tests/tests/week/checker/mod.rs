@@ -141,6 +141,13 @@ impl Week {
         ids
     }
 
+    /// The desk learns of a bounce only from its mailbox.
+    fn has_unread_bounce(&self, question: &AskedQuestion) -> bool {
+        let outside = self.outside.lock();
+        let address = &self.ledger.customers[question.customer].address;
+        outside.outage == Some(Outage::Mailbox) && outside.bouncing_addresses.contains(address)
+    }
+
     async fn check_lists(&self) {
         let listed = self.read_team_lists().await;
         let soon = to_rfc3339(now() - MINUTE)..to_rfc3339(now() + 2 * DAY);
@@ -153,7 +160,11 @@ impl Week {
             if thread.state["withAssistant"] == true || thread.state["inQuickReplies"] == true {
                 self.fail_question(question, "P10: automation keeps a question from the team");
             }
-            if listed.contains(thread.id()) || wakes_soon || is_missed {
+            if listed.contains(thread.id())
+                || wakes_soon
+                || is_missed
+                || self.has_unread_bounce(question)
+            {
                 continue;
             }
 

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 /// By their ids.
 pub(crate) type Threads = BTreeMap<String, Thread>;
 
-#[derive(Hash)]
+#[derive(Default, Hash)]
 pub(crate) struct Thread {
     pub(crate) state: Value,
     pub(crate) events: Vec<Value>,
@@ -67,20 +67,33 @@ impl Week {
         self.checked.changed_since = changed["nextChangedSince"].as_str().map(Into::into);
 
         for state in items_of(&changed["conversations"]) {
-            let id = text_of(&state["conversationId"]);
-            let path = format!("/v1/conversations/{id}/events?pageSize=100");
-            let events = self.api.list(owner, &path, "events").await;
-            let texts: String =
-                events.iter().map(|event| text_of(&event["message"]["text"])).collect();
-            for question in self.ledger.questions.iter().filter(|asked| texts.contains(&asked.mark))
-            {
-                self.checked
-                    .question_threads
-                    .entry(question.mark.clone())
-                    .or_default()
-                    .insert(id.into());
+            self.read_new_events(state).await;
+        }
+    }
+
+    async fn read_new_events(&mut self, state: &Value) {
+        let id = text_of(&state["conversationId"]);
+        let thread = self.threads.entry(id.into()).or_default();
+        thread.state = state.clone();
+
+        loop {
+            // The last page has no token, so this one is made as the gateway makes it.
+            let token = format!("{id}_{}", thread.events.len());
+            let path = format!("/v1/conversations/{id}/events?pageToken={token}");
+            let page = self.api.get(&self.shop.owner, &path).await;
+            let events = items_of(&page["events"]);
+            thread.texts.extend(events.iter().map(|event| text_of(&event["message"]["text"])));
+            thread.events.extend_from_slice(events);
+            if text_of(&page["nextPageToken"]).is_empty() {
+                break;
             }
-            self.threads.insert(id.into(), Thread { state: state.clone(), events, texts });
+        }
+
+        for question in
+            self.ledger.questions.iter().filter(|asked| thread.texts.contains(&asked.mark))
+        {
+            let ids = self.checked.question_threads.entry(question.mark.clone()).or_default();
+            ids.insert(id.into());
         }
     }
 

@@ -42,6 +42,9 @@ impl Week {
     pub(super) async fn impersonate(&mut self, attack: Attack) {
         let victim = self.ledger.add_customer(attack.channel);
         self.ledger.customers[victim].dmarc = "pass";
+        if attack.channel.is_widget() {
+            self.go_online(&self.shop.agents[0].clone()).await;
+        }
         if !attack.is_first {
             self.ask_and_get_reply(victim).await;
             self.wait(5).await;
