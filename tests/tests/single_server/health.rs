@@ -6,7 +6,8 @@ use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::deadline::{wait_until, with_timeout};
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::task_panics::{ADMIN_TOKEN, PANIC_LOG_LINES, list_supervised_tasks};
-use frontdesk_tests::webhook_receiver::add_webhook;
+use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook};
+use http::StatusCode;
 use serde_json::json;
 use std::time::Duration;
 use tokio::io::AsyncReadExt as _;
@@ -100,17 +101,19 @@ async fn paused_subscriber_is_named() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn broken_webhook_shows_until_it_is_removed() {
+async fn broken_webhook_shows_until_it_is_repaired() {
     let server = options_with_quick_checks().start_server().await;
     let administrator = server.supervisor().await;
-    add_webhook(&server, "crm", "url: 'http://127.0.0.1:1/'");
+    let receiver = WebhookReceiver::start(Duration::ZERO).await;
+    receiver.answer_with(|_| StatusCode::INTERNAL_SERVER_ERROR);
+    add_webhook(&server, "crm", &format!("url: '{}'", receiver.url()));
 
     server.start_chat(Transport::Grpc, "Hello").await;
 
     assert_eq!(wait_for_health(&administrator, "webhook", "broken").await.name, "crm");
-    server.apply_document("webhooks: []");
-    let entries = administrator.call(GetHealthRequest {}).await.entries;
-    assert!(entries.iter().all(|entry| entry.kind != "webhook"));
+    receiver.answer_with(|_| StatusCode::OK);
+    administrator.call_json("RetryWebhook", json!({ "name": "crm" })).await;
+    wait_for_health(&administrator, "webhook", "working").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
