@@ -62,6 +62,9 @@ impl EmailReceiver {
 fn has_new_line(folded: &str, known: &[String]) -> bool {
     let known = comparable_words(&known.join(" "));
     let lines = typed_lines(folded).into_iter().filter(|line| !is_reply_marker_line(line));
+    // The footer of an HTML email has all its parts in one line.
+    let lines = lines.flat_map(|line| line.split('·'));
+
     let mut lines = lines.map(comparable_words).filter(|words| !words.trim().is_empty());
     lines.by_ref().take(MAX_COMPARED_LINES).any(|words| !known.contains(&words))
         || lines.next().is_some()
@@ -91,6 +94,7 @@ mod tests {
                 false,
             ),
             (format!("{outlook}It is\ndone now<https://shop.example>.").as_str(), false),
+            ("It is done · Byron Ltd", false),
             ("-- \nCancel order 5", true),
             ("-- \nAda\nP.S. Call me", true),
             (format!("{outlook}It is done now. <-- NO").as_str(), true),
