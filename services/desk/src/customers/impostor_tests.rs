@@ -71,6 +71,7 @@ fn owner_gets_back_the_name_and_the_address_of_their_record() {
 #[tokio::test]
 async fn limited_agent_neither_opens_nor_changes_a_hidden_customer_by_email() {
     let api = TestApi::start().await;
+    *api.chats.role.page_length.lock() = 10;
     let alex = limit_agent_to_sales(&api).await;
     let read = v1::GetCustomerRequest { customer_id: format!("email={ADA}") };
     let own = api.chats.receive_email(ADA, SenderCheck::Verified, "general");
