@@ -4,12 +4,14 @@ use super::edits::{apply_edits, check_limits};
 use super::reply_addresses::correct_reply_addresses;
 use super::{
     DEFAULT_PAGE_LIMIT, EXTERNAL_ID_PREFIX, MAX_PAGE_LIMIT, NO_CUSTOMER, find_queue_limit,
-    list_latest_conversations, load_visible_customer, may_see_customer, parse_customer_id,
-    reject_partly_hidden_customer, require_right_to_vouch, retain_visible,
+    list_conversations_of_record, list_latest_conversations, load_visible_customer,
+    may_see_customer, parse_customer_id, reject_partly_hidden_customer, require_right_to_vouch,
+    retain_visible,
 };
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
 use crate::validate::check_filter_text;
+use frontdesk_core::addresses::{Verification, VerifiedAddress};
 use frontdesk_core::customers::{CustomerEdit, CustomerRecord};
 use frontdesk_core::ids::CustomerId;
 use frontdesk_core::payment_cards::mask_card_numbers;
@@ -170,6 +172,9 @@ async fn try_edits(
     let mut record = old.clone();
     apply_edits(site, &mut record, request)?;
     check_new_identities(call, &old, &record).await?;
+    if record.verified_visitors(site) != old.verified_visitors(site) {
+        reject_weak_conversation(call, &old, &request.conversation_id).await?;
+    }
     if !request.remove_addresses.is_empty() {
         reject_partly_hidden_customer(call, &old).await?;
     }
@@ -215,6 +220,26 @@ async fn try_edits(
     Ok(stored)
 }
 
+/// A stranger's email must not be the reason for changing the identities of a known customer.
+async fn reject_weak_conversation(
+    call: &Call,
+    record: &CustomerRecord,
+    conversation_id: &str,
+) -> Result<(), DeskError> {
+    if conversation_id.is_empty() {
+        return Ok(());
+    }
+
+    let summaries = list_conversations_of_record(call, record).await?;
+    let named = summaries.iter().find(|one| one.id.to_string() == conversation_id);
+    if named.is_some_and(|named| !record.is_opened_by(named)) {
+        let reason = "another person than this customer may have written the conversation; \
+                      start a new one with the other address";
+        return Err(DeskError::Forbidden(reason.into()));
+    }
+    Ok(())
+}
+
 async fn check_new_identities(
     call: &Call,
     old: &CustomerRecord,
@@ -226,7 +251,9 @@ async fn check_new_identities(
     }
 
     require_right_to_vouch(call).await?;
-    if old.has_unconfirmed_owner() && !identities.is_subset(&old.visitors) {
+    let strongest = old.verified_addresses().map(VerifiedAddress::verification).max();
+    let is_unchecked = strongest == Some(Verification::Sender) && new.external_id.is_empty();
+    if (is_unchecked || old.has_unconfirmed_owner()) && !identities.is_subset(&old.visitors) {
         let reason = "this record gets the emails of an address that may be another person's; \
                       add the new address as a claim, or verify the first one";
         return Err(DeskError::Forbidden(reason.into()));

@@ -12,6 +12,12 @@ use serde_json::{Value, from_value, json};
 const ADA: &str = "ada@shop.example";
 const EVE: &str = "eve@evil.example";
 
+async fn start_api() -> TestApi {
+    let api = TestApi::start().await;
+    *api.chats.role.page_length.lock() = 100;
+    api
+}
+
 fn edit_of_ada(fields: Value) -> v1::UpdateCustomerRequest {
     v1::UpdateCustomerRequest { customer_id: format!("email={ADA}"), ..from_value(fields).unwrap() }
 }
@@ -22,9 +28,9 @@ fn recipient_of(api: &TestApi, id: ConversationId) -> String {
 
 #[tokio::test]
 async fn correction_redirects_only_the_chosen_conversation() {
-    let api = TestApi::start().await;
-    let [own, typed] = [SenderCheck::Verified, SenderCheck::Relayed]
-        .map(|check| api.chats.receive_email(ADA, check, "general"));
+    let api = start_api().await;
+    let [own, typed] =
+        [SenderCheck::Relayed; 2].map(|check| api.chats.receive_email(ADA, check, "general"));
 
     for (field, address, expected) in [
         ("removeAddresses", ADA, ["", ""]),
@@ -39,7 +45,7 @@ async fn correction_redirects_only_the_chosen_conversation() {
 
 #[tokio::test]
 async fn relayed_address_gives_no_other_identity_and_no_code() {
-    let api = TestApi::start().await;
+    let api = start_api().await;
     let conversation_id = api.chats.receive_email(ADA, SenderCheck::Relayed, "general").to_string();
     let vouch = edit_of_ada(json!({ "addAddresses": [{ "address": EVE, "verified": true }] }));
 
@@ -70,8 +76,7 @@ fn owner_gets_back_the_name_and_the_address_of_their_record() {
 
 #[tokio::test]
 async fn limited_agent_neither_opens_nor_changes_a_hidden_customer_by_email() {
-    let api = TestApi::start().await;
-    *api.chats.role.page_length.lock() = 10;
+    let api = start_api().await;
     let alex = limit_agent_to_sales(&api).await;
     let read = v1::GetCustomerRequest { customer_id: format!("email={ADA}") };
     let own = api.chats.receive_email(ADA, SenderCheck::Verified, "general");
@@ -102,7 +107,7 @@ async fn limited_agent_neither_opens_nor_changes_a_hidden_customer_by_email() {
 
 #[tokio::test]
 async fn staffs_word_verifies_the_conversation_and_can_be_withdrawn() {
-    let api = TestApi::start().await;
+    let api = start_api().await;
     let visitor = VisitorId::from_uuid(uuid::Uuid::now_v7());
     let id = api.chats.start_conversation(visitor, ADA);
 
@@ -114,4 +119,60 @@ async fn staffs_word_verifies_the_conversation_and_can_be_withdrawn() {
             .unwrap();
         assert_eq!(api.chats.role.summary(id).verified_email().is_some(), is_vouched_for);
     }
+}
+
+fn correction_in(id: ConversationId) -> v1::UpdateCustomerRequest {
+    let edit =
+        json!({ "removeAddresses": [{ "address": ADA }], "addAddresses": [{ "address": EVE }] });
+    v1::UpdateCustomerRequest { conversation_id: id.to_string(), ..edit_of_ada(edit) }
+}
+
+#[tokio::test]
+async fn no_correction_hands_over_the_owners_words_or_comes_from_a_key() {
+    for (check, has_replied, is_bot) in [
+        (SenderCheck::Verified, false, false),
+        (SenderCheck::Relayed, true, false),
+        (SenderCheck::Unverified, false, true),
+    ] {
+        let api = start_api().await;
+        let id = api.chats.receive_email(ADA, check, "general");
+        if has_replied {
+            let owner = email_visitor_id(&demo_site_id(), ADA);
+            api.chats.apply_visitor_command(id, owner, &frontdesk_fakes::new_message("My IBAN"));
+        }
+
+        api.call_with(correction_in(id), |call| call.caller.is_bot = is_bot).await.unwrap();
+
+        assert_eq!(recipient_of(&api, id), "", "{check:?}");
+    }
+}
+
+#[tokio::test]
+async fn weak_evidence_changes_no_verified_address() {
+    let api = start_api().await;
+    api.chats.receive_email(ADA, SenderCheck::Unverified, "general");
+    let vouch = edit_of_ada(json!({ "addAddresses": [{ "address": EVE, "verified": true }] }));
+    assert!(matches!(api.call(vouch).await, Err(ApiError::Forbidden(_))));
+
+    let typed = api.chats.receive_email(ADA, SenderCheck::Relayed, "general");
+    assert!(matches!(api.call(correction_in(typed)).await, Err(ApiError::Forbidden(_))));
+}
+
+#[tokio::test]
+async fn staffs_word_covers_one_visitor_of_a_merged_record() {
+    let api = start_api().await;
+    let visitors = [(); 2].map(|()| VisitorId::from_uuid(uuid::Uuid::now_v7()));
+    let chats = visitors.map(|visitor| api.chats.start_conversation(visitor, ADA));
+    let [customer_id, other_customer_id] = visitors.map(|visitor| visitor.to_string());
+    let merged = api.call(v1::MergeCustomerRequest { customer_id, other_customer_id }).await;
+    let mut vouch = edit_of_ada(json!({ "addAddresses": [{ "address": ADA, "verified": true }] }));
+    vouch.customer_id = merged.unwrap().customer_id;
+    vouch.conversation_id = chats[1].to_string();
+
+    api.call(vouch).await.unwrap();
+
+    assert_eq!(
+        chats.map(|id| api.chats.role.summary(id).verified_email().is_some()),
+        [false, true]
+    );
 }

@@ -5,14 +5,17 @@ use super::edits::address_from_proto;
 use super::{find_queue_limit, list_conversations_of_record, parse_customer_id};
 use crate::api::Call;
 use crate::error::DeskError;
-use frontdesk_core::addresses::CustomerAddress;
+use frontdesk_core::addresses::{CustomerAddress, Verification};
 use frontdesk_core::audit::{AuditAction, AuditEntry};
 use frontdesk_core::conversation::{AddressCorrection, Command, ConversationSummary};
 use frontdesk_core::customers::CustomerRecord;
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::principal::Origin;
+use frontdesk_core::ids::Seq;
+use frontdesk_core::principal::{Audience, Origin};
+use frontdesk_proto::convert::WireEnum as _;
 use frontdesk_proto::v1;
 use frontdesk_rpc::CommandEnvelope;
+use uuid::Uuid;
 
 /// `record` has the changes of `request`. Safe to repeat.
 pub(super) async fn correct_reply_addresses(
@@ -23,26 +26,74 @@ pub(super) async fn correct_reply_addresses(
     if request.add_addresses.is_empty() && request.remove_addresses.is_empty() {
         return Ok(());
     }
-    let named = parse_customer_id(call.site(), &request.customer_id).ok().map(|id| id.as_uuid());
     let limit = find_queue_limit(call).await?.unwrap_or_default();
     let summaries = list_conversations_of_record(call, record).await?;
+    let vouched_for = find_vouched_visitor(call, request, &summaries);
 
     for summary in &summaries {
         if !limit.allow_assigning(&call.caller, summary) {
             continue;
         }
-        // A shop's upsert vouches for its account, not for chats that were merged with it.
-        if !request.allow_missing || named == Some(summary.visitor.id) {
+        // A verified conversation can only lose its verification.
+        if vouched_for == Some(summary.visitor.id) || summary.verified_email().is_some() {
             pass_on_staffs_word(call, record, request, summary).await?;
         }
 
-        let is_chosen = summary.id.to_string() == request.conversation_id
-            || summaries.len() == 1 && summary.best_verification().is_none();
+        let is_named = summary.id.to_string() == request.conversation_id;
+        let is_chosen = match summary.best_verification() {
+            None => is_named || summaries.len() == 1,
+            Some(evidence) => {
+                is_named
+                    && !call.caller.is_bot
+                    && !has_owner_written(call, summary, evidence).await?
+            }
+        };
         if let Some(correction) = plan_correction(record, request, summary, is_chosen) {
             submit_audited_correction(call, summary, Box::new(correction)).await?;
         }
     }
     Ok(())
+}
+
+/// The staff's word covers one visitor, because a merged record may also have an impostor's chat.
+fn find_vouched_visitor(
+    call: &Call,
+    request: &v1::UpdateCustomerRequest,
+    summaries: &[ConversationSummary],
+) -> Option<Uuid> {
+    if request.allow_missing {
+        return parse_customer_id(call.site(), &request.customer_id).ok().map(|id| id.as_uuid());
+    }
+    if let Some(named) = summaries.iter().find(|one| one.id.to_string() == request.conversation_id)
+    {
+        return Some(named.visitor.id);
+    }
+
+    let mut claimants = summaries
+        .iter()
+        .filter(|one| !(one.is_read_only_by_email && one.verified_email().is_some()));
+    let first = claimants.next()?.visitor.id;
+    claimants.all(|other| other.visitor.id == first).then_some(first)
+}
+
+/// Then the address was no typing mistake, and no other address may read the owner's words. A
+/// conversation that is longer than one page of events counts as such.
+async fn has_owner_written(
+    call: &Call,
+    summary: &ConversationSummary,
+    evidence: Verification,
+) -> Result<bool, DeskError> {
+    if evidence > Verification::Staff {
+        return Ok(true);
+    }
+
+    let page = call.sessions.scan_event_page(summary.id, Audience::Public, Seq::ZERO).await?;
+    let has_other_evidence = |event: &v1::Event| {
+        let Some(v1::event::Body::Message(message)) = &event.body else { return false };
+        let is_same = message.origin.iter().any(|own| own.verification() == evidence.to_proto());
+        event.by.as_ref().is_some_and(|by| by.kind() == v1::ParticipantKind::Visitor) && !is_same
+    };
+    Ok(page.next_page.is_some() || page.events.iter().any(has_other_evidence))
 }
 
 /// Verifies the conversation's address if the request vouches for it, or makes it a claim again.
