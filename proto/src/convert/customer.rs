@@ -64,6 +64,7 @@ pub fn customer_address_to_proto(address: &CustomerAddress) -> v1::CustomerAddre
     }
 }
 
+/// A claim becomes the unspecified value.
 pub fn verification_to_proto(verification: Option<Verification>) -> i32 {
     verification.map_or(0, |verification| verification.to_proto().into())
 }
