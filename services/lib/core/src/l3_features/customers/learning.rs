@@ -98,11 +98,12 @@ impl CustomerRecord {
         };
         let Some(own) = facts.addresses.iter().find(is_own) else { return };
 
+        let is_stronger =
+            self.has_unconfirmed_owner() && own.verification() > Some(Verification::Relay);
         if facts.at > self.changed_at {
             self.edits.remove(&CustomerEdit::RemovedAddress(facts.visitor));
         }
-        let is_stronger =
-            self.has_unconfirmed_owner() && own.verification() > Some(Verification::Relay);
+
         let has_name = !facts.name.is_empty() && facts.name != own.as_str();
         let is_removed = self.edits.contains(&CustomerEdit::RemovedAddress(facts.visitor));
         if is_stronger && has_name && !is_removed && !self.edits.contains(&CustomerEdit::Name) {
