@@ -153,6 +153,15 @@ async fn reference_of_a_chat_that_claims_the_address_leads_to_a_linked_conversat
     let email = |message_id, text| compose_email(ADA, message_id, &subject, text);
     let linked = poster.expect_outcome("started", &email("2@x", "One")).await;
     assert_eq!(poster.expect_outcome("continued", &email("3@x", "Two")).await, linked);
+    let by_form = format!("Reply-To: {ADA}\n");
+    let typed = poster
+        .expect_outcome("started", &compose_email("form@x.test", "4@x", &by_form, "Form"))
+        .await;
+    let typed_reference = supervisor.wait_for_conversation("Form").await.reference;
+    wait_until_indexed(&supervisor, &typed_reference, &typed).await;
+    let by_form = format!("{by_form}Subject: [{typed_reference}]\n");
+    poster.expect_outcome("started", &compose_email("form@x.test", "5@x", &by_form, "Eve")).await;
+
     let forward = format!("continued_in {linked}");
     let back = format!("continued_from {claimed}");
     assert_eq!(supervisor.read_lines(claimed).await, ["I am Ada", &forward]);

@@ -95,8 +95,10 @@ impl EmailReceiver {
             }
         }
 
+        // Anybody can type an address and a reference into a form.
+        let subject = if email.sent_by.is_none() { email.subject.as_str() } else { "" };
         let references: Vec<_> =
-            ConversationReference::find_in_text(&email.subject).take(MAX_CANDIDATES).collect();
+            ConversationReference::find_in_text(subject).take(MAX_CANDIDATES).collect();
         for reference in references {
             let call = find_conversations_by_reference(&self.context, site, reference);
             conversations.extend(with_deadline(CALL_DEADLINE, "search", call).await?);

@@ -61,15 +61,14 @@ impl EmailSender<'_> {
 
         let has_started_it = candidate.visitor == self.visitor;
         let is_signed = candidate.evidence == ThreadEvidence::Signed;
-        let began_with = |evidence| candidate.verification == Some(evidence);
+        let is_weaker = self.check.verification() < candidate.verification;
         match self.check {
             // A sender with a broken mail server can go on in the conversation that they started.
             SenderCheck::Failed => (has_started_it && is_signed).then_some(self.check),
             SenderCheck::Claimed => has_started_it.then_some(self.check),
             _ if candidate.verification.is_none() => None,
             // A block for such an email would otherwise hit the better evidence of the owner.
-            SenderCheck::Relayed if !is_signed && !began_with(Verification::Relay) => None,
-            SenderCheck::Unverified if !is_signed && began_with(Verification::Channel) => None,
+            _ if is_weaker && !is_signed => None,
             // A signed-in customer may have had our emails sent to another address before.
             SenderCheck::Unverified if has_started_it && is_signed => Some(SenderCheck::Verified),
             SenderCheck::Unverified | SenderCheck::Verified | SenderCheck::Relayed => {
@@ -109,6 +108,22 @@ mod tests {
     use SenderCheck::{Claimed, Failed, Relayed, Unverified, Verified};
     use ThreadEvidence::{Signed, Unsigned};
     use uuid::Uuid;
+
+    #[test]
+    fn unchecked_from_needs_a_signed_id_to_continue_better_evidence() {
+        let visitor = VisitorId::from_uuid(Uuid::nil());
+        let sender = EmailSender { address: "ada@x", check: Unverified, visitor };
+        let email_address = Some("ada@x");
+        for verification in
+            [Verification::Staff, Verification::Jwt, Verification::Channel].map(Some)
+        {
+            let continues = |evidence| {
+                let candidate = ThreadCandidate { evidence, visitor, email_address, verification };
+                sender.check_for_continuing(&candidate).is_some()
+            };
+            assert_eq!([Signed, Unsigned].map(continues), [true, false]);
+        }
+    }
 
     #[test]
     fn only_the_verified_address_of_the_conversation_continues_it() {
