@@ -1,7 +1,7 @@
 //! The calls that read and change customers. A change that loses a race reads the records again.
 
 use super::edits::{apply_edits, check_limits};
-use super::reply_addresses::correct_reply_addresses;
+use super::reply_addresses::{correct_reply_addresses, has_owner_written};
 use super::{
     DEFAULT_PAGE_LIMIT, EXTERNAL_ID_PREFIX, MAX_PAGE_LIMIT, NO_CUSTOMER, find_queue_limit,
     list_conversations_of_record, list_latest_conversations, load_visible_customer,
@@ -173,7 +173,7 @@ async fn try_edits(
     apply_edits(site, &mut record, request)?;
     check_new_identities(call, &old, &record).await?;
     if record.verified_visitors(site) != old.verified_visitors(site) {
-        reject_weak_conversation(call, &old, &request.conversation_id).await?;
+        check_edit_from_conversation(call, &old, &record, &request.conversation_id).await?;
     }
     if !request.remove_addresses.is_empty() {
         reject_partly_hidden_customer(call, &old).await?;
@@ -220,21 +220,27 @@ async fn try_edits(
     Ok(stored)
 }
 
-/// A stranger's email must not be the reason for changing the identities of a known customer.
-async fn reject_weak_conversation(
+/// A stranger's email must not change the identities of a known customer, or get their words.
+async fn check_edit_from_conversation(
     call: &Call,
-    record: &CustomerRecord,
+    old: &CustomerRecord,
+    new: &CustomerRecord,
     conversation_id: &str,
 ) -> Result<(), DeskError> {
     if conversation_id.is_empty() {
         return Ok(());
     }
 
-    let summaries = list_conversations_of_record(call, record).await?;
+    let summaries = list_conversations_of_record(call, old).await?;
     let named = summaries.iter().find(|one| one.id.to_string() == conversation_id);
-    if named.is_some_and(|named| !record.is_opened_by(named)) {
-        let reason = "another person than this customer may have written the conversation; \
-                      start a new one with the other address";
+    let Some(named) = named else { return Ok(()) };
+    let loses_address = named
+        .verified_email()
+        .is_some_and(|own| !new.addresses.iter().any(|kept| kept.equals_email(own.as_str())));
+
+    if !old.is_opened_by(named) || loses_address && has_owner_written(call, named).await? {
+        let reason = "this change could give a customer's data to another person; \
+                      start a new conversation with the other address";
         return Err(DeskError::Forbidden(reason.into()));
     }
     Ok(())

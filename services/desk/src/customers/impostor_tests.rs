@@ -141,9 +141,10 @@ async fn no_correction_hands_over_the_owners_words_or_comes_from_a_key() {
             api.chats.apply_visitor_command(id, owner, &frontdesk_fakes::new_message("My IBAN"));
         }
 
-        api.call_with(correction_in(id), |call| call.caller.is_bot = is_bot).await.unwrap();
+        let result = api.call_with(correction_in(id), |call| call.caller.is_bot = is_bot).await;
 
-        assert_eq!(recipient_of(&api, id), "", "{check:?}");
+        assert_eq!(matches!(result, Err(ApiError::Forbidden(_))), !is_bot, "{result:?}");
+        assert_ne!(recipient_of(&api, id), EVE, "{check:?}");
     }
 }
 

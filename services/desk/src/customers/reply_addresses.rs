@@ -42,12 +42,9 @@ pub(super) async fn correct_reply_addresses(
         let is_named = summary.id.to_string() == request.conversation_id;
         let is_chosen = match summary.best_verification() {
             None => is_named || summaries.len() == 1,
-            Some(evidence) => {
-                is_named
-                    && !call.caller.is_bot
-                    && !has_owner_written(call, summary, evidence).await?
-            }
+            Some(_) => is_named && !call.caller.is_bot,
         };
+        let is_chosen = is_chosen && !has_owner_written(call, summary).await?;
         if let Some(correction) = plan_correction(record, request, summary, is_chosen) {
             submit_audited_correction(call, summary, Box::new(correction)).await?;
         }
@@ -76,24 +73,32 @@ fn find_vouched_visitor(
     claimants.all(|other| other.visitor.id == first).then_some(first)
 }
 
-/// Then the address was no typing mistake, and no other address may read the owner's words. A
-/// conversation that is longer than one page of events counts as such.
-async fn has_owner_written(
+/// Then the address was no typing mistake, and no other address may read the owner's words.
+pub(super) async fn has_owner_written(
     call: &Call,
     summary: &ConversationSummary,
-    evidence: Verification,
 ) -> Result<bool, DeskError> {
-    if evidence > Verification::Staff {
+    let evidence = summary.best_verification();
+    if evidence > Some(Verification::Staff) {
         return Ok(true);
     }
 
-    let page = call.sessions.scan_event_page(summary.id, Audience::Public, Seq::ZERO).await?;
-    let has_other_evidence = |event: &v1::Event| {
-        let Some(v1::event::Body::Message(message)) = &event.body else { return false };
-        let is_same = message.origin.iter().any(|own| own.verification() == evidence.to_proto());
-        event.by.as_ref().is_some_and(|by| by.kind() == v1::ParticipantKind::Visitor) && !is_same
-    };
-    Ok(page.next_page.is_some() || page.events.iter().any(has_other_evidence))
+    let mut next = Some(Seq::ZERO);
+    while let Some(after) = next {
+        let page = call.sessions.scan_event_page(summary.id, Audience::Public, after).await?;
+        if page.events.iter().any(|event| has_other_evidence(event, evidence)) {
+            return Ok(true);
+        }
+        next = page.next_page;
+    }
+    Ok(false)
+}
+
+/// Whether a customer's message came in another way than the conversation's address did.
+fn has_other_evidence(event: &v1::Event, evidence: Option<Verification>) -> bool {
+    let Some(v1::event::Body::Message(message)) = &event.body else { return false };
+    let own = message.origin.as_ref().and_then(|own| Verification::from_proto(own.verification()));
+    own != evidence && event.by.as_ref().is_some_and(|by| by.kind() == v1::ParticipantKind::Visitor)
 }
 
 /// Verifies the conversation's address if the request vouches for it, or makes it a claim again.

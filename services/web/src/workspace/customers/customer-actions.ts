@@ -26,7 +26,9 @@ export async function saveCustomer(store: StaffStore, customerId: string, edits:
       label: t("tryAgain"),
       run: (): unknown => saveCustomer(store, customerId, edits),
     };
-    store.showToast(customerErrorText(error), (error as HttpError).retryable ? retry : undefined);
+    const isUnsafe = error instanceof HttpError && error.status === 403;
+    const text = isUnsafe ? t("unsafeChange") : customerErrorText(error);
+    store.showToast(text, (error as HttpError).retryable ? retry : undefined);
     return false;
   }
 }
