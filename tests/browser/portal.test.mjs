@@ -130,3 +130,14 @@ test("an unknown link explains what to do", async () => {
   await customer.page.getByRole("heading", { name: "This link no longer works" }).waitFor();
   await expectGoodPage(customer, "portal-unknown-link");
 });
+
+test("removing an address warns of its replacement, and ends it as a reader", async () => {
+  const { page } = agent;
+  await page.getByRole("button", { name: "Actions for emmy@customer.example" }).click();
+  await page.getByRole("menuitem", { name: "Remove the address" }).click();
+  await page.getByRole("dialog").getByText("can read the whole conversation").waitFor();
+  await click(agent, "Remove the address");
+
+  await page.locator(".customer-address").waitFor({ state: "detached" });
+  await page.locator(".reply-readers .marked-address").waitFor({ state: "detached" });
+});

@@ -5,7 +5,7 @@ import { BadgeCheckIcon, CircleHelpIcon, PlusIcon, Trash2Icon } from "lucide-pre
 import { useState } from "preact/hooks";
 import { VerificationMark } from "../addresses/verification-mark";
 import { channelTitle } from "../channels/site-channels";
-import { Form, Labeled, Menu, Popover, Segments } from "../kit";
+import { Form, FormDialog, Labeled, Menu, Popover, Segments } from "../kit";
 import { Property } from "../kit/property";
 import { useStaffStore } from "../store/use-workspace";
 import { type CustomerEdits, saveCustomer } from "./customer-actions";
@@ -113,7 +113,8 @@ export function CustomerDetails({ id, customer, conversationId = "" }: CustomerD
 
 function AddressRow({ address, save }: { address: CustomerAddress; save: Save }) {
   const { verified = false } = address;
-  const [mailbox, ...domain] = address.address?.split(/(?=@)/) ?? [];
+  const [isRemoving, setRemoving] = useState(false);
+  const parts = address.address?.split(/(?=[@.])/) ?? [];
   const remove = { removeAddresses: [address] };
   const toggleVerified = {
     ...(verified && remove),
@@ -122,9 +123,8 @@ function AddressRow({ address, save }: { address: CustomerAddress; save: Save })
   return (
     <div class="customer-address">
       <span>
-        <VerificationMark verification={address.verification} /> {mailbox}
-        <wbr />
-        {domain}
+        <VerificationMark verification={address.verification} />{" "}
+        {parts.flatMap((part, index) => [part, <wbr key={index} />])}
       </span>
       <Menu
         label={t("addressActions", { address: address.address ?? "" })}
@@ -135,9 +135,25 @@ function AddressRow({ address, save }: { address: CustomerAddress; save: Save })
             Icon: verified ? CircleHelpIcon : BadgeCheckIcon,
             run: () => save(toggleVerified),
           },
-          { label: t("removeAddress"), Icon: Trash2Icon, danger: true, run: () => save(remove) },
+          {
+            label: t("removeAddress"),
+            Icon: Trash2Icon,
+            danger: true,
+            run: () => setRemoving(true),
+          },
         ]}
       />
+      {isRemoving && (
+        <FormDialog
+          title={address.address ?? ""}
+          submitLabel={t("removeAddress")}
+          danger
+          submit={() => save(remove)}
+          close={() => setRemoving(false)}
+        >
+          <p>{t("removeAddressWarning")}</p>
+        </FormDialog>
+      )}
     </div>
   );
 }

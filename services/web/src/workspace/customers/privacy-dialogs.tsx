@@ -39,7 +39,11 @@ function SelectionDetails({ request, trial, related, include }: ReturnType<typeo
             onChange={(isOn) => include(id, isOn)}
           />
           {record.addresses?.map(({ address, verification }) => (
-            <MarkedAddress key={address} address={address} verification={verification} />
+            <MarkedAddress
+              key={address}
+              address={address === getRecordName(record) ? "" : address}
+              verification={verification}
+            />
           ))}
           <a href={routeHref(["customers", id])} target="_blank" rel="noreferrer">
             {t("viewRecord")}

@@ -57,7 +57,9 @@ function RowContent(props: ConversationRowProps) {
   const { conversation: row, href, isCurrent, query, children } = props;
   const store = useStaffStore();
   useRenameCheck(row.visitor);
-  const name = useCustomerName(row.visitor, row.visitor?.name || row.emailAddress);
+  const knownName = useCustomerName(row.visitor, row.visitor?.name || row.emailAddress);
+  // The mark must not stand beside another address than its own.
+  const name = (/^\S+@\S+$/.test(knownName) && row.emailAddress) || knownName;
   const chat = store.chats.get(row.conversationId);
   const isTyping =
     chat?.typingIndicator.visible && chat.typingParticipant?.kind === "PARTICIPANT_KIND_VISITOR";
