@@ -40,11 +40,11 @@ pub(super) async fn correct_reply_addresses(
         }
 
         let is_named = summary.id.to_string() == request.conversation_id;
-        let is_chosen = match summary.best_verification() {
-            None => is_named || summaries.len() == 1,
-            Some(_) => is_named && !call.caller.is_bot,
-        };
-        let is_chosen = is_chosen && !has_owner_written(call, summary).await?;
+        let is_only_claim = summaries.len() == 1 && summary.best_verification().is_none();
+        // A key that may only edit customers would read the conversation through the next link.
+        let is_chosen = (is_named || is_only_claim)
+            && !call.caller.is_bot
+            && !has_owner_written(call, summary).await?;
         if let Some(correction) = plan_correction(record, request, summary, is_chosen) {
             submit_audited_correction(call, summary, Box::new(correction)).await?;
         }
