@@ -105,6 +105,7 @@ impl Week {
         let open =
             questions.filter(|question| !question.is_dismissed && !self.is_answered(question));
         open.filter_map(|question| Some((question, self.find_thread(question)?)))
+            .filter(|(question, _)| !self.has_unread_bounce(question))
             .filter(|(question, thread)| !self.is_left_to_assistant(question, thread))
     }
 
@@ -160,11 +161,7 @@ impl Week {
             if thread.state["withAssistant"] == true || thread.state["inQuickReplies"] == true {
                 self.fail_question(question, "P10: automation keeps a question from the team");
             }
-            if listed.contains(thread.id())
-                || wakes_soon
-                || is_missed
-                || self.has_unread_bounce(question)
-            {
+            if listed.contains(thread.id()) || wakes_soon || is_missed {
                 continue;
             }
 
