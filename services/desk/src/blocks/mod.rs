@@ -125,7 +125,9 @@ async fn resolve_open_conversations(
     let summaries = sessions.list_conversation_summaries(site, filter, MAX_SEARCHED_CONVERSATIONS);
     for summary in summaries.await? {
         let is_open = !matches!(summary.phase, ConversationPhase::Resolved { .. });
-        if is_open && !cause.has_weaker_evidence_than(summary.email_verification()) {
+        let is_spared =
+            summary.id != cause.id && cause.has_weaker_evidence_than(summary.best_verification());
+        if is_open && !is_spared {
             let conversation = summary.id;
             let origin = Origin::System;
             let command = Command::ResolveBlocked;

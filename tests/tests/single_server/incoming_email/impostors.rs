@@ -175,3 +175,20 @@ async fn link_to_a_conversation_outlasts_a_reply_but_not_a_bounce() {
         assert!(!is_in_data_folder(&server, &secret[20..40]));
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn block_spares_the_owner_after_the_typed_address_is_removed() {
+    let server = start_server_with_relay().await;
+    let poster = EmailPoster::new(&server);
+    let caller = server.supervisor().await;
+    let typed = compose_email(FORM, "1@x", &format!("Reply-To: {ADA}\n"), "Abuse");
+    let id = poster.expect_outcome("started", &typed).await;
+
+    let customer = format!("email={ADA}");
+    let removal = json!({ "customerId": customer, "removeAddresses": [{ "address": ADA }] });
+    caller.call_json("UpdateCustomer", removal).await;
+    let block = json!({ "conversationId": id, "reason": "rude", "duration": "86400s" });
+    caller.call_json("BlockVisitor", block).await;
+
+    poster.expect_outcome("started", &compose_email(ADA, "2@x", "", "Mine")).await;
+}

@@ -164,7 +164,12 @@ impl ConversationSummary {
     /// Anybody can write through a relay or with an unchecked `From`. Such a conversation must
     /// therefore not count against a sender with better evidence, such as in a block.
     pub fn has_weaker_evidence_than(&self, evidence: Option<Verification>) -> bool {
-        let own = self.email_verification().filter(|_| self.is_read_only_by_email);
+        // The visitor stays that of the first sender, also after the staff has changed the address.
+        let emails = self.addresses.iter().filter(|address| address.is_email());
+        let own = emails
+            .filter_map(CustomerAddress::verified)
+            .find(|address| address.visitor_id(&self.site).as_uuid() == self.visitor.id)
+            .map(VerifiedAddress::verification);
         own.is_some_and(|own| own <= Verification::Sender && Some(own) < evidence)
     }
 
