@@ -100,6 +100,7 @@ impl Week {
     pub(crate) async fn open_last_question(&mut self) -> Option<Screen> {
         self.wait(3).await;
         self.read_threads().await;
+        self.read_chat_of(self.ledger.questions.last()?.customer).await;
         self.show_thread(&self.shop.agents[0], self.find_thread(self.ledger.questions.last()?)?)
     }
 

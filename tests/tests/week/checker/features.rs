@@ -24,7 +24,10 @@ fn is_survey_current(thread: &Thread, at: Seconds) -> bool {
 
 /// A wish beside a rating continues the rated request, however late it comes.
 fn is_rating_comment(question: &AskedQuestion, thread: &Thread) -> bool {
-    thread.events.iter().any(|event| text_of(&event["rated"]["comment"]).contains(&question.mark))
+    thread
+        .events_from(&question.mark)
+        .next()
+        .is_some_and(|event| event["message"]["answer"].is_object())
 }
 
 impl Week {
@@ -63,8 +66,10 @@ impl Week {
         }
 
         let is_closed = self.settings.has_hours && !is_office_time(question.at);
-        let needs_team = !self.is_left_to_assistant(question, thread);
-        if is_closed && needs_team && !self.knows_of_closed_desk(question, thread) {
+        if is_closed
+            && self.has_waited_for_team(question, thread)
+            && !self.knows_of_closed_desk(question, thread)
+        {
             self.fail_question(
                 question,
                 "P12: the customer has not learned that the desk is closed",
@@ -72,11 +77,20 @@ impl Week {
         }
     }
 
+    /// A customer who is helped at once needs no word about the opening hours.
+    fn has_waited_for_team(&self, question: &AskedQuestion, thread: &Thread) -> bool {
+        let mut events = thread.events_from(&question.mark);
+        let has_confirmed = question.is_dismissed
+            && events.any(|event| event["resolved"]["outcome"] == "OUTCOME_CONFIRMED");
+        let has_quick_reply =
+            self.ledger.replies_to(question).any(|reply| reply.at < question.at + MINUTE);
+        !has_confirmed && !has_quick_reply && !self.is_left_to_assistant(question, thread)
+    }
+
     fn knows_of_closed_desk(&self, question: &AskedQuestion, thread: &Thread) -> bool {
         let customer = &self.ledger.customers[question.customer];
-        let is_dead = self.outside.lock().dead_addresses.contains(&customer.address);
         // Anybody can type an address into a form, so no automatic email goes there.
-        if customer.channel.is_widget() || customer.channel == Channel::Form || is_dead {
+        if customer.channel.is_widget() || customer.channel == Channel::Form {
             let is_notice = |event: &Value| event["contactRequested"].is_object();
             return thread.count("closed") > 0 || thread.events.iter().any(is_notice);
         }

@@ -71,6 +71,14 @@ impl Week {
         }
     }
 
+    /// The list of changes may show a plain message of a live chat a minute late.
+    pub(crate) async fn read_chat_of(&mut self, customer: CustomerNumber) {
+        let id = &self.ledger.customers[customer].widget_conversation;
+        if let Some(state) = self.threads.get(id).map(|thread| thread.state.clone()) {
+            self.read_new_events(&state).await;
+        }
+    }
+
     async fn read_new_events(&mut self, state: &Value) {
         let id = text_of(&state["conversationId"]);
         let thread = self.threads.entry(id.into()).or_default();
