@@ -205,7 +205,7 @@ test("the owner changes the sender, adds a template and sends a test email", asy
   await page.getByLabel("Sender name").fill("Harbour & Pine");
   await click(owner, "Add a template");
   await page.getByRole("dialog").getByLabel("Name").fill("Come back");
-  await click(owner, "Add");
+  await page.getByRole("dialog").getByRole("button", { name: "Add", exact: true }).click();
   await page.getByRole("textbox", { name: "Subject" }).fill("We miss you, {name}");
   await page.getByRole("textbox", { name: "Text", exact: true }).fill("The new coats are here.");
   await saveDraft(owner);
