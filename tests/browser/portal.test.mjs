@@ -131,13 +131,21 @@ test("an unknown link explains what to do", async () => {
   await expectGoodPage(customer, "portal-unknown-link");
 });
 
-test("removing an address warns of its replacement, and ends it as a reader", async () => {
+test("removing an address warns first, and the one that its owner has verified stays", async () => {
   const { page } = agent;
-  await page.getByRole("button", { name: "Actions for emmy@customer.example" }).click();
-  await page.getByRole("menuitem", { name: "Remove the address" }).click();
-  await page.getByRole("dialog").getByText("can read the whole conversation").waitFor();
-  await click(agent, "Remove the address");
+  const findMenu = (address) => page.getByRole("button", { name: `Actions for ${address}` });
+  const remove = async (address) => {
+    await findMenu(address).click();
+    await page.getByRole("menuitem", { name: "Remove the address" }).click();
+    await page.getByRole("dialog").getByText("can read the whole conversation").waitFor();
+    await click(agent, "Remove the address");
+  };
+  await page.getByLabel("Add an address").fill("typo@customer.example");
+  await page.keyboard.press("Enter");
 
-  await page.locator(".customer-address").waitFor({ state: "detached" });
-  await page.locator(".reply-readers .marked-address").waitFor({ state: "detached" });
+  await remove("typo@customer.example");
+  await findMenu("typo@customer.example").waitFor({ state: "detached" });
+
+  await remove("emmy@customer.example");
+  await page.getByText("This could show a customer’s data to another person.").waitFor();
 });
