@@ -238,6 +238,7 @@ test("the owner moves a filtered email to the inbox", async () => {
 });
 
 test("the owner emails an invitation", async () => {
+  await owner.page.evaluate(() => location.assign("#/settings/email"));
   await openAdminPage(owner, "People");
   await click(owner, "Invite a colleague");
   await owner.page.getByLabel("Email").fill("kim@shop.example");
