@@ -76,7 +76,9 @@ async function recordChats() {
       ["orders", [], 3, 0],
     ]) {
       const chat = await startChat(queue);
-      const { value: agentChat } = await agentChats.next();
+      let agentChat;
+      // The comment of the previous visitor has brought that chat back to Alex.
+      while (agentChat?.id !== chat.id) agentChat = (await agentChats.next()).value;
       await agentChat.setTags(tags);
       await agentChat.send("Done").stored;
       await agentChat.resolve().stored;
