@@ -77,12 +77,12 @@ async function recordChats() {
     ]) {
       const chat = await startChat(queue);
       let agentChat;
-      // The comment of the previous visitor has brought that chat back to Alex.
+      // A comment that is more than praise brings its chat back to Alex.
       while (agentChat?.id !== chat.id) agentChat = (await agentChats.next()).value;
       await agentChat.setTags(tags);
       await agentChat.send("Done").stored;
       await agentChat.resolve().stored;
-      await chat.rate(stars, `Worth ${stars}`).stored;
+      await chat.rate(stars, stars === 5 ? "Great service" : `Worth ${stars}`).stored;
       await answerScore(chat, score);
     }
   } finally {
