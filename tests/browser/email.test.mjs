@@ -143,6 +143,9 @@ test("the agent unfolds a quotation, gets the original, and replies to all", asy
     await fetch(new URL("/v1/email", frontdesk.workspace), { method: "POST", headers, body });
   };
   await post("null-sender-from-postfix");
+  await post("form-with-reply-to");
+  await pickConversation(agent, "Do you ship to Malta?");
+  await page.getByRole("log").getByText("can list it as a trusted relay").waitFor();
   await post("first-mail");
   await pickConversation(agent, "The lamp that I ordered");
   const downloading = page.waitForEvent("download");
