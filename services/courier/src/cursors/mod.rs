@@ -16,13 +16,16 @@ use std::collections::HashMap;
 use std::sync::{Arc, Weak};
 use tokio::sync::watch;
 
+/// Its value counts, for each subscriber, how often an operator has skipped events.
+pub(crate) type ChangeSignal = watch::Sender<HashMap<String, u64>>;
+
 /// A change takes effect at once in the courier that owns the site, and otherwise with its next
 /// check.
 #[derive(Clone)]
 pub(crate) struct Cursors {
     store: CourierStore,
     clock: Arc<dyn Clock>,
-    change_signals: Arc<Mutex<HashMap<SiteId, Weak<watch::Sender<()>>>>>,
+    change_signals: Arc<Mutex<HashMap<SiteId, Weak<ChangeSignal>>>>,
 }
 
 impl Cursors {
@@ -64,8 +67,9 @@ impl Cursors {
         extent: SkipExtent,
     ) -> Result<u64, ApiError> {
         let now = self.clock.now();
+        let skipped = (!matches!(extent, SkipExtent::NoEvent)).then_some(name);
         let resumed = self.store.resume_failed_cursors(site, name, conversation, extent, now).await;
-        self.signal_change(site);
+        self.signal_change(site, skipped);
         resumed.map_err(store_error_to_api_error)
     }
 
@@ -77,7 +81,7 @@ impl Cursors {
         from: Timestamp,
     ) -> Result<(), ApiError> {
         self.store.start_replay(site, name, from).await.map_err(store_error_to_api_error)?;
-        self.signal_change(site);
+        self.signal_change(site, None);
         Ok(())
     }
 
@@ -98,15 +102,19 @@ impl Cursors {
     }
 
     /// Creates the signal that fires after each change of the site's cursors.
-    pub(crate) fn create_change_signal(&self, site: &SiteId) -> Arc<watch::Sender<()>> {
-        let signal = Arc::new(watch::Sender::new(()));
+    pub(crate) fn create_change_signal(&self, site: &SiteId) -> Arc<ChangeSignal> {
+        let signal = Arc::new(ChangeSignal::default());
         self.change_signals.lock().insert(site.clone(), Arc::downgrade(&signal));
         signal
     }
 
-    fn signal_change(&self, site: &SiteId) {
+    fn signal_change(&self, site: &SiteId, skipped_subscriber: Option<&str>) {
         if let Some(signal) = self.change_signals.lock().get(site).and_then(Weak::upgrade) {
-            signal.send_replace(());
+            signal.send_modify(|skips| {
+                if let Some(name) = skipped_subscriber {
+                    *skips.entry(name.to_owned()).or_default() += 1;
+                }
+            });
         }
     }
 }

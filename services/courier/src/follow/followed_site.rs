@@ -5,6 +5,7 @@ use super::lane::LaneHandle;
 use super::pages::PageReader;
 use super::pauses::FailureStreak;
 use crate::CourierContext;
+use crate::cursors::ChangeSignal;
 use crate::cursors::records::RaisedHead;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::ids::{ConversationId, SiteId};
@@ -14,7 +15,7 @@ use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{Notify, Semaphore, watch};
+use tokio::sync::{Notify, Semaphore};
 use tokio::time::{Instant, sleep};
 
 /// Conversations for which notices may wait: about 1 MiB. The next check finds all others.
@@ -67,7 +68,7 @@ pub(super) struct FollowedSite {
     pub(super) context: CourierContext,
     pub(super) pages: PageReader,
     /// Fires after an operator has changed cursors.
-    pub(super) cursor_changes: Arc<watch::Sender<()>>,
+    pub(super) cursor_changes: Arc<ChangeSignal>,
     /// Fires when notices may have been lost.
     pub(super) check_request: Notify,
     lanes: Mutex<Vec<Arc<LaneHandle>>>,

@@ -121,6 +121,7 @@ impl Lane {
     /// Never returns.
     async fn run_rounds(&mut self) {
         let mut cursor_changes = self.site.cursor_changes.subscribe();
+        let mut seen_skips = self.count_skips();
         let clock = self.site.context.clock.clone();
         let handle = self.handle.clone();
         let mut failures = FailureStreak::default();
@@ -148,7 +149,7 @@ impl Lane {
 
             tokio::select! {
                 biased;
-                Ok(()) = cursor_changes.changed() => self.handle_cursor_change(),
+                Ok(()) = cursor_changes.changed() => self.handle_cursor_change(&mut seen_skips),
                 () = handle.wake.notified() => {}
                 Some(ended) = self.calls.join_next_with_id() => self.record_ended_call(ended),
                 () = clock.sleep_until(timer.unwrap_or_default()), if timer.is_some() => {}
@@ -256,9 +257,18 @@ impl Lane {
         Ok(())
     }
 
-    /// The operator may have skipped the events of failed cursors, so their calls must not go on.
-    fn handle_cursor_change(&mut self) {
+    fn count_skips(&self) -> u64 {
+        self.site.cursor_changes.borrow().get(&self.handle.profile.name).copied().unwrap_or(0)
+    }
+
+    /// A skip ends the calls of failed cursors. Other changes let them finish, because an aborted
+    /// call may have sent a reply without recording it.
+    fn handle_cursor_change(&mut self, seen_skips: &mut u64) {
         self.subscription = None;
+        let skips = self.count_skips();
+        if std::mem::replace(seen_skips, skips) == skips {
+            return;
+        }
         let failed = self.started.values().filter(|(cursor, _)| cursor.attempts > 0);
         failed.for_each(|(_, task)| task.abort());
     }

@@ -20,6 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
+use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
@@ -40,6 +41,8 @@ pub(super) struct Recorder {
     pub(super) batches: Mutex<Vec<EventBatch>>,
     running: Mutex<BTreeSet<ConversationId>>,
     pub(super) most_running: AtomicUsize,
+    /// Calls do not end while this is true.
+    pub(super) is_held: watch::Sender<bool>,
 }
 
 impl Recorder {
@@ -53,6 +56,7 @@ impl Recorder {
             batches: Mutex::default(),
             running: Mutex::default(),
             most_running: AtomicUsize::new(0),
+            is_held: watch::Sender::new(false),
         })
     }
 
@@ -75,6 +79,10 @@ impl Recorder {
         self.handled.lock().get(&id).cloned().unwrap_or_default()
     }
 
+    pub(super) fn is_running(&self) -> bool {
+        !self.running.lock().is_empty()
+    }
+
     pub(super) fn has_reached(&self, notice: HeadNotice) -> bool {
         self.handled_seqs(notice.conversation).last() == Some(&notice.head.get())
     }
@@ -91,6 +99,7 @@ impl Subscriber for Recorder {
         assert!(self.running.lock().insert(id), "two calls for one conversation");
         self.most_running.fetch_max(self.running.lock().len(), Ordering::Relaxed);
         tokio::time::sleep(TIME_STEP).await;
+        self.is_held.subscribe().wait_for(|is_held| !is_held).await.unwrap();
         self.running.lock().remove(&id);
         let outcome = self.answer.lock()(batch);
         let handled = batch.cursor.get() + 1..=outcome.cursor.get();

@@ -204,6 +204,28 @@ async fn repair_ends_the_pause_before_a_retry() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn retry_lets_a_running_call_finish() {
+    let prompt = prompt_recorder();
+    let test = Fixture::new(5, &[&prompt]).await;
+    let chat = test.start_chat(test.now());
+    prompt.fail_in(chat.conversation, |batch| NextCall::Retry {
+        at: batch.now + Millis::from_secs(1),
+        error: Problem::without_code("away"),
+    });
+    let _follower = test.start_follower().await;
+    test.wait_until(async || !prompt.batches.lock().is_empty()).await;
+    prompt.is_held.send_replace(true);
+    prompt.answer_with(BatchOutcome::done);
+    test.wait_until(async || prompt.is_running()).await;
+
+    assert_eq!(test.context.cursors.retry_now(&demo_site(), "prompt", None).await, Ok(1));
+    test.let_time_pass(Duration::from_secs(1)).await;
+    prompt.is_held.send_replace(false);
+
+    test.wait_until(async || prompt.has_reached(chat)).await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn timer_survives_a_restart_and_repeats_kept_events() {
     let lazy = lazy_recorder();
     let test = Fixture::new(RARE_CHECK_SECS, &[&lazy]).await;
