@@ -29,7 +29,8 @@ const PERSONAL_DATA: &[PersonalData] = &[
     },
     searched_texts!(
         "filtered_email",
-        "SELECT id, email, coalesce(CASE WHEN is_from_robot THEN conversation END, visitor), '[]'
+        "SELECT id, email, coalesce(CASE WHEN NOT is_for_agents THEN conversation END, visitor),
+            '[]'
         FROM kept_out_emails WHERE site = $1"
     ),
 ];

@@ -181,7 +181,7 @@ impl DeskStore {
 
         let clear = sql!(
             "UPDATE kept_out_emails SET received_at = 0, email = '', source = ''
-            WHERE site = $1 AND (visitor = $2 OR named_sender = $2 OR conversation = $3 AND (is_from_robot
+            WHERE site = $1 AND (visitor = $2 OR named_sender = $2 OR conversation = $3 AND (NOT is_for_agents
                     OR visitor IN (SELECT i.visitor FROM inbox i WHERE i.conversation = $3))
                 OR received_at <= $4 AND is_from_robot = $5 OR id = $6)",
             site,
@@ -243,7 +243,7 @@ pub(super) async fn export_emails(
 
 pub(super) async fn erase_emails(store: DeskStore, erasure: DataErasure<'_>) -> StoreResult<()> {
     let selection = match erasure.target {
-        // A bounce or an automatic reply may quote any message. Another person's reply stays.
+        // A bounce or the customer's automatic reply may quote any message. Another person's reply stays.
         ErasureTarget::Message { conversation, .. }
         | ErasureTarget::Conversation(conversation, _) => {
             KeptOutSelection::OfConversation(conversation)

@@ -90,7 +90,11 @@ fn print_customers(customers: &[Customer]) {
 
 fn print_leftovers(leftovers: &[Leftover]) {
     let to_row = |Leftover { place, name }: &Leftover| {
-        let name = if name.is_empty() { "(not searched in full)" } else { name.as_str() };
+        let name = match (place.as_str(), name.as_str()) {
+            ("notes", _) => "(add them with --notes)",
+            (_, "") => "(not searched in full)",
+            (_, name) => name,
+        };
         [place.as_str(), name].map(terminal::replace_control_characters).to_vec()
     };
     if !leftovers.is_empty() {
