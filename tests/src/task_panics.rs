@@ -80,7 +80,7 @@ impl OngoingChat {
         gateway.apply_document("queues: [{name: general, wrap_up: 0s}]");
         let mut watcher = gateway.connect_supervisor(Transport::Grpc).await;
         watcher.request_or_panic(WatchBoard { enabled: true }).await;
-        watcher.request_or_panic(WatchInbox { enabled: true }).await;
+        watcher.request_or_panic(WatchInbox { enabled: true, ..Default::default() }).await;
 
         let mut agent = gateway.connect_online_agent(Transport::Grpc, 0).await;
         let (visitor, id) = gateway.start_chat(Transport::Grpc, "Hello").await;
@@ -111,7 +111,7 @@ impl OngoingChat {
         let new_chat = with_timeout(RECOVERY_TIME, step, recovery).await;
 
         self.agent.resolve_conversation(&new_chat).await;
-        self.watcher.request_or_panic(WatchInbox { enabled: true }).await;
+        self.watcher.request_or_panic(WatchInbox { enabled: true, ..Default::default() }).await;
         process.get("/readyz").await.expect_ok();
     }
 

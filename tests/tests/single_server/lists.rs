@@ -11,7 +11,7 @@ async fn lists_follow_a_conversation_until_it_is_erased() {
     let supervisor = server.supervisor().await;
     let colleague = server.caller(&server.sign_in(&server.agent_account(0)).await.token);
     let mut agent = server.connect_staff(Transport::Grpc, &server.supervisor_account()).await;
-    agent.request_or_panic(WatchInbox { enabled: true }).await;
+    agent.request_or_panic(WatchInbox { enabled: true, ..Default::default() }).await;
     let (_visitor, id) = server.start_chat(Transport::WebSocketJson, "Hello").await;
     let find_change = |frame: &Frame| match frame {
         Frame::Inbox(push) => push.changed_at,
