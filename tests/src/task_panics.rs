@@ -79,7 +79,7 @@ impl OngoingChat {
     pub async fn start(gateway: &TestGateway) -> Self {
         gateway.apply_document("queues: [{name: general, wrap_up: 0s}]");
         let mut watcher = gateway.connect_supervisor(Transport::Grpc).await;
-        watcher.request_or_panic(WatchBoard { enabled: true }).await;
+        watcher.request_or_panic(WatchBoard { enabled: true, ..Default::default() }).await;
         watcher.request_or_panic(WatchInbox { enabled: true, ..Default::default() }).await;
 
         let mut agent = gateway.connect_online_agent(Transport::Grpc, 0).await;

@@ -35,7 +35,7 @@ fn count_waiting(board: &BoardPush) -> u32 {
 async fn board_shows_queues_and_agents() {
     let server = TestServer::start().await;
     let mut supervisor = server.connect_supervisor(Transport::WebSocketJson).await;
-    supervisor.request_or_panic(WatchBoard { enabled: true }).await;
+    supervisor.request_or_panic(WatchBoard { enabled: true, ..Default::default() }).await;
     let first_board = wait_for_board(&mut supervisor, "the first board", |_| true).await;
     assert_eq!(count_waiting(&first_board), 0);
     assert!(general_queue(&first_board).is_open && general_queue(&first_board).free_slots == 0);
@@ -69,7 +69,7 @@ async fn board_shows_queues_and_agents() {
         (0, 0)
     );
 
-    supervisor.request_or_panic(WatchBoard { enabled: false }).await;
+    supervisor.request_or_panic(WatchBoard { enabled: false, ..Default::default() }).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -95,7 +95,7 @@ async fn chat_accepted_at_once_but_answered_late_is_not_in_time() {
     .await;
 
     let mut supervisor = server.connect_supervisor(Transport::Grpc).await;
-    supervisor.request_or_panic(WatchBoard { enabled: true }).await;
+    supervisor.request_or_panic(WatchBoard { enabled: true, ..Default::default() }).await;
     let is_counted = |board: &BoardPush| general_queue(board).served == 1;
     let board = wait_for_board(&mut supervisor, "the day's figures", is_counted).await;
     assert_eq!(general_queue(&board).answered_in_time, Some(0.0));

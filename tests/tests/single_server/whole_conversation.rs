@@ -156,7 +156,7 @@ async fn transfer_to_queue(fixture: &mut WholeConversationFixture) {
 async fn transfer_to_agent(fixture: &mut WholeConversationFixture) {
     let id = fixture.conversation_id.clone();
     fixture.second_agent.set_status(AgentStatus::Online).await;
-    let team = fixture.first_agent.request_or_panic(ListTeam {}).await;
+    let team = fixture.first_agent.request_or_panic(ListTeam::default()).await;
     assert_eq!(team.agents.len(), 2);
     assert!(team.queues.contains(&"general".to_owned()));
 

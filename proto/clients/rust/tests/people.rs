@@ -81,9 +81,9 @@ async fn unexpected_answer_type_is_an_error() {
     };
 
     let talk = async {
-        let wrong = agent.send_typed_request(ListTeam {}).await;
+        let wrong = agent.send_typed_request(ListTeam::default()).await;
         assert!(matches!(wrong, Err(RequestError::UnexpectedAnswer(_))), "{wrong:?}");
-        assert_eq!(agent.send_typed_request(ListTeam {}).await.unwrap().queues, ["sales"]);
+        assert_eq!(agent.send_typed_request(ListTeam::default()).await.unwrap().queues, ["sales"]);
     };
     tokio::join!(serve, talk);
 }

@@ -248,7 +248,7 @@ mod tests {
     }
 
     fn add_sample_request(requests: &mut PendingRequests) -> u32 {
-        requests.add_request(Request::ListTeam(ListTeam {}), User).unwrap()
+        requests.add_request(Request::ListTeam(ListTeam::default()), User).unwrap()
     }
 
     #[test]
@@ -325,8 +325,8 @@ mod tests {
     fn reconnect_keeps_request_order_and_ids() {
         let mut requests = PendingRequests::new(3);
         let ids = [add_sample_request(&mut requests), add_sample_request(&mut requests)];
-        requests.add_request(Request::ListTeam(ListTeam {}), Resubscription).unwrap();
-        assert_eq!(requests.add_request(Request::ListTeam(ListTeam {}), User), None);
+        requests.add_request(Request::ListTeam(ListTeam::default()), Resubscription).unwrap();
+        assert_eq!(requests.add_request(Request::ListTeam(ListTeam::default()), User), None);
         assert_eq!(requests.prepare_repeats_after_reconnect(), ids);
         assert_eq!(requests.len(), 2);
     }

@@ -170,7 +170,7 @@ async fn invalid_hello_closes_with_matching_code() {
     }
 
     let mut client = TestClient::connect(&fixture, false).await;
-    client.send_request(1, Request::ListTeam(v1::ListTeam {})).await;
+    client.send_request(1, Request::ListTeam(v1::ListTeam::default())).await;
     assert_eq!(client.wait_for_close_code().await, Some(4202));
 }
 

@@ -215,7 +215,7 @@ async fn only_supervisors_may_watch_board() {
     let fixture = GatewayFixture::start().await;
     let mut visitor = fixture.connect_with_json(fixture.new_visitor_token()).await;
     let mut agent = fixture.connect_with_json(fixture.agent_token()).await;
-    let watch = |on| Request::WatchBoard(v1::WatchBoard { enabled: on });
+    let watch = |on| Request::WatchBoard(v1::WatchBoard { enabled: on, ..Default::default() });
     for client in [&mut visitor, &mut agent] {
         assert_eq!(client.rejection_of(watch(true)).await, ErrorCode::PermissionDenied);
     }
