@@ -7,6 +7,7 @@ pub(crate) mod store_tests;
 
 use crate::api::{Call, Handlers};
 use crate::blocks::store::VisitorBlockRemoval;
+use crate::customers::find_queue_limit;
 use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::conversation::{Command, ConversationPhase, ConversationSummary};
@@ -65,6 +66,7 @@ async fn block_visitor(
     if summary.erased {
         return Err(ApiError::InvalidState("the conversation was erased".into()).into());
     }
+    reject_block_of_hidden_conversations(&call, &summary).await?;
 
     let block = VisitorBlockRecord {
         site: summary.site.clone(),
@@ -81,7 +83,7 @@ async fn block_visitor(
 
     audit_block(&call, &block).await?;
     call.desk.store.put_visitor_block(block.clone()).await?;
-    resolve_open_conversations(&*call.sessions, &block, &summary).await?;
+    resolve_open_conversations(&*call.sessions, &summary).await?;
     Ok(block_to_proto(block))
 }
 
@@ -115,26 +117,50 @@ async fn audit_block(call: &Call, block: &VisitorBlockRecord) -> Result<(), Desk
     call.audit(block.visitor, details).await
 }
 
+/// A limited agent can get a conversation with any address, by writing to it or in its name.
+async fn reject_block_of_hidden_conversations(
+    call: &Call,
+    cause: &ConversationSummary,
+) -> Result<(), DeskError> {
+    let Some(queues) = find_queue_limit(call).await? else { return Ok(()) };
+    let affected = list_affected_conversations(&*call.sessions, cause).await?;
+    if affected.iter().all(|summary| queues.allow_assigning(&call.caller, summary)) {
+        return Ok(());
+    }
+
+    let reason = "the block would resolve conversations outside your queues; ask a supervisor";
+    Err(DeskError::Forbidden(reason.into()))
+}
+
 async fn resolve_open_conversations(
     sessions: &dyn Sessions,
-    block: &VisitorBlockRecord,
     cause: &ConversationSummary,
 ) -> Result<(), ApiError> {
-    let site = block.site.clone();
-    let filter = ConversationFilter::OfVisitor(block.visitor);
-    let summaries = sessions.list_conversation_summaries(site, filter, MAX_SEARCHED_CONVERSATIONS);
-    for summary in summaries.await? {
+    for summary in list_affected_conversations(sessions, cause).await? {
+        let conversation = summary.id;
+        let origin = Origin::System;
+        let command = Command::ResolveBlocked;
+        sessions.submit_command(CommandEnvelope { conversation, origin, command }).await?;
+    }
+    Ok(())
+}
+
+/// The open conversations that a block in `cause` resolves.
+async fn list_affected_conversations(
+    sessions: &dyn Sessions,
+    cause: &ConversationSummary,
+) -> Result<Vec<ConversationSummary>, ApiError> {
+    let site = cause.site.clone();
+    let filter = ConversationFilter::OfVisitor(VisitorId::from_uuid(cause.visitor.id));
+    let mut summaries =
+        sessions.list_conversation_summaries(site, filter, MAX_SEARCHED_CONVERSATIONS).await?;
+    summaries.retain(|summary| {
         let is_open = !matches!(summary.phase, ConversationPhase::Resolved { .. });
         let is_spared =
             summary.id != cause.id && cause.has_weaker_evidence_than(summary.best_verification());
-        if is_open && !is_spared {
-            let conversation = summary.id;
-            let origin = Origin::System;
-            let command = Command::ResolveBlocked;
-            sessions.submit_command(CommandEnvelope { conversation, origin, command }).await?;
-        }
-    }
-    Ok(())
+        is_open && !is_spared
+    });
+    Ok(summaries)
 }
 
 fn may_block_visitor(caller: &Principal, summary: &ConversationSummary) -> bool {

@@ -2,7 +2,7 @@
 //! audit log must get only the names of settings.
 
 use crate::api::{Call, Handlers, parse_optional};
-use crate::customers::{find_queue_limit, require_right_to_vouch};
+use crate::customers::{began_with_claimed_email, find_queue_limit, require_right_to_vouch};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::addresses::CustomerAddress;
@@ -158,8 +158,12 @@ async fn create_customer_link(
     let is_weak_email = |address: &CustomerAddress| {
         address.is_email() && address.verification().is_some_and(|how| !how.allows_look_ups())
     };
-    if summary.addresses.iter().any(is_weak_email) {
+    if began_with_claimed_email(&summary) || summary.addresses.iter().any(is_weak_email) {
         let reason = "no mail server has verified the sender, so the code could reach a stranger";
+        return Err(ApiError::InvalidState(reason.into()).into());
+    }
+    if !summary.email_copies.is_empty() {
+        let reason = "the recipients in Cc would get the code too; remove them first";
         return Err(ApiError::InvalidState(reason.into()).into());
     }
 

@@ -3,10 +3,10 @@
 use super::edits::{apply_edits, check_limits};
 use super::reply_addresses::{correct_reply_addresses, has_owner_written};
 use super::{
-    DEFAULT_PAGE_LIMIT, EXTERNAL_ID_PREFIX, MAX_PAGE_LIMIT, NO_CUSTOMER, find_queue_limit,
-    list_conversations_of_record, list_latest_conversations, load_visible_customer,
-    may_see_customer, parse_customer_id, reject_partly_hidden_customer, require_right_to_vouch,
-    retain_visible,
+    DEFAULT_PAGE_LIMIT, EXTERNAL_ID_PREFIX, MAX_PAGE_LIMIT, NO_CUSTOMER, began_with_claimed_email,
+    find_queue_limit, list_conversations_of_record, list_latest_conversations,
+    load_visible_customer, may_see_customer, parse_customer_id, reject_partly_hidden_customer,
+    require_right_to_vouch, retain_visible,
 };
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
@@ -259,12 +259,32 @@ async fn check_new_identities(
     require_right_to_vouch(call).await?;
     let strongest = old.verified_addresses().map(VerifiedAddress::verification).max();
     let is_unchecked = strongest == Some(Verification::Sender) && new.external_id.is_empty();
-    if (is_unchecked || old.has_unconfirmed_owner()) && !identities.is_subset(&old.visitors) {
+    let is_weak = is_unchecked || old.has_unconfirmed_owner();
+    if is_weak && !identities.is_subset(&old.visitors)
+        || leaves_sender_claimed(call, old, new).await?
+    {
         let reason = "this record gets the emails of an address that may be another person's; \
                       add the new address as a claim, or verify the first one";
         return Err(DeskError::Forbidden(reason.into()));
     }
     Ok(())
+}
+
+/// Whether a record gets its first identity while the sender of its emails stays a claim.
+async fn leaves_sender_claimed(
+    call: &Call,
+    old: &CustomerRecord,
+    new: &CustomerRecord,
+) -> Result<bool, DeskError> {
+    if old.version == 0 || !old.verified_visitors(call.site()).is_empty() {
+        return Ok(false);
+    }
+
+    let summaries = list_conversations_of_record(call, old).await?;
+    let identities = new.verified_visitors(call.site());
+    let emails = summaries.iter().filter(|summary| began_with_claimed_email(summary));
+    let mut senders = emails.flat_map(|summary| &summary.addresses);
+    Ok(senders.any(|sender| !identities.contains(&sender.claim().owner_id(call.site()))))
 }
 
 async fn try_replacing(

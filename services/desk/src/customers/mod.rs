@@ -12,7 +12,7 @@ mod tests;
 use crate::api::Call;
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, VerifiedAddress};
+use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, EMAIL_CHANNEL, VerifiedAddress};
 use frontdesk_core::conversation::{ConversationSummary, SignedCustomer};
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::email_address::EmailAddress;
@@ -177,6 +177,12 @@ async fn reject_partly_hidden_customer(
         return Ok(());
     }
     Err(DeskError::Forbidden("the customer also has conversations outside your queues".into()))
+}
+
+/// All people who claim one address in the same way, such as through one form, share the visitor of
+/// such a conversation. Its record may therefore have the emails of the address's owner.
+pub(crate) fn began_with_claimed_email(summary: &ConversationSummary) -> bool {
+    summary.channel.as_deref() == Some(EMAIL_CHANNEL) && summary.best_verification().is_none()
 }
 
 /// Cards would show the orders of any person that a limited agent names.

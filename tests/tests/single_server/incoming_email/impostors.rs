@@ -192,3 +192,61 @@ async fn block_spares_the_owner_after_the_typed_address_is_removed() {
 
     poster.expect_outcome("started", &compose_email(ADA, "2@x", "", "Mine")).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn record_of_an_unlisted_form_gives_no_other_identity_and_no_code() {
+    let (_mail_server, server) = start_servers("").await;
+    let typed = compose_email(FORM, "1@x", &format!("Reply-To: {ADA}\n"), "Mine");
+    let id = EmailPoster::new(&server).expect_outcome("started", &typed).await;
+    let conversation = json!({ "conversationId": id });
+    let found = server.supervisor().await.call_json("GetConversation", conversation.clone()).await;
+    let token = server.sign_in(&server.supervisor_account()).await.token;
+
+    assert_eq!(call(&server, &token, "CreateCustomerLink", conversation).await.0, 409);
+    for (mut edit, status) in [
+        (json!({ "externalId": "eve" }), 403),
+        (json!({ "addAddresses": [{ "address": EVE, "verified": true }] }), 403),
+        (json!({ "addAddresses": [{ "address": ADA, "verified": true }] }), 200),
+    ] {
+        edit["customerId"] = found["conversation"]["visitor"]["id"].clone();
+        assert_eq!(call(&server, &token, "UpdateCustomer", edit.clone()).await.0, status, "{edit}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn conversation_with_copies_gets_no_code() {
+    let server = start_server_with_relay().await;
+    let own = compose_email(ADA, "1@x", "Authentication-Results: mx; dmarc=pass\n", "Mine");
+    let id = EmailPoster::new(&server).expect_outcome("started", &own).await;
+    let token = server.sign_in(&server.supervisor_account()).await.token;
+
+    for (addresses, status) in [(json!([EVE]), 409), (json!([]), 200)] {
+        let copies = json!({ "conversationId": id, "addresses": addresses });
+        assert_eq!(call(&server, &token, "SetEmailCopies", copies).await.0, 200);
+        let request = json!({ "conversationId": id });
+        assert_eq!(call(&server, &token, "CreateCustomerLink", request).await.0, status);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn limited_agents_block_resolves_no_hidden_conversation() {
+    let server = start_server_with_relay().await;
+    let caller = server.supervisor().await;
+    let agent =
+        json!({ "email": server.agent_account(0).email, "name": "Alex", "queues": ["sales"] });
+    let limit = json!({ "limit_agents_to_own_queues": true, "queues": [{ "name": "sales" }], "agents": [agent] });
+    caller.call_json("ApplyConfiguration", json!({ "document": limit.to_string() })).await;
+    let token = server.sign_in(&server.agent_account(0)).await.token;
+
+    let poster = EmailPoster::new(&server);
+    let own = poster.expect_outcome("started", &compose_email(ADA, "1@x", "", "Mine")).await;
+    let id = poster.expect_outcome("started", &compose_email(ADA, "2@x", "", "Forged")).await;
+    caller.call_json("UpdateConversation", json!({ "conversationId": id, "queue": "sales" })).await;
+    let pick = json!({ "conversationId": id });
+    assert_eq!(call(&server, &token, "PickConversation", pick).await.0, 200);
+
+    let block = json!({ "conversationId": id, "reason": "rude", "duration": "86400s" });
+    assert_eq!(call(&server, &token, "BlockVisitor", block.clone()).await.0, 403);
+    caller.call_json("ResolveConversation", json!({ "conversationId": own })).await;
+    assert_eq!(call(&server, &token, "BlockVisitor", block).await.0, 200);
+}
