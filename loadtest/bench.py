@@ -13,9 +13,10 @@ import subprocess
 import tempfile
 import threading
 import time
+import tomllib
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from dataclasses import dataclass
 from datetime import datetime
 from functools import partial
@@ -66,9 +67,15 @@ class Server:
 
     def memory_of_roles(self):
         """In KiB, without code, PostgreSQL, Redis and the kernel's sockets."""
+        if "processes" not in self.announcement:
+            return anonymous_kib(self.pid)
         processes = json.loads(Path(self.announcement["processes"]).read_text())
-        pids = [process["pid"] for process in processes if process["pid"] and "health" in process]
-        return sum(int(re.search(r"RssAnon:\s+(\d+)", Path(f"/proc/{pid}/status").read_text())[1]) for pid in pids)
+        return sum(anonymous_kib(process["pid"]) for process in processes if process["pid"] and "health" in process)
+
+    def write_scenario(self, scenario):
+        file = self.folder / f"{scenario['name']}.toml"
+        file.write_text("".join(f"{key} = {format_toml(value)}\n" for key, value in scenario.items()))
+        return file
 
     def count_declared_dead(self):
         return sum(log.read_text().count("cluster.node_declared_dead") for log in self.folder.glob("data/logs/*.log"))
@@ -84,6 +91,28 @@ class Server:
         self.ctl("apply", "-f", self.folder / "site.yaml")
 
 
+def anonymous_kib(pid):
+    """A killed process has none."""
+    with suppress(OSError):
+        return sum(map(int, re.findall(r"RssAnon:\s+(\d+)", Path(f"/proc/{pid}/status").read_text())))
+    return 0
+
+
+def read_scenario(name, max_phase_seconds=None):
+    """Shortens all phases in proportion, if the longest is above the maximum."""
+    scenario = tomllib.loads((SCENARIOS / f"{name}.toml").read_text())
+    longest = max(phase["seconds"] for phase in scenario["phases"])
+    for phase in scenario["phases"]:
+        phase["seconds"] = max(1, phase["seconds"] * min(longest, max_phase_seconds or longest) // longest)
+    return scenario
+
+
+def format_toml(value):
+    if isinstance(value, dict):
+        return "{" + ", ".join(f"{key} = {format_toml(inner)}" for key, inner in value.items()) + "}"
+    return f"[{', '.join(map(format_toml, value))}]" if isinstance(value, list) else json.dumps(value)
+
+
 def raised_limits(binary):
     """The limits are raised and not lifted, so that the results include the time to count."""
     settings = subprocess.check_output([binary, "config"], text=True)
@@ -92,14 +121,14 @@ def raised_limits(binary):
 
 
 @contextmanager
-def running_server(build, command, extra_agents=10, default_limits=False, turns_away=False, settings=None):
+def running_server(build, command, extra_agents=10, default_limits=False, turns_away=False, settings=None, folder=None):
     binary = build / "frontdesk"
     environment = os.environ | ({} if default_limits else raised_limits(binary)) | (settings or {})
     # A cluster logs to files.
     environment["FRONTDESK_LOG__LEVEL"] = "warn" if "cluster" in command else "error"
     if not turns_away and b"overload_delay_ms" in subprocess.check_output([binary, "config"]):
         environment["FRONTDESK_GATEWAY__OVERLOAD_DELAY_MS"] = "0"
-    with tempfile.TemporaryDirectory() as folder:
+    with nullcontext(folder) if folder else tempfile.TemporaryDirectory() as folder:
         # As root, PostgreSQL runs as another user, who must be able to enter.
         os.chmod(folder, 0o711)
         arguments = ["--data", f"{folder}/data", "--output", "json", "--extra-agents", str(extra_agents)]
@@ -122,9 +151,12 @@ def run_generator(server, generator, scenario_file, *arguments):
     options += [f"--target={target}" for target in server.targets()]
     environment = os.environ | {"LOADTEST_SIGNAL": f"{server.binary} cluster signal --data {server.folder}/data"}
     command = [generator, "run", scenario_file, *options, *arguments]
-    finished = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
+    # `tail -f` shows the progress of a long run.
+    log = server.folder / "generator.log"
+    with log.open("w") as output:
+        finished = subprocess.run(command, env=environment, stdout=output, stderr=output, check=False)
     if finished.returncode not in (0, EXIT_FAILED, EXIT_VIOLATED, EXIT_INVALID):
-        raise SystemExit(f"{scenario_file.stem} did not pass with {server.binary}:\n{finished.stdout}{finished.stderr}")
+        raise SystemExit(f"{scenario_file.stem} did not pass with {server.binary}:\n{log.read_text()}")
     report = json.loads(result.read_text())
     for reason in report["reasons"]:
         print(f"  {reason['verdict']}: {reason['text']}")
@@ -291,21 +323,23 @@ def measure_open_chats(scenario, build, generator):
         } | count_troubles(server, report)
 
 
-def measure_overload(settings, build, generator):
+def measure_overload(settings, build, generator, max_phase_seconds=None):
     # A server that lets everybody in needs the files of this many processes.
     command, workers = (*CLUSTER, "--gateways", "3"), "--workers=4"
     with running_server(build, command, extra_agents=100, settings=settings) as server:
-        rising = run_generator(server, generator, SCENARIOS / "rising-arrivals.toml", workers)
+        scenario = server.write_scenario(read_scenario("rising-arrivals", max_phase_seconds))
+        rising = run_generator(server, generator, scenario, workers)
     rates = rising["series"]["columns"]["assigned_per_s"][: int(rising["measured_period"]["to_s"])]
     best_rate = max(sum(rates[n : n + BEST_RATE_SECONDS]) for n in range(len(rates))) / BEST_RATE_SECONDS
     with running_server(build, command, extra_agents=100, turns_away=True, settings=settings) as server:
-        scenario = server.folder / "overload.toml"
-        scenario.write_text((SCENARIOS / scenario.name).read_text().replace("= 1500", f"= {3 * best_rate:.0f}"))
+        scenario = server.write_scenario(read_scenario("overload", max_phase_seconds))
+        scenario.write_text(scenario.read_text().replace("= 1500", f"= {3 * best_rate:.0f}"))
         report, phases = run_and_sample(server.time_staff_sign_in, server, generator, scenario, workers)
         rush = phases["rush"]
         return {
             "best rate, assigned/s": best_rate,
             "rush: assigned/s": phase_rate(rush, "assigned"),
+            "rush: share of the best rate, %": 100 * phase_rate(rush, "assigned") / best_rate,
             "rush: failed sign-ins of staff": rush["samples"].count(None),
             "rush: slowest sign-in of staff, ms": max(filter(None, rush["samples"]), default=float("inf")),
             **{
@@ -350,6 +384,14 @@ def format_values(values):
     return f"{median} ({min(values):,.{digits}f}–{max(values):,.{digits}f})" if len(values) > 1 else median
 
 
+def print_table(table):
+    builds = dict.fromkeys(build for cells in table.values() for build in cells)
+    print("\n| measured |", " | ".join(map(str, builds)), "|")
+    print("|---" * (len(builds) + 1) + "|")
+    for row, cells in table.items():
+        print(f"| {row} |", " | ".join(format_values(cells[build]) if build in cells else "–" for build in builds), "|")
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("builds", nargs="+", type=Path, metavar="BUILD")
@@ -365,10 +407,7 @@ def main():
                 for figure, value in (MEASUREMENTS | LONG_MEASUREMENTS)[name](build, generator).items():
                     print(f"  {figure}: {format_values([value])}", flush=True)
                     table.setdefault(f"{name}: {figure}", {}).setdefault(build, []).append(value)
-    print("\n| measured |", " | ".join(map(str, arguments.builds)), "|")
-    print("|---" * (len(arguments.builds) + 1) + "|")
-    for row, cells in table.items():
-        print(f"| {row} |", " | ".join(map(format_values, cells.values())), "|")
+    print_table(table)
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@
 
 pub mod coordinator;
 pub mod fault_injection;
+mod http_client;
 pub mod load_plan;
 pub mod measurements;
 pub mod message_audit;
@@ -19,6 +20,7 @@ pub mod resource_usage;
 pub mod results;
 pub mod run_requirements;
 pub mod scenario;
+pub mod site_setup;
 pub mod test_accounts;
 pub mod worker;
 pub mod worker_protocol;

@@ -4,6 +4,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use frontdesk_proto::v1::{Event, ParticipantKind};
 use prost::encoding::{decode_varint, encode_varint};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -94,6 +95,11 @@ pub struct MessagePayload {
 }
 
 impl MessagePayload {
+    /// Such a message also waits for the visitor's sign-in, and for an agent.
+    pub fn starts_conversation(&self) -> bool {
+        self.sender == MessageSender::VISITOR && self.message_number == 1
+    }
+
     /// Returns exactly `length` bytes, or the header alone when it is longer.
     pub fn encode_text(&self, length: usize) -> String {
         let mut header = Vec::with_capacity(32);
@@ -154,6 +160,11 @@ impl MessagePayload {
         let header = preview.split(' ').next()?;
         Self::decode_text(&format!("{header} "))
     }
+}
+
+/// The assistant's messages have no payload, and the audit skips them. No simulated user is a bot.
+pub(crate) fn is_by_bot(event: &Event) -> bool {
+    event.by.as_ref().is_some_and(|author| author.kind() == ParticipantKind::Bot)
 }
 
 fn padding_char(position: usize) -> char {

@@ -1,10 +1,10 @@
 //! Reads the accounts that the load test signs in with, from a server's ready message or a file.
 
 use frontdesk_client::GatewayAddress;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 /// The accounts of a site, as `frontdesk dev --output json` prints them.
-#[derive(Debug, Clone, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct TestAccounts {
     pub site: String,
@@ -20,7 +20,7 @@ pub(crate) struct TargetSystem {
     pub(crate) accounts: TestAccounts,
 }
 
-#[derive(Debug, Clone, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct TestAccount {
     /// `agent` or `supervisor`.
     pub role: String,
@@ -66,6 +66,24 @@ impl TestAccounts {
     /// Supervisors and administrators may read all conversations.
     pub fn supervisor_logins(&self, needed: usize) -> Result<Vec<StaffLogin>, TestAccountsError> {
         self.logins_of_role("supervisor", needed)
+    }
+
+    pub(crate) fn administrator_login(&self) -> Result<StaffLogin, TestAccountsError> {
+        Ok(self.logins_of_role("administrator", 1)?.remove(0))
+    }
+
+    /// Notes that the last agents are supervisors now, and returns them.
+    pub(crate) fn promote_agents(
+        &mut self,
+        count: usize,
+    ) -> Result<Vec<StaffLogin>, TestAccountsError> {
+        let logins = self.agent_logins(count)?;
+        for account in &mut self.agents {
+            if logins.iter().any(|login| login.email == account.email) {
+                account.role = "supervisor".to_owned();
+            }
+        }
+        Ok(logins)
     }
 
     fn logins_of_role(

@@ -48,6 +48,8 @@ pub struct WorkerAssignment {
     pub scenario: String,
     /// Replaces the seed of the scenario.
     pub seed: u64,
+    /// The scenario is scaled to this number.
+    pub agent_count: u32,
     pub run_id: u32,
     /// The worker simulates the users whose number modulo `worker_count` is this.
     pub worker_index: u32,
@@ -55,6 +57,8 @@ pub struct WorkerAssignment {
     pub target_systems: Vec<TargetSystemSettings>,
     /// The worker connects from these in turn. Without any, the operating system chooses.
     pub source_addresses: Vec<IpAddr>,
+    /// Agents and supervisors connect from this address instead.
+    pub staff_source_ip: Option<IpAddr>,
 }
 
 /// Gateways with the same accounts.

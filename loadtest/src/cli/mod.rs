@@ -15,7 +15,7 @@ use frontdesk_loadtest::scenario::Scenario;
 use std::error::Error;
 use std::fs;
 use std::io::{ErrorKind, Write as _};
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use tokio::runtime::Runtime;
@@ -118,6 +118,14 @@ struct RunArgs {
     /// Seed to use instead of the scenario's
     #[arg(long)]
     seed: Option<u64>,
+    /// Number of agents to use instead of the scenario's. Supervisors, visitors and emails change
+    /// in proportion
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=10_000))]
+    agents: Option<u32>,
+    /// Local address from which agents and supervisors work after their sign-in. The server's rate
+    /// limits can then stay on for them
+    #[arg(long, value_name = "IP")]
+    staff_source_ip: Option<IpAddr>,
     /// Allow targets that are not on this machine
     #[arg(long)]
     allow_remote: bool,

@@ -19,6 +19,9 @@ pub(super) fn run_scenario(mut args: RunArgs) -> Result<ExitCode, CliError> {
     if let Some(seed) = args.seed {
         scenario.seed = seed;
     }
+    if let Some(agent_count) = args.agents {
+        scenario.scale_to_agents(agent_count);
+    }
 
     // The load must stay on this machine unless `--allow-remote` is given.
     if let Some(remote) = args.targets.iter().find(|target| !target.is_loopback())
@@ -90,6 +93,7 @@ fn build_run_options(scenario: Scenario, args: &RunArgs) -> Result<RunOptions, C
 
     Ok(RunOptions {
         target_systems: pair_targets_with_accounts(args)?,
+        staff_source_ip: args.staff_source_ip,
         usage_source: select_usage_source(args)?,
         server_pids: args.server_pids.clone(),
         worker_deployment: deployment,

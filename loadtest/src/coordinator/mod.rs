@@ -14,7 +14,8 @@ pub use worker_pool::{WorkerDeployment, run_worker_process};
 use crate::load_plan::LoadPlan;
 use crate::progress_view::{ProgressMode, ProgressView, RunOverview};
 use crate::results::RunResult;
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, SiteSettings};
+use crate::site_setup::{SiteSetupError, set_up_site};
 use crate::test_accounts::{TargetSystem, TestAccounts, TestAccountsError};
 use crate::worker::WorkerError;
 use crate::worker_protocol::{self, WorkerAssignment};
@@ -29,6 +30,8 @@ pub struct RunOptions {
     /// Gateways with the accounts that they share. There is one group, unless several systems are
     /// tested at once.
     pub target_systems: Vec<(Vec<GatewayAddress>, String)>,
+    /// Agents and supervisors connect from this local address.
+    pub staff_source_ip: Option<IpAddr>,
     /// Where the server's CPU time and memory are read.
     pub usage_source: ResourceUsageSource,
     /// Server processes on this machine; fault commands receive them.
@@ -58,6 +61,8 @@ pub enum CoordinatorError {
     #[error(transparent)]
     Credentials(#[from] TestAccountsError),
     #[error(transparent)]
+    SiteSetup(#[from] SiteSetupError),
+    #[error(transparent)]
     Token(#[from] TokenError),
     #[error("cannot read the conversations back after the run: {0}")]
     ReadBack(RequestError),
@@ -68,7 +73,11 @@ pub enum CoordinatorError {
     Stopped,
 }
 
-pub async fn run_load_test(options: RunOptions) -> Result<RunResult, CoordinatorError> {
+pub async fn run_load_test(mut options: RunOptions) -> Result<RunResult, CoordinatorError> {
+    if options.scenario.load.site != SiteSettings::default() {
+        options.set_up_sites().await?;
+    }
+
     let plan = LoadPlan::from_scenario(&options.scenario);
     let overview = RunOverview {
         scenario: options.scenario.clone(),
@@ -81,6 +90,15 @@ pub async fn run_load_test(options: RunOptions) -> Result<RunResult, Coordinator
 }
 
 impl RunOptions {
+    async fn set_up_sites(&mut self) -> Result<(), CoordinatorError> {
+        let systems = self.parse_target_systems()?;
+        for (mut system, (_, accounts)) in systems.into_iter().zip(&mut self.target_systems) {
+            set_up_site(&mut system, &self.scenario.load).await?;
+            *accounts = serde_json::to_string(&system.accounts).map_err(TestAccountsError::from)?;
+        }
+        Ok(())
+    }
+
     fn target_addresses(&self) -> Vec<String> {
         let addresses = self.target_systems.iter().flat_map(|(addresses, _)| addresses);
         addresses.map(ToString::to_string).collect()
@@ -101,11 +119,13 @@ impl RunOptions {
         WorkerAssignment {
             scenario: self.scenario.text.clone(),
             seed: self.scenario.seed,
+            agent_count: self.scenario.load.agents.count,
             run_id,
             worker_index,
             worker_count: self.worker_deployment.worker_count(),
             target_systems: target_systems.collect(),
             source_addresses: source_addresses.to_vec(),
+            staff_source_ip: self.staff_source_ip,
         }
     }
 
@@ -128,7 +148,7 @@ impl RunOptions {
             .collect()
     }
 
-    fn build_read_back_systems(&self) -> Result<Vec<TargetSystem>, CoordinatorError> {
+    fn parse_target_systems(&self) -> Result<Vec<TargetSystem>, CoordinatorError> {
         let target_systems = self.target_systems.iter().map(|(addresses, accounts)| {
             Ok(TargetSystem {
                 gateway_addresses: addresses.clone(),

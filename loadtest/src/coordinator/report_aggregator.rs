@@ -163,9 +163,8 @@ impl ReportAggregator {
             columns.insert(name, bucket.event_count(*event) as f64);
         }
 
-        for latency in [MeasuredLatency::PlannedToAcknowledged, MeasuredLatency::PlannedToDelivered]
-        {
-            let Some(histogram) = bucket.latency_histogram(latency) else { continue };
+        for latency in MeasuredLatency::VARIANTS {
+            let Some(histogram) = bucket.latency_histogram(*latency) else { continue };
             for (name, micros) in [
                 ("p50", histogram.value_at_quantile(0.5)),
                 ("p99", histogram.value_at_quantile(0.99)),

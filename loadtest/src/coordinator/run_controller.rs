@@ -20,8 +20,8 @@ use std::time::{Duration, SystemTime};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
-/// Agents and supervisors must be signed in within this time.
-const READY_TIMEOUT: Duration = Duration::from_secs(180);
+/// Agents and supervisors must be signed in within this time. 10,000 passwords take 5 minutes.
+const READY_TIMEOUT: Duration = Duration::from_secs(600);
 /// Time between the start command and the start, so that all workers receive it before.
 const START_DELAY: Duration = Duration::from_millis(300);
 /// Time after the end of a second in which the workers' reports of it arrive.
@@ -61,7 +61,7 @@ pub(super) async fn run_workers_and_build_result(
     let conversations = &finished_run.reports.audited_conversations;
     let reading_back = async {
         worker_pool.stop_workers().await;
-        let target_systems = options.build_read_back_systems()?;
+        let target_systems = options.parse_target_systems()?;
         let count = conversations.len();
         view.show_note(format!("reading {count} conversations back to check them"));
         Ok(read_back_all_conversations(run_id, &target_systems, conversations).await)
@@ -356,6 +356,7 @@ mod tests {
         let options = RunOptions {
             scenario: Scenario::parse_scenario("idle", IDLE_SCENARIO).unwrap(),
             target_systems: Vec::new(),
+            staff_source_ip: None,
             usage_source: ResourceUsageSource::NotMeasured,
             server_pids: Vec::new(),
             worker_deployment: WorkerDeployment::InProcess,

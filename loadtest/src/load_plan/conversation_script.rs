@@ -95,6 +95,21 @@ impl ConversationScript {
             ending,
         }
     }
+
+    /// Leaves out this share of the conversation's time, with its messages.
+    pub(super) fn skip_beginning(&mut self, share: f64) {
+        let Some(ending) = &mut self.ending else { return };
+        let skipped_time = ending.resolve_at.mul_f64(share);
+        let skipped_count = self.messages.partition_point(|message| message.send_at < skipped_time);
+
+        ending.resolve_at = ending.resolve_at.saturating_sub(skipped_time);
+        self.messages.drain(..skipped_count);
+        for message in &mut self.messages {
+            message.send_at -= skipped_time;
+        }
+        let transfer = self.transfer_after_messages.filter(|after| *after > skipped_count);
+        self.transfer_after_messages = transfer.map(|after| after - skipped_count);
+    }
 }
 
 fn draw_message_length(settings: &ConversationSettings, random: &mut ReproducibleRandom) -> u32 {

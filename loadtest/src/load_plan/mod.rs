@@ -110,13 +110,36 @@ impl LoadPlan {
 
     /// The messages of a conversation and their times.
     pub fn generate_conversation_script(
+        &self,
         scenario: &Scenario,
         conversation_number: u32,
     ) -> ConversationScript {
-        ConversationScript::generate_script(
+        let mut script = ConversationScript::generate_script(
             &scenario.load.conversation,
             ReproducibleRandom::for_purpose(scenario.seed, "script", conversation_number),
-        )
+        );
+
+        let is_first_in_slot = (conversation_number as usize) < self.population_slots.len();
+        if scenario.load.steady_state && is_first_in_slot {
+            let mut random =
+                ReproducibleRandom::for_purpose(scenario.seed, "skip", conversation_number);
+            script.skip_beginning(random.draw_uniform());
+        }
+        script
+    }
+
+    /// The numbers and times of a slot's conversations in a steady state. Each arrives when the one
+    /// before should end.
+    pub fn plan_visits_of_slot(&self, scenario: &Scenario, slot: u32) -> Vec<(u32, RunTimeRange)> {
+        let first_visit = self.population_slots.get(slot as usize).map(|period| (slot, *period));
+        let visits = std::iter::successors(first_visit, |&(number, period)| {
+            let ending = self.generate_conversation_script(scenario, number).ending?;
+            let start =
+                period.start + scenario.load.conversation.first_reply_after + ending.resolve_at;
+            let next_number = number.checked_add(self.population_slots.len() as u32)?;
+            (start < period.end).then_some((next_number, RunTimeRange { start, ..period }))
+        });
+        visits.collect()
     }
 
     /// The schedule of one side when messages are sent at a rate.
@@ -147,5 +170,33 @@ impl LoadPlan {
                 n + 1 - self.arrival_times.partition_point(|at| *at + length < *now)
             });
         self.population_slots.len() + open_at_each_arrival.max().unwrap_or(0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn steady_state_has_the_long_term_rates_right_after_the_warm_up() {
+        let text = include_str!("../../scenarios/large-team.toml");
+        let mut scenario = Scenario::parse_scenario("large-team", text).unwrap();
+        scenario.scale_to_agents(1_000);
+        let plan = LoadPlan::from_scenario(&scenario);
+        let is_measured = |at: Duration| scenario.is_measured_second(at.as_secs() as u32);
+
+        let mut chats = 0;
+        let mut replies = 0;
+        for (number, visit) in (0..4_000).flat_map(|slot| plan.plan_visits_of_slot(&scenario, slot))
+        {
+            let messages = plan.generate_conversation_script(&scenario, number).messages;
+            chats += usize::from(is_measured(visit.start));
+            replies += messages.iter().filter(|m| is_measured(visit.start + m.send_at)).count();
+        }
+
+        // In a minute, each chat has one message, and a twelfth of the chats are new.
+        assert_eq!(plan.population_slots.len(), 4_000);
+        assert!((270..400).contains(&chats), "{chats}");
+        assert!((3_800..4_200).contains(&(chats + replies)), "{replies}");
     }
 }

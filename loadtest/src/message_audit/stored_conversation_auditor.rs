@@ -1,7 +1,7 @@
 //! Checks one conversation that is read back in full, as the staff see it.
 
 use super::{AuditFindings, ConversationAudit, MessageSeqChecksum, ReceivedMessages};
-use crate::message_payload::{MessagePayload, MessageSender};
+use crate::message_payload::{MessagePayload, MessageSender, is_by_bot};
 use crate::results::{AuditViolation, ViolationDetails};
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{Audience, Event, EventPush};
@@ -58,7 +58,9 @@ impl<'a> StoredConversationAuditor<'a> {
         self.last_seq = event.seq;
 
         match &event.body {
-            Some(Body::Message(message)) => self.check_stored_message(&event, &message.text),
+            Some(Body::Message(message)) if !is_by_bot(&event) => {
+                self.check_stored_message(&event, &message.text)
+            }
             Some(Body::Assigned(assignment)) => {
                 let agent_id =
                     assignment.agent.as_ref().map(|agent| agent.id.clone()).unwrap_or_default();

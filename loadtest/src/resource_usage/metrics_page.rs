@@ -2,11 +2,11 @@
 //! each reading uses a new connection.
 
 use super::{ResourceUsage, invalid_data_error};
+use crate::http_client::build_plain_http_client;
 use http::header::ACCEPT;
 use http::{StatusCode, Uri};
 use http_body_util::{BodyExt as _, Limited};
-use reqwest::{Body, Client};
-use rustls::{ClientConfig, RootCertStore};
+use reqwest::Body;
 use std::error::Error;
 use std::io;
 use std::str::FromStr;
@@ -88,10 +88,7 @@ impl MetricsPage {
     }
 
     async fn request_page(&self) -> reqwest::Result<reqwest::Response> {
-        // reqwest needs TLS settings even for plain HTTP. These read no certificates from disk.
-        let tls = ClientConfig::builder().with_root_certificates(RootCertStore::empty());
-        let client = Client::builder().tls_backend_preconfigured(tls.with_no_client_auth());
-        let request = client.no_proxy().build()?.get(self.to_string());
+        let request = build_plain_http_client()?.get(self.to_string());
         request.header(ACCEPT, "text/plain;version=0.0.4").send().await
     }
 }

@@ -37,6 +37,12 @@ pub enum CountedEvent {
     TypingShown,
     #[strum(to_string = "read_receipts", message = "read receipts")]
     ReadReceiptSent,
+    #[strum(to_string = "webhooks", message = "messages that arrived at the webhook's receiver")]
+    WebhookReceived,
+    #[strum(to_string = "found", message = "new messages that a search found")]
+    MessageFound,
+    #[strum(to_string = "failed_searches", message = "searches that ended with an error")]
+    SearchFailed,
     #[strum(
         to_string = "retried",
         message = "requests that were sent again after a temporary error"
@@ -86,6 +92,12 @@ pub enum MeasuredLatency {
     ArrivalToAssigned,
     #[strum(to_string = "connect", message = "start of the connection → the server's welcome")]
     ConnectingToWelcome,
+    #[strum(to_string = "webhook_lag", message = "planned time of a message → its webhook")]
+    PlannedToWebhook,
+    #[strum(to_string = "search_lag", message = "planned time of a message → a search finds it")]
+    PlannedToFound,
+    #[strum(to_string = "search", message = "start of a search → its answer")]
+    SearchToAnswer,
     #[strum(
         to_string = "supervisor_receipt",
         message = "planned time of a message → its arrival at a watching supervisor"

@@ -206,8 +206,8 @@ pub struct PhaseResult {
 
 /// Columns with one value for each second; `None` where nothing was measured.
 ///
-/// Columns: every counter of [`RunResult`] as `NAME_per_s`; the latencies `ack` and `receipt` of
-/// messages that were planned for that second as `NAME_p50_ms`, `NAME_p99_ms` and `NAME_max_ms`;
+/// Columns: every counter of [`RunResult`] as `NAME_per_s`; every measured latency of the
+/// actions that were planned for that second as `NAME_p50_ms`, `NAME_p99_ms` and `NAME_max_ms`;
 /// `connections`, `conversations` and `waiting` (not yet assigned) at its end; `server_cores_used`,
 /// `server_mib`, `generator_cores_used` and `stolen_cpu_share` (0–1).
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, JsonSchema)]

@@ -5,6 +5,7 @@ use crate::number_format::{
     format_bytes, format_count_with_noun, format_duration, format_micros, format_number,
     format_percent, group_thousands,
 };
+use crate::results::metric::latency_growth_us;
 use crate::results::text_table::format_text_table;
 use crate::results::{
     CountedEvent, LatencyDistribution, LoadModel, MeasuredLatency, RunPurpose, RunResult,
@@ -36,6 +37,7 @@ pub fn text_summary(result: &RunResult) -> String {
         write_header,
         write_counters,
         write_latencies,
+        write_lag_growth,
         write_faults,
         write_audit,
         write_resource_usage,
@@ -130,6 +132,19 @@ fn write_latencies(out: &mut String, result: &RunResult) -> fmt::Result {
     let titles = ["", "count", "mean", "p50", "p90", "p99", "p99.9", "max"];
     let header = titles.map(|title| (title, if title.is_empty() { Left } else { Right }));
     writeln!(out, "{}", format_text_table(header, rows))
+}
+
+fn write_lag_growth(out: &mut String, result: &RunResult) -> fmt::Result {
+    for name in result.latencies.keys().filter(|name| name.ends_with("_lag")) {
+        if let Some(growth) = latency_growth_us(result, name) {
+            writeln!(
+                out,
+                "{name} grew by {} from the first half to the second",
+                format_micros(growth)
+            )?;
+        }
+    }
+    Ok(())
 }
 
 fn write_faults(out: &mut String, result: &RunResult) -> fmt::Result {

@@ -46,6 +46,10 @@ pub struct LoadSettings {
     pub new_connections_per_second: f64,
     /// Otherwise a visitor who is turned away tries again at the time that the server names.
     pub turned_away_visitors_leave: bool,
+    /// A population behaves as if it had been there for long. Its first conversations begin at a
+    /// random point of their scripts, and each successor arrives at a planned time.
+    pub steady_state: bool,
+    pub site: SiteSettings,
     /// Agents are online during the whole run.
     pub agents: AgentSettings,
     /// Supervisors are online during the whole run.
@@ -70,6 +74,27 @@ pub struct SupervisorSettings {
     pub count: u32,
     /// Share of the conversations that supervisors watch.
     pub watched_share: f64,
+    /// Share of the supervisors who search all the time.
+    pub searching_share: f64,
+}
+
+impl SupervisorSettings {
+    pub fn searcher_count(&self) -> u32 {
+        (f64::from(self.count) * self.searching_share).ceil() as u32
+    }
+}
+
+/// Changes that the run makes to the site. The default changes nothing.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
+pub struct SiteSettings {
+    /// Accounts of agents become the scenario's supervisors.
+    pub promote_supervisors: bool,
+    pub shared_views: u32,
+    /// Emails that arrive before the run, and that nobody answers.
+    pub open_emails: u32,
+    pub assistant: bool,
+    /// Adds a webhook whose receiver takes this long.
+    pub webhook_answer_time: Option<Duration>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -190,6 +215,29 @@ impl Scenario {
         })
     }
 
+    /// Changes the number of agents. Supervisors, visitors and emails change in proportion.
+    pub fn scale_to_agents(&mut self, agent_count: u32) {
+        if agent_count == self.load.agents.count {
+            return;
+        }
+        let old_count = f64::from(self.load.agents.count.max(1));
+        let scale = |value: f64| value * f64::from(agent_count) / old_count;
+
+        self.load.agents.count = agent_count;
+        for count in [&mut self.load.supervisors.count, &mut self.load.site.open_emails] {
+            *count = scale(f64::from(*count)).ceil() as u32;
+        }
+        for phase in &mut self.phases {
+            for level in [
+                &mut phase.conversations_per_second,
+                &mut phase.concurrent_conversations,
+                &mut phase.idle_connections,
+            ] {
+                *level = LoadLevel { start: scale(level.start), end: scale(level.end) };
+            }
+        }
+    }
+
     /// In seconds, including the warm-up.
     pub fn duration_seconds(&self) -> u32 {
         self.phases.iter().map(|phase| phase.seconds).sum()
@@ -216,7 +264,9 @@ impl Scenario {
             self.phases.iter().any(|p| p.concurrent_conversations.max_level() > 0.0);
         match self.load.conversation.pace {
             MessagePace::UnacknowledgedWindow(_) => LoadModel::Closed,
-            MessagePace::Scripted { .. } if has_population => LoadModel::Closed,
+            MessagePace::Scripted { .. } if has_population && !self.load.steady_state => {
+                LoadModel::Closed
+            }
             _ => LoadModel::Open,
         }
     }

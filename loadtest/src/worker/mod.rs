@@ -10,6 +10,7 @@ mod lag_probe;
 mod precise_timer;
 mod progress_reporter;
 mod received_events;
+mod searcher;
 mod session_factory;
 mod supervisor;
 #[cfg(test)]
@@ -18,15 +19,17 @@ mod user_conversation;
 mod user_group;
 mod virtual_user;
 mod visitor;
+mod webhook_receiver;
 mod worker_context;
 
 use crate::load_plan::LoadPlan;
 use crate::measurements::MeasurementRecorder;
 use crate::scenario::{Scenario, ScenarioError};
+use crate::site_setup::SiteSetupError;
 use crate::test_accounts::{TargetSystem, TestAccounts, TestAccountsError};
 use crate::worker_protocol::{CoordinatorMessage, TargetGateway, WorkerAssignment, WorkerMessage};
 use frontdesk_client::{
-    ClientSessionError, GatewayAddress, GatewayAddressError, RequestError, TokenError,
+    ClientSessionError, ConnectError, GatewayAddress, GatewayAddressError, RequestError, TokenError,
 };
 use precise_timer::PreciseTimer;
 use std::sync::{Arc, OnceLock};
@@ -53,6 +56,10 @@ pub enum WorkerError {
     Token(#[from] TokenError),
     #[error(transparent)]
     Session(#[from] ClientSessionError),
+    #[error(transparent)]
+    Connect(#[from] ConnectError),
+    #[error(transparent)]
+    SiteSetup(#[from] SiteSetupError),
     #[error(transparent)]
     Ask(#[from] RequestError),
     #[error("a call failed: {0}")]
@@ -92,6 +99,7 @@ async fn follow_coordinator(
     let (stage, stage_changes) = watch::channel(RunStage::SigningIn);
     let mut user_group =
         VirtualUserGroup::sign_in_staff(context.clone(), stage_changes, watch_receiver).await?;
+    user_group.start_webhook_receivers().await?;
     send_to_coordinator(&reports, WorkerMessage::StaffOnline).await;
 
     let Some(CoordinatorMessage::StartLoad(begin)) = coordinator_messages.recv().await else {
@@ -136,6 +144,7 @@ fn build_worker_context(
 ) -> Result<WorkerContext, WorkerError> {
     let mut scenario = Scenario::parse_scenario("scenario", &assignment.scenario)?;
     scenario.seed = assignment.seed;
+    scenario.scale_to_agents(assignment.agent_count);
     let target_systems = assignment.target_systems.iter().map(|target_system| {
         let addresses = target_system.gateways.iter().map(parse_gateway_address);
         Ok(TargetSystem {
@@ -162,6 +171,8 @@ fn build_worker_context(
         worker_count: assignment.worker_count.max(1),
         target_systems,
         source_addresses: assignment.source_addresses,
+        staff_source_ip: assignment.staff_source_ip,
+        newest_message: Default::default(),
         timer: is_precise.then(PreciseTimer::start_timer_thread).transpose()?,
         measurements: MeasurementRecorder::default(),
         gauges: WorkerGauges::default(),

@@ -1,8 +1,8 @@
 //! Checks and counts the events that a simulated user receives.
 
 use super::virtual_user::VirtualUser;
-use super::worker_context::RunStage;
-use crate::message_payload::{ChatSide, MessagePayload};
+use super::worker_context::{RunStage, SearchedMessage};
+use crate::message_payload::{ChatSide, MessagePayload, is_by_bot};
 use crate::results::{AuditViolation, CountedEvent, MeasuredLatency, ViolationDetails};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
@@ -24,7 +24,7 @@ impl VirtualUser {
         }
 
         match &event.body {
-            Some(Body::Message(message)) => {
+            Some(Body::Message(message)) if !is_by_bot(event) => {
                 let payload = conversation.message_audit.check_received_message(
                     &message.text,
                     event.seq,
@@ -74,8 +74,6 @@ impl VirtualUser {
             }
             return;
         };
-        let is_first_message =
-            payload.sender.side == ChatSide::Visitor && payload.message_number == 1;
         if !conversation.is_own {
             conversation.received_before_assignment += 1;
             return;
@@ -86,8 +84,12 @@ impl VirtualUser {
             .draw_bool(self.context.scenario.load.conversation.read_receipt_share);
         let conversation_id = conversation.conversation_id.clone();
         self.count_event(CountedEvent::MessageDelivered);
-        if !is_first_message {
+        if !payload.starts_conversation() {
             self.record_latency(MeasuredLatency::PlannedToDelivered, payload.planned_at);
+            if self.context.scenario.load.supervisors.searcher_count() > 0 {
+                let message = SearchedMessage { conversation_id: conversation_id.clone(), payload };
+                *self.context.newest_message.lock() = Some(message);
+            }
         }
         if sends_read_receipt && self.stage < RunStage::Draining {
             let seq = event.seq;

@@ -168,6 +168,9 @@ impl SessionFactory {
             let source = context.source_addresses[turn_at_gateway % context.source_addresses.len()];
             addresses = addresses.into_iter().map(|a| a.with_source_ip(source)).collect();
         }
+        if matches!(user_id, VirtualUserId::Agent(_) | VirtualUserId::Supervisor(_)) {
+            addresses = addresses.iter().map(|address| context.staff_address(address)).collect();
+        }
 
         let transport = user_id.transport_mix(context).transport_of_connection(user_number);
         let mut settings = ClientSessionSettings::new(addresses[0].clone(), transport, token);

@@ -4,6 +4,7 @@ use super::WorkerError;
 use super::session_factory::{SessionFactory, VirtualUserId};
 use super::worker_context::{GaugeGuard, RunStage, WorkerContext};
 use crate::message_audit::{AuditFindings, ParticipantRecord, ReceivedMessageAuditor};
+use crate::message_payload::is_by_bot;
 use crate::results::{CountedEvent, MeasuredLatency};
 use crate::test_accounts::StaffLogin;
 use frontdesk_client::{ClientSession, SessionUpdate};
@@ -116,7 +117,7 @@ impl VirtualSupervisor {
         };
 
         match &event.body {
-            Some(Body::Message(message)) => {
+            Some(Body::Message(message)) if !is_by_bot(event) => {
                 let received = message_audit.check_received_message(
                     &message.text,
                     event.seq,

@@ -24,6 +24,7 @@ pub(super) fn unconnected_user(side: ChatSide) -> VirtualUser {
     let accounts = r#"{"site":"demo","siteKey":"pk_1","agents":[]}"#.into();
     let assignment = WorkerAssignment {
         scenario: CLOSED_MODEL_SCENARIO.into(),
+        agent_count: 1,
         worker_count: 1,
         target_systems: vec![TargetSystemSettings { gateways: vec![gateway], accounts }],
         ..WorkerAssignment::default()

@@ -82,7 +82,9 @@ impl UserConversation {
             conversation_id,
             conversation_number,
             side,
-            script: LoadPlan::generate_conversation_script(&context.scenario, conversation_number),
+            script: context
+                .plan
+                .generate_conversation_script(&context.scenario, conversation_number),
             assigned_agent_id: None,
             assignment_number: 0,
             queue_name: String::new(),

@@ -4,9 +4,11 @@
 use super::agent::VirtualAgent;
 use super::idle_visitor::keep_idle_visitor_connected;
 use super::inbox_work::work_in_inbox;
+use super::searcher::VirtualSearcher;
 use super::session_factory::SessionFactory;
 use super::supervisor::VirtualSupervisor;
 use super::visitor::run_visit;
+use super::webhook_receiver::WebhookReceiver;
 use super::worker_context::{RunStage, WorkerContext};
 use super::{WorkerError, sleep_until_if_set};
 use crate::load_plan::RunTimeRange;
@@ -65,6 +67,10 @@ impl VirtualUserGroup {
             let supervisor =
                 VirtualSupervisor::sign_in(context.clone(), &session_factory, n, login).await?;
             tasks.spawn(supervisor.watch_conversations(stage.clone(), watch_queue.clone()));
+            if n < load.supervisors.searcher_count() {
+                let searcher = VirtualSearcher::sign_in(context.clone(), n, login).await?;
+                tasks.spawn(searcher.search_until_end(stage.clone()));
+            }
         }
 
         let agents = accounts().map(|a| a.agent_logins(per_system(load.agents.count)));
@@ -88,6 +94,23 @@ impl VirtualUserGroup {
         }
         drop(signing_in);
         Ok(Self { context, session_factory, stage, tasks, failed_users: 0 })
+    }
+
+    /// The first worker receives the webhooks of all.
+    pub(super) async fn start_webhook_receivers(&mut self) -> Result<(), WorkerError> {
+        let context = &self.context;
+        let answer_time = context.scenario.load.site.webhook_answer_time;
+        let Some(answer_time) = answer_time.filter(|_| context.worker_index == 0) else {
+            return Ok(());
+        };
+
+        for system in &context.target_systems {
+            let receiver =
+                WebhookReceiver::start_receiving(context.clone(), system.clone(), answer_time)
+                    .await?;
+            self.tasks.spawn(receiver.silence_at_end(self.stage.clone()));
+        }
+        Ok(())
     }
 
     /// Lets visitors arrive and leave until `end_of_run` completes.
@@ -172,7 +195,14 @@ fn planned_visitors_of_worker(context: &WorkerContext) -> Vec<PlannedVisitor> {
         (VisitorKind::Idle, &plan.idle_connections),
     ] {
         let own = (0_u32..).zip(periods).filter(|(n, _)| context.simulates_user(*n));
-        planned_visitors.extend(own.map(|(n, period)| (kind, n, *period)));
+        if matches!(kind, VisitorKind::InPopulationSlot) && context.scenario.load.steady_state {
+            let visits =
+                own.flat_map(|(slot, _)| plan.plan_visits_of_slot(&context.scenario, slot));
+            planned_visitors
+                .extend(visits.map(|(n, period)| (VisitorKind::WithConversation, n, period)));
+        } else {
+            planned_visitors.extend(own.map(|(n, period)| (kind, n, *period)));
+        }
     }
     planned_visitors.sort_by_key(|(.., period)| period.start);
     planned_visitors

@@ -5,11 +5,12 @@ use super::send_to_coordinator;
 use crate::load_plan::LoadPlan;
 use crate::measurements::MeasurementRecorder;
 use crate::message_audit::{AuditFindings, ParticipantRecord};
+use crate::message_payload::MessagePayload;
 use crate::results::{CountedEvent, MeasuredLatency};
 use crate::scenario::Scenario;
 use crate::test_accounts::TargetSystem;
 use crate::worker_protocol::WorkerMessage;
-use frontdesk_client::ClientSession;
+use frontdesk_client::{ClientSession, GatewayAddress};
 use parking_lot::Mutex;
 use std::net::IpAddr;
 use std::sync::OnceLock;
@@ -45,6 +46,11 @@ pub(super) struct WorkerGauges {
     pub(super) delivered_messages: AtomicU64,
 }
 
+pub(super) struct SearchedMessage {
+    pub(super) conversation_id: String,
+    pub(super) payload: MessagePayload,
+}
+
 pub(super) struct WorkerContext {
     pub(super) scenario: Scenario,
     pub(super) plan: LoadPlan,
@@ -53,6 +59,9 @@ pub(super) struct WorkerContext {
     pub(super) worker_count: u32,
     pub(super) target_systems: Vec<TargetSystem>,
     pub(super) source_addresses: Vec<IpAddr>,
+    pub(super) staff_source_ip: Option<IpAddr>,
+    /// The last delivered message, until a supervisor begins to search for it.
+    pub(super) newest_message: Mutex<Option<SearchedMessage>>,
     pub(super) timer: Option<PreciseTimer>,
     pub(super) measurements: MeasurementRecorder,
     pub(super) gauges: WorkerGauges,
@@ -67,6 +76,14 @@ pub(super) struct WorkerContext {
 impl WorkerContext {
     pub(super) fn simulates_user(&self, user_number: u32) -> bool {
         user_number % self.worker_count == self.worker_index
+    }
+
+    /// The gateway as agents and supervisors reach it from their office.
+    pub(super) fn staff_address(&self, gateway: &GatewayAddress) -> GatewayAddress {
+        match self.staff_source_ip {
+            Some(source_ip) => gateway.clone().with_source_ip(source_ip),
+            None => gateway.clone(),
+        }
     }
 
     /// Time since the start of the run; zero before it.

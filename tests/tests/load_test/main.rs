@@ -7,6 +7,7 @@ mod fault_commands;
 mod fault_injector;
 mod fault_proxy;
 mod invalid_arguments;
+mod large_team;
 mod verdicts;
 
 use frontdesk_client::GatewayAddress;

@@ -40,9 +40,13 @@ impl FromStr for ResultMetric {
         };
         let mut latencies = MeasuredLatency::VARIANTS.iter().copied().chain(["timer_lag"]);
         if let Some(latency) = latencies.find(|known| *known == name) {
+            if statistic_name == "growth" && latency != "timer_lag" {
+                return Ok(Self::LatencyGrowth(latency));
+            }
             let statistic = LatencyStatistic::parse_latency_statistic(statistic_name);
-            let statistic = statistic
-                .ok_or_else(|| unknown_statistic("pNN (such as p50 or p99.9), mean, max, min"))?;
+            let statistic = statistic.ok_or_else(|| {
+                unknown_statistic("pNN (such as p50 or p99.9), mean, max, min, growth")
+            })?;
             return Ok(Self::Latency(latency, statistic));
         }
         if let Some(&counter) = CountedEvent::VARIANTS.iter().find(|known| **known == name) {

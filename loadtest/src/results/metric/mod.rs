@@ -15,8 +15,8 @@ pub use metric_name::MetricNameError;
 const RECONNECT_COUNTER: &str = "reconnects";
 
 /// Counters whose share is relative to the messages sent.
-const COUNTERS_RELATIVE_TO_SENT: [&str; 5] =
-    ["acknowledged", "delivered", "retried", "rejected", "unsent"];
+const COUNTERS_RELATIVE_TO_SENT: [&str; 6] =
+    ["acknowledged", "delivered", "retried", "rejected", "unsent", "webhooks"];
 
 /// Counters whose share is relative to the conversations started.
 const COUNTERS_RELATIVE_TO_STARTED: [&str; 4] = ["assigned", "resolved", "rated", "transferred"];
@@ -27,6 +27,9 @@ pub enum ResultMetric {
     /// `NAME.STATISTIC`, where NAME is a [`super::MeasuredLatency`] or `timer_lag`.
     #[display("{_0}.{_1}")]
     Latency(&'static str, LatencyStatistic),
+    /// `NAME.growth`: by how much a latency is higher in the second half of the measured period.
+    #[display("{_0}.growth")]
+    LatencyGrowth(&'static str),
     /// `NAME.count`, `NAME.rate` or `NAME.share` of a counter.
     #[display("{_0}.{_1}")]
     Counter(&'static str, CounterStatistic),
@@ -114,6 +117,7 @@ impl ResultMetric {
     pub fn quantity(&self) -> Quantity {
         match self {
             Self::Latency(..)
+            | Self::LatencyGrowth(_)
             | Self::Recovery(_)
             | Self::Server(ServerMetric::CpuPerMessage | ServerMetric::CpuPerConversation) => {
                 Quantity::Time
@@ -144,6 +148,7 @@ impl ResultMetric {
                 statistic.latency_value(&result.generator.timer_lag)
             }
             Self::Latency(name, statistic) => statistic.latency_value(result.latencies.get(*name)?),
+            Self::LatencyGrowth(name) => latency_growth_us(result, name),
             Self::Counter(name, counter_statistic) => counter_statistic.counter_value(name, result),
             Self::Recovery(fault) => slowest_recovery_us(result, fault.as_deref()),
             Self::ReconnectPeak => peak_reconnects_per_second(result),
@@ -220,6 +225,23 @@ impl ServerMetric {
     }
 }
 
+/// Compares the halves of the measured period by the mean of each second's median. A latency that
+/// falls has no growth.
+pub(crate) fn latency_growth_us(result: &RunResult, name: &str) -> Option<f64> {
+    let medians = result.series.columns.get(&format!("{name}_p50_ms"))?;
+    let mean_between = |from: f64, to: f64| {
+        let seconds = result.series.at_s.iter().zip(medians);
+        let values: Vec<f64> =
+            seconds.filter(|(at, _)| from < **at && **at <= to).filter_map(|(_, ms)| *ms).collect();
+        (!values.is_empty()).then(|| values.iter().sum::<f64>() / values.len() as f64)
+    };
+
+    let period = result.measured_period;
+    let middle = period.from_s.midpoint(period.to_s);
+    let growth_ms = mean_between(middle, period.to_s)? - mean_between(period.from_s, middle)?;
+    Some(growth_ms.max(0.0) * 1e3)
+}
+
 /// The slowest recovery of the faults with this name, or of all faults, in microseconds.
 fn slowest_recovery_us(result: &RunResult, name: Option<&str>) -> Option<f64> {
     result
@@ -244,6 +266,19 @@ mod tests {
 
     fn measured_value(metric: &str, result: &RunResult) -> Option<f64> {
         metric.parse::<ResultMetric>().unwrap().value_in_result(result)
+    }
+
+    #[test]
+    fn growth_compares_the_halves_of_the_measured_period() {
+        let mut result = sample_results::empty_result();
+        result.measured_period.from_s = 1.0;
+        result.measured_period.to_s = 5.0;
+        result.series.at_s = vec![1.0, 2.0, 3.0, 4.0, 5.0];
+        let medians = vec![Some(900.0), Some(10.0), None, Some(30.0), Some(50.0)];
+        result.series.columns.insert("search_lag_p50_ms".into(), medians);
+
+        assert_eq!(measured_value("search_lag.growth", &result), Some(30_000.0));
+        assert_eq!(measured_value("webhook_lag.growth", &result), None);
     }
 
     #[test]

@@ -3,6 +3,7 @@
 
 mod conversation_settings;
 mod load_phases;
+mod site_settings;
 #[cfg(test)]
 mod tests;
 mod value_checks;
@@ -17,6 +18,7 @@ use conversation_settings::{RawConversationSettings, convert_conversation_settin
 use frontdesk_client::Transport;
 use load_phases::{RawPhase, convert_phase};
 use serde::Deserialize;
+use site_settings::{RawSiteSettings, convert_site_settings};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
@@ -53,6 +55,10 @@ struct RawScenario {
     #[serde(default)]
     turned_away_visitors_leave: bool,
     #[serde(default)]
+    steady_state: bool,
+    #[serde(default)]
+    site: RawSiteSettings,
+    #[serde(default)]
     agents: RawAgents,
     #[serde(default)]
     supervisors: RawSupervisors,
@@ -80,6 +86,7 @@ struct RawAgents {
 struct RawSupervisors {
     count: Option<Spanned<f64>>,
     watched_share: Option<Spanned<f64>>,
+    searching_share: Option<Spanned<f64>>,
 }
 
 #[derive(Deserialize, Default)]
@@ -135,6 +142,8 @@ fn convert_scenario(raw: RawScenario, text: &str) -> ParseResult<Scenario> {
         arrival_pattern: raw.arrivals,
         new_connections_per_second: new_connections,
         turned_away_visitors_leave: raw.turned_away_visitors_leave,
+        steady_state: raw.steady_state,
+        site: convert_site_settings(raw.site)?,
         agents: convert_agent_settings(raw.agents)?,
         supervisors: convert_supervisor_settings(raw.supervisors)?,
         conversation: convert_conversation_settings(raw.conversation, raw.arrivals)?,
@@ -189,6 +198,9 @@ fn check_field_combinations(scenario: &Scenario) -> Result<(), String> {
             "conversations_per_second needs conversation.messages, so that conversations end";
         return Err(reason.into());
     }
+    if scenario.load.steady_state && scenario.load.conversation.mean_conversation_seconds() < 1.0 {
+        return Err("steady_state needs conversation.messages that last a second or more".into());
+    }
 
     for threshold in &scenario.thresholds {
         let fault_exists = |name: &str| scenario.faults.iter().any(|fault| fault.name == name);
@@ -217,6 +229,7 @@ fn convert_supervisor_settings(raw: RawSupervisors) -> ParseResult<SupervisorSet
     Ok(SupervisorSettings {
         count: validate_number(raw.count, "count", 0.0..=1_000.0)?.unwrap_or(0.0) as u32,
         watched_share: validate_share(raw.watched_share, "watched_share")?.unwrap_or(0.0),
+        searching_share: validate_share(raw.searching_share, "searching_share")?.unwrap_or(0.0),
     })
 }
 
