@@ -30,6 +30,14 @@ impl DeskStore {
         self.fetch_all(select, read_account).await
     }
 
+    pub(crate) async fn list_enabled_account_ids(
+        &self,
+        site: &SiteId,
+    ) -> StoreResult<Vec<AgentId>> {
+        let select = sql!("SELECT id FROM accounts WHERE site = $1 AND NOT disabled", site);
+        self.fetch_all(select, Row::read).await
+    }
+
     pub(crate) async fn find_account(
         &self,
         site: &SiteId,

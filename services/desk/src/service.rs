@@ -31,7 +31,8 @@ use frontdesk_proto::v1;
 use frontdesk_rpc::{
     AgentAccount, ApiError, ApiKeyWithAccount, AttachmentFilter, AttachmentRecord, AttachmentState,
     Desk, KeptOutSources, NewSignIn, PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome,
-    PasswordSignIn, ProviderSignIn, SentApiKey, SignInTimeAndAddress, SiteConfig, TokenRevocations,
+    PasswordSignIn, ProviderSignIn, RoomChanges, SentApiKey, SignInTimeAndAddress, SiteConfig,
+    TokenRevocations,
 };
 use frontdesk_runtime::changes::{
     ChangeFeed, ChangeLogTail, ChangeVersion, ChangedSites, HasChangeFeed,
@@ -65,6 +66,10 @@ impl Desk for DeskService {
 
     async fn read_last_inbox_change(&self, site: &SiteId) -> Result<v1::InboxPush, ApiError> {
         Ok(build_inbox_push(self, site).await?)
+    }
+
+    async fn read_room_changes(&self, site: &SiteId, after: u32) -> Result<RoomChanges, ApiError> {
+        Ok(self.store.read_room_changes(site, after).await.map_err(DeskError::from)?)
     }
 
     async fn list_site_configs(&self) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
@@ -122,8 +127,8 @@ impl Desk for DeskService {
     }
 
     async fn list_enabled_account_ids(&self, site: &SiteId) -> Result<BTreeSet<AgentId>, ApiError> {
-        let accounts = self.list_accounts(site).await?.into_iter();
-        Ok(accounts.filter(|account| !account.disabled).map(|account| account.id).collect())
+        let ids = self.store.list_enabled_account_ids(site).await.map_err(DeskError::from)?;
+        Ok(ids.into_iter().collect())
     }
 
     async fn find_customer_name(

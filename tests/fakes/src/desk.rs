@@ -170,6 +170,10 @@ impl Desk for FakeDesk {
         self.answer("find_agent_account", find).await
     }
 
+    async fn list_site_accounts(&self, _: &SiteId) -> Result<Vec<AgentAccount>, ApiError> {
+        self.answer("list_site_accounts", || self.site.lock().accounts.clone()).await
+    }
+
     async fn list_token_revocations(
         &self,
         _: &SiteId,

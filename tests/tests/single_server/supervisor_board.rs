@@ -7,6 +7,7 @@ use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
 use serde_json::json;
+use std::cell::Cell;
 use std::time::Duration;
 
 /// The day's statistics are calculated every 15 s. The rest is tolerance.
@@ -47,9 +48,13 @@ async fn board_shows_queues_and_agents() {
         server.connect_staff(Transport::WebSocketProtobuf, &server.agent_account(0)).await;
     let capacity = alex.set_status(AgentStatus::Online).await.capacity;
     alex.wait_for_offer_and_accept(&id).await;
+    // The agent's change is sent once, and the queue's figures may follow it.
+    let has_busy_agent = Cell::new(false);
     let is_assigned = |board: &BoardPush| {
-        let has_busy_agent = board.agents.iter().any(|agent| agent.conversation_count == 1);
-        has_busy_agent && general_queue(board).assigned == 1 && count_waiting(board) == 0
+        if board.agents.iter().any(|agent| agent.conversation_count == 1) {
+            has_busy_agent.set(true);
+        }
+        has_busy_agent.get() && general_queue(board).assigned == 1 && count_waiting(board) == 0
     };
     let assigned_board =
         wait_for_board(&mut supervisor, "the assignment to Alex on the board", is_assigned).await;

@@ -129,7 +129,7 @@ impl PushSubscriber {
         if let Some((_, agents)) = cached.filter(|(at, _)| at.elapsed() < AGENT_LIST_LIFETIME) {
             return Ok(agents);
         }
-        let call = self.context.presence.list_agents(Some(site));
+        let call = self.context.presence.list_recent_agents(site);
         let agents = AgentList::from(with_deadline(CALL_DEADLINE, "presence", call).await?);
         *self.cached_agents.lock() = Some((Instant::now(), agents.clone()));
         Ok(agents)

@@ -23,7 +23,7 @@ use frontdesk_store::{schema, searched_texts, sql};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-use store::{erase_messages, export_messages, next_revision_statement};
+use store::{erase_messages, export_messages, with_room_pushes};
 use uuid::Uuid;
 
 pub(crate) const FEATURE: Feature = Feature {
@@ -111,7 +111,8 @@ async fn ensure_room(call: Call, request: v1::EnsureRoomRequest) -> Result<Room,
     };
 
     let full = || ApiError::InvalidState(format!("{MAX_TEAM_ROOMS} rooms exist: delete one"));
-    let mut rows = store.transaction(vec![insert, next_revision_statement(site)]).await?;
+    let statements = with_room_pushes(vec![insert], site, &BTreeSet::from([me]));
+    let mut rows = store.transaction(statements).await?;
     let id: Uuid = rows.pop().ok_or_else(full)?.read()?;
     Ok(find_visible_room(&call, &id.to_string()).await?.1)
 }
@@ -126,7 +127,7 @@ async fn delete_room(call: Call, request: v1::DeleteRoomRequest) -> Result<Room,
     let select = sql!("SELECT id FROM room_messages WHERE room = $1 LIMIT 500", id);
     store.erase_room_messages(site, select).await?;
     let delete = sql!("DELETE FROM rooms WHERE site = $1 AND id = $2", site, id);
-    store.transaction(vec![delete, next_revision_statement(site)]).await?;
+    store.transaction(with_room_pushes(vec![delete], site, &BTreeSet::new())).await?;
     Ok(room)
 }
 
@@ -232,7 +233,9 @@ async fn store_room_message(
         as_json(&links),
         text
     );
-    let all = vec![count, insert, next_revision_statement(call.site())];
+
+    let concerned = addressees.iter().copied().chain([call.author.id]).collect();
+    let all = with_room_pushes(vec![count, insert], call.site(), &concerned);
     call.desk.store.transaction(all).await?.pop().ok_or(DeskStoreError::Missing("room"))?.read()
 }
 

@@ -6,9 +6,11 @@ CREATE TABLE rooms (
     first_member uuid,
     second_member uuid,
     last_seq bigint NOT NULL DEFAULT 0,
+    erasure_count bigint NOT NULL DEFAULT 0,
     UNIQUE (site, name),
     UNIQUE (site, first_member, second_member)
 );
+CREATE INDEX rooms_by_second_member ON rooms (site, second_member);
 
 -- `addressees` and `links` are JSON lists of ids; `links` also has references of conversations.
 -- For the padding, see DeskDatabase::erase_rows.
@@ -36,3 +38,12 @@ CREATE TABLE room_reads (
     read_seq bigint NOT NULL,
     PRIMARY KEY (room, account)
 );
+
+-- The site's revision of its rooms at the last change that concerned this account in person.
+CREATE TABLE room_revisions (
+    site text NOT NULL REFERENCES sites (id),
+    account uuid NOT NULL,
+    revision bigint NOT NULL,
+    PRIMARY KEY (site, account)
+);
+CREATE INDEX room_revisions_by_revision ON room_revisions (site, revision);

@@ -6,6 +6,7 @@ use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
+use frontdesk_rpc::RoomChanges;
 use frontdesk_store::desk::{
     DataErasure, ErasureTarget, ExportedCustomer, Row, Statement, StoreResult, as_list,
 };
@@ -14,6 +15,8 @@ use prost::Message as _;
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
+const SITE_REVISION: &str =
+    "SELECT revision FROM feature_revisions WHERE site = $1 AND feature = 'rooms'";
 const LINKING: &str = "FROM room_messages /*sqlite INDEXED BY room_messages_with_links*/
     WHERE site = $1 AND links <> '[]'";
 const UNREAD: &str = "FROM room_messages m WHERE m.room = r.id AND author <> $2
@@ -30,17 +33,47 @@ impl DeskStore {
         let select = sql!(
             "SELECT r.id, coalesce(r.name, a.profile::json ->> 'name'), a.id, last_seq,
                 (SELECT count(*) {UNREAD}),
-                (SELECT coalesce(max(seq), 0) {UNREAD} AND addressees LIKE $3)
-            FROM rooms r LEFT JOIN room_reads d ON d.room = r.id AND d.account = $2
-            LEFT JOIN accounts a ON a.id IN (first_member, second_member) AND a.id <> $2
-            WHERE r.site = $1 AND r.id = coalesce($4, r.id)
-                AND (r.name IS NOT NULL OR $2 IN (first_member, second_member)) ORDER BY 2",
+                (SELECT coalesce(max(seq), 0) {UNREAD} AND addressees LIKE $3),
+                erasure_count
+            FROM (SELECT * FROM rooms WHERE site = $1 AND name > ''
+                UNION ALL SELECT * FROM rooms WHERE site = $1 AND first_member = $2
+                UNION ALL SELECT * FROM rooms WHERE site = $1 AND second_member = $2) AS r
+            LEFT JOIN room_reads d ON d.room = r.id AND d.account = $2
+            LEFT JOIN accounts a
+                ON a.id = CASE WHEN first_member = $2 THEN second_member ELSE first_member END
+            WHERE r.id = coalesce($4, r.id) ORDER BY 2",
             site,
             reader,
             format!("%{reader}%"),
             only
         );
         self.fetch_all(select, read_listed_room).await
+    }
+
+    pub(crate) async fn read_room_changes(
+        &self,
+        site: &SiteId,
+        after: u32,
+    ) -> StoreResult<RoomChanges> {
+        let revision: Option<u32> =
+            self.fetch_optional(sql!("{SITE_REVISION}", site), Row::read).await?;
+        let Some(revision) = revision else { return Ok(RoomChanges::default()) };
+
+        let select = sql!(
+            "SELECT id, name, last_seq, erasure_count FROM rooms
+            WHERE site = $1 AND name > '' ORDER BY name",
+            site
+        );
+        let team_rooms = self.fetch_all(select, read_team_room_head).await?;
+
+        let select = sql!(
+            "SELECT account, revision FROM room_revisions WHERE site = $1 AND revision > $2",
+            site,
+            after
+        );
+        let changed: Vec<(AgentId, u32)> =
+            self.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await?;
+        Ok(RoomChanges { revision, team_rooms, own_revisions: changed.into_iter().collect() })
     }
 
     /// Only from team rooms. Otherwise an export would show direct messages to a third person.
@@ -84,11 +117,26 @@ impl DeskStore {
             if ids.is_empty() {
                 return Ok(());
             }
+            let select_rooms = sql!(
+                "SELECT r.id, first_member, second_member
+                FROM room_messages m JOIN rooms r ON r.id = m.room WHERE m.id = ANY($1)",
+                as_list(&ids)
+            );
+            let rooms: Vec<(Uuid, [Option<AgentId>; 2])> = self
+                .fetch_all(select_rooms, |row| Ok((row.read()?, [row.read()?, row.read()?])))
+                .await?;
+
             let clear =
                 sql!("UPDATE room_messages SET body = '' WHERE id = ANY($1)", as_list(&ids));
             let delete = sql!("DELETE FROM room_messages WHERE id = ANY($1)", as_list(&ids));
             self.erase_rows(clear, delete).await?;
-            self.execute(next_revision_statement(site)).await?;
+
+            let members = rooms.iter().flat_map(|(_, members)| *members).flatten().collect();
+            let count = sql!(
+                "UPDATE rooms SET erasure_count = erasure_count + 1 WHERE id = ANY($1)",
+                as_list(rooms.iter().map(|(id, _)| *id))
+            );
+            self.transaction(with_room_pushes(vec![count], site, &members)).await?;
         }
     }
 }
@@ -97,9 +145,34 @@ fn select_old_room_messages(site: &SiteId, cutoff: Option<Timestamp>) -> Stateme
     sql!("SELECT id FROM room_messages WHERE site = $1 AND sent_at <= $2 LIMIT 500", site, cutoff)
 }
 
-/// Makes the site's workspaces load their rooms again.
-pub(super) fn next_revision_statement(site: &SiteId) -> Statement {
-    raise_feature_revision(site, "rooms")
+/// Completes a transaction, so that gateways push its change. Only the workspaces of the `concerned`
+/// accounts load their rooms again. The site's revision stays locked until the commit, so no change
+/// appears behind a gateway's position.
+pub(super) fn with_room_pushes(
+    mut statements: Vec<Statement>,
+    site: &SiteId,
+    concerned: &BTreeSet<AgentId>,
+) -> Vec<Statement> {
+    statements.push(raise_feature_revision(site, "rooms"));
+    if !concerned.is_empty() {
+        statements.push(sql!(
+            "INSERT INTO room_revisions (site, account, revision)
+            SELECT site, id, ({SITE_REVISION}) FROM accounts WHERE site = $1 AND id = ANY($2)
+            ON CONFLICT (site, account) DO UPDATE SET revision = excluded.revision",
+            site,
+            as_list(concerned.iter().copied())
+        ));
+    }
+    statements
+}
+
+fn read_team_room_head(row: &mut Row) -> StoreResult<v1::TeamRoomHead> {
+    Ok(v1::TeamRoomHead {
+        room_id: row.read::<Uuid>()?.to_string(),
+        name: row.read()?,
+        last_seq: row.read()?,
+        erasure_count: row.read()?,
+    })
 }
 
 fn read_listed_room(row: &mut Row) -> StoreResult<v1::Room> {
@@ -110,6 +183,7 @@ fn read_listed_room(row: &mut Row) -> StoreResult<v1::Room> {
         last_seq: row.read()?,
         unread_count: row.read()?,
         alert_seq: row.read()?,
+        erasure_count: row.read()?,
     })
 }
 

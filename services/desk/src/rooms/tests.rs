@@ -64,10 +64,34 @@ async fn export_and_erasure_find_links_to_both_of_two_merged_customers() {
 async fn each_change_raises_the_revision_for_workspaces() {
     let api = TestApi::start().await;
     let site = "demo".parse().unwrap();
-    let read = async || api.desk.read_last_inbox_change(&site).await.unwrap().feature_revisions;
-    assert!(read().await.is_empty());
+    let read = async || api.desk.read_room_changes(&site, 0).await.unwrap();
+    assert_eq!(read().await.revision, 0);
 
     post(&api, "Hello", 0).await;
+    let changes = read().await;
+    assert_eq!(changes.revision, 2, "one for the room, and one for the message");
+    assert_eq!(changes.team_rooms[0].last_seq, 1);
 
-    assert_eq!(read().await["rooms"], 2, "one for the room, and one for the message");
+    let room_id = changes.team_rooms[0].room_id.clone();
+    api.call(v1::DeleteRoomMessageRequest { room_id, seq: 1 }).await.unwrap();
+    assert_eq!(read().await.team_rooms[0].erasure_count, 1);
+}
+
+#[tokio::test]
+async fn direct_message_concerns_only_its_two_members() {
+    let api = TestApi::start().await;
+    let site = "demo".parse().unwrap();
+    let accounts = api.desk.list_accounts(&site).await.unwrap();
+    let author = accounts[0].id;
+    let colleague = accounts[1].id;
+    let room = v1::EnsureRoomRequest { colleague_id: colleague.to_string(), ..Default::default() };
+    let room_id = api.call_with(room, |call| call.author.id = author).await.unwrap().room_id;
+
+    let post = v1::PostToRoomRequest { room_id, text: "Hello".into(), ..Default::default() };
+    api.call_with(post, |call| call.author.id = author).await.unwrap();
+
+    let changes = api.desk.read_room_changes(&site, 1).await.unwrap();
+    assert!(changes.team_rooms.is_empty());
+    assert_eq!(changes.own_revisions, [(author, 2), (colleague, 2)].into());
+    assert!(api.desk.read_room_changes(&site, 2).await.unwrap().own_revisions.is_empty());
 }

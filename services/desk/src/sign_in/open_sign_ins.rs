@@ -102,7 +102,7 @@ impl DeskStore {
 
     /// Announces a change only if a sign-in has ended, because each change costs all gateways work.
     async fn end_sign_ins(&self, site: &SiteId, delete: Statement) -> StoreResult<()> {
-        match self.execute(delete.or_missing("sign-in").changing(site, ChangeTopic::Accounts)).await
+        match self.execute(delete.or_missing("sign-in").changing(site, ChangeTopic::SignIns)).await
         {
             Err(DeskStoreError::Missing(_)) => Ok(()),
             ended => ended,

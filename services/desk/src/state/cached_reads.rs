@@ -5,7 +5,7 @@ use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_rpc::{AgentAccount, SiteConfig, TokenRevocations};
 use frontdesk_runtime::changes::ChangeCache;
-use frontdesk_runtime::changes::ChangeTopic::{Accounts, Settings};
+use frontdesk_runtime::changes::ChangeTopic::{Accounts, Settings, SignIns};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -33,8 +33,8 @@ impl CachedReads {
             sites_by_id: ChangeCache::new(feed, &[Settings], MAX_CACHED),
             sites_by_widget_key: ChangeCache::new(feed, &[Settings], MAX_CACHED),
             site_titles: ChangeCache::new(feed, &[Settings], MAX_CACHED),
-            accounts: ChangeCache::new(feed, &[Accounts], MAX_CACHED),
-            token_revocations: ChangeCache::new(feed, &[Accounts], MAX_CACHED),
+            accounts: ChangeCache::new(feed, &[Accounts, SignIns], MAX_CACHED),
+            token_revocations: ChangeCache::new(feed, &[Accounts, SignIns], MAX_CACHED),
             store,
         }
     }

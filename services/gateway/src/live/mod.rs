@@ -7,7 +7,9 @@ pub(crate) mod frames;
 pub(crate) mod metrics;
 pub(crate) mod open_connections;
 pub(crate) mod requests;
+pub(crate) mod site_watchers;
 pub(crate) mod supervisor_board;
+pub(crate) mod team_rooms;
 pub(crate) mod transports;
 pub(crate) mod worker_tick;
 
@@ -16,6 +18,7 @@ use crate::admission::route_list::RouteList;
 use crate::identity::IdentityState;
 use agents::agent_profiles::sync_profiles_to_presence;
 use agents::pollers::PollerTable;
+use agents::team_cache::TeamCache;
 use delivery::dispatch::{
     dispatch_bus_deliveries, forward_presence_changes, reattach_moved_shards,
 };
@@ -30,6 +33,7 @@ use open_connections::revoked_sessions::watch_revoked_sessions;
 use std::sync::Arc;
 use std::time::Duration;
 use supervisor_board::BoardWatchers;
+use team_rooms::RoomWatchers;
 use tokio::time::Instant;
 use transports::{frames_route, websocket_upgrade};
 
@@ -46,6 +50,8 @@ pub(crate) struct LiveState {
     bot_inbox_watchers: BoardWatchers,
     supervisor_boards: BoardWatchers,
     pollers: PollerTable,
+    rooms: RoomWatchers,
+    pub(crate) teams: TeamCache,
     metrics: GatewayMetrics,
     first_ping_tick: Instant,
 }
@@ -54,6 +60,7 @@ impl LiveState {
     /// Starts the layer's tasks. Each ends when `stopping` is cancelled.
     pub(crate) fn start(identity: Arc<IdentityState>) -> Arc<Self> {
         let live = Arc::new(Self {
+            teams: TeamCache::new(identity.deps.desk.change_feed()),
             identity,
             connection_table: ConnectionTable::default(),
             registry: ReaderRegistry::default(),
@@ -61,6 +68,7 @@ impl LiveState {
             bot_inbox_watchers: BoardWatchers::default(),
             supervisor_boards: BoardWatchers::default(),
             pollers: PollerTable::default(),
+            rooms: RoomWatchers::default(),
             metrics: GatewayMetrics::new(),
             first_ping_tick: Instant::now(),
         });

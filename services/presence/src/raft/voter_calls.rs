@@ -62,7 +62,7 @@ impl Voter for PresenceGroup {
         let wanted = |a: &&Arc<AgentView>| site.as_ref().is_none_or(|site| a.site == *site);
         let all = self.read_latest_state(|state| state.agents().filter(wanted).cloned().collect());
         let all: Vec<Arc<AgentView>> = all.await?;
-        // Boards, widgets and pushes ask every second, and 100,000 reservations take 9 MB.
+        // Only the reconcilers need all reservations, and 100,000 of them take 9 MB.
         Ok(match site {
             Some(_) => all.iter().map(|agent| Arc::new(agent.without_plain_chats())).collect(),
             None => all,

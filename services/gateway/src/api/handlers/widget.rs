@@ -4,8 +4,9 @@
 use super::Handlers;
 use crate::admission::call_rejection::CallRejection;
 use crate::api::calls::PublicCall;
-use crate::deps::{CALL_DEADLINE, GatewayDeps, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::customers::admit_customer;
+use crate::live::LiveState;
 use frontdesk_core::help::{HelpContent, HelpQuery};
 use frontdesk_core::ids::{QueueId, SiteId, VisitorId};
 use frontdesk_core::opening_hours::OpeningState;
@@ -43,7 +44,7 @@ pub(in crate::api) type SiteTeams =
 #[derive(Default)]
 pub(in crate::api) struct SiteTeam {
     agents: CachedAnswer<Vec<Arc<AgentView>>>,
-    people: CachedAnswer<Vec<AgentAccount>>,
+    people: CachedAnswer<Vec<Arc<AgentAccount>>>,
     reply_times: CachedAnswer<HashMap<QueueId, Millis>>,
     help: CachedAnswer<HelpContent>,
     last_change: FeedRevision,
@@ -78,7 +79,8 @@ impl<T> CachedAnswer<T> {
 }
 
 impl SiteTeam {
-    async fn refresh_team(&mut self, deps: &GatewayDeps, site: &SiteId) {
+    async fn refresh_team(&mut self, live: &LiveState, site: &SiteId) {
+        let deps = &live.deps;
         let Self { agents, people, reply_times, help, last_change } = self;
         let topics = [ChangeTopic::Settings, ChangeTopic::Accounts];
         let newest_change = deps.desk.change_feed().last_change(Some(site), &topics);
@@ -87,9 +89,10 @@ impl SiteTeam {
             help.asked_at = None;
         }
 
-        agents.refresh_after(MAX_TEAM_AGE, deps.presence.list_agents(Some(site))).await;
+        agents.refresh_after(MAX_TEAM_AGE, deps.presence.list_recent_agents(site)).await;
         let ranked = async {
-            deps.desk.list_site_accounts(site).await.map(|all| rank_team(all, &agents.value))
+            let accounts = live.teams.load_accounts(deps, site).await;
+            accounts.map(|all| rank_team(all.values().cloned().collect(), &agents.value))
         };
         people.refresh_after(MAX_TEAM_AGE, ranked).await;
         let measured = deps.statistics.read_usual_reply_times(site);
@@ -139,7 +142,7 @@ async fn describe_widget_home(
 
     let shared_team = call.gateway.site_teams.lock().entry(site.id.clone()).or_default().clone();
     let mut team = shared_team.lock().await;
-    team.refresh_team(&call.deps, &site.id).await;
+    team.refresh_team(&call.gateway.live, &site.id).await;
     let reply_time = team.reply_times.value.get(&queue.id).copied();
     let mut online = team.agents.value.iter().filter(|agent| agent.status == AgentStatus::Online);
     Ok(v1::WidgetHome {

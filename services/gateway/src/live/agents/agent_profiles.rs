@@ -4,17 +4,18 @@
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
 use crate::live::delivery::registry::{AgentConnection, ReaderConnection};
-use frontdesk_core::ids::AgentId;
+use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::{AgentProfile, AgentView};
 use frontdesk_rpc::{ApiError, NewAgentConnection};
 use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites};
 use futures::future::join_all;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, sleep_until};
 
 /// Keeps a change of a large team within the time that its writer waits.
-const MAX_CONCURRENT_UPDATES: usize = 16;
+pub(crate) const MAX_CONCURRENT_UPDATES: usize = 64;
 /// A check repeats failed registrations, and finds agents who connected during a change.
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 /// Pause before a closed connection is reported to presence again.
@@ -44,10 +45,38 @@ pub(crate) async fn sync_profiles_to_presence(shared: Arc<LiveState>) {
 
 /// Tries all connections of these sites, and returns the first error.
 async fn update_profiles(shared: &LiveState, sites: &ChangedSites) -> Result<(), ApiError> {
-    let mut connections = shared.registry.agent_connections.list_agent_connections();
-    connections.retain(|connection| sites.contains(&connection.reader.principal.site));
+    let mut by_site = BTreeMap::<SiteId, Vec<AgentConnection>>::new();
+    for connection in shared.registry.agent_connections.list_agent_connections() {
+        if sites.contains(&connection.reader.principal.site) {
+            by_site.entry(connection.reader.principal.site.clone()).or_default().push(connection);
+        }
+    }
 
     let mut result = Ok(());
+    for (site, connections) in by_site {
+        if shared.stopping.is_cancelled() {
+            break;
+        }
+        result = result.and(update_site_profiles(shared, &site, connections).await);
+    }
+    result
+}
+
+/// Repeats failed registrations even while the accounts cannot be listed.
+async fn update_site_profiles(
+    shared: &LiveState,
+    site: &SiteId,
+    mut connections: Vec<AgentConnection>,
+) -> Result<(), ApiError> {
+    let accounts = shared.teams.load_accounts(&shared.deps, site).await;
+    connections.retain(|connection| {
+        let agent = connection.reader.principal.agent_id();
+        let account = agent.and_then(|agent| accounts.as_ref().ok()?.get(&agent));
+        connection.needs_registration
+            || account.is_some_and(|account| account.profile != connection.profile)
+    });
+
+    let mut result = accounts.map(drop);
     for batch in connections.chunks(MAX_CONCURRENT_UPDATES) {
         if shared.stopping.is_cancelled() {
             break;

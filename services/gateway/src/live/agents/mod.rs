@@ -3,3 +3,4 @@
 pub(crate) mod agent_profiles;
 pub(crate) mod open_requests;
 pub(crate) mod pollers;
+pub(crate) mod team_cache;

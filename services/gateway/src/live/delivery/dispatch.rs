@@ -3,7 +3,7 @@
 
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
-use crate::live::agents::agent_profiles::register_agent_again;
+use crate::live::agents::agent_profiles::{MAX_CONCURRENT_UPDATES, register_agent_again};
 use crate::live::agents::open_requests;
 use crate::live::delivery::following;
 use crate::live::delivery::registry::{AgentConnection, DeliveryResult, LiveEvent};
@@ -26,6 +26,7 @@ use frontdesk_proto::internal::{
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::PresenceChange;
 use frontdesk_telemetry::slow_steps::MessageStep;
+use futures::future::join_all;
 use prost::Message as _;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -337,19 +338,25 @@ async fn register_agents_again(shared: &LiveState) {
     );
 
     let connections = shared.registry.agent_connections.list_agent_connections();
-    for AgentConnection { reader, profile, .. } in connections {
+    for batch in connections.chunks(MAX_CONCURRENT_UPDATES) {
         if shared.stopping.is_cancelled() {
             return;
         }
-        let Some(agent) = reader.principal.agent_id() else { continue };
-        if let Err(error) = register_agent_again(shared, &reader, agent, &profile).await {
-            tracing::warn!(
-                event = "gateway.agent_reconnect_failed",
-                %agent,
-                %error,
-                "failed to report agent to presence again, retrying"
-            );
-        }
+        join_all(batch.iter().map(|connection| register_connection_again(shared, connection)))
+            .await;
+    }
+}
+
+async fn register_connection_again(shared: &LiveState, connection: &AgentConnection) {
+    let AgentConnection { reader, profile, .. } = connection;
+    let Some(agent) = reader.principal.agent_id() else { return };
+    if let Err(error) = register_agent_again(shared, reader, agent, profile).await {
+        tracing::warn!(
+            event = "gateway.agent_reconnect_failed",
+            %agent,
+            %error,
+            "failed to report agent to presence again, retrying"
+        );
     }
 }
 

@@ -21,7 +21,8 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// Runs until the gateway stops.
 pub(crate) async fn watch_revoked_sessions(shared: Arc<LiveState>) {
     let feed = shared.deps.desk.change_feed();
-    let mut watch = ChangeWatch::new(feed, &[ChangeTopic::Settings, ChangeTopic::Accounts]);
+    let topics = &[ChangeTopic::Settings, ChangeTopic::Accounts, ChangeTopic::SignIns];
+    let mut watch = ChangeWatch::new(feed, topics);
     let after_changes = async {
         loop {
             let closed = close_revoked_sessions(&shared, &watch.changed_sites().await).await;

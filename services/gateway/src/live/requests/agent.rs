@@ -3,17 +3,21 @@
 use super::conversation_editor::ConversationChange;
 use super::{RequestExecution, RequestResult, agent_lookup, common, submit_change};
 use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
+use crate::live::agents::team_cache::MAX_LISTED_COLLEAGUES;
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::conversation::{Command, MAX_REASON_BYTES};
-use frontdesk_core::ids::{ConversationId, OfferId};
+use frontdesk_core::ids::{AgentId, ConversationId, OfferId};
 use frontdesk_core::limits::start_throttle::TimedRequest;
+use frontdesk_core::presence::AgentStatus;
+use frontdesk_core::principal::Participant;
+use frontdesk_core::team_roster::{NameQuery, TeamRoster};
 use frontdesk_proto::convert::{
     agent_status_from_proto, agent_view_to_agent_state, field_definition_to_proto,
-    named_priorities_to_proto,
+    named_priorities_to_proto, participant_to_proto,
 };
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
-use std::collections::HashMap;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Maximum length of a status reason in bytes.
@@ -78,20 +82,23 @@ pub(super) fn set_conversation_tags(
 }
 
 /// The agents, skills and queues to which a conversation can be transferred.
-pub(super) fn list_transfer_targets(client: &Arc<ConnectedClient>) -> RequestResult {
-    client.require_agent_or_supervisor()?;
+pub(super) fn list_team(client: &Arc<ConnectedClient>, r: &v1::ListTeam) -> RequestResult {
+    let me = client.require_agent_or_supervisor()?;
+    let query = agent_lookup::parse_name_query(&r.query)?;
+    if r.agent_ids.len() > MAX_LISTED_COLLEAGUES {
+        let reason = format!("agent_ids are at most {MAX_LISTED_COLLEAGUES}");
+        return Err(ApiError::InvalidArgument(reason));
+    }
+    let ids = r.agent_ids.iter().map(|id| id.parse()).collect::<Result<BTreeSet<AgentId>, _>>()?;
+
     let client = client.clone();
     Ok(RequestExecution::Concurrent(Box::pin(async move {
-        let agents = agent_lookup::list_connected_agents(&client).await?;
         let site = agent_lookup::load_own_site(&client).await?;
-        let offline_agents = agent_lookup::list_offline_people(&client, &agents).await;
-        let other_agents =
-            agents.iter().filter(|agent| agent.id.as_uuid() != client.principal().id);
-        let mut skills: HashMap<String, u32> = HashMap::new();
-        for (skill, level) in other_agents.flat_map(|agent| agent.profile.skills.iter()) {
-            let best_level = skills.entry(skill.to_string()).or_default();
-            *best_level = u32::from(level.as_number()).max(*best_level);
-        }
+        let roster = client.shared.teams.load_roster(&client.shared.deps, &site.id).await?;
+        let skills = roster
+            .skills_of_colleagues(me)
+            .map(|(skill, level)| (skill.to_string(), u32::from(level.as_number())))
+            .collect();
 
         let titles = site.queues.iter().filter_map(|q| Some((q.id.to_string(), q.title.clone()?)));
         let cards = site.active_customer_cards().map(|card| v1::CardDefinition {
@@ -104,9 +111,27 @@ pub(super) fn list_transfer_targets(client: &Arc<ConnectedClient>) -> RequestRes
             priorities: named_priorities_to_proto(&site.tickets.priorities),
             fields: site.tickets.fields.iter().map(field_definition_to_proto).collect(),
             skills,
-            offline_agents,
-            agents: agents.iter().map(|agent| agent_view_to_agent_state(agent)).collect(),
             queues: site.queues.iter().map(|q| q.id.to_string()).collect(),
+            ..find_colleagues(&roster, &query, &ids)
         })))
     })))
+}
+
+fn find_colleagues(roster: &TeamRoster, query: &NameQuery, ids: &BTreeSet<AgentId>) -> v1::Team {
+    let mut found = roster
+        .find_most_available(query)
+        .filter(|agent| ids.is_empty() || ids.contains(&agent.id))
+        .filter(|agent| agent.status != AgentStatus::Offline || !agent.profile.bot);
+
+    let mut team = v1::Team::default();
+    for agent in found.by_ref().take(MAX_LISTED_COLLEAGUES) {
+        if agent.status == AgentStatus::Offline {
+            let person = Participant::from_agent_profile(agent.id, &agent.profile);
+            team.offline_agents.push(participant_to_proto(&person));
+        } else {
+            team.agents.push(agent_view_to_agent_state(agent));
+        }
+    }
+    team.has_more = found.next().is_some();
+    team
 }

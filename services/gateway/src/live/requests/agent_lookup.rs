@@ -6,16 +6,14 @@ use crate::live::connection::ConnectedClient;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::principal::Participant;
-use frontdesk_proto::convert::participant_to_proto;
-use frontdesk_proto::v1::{self, ServerFrame, server_frame::Frame};
+use frontdesk_core::team_roster::NameQuery;
+use frontdesk_proto::v1::{ServerFrame, server_frame::Frame};
 use frontdesk_rpc::{ApiError, SiteConfig};
 use prost::Message as _;
-use std::collections::HashSet;
 use std::sync::Arc;
-use std::time::Duration;
 
-const MAX_OFFLINE_PEOPLE: usize = 1_000;
-const ACCOUNTS_DEADLINE: Duration = Duration::from_secs(1);
+/// A whole name fits.
+const MAX_QUERY_BYTES: usize = 320;
 
 pub(super) async fn load_own_site(client: &ConnectedClient) -> Result<Arc<SiteConfig>, ApiError> {
     client.shared.deps.load_site(&client.principal().site).await
@@ -52,23 +50,17 @@ pub(super) async fn load_connected_agent(
 pub(super) async fn list_connected_agents(
     client: &ConnectedClient,
 ) -> Result<Vec<Arc<AgentView>>, ApiError> {
-    let call = client.shared.deps.presence.list_agents(Some(&client.principal().site));
+    let call = client.shared.deps.presence.list_recent_agents(&client.principal().site);
     let mut agents = with_deadline(CALL_DEADLINE, "presence", call).await?;
     agents.retain(|agent| agent.status != AgentStatus::Offline);
     Ok(agents)
 }
 
-/// Empty while no desk answers, because transfers must work without one.
-pub(super) async fn list_offline_people(
-    client: &ConnectedClient,
-    connected: &[Arc<AgentView>],
-) -> Vec<v1::Participant> {
-    let call = client.shared.deps.desk.list_site_accounts(&client.principal().site);
-    let mut accounts = with_deadline(ACCOUNTS_DEADLINE, "desk", call).await.unwrap_or_default();
-    let connected: HashSet<AgentId> = connected.iter().map(|agent| agent.id).collect();
-    accounts.retain(|one| !one.disabled && !one.profile.bot && !connected.contains(&one.id));
-    let people = accounts.iter().map(|one| Participant::from_agent_profile(one.id, &one.profile));
-    people.take(MAX_OFFLINE_PEOPLE).map(|person| participant_to_proto(&person)).collect()
+pub(super) fn parse_name_query(text: &str) -> Result<NameQuery, ApiError> {
+    if text.len() > MAX_QUERY_BYTES {
+        return Err(ApiError::InvalidArgument(format!("query is at most {MAX_QUERY_BYTES} bytes")));
+    }
+    Ok(NameQuery::from_text(text))
 }
 
 /// Sends a frame to all connections of an agent, on any gateway. Nothing waits for the result. The

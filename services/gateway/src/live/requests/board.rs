@@ -1,8 +1,10 @@
 //! The live board of a site, which only supervisors may follow, and the changes of its lists.
 
+use super::agent_lookup::parse_name_query;
 use super::{RequestResult, finished_with_frame};
 use crate::live::connection::ConnectedClient;
 use crate::live::supervisor_board::start_watching_inbox;
+use crate::live::supervisor_board::{BoardWatcher, start_watching_board};
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use std::sync::Arc;
 
@@ -13,7 +15,8 @@ pub(super) fn set_board_watching(
 ) -> RequestResult {
     client.require_supervisor()?;
     if r.enabled {
-        client.shared.supervisor_boards.start_watching(&client.shared, &client.reader);
+        let watcher = BoardWatcher::new(parse_name_query(&r.query)?, r.agent_limit);
+        start_watching_board(&client.shared, &client.reader, watcher);
     } else {
         client.shared.supervisor_boards.remove_watcher(&client.reader);
     }

@@ -121,7 +121,7 @@ fn execute_request(client: &Arc<ConnectedClient>, request: Request) -> RequestEx
         Request::Wake(r) => tickets::wake_conversation(client, &r.conversation_id),
         Request::SetFields(r) => tickets::set_fields(client, r),
         Request::WatchInbox(r) => board::set_inbox_watching(client, &r),
-        Request::ListTeam(_) => agent::list_transfer_targets(client),
+        Request::ListTeam(r) => agent::list_team(client, &r),
         Request::ListMacros(r) => rules::list_macros(client, &r),
         Request::RunMacro(r) => rules::run_macro(client, r),
         Request::Invite(r) => guests::invite_agent(client, r),

@@ -1,10 +1,9 @@
-//! Collects the data of a board, with one call to each role.
+//! Collects the data of a board.
 
-use super::board_content::{self, BoardData};
+use super::board_content::{self, BoardData, SiteBoard};
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
 use frontdesk_core::ids::{QueueId, SiteId};
-use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, QueueDayCounts};
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -38,16 +37,16 @@ pub(super) async fn load_board(
     shared: &LiveState,
     site: &SiteId,
     day_counts: &DayCountsSender,
-) -> Result<v1::BoardPush, ApiError> {
+) -> Result<Arc<SiteBoard>, ApiError> {
     let deps = &shared.deps;
-    let (config, queues, agents) = tokio::try_join!(
+    let (config, queues, roster) = tokio::try_join!(
         deps.find_site(site),
         with_deadline(CALL_DEADLINE, "queueing", deps.queueing.list_site_queues(site)),
-        with_deadline(CALL_DEADLINE, "presence", deps.presence.list_agents(Some(site))),
+        shared.teams.load_roster(deps, site),
     )?;
     let config = config.ok_or_else(|| ApiError::NotFound("site".into()))?;
     let loaded_at = shared.now();
     let day_counts = day_counts.borrow().clone();
-    let data = BoardData { loaded_at, config, queues, agents, day_counts };
-    Ok(board_content::build_board(data))
+    let data = BoardData { loaded_at, config, queues, roster, day_counts };
+    Ok(Arc::new(board_content::build_board(data)))
 }

@@ -1,135 +1,80 @@
-//! Updates a site's board once per second while somebody watches. Compares boards, but does not
-//! interpret their content.
+//! Compares a site's board with what one supervisor was sent.
 
-use super::BoardWatchers;
-use crate::live::frames::codec::{SharedPushEncoder, build_push_frame};
-use crate::live::frames::outbox::{FrameDurability, PushOutcome};
-use crate::live::metrics::GatewayMetrics;
-use frontdesk_core::ids::SiteId;
-use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_rpc::ApiError;
-use prost::Message as _;
+use super::board_content::{SiteBoard, saturating_u32};
+use crate::live::site_watchers::SiteWatcher;
+use frontdesk_core::ids::AgentId;
+use frontdesk_core::presence::AgentView;
+use frontdesk_core::team_roster::NameQuery;
+use frontdesk_proto::convert::{agent_view_to_agent_state, timestamp_to_proto};
+use frontdesk_proto::v1::{self, server_frame::Frame};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::Notify;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::Instant;
 
-/// The interval between updates.
-const UPDATE_INTERVAL: Duration = Duration::from_secs(1);
 /// An unchanged board is sent again after this time, to show that the connection works.
 const UNCHANGED_RESEND_INTERVAL: Duration = Duration::from_secs(15);
+const DEFAULT_AGENT_LIMIT: usize = 100;
+/// A watcher takes about 40 bytes for each agent.
+const MAX_AGENT_LIMIT: usize = 10_000;
+/// The largest agent has 2 KB of JSON, so a push stays below the hard limit of an outbox.
+const MAX_AGENTS_PER_PUSH: usize = 500;
 
-pub(super) struct BoardUpdater<'a> {
-    boards: &'a BoardWatchers,
-    site: &'a SiteId,
-    watchers_changed: &'a Notify,
-    /// The latest board, if there is one.
-    latest: Option<LatestBoard>,
+pub(crate) struct BoardWatcher {
+    query: NameQuery,
+    agent_limit: usize,
+    sent_agents: BTreeMap<AgentId, Arc<AgentView>>,
+    sent_figures: Option<(v1::BoardPush, Instant)>,
 }
 
-struct LatestBoard {
-    /// Counts up from 1.
-    number: u64,
-    board: Frame,
-    /// An encoded `v1::ServerFrame`.
-    encoded_frame: Vec<u8>,
-    built_at: Instant,
-}
-
-impl<'a> BoardUpdater<'a> {
-    pub(super) fn new(
-        boards: &'a BoardWatchers,
-        site: &'a SiteId,
-        watchers_changed: &'a Notify,
-    ) -> Self {
-        Self { boards, site, watchers_changed, latest: None }
-    }
-
-    /// Updates the board until nobody watches.
-    pub(super) async fn update_until_unwatched<L>(
-        mut self,
-        load_board: impl Fn() -> L,
-        metrics: &GatewayMetrics,
-    ) where
-        L: Future<Output = Result<Frame, ApiError>>,
-    {
-        let mut next_update = Instant::now();
-        let mut is_failing = false;
-        while self.boards.has_watchers(self.site) {
-            if Instant::now() >= next_update {
-                next_update = Instant::now() + UPDATE_INTERVAL;
-                match load_board().await {
-                    Ok(board) => {
-                        is_failing = false;
-                        self.store_changed_board(board);
-                    }
-                    Err(error) if is_failing => {
-                        tracing::debug!(
-                            site = %self.site,
-                            %error,
-                            "failed to load the board or the last change of the lists again, retrying"
-                        );
-                    }
-                    Err(error) => {
-                        is_failing = true;
-                        tracing::warn!(
-                            event = "gateway.board_load_failed",
-                            site = %self.site,
-                            %error,
-                            "failed to load the board or the last change of the lists, retrying"
-                        );
-                    }
-                }
-            }
-
-            self.send_latest_board(metrics);
-            tokio::select! {
-                () = sleep_until(next_update) => {}
-                () = self.watchers_changed.notified() => {}
-            }
-        }
-    }
-
-    /// Stores a new board when its content has changed or the last one is too old.
-    fn store_changed_board(&mut self, whole: Frame) {
-        let mut board = whole.clone();
-        if let Frame::Board(board) = &mut board {
-            board.at = None;
-        }
-
-        let number = match &self.latest {
-            None => 1,
-            Some(latest)
-                if latest.board != board
-                    || latest.built_at.elapsed() >= UNCHANGED_RESEND_INTERVAL =>
-            {
-                latest.number + 1
-            }
-            Some(_) => return,
+impl BoardWatcher {
+    pub(crate) fn new(query: NameQuery, agent_limit: u32) -> Self {
+        let agent_limit = match agent_limit {
+            0 => DEFAULT_AGENT_LIMIT,
+            limit => MAX_AGENT_LIMIT.min(limit as usize),
         };
-        let encoded_frame = build_push_frame(whole).encode_to_vec();
-        self.latest = Some(LatestBoard { number, board, encoded_frame, built_at: Instant::now() });
+        Self { query, agent_limit, sent_agents: BTreeMap::new(), sent_figures: None }
     }
 
-    /// Sends the latest board to watchers who have not received it and have room. The others get a
-    /// later one.
-    fn send_latest_board(&self, metrics: &GatewayMetrics) {
-        let Some(latest) = &self.latest else { return };
-        let mut shared = SharedPushEncoder::new(&latest.encoded_frame);
-        for reader in self.boards.watchers_without_board(self.site, latest.number) {
-            if !reader.outbox.has_room_for_history() {
-                metrics.dropped_hints.increment(1);
-                continue;
+    /// Returns the new and changed agents, and the ids of the removed ones.
+    fn take_agent_changes(&mut self, board: &SiteBoard) -> (Vec<v1::BoardAgent>, Vec<String>) {
+        let mut previous = std::mem::take(&mut self.sent_agents);
+        let mut changed = Vec::new();
+        for agent in board.roster.find_by_status_and_name(&self.query).take(self.agent_limit) {
+            let mut sent = previous.remove(&agent.id);
+            if sent.as_ref() != Some(agent) && changed.len() < MAX_AGENTS_PER_PUSH {
+                changed.push(v1::BoardAgent {
+                    state: Some(agent_view_to_agent_state(agent)),
+                    conversation_count: agent.count_active_chats(),
+                });
+                sent = Some(agent.clone());
             }
-            let Some(encoded_frame) = shared.get_or_encode_push(reader.outbox.format()) else {
-                continue;
-            };
-            match reader.outbox.push_frame(encoded_frame, FrameDurability::Hint) {
-                PushOutcome::Queued => {
-                    self.boards.mark_board_sent(self.site, reader.connection_id, latest.number)
-                }
-                PushOutcome::Dropped => metrics.dropped_hints.increment(1),
-                PushOutcome::Closed => {}
-            }
+            self.sent_agents.extend(sent.map(|sent| (agent.id, sent)));
         }
+        (changed, previous.keys().map(ToString::to_string).collect())
+    }
+}
+
+impl SiteWatcher for BoardWatcher {
+    type State = SiteBoard;
+    const SUBJECT: &'static str = "board";
+    const UPDATE_INTERVAL: Duration = Duration::from_secs(1);
+    /// Other pushes end a poll at once, so the board must be ready when the next one begins.
+    const LINGER: Duration = Duration::from_secs(3);
+
+    fn take_difference(&mut self, board: &SiteBoard) -> Option<Frame> {
+        let (agents, removed_agent_ids) = self.take_agent_changes(board);
+        let agent_count = saturating_u32(board.roster.find_by_status_and_name(&self.query).count());
+        let figures = v1::BoardPush { agent_count, ..board.figures.clone() };
+        let has_figures = self.sent_figures.as_ref().is_some_and(|(sent, sent_at)| {
+            *sent == figures && sent_at.elapsed() < UNCHANGED_RESEND_INTERVAL
+        });
+        if has_figures && agents.is_empty() && removed_agent_ids.is_empty() {
+            return None;
+        }
+
+        let is_update = self.sent_figures.replace((figures.clone(), Instant::now())).is_some();
+        let at = Some(timestamp_to_proto(board.loaded_at));
+        Some(Frame::Board(v1::BoardPush { at, is_update, agents, removed_agent_ids, ..figures }))
     }
 }

@@ -1,23 +1,23 @@
 //! Tests the timing and recipients of boards, and that a board agrees with the lists.
 
-use super::board_content::{self, BoardData};
-use super::board_updates::BoardUpdater;
-use super::{BoardWatchers, SiteId};
+use super::board_content::{self, BoardData, SiteBoard};
+use super::{BoardWatcher, BoardWatchers};
 use crate::live::delivery::conversation_follower::take_pushed_frames;
 use crate::live::delivery::registry::ReaderConnection;
 use crate::live::frames::codec::WireFormat;
 use crate::live::frames::outbox::FrameDurability;
-use crate::live::metrics::GatewayMetrics;
+use crate::live::site_watchers::SiteWatcher as _;
 use crate::testing::*;
 use frontdesk_core::ids::{AgentId, ConversationId};
 use frontdesk_core::presence::{
     AgentProfile, AgentStatus, AgentView, Reservation, ReservationState,
 };
 use frontdesk_core::principal::UserRole;
+use frontdesk_core::team_roster::{NameQuery, SiteAccounts, TeamRoster};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::agent_view_to_agent_state;
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
-use frontdesk_rpc::{ApiError, QueueKey, QueueView, convert::queue_view_to_proto};
+use frontdesk_rpc::{AgentAccount, ApiError, QueueKey, QueueView, convert::queue_view_to_proto};
 use proptest::prelude::*;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -55,36 +55,36 @@ struct BoardFixture {
 const FAILED_CALL: u32 = u32::MAX;
 
 impl BoardFixture {
-    async fn load_board(&self) -> Result<Frame, ApiError> {
+    async fn load_board(&self) -> Result<Arc<SiteBoard>, ApiError> {
         let load_number = self.load_count.fetch_add(1, Ordering::Relaxed);
         let waiting = self.waiting_count.load(Ordering::Relaxed);
         if waiting == FAILED_CALL {
             return Err(ApiError::unavailable("simulated failure"));
         }
-        let state = Some(v1::QueueState { waiting, ..v1::QueueState::default() });
+        let mut data = board_data(Vec::new());
+        data.queues[0].waiting = waiting;
         // A new time alone must not count as a change.
-        let at = Some(frontdesk_proto::protobuf_time::ProtoTimestamp {
-            seconds: load_number.into(),
-            nanos: 0,
-        });
-        let queues = vec![v1::BoardQueue { state, ..v1::BoardQueue::default() }];
-        Ok(Frame::Board(v1::BoardPush { at, queues, ..v1::BoardPush::default() }))
+        data.loaded_at = Timestamp::from_millis(load_number.into());
+        Ok(Arc::new(board_content::build_board(data)))
+    }
+
+    /// Returns whether the updates must be started.
+    fn watch(&self, reader: &Arc<ReaderConnection>) -> bool {
+        self.watchers.add_watcher(reader, BoardWatcher::new(NameQuery::default(), 0))
     }
 
     /// Runs `script` while one reader watches from the start.
     async fn run_with_watcher(script: impl AsyncFnOnce(&Self, Arc<ReaderConnection>)) {
         let fixture = Self::default();
         let first = new_watcher();
-        let watchers_changed = fixture.watchers.add_watcher(&first).expect("the first watcher");
-        let site: SiteId = demo_site();
-        let metrics: GatewayMetrics = GatewayMetrics::new();
-        let updater = BoardUpdater::new(&fixture.watchers, &site, &watchers_changed);
+        assert!(fixture.watch(&first));
+        let site = demo_site();
         // The order matters: a change by the script must be visible to an update at the same
         // moment.
         tokio::select! {
             biased;
             () = script(&fixture, first) => {}
-            () = updater.update_until_unwatched(|| fixture.load_board(), &metrics) => {}
+            () = fixture.watchers.update_until_unwatched(&site, || fixture.load_board()) => {}
         }
     }
 
@@ -122,11 +122,9 @@ async fn watchers_share_one_board_load() {
     BoardFixture::run_with_watcher(async |fixture, first| {
         sleep(Duration::from_millis(100)).await;
         let others: Vec<_> = (0..50).map(|_| new_watcher()).collect();
-        assert!(others.iter().all(|other| fixture.watchers.add_watcher(other).is_none()));
-        assert!(
-            fixture.watchers.add_watcher(&others[0]).is_none(),
-            "a second call adds no watcher"
-        );
+        assert!(others.iter().all(|other| !fixture.watch(other)));
+        take_waiting_counts(&others[0]);
+        assert!(!fixture.watch(&others[0]), "a second call replaces the watcher");
 
         sleep(Duration::from_millis(1)).await;
         assert_eq!(
@@ -151,7 +149,7 @@ async fn slow_watcher_receives_only_newest_board() {
     BoardFixture::run_with_watcher(async |fixture, quick| {
         let slow = new_watcher();
         slow.outbox.push_frame(&vec![0; 100_000], FrameDurability::Durable);
-        fixture.watchers.add_watcher(&slow);
+        fixture.watch(&slow);
         for waiting in 1..=4 {
             fixture.set_waiting_count(waiting);
             sleep(JUST_OVER_A_SECOND).await;
@@ -170,13 +168,11 @@ async fn board_loading_stops_without_watchers() {
     let fixture = BoardFixture::default();
     let first = new_watcher();
     let second = new_watcher();
-    let watchers_changed = fixture.watchers.add_watcher(&first).unwrap();
-    assert!(fixture.watchers.add_watcher(&second).is_none());
+    assert!(fixture.watch(&first));
+    assert!(!fixture.watch(&second));
 
     let site = demo_site();
-    let metrics = GatewayMetrics::new();
-    let updates = BoardUpdater::new(&fixture.watchers, &site, &watchers_changed)
-        .update_until_unwatched(|| fixture.load_board(), &metrics);
+    let updates = fixture.watchers.update_until_unwatched(&site, || fixture.load_board());
     let leaving = async {
         sleep(JUST_OVER_A_SECOND).await;
         fixture.watchers.remove_watcher(&first);
@@ -186,13 +182,12 @@ async fn board_loading_stops_without_watchers() {
         fixture.watchers.remove_watcher(&second);
     };
 
-    timeout(Duration::from_secs(5), async { tokio::join!(updates, leaving) })
-        .await
-        .expect("the updates end");
-    assert!(
-        fixture.watchers.add_watcher(&first).is_some(),
-        "the next watcher starts the updates again"
-    );
+    timeout(Duration::from_secs(5) + BoardWatcher::LINGER, async {
+        tokio::join!(updates, leaving)
+    })
+    .await
+    .expect("the updates end");
+    assert!(fixture.watch(&first), "the next watcher starts the updates again");
 }
 
 #[tokio::test(start_paused = true)]
@@ -223,9 +218,10 @@ async fn only_supervisors_may_watch_board() {
     for json in [true, false] {
         let (mut supervisor, _) =
             fixture.send_hello(json, fixture.supervisor_token(), vec![]).await;
-        assert!(matches!(supervisor.send_and_wait(watch(true)).await, Frame::Done(_)));
+        supervisor.send_request(900, watch(true)).await;
         let board = supervisor.wait_for(|frame| matches!(frame, Frame::Board(_))).await;
-        assert!(matches!(board, Frame::Board(board) if board.agents.len() == 2));
+        let accounts = fixture.desk.site.lock().accounts.len();
+        assert!(matches!(board, Frame::Board(board) if board.agents.len() == accounts));
         assert!(matches!(supervisor.send_and_wait(watch(false)).await, Frame::Done(_)));
     }
     // This also waits for the collecting task.
@@ -305,22 +301,59 @@ fn board_data(agents: Vec<Arc<AgentView>>) -> BoardData {
         estimated_wait_p90: Some(Millis::from_secs(120)),
     };
 
+    let sample = TestSite::default().accounts.remove(0);
+    let account_of = |view: &Arc<AgentView>| {
+        let account = AgentAccount { id: view.id, profile: view.profile.clone(), ..sample.clone() };
+        (view.id, Arc::new(account))
+    };
+    let accounts: SiteAccounts = agents.iter().map(account_of).collect();
     BoardData {
         loaded_at: system_time(),
         config,
         queues: vec![view],
-        agents,
+        roster: Arc::new(TeamRoster::new(&accounts, agents)),
         day_counts: Arc::default(),
     }
 }
 
+fn next_push(watcher: &mut BoardWatcher, data: BoardData) -> Option<v1::BoardPush> {
+    match watcher.take_difference(&board_content::build_board(data))? {
+        Frame::Board(push) => Some(push),
+        other => panic!("{other:?} is no board"),
+    }
+}
+
+fn first_push(data: BoardData, agent_limit: u32) -> v1::BoardPush {
+    next_push(&mut BoardWatcher::new(NameQuery::default(), agent_limit), data).unwrap()
+}
+
+fn agents_by_id(push: v1::BoardPush) -> BTreeMap<String, v1::BoardAgent> {
+    push.agents.into_iter().map(|one| (one.state.clone().unwrap().agent.unwrap().id, one)).collect()
+}
+
 proptest! {
+    #[test]
+    fn differences_add_up_to_the_board(
+        teams in prop::collection::vec(any_agents(), 1..4),
+        limit in 1..50_u32,
+    ) {
+        let mut watcher = BoardWatcher::new(NameQuery::default(), limit);
+        let mut shown = BTreeMap::<String, v1::BoardAgent>::new();
+        for agents in teams {
+            let push = next_push(&mut watcher, board_data(agents.clone())).unwrap_or_default();
+            shown.retain(|id, _| !push.removed_agent_ids.contains(id));
+            shown.extend(agents_by_id(push));
+
+            prop_assert_eq!(&shown, &agents_by_id(first_push(board_data(agents), limit)));
+        }
+    }
+
     /// The board must contain the same values as `ListQueues` and `ListAgents`, and their sums.
     #[test]
     fn board_matches_queue_and_agent_lists(agents in any_agents()) {
         let data = board_data(agents.clone());
         let queues: Vec<_> = data.queues.iter().map(queue_view_to_proto).collect();
-        let board = board_content::build_board(data);
+        let board = first_push(data, 0);
         let states: Vec<_> = board.queues.iter().map(|q| q.state.clone().unwrap()).collect();
         prop_assert_eq!(states, queues);
 
@@ -351,11 +384,29 @@ proptest! {
 async fn largest_board_fits_into_outbox() {
     let agents: Vec<_> =
         (0..5_000).map(|n| agent_view(n, AgentStatus::Online, 4, 4, &[])).collect();
-    let board = board_content::build_board(board_data(agents));
-    assert_eq!(board.agents.len(), 2_000);
+    let board = first_push(board_data(agents), u32::MAX);
+    assert_eq!((board.agents.len(), board.agent_count), (500, 5_000));
     let reader = new_watcher();
     let frame = crate::live::frames::codec::build_push_frame(Frame::Board(board));
     let encoded_frame = crate::live::frames::codec::encode_frame(WireFormat::Json, &frame);
     reader.outbox.push_frame(&encoded_frame, FrameDurability::Hint);
     assert_eq!(reader.outbox.close_code(), None, "{} bytes", encoded_frame.len());
+}
+
+#[test]
+fn large_board_arrives_in_parts_and_then_only_its_changes() {
+    let mut agents: Vec<_> =
+        (0..700).map(|n| agent_view(n, AgentStatus::Online, 4, 4, &[])).collect();
+    let mut watcher = BoardWatcher::new(NameQuery::default(), 1_000);
+    let mut show = |agents: &[Arc<AgentView>]| {
+        let push = next_push(&mut watcher, board_data(agents.to_vec()));
+        push.map(|push| (push.is_update, push.agents.len()))
+    };
+    assert_eq!(show(&agents), Some((false, 500)));
+    assert_eq!(show(&agents), Some((true, 200)));
+    assert_eq!(show(&agents), None);
+
+    agents[9] = agent_view(9, AgentStatus::Online, 4, 3, &[]);
+
+    assert_eq!(show(&agents), Some((true, 1)));
 }

@@ -10,5 +10,6 @@ pub mod rule_replay;
 pub mod search;
 pub mod sorted_questions;
 pub mod statistics;
+pub mod team_roster;
 pub mod visited_pages;
 pub mod work_alerts;

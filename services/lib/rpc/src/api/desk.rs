@@ -45,6 +45,17 @@ pub enum AttachmentFilter {
     UploadedBefore(Timestamp),
 }
 
+/// Tells a gateway who must hear of changes in a site's rooms. It has no text of a message.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct RoomChanges {
+    /// Rises with each change in any room. The other fields are at least this new.
+    pub revision: u32,
+    /// Always all of them.
+    pub team_rooms: Vec<v1::TeamRoomHead>,
+    /// The changed values of `RoomsPush::own_revision`.
+    pub own_revisions: BTreeMap<AgentId, u32>,
+}
+
 pub(super) fn any_desk_route() -> CallRoute {
     CallRoute::from_target(CallTarget::AnyNode(NodeRole::Desk))
 }
@@ -174,6 +185,9 @@ role_calls! {
             token_hash: LinkTokenHash,
             origin: SignInTimeAndAddress,
         ) -> PasswordLinkWithAccount => any_desk_route();
+
+        /// `after` is the revision of an earlier answer, or 0.
+        async fn read_room_changes(&site: SiteId, after: u32) -> RoomChanges => any_desk_route();
 
         /// Sorted by address.
         async fn list_site_accounts(&site: SiteId) -> Vec<AgentAccount> => any_desk_route();

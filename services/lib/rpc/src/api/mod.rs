@@ -40,7 +40,7 @@ pub use channels::{
 };
 pub use cluster_view::ClusterView;
 pub use courier::{COURIER_SINGLETON_SHARD, Courier, CourierCalls, HeadNotice};
-pub use desk::{AttachmentFilter, Desk, SAVING_DEADLINE};
+pub use desk::{AttachmentFilter, Desk, RoomChanges, SAVING_DEADLINE};
 pub use desk_api::{
     ApiHandlers, DeskApi, ForwardedAnswer, ForwardedCall, decode_api_request, resolve_page_limit,
 };

@@ -183,6 +183,11 @@ pub trait Presence: Send + Sync + 'static {
     /// The list of one site may be `AgentView::without_plain_chats`.
     async fn list_agents(&self, site: Option<&SiteId>) -> Result<Vec<Arc<AgentView>>, ApiError>;
 
+    /// Like `list_agents`, for callers that ask every second. It may lack the latest changes.
+    async fn list_recent_agents(&self, site: &SiteId) -> Result<Vec<Arc<AgentView>>, ApiError> {
+        self.list_agents(Some(site)).await
+    }
+
     /// Changes from now on. A receiver that lags must list all agents again.
     fn subscribe_presence_changes(&self) -> broadcast::Receiver<PresenceChange>;
 }

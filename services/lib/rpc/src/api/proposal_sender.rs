@@ -11,32 +11,45 @@ use uuid::Uuid;
 
 /// A write to the log costs three voters about 3 ms of CPU, whatever its size.
 const BUSY_PROPOSAL_INTERVAL: Duration = Duration::from_millis(100);
+/// Thousands of agents reconnect when a gateway dies, and each of them waits for the answer.
+const BUSY_CONNECTION_INTERVAL: Duration = Duration::from_millis(25);
 
-/// Gives each action its request id, and gathers the changes of reservations while there are many.
+type ProposalGatherer = CallGatherer<PresenceProposal, PresenceReply, ApiError>;
+
+/// Gives each action its request id, and gathers frequent actions while there are many.
 pub struct ProposalSender {
     voter: Arc<dyn Voter>,
-    gatherer: CallGatherer<PresenceProposal, PresenceReply, ApiError>,
+    reservations: ProposalGatherer,
+    connections: ProposalGatherer,
 }
 
 impl ProposalSender {
     pub fn start(voter: Arc<dyn Voter>) -> Self {
-        let batch_voter = voter.clone();
-        let propose = move |proposals| {
-            let voter = batch_voter.clone();
-            async move { voter.propose_actions(proposals).await }
-        };
-        let gatherer = CallGatherer::start("presence.proposals", BUSY_PROPOSAL_INTERVAL, propose);
-        Self { voter, gatherer }
+        let reservations = start_gatherer(voter.clone(), BUSY_PROPOSAL_INTERVAL);
+        let connections = start_gatherer(voter.clone(), BUSY_CONNECTION_INTERVAL);
+        Self { voter, reservations, connections }
     }
 
     pub async fn propose_action(&self, action: PresenceAction) -> Result<PresenceReply, ApiError> {
-        use PresenceAction::{Confirm, Release, Reserve};
+        use PresenceAction::{Confirm, Connect, Disconnect, Release, Reserve, SetStatus};
         let request = RequestId::from_uuid(Uuid::now_v7());
-        let is_frequent = matches!(action, Reserve { .. } | Confirm { .. } | Release { .. });
-        if !is_frequent || current_trace_context().is_some() {
+        let gatherer = match action {
+            Reserve { .. } | Confirm { .. } | Release { .. } => Some(&self.reservations),
+            Connect { .. } | Disconnect { .. } | SetStatus { .. } => Some(&self.connections),
+            _ => None,
+        };
+        let Some(gatherer) = gatherer.filter(|_| current_trace_context().is_none()) else {
             return self.voter.propose_action(request, action).await;
-        }
-        let reply = self.gatherer.call((request, action)).await;
+        };
+
+        let reply = gatherer.call((request, action)).await;
         reply.ok_or_else(|| ApiError::unavailable("presence left a proposal unanswered"))?
     }
+}
+
+fn start_gatherer(voter: Arc<dyn Voter>, interval: Duration) -> ProposalGatherer {
+    CallGatherer::start("presence.proposals", interval, move |proposals| {
+        let voter = voter.clone();
+        async move { voter.propose_actions(proposals).await }
+    })
 }

@@ -4,11 +4,14 @@
 use super::voters::VoterPool;
 use crate::calls::receive_updates;
 use crate::{ClusterUpdate, ClusterView, PresenceChange};
+use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_core::presence::{AgentDelta, AgentView};
 use frontdesk_proto::ApiError;
 use frontdesk_proto::internal::WatchClusterRequest;
 use frontdesk_proto::internal::presence_service_client::PresenceServiceClient;
+use parking_lot::Mutex;
 use rand::RngExt as _;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{broadcast, watch};
@@ -22,11 +25,35 @@ const SWITCH_PAUSE: Duration = Duration::from_millis(100);
 /// Pause before unusable settings are reported again. Only a restart helps.
 const BAD_SETTINGS_PAUSE: Duration = Duration::from_secs(60);
 
+/// The agents as the current stream has described them.
+#[derive(Default)]
+pub(super) struct StreamedAgents {
+    by_site: HashMap<SiteId, BTreeMap<AgentId, Arc<AgentView>>>,
+    /// The first update of a stream may have several messages.
+    is_complete: bool,
+}
+
+impl StreamedAgents {
+    pub(super) fn list_of_site(&self, site: &SiteId) -> Option<Vec<Arc<AgentView>>> {
+        let agents = self.by_site.get(site).into_iter().flat_map(BTreeMap::values);
+        self.is_complete.then(|| agents.cloned().collect())
+    }
+
+    fn apply_delta(&mut self, delta: AgentDelta) -> Arc<AgentView> {
+        let known = self.by_site.entry(delta.partial_view.site.clone()).or_default();
+        let id = delta.partial_view.id;
+        let agent = Arc::new(delta.apply_to_view(known.get(&id).map(Arc::as_ref)));
+        known.insert(id, agent.clone());
+        agent
+    }
+}
+
 /// Runs until the task is aborted.
 pub(super) async fn follow_presence_group(
     voters: Arc<VoterPool>,
     view_sender: watch::Sender<Arc<ClusterView>>,
     agent_changes: broadcast::Sender<PresenceChange>,
+    agents: Arc<Mutex<StreamedAgents>>,
     needs_agents: bool,
 ) {
     let request = WatchClusterRequest { with_agents: needs_agents };
@@ -44,7 +71,8 @@ pub(super) async fn follow_presence_group(
             }
         };
 
-        let end = follow_voter(channel, request, &view_sender, &agent_changes).await;
+        let end = follow_voter(channel, request, &view_sender, &agent_changes, &agents).await;
+        *agents.lock() = StreamedAgents::default();
         tracing::debug!(error = ?end.err(), "lost the updates of a voter, asking another one");
         voters.prefer_next_voter(voter_index);
         let pause = SWITCH_PAUSE.mul_f64(rand::rng().random_range(0.5..1.5));
@@ -57,19 +85,19 @@ async fn follow_voter(
     request: WatchClusterRequest,
     view_sender: &watch::Sender<Arc<ClusterView>>,
     agent_changes: &broadcast::Sender<PresenceChange>,
+    agents: &Mutex<StreamedAgents>,
 ) -> Result<(), ApiError> {
     let mut client = PresenceServiceClient::new(channel).max_decoding_message_size(usize::MAX);
-    let mut known_agents = HashMap::new();
 
     receive_updates(client.watch_cluster(request), SILENCE_TIMEOUT, |update: ClusterUpdate| {
         crate::learn_active_format(update.active_format);
         for delta in update.agents {
-            let id = delta.partial_view.id;
-            let agent = Arc::new(delta.apply_to_view(known_agents.get(&id).map(Arc::as_ref)));
-            known_agents.insert(id, agent.clone());
+            let agent = agents.lock().apply_delta(delta);
             // Fails if there are no listeners, which is fine.
             let _ = agent_changes.send(PresenceChange { agent });
         }
+        agents.lock().is_complete |= request.with_agents && update.nodes.is_some();
+
         if update.nodes.is_some() || !update.placements.is_empty() {
             view_sender.send_modify(|view| {
                 Arc::make_mut(view).apply_update(update.nodes, update.placements)

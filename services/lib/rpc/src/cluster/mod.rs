@@ -19,12 +19,14 @@ pub use voters::VoterClient;
 use crate::PresenceChange;
 use crate::api::ClusterView;
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
-use frontdesk_core::ids::NodeId;
-use frontdesk_core::presence::{NodeRole, PresenceAction, PresenceReply};
+use frontdesk_core::ids::{NodeId, SiteId};
+use frontdesk_core::presence::{AgentView, NodeRole, PresenceAction, PresenceReply};
 use frontdesk_proto::ApiError;
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::clock::SteadyClock;
+use group_updates::StreamedAgents;
 use membership::OwnNode;
+use parking_lot::Mutex;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{broadcast, watch};
@@ -52,6 +54,7 @@ pub struct ClusterClient {
     voter_client: VoterClient,
     view: watch::Receiver<Arc<ClusterView>>,
     agent_changes: broadcast::Sender<PresenceChange>,
+    agents: Arc<Mutex<StreamedAgents>>,
     joined: watch::Receiver<bool>,
     /// When the task that sends heartbeats last got to run.
     last_heartbeat_turn: watch::Receiver<Instant>,
@@ -69,7 +72,10 @@ impl ClusterClient {
         let clock = voter_clocks.own_clock();
         let is_gateway = settings.roles.contains(&NodeRole::Gateway);
         let needs_agents = is_gateway
-            || settings.roles.iter().any(|r| matches!(r, NodeRole::Queueing | NodeRole::Routing));
+            || settings
+                .roles
+                .iter()
+                .any(|r| matches!(r, NodeRole::Queueing | NodeRole::Routing | NodeRole::Courier));
         let delivery_key = is_gateway.then(|| DeliveryKey::from_bytes(rand::random()));
         let voter_pool = Arc::new(VoterPool::new(channels.clone(), settings.voter_addresses));
         let voter_client = VoterClient(VoterTarget::Any(voter_pool.clone()));
@@ -84,11 +90,18 @@ impl ClusterClient {
         let (turn_sender, last_heartbeat_turn) = watch::channel(Instant::now());
         let (agent_changes, _) = broadcast::channel(AGENT_CHANGE_CAPACITY);
         let changes = agent_changes.clone();
+        let agents = Arc::<Mutex<StreamedAgents>>::default();
 
         let tasks = Supervisor::new();
         tasks.spawn_vital(
             "cluster.updates",
-            group_updates::follow_presence_group(voter_pool, view_sender, changes, needs_agents),
+            group_updates::follow_presence_group(
+                voter_pool,
+                view_sender,
+                changes,
+                agents.clone(),
+                needs_agents,
+            ),
         );
         if !own_node.roles.is_empty() {
             tasks.spawn_vital(
@@ -111,6 +124,7 @@ impl ClusterClient {
             voter_client,
             view,
             agent_changes,
+            agents,
             joined,
         };
         (Arc::new(cluster), tasks)
@@ -151,7 +165,12 @@ impl ClusterClient {
         self.own_node.roles.contains(&role)
     }
 
-    /// Only gateways, queueing and routing receive changes.
+    /// `None` while this process receives no changes of agents.
+    pub(crate) fn list_streamed_agents(&self, site: &SiteId) -> Option<Vec<Arc<AgentView>>> {
+        self.agents.lock().list_of_site(site)
+    }
+
+    /// Only gateways, queueing, routing and couriers receive changes.
     pub fn subscribe_agent_changes(&self) -> broadcast::Receiver<PresenceChange> {
         self.agent_changes.subscribe()
     }

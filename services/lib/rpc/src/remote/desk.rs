@@ -7,7 +7,7 @@ use crate::calls::{CallRoute, RpcMethod, decode_json};
 use crate::{ApiError, ApiKeyWithAccount, ClusterClient, Desk, SiteConfig};
 use bytes::Bytes;
 use frontdesk_core::ids::SiteId;
-use frontdesk_runtime::changes::ChangeTopic::{Accounts, Settings};
+use frontdesk_runtime::changes::ChangeTopic::{Accounts, Settings, SignIns};
 use frontdesk_runtime::changes::{ChangeCache, ChangeFeed, HasChangeFeed, Spread};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -49,7 +49,7 @@ impl RemoteDesk {
     pub fn new(cluster: Arc<ClusterClient>) -> Self {
         let feed = ChangeFeed::default();
         let sites = ChangeCache::new(&feed, &[Settings], MAX_CACHED);
-        let accounts = ChangeCache::new(&feed, &[Accounts], MAX_CACHED);
+        let accounts = ChangeCache::new(&feed, &[Accounts, SignIns], MAX_CACHED);
         let api_keys =
             ChangeCache::with_max_age(&feed, &[Settings, Accounts], MAX_CACHED, MAX_API_KEY_AGE);
         Self { cluster, feed, sites, accounts, api_keys }

@@ -44,6 +44,13 @@ impl Presence for RemotePresence {
         self.cluster.any_voter_client().list_agent_views(site.cloned()).await
     }
 
+    async fn list_recent_agents(&self, site: &SiteId) -> Result<Vec<Arc<AgentView>>, ApiError> {
+        match self.cluster.list_streamed_agents(site) {
+            Some(agents) => Ok(agents),
+            None => self.list_agents(Some(site)).await,
+        }
+    }
+
     fn subscribe_presence_changes(&self) -> broadcast::Receiver<PresenceChange> {
         self.cluster.subscribe_agent_changes()
     }

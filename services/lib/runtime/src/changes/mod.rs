@@ -25,8 +25,10 @@ use serde::{Deserialize, Serialize};
 pub enum ChangeTopic {
     /// The site's `SiteConfig`, which includes its rules, API keys and secrets.
     Settings,
-    /// Accounts with their pictures, and the end of their tokens and sign-ins.
+    /// Accounts with their pictures, and the end of all their tokens.
     Accounts,
+    /// The end of single sign-ins. It is frequent in a large team, and changes no profile.
+    SignIns,
     /// A topic of a newer binary, which nothing in this one reads.
     #[serde(other)]
     Unknown,

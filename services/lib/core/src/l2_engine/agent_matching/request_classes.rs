@@ -8,6 +8,7 @@ use super::{MatchRequest, MatchingRules};
 use crate::ids::{AgentId, QueueId};
 use crate::language::Language;
 use crate::skills::Skills;
+use std::cell::OnceCell;
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap};
 use std::ptr;
@@ -17,7 +18,9 @@ pub(super) type CandidateIndex = usize;
 
 /// Which agents serve which queue.
 pub(super) struct CandidatesByQueue<'a> {
-    index_by_agent: HashMap<AgentId, CandidateIndex>,
+    agent_ids: Vec<AgentId>,
+    /// Filled on demand, because most conversations name no agent.
+    index_by_agent: OnceCell<HashMap<AgentId, CandidateIndex>>,
     /// Numbers of the queues with waiting conversations.
     index_by_queue: HashMap<&'a QueueId, usize>,
     /// By queue number.
@@ -47,13 +50,13 @@ impl<'a> CandidatesByQueue<'a> {
             }
         }
 
-        let index_by_agent =
-            candidates.iter().enumerate().map(|(i, candidate)| (candidate.agent.id, i)).collect();
-        Self { index_by_agent, index_by_queue, candidates_by_queue }
+        let agent_ids = candidates.iter().map(|candidate| candidate.agent.id).collect();
+        Self { agent_ids, index_by_agent: OnceCell::new(), index_by_queue, candidates_by_queue }
     }
 
     pub(super) fn index_of_agent(&self, agent: AgentId) -> Option<CandidateIndex> {
-        self.index_by_agent.get(&agent).copied()
+        let build_index = || self.agent_ids.iter().copied().zip(0..).collect();
+        self.index_by_agent.get_or_init(build_index).get(&agent).copied()
     }
 
     pub(super) fn index_of_queue(&self, request: &MatchRequest) -> usize {

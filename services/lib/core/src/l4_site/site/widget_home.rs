@@ -61,12 +61,17 @@ impl SiteConfig {
 
 /// The people in the order in which a visitor may expect them: online ones first, and then by their
 /// last conversation.
-pub fn rank_team(mut accounts: Vec<AgentAccount>, agents: &[Arc<AgentView>]) -> Vec<AgentAccount> {
+pub fn rank_team(
+    mut accounts: Vec<Arc<AgentAccount>>,
+    agents: &[Arc<AgentView>],
+) -> Vec<Arc<AgentAccount>> {
     let ranks: BTreeMap<_, _> = agents
         .iter()
         .map(|agent| (agent.id, (agent.status == AgentStatus::Online, agent.last_assigned_at)))
         .collect();
     accounts.retain(|account| !account.disabled && !account.profile.bot);
-    accounts.sort_by_key(|account| Reverse(ranks.get(&account.id).copied()));
+    accounts.sort_by_cached_key(|account| {
+        (Reverse(ranks.get(&account.id).copied()), account.email.clone())
+    });
     accounts
 }
