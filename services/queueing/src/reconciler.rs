@@ -256,7 +256,8 @@ impl QueueingReconciler {
 
     /// The groups keep no other snoozed conversations, so their number costs nothing.
     async fn schedule_timers_of_snoozed_conversations(&self) -> Result<(), ApiError> {
-        let filter = TicketFilter { timer_before: self.deps.clock.now() + SNOOZED_TIMER_HORIZON };
+        let timer_before = self.deps.clock.now() + SNOOZED_TIMER_HORIZON;
+        let filter = TicketFilter { timer_before, retained_by: None };
         let mut after = None;
         loop {
             let call = self.deps.sessions.list_tickets(&filter, after, SNOOZED_PER_PAGE);

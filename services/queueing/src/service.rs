@@ -192,10 +192,16 @@ impl Queueing for QueueingService {
         ask_group(self.groups.mailbox_of_site(&queue.site), Some(&queue.site), build_message).await
     }
 
-    async fn list_active_queues(&self) -> Result<Vec<QueueKey>, ApiError> {
+    async fn list_active_queues(&self, site: Option<SiteId>) -> Result<Vec<QueueKey>, ApiError> {
+        let build_message = |reply| SiteGroupMessage::ListActiveQueues(site.clone(), reply);
+        if let Some(site) = &site {
+            self.check_site_ownership(site)?;
+            return ask_group(self.groups.mailbox_of_site(site), Some(site), build_message).await;
+        }
+
         let mut all = Vec::new();
         for group in &*self.groups.site_mailboxes {
-            all.extend(ask_group(group, None, SiteGroupMessage::ListActiveQueues).await?);
+            all.extend(ask_group(group, None, build_message).await?);
         }
         Ok(all)
     }

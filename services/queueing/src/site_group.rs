@@ -61,7 +61,7 @@ pub(crate) enum SiteGroupMessage {
     /// Finished chats of a site, oldest first.
     AddFinishedChats(SiteId, Vec<FinishedChat>),
     ListWaitingConversations(QueueKey, u32, SiteGroupReplySender<Vec<WaitingConversation>>),
-    ListActiveQueues(SiteGroupReplySender<Vec<QueueKey>>),
+    ListActiveQueues(Option<SiteId>, SiteGroupReplySender<Vec<QueueKey>>),
     ListSiteQueues(Arc<SiteConfig>, SiteGroupReplySender<Vec<QueueView>>),
     FindQueuePosition(SiteId, ConversationId, SiteGroupReplySender<Option<QueuePosition>>),
     /// Asks for all conversations that the group considers open.
@@ -157,8 +157,9 @@ impl SiteGroup {
                 let _ = reply
                     .send(self.answer_if_ready(|g| g.list_waiting_conversations(&queue, limit)));
             }
-            SiteGroupMessage::ListActiveQueues(reply) => {
-                let _ = reply.send(self.answer_if_ready(Self::list_active_queues));
+            SiteGroupMessage::ListActiveQueues(site, reply) => {
+                let _ = reply
+                    .send(self.answer_if_ready(|group| group.list_active_queues(site.as_ref())));
             }
             SiteGroupMessage::ListSiteQueues(config, reply) => {
                 let _ = reply.send(self.answer_if_ready(|g| g.list_queue_views(&config)));
@@ -338,12 +339,15 @@ impl SiteGroup {
         site.queues.unoffered_conversations(&queue.queue).take(limit as usize).cloned().collect()
     }
 
-    fn list_active_queues(&self) -> Vec<QueueKey> {
+    fn list_active_queues(&self, site: Option<&SiteId>) -> Vec<QueueKey> {
         let queues_of_site = |(id, site): (&SiteId, &SiteState)| {
             let key = |queue: &QueueId| QueueKey { site: id.clone(), queue: queue.clone() };
             site.queues.non_empty_queues().map(key).collect::<Vec<_>>()
         };
-        self.sites.iter().flat_map(queues_of_site).collect()
+        match site {
+            Some(site) => self.sites.get_key_value(site).map(queues_of_site).unwrap_or_default(),
+            None => self.sites.iter().flat_map(queues_of_site).collect(),
+        }
     }
 
     fn list_queue_views(&self, config: &SiteConfig) -> Vec<QueueView> {

@@ -30,7 +30,7 @@ pub(crate) async fn read_matching_input(
     max_per_queue: u32,
 ) -> Result<MatchingInput, ApiError> {
     let config = saga.fetch_site_config(site).await?;
-    let keys = list_active_queues(saga).await?.into_iter().filter(|key| key.site == *site);
+    let keys = list_active_queues(saga, Some(site.clone())).await?;
     let reads = iter(keys).map(|key| async move {
         let waiting = saga.deps().queueing.list_waiting_conversations(&key, max_per_queue);
         let entries = calls::fetch_list_with_deadline("queueing.waiting", waiting).await?;
@@ -47,8 +47,14 @@ pub(crate) async fn read_matching_input(
     Ok(MatchingInput { config, waiting, is_truncated })
 }
 
-/// Queues with waiting conversations.
-pub(crate) async fn list_active_queues(saga: &SagaRunner) -> Result<Vec<QueueKey>, ApiError> {
-    calls::fetch_list_with_deadline("queueing.active", saga.deps().queueing.list_active_queues())
-        .await
+/// Queues with waiting conversations, of one site or of all.
+pub(crate) async fn list_active_queues(
+    saga: &SagaRunner,
+    site: Option<SiteId>,
+) -> Result<Vec<QueueKey>, ApiError> {
+    calls::fetch_list_with_deadline(
+        "queueing.active",
+        saga.deps().queueing.list_active_queues(site),
+    )
+    .await
 }

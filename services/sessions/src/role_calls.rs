@@ -158,6 +158,13 @@ impl Sessions for SessionsService {
         self.replace_removed_message(id, seq).await
     }
 
+    async fn delete_erased_conversations(
+        &self,
+        conversations: Vec<ConversationId>,
+    ) -> Result<Vec<ConversationId>, ApiError> {
+        with_journal_timeout(self.journal.delete_erased_conversations(conversations)).await
+    }
+
     async fn finish_erasures(
         &self,
         conversations: Vec<ConversationId>,

@@ -59,7 +59,7 @@ impl Queueing for FakeQueueing {
         self.calls.answer("queueing", "list_waiting_conversations", list).await
     }
 
-    async fn list_active_queues(&self) -> Result<Vec<QueueKey>, ApiError> {
+    async fn list_active_queues(&self, _: Option<SiteId>) -> Result<Vec<QueueKey>, ApiError> {
         let list = || Ok(self.queues.lock().non_empty_queues().map(key_of).collect());
         self.calls.answer("queueing", "list_active_queues", list).await
     }

@@ -345,6 +345,20 @@ impl Sessions for FakeSessions {
         self.admit("erase_removed_message").await
     }
 
+    async fn delete_erased_conversations(
+        &self,
+        mut ids: Vec<ConversationId>,
+    ) -> Result<Vec<ConversationId>, ApiError> {
+        self.admit("delete_erased_conversations").await?;
+        let pending = self.pending_erasures.lock();
+        let mut conversations = self.conversations.lock();
+        conversations.retain(|id, stored| {
+            !ids.contains(id) || pending.contains_key(id) || !stored.conversation.is_erased()
+        });
+        ids.retain(|id| conversations.contains_key(id));
+        Ok(ids)
+    }
+
     async fn finish_erasures(
         &self,
         ids: Vec<ConversationId>,

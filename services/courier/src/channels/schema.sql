@@ -19,6 +19,8 @@ CREATE TABLE channel_senders (
     PRIMARY KEY (site, sender)
 );
 
+CREATE INDEX channel_senders_of_conversation ON channel_senders (conversation);
+
 -- Hashes of messages that were taken back. A removal may arrive before its message.
 CREATE TABLE channel_removals (
     site text NOT NULL REFERENCES sites (id),

@@ -5,14 +5,20 @@ use frontdesk_core::channels::CHANNEL_PATIENCE;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::{FeatureTables, PersonalData};
+use frontdesk_store::desk::{FeatureTables, PersonalData, as_list};
 use frontdesk_store::sql;
 
 pub(crate) const TABLES: FeatureTables = FeatureTables {
     schema: Some(frontdesk_store::schema!("channels")),
-    personal_data: &[PersonalData::Kept {
+    personal_data: &[PersonalData::KeptUntilDeletion {
         tables: &["channel_senders"],
-        reason: "the ids keep a repeated delivery from bringing an erased message back",
+        delete: |site, ids| {
+            sql!(
+                "DELETE FROM channel_senders WHERE site || '' = $1 AND conversation = ANY($2)",
+                site,
+                as_list(ids)
+            )
+        },
     }],
 };
 

@@ -9,8 +9,6 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_store::attachments::measure_file_operation;
 use frontdesk_store::desk::{DataErasure, DeskStoreError, ErasureTarget, StoreResult};
 
-/// Maximum number of attachment lists processed in one check.
-const MAX_FILE_LISTS_PER_CHECK: usize = 10;
 /// Failures after which a list of deletions ends early, because the store may be unavailable.
 const MAX_FAILURES: u32 = 10;
 
@@ -45,18 +43,17 @@ async fn delete_expired_files(
     erasure: DataErasure<'_>,
     cutoff: Timestamp,
 ) -> StoreResult<()> {
-    for _ in 0..MAX_FILE_LISTS_PER_CHECK {
+    loop {
         let query = AttachmentListQuery::UploadedBefore(cutoff, MAX_LISTED_ATTACHMENTS);
         let list = store.list_attachment_records(erasure.site, query).await?;
         if list.is_empty() {
-            break;
+            return Ok(());
         }
 
         let files = Vec::from_iter(list.iter().map(|file| file.id));
         delete_files_and_records(store, erasure, &files).await?;
         metrics::count_erased_expired_data("attachments", files.len() as u32);
     }
-    Ok(())
 }
 
 /// Deletes the contents of files before their records, so that no content is left without a record.

@@ -53,6 +53,9 @@ async fn create_conversation(
     let read_summary = || call.sessions.read_conversation_summary(id, None);
     let mut summary = match read_summary().await {
         Err(ApiError::NotFound(_)) => {
+            if call.desk.store.is_conversation_deleted(id).await? {
+                return Err(DeskError::NotFound("conversation"));
+            }
             start_conversation(&call, id, &request).await?;
             read_summary().await?
         }

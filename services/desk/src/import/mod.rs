@@ -132,6 +132,10 @@ impl Importer<'_> {
             Err(error) => return Err(error),
         }
 
+        if self.call.desk.store.is_conversation_deleted(id).await.map_err(DeskError::from)? {
+            return Ok(ImportPlan::Skip(ImportOutcome::Erased));
+        }
+
         let customer = given.customer.clone().unwrap_or_default();
         let visitor = Principal {
             site: self.site.id.clone(),

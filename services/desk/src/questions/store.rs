@@ -6,7 +6,7 @@ use crate::store::DeskStore;
 use frontdesk_core::ids::{ArticleId, ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_store::desk::{
-    DataErasure, DeskStoreError, ErasureTarget, Row, StoreResult, as_json,
+    DataErasure, DeskStoreError, ErasureTarget, MERGED_SHARES, Row, StoreResult, as_json,
 };
 use frontdesk_store::sql;
 use std::collections::HashSet;
@@ -93,11 +93,13 @@ impl DeskStore {
             "SELECT conversation, step FROM (
                 SELECT conversation, row_number() OVER (ORDER BY min(began_at)) AS place,
                     (count(*) OVER () - 1) / $3::bigint + 1 AS step
-                FROM report_shares WHERE site = $1 AND began_at >= $2 GROUP BY conversation
+                FROM report_shares WHERE site = $1 AND began_at >= $2 AND conversation <> $4
+                GROUP BY conversation
             ) AS recent WHERE place % step = 0 ORDER BY place DESC",
             site,
             since,
-            size
+            size,
+            MERGED_SHARES
         );
         self.fetch_all(select.long_read(), |row| Ok((row.read()?, row.read()?))).await
     }

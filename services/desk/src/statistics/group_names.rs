@@ -71,7 +71,7 @@ async fn find_group_names(
                     ORDER BY started_at DESC LIMIT 1),
                 (SELECT conversation FROM inbox /*sqlite INDEXED BY inbox_unresolved*/
                     WHERE site = $1 AND is_unresolved AND terms LIKE '%' || wanted || '%'
-                    ORDER BY flags LIMIT 1))
+                    ORDER BY conversation LIMIT 1))
             FROM (SELECT unnest($2::bigint[]) AS wanted) AS wanted_terms",
             call.site(),
             as_list(terms)

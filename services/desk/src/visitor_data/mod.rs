@@ -1,6 +1,7 @@
 //! Finds the stored data of visitors. Erases it when a supervisor requests it, or when the site's
 //! retention time is over. Logs must never contain such data. The audit log may contain only ids.
 
+mod deletion;
 mod erasure;
 mod leftovers;
 mod logged_erasures;

@@ -17,13 +17,16 @@ use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_rpc::{ApiError, CommandEnvelope};
 use frontdesk_runtime::Job;
 use frontdesk_store::desk::ErasureTarget;
+use futures::future::join_all;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 
 const ERASURES_PER_BATCH: usize = 200;
-/// Pause after each conversation, so that other work can continue.
+/// Retention must keep up with new conversations, so its erasures share their commits.
+const EXPIRED_AT_ONCE: usize = 16;
+/// Pause after each group of conversations, so that other work can continue.
 const PAUSE_AFTER_ERASURE: Duration = Duration::from_millis(5);
 /// Time between two searches for erasures that a failure or a crash has left unfinished.
 const RESUME_INTERVAL: Duration = Duration::from_secs(60);
@@ -97,9 +100,9 @@ impl VisitorDataService {
         let mut erased = Vec::new();
         let mut failure_by_site = BTreeMap::new();
         let mut result = Ok(());
-        for erasure in batch {
+        for (erasure, outcome) in batch.iter().zip(self.erase_in_groups(batch).await) {
             let failure = failure_by_site.entry(&erasure.site).or_insert(None);
-            match self.erase_events_and_files(erasure).await {
+            match outcome {
                 Ok(()) => erased.push(erasure),
                 Err(error) => {
                     *failure = Some(error.to_string());
@@ -107,7 +110,6 @@ impl VisitorDataService {
                     result = result.and(Err(ApiError::unavailable(reason)));
                 }
             }
-            sleep(PAUSE_AFTER_ERASURE).await;
         }
 
         for (site, failure) in failure_by_site {
@@ -122,12 +124,38 @@ impl VisitorDataService {
         result.map(|()| remnants)
     }
 
+    async fn erase_in_groups(&self, batch: &[PendingErasure]) -> Vec<Result<(), ApiError>> {
+        let are_expired = batch.iter().all(|erasure| erasure.reason == ErasedReason::Retention);
+        let mut outcomes = Vec::new();
+        for group in batch.chunks(if are_expired { EXPIRED_AT_ONCE } else { 1 }) {
+            let erasing = Vec::from_iter(group.iter().map(|one| self.erase_events_and_files(one)));
+            outcomes.extend(join_all(erasing).await);
+            sleep(PAUSE_AFTER_ERASURE).await;
+        }
+        outcomes
+    }
+
     async fn erase_events_and_files(&self, erasure: &PendingErasure) -> Result<(), ApiError> {
         let site = &erasure.site;
         let conversation = erasure.conversation;
         let origin = Origin::System;
         let command = Command::Erase { reason: erasure.reason };
-        self.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await?;
+        let accepted =
+            self.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await;
+        // A repeated request may have listed the conversation just before its deletion.
+        if accepted.is_err()
+            && self
+                .desk
+                .store
+                .is_conversation_deleted(conversation)
+                .await
+                .map_err(DeskError::from)?
+            && self.find_summary(conversation).await?.is_none()
+        {
+            return Ok(());
+        }
+        accepted?;
+
         // The files come after the command, because nothing can be uploaded from then on. They are
         // also deleted if the events cannot be erased.
         let erased_events = self.erase_remaining_events(erasure).await;

@@ -248,7 +248,10 @@ impl ConversationListQuery {
 
     /// Whether the list is a part of a long query, see `Journal::scan_record_page`.
     pub(crate) fn belongs_to_long_query(&self) -> bool {
-        matches!(self, Self::ChangedSince { .. })
+        matches!(
+            self,
+            Self::ChangedSince { .. } | Self::Tickets(TicketFilter { retained_by: Some(_), .. }, _)
+        )
     }
 }
 
@@ -295,6 +298,15 @@ pub trait Journal: Send + Sync + 'static {
         &self,
         _: Vec<ConversationId>,
     ) -> Result<ErasedDataRemnants, JournalError> {
+        Err(erasure_unsupported_error())
+    }
+
+    /// Deletes all rows of those conversations whose erasure is finished. Returns the others that
+    /// exist. It delays appends, so the caller passes only a few.
+    async fn delete_erased_conversations(
+        &self,
+        _: Vec<ConversationId>,
+    ) -> Result<Vec<ConversationId>, JournalError> {
         Err(erasure_unsupported_error())
     }
 

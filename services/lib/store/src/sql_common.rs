@@ -53,8 +53,16 @@ pub(crate) fn time_to_column(time: Timestamp) -> i64 {
     i64::try_from(time.as_millis()).unwrap_or(i64::MAX)
 }
 
+/// In the column `timer_at` of a resolved conversation, it means that the conversation is erased.
+pub(crate) const TIMER_OF_ERASED: i64 = i64::MAX;
+
 pub(crate) fn timer_column(summary: &ConversationSummary) -> i64 {
-    time_to_column(summary.next_timer_at().unwrap_or(NO_TIMER))
+    match summary.phase {
+        ConversationPhase::Resolved { .. } => {
+            summary.retention_starts_at().map_or(TIMER_OF_ERASED, time_to_column)
+        }
+        _ => time_to_column(summary.next_timer_at().unwrap_or(NO_TIMER)),
+    }
 }
 
 /// The time and the id after which a page of tickets begins.

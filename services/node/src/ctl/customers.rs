@@ -177,6 +177,7 @@ async fn export_customer_data(
         "includedCustomers": first_page.included_customers,
         "conversations": exported,
         "keptOutEmails": first_page.kept_out_emails,
+        "waitingMessages": first_page.waiting_messages,
         "staffComments": first_page.staff_comments,
     });
     let json = serde_json::to_vec_pretty(&whole)?;

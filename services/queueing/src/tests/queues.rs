@@ -44,7 +44,7 @@ async fn queues_are_rebuilt_from_conversations() {
     assert_eq!(waiting_ids(&queueing).await, [conversation_id(2)]);
     let position = position_of(&queueing, 2).await;
     assert_eq!((position.position, position.has_agents_online), (2, false));
-    assert_eq!(queueing.list_active_queues().await.unwrap(), [queue_key("sales")]);
+    assert_eq!(queueing.list_active_queues(None).await.unwrap(), [queue_key("sales")]);
 }
 
 #[tokio::test(start_paused = true)]

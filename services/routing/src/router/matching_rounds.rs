@@ -23,7 +23,7 @@ impl Router {
         let saga = self.saga.clone();
         self.list_queues_at = None;
         self.operations.spawn_read(
-            async move { matching_input::list_active_queues(&saga).await },
+            async move { matching_input::list_active_queues(&saga, None).await },
             RoutingTaskResult::ActiveQueuesListed,
         );
     }

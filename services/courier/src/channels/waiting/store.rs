@@ -1,27 +1,35 @@
-//! The table of waiting messages, with its erasure.
+//! The table of waiting messages, with its export and erasure.
 
 use crate::channels::conversations::hash_fields;
 use crate::channels::items::IncomingMessage;
 use crate::channels::store::SenderThread;
 use crate::store::CourierStore;
 use frontdesk_core::channels::CHANNEL_PATIENCE;
-use frontdesk_core::ids::{SiteId, VisitorId};
-use frontdesk_core::time::Timestamp;
+use frontdesk_core::health::{HealthKind, HealthSubject};
+use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1;
 use frontdesk_store::desk::{
-    CustomerExport, DataErasure, DeskDatabase, ErasureTarget, FeatureTables, PersonalData, Row,
-    StoreResult, as_json,
+    CustomerExport, DataErasure, DeskDatabase, ErasureTarget, ExportedCustomer, FeatureTables,
+    PersonalData, Row, StoreResult, as_json, as_list,
 };
 use frontdesk_store::{schema, sql};
+use prost::Message as _;
 
 pub(crate) const TABLES: FeatureTables = FeatureTables {
     schema: Some(schema!("channels/waiting")),
     personal_data: &[PersonalData::Erased {
         tables: &["waiting_channel_messages"],
-        export: CustomerExport::Omitted { reason: "they join their conversation within minutes" },
+        export: CustomerExport::With(|database, customer| {
+            Box::pin(export_waiting_messages(database, customer))
+        }),
         erase: |database, erasure| Box::pin(erase_waiting_messages(database, erasure)),
     }],
 };
 
+/// A limit holds a message for minutes. After this time, something else is wrong.
+const STUCK_AFTER: Millis = Millis::from_mins(6 * 60);
 const SENDERS_PER_ROUND: usize = 10_000;
 /// Leaves out the rows that an erasure has cleared.
 const OF_SENDER: &str = "waiting_channel_messages WHERE site = $1 AND sender = $2 AND place > 0";
@@ -105,6 +113,67 @@ fn row_id(message: &IncomingMessage) -> String {
     hash_fields(&[message.id.as_bytes()])
 }
 
+async fn export_waiting_messages(
+    database: DeskDatabase,
+    customer: ExportedCustomer<'_>,
+) -> StoreResult<Vec<u8>> {
+    let select = sql!(
+        "SELECT message, channel, received_at FROM waiting_channel_messages
+        WHERE site = $1 AND visitor = ANY($2) AND place > 0 ORDER BY sender, place",
+        customer.site,
+        as_list(customer.visitors),
+    );
+    let read_message = |row: &mut Row| {
+        let message: IncomingMessage = row.read_json()?;
+        Ok(v1::WaitingMessage {
+            channel: row.read()?,
+            received_at: Some(timestamp_to_proto(row.read()?)),
+            sender: message.sender,
+            name: message.name,
+            phone: message.phone,
+            text: message.text,
+            file_names: message.files.into_iter().map(|file| file.name).collect(),
+        })
+    };
+
+    let waiting_messages = database.fetch_all(select, read_message).await?;
+    Ok(v1::ExportCustomerPage { waiting_messages, ..Default::default() }.encode_to_vec())
+}
+
+/// Health names the oldest stuck message for days before it expires, and once more when it does.
+async fn report_stuck_messages(
+    database: &DeskDatabase,
+    site: &SiteId,
+    now: Timestamp,
+) -> StoreResult<()> {
+    let select = sql!(
+        "SELECT conversation, received_at FROM waiting_channel_messages
+        WHERE site = $1 AND place > 0 AND received_at < $2 ORDER BY received_at LIMIT 1",
+        site,
+        now - STUCK_AFTER,
+    );
+    let oldest: Option<(ConversationId, Timestamp)> =
+        database.fetch_optional(select, |row| Ok((row.read()?, row.read()?))).await?;
+    let subject = HealthSubject::of_site(site, HealthKind::Processing, "waiting_messages");
+    let Some((conversation, received_at)) = oldest else {
+        return database.remove_health_entry(&subject).await;
+    };
+
+    let mut fate = "the customer's export has them for a week";
+    if received_at < now - CHANNEL_PATIENCE {
+        fate = "the oldest are deleted now";
+        tracing::warn!(
+            event = "channel.waiting_messages_expired",
+            %site,
+            %conversation,
+            "messages of a messenger could not join their conversation for a week, deleting them"
+        );
+    }
+    let words = format!("messages cannot join the conversation {conversation} ({fate})");
+    database.report_broken(&subject, &words, now).await;
+    Ok(())
+}
+
 async fn erase_waiting_messages(
     database: DeskDatabase,
     erasure: DataErasure<'_>,
@@ -114,6 +183,7 @@ async fn erase_waiting_messages(
         ErasureTarget::Conversation(id, _) => sql!("{CLEAR} AND conversation = $2", site, id),
         ErasureTarget::Visitor(id) => sql!("{CLEAR} AND visitor = $2", site, id),
         ErasureTarget::Expired { now, .. } => {
+            report_stuck_messages(&database, site, now).await?;
             sql!("{CLEAR} AND received_at < $2", site, now - CHANNEL_PATIENCE)
         }
         _ => return Ok(()),
@@ -142,6 +212,20 @@ mod tests {
             let received_at = Timestamp::ZERO;
             let waiting = WaitingMessage { channel: "sms", sender, thread, message, received_at };
             store.add_waiting_message(site, waiting).await.unwrap();
+        }
+
+        let customer = ExportedCustomer {
+            site,
+            visitors: &[sender],
+            conversations: &[],
+            links: &Default::default(),
+            with_notes: false,
+        };
+        let page = export_waiting_messages(DeskDatabase::clone(store), customer).await.unwrap();
+        assert_eq!(v1::ExportCustomerPage::decode(&*page).unwrap().waiting_messages.len(), 3);
+        for (age, entries) in [(CHANNEL_PATIENCE, 1), (STUCK_AFTER, 0)] {
+            report_stuck_messages(store, site, Timestamp::ZERO + age).await.unwrap();
+            assert_eq!(store.list_health_entries(site).await.unwrap().len(), entries);
         }
 
         assert_eq!(store.list_waiting_senders(site, "sms").await, Ok(vec![sender]));

@@ -38,7 +38,14 @@ impl EmailReceiver {
             // Never signed: the claimant may have got our mails at another address before.
             let threads = self.load_threads(vec![record.conversation], ThreadEvidence::Unsigned);
             let thread = threads.await?.pop();
-            if thread.iter().all(|t| sender.check_for_continuing(&t.as_candidate()).is_some()) {
+            let is_over = match &thread {
+                Some(thread) => sender.check_for_continuing(&thread.as_candidate()).is_none(),
+                None => {
+                    let deleted = self.context.store.is_conversation_deleted(record.conversation);
+                    deleted.await.map_err(store_error_to_api_error)?
+                }
+            };
+            if !is_over {
                 return Ok(Link { claimed, key, thread: thread.filter(|_| record.is_appended) });
             }
             // A record never changes its conversation, so an erased one passes the link on.

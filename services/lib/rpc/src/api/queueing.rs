@@ -71,7 +71,7 @@ pub trait Queueing: QueueChangeSource + Send + Sync + 'static {
     ) -> Result<Vec<WaitingEntry>, ApiError>;
 
     /// Queues of all sites that have waiting or offered conversations.
-    async fn list_active_queues(&self) -> Result<Vec<QueueKey>, ApiError>;
+    async fn list_active_queues(&self, site: Option<SiteId>) -> Result<Vec<QueueKey>, ApiError>;
 
     /// The configured queues of a site.
     async fn list_site_queues(&self, site: &SiteId) -> Result<Vec<QueueView>, ApiError>;

@@ -407,6 +407,13 @@ pub trait Sessions: ConversationOwner + Send + Sync + 'static {
         &self,
         conversations: Vec<ConversationId>,
     ) -> Result<ErasedDataRemnants, ApiError>;
+
+    /// Deletes all rows of those conversations whose erasure is finished. Returns the others that
+    /// exist. It delays appends, so the caller passes only a few.
+    async fn delete_erased_conversations(
+        &self,
+        conversations: Vec<ConversationId>,
+    ) -> Result<Vec<ConversationId>, ApiError>;
 }
 
 /// The value of the rule condition `chats` for this conversation.

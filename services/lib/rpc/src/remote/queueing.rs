@@ -140,7 +140,7 @@ pub(crate) fn stream_queue_changes(
 }
 
 async fn read_active_queues(queueing: &dyn Queueing) -> Result<BTreeSet<QueueKey>, ApiError> {
-    Ok(queueing.list_active_queues().await?.into_iter().collect())
+    Ok(queueing.list_active_queues(None).await?.into_iter().collect())
 }
 
 async fn collect_next_changes(

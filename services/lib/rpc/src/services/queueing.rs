@@ -35,9 +35,12 @@ grpc_service! {
             => ListWaitingConversationsRequest -> ListWaitingConversationsResponse.conversations,
             queueing_owner_route(&queue.site);
 
-        fn list_active_queues() -> Vec<QueueKey>
+        fn list_active_queues(site: Option<SiteId>) -> Vec<QueueKey>
             => ListActiveQueuesRequest -> ListActiveQueuesResponse.queues,
-            CallRoute::from_target(CallTarget::EveryNode(NodeRole::Queueing));
+            site.as_ref().map_or_else(
+                || CallRoute::from_target(CallTarget::EveryNode(NodeRole::Queueing)),
+                queueing_owner_route,
+            );
 
         fn list_site_queues(&site: SiteId) -> Vec<QueueView>
             => ListSiteQueuesRequest -> ListSiteQueuesResponse.queues, queueing_owner_route(site);

@@ -113,6 +113,10 @@ grpc_service! {
 
         fn finish_erasures(conversations: Vec<ConversationId>) -> ErasedDataRemnants
             => FinishErasuresRequest -> FinishErasuresResponse.remnants, any_sessions_node_route();
+
+        fn delete_erased_conversations(conversations: Vec<ConversationId>) -> Vec<ConversationId>
+            => DeleteErasedConversationsRequest -> DeleteErasedConversationsResponse.kept,
+            any_sessions_node_route();
     }
 
     batches SessionsCallBatch -> SessionsAnswerBatch in sessions_answer_batch;
@@ -160,7 +164,7 @@ wire_oneof!(ConversationFilter in conversation_filter {
 });
 wire_struct!(ConversationPageStart { changed_since, after_id });
 wire_struct!(ConversationSummaryPage { summaries, next_page });
-wire_struct!(TicketFilter { timer_before });
+wire_struct!(TicketFilter { timer_before, retained_by });
 wire_struct!(TicketPosition { time, conversation });
 wire_struct!(TicketPage { summaries, next_page });
 wire_struct!(ConversationOpening { site, visitor, conversation, attempt });

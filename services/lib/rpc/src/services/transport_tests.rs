@@ -28,7 +28,7 @@ impl Queueing for FixedQueueing {
         Ok(Vec::new())
     }
 
-    async fn list_active_queues(&self) -> Result<Vec<QueueKey>, ApiError> {
+    async fn list_active_queues(&self, _: Option<SiteId>) -> Result<Vec<QueueKey>, ApiError> {
         Err(ApiError::OwnedByOtherNode)
     }
 
@@ -112,7 +112,7 @@ async fn answers_and_errors_arrive_alone_and_in_batches() {
         let empty = internal::QueueChangedConversationsRequest::default();
         assert_eq!(send_protobuf_call::<_, ()>(&sender, route(), empty).await, Ok(()));
 
-        let request = internal::ListActiveQueuesRequest {};
+        let request = internal::ListActiveQueuesRequest::default();
         let moved = send_protobuf_call::<_, Vec<QueueKey>>(&sender, route(), request).await;
         assert_eq!(moved, Err(ApiError::OwnedByOtherNode));
     }

@@ -2,13 +2,14 @@
 //! erasure survives a crash.
 
 use super::sample_data::{
-    all_records_query, append_first_records, append_records, dedup_key, new_conversation_id,
-    public_record, read_all_records, record_with_key, single_record_append,
+    all_records_query, append_first_records, append_records, append_with_summary, dedup_key,
+    erased_summary, new_conversation_id, public_record, read_all_records, record_with_key,
+    single_record_append,
 };
 use super::{JournalShutdown, JournalSubject};
 use crate::journal::{AppendOutcome, PayloadReplacement, Record};
 use bytes::Bytes;
-use frontdesk_core::conversation::ErasedReason;
+use frontdesk_core::conversation::{ConversationSummary, ErasedReason};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::site::privacy::PendingErasure;
 use std::ops::RangeInclusive;
@@ -99,4 +100,29 @@ pub async fn pending_erasures_are_kept_until_finished(subject: &mut dyn JournalS
     assert_eq!(journal.list_pending_erasures(Some(id), 9).await, Ok(vec![second.clone()]));
     journal.finish_erasures(vec![id]).await.expect("finished");
     assert_eq!(journal.list_pending_erasures(None, 9).await, Ok(vec![second]));
+}
+
+pub async fn only_finished_erasures_are_deleted(subject: &mut dyn JournalSubject) {
+    let journal = subject.journal();
+    let ids = [(); 4].map(|()| new_conversation_id());
+    let [resolved, pending, erased, _unknown] = ids;
+    for id in [resolved, pending, erased] {
+        let summary = ConversationSummary { erased: id != resolved, ..erased_summary(id) };
+        append_with_summary(&*journal, 0, summary).await;
+    }
+    let erasure = PendingErasure::of_conversation(&erased_summary(pending), ErasedReason::Request);
+    journal.add_pending_erasures(vec![erasure]).await.expect("added");
+    journal.finish_erasures(vec![erased]).await.expect("finished");
+
+    let kept = journal.delete_erased_conversations(ids.to_vec()).await.expect("deleted");
+    drop(journal);
+    subject.shut_down_and_reopen_journal(JournalShutdown::Abrupt).await;
+
+    let journal = subject.journal();
+    for id in ids {
+        let stays = [resolved, pending].contains(&id);
+        assert_eq!(kept.contains(&id), stays);
+        assert_eq!(journal.load_conversation(id).await.expect("readable").is_some(), stays);
+        assert_eq!(journal.load_conversation_summary(id).await.expect("readable").is_some(), stays);
+    }
 }

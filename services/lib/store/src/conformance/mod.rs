@@ -93,6 +93,8 @@ macro_rules! journal_conformance {
             rejected_append_changes_no_summary,
             erasure_replaces_payloads_and_keeps_seqs,
             pending_erasures_are_kept_until_finished,
+            only_finished_erasures_are_deleted,
+            retention_lists_resolved_conversations_until_reopened_or_erased,
             all_data_survives_orderly_close,
             all_data_survives_crash,
             answered_appends_survive_crash,

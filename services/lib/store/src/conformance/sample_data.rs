@@ -191,7 +191,7 @@ pub(crate) fn waiting_summary(
 }
 
 /// Appends one record after `head` with a summary. Panics if that fails.
-pub(super) async fn append_with_summary(
+pub(crate) async fn append_with_summary(
     journal: &dyn Journal,
     head: u32,
     summary: ConversationSummary,
@@ -210,4 +210,9 @@ pub(super) fn in_phase(
 
 pub(crate) fn visitor_id(n: u128) -> VisitorId {
     VisitorId::from_uuid(Uuid::from_u128(0x715 << 64 | n))
+}
+
+pub(crate) fn erased_summary(id: ConversationId) -> ConversationSummary {
+    let phase = ConversationPhase::Resolved { at: Timestamp::ZERO };
+    ConversationSummary { phase, erased: true, ..waiting_summary(id, visitor_id(1), 1) }
 }

@@ -61,7 +61,7 @@ pub async fn ticket_lists_are_paged_in_the_order_of_their_filter(subject: &mut d
         append_with_summary(&*journal, 1, summary.clone()).await;
     }
 
-    let filter = TicketFilter { timer_before: Timestamp::from_millis(20) };
+    let filter = TicketFilter { timer_before: Timestamp::from_millis(20), retained_by: None };
     let mut expected: Vec<_> = summaries.iter().filter_map(|s| filter.position_of(s)).collect();
     expected.sort_unstable();
     assert!(expected.len() > 2);
@@ -92,5 +92,33 @@ pub async fn snoozed_conversations_are_not_listed_as_open(subject: &mut dyn Jour
     ] {
         let rows = journal.list_conversation_summaries(query, 10).await.expect("readable");
         assert_eq!(rows.len(), expected_rows);
+    }
+}
+
+pub async fn retention_lists_resolved_conversations_until_reopened_or_erased(
+    subject: &mut dyn JournalSubject,
+) {
+    let journal = subject.journal();
+    let open = waiting_summary(new_conversation_id(), visitor_id(1), 99);
+    let resolved = |millis| {
+        in_phase(ConversationPhase::Resolved { at: Timestamp::from_millis(millis) }, open.clone())
+    };
+    let timer_before = Timestamp::from_millis(20);
+    let filter = |site| TicketFilter { timer_before, retained_by: Some(site_id(site)) };
+    let steps = [
+        (open.clone(), 0),
+        (resolved(19), 1),
+        (open.clone(), 0),
+        (resolved(20), 0),
+        (erased_summary(open.id), 0),
+    ];
+
+    for (head, (summary, expected_rows)) in (0..).zip(steps) {
+        append_with_summary(&*journal, head, summary).await;
+
+        assert_eq!(read_in_pages(&*journal, &filter("one")).await.len(), expected_rows);
+        assert_eq!(read_in_pages(&*journal, &filter("two")).await, []);
+        let all = ConversationListQuery::AllOfSite(site_id("one"));
+        assert_eq!(journal.list_conversation_summaries(all, 9).await.expect("readable").len(), 1);
     }
 }

@@ -1,7 +1,8 @@
 //! A feature declares its tables together with their export and erasure. This module runs both for
 //! all features, and must name none of them.
 
-use super::{DeskDatabase, SHARED_TABLES, Schema, StoreResult, TextPlace};
+use super::deletions::mark_as_deleted;
+use super::{DeskDatabase, SHARED_TABLES, Schema, Statement, StoreResult, TextPlace};
 use crate::attachments::AttachmentStore;
 use frontdesk_core::customers::CustomerRecord;
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, SiteId, VisitorId};
@@ -71,6 +72,11 @@ pub enum PersonalData {
         /// Must be safe to repeat, also by several processes at once.
         erase: for<'a> fn(DeskDatabase, DataErasure<'a>) -> PendingStep<'a, ()>,
     },
+    /// Like `Kept`, but only until their erased conversations are deleted.
+    KeptUntilDeletion {
+        tables: &'static [&'static str],
+        delete: fn(&SiteId, &[ConversationId]) -> Statement,
+    },
     /// Rows that outlast an erasure. Of a customer they may hold only ids, hashes and figures.
     Kept { tables: &'static [&'static str], reason: &'static str },
     /// Free text, which has no source to follow. Export and erasure name it: see `searched_texts!`.
@@ -138,7 +144,9 @@ impl PersonalDataCatalog {
     pub fn text_places(&self) -> Vec<TextPlace> {
         let places = self.personal_data.iter().filter_map(|data| match data {
             PersonalData::Searched(place) => Some(*place),
-            PersonalData::Erased { .. } | PersonalData::Kept { .. } => None,
+            PersonalData::Erased { .. }
+            | PersonalData::KeptUntilDeletion { .. }
+            | PersonalData::Kept { .. } => None,
         });
         places.collect()
     }
@@ -155,6 +163,22 @@ impl PersonalDataCatalog {
             }
         }
         Ok(page)
+    }
+
+    /// Leaves a mark for each of these erased conversations.
+    pub async fn delete_kept_rows(
+        &self,
+        site: &SiteId,
+        conversations: &[ConversationId],
+        now: Timestamp,
+    ) -> StoreResult<()> {
+        self.database.execute(mark_as_deleted(conversations, now)).await?;
+        for data in &self.personal_data {
+            if let PersonalData::KeptUntilDeletion { delete, .. } = data {
+                self.database.execute(delete(site, conversations)).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Erases in each schema before those that it refers to. A failure does not stop the others.

@@ -8,6 +8,7 @@
 mod change_attempts;
 mod changes;
 mod customers;
+mod deletions;
 mod encryption;
 mod feature_tables;
 mod health;
@@ -32,7 +33,9 @@ pub use feature_tables::{
     PersonalDataCatalog,
 };
 pub use inbox::inbox_row_statements;
-pub use reports::{ReportShare, StalePeriod, damaged_report_error, report_share_statements};
+pub use reports::{
+    MERGED_SHARES, ReportShare, StalePeriod, damaged_report_error, report_share_statements,
+};
 pub use sent_emails::SentEmailRecord;
 pub use sites::Versioned;
 pub use statement::Statement;
@@ -53,6 +56,7 @@ pub(crate) const SHARED_TABLES: &[FeatureTables] = &[
     sites::TABLES,
     changes::TABLES,
     customers::TABLES,
+    deletions::TABLES,
     health::TABLES,
     inbox::TABLES,
     reports::TABLES,

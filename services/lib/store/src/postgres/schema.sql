@@ -28,7 +28,9 @@ CREATE TABLE late_keys (
     PRIMARY KEY (conversation, key_hash, shard)
 );
 
--- Summaries for lists of conversations.
+-- Summaries for lists of conversations. The unresolved ones change often, so they have a small
+-- partition, which autovacuum cleans often and quickly. For a resolved one, timer_at is the start of
+-- its retention.
 CREATE TABLE conversations (
     shard smallint NOT NULL,
     id uuid NOT NULL,
@@ -39,16 +41,21 @@ CREATE TABLE conversations (
     last_agent uuid,
     updated_at bigint NOT NULL,
     timer_at bigint NOT NULL DEFAULT 0,
-    summary text NOT NULL,
-    PRIMARY KEY (id, shard)
-);
+    summary text NOT NULL
+) PARTITION BY LIST (phase);
+
+CREATE TABLE unresolved_conversations PARTITION OF conversations (PRIMARY KEY (id, shard))
+    FOR VALUES IN (0, 1, 2, 4) WITH (vacuum_truncate = false);
+CREATE TABLE resolved_conversations PARTITION OF conversations (PRIMARY KEY (id, shard))
+    FOR VALUES IN (3);
 
 CREATE INDEX conversations_of_site ON conversations (site, updated_at);
 CREATE INDEX conversations_of_visitor ON conversations (visitor, updated_at);
 CREATE INDEX conversations_of_agent ON conversations (agent, updated_at) WHERE agent IS NOT NULL;
-CREATE INDEX conversations_resolved_by ON conversations (last_agent, updated_at) WHERE phase = 3;
-CREATE INDEX conversations_open ON conversations (updated_at) WHERE phase < 3;
-CREATE INDEX conversations_timers ON conversations (timer_at, id) WHERE phase = 4;
+CREATE INDEX conversations_resolved_by ON resolved_conversations (last_agent, updated_at);
+CREATE INDEX conversations_retained ON resolved_conversations (site, timer_at, id);
+CREATE INDEX conversations_open ON unresolved_conversations (updated_at) WHERE phase < 3;
+CREATE INDEX conversations_timers ON unresolved_conversations (timer_at, id) WHERE phase = 4;
 
 CREATE TABLE snapshots (
     shard smallint NOT NULL,
@@ -174,14 +181,35 @@ BEGIN
     FROM unnest(e_batch, e_first, e_last, e_public, e_key_hashes, e_records)
         AS e (batch, first_seq, seq, has_public_record, key_hashes, records);
 
-    IF cardinality(s_batch) > 0 THEN
-        INSERT INTO conversations (shard, id, site, visitor, phase, agent, last_agent,
+    -- ON CONFLICT cannot move a row to the other partition.
+    IF 3 <> ANY(s_phase) THEN
+        DELETE FROM resolved_conversations WHERE id = ANY(ARRAY(SELECT b_conversation[s.batch]
+            FROM unnest(s_batch, s_phase) AS s (batch, phase) WHERE s.phase <> 3));
+        INSERT INTO unresolved_conversations (shard, id, site, visitor, phase, agent, last_agent,
             updated_at, summary, timer_at)
         SELECT b_shard[s.batch], b_conversation[s.batch], s.site, s.visitor, s.phase,
             s.agent, s.last_agent, s.updated, s.summary, s.timer
         FROM unnest(s_batch, s_site, s_visitor, s_phase, s_agent, s_last_agent,
             s_updated, s_summary, s_timer)
             AS s (batch, site, visitor, phase, agent, last_agent, updated, summary, timer)
+        WHERE s.phase <> 3
+        ON CONFLICT (id, shard) DO UPDATE SET
+            site = excluded.site, visitor = excluded.visitor,
+            phase = excluded.phase, agent = excluded.agent, last_agent = excluded.last_agent,
+            updated_at = excluded.updated_at, summary = excluded.summary, timer_at = excluded.timer_at;
+    END IF;
+
+    IF 3 = ANY(s_phase) THEN
+        DELETE FROM unresolved_conversations WHERE id = ANY(ARRAY(SELECT b_conversation[s.batch]
+            FROM unnest(s_batch, s_phase) AS s (batch, phase) WHERE s.phase = 3));
+        INSERT INTO resolved_conversations (shard, id, site, visitor, phase, agent, last_agent,
+            updated_at, summary, timer_at)
+        SELECT b_shard[s.batch], b_conversation[s.batch], s.site, s.visitor, s.phase,
+            s.agent, s.last_agent, s.updated, s.summary, s.timer
+        FROM unnest(s_batch, s_site, s_visitor, s_phase, s_agent, s_last_agent,
+            s_updated, s_summary, s_timer)
+            AS s (batch, site, visitor, phase, agent, last_agent, updated, summary, timer)
+        WHERE s.phase = 3
         ON CONFLICT (id, shard) DO UPDATE SET
             site = excluded.site, visitor = excluded.visitor,
             phase = excluded.phase, agent = excluded.agent, last_agent = excluded.last_agent,

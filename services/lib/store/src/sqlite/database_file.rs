@@ -118,7 +118,8 @@ pub(super) fn truncate_wal(connection: &Connection, reader_wait: Duration) -> ru
 /// This alone does not erase a row. When SQLite moves rows between the pages of a table, it leaves
 /// copies in the unused parts of these pages. A table with visitor data must therefore be one of
 /// these kinds:
-/// - Its rows never move: they are added at the end, never grow and are never deleted.
+/// - Its rows never move: they are added at the end, never grow, and are deleted only far from
+///   any row with data.
 /// - It is emptied completely before an erasure counts as finished.
 /// - A page of padding comes before the data. The data is then on overflow pages, which are never
 ///   copied.

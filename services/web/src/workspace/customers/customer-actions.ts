@@ -56,6 +56,14 @@ export function joinExportPages(pages: ExportCustomerPage[]) {
     if (file) file.content += atob(attachmentContent);
   }
   for (const file of conversations.flatMap(({ files }) => files)) file.content = btoa(file.content);
-  const { customer, includedCustomers, keptOutEmails, staffComments } = pages[0] ?? {};
-  return { customer, includedCustomers, conversations, keptOutEmails, staffComments };
+  const { customer, includedCustomers, keptOutEmails, staffComments, waitingMessages } =
+    pages[0] ?? {};
+  return {
+    customer,
+    includedCustomers,
+    conversations,
+    keptOutEmails,
+    staffComments,
+    waitingMessages,
+  };
 }

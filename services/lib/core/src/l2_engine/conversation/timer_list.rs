@@ -1,7 +1,7 @@
 //! Defines the paged list of timers. Every journal must list them in this order.
 
-use super::ConversationSummary;
-use crate::ids::ConversationId;
+use super::{ConversationPhase, ConversationSummary};
+use crate::ids::{ConversationId, SiteId};
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -12,6 +12,8 @@ pub const NO_TIMER: Timestamp = Timestamp::from_millis(i64::MAX.unsigned_abs());
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TicketFilter {
     pub timer_before: Timestamp,
+    /// Lists this site's resolved conversations instead, by the start of their retention.
+    pub retained_by: Option<SiteId>,
 }
 
 /// The place of a conversation in a list. A page begins after one.
@@ -21,13 +23,23 @@ pub struct TicketPosition {
     pub conversation: ConversationId,
 }
 
+impl ConversationSummary {
+    /// `None` while the conversation is open, and after its erasure.
+    pub fn retention_starts_at(&self) -> Option<Timestamp> {
+        match self.phase {
+            ConversationPhase::Resolved { at } if !self.erased => Some(at),
+            _ => None,
+        }
+    }
+}
+
 impl TicketFilter {
     /// `None` if the list does not contain the conversation.
     pub fn position_of(&self, summary: &ConversationSummary) -> Option<TicketPosition> {
-        let time = summary.next_timer_at().filter(|timer| *timer < self.timer_before)?;
-        summary
-            .phase
-            .is_open_and_not_live()
-            .then_some(TicketPosition { time, conversation: summary.id })
+        let time = match &self.retained_by {
+            Some(site) => summary.retention_starts_at().filter(|_| summary.site == *site)?,
+            None => summary.next_timer_at().filter(|_| summary.phase.is_open_and_not_live())?,
+        };
+        (time < self.timer_before).then_some(TicketPosition { time, conversation: summary.id })
     }
 }

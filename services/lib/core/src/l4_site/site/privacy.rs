@@ -1,9 +1,7 @@
 //! The data that a site accepts from its visitors, how long it keeps them, and the text to which
 //! visitors agree.
 
-use crate::conversation::{
-    ConversationPhase, ConversationSummary, ErasedReason, MAX_CONSENT_VERSION_BYTES,
-};
+use crate::conversation::{ConversationSummary, ErasedReason, MAX_CONSENT_VERSION_BYTES};
 use crate::ids::{ConversationId, Seq, SiteId};
 use crate::localized_text::LocalizedText;
 use crate::setting_schema::{Format, MaxBytes, OptionalDuration};
@@ -105,14 +103,11 @@ pub enum ErasedDataRemnants {
 impl RetentionPeriods {
     /// Whether the conversation must be erased by now.
     pub fn requires_erasure(&self, conversation: &ConversationSummary, now: Timestamp) -> bool {
-        let (Some(period), false) = (self.resolved_conversations, conversation.erased) else {
-            return false;
-        };
-        matches!(&conversation.phase, ConversationPhase::Resolved { at } if now.since(*at) >= period)
+        let retention = conversation.retention_starts_at().zip(self.resolved_conversations);
+        retention.is_some_and(|(start, period)| now.since(start) >= period)
     }
 
-    /// Conversations whose last event is later than this need no check, because the end of a
-    /// conversation is an event.
+    /// Conversations that have ended by this time must be erased.
     pub fn conversation_retention_cutoff(&self, now: Timestamp) -> Option<Timestamp> {
         self.resolved_conversations.map(|period| now - period)
     }

@@ -24,6 +24,7 @@ mod tests;
 
 pub(crate) use agent_presence::merge_close_ranges;
 pub use agent_presence::{ABSENT_AFTER, AgentActivity, AgentConcurrency};
+pub use cells::merge_cells;
 pub use definitions::{CountStatistic, DurationStatistic};
 pub use figure_counter::{FigureCounter, replying_person};
 pub use ledger::{CountedShare, SHARE_SPAN, ShareStarts};

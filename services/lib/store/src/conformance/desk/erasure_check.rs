@@ -21,13 +21,19 @@ fn find_erasure_problems(of_role: &[FeatureTables]) -> Vec<String> {
     let mut problems = Vec::new();
 
     for data in features.iter().flat_map(|feature| feature.personal_data) {
-        let (PersonalData::Erased { tables, .. } | PersonalData::Kept { tables, .. }) = data else {
+        let (PersonalData::Erased { tables, .. }
+        | PersonalData::KeptUntilDeletion { tables, .. }
+        | PersonalData::Kept { tables, .. }) = data
+        else {
             continue;
         };
         for table in *tables {
             match (undeclared.remove(*table), data) {
                 (None, _) => problems.push(format!("{table} is unknown or declared twice")),
-                (Some(columns), PersonalData::Kept { .. }) if columns.contains(PADDING_COLUMN) => {
+                (
+                    Some(columns),
+                    PersonalData::Kept { .. } | PersonalData::KeptUntilDeletion { .. },
+                ) if columns.contains(PADDING_COLUMN) => {
                     problems.push(format!("{table} keeps personal text"));
                 }
                 (Some(_), _) => {}

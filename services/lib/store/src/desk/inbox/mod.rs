@@ -1,5 +1,6 @@
 //! Writes the rows of the lists. The courier runs these statements, and the desk reads the rows.
 
+use super::deletions::DELETED_AT;
 use super::{FeatureTables, PersonalData, Statement, as_json, as_list, as_name};
 use crate::sql;
 use frontdesk_core::ids::SiteId;
@@ -10,7 +11,8 @@ pub(super) const TABLES: FeatureTables = FeatureTables {
     schema: Some(crate::schema!("inbox")),
     personal_data: &[PersonalData::Kept {
         tables: &["inbox", "resolved_by_term"],
-        reason: "the courier rewrites the rows after the event `Erased`, so that lists report it",
+        reason: "the courier rewrites the rows after the event `Erased`, so that lists report it; \
+            they go last in a deletion",
     }],
 };
 
@@ -43,19 +45,28 @@ pub fn inbox_row_statements(site: &SiteId, rows: &[InboxRow], now: Timestamp) ->
         ids
     );
 
+    // ON CONFLICT cannot move a row to the other partition. The clock's lock keeps other writers out.
     let put_rows = sql!(
-        "INSERT INTO inbox (site, conversation, head, visitor, phase, is_unresolved, queue, assignee,
+        "/*postgres WITH moved AS (DELETE FROM inbox WHERE conversation = ANY($2::uuid[])
+            AND is_unresolved <> ($6::boolean[])[array_position($2::uuid[], conversation)]
+            AND head <= ($3::bigint[])[array_position($2::uuid[], conversation)])*/
+        INSERT INTO inbox (site, conversation, head, visitor, phase, is_unresolved, queue, assignee,
             flags, terms, started_at, active_at, unanswered_since, waiting_since, due_at, wakes_at,
             changed_at, alert, alerted_at, overdue_targets)
-        SELECT site, unnest($2::uuid[]), unnest($3::bigint[]), unnest($4::uuid[]),
-            unnest($5::text[]), unnest($6::boolean[]), unnest($7::text[]), unnest($8::uuid[]),
-            unnest($9::bigint[]), unnest($10::text[]), unnest($11::bigint[]), unnest($12::bigint[]),
+        SELECT * FROM (SELECT site, unnest($2::uuid[]) AS id, unnest($3::bigint[]) AS head,
+            unnest($4::uuid[]), unnest($5::text[]) AS phase,
+            unnest($6::boolean[]), unnest($7::text[]), unnest($8::uuid[]),
+            unnest($9::bigint[]), unnest($10::text[]), unnest($11::bigint[]),
+            unnest($12::bigint[]) AS active_at,
             unnest($13::bigint[]), unnest($14::bigint[]), unnest($15::bigint[]),
             unnest($16::bigint[]), changed_at - unnest($17::bigint[]), unnest($18::text[]),
             changed_at - unnest($17::bigint[]), unnest($19::bigint[])
-        FROM inbox_clocks WHERE site = $1
-        ON CONFLICT (conversation) DO UPDATE SET head = excluded.head, visitor = excluded.visitor,
-            phase = excluded.phase, is_unresolved = excluded.is_unresolved, queue = excluded.queue,
+        FROM inbox_clocks WHERE site = $1) AS given
+        WHERE head >= coalesce((SELECT head FROM inbox WHERE conversation = given.id), 0)
+            AND (phase = 'erased' OR active_at > coalesce(({DELETED_AT} = given.id), -1))
+        ON CONFLICT (conversation /*postgres , is_unresolved*/)
+        DO UPDATE SET head = excluded.head, visitor = excluded.visitor, phase = excluded.phase,
+            /*sqlite is_unresolved = excluded.is_unresolved,*/ queue = excluded.queue,
             assignee = excluded.assignee, flags = excluded.flags, terms = excluded.terms,
             active_at = excluded.active_at, unanswered_since = excluded.unanswered_since,
             waiting_since = excluded.waiting_since, due_at = excluded.due_at,
@@ -64,8 +75,7 @@ pub fn inbox_row_statements(site: &SiteId, rows: &[InboxRow], now: Timestamp) ->
             alerted_at = CASE WHEN inbox.alert = excluded.alert AND inbox.queue = excluded.queue
                 AND (inbox.assignee IS NULL OR excluded.assignee IS NOT NULL)
                 AND inbox.overdue_targets >= excluded.overdue_targets
-                THEN inbox.alerted_at ELSE excluded.alerted_at END
-        WHERE inbox.head <= excluded.head",
+                THEN inbox.alerted_at ELSE excluded.alerted_at END",
         site,
         ids,
         as_list(rows.iter().map(|row| row.head)),

@@ -6,10 +6,11 @@ CREATE TABLE inbox_clocks (
 );
 
 -- One `InboxRow` for each conversation. `terms` is JSON. `changed_at` is in microseconds, and unique
--- in its site. The row of an erased conversation stays, so that a late write cannot list it again.
+-- in its site. The row of an erased conversation stays until the conversation is deleted.
+-- On PostgreSQL, the busy rows have a small partition, which autovacuum cleans often and quickly.
 CREATE TABLE inbox (
     site text NOT NULL,
-    conversation uuid PRIMARY KEY,
+    conversation uuid NOT NULL,
     head bigint NOT NULL,
     visitor uuid NOT NULL,
     phase text NOT NULL,
@@ -28,15 +29,22 @@ CREATE TABLE inbox (
     -- The `changed_at` of the write that has set `alert`.
     alerted_at bigint,
     overdue_targets bigint NOT NULL,
-    changed_at bigint NOT NULL
-);
+    changed_at bigint NOT NULL,
+    PRIMARY KEY (conversation /*postgres , is_unresolved*/)
+) /*postgres PARTITION BY LIST (is_unresolved)*/;
 
+/*postgres
+CREATE TABLE unresolved_inbox PARTITION OF inbox FOR VALUES IN (true) WITH (vacuum_truncate = false);
+CREATE TABLE resolved_inbox PARTITION OF inbox FOR VALUES IN (false);
+*/
+
+CREATE INDEX inbox_erased ON inbox (site, changed_at) WHERE phase = 'erased';
 CREATE INDEX inbox_changes ON inbox (site, changed_at);
 CREATE INDEX inbox_alerts ON inbox (site, alerted_at, queue, assignee, alert, conversation)
     WHERE alert IS NOT NULL;
 CREATE INDEX inbox_of_visitor ON inbox (visitor, site);
 -- Has every column that a list needs, because the rows are scattered over the table.
-CREATE INDEX inbox_unresolved ON inbox (site, flags, started_at, terms, conversation, active_at,
+CREATE INDEX inbox_unresolved ON inbox (site, conversation, flags, started_at, terms, active_at,
     waiting_since, due_at, wakes_at, is_unresolved) WHERE is_unresolved;
 
 -- A resolved conversation once for each of its terms. A list reads the rows of its rarest term, and

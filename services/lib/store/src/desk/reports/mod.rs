@@ -3,9 +3,13 @@
 //! Nothing is ever added to a stored number, so every write may be repeated. Storing a share marks
 //! its periods as stale. The courier computes their sums later. Until then readers use the shares.
 
+mod merging;
 #[cfg(test)]
 mod tests;
 
+pub use merging::MERGED_SHARES;
+
+use super::deletions::DELETED_AT;
 use super::{
     DeskDatabase, DeskStoreError, FeatureTables, PersonalData, Row, Statement, StoreResult, as_list,
 };
@@ -22,7 +26,7 @@ pub(super) const TABLES: FeatureTables = FeatureTables {
     schema: Some(crate::schema!("reports")),
     personal_data: &[PersonalData::Kept {
         tables: &["report_shares"],
-        reason: "the figures keep reports correct",
+        reason: "the figures keep reports correct; a deletion merges them into anonymous ones",
     }],
 };
 
@@ -70,8 +74,9 @@ pub fn report_share_statements(shares: Vec<ReportShare>) -> Vec<Statement> {
 
     let put_shares = sql!(
         "INSERT INTO report_shares (site, began_at, conversation, head, cells)
-        SELECT unnest($1::text[]), unnest($2::bigint[]), unnest($3::uuid[]), unnest($4::bigint[]),
-            unnest($5::bytea[])
+        SELECT * FROM (SELECT unnest($1::text[]), unnest($2::bigint[]) AS began_at,
+            unnest($3::uuid[]) AS id, unnest($4::bigint[]), unnest($5::bytea[])) AS given
+        WHERE began_at > coalesce(({DELETED_AT} = given.id), -1)
         ON CONFLICT (site, began_at, conversation)
         DO UPDATE SET head = excluded.head, cells = excluded.cells
         WHERE report_shares.head <= excluded.head",
@@ -198,11 +203,13 @@ impl DeskDatabase {
         let select = sql!(
             "SELECT began_at, conversation, cells FROM report_shares
             WHERE site = $1 AND (began_at, conversation) < ($2, $3) AND began_at >= $4
+                AND conversation <> $5
             ORDER BY began_at DESC, conversation DESC LIMIT {SHARES_PER_READ}",
             site,
             before.0,
             before.1,
-            from
+            from,
+            MERGED_SHARES
         );
         self.fetch_all(select.long_read(), |row| Ok((row.read()?, row.read()?, row.read()?))).await
     }

@@ -9,6 +9,8 @@ CREATE TABLE report_shares (
     PRIMARY KEY (site, began_at, conversation)
 ) /*sqlite WITHOUT ROWID*/;
 
+CREATE INDEX report_shares_of_conversation ON report_shares (conversation, began_at);
+
 -- The sums of the shares in a period, for one grouping. A period without shares has no row.
 CREATE TABLE report_sums (
     site text NOT NULL,

@@ -10,7 +10,7 @@ use frontdesk_core::statistics::Dimension::{
 };
 use frontdesk_core::statistics::FigureCounter;
 
-crate::test_on_both_databases!(&[]; sums_equal_their_shares);
+crate::test_on_both_databases!(&[]; sums_equal_their_shares, deleted_conversations_count_once);
 
 /// 23 September 2026. Lord Howe Island moves its clocks by half an hour on 4 October.
 const START: Timestamp = Timestamp::from_millis(1_790_121_600_000);
@@ -118,4 +118,22 @@ async fn sums_equal_their_shares(desk: &mut TestDatabase<DeskDatabase>) {
     desk.mark_report_sums_stale(&site).await.unwrap();
     renew_periods(desk, &list_stale().await).await;
     assert_reports_match(desk, &new).await;
+}
+
+async fn deleted_conversations_count_once(desk: &mut TestDatabase<DeskDatabase>) {
+    let desk: &DeskDatabase = desk;
+    let site = site_id("one");
+    let shares = &generate_shares(1)[..100];
+    let ids = Vec::from_iter(shares.iter().map(|share| share.conversation));
+    store_shares(desk, shares).await;
+
+    desk.execute(crate::desk::deletions::mark_as_deleted(&ids, END)).await.unwrap();
+    let overlapping = [&ids[..70], &ids[30..]].map(|ids| desk.merge_report_shares(&site, ids));
+    futures::future::try_join_all(overlapping).await.unwrap();
+    store_shares(desk, shares).await;
+
+    assert_eq!(desk.list_report_shares(&site, START, (END, Uuid::nil())).await, Ok(vec![]));
+    assert_reports_match(desk, shares).await;
+    renew_periods(desk, &desk.list_stale_report_periods(END).await.unwrap()).await;
+    assert_reports_match(desk, shares).await;
 }

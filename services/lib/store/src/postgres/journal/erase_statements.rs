@@ -5,7 +5,7 @@ use super::{seq_from_column, shard_column_of_conversation};
 use crate::journal::PayloadReplacement;
 use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::error::StatementError;
-use crate::sql_common::{erased_reason_from_name, erased_reason_name};
+use crate::sql_common::{TIMER_OF_ERASED, erased_reason_from_name, erased_reason_name};
 use frontdesk_core::ids::{ConversationId, InvalidId};
 use frontdesk_core::site::privacy::PendingErasure;
 use tokio_postgres::Row;
@@ -36,6 +36,16 @@ const REPLACE_ROWS: &str = "WITH replaced AS (
     advanced AS (UPDATE pending_erasures SET erased_up_to = greatest(erased_up_to, $3)
         WHERE conversation = $2 AND erased_up_to >= $7 AND (SELECT is_complete FROM result))
     SELECT is_complete FROM result";
+/// Returns the conversations that stay.
+const DELETE_ERASED_CONVERSATIONS: &str = "WITH deleted AS (
+        DELETE FROM resolved_conversations WHERE id = ANY($1) AND timer_at + 0 = $2
+            AND NOT EXISTS (SELECT FROM pending_erasures WHERE conversation = id)
+        RETURNING id),
+    of_events AS (DELETE FROM events WHERE conversation = ANY(ARRAY(TABLE deleted))),
+    of_keys AS (DELETE FROM late_keys WHERE conversation = ANY(ARRAY(TABLE deleted))),
+    of_snapshots AS (DELETE FROM snapshots WHERE conversation = ANY(ARRAY(TABLE deleted))),
+    of_cursors AS (DELETE FROM read_cursors WHERE conversation = ANY(ARRAY(TABLE deleted)))
+    SELECT id FROM conversations WHERE id = ANY($1) EXCEPT TABLE deleted";
 /// Attempts of one step while other steps change the same rows.
 const MAX_REPLACE_ATTEMPTS: usize = 4;
 
@@ -131,4 +141,13 @@ pub(super) async fn remove_pending_erasures(
 ) -> Result<(), StatementError> {
     let ids: Vec<Uuid> = conversations.iter().map(|id| id.as_uuid()).collect();
     pool.query_rows(DELETE_PENDING_ERASURES, &[&ids]).await.map(drop)
+}
+
+pub(super) async fn delete_erased_conversations(
+    pool: &PostgresPool,
+    conversations: &[ConversationId],
+) -> Result<Vec<ConversationId>, StatementError> {
+    let ids: Vec<Uuid> = conversations.iter().map(|id| id.as_uuid()).collect();
+    let kept = pool.query_rows(DELETE_ERASED_CONVERSATIONS, &[&ids, &TIMER_OF_ERASED]).await?;
+    Ok(kept.iter().map(|row| ConversationId::from_uuid(row.get(0))).collect())
 }

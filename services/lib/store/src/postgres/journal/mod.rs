@@ -215,6 +215,14 @@ impl Journal for PostgresJournal {
         Ok(ErasedDataRemnants::UntilVacuum)
     }
 
+    async fn delete_erased_conversations(
+        &self,
+        conversations: Vec<ConversationId>,
+    ) -> Result<Vec<ConversationId>, JournalError> {
+        Ok(erase_statements::delete_erased_conversations(&self.long_query_pool, &conversations)
+            .await?)
+    }
+
     async fn load_conversation(
         &self,
         conversation: ConversationId,

@@ -66,7 +66,7 @@ const SELECT_SUMMARY: &str = "SELECT summary FROM conversations WHERE shard = $1
 const SELECT_SUMMARIES_BY_VISITOR: &str = "SELECT summary FROM conversations
     WHERE site || '' = $1 AND visitor = $2 ORDER BY updated_at DESC LIMIT $3";
 /// `phase + 0` hides the index of all open conversations.
-const SELECT_SUMMARIES_OPEN_BY_VISITOR: &str = "SELECT summary FROM conversations
+const SELECT_SUMMARIES_OPEN_BY_VISITOR: &str = "SELECT summary FROM unresolved_conversations
     WHERE site || '' = $1 AND visitor = $2 AND phase + 0 < 3 LIMIT $3";
 const SELECT_SUMMARIES_BY_VISITOR_CHANGED_SINCE: &str = "SELECT summary FROM conversations
     WHERE site || '' = $1 AND visitor = $2 AND (updated_at, id) > ($3, $4)
@@ -84,6 +84,8 @@ const SELECT_SUMMARIES_WITH_IDS: &str =
     "SELECT summary FROM conversations WHERE site || '' = $1 AND id = ANY($2) LIMIT $3";
 const SELECT_TIMERS: &str = "SELECT summary FROM conversations
     WHERE phase = 4 AND (timer_at, id) > ($1, $2) AND timer_at < $3 ORDER BY timer_at, id LIMIT $4";
+const SELECT_RETAINED: &str = "SELECT summary FROM resolved_conversations
+    WHERE site = $5 AND (timer_at, id) > ($1, $2) AND timer_at < $3 ORDER BY timer_at, id LIMIT $4";
 const SELECT_SUMMARIES_BY_SITE: &str =
     "SELECT summary FROM conversations WHERE site = $1 ORDER BY updated_at DESC LIMIT $2";
 const SELECT_SUMMARIES_OPEN_CHANGED_SINCE: &str = "SELECT summary FROM conversations
@@ -288,7 +290,13 @@ pub(super) async fn list_conversation_summaries(
         ConversationListQuery::Tickets(filter, after) => {
             let (time, id) = ticket_page_start(*after);
             let end = time_to_column(filter.timer_before);
-            pool.query_rows(SELECT_TIMERS, &[&time, &id, &end, &limit]).await
+            match &filter.retained_by {
+                Some(site) => {
+                    pool.query_rows(SELECT_RETAINED, &[&time, &id, &end, &limit, &site.as_str()])
+                        .await
+                }
+                None => pool.query_rows(SELECT_TIMERS, &[&time, &id, &end, &limit]).await,
+            }
         }
         ConversationListQuery::OpenChangedSince { changed_since, after_id } => {
             let (time, id) = changes_page_start(*changed_since, *after_id);

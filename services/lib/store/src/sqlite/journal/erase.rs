@@ -29,7 +29,7 @@ const SELECT_SEGMENTS_IN_RANGE: &str = "SELECT id, first, last, fingerprints, re
     WHERE conversation = ?1 AND first <= ?3 AND last > ?2 AND first >=
         coalesce((SELECT max(first) FROM segments WHERE conversation = ?1 AND first <= ?2 + 1), 0)";
 const UPDATE_SEGMENT: &str = "UPDATE segments SET records = ?2 WHERE id = ?1";
-const ABANDON_SEGMENT: &str = "UPDATE segments
+pub(super) const ABANDON_SEGMENT: &str = "UPDATE segments
     SET conversation = NULL, first = 1, last = 0, fingerprints = x'', records = x'' WHERE id = ?1";
 
 pub(super) fn add_pending_erasures(
@@ -112,7 +112,7 @@ pub(super) fn replace_payloads(
     connection.prepare_cached(ADVANCE_PENDING_ERASURE)?.execute(progress).map(drop)
 }
 
-struct StoredSegment {
+pub(super) struct StoredSegment {
     row_id: i64,
     first_seq: Seq,
     last_seq: Seq,
@@ -121,7 +121,7 @@ struct StoredSegment {
 }
 
 impl StoredSegment {
-    fn from_row(row: &Row<'_>) -> rusqlite::Result<Self> {
+    pub(super) fn from_row(row: &Row<'_>) -> rusqlite::Result<Self> {
         Ok(Self {
             row_id: row.get(0)?,
             first_seq: Seq::new(row.get(1)?),
@@ -150,14 +150,22 @@ impl StoredSegment {
             return update.execute(params![self.row_id, records]).map(drop);
         }
 
+        Self { packed_records: records, ..self }.move_to_end(connection, replacement.conversation)
+    }
+
+    pub(super) fn move_to_end(
+        self,
+        connection: &Connection,
+        conversation: ConversationId,
+    ) -> rusqlite::Result<()> {
         connection.prepare_cached(ABANDON_SEGMENT)?.execute([self.row_id])?;
         let segment = NewSegment {
             first_seq: self.first_seq,
             last_seq: self.last_seq,
             fingerprints: segments::unpack_fingerprints(&self.fingerprints).collect(),
-            packed_records: &records,
+            packed_records: &self.packed_records,
         };
-        segments::insert_segment(connection, replacement.conversation, &segment)
+        segments::insert_segment(connection, conversation, &segment)
     }
 }
 

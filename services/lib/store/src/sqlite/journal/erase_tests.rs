@@ -1,8 +1,11 @@
 //! Tests that an erasure leaves no byte in the data folder, and that its work is small.
 
 use super::tests::{first_append, open_journal};
-use super::{SqliteJournal, schema};
-use crate::conformance::sample_data::{single_record_append, visitor_id, waiting_summary};
+use super::{SqliteJournal, deletion, schema};
+use crate::conformance::sample_data::{
+    append_with_summary, erased_summary, new_conversation_id, read_all_records,
+    single_record_append, visitor_id, waiting_summary,
+};
 use crate::journal::{AppendOutcome, Journal, PayloadReplacement, Snapshot};
 use bytes::Bytes;
 use frontdesk_core::ids::{ConversationId, Seq};
@@ -78,6 +81,36 @@ async fn erased_bytes_are_in_no_file() {
     }
     assert_eq!(journal.finish_erasures(Vec::new()).await, Ok(ErasedDataRemnants::None));
     assert!(!files_contain(&temp, ERASED_MARKER) && files_contain(&temp, KEPT_MARKER));
+}
+
+/// Conversations that stay lie between the deleted ones, and are erased last.
+#[tokio::test]
+async fn deletion_frees_rows_and_leaves_no_copy_of_others() {
+    let temp = tempfile::tempdir().unwrap();
+    let journal = open_journal(&temp, 32_768).unwrap();
+    let text = ERASED_MARKER.repeat(9);
+    let kept = [(); 30].map(|()| new_conversation_id());
+
+    for id in kept {
+        let erased = Vec::from_iter((0..100).map(|_| new_conversation_id()));
+        join_all(erased.iter().map(|id| append_with_summary(&journal, 0, erased_summary(*id))))
+            .await;
+        append_text(&journal, id, 0, text.clone()).await;
+        journal.finish_erasures(Vec::new()).await.unwrap();
+        assert_eq!(journal.delete_erased_conversations(erased).await, Ok(vec![]));
+    }
+
+    let count_rows = |connection: &mut Connection| {
+        connection.query_row("SELECT count(*) FROM segments", [], |row| row.get::<_, u32>(0))
+    };
+    assert_eq!(journal.run_on_reader_thread(count_rows).await, Ok(deletion::GUARD_ROWS + 30));
+    for id in kept {
+        assert_eq!(read_all_records(&journal, id).await[0].payload, text);
+        append_text(&journal, id, 1, String::new()).await;
+        replace_first_payloads(&journal, id, vec![Bytes::new()]).await;
+    }
+    journal.finish_erasures(Vec::new()).await.unwrap();
+    assert!(!files_contain(&temp, ERASED_MARKER));
 }
 
 /// A backup may read for minutes. Senders do not wait for it, but an erasure does.

@@ -4,6 +4,7 @@
 //! the whole transaction must be rolled back.
 
 use super::dedup_filter::{DedupKeyFilter, KeyFingerprints};
+use super::deletion;
 use super::erase;
 use super::segments;
 use super::tail_cache::{TailBounds, TailCache};
@@ -122,6 +123,13 @@ impl GroupTransaction<'_> {
                 }
                 NonAppendWrite::RemovePendingErasures(conversations) => {
                     erase::remove_pending_erasures(self.connection, conversations)?;
+                }
+                NonAppendWrite::DeleteErased(conversations) => {
+                    deletion::delete_erased_conversations(
+                        self.connection,
+                        self.tail,
+                        conversations,
+                    )?;
                 }
                 NonAppendWrite::AfterCommit(_) => {}
             },

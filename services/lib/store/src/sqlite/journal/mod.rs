@@ -4,6 +4,7 @@
 mod checkpoint;
 mod compaction;
 mod dedup_filter;
+mod deletion;
 mod erase;
 #[cfg(test)]
 mod erase_tests;
@@ -309,6 +310,18 @@ impl Journal for SqliteJournal {
         retry_wal_truncation(WAL_TRUNCATE_TIMEOUT, |wait| self.try_to_truncate_wal(wait)).await?;
         self.submit_non_append_write(NonAppendWrite::RemovePendingErasures(conversations)).await?;
         Ok(ErasedDataRemnants::None)
+    }
+
+    async fn delete_erased_conversations(
+        &self,
+        conversations: Vec<ConversationId>,
+    ) -> Result<Vec<ConversationId>, JournalError> {
+        let _turn = self.erasure_turn.acquire().await.expect("the semaphore is never closed");
+        self.submit_non_append_write(NonAppendWrite::DeleteErased(conversations.clone())).await?;
+        self.run_on_reader_thread(move |connection| {
+            deletion::select_existing(connection, conversations)
+        })
+        .await
     }
 
     async fn load_conversation(

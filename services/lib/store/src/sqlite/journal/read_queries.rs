@@ -50,6 +50,9 @@ const SELECT_SUMMARIES_WITH_IDS: &str = "SELECT summary FROM conversations
     WHERE +site = ?1 AND id IN (SELECT unhex(value, '-') FROM json_each(?2)) LIMIT ?3";
 const SELECT_TIMERS: &str = "SELECT summary FROM conversations INDEXED BY conversations_timers
     WHERE phase = 4 AND (timer_at, id) > (?1, ?2) AND timer_at < ?3 ORDER BY timer_at, id LIMIT ?4";
+const SELECT_RETAINED: &str = "SELECT summary FROM conversations INDEXED BY conversations_retained
+    WHERE phase = 3 AND site = ?5 AND (timer_at, id) > (?1, ?2) AND timer_at < ?3
+    ORDER BY timer_at, id LIMIT ?4";
 const SELECT_SUMMARIES_BY_SITE: &str =
     "SELECT summary FROM conversations WHERE site = ?1 ORDER BY updated_at DESC LIMIT ?2";
 const SELECT_SUMMARIES_OPEN_CHANGED_SINCE: &str = "SELECT summary FROM conversations
@@ -290,7 +293,12 @@ pub(super) fn list_conversation_summaries(
         ConversationListQuery::Tickets(filter, after) => {
             let (time, id) = ticket_page_start(*after);
             let end = time_to_column(filter.timer_before);
-            select(SELECT_TIMERS, params![time, id.as_bytes(), end, limit])
+            match &filter.retained_by {
+                Some(site) => {
+                    select(SELECT_RETAINED, params![time, id.as_bytes(), end, limit, site.as_str()])
+                }
+                None => select(SELECT_TIMERS, params![time, id.as_bytes(), end, limit]),
+            }
         }
         ConversationListQuery::OpenOfVisitor(site, visitor) => {
             let params = params![site.as_str(), visitor.as_bytes(), limit];

@@ -17,8 +17,8 @@ pub(in crate::sqlite) const JOURNAL_FORMAT: DatabaseFormat = DatabaseFormat {
 /// only a few pages, however many conversations it contains. `compaction` later moves its records
 /// into `segments`, where each row belongs to one conversation.
 ///
-/// `overwrite_removed_data` explains the columns `padding`, and why rows of `segments` are never
-/// deleted. An abandoned row of `segments` has no conversation.
+/// `overwrite_removed_data` explains the columns `padding`, and why rows of `segments` must not
+/// move. An abandoned row of `segments` has no conversation.
 const CREATE_JOURNAL_TABLES: &str = "
 CREATE TABLE shards (
     shard INTEGER PRIMARY KEY,
@@ -65,6 +65,7 @@ CREATE INDEX conversations_of_agent ON conversations (site, agent, updated_at, i
     WHERE agent IS NOT NULL;
 CREATE INDEX conversations_resolved_by ON conversations (site, last_agent, updated_at, id)
     WHERE phase = 3;
+CREATE INDEX conversations_retained ON conversations (site, timer_at, id) WHERE phase = 3;
 CREATE INDEX conversations_open ON conversations (updated_at, id) WHERE phase < 3;
 CREATE INDEX conversations_timers ON conversations (timer_at, id) WHERE phase = 4;
 

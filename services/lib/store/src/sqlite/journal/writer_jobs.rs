@@ -52,6 +52,7 @@ pub(super) enum NonAppendWrite {
     SaveCursors(Vec<(ConversationId, ReadCursors)>),
     AddPendingErasures(Vec<PendingErasure>),
     RemovePendingErasures(Vec<ConversationId>),
+    DeleteErased(Vec<ConversationId>),
     AfterCommit(PostCommitWork),
 }
 
@@ -136,7 +137,9 @@ impl WriterJob {
                 NonAppendWrite::ClaimShards(claims) => claims.len().max(1),
                 NonAppendWrite::SaveSnapshot(..) | NonAppendWrite::AfterCommit(_) => 1,
                 NonAppendWrite::AddPendingErasures(erasures) => erasures.len().max(1),
-                NonAppendWrite::RemovePendingErasures(ids) => ids.len().max(1),
+                NonAppendWrite::RemovePendingErasures(ids) | NonAppendWrite::DeleteErased(ids) => {
+                    ids.len().max(1)
+                }
                 NonAppendWrite::SaveCursors(cursors) => cursors.len().max(1),
             },
         }

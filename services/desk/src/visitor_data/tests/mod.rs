@@ -1,7 +1,8 @@
 //! Tests that exactly the expired or requested data is erased.
 
+mod retention;
+
 use super::VisitorDataService;
-use super::retention::RetentionProgress;
 use crate::DeskService;
 use crate::attachments::store_tests::sample_attachment_record;
 use crate::blocks::store_tests::sample_block;
@@ -21,13 +22,15 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::customer_visitor_id;
 use frontdesk_fakes::at_minute;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{AttachmentRecord, Desk as _, Sessions as _, VisitorData as _};
+use frontdesk_rpc::{ApiError, AttachmentRecord, Desk as _, Sessions as _, VisitorData as _};
 use frontdesk_runtime::clock::Clock as _;
 use frontdesk_store::attachments::{
     AttachmentBody, AttachmentError, AttachmentStore, IncomingFile, LocalAttachments,
 };
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 use tempfile::TempDir;
+use tokio::time::Instant;
 use uuid::Uuid;
 
 fn at_day(day: u64) -> Timestamp {
@@ -81,6 +84,10 @@ impl VisitorDataFixture {
         events.iter().filter(|event| matches!(event.body, EventBody::Erased { .. })).count()
     }
 
+    async fn check_retention(&self) -> Result<(), ApiError> {
+        self.service.erase_expired_data(Instant::now() + Duration::from_secs(600)).await
+    }
+
     async fn configure_retention(&self, retention: &str) {
         let text = format!("queues: [{{ name: general }}]\nretention: {retention}\n");
         assert_eq!(apply_document(&self.desk, &text, false).await.problems, []);
@@ -122,132 +129,6 @@ impl AttachmentStore for AttachmentsWithLock {
 
 fn new_visitor_id() -> VisitorId {
     VisitorId::from_uuid(Uuid::now_v7())
-}
-
-#[tokio::test]
-async fn retention_erases_old_conversations_and_files_once() {
-    let fixture = VisitorDataFixture::new().await;
-    let sessions = &fixture.sessions;
-    let visitor = new_visitor_id();
-    let set_day = |day: u64| sessions.clock.set(at_day(day));
-    set_day(1);
-    let [resolved, open] = [(); 2].map(|()| sessions.start_conversation(visitor, ""));
-    sessions.resolve_conversation(resolved, visitor);
-    let resolved_chat_file = fixture.upload_file(resolved).await;
-    let open_chat_file = fixture.upload_file(open).await;
-    let mut progress = RetentionProgress::new();
-    set_day(1_000);
-    fixture.service.erase_expired_data(&mut progress).await.unwrap();
-    assert_eq!(fixture.count_erasures(resolved), 0, "without a retention everything is kept");
-
-    fixture.configure_retention("{ resolved: 10d, attachments: 10d }").await;
-    set_day(10);
-    fixture.service.erase_expired_data(&mut progress).await.unwrap();
-    assert_eq!(fixture.count_erasures(resolved), 0, "the retention time is not over yet");
-    assert!(fixture.has_file(resolved_chat_file).await && fixture.has_file(open_chat_file).await);
-    for day in [12, 13] {
-        set_day(day);
-        fixture.service.erase_expired_data(&mut progress).await.unwrap();
-        assert_eq!((fixture.count_erasures(resolved), fixture.count_erasures(open)), (1, 0));
-        assert_eq!(
-            (fixture.has_file(resolved_chat_file).await, fixture.has_file(open_chat_file).await),
-            (false, false)
-        );
-    }
-}
-
-#[tokio::test]
-async fn event_of_an_import_does_not_postpone_retention() {
-    let fixture = VisitorDataFixture::new().await;
-    let sessions = &fixture.sessions;
-    let visitor = new_visitor_id();
-    fixture.configure_retention("{ resolved: 10d }").await;
-    sessions.clock.set(at_day(20));
-    let id = sessions.start_conversation(visitor, "");
-    sessions.resolve_conversation(id, visitor);
-    // A late rating stands for the activity that marks an import.
-    sessions.clock.set(at_day(30));
-    sessions.rate_conversation(id, visitor);
-    fixture.service.erase_expired_data(&mut RetentionProgress::new()).await.unwrap();
-    assert_eq!(fixture.count_erasures(id), 1);
-}
-
-#[tokio::test]
-async fn event_of_a_delayed_rule_does_not_postpone_retention() {
-    let fixture = VisitorDataFixture::new().await;
-    let sessions = &fixture.sessions;
-    let visitor = new_visitor_id();
-    let rules = "rules: [{ name: later, on: resolved, after: 7d, do: [{ tag: old }] }]";
-    fixture.configure_retention(&format!("{{ resolved: 10d }}\n{rules}")).await;
-    sessions.clock.set(at_day(20));
-    let id = sessions.start_conversation(visitor, "");
-    sessions.resolve_conversation(id, visitor);
-    // The fake has no rules, so a rating stands for the rule's event.
-    sessions.clock.set(at_day(27));
-    sessions.rate_conversation(id, visitor);
-
-    let mut progress = RetentionProgress::new();
-    for (day, erasures) in [(29, 0), (30, 1), (40, 1)] {
-        sessions.clock.set(at_day(day));
-        fixture.service.erase_expired_data(&mut progress).await.unwrap();
-        assert_eq!(fixture.count_erasures(id), erasures, "day {day}");
-    }
-}
-
-#[tokio::test]
-async fn failed_retention_is_repeated_and_blocks_no_other_data() {
-    let fixture = VisitorDataFixture::new().await;
-    let sessions = &fixture.sessions;
-    let visitor = new_visitor_id();
-    sessions.clock.set(at_day(1));
-    let chats = [(); 3].map(|()| sessions.start_conversation(visitor, ""));
-    let mut files = Vec::new();
-    for chat in chats {
-        files.push(fixture.upload_file(chat).await);
-    }
-
-    let [first, second, _open] = chats;
-    sessions.resolve_conversation(first, visitor);
-    sessions.resolve_conversation(second, visitor);
-    fixture.configure_retention("{ resolved: 10d, attachments: 10d }").await;
-    sessions.clock.set(at_day(12));
-
-    let mut progress = RetentionProgress::new();
-    for locked_file in [Some(files[0]), None] {
-        *fixture.files.locked_file.lock().unwrap() = locked_file;
-        let result = fixture.service.erase_expired_data(&mut progress).await;
-        assert_eq!(result.is_err(), locked_file.is_some());
-        assert_eq!(fixture.count_erasures(first), 1);
-        assert_eq!(fixture.has_file(files[0]).await, locked_file.is_some());
-        assert_eq!(fixture.count_erasures(second), 1);
-        assert!(!fixture.has_file(files[1]).await && !fixture.has_file(files[2]).await);
-
-        fixture.service.resume_pending_erasures().await.unwrap();
-        let health = fixture.desk.store.list_health_entries(&demo_site_id()).await.unwrap();
-        assert_eq!(health.iter().any(|entry| entry.failures > 0), locked_file.is_some());
-    }
-}
-
-#[tokio::test]
-async fn retention_skips_failing_conversations_and_resumes_them() {
-    let fixture = VisitorDataFixture::new().await;
-    let sessions = &fixture.sessions;
-    let visitor = new_visitor_id();
-    sessions.clock.set(at_day(1));
-    let chats = [(); 13].map(|()| sessions.start_conversation(visitor, "ada@shop.example"));
-    chats.iter().for_each(|chat| sessions.resolve_conversation(*chat, visitor));
-    sessions.role.damaged_conversations.lock().extend(&chats[..12]);
-    fixture.configure_retention("{ resolved: 10d }").await;
-    sessions.clock.set(at_day(12));
-    let has_content = |chat| format!("{:?}", sessions.role.events(chat)).contains("ada@");
-
-    fixture.service.erase_expired_data(&mut RetentionProgress::new()).await.unwrap();
-    assert!(has_content(chats[0]) && !has_content(chats[12]));
-    assert_eq!(sessions.role.pending_erasures.lock().len(), 12);
-    sessions.role.damaged_conversations.lock().retain(|chat| *chat == chats[0]);
-    fixture.service.resume_pending_erasures().await.unwrap();
-    assert_eq!(chats.into_iter().filter(|chat| has_content(*chat)).collect::<Vec<_>>(), [chats[0]]);
-    assert_eq!(sessions.role.pending_erasures.lock().len(), 1);
 }
 
 #[tokio::test]
@@ -384,7 +265,7 @@ async fn record_expires_with_its_last_conversation() {
 
     for (day, is_kept) in [(29, true), (30, false)] {
         sessions.clock.set(at_day(day));
-        fixture.service.erase_expired_data(&mut RetentionProgress::new()).await.unwrap();
+        fixture.check_retention().await.unwrap();
         let record = fixture.desk.store.find_customer(&site, visitor).await.unwrap();
         assert_eq!(record.is_some(), is_kept, "day {day}");
     }
@@ -478,7 +359,7 @@ async fn retention_and_erasure_reach_sorted_questions() {
     sessions.resolve_conversation(chats[0], visitor);
     fixture.configure_retention("{ resolved: 10d }").await;
     sessions.clock.set(at_day(12));
-    service.erase_expired_data(&mut RetentionProgress::new()).await.unwrap();
+    fixture.check_retention().await.unwrap();
     assert_eq!(desk.list_test_questions(&site).await.unwrap(), [(chats[1].to_string(), None)]);
     let author = Some(operator_author());
     service.erase_or_count_customer(&site, &visitor.to_string(), &[], author).await.unwrap();
