@@ -78,3 +78,22 @@ test("each of more than 500 conversations can be reached", async () => {
   }
   assert.deepEqual(supervisor.problems, []);
 });
+
+test("the server finds a colleague of a large team, for the board and for an assignment", async () => {
+  const { page } = supervisor;
+  const names = [...Array.from({ length: 60 }, (_, index) => `Person ${index}`), "Zoë"];
+  const agents = names.map((name, index) => ({ name, email: `person-${index}@team.test` }));
+  await frontdesk.callAs("supervisor", "ApplyConfiguration", { document: JSON.stringify({ agents }) });
+  await page.reload();
+  const members = page.locator(".live-team li strong");
+  await expectEventually(() => members.count(), 30);
+
+  await page.getByRole("searchbox", { name: "Search colleagues" }).fill("zoe");
+  await expectEventually(() => members.allInnerTexts(), ["Zoë"]);
+
+  const row = findRow("Waiting for a reply", "Question 0");
+  await click(row, "Assign");
+  await page.getByRole("combobox", { name: "Assign" }).fill("zoe");
+  await page.getByRole("option", { name: "Zoë" }).click();
+  await row.getByRole("button", { name: "Zoë" }).waitFor();
+});

@@ -1,6 +1,7 @@
 // The client of an agent, a supervisor or a bot: sign-in, status, offers and chats.
 
 import { AgentChat } from "./agent-chat.js";
+import { applyBoardPush } from "./board.js";
 import { workingAgentId } from "./chat-facts.js";
 import type { TokenSource } from "./connection/chat-client-types.js";
 import type { ConnectionOptions, ConnectionState } from "./connection/connection-types.js";
@@ -123,8 +124,8 @@ export class Agent extends Observable {
   }
 
   /** For supervisors: turns the updates of `state.board` on or off. Rejects with `Rejected`. */
-  watchBoard(enabled = true): Promise<void> {
-    return this.#requestOnEachConnection({ watchBoard: { enabled } });
+  watchBoard(enabled = true, agents: { agentLimit?: number; query?: string } = {}): Promise<void> {
+    return this.#requestOnEachConnection({ watchBoard: { enabled, ...agents } });
   }
 
   /** Turns the updates of `state.inboxChangedAt` on or off. Rejects with `Rejected`. */
@@ -199,7 +200,7 @@ export class Agent extends Observable {
     if (assignment?.conversationId) this.#addChat(assignment.conversationId);
     if (offerRemoved) this.#removeOffer(offerRemoved.offerId);
     if (agentState && agentState.agent?.id === me?.id) this.#update({ presence: agentState });
-    if (board) this.#update({ board });
+    if (board) this.#update({ board: applyBoardPush(this.state.board, board) });
     if (inbox) this.#update({ inboxChangedAt: inbox.changedAt });
   }
 

@@ -7,6 +7,7 @@
 
 export { Agent, type AgentLogin, type AgentOptions, type AgentSnapshot } from "./agent.js";
 export { AgentChat } from "./agent-chat.js";
+export { applyBoardPush } from "./board.js";
 export { ChatClient } from "./connection/chat-client.js";
 export type * from "./connection/chat-client-types.js";
 export { isMessageRequest, type OutboxEntry, type OutboxRequest } from "./connection/outbox.js";
@@ -28,9 +29,11 @@ export type {
   NamedPriority,
   OfferPush,
   ReadReceiptPush,
+  RoomsPush,
   ServerFrame,
   Target,
   Team,
+  TeamRoomHead,
   Token,
   TypingPush,
 } from "./generated/schema.js";

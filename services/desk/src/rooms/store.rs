@@ -132,9 +132,10 @@ impl DeskStore {
             self.erase_rows(clear, delete).await?;
 
             let members = rooms.iter().flat_map(|(_, members)| *members).flatten().collect();
+            let room_ids = BTreeSet::from_iter(rooms.iter().map(|(id, _)| *id));
             let count = sql!(
                 "UPDATE rooms SET erasure_count = erasure_count + 1 WHERE id = ANY($1)",
-                as_list(rooms.iter().map(|(id, _)| *id))
+                as_list(room_ids)
             );
             self.transaction(with_room_pushes(vec![count], site, &members)).await?;
         }

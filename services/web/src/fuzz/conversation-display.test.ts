@@ -1,7 +1,7 @@
 // Tests how the pages show a conversation with any events and any participants.
 
 import { decodeServerBatch } from "@frontdesk/client/decode";
-import type { ConversationEvent, OutboxEntry } from "@frontdesk/client/staff";
+import { applyBoardPush, type ConversationEvent, type OutboxEntry } from "@frontdesk/client/staff";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { createThreadLines } from "../ui/thread-lines";
@@ -194,10 +194,7 @@ describe("the page Live", () => {
 
   it("lists each agent once, the online ones first, and writes any wait", () => {
     forAll([boards], (board) => {
-      const team = listTeam(
-        board,
-        board.agents?.flatMap(({ state }) => state?.agent ?? []),
-      );
+      const team = listTeam(applyBoardPush(board, board));
       expect(new Set(team.map(({ id }) => id)).size).toBe(team.length);
       const areOthers = team.map(({ status }) => status !== "AGENT_STATUS_ONLINE");
       expect(areOthers).toEqual(areOthers.toSorted());

@@ -220,8 +220,7 @@ async fn only_supervisors_may_watch_board() {
             fixture.send_hello(json, fixture.supervisor_token(), vec![]).await;
         supervisor.send_request(900, watch(true)).await;
         let board = supervisor.wait_for(|frame| matches!(frame, Frame::Board(_))).await;
-        let accounts = fixture.desk.site.lock().accounts.len();
-        assert!(matches!(board, Frame::Board(board) if board.agents.len() == accounts));
+        assert!(matches!(board, Frame::Board(board) if board.agents.len() == 2));
         assert!(matches!(supervisor.send_and_wait(watch(false)).await, Frame::Done(_)));
     }
     // This also waits for the collecting task.

@@ -4,7 +4,7 @@ use crate::ids::{AgentId, SkillId};
 use crate::presence::{AgentStatus, AgentView};
 use crate::site::AgentAccount;
 use crate::skills::SkillLevel;
-use crate::text::fold_char;
+use crate::text::fold_words;
 use crate::time::Timestamp;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,7 +18,7 @@ pub struct NameQuery(BTreeSet<String>);
 
 impl NameQuery {
     pub fn from_text(text: &str) -> Self {
-        Self(fold_name(text).split_whitespace().map(str::to_owned).collect())
+        Self(fold_words(text).split_whitespace().map(str::to_owned).collect())
     }
 
     fn matches(&self, member: &RosterMember) -> bool {
@@ -52,7 +52,7 @@ impl TeamRoster {
         }
 
         let mut members: Vec<_> = merge_with_accounts(agents, accounts)
-            .map(|view| RosterMember { folded_name: fold_name(&view.profile.name), view })
+            .map(|view| RosterMember { folded_name: fold_words(&view.profile.name), view })
             .collect();
         members
             .sort_by(|a, b| (a.view.status, &a.folded_name).cmp(&(b.view.status, &b.folded_name)));
@@ -120,12 +120,6 @@ fn merge_with_accounts(
     })
 }
 
-fn fold_name(name: &str) -> String {
-    let mut folded = String::with_capacity(name.len());
-    name.chars().for_each(|original| fold_char(original, |letter| folded.push(letter)));
-    folded
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -147,7 +141,7 @@ mod tests {
         let mut accounts = SiteAccounts::new();
         let mut agents = Vec::new();
         for (number, name, status, used_slots) in people {
-            let view = AgentView { used_slots, ..agent_view(number, 4, 4, status) };
+            let view = agent_view(number, 4, used_slots, status);
             let mut account = AgentAccount {
                 id: view.id,
                 site: view.site.clone(),

@@ -2,14 +2,14 @@
 
 import type { AgentState, Team } from "@frontdesk/client/staff";
 import type { ComponentChild } from "preact";
+import { useState } from "preact/hooks";
+import { useColleagues } from "../store/colleagues";
 import type { StaffStore } from "../store/staff-store";
 import { t } from "../texts";
 import { AgentAvatar } from "./agent-avatar";
 import { agentName } from "./agent-name";
-import { AGENT_STATUSES, agentStatusName } from "./agent-status";
-
-/** The most available colleagues are enough to choose from. */
-const MAX_LISTED_COLLEAGUES = 50;
+import { agentStatusName } from "./agent-status";
+import { ColleagueSearch } from "./colleague-search";
 
 interface ColleaguePickerProps {
   legend: string;
@@ -23,14 +23,16 @@ interface ColleaguePickerProps {
 
 export function ColleaguePicker(props: ColleaguePickerProps) {
   const { legend, store, team, excludedIds = [], selectedId, onSelect } = props;
-  const selectableColleagues = (team?.agents ?? [])
-    .filter(({ agent }) => agent?.id !== store.me.id && !excludedIds.includes(agent?.id))
-    .sort(compareAvailability);
+  const [text, setText] = useState("");
+  const selectableColleagues = useColleagues(text)
+    .filter(({ status }) => status !== "AGENT_STATUS_OFFLINE")
+    .filter(({ agent }) => agent?.id !== store.me.id && !excludedIds.includes(agent?.id));
   return (
     <fieldset class="option-group">
       <legend>{legend}</legend>
+      {team?.hasMore && <ColleagueSearch value={text} onInput={setText} />}
       {team && selectableColleagues.length === 0 && <p class="muted">{t("nobodyElse")}</p>}
-      {selectableColleagues.slice(0, MAX_LISTED_COLLEAGUES).map((state) => (
+      {selectableColleagues.map((state) => (
         <DialogRadioOption
           key={state.agent?.id}
           name={agentName(state.agent)}
@@ -44,13 +46,6 @@ export function ColleaguePicker(props: ColleaguePickerProps) {
       ))}
     </fieldset>
   );
-}
-
-/** Online colleagues come first, and among them those with the most free slots. */
-export function compareAvailability(a: AgentState, b: AgentState): number {
-  const rank = ({ status }: AgentState) => AGENT_STATUSES.indexOf(status ?? "AGENT_STATUS_OFFLINE");
-  const freeSlots = ({ capacity = 0, usedSlots = 0 }: AgentState) => capacity - usedSlots;
-  return rank(a) - rank(b) || freeSlots(b) - freeSlots(a);
 }
 
 export function availabilityText({ status, usedSlots = 0, capacity = 0 }: AgentState): string {

@@ -1,9 +1,11 @@
 // Suggests colleagues after an @ in a note or a room.
 
 import { useEffect } from "preact/hooks";
+import { useColleagues } from "../store/colleagues";
 import { type Colleague, findMentionQuery, searchColleagues } from "../store/mentions";
 import type { StaffChat } from "../store/staff-chat";
 import type { StaffStore } from "../store/staff-store";
+import { useStaffStore } from "../store/use-workspace";
 import type { CompletedField } from "./composer-field";
 import { type Suggestions, useSuggestions } from "./suggestion-list";
 
@@ -14,15 +16,16 @@ export function useMentionPicker(
 ): Suggestions<Colleague> {
   const isWritingNote = chat.activeMode === "note";
   useEffect(() => void (isWritingNote && store.reloadTeam(0)), [store, isWritingNote]);
-  return useColleagueSuggestions(isWritingNote ? listColleagues(store, true) : [], chat, field);
+  return useColleagueSuggestions(isWritingNote ? "everybody" : "nobody", chat, field);
 }
 
 export function useColleagueSuggestions(
-  colleagues: Colleague[],
+  offered: "everybody" | "people" | "nobody",
   draft: Pick<StaffChat, "mentionedColleagues">,
   field: CompletedField,
 ): Suggestions<Colleague> {
-  const query = findMentionQuery(field.typedText);
+  const query = offered === "nobody" ? undefined : findMentionQuery(field.typedText);
+  const colleagues = useOtherColleagues(query ?? "", offered === "everybody");
   return useSuggestions({
     items: query === undefined ? [] : searchColleagues(colleagues, query),
     query,
@@ -35,9 +38,9 @@ export function useColleagueSuggestions(
   });
 }
 
-export function listColleagues({ team, me }: StaffStore, withBots: boolean): Colleague[] {
-  const { agents = [], offlineAgents = [] } = team ?? {};
-  const people = [...agents.flatMap((state) => state.agent ?? []), ...offlineAgents];
+export function useOtherColleagues(text: string, withBots: boolean): Colleague[] {
+  const { me } = useStaffStore();
+  const people = useColleagues(text).flatMap((state) => state.agent ?? []);
   const wanted = people.filter(({ kind }) => withBots || kind !== "PARTICIPANT_KIND_BOT");
   return wanted.flatMap(({ id, name }) => (id && name && id !== me.id ? { id, name } : []));
 }

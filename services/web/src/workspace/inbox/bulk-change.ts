@@ -3,9 +3,9 @@
 import type { ApiRequest } from "@frontdesk/client/api";
 import type { ConversationState } from "@frontdesk/client/staff";
 import { requestErrorText } from "../problems/request-error-texts";
+import { findColleague } from "../store/colleagues";
 import type { StaffStore } from "../store/staff-store";
 import { t as common } from "../texts";
-import { listStaff } from "./conditions";
 import { t } from "./texts";
 import type { ConversationList } from "./use-conversation-list";
 
@@ -81,5 +81,5 @@ function predictResult(store: StaffStore, change: BulkChange): Partial<Conversat
   if (snooze) return { phase: "CONVERSATION_PHASE_SNOOZED", snoozed: snooze };
   if (reopen) return { phase: "CONVERSATION_PHASE_INBOX", snoozed: undefined };
   if (update) return update.queue ? { queue: update.queue } : {};
-  return { assignee: listStaff(store).find(({ id }) => id === assign?.agentId) };
+  return { assignee: findColleague(store, assign?.agentId) };
 }

@@ -151,7 +151,7 @@ function BulkDialog({ list, selection, choice, apply, close }: BulkDialogProps) 
     apply({ update: sharedTags.includes(tag) ? { removeTags: [tag] } : { addTags: [tag] } });
   const choices = {
     assign: {
-      options: useAssigneeOptions(),
+      ...useAssigneeOptions(),
       onPick: (agentId: string) => apply(agentId ? { assign: { agentId } } : { unassign: {} }),
     },
     tag: {

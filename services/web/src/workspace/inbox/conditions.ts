@@ -1,9 +1,10 @@
 // The conditions that the filter offers, and their words.
 
-import type { ConversationState } from "@frontdesk/client/staff";
+import type { AgentState, ConversationState } from "@frontdesk/client/staff";
 import { agentName } from "../agents/agent-name";
 import { channelTitle, listChannelNames } from "../channels/site-channels";
 import { PAGE_LANGUAGE } from "../page-language";
+import { findColleague } from "../store/colleagues";
 import { customerCache } from "../store/customer-name";
 import type { StaffStore } from "../store/staff-store";
 import { OUTCOMES, outcomeName } from "../tickets/outcomes";
@@ -11,10 +12,9 @@ import { titleOf } from "../tickets/ticket-texts";
 import type { Condition, ConditionName } from "./list-query";
 import { t } from "./texts";
 
-/** Everybody with an account, by name. */
-export function listStaff({ team }: StaffStore): { id: string; name: string }[] {
-  return [...(team?.agents ?? []).map(({ agent }) => agent), ...(team?.offlineAgents ?? [])]
-    .map((agent) => ({ id: agent?.id ?? "", name: agentName(agent) }))
+export function listByName(staff: AgentState[]): { id: string; name: string }[] {
+  return staff
+    .map(({ agent }) => ({ id: agent?.id ?? "", name: agentName(agent) }))
     .sort((a, b) => a.name.localeCompare(b.name));
 }
 
@@ -22,8 +22,12 @@ export function listTags(rows: ConversationState[]): string[] {
   return [...new Set(rows.flatMap((row) => row.tags ?? []))].sort();
 }
 
-export function offerConditions(store: StaffStore, rows: ConversationState[]): Condition[] {
-  const colleagues = listStaff(store).flatMap(({ id }) => (id === store.me.id ? [] : id));
+export function offerConditions(
+  store: StaffStore,
+  rows: ConversationState[],
+  staff: AgentState[],
+): Condition[] {
+  const colleagues = listByName(staff).flatMap(({ id }) => (id === store.me.id ? [] : id));
   const midnight = (daysAgo: number) =>
     new Date(new Date().setHours(-24 * daysAgo, 0, 0, 0)).toJSON();
   const offered: Partial<Record<ConditionName, string[]>> = {
@@ -65,8 +69,10 @@ function valueText(store: StaffStore, [name, value]: Condition): string | undefi
         store.welcome?.priorities?.find((one) => one.name === value) ?? { name: value },
       );
     case "assignee":
-    case "mentioned":
-      return value === "me" ? t("me") : listStaff(store).find(({ id }) => id === value)?.name;
+    case "mentioned": {
+      const colleague = findColleague(store, value);
+      return value === "me" ? t("me") : colleague && agentName(colleague);
+    }
     case "customerId":
       return customerCache.get(value)?.displayName;
     case "startedFrom":

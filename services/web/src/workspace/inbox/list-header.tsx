@@ -7,6 +7,7 @@ import { listOptions } from "../kit/picker";
 import { useCommands } from "../navigation/commands";
 import { lazyComponent } from "../navigation/lazy";
 import { currentRoute, navigate, routeHref } from "../navigation/router";
+import { useColleagueNames, useColleagues } from "../store/colleagues";
 import { useStaffStore, useTeam } from "../store/use-workspace";
 import { describeCondition, offerConditions } from "./conditions";
 import {
@@ -114,13 +115,14 @@ function FilterOptions({ view, query, list, close }: ListHeaderProps & { close()
   const store = useStaffStore();
   useTeam();
   const [text, setText] = useState("");
+  const staff = useColleagues(text);
   const toOption = (condition: Condition) => {
     const words = describeCondition(store, condition);
     const shown =
       text || !words.value ? { label: words.text } : { label: words.value, group: words.name };
     return { value: JSON.stringify(condition), ...shown };
   };
-  const offered = offerConditions(store, list.rows).filter((one) => !isFixed(view, one));
+  const offered = offerConditions(store, list.rows, staff).filter((one) => !isFixed(view, one));
   const options = listOptions({ options: offered.map(toOption) }, text);
   // Only the tags of the loaded rows are known, so any text may be a tag.
   const typedTag = toOption(["tags", text]);
@@ -140,6 +142,7 @@ function FilterOptions({ view, query, list, close }: ListHeaderProps & { close()
 
 function ActiveFilters({ view, query }: ListHeaderProps) {
   const store = useStaffStore();
+  useColleagueNames([query.assignee, query.mentioned]);
   const conditions = listConditions(query).filter((condition) => !isFixed(view, condition));
   const isChanged = `${currentRoute().query}` !== "";
   if (conditions.length === 0 && !(view.name && isChanged)) return null;

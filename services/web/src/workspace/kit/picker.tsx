@@ -33,6 +33,8 @@ interface OptionListProps {
   onPick(value: string): void;
   /** With this, the caller filters the options. */
   onSearch?(query: string): void;
+  /** Lets the caller load further options, which the list still filters. */
+  onType?(query: string): void;
   /** Offers to add a text that is no option yet. */
   create?(text: string): void;
   /** Runs before a choice takes effect. */
@@ -73,10 +75,13 @@ function useOptionSearch(props: OptionListProps) {
   useLayoutEffect(() => {
     document.getElementById(`${id}-${marked}`)?.scrollIntoView({ block: "nearest" });
   }, [marked, query]);
+  // The next list begins with an empty field.
+  useLayoutEffect(() => () => props.onType?.(""), []);
   const search = (text: string) => {
     setQuery(text);
     setMarkedValue(undefined);
     props.onSearch?.(text);
+    props.onType?.(text);
   };
   const pick = ({ value }: PickerOption) => {
     props.close?.();

@@ -6,7 +6,6 @@ import { ChevronLeftIcon, ChevronRightIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { Card, IconButton, LoadFailure, Loading } from "../kit";
 import { useQuery, useStaffStore } from "../store/use-workspace";
-import type { TeamMember } from "./live-data";
 import { LiveRow } from "./live-row";
 import { t } from "./texts";
 
@@ -57,11 +56,10 @@ export function useLiveList(name: keyof typeof LISTS, filter: ListRequest) {
 
 interface SectionProps {
   list: ReturnType<typeof useLiveList>;
-  team: TeamMember[];
   shownAbove?: ConversationState[];
 }
 
-export function ConversationSection({ list, team, shownAbove = [] }: SectionProps) {
+export function ConversationSection({ list, shownAbove = [] }: SectionProps) {
   const { name, tokens, nextToken = "", turnTo } = list;
   const idsAbove = new Set(shownAbove.map((state) => state.conversationId));
   const rows = list.rows.filter((state) => !idsAbove.has(state.conversationId));
@@ -98,7 +96,7 @@ export function ConversationSection({ list, team, shownAbove = [] }: SectionProp
       {rows.length > 0 && (
         <ul class="figure-rows" aria-label={t(`list.${name}`)} aria-busy={list.isLoading}>
           {rows.map((state) => (
-            <LiveRow key={state.conversationId} state={state} team={team} onChange={list.reload} />
+            <LiveRow key={state.conversationId} state={state} onChange={list.reload} />
           ))}
         </ul>
       )}

@@ -4,7 +4,6 @@ import {
   type AgentState,
   type BoardPush,
   type BoardQueue,
-  type Participant,
   parseTimestampMs,
 } from "@frontdesk/client/staff";
 import { formatWaitingTime } from "../durations";
@@ -27,15 +26,12 @@ export function formatLongestWait(queues: BoardQueue[], nowMs: number): string |
   return Number.isFinite(startMs) ? formatWaitingTime(nowMs - startMs) : undefined;
 }
 
-/** Online agents come first. The board lacks the accounts that have never connected. */
-export function listTeam(board: BoardPush | undefined, offline: Participant[] = []): TeamMember[] {
-  const members = new Map<string, TeamMember>();
-  const add = (state: AgentState = {}, chatCount = 0) => {
-    const { id = "", name = "" } = state.agent ?? {};
-    members.set(id, { ...state, id, name, chatCount });
-  };
-  for (const agent of offline) add({ agent, status: "AGENT_STATUS_OFFLINE" });
-  for (const { state, conversationCount } of board?.agents ?? []) add(state, conversationCount);
+/** Online agents come first. */
+export function listTeam({ agents = [] }: BoardPush): TeamMember[] {
+  const members = agents.map(({ state, conversationCount: chatCount = 0 }): TeamMember => {
+    const { id = "", name = "" } = state?.agent ?? {};
+    return { ...state, id, name, chatCount };
+  });
   const rank = ({ status }: TeamMember) => STATUS_ORDER.indexOf(status ?? "");
-  return [...members.values()].sort((a, b) => rank(b) - rank(a) || a.name.localeCompare(b.name));
+  return members.sort((a, b) => rank(b) - rank(a) || a.name.localeCompare(b.name));
 }

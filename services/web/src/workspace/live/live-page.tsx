@@ -1,42 +1,29 @@
 // The page Live: conversations in trouble first, the team beside them, and the queues below.
 
 import type { BoardPush, BoardQueue } from "@frontdesk/client/staff";
-import { useLayoutEffect, useState } from "preact/hooks";
 import { useCurrentTime } from "../../ui/observable-store";
 import { Loading, Notice, Page, Segments } from "../kit";
 import { routeHref, usePageTitle, useRoute } from "../navigation/router";
 import { FigureTiles } from "../reports/figure-tiles";
 import { QuerySelect } from "../reports/query-fields";
 import { changeQuery, readChoice } from "../reports/report-address";
-import { useFrames, useQuery, useStaffStore, useWorkspace } from "../store/use-workspace";
+import { useQuery, useStaffStore } from "../store/use-workspace";
 import { ConversationSection, useLiveList } from "./conversation-section";
-import { formatCount, formatLongestWait, listTeam } from "./live-data";
+import { formatCount, formatLongestWait } from "./live-data";
 import { QueueTable } from "./queue-table";
 import { TeamList } from "./team-list";
 import { t } from "./texts";
+import { useBoard } from "./use-board";
 import "./live.css";
 
 const WEBHOOK_CHECK_INTERVAL_MS = 60_000;
 const SLOW_REFRESH_INTERVAL_MS = 15_000;
 const ORDERS = ["LIST_ORDER_WAITING", "LIST_ORDER_DUE"] as const;
 
-/** The server sends queues and agents only while this page is open. */
-function useBoard(): BoardPush | undefined {
-  const store = useWorkspace();
-  const [board, setBoard] = useState<BoardPush>();
-  useFrames((frame) => frame.board && setBoard(frame.board));
-  useLayoutEffect(() => {
-    if (!store.welcome) return;
-    void store.actions.sendUntilAnswered({ watchBoard: { enabled: true } });
-    return () => void store.actions.sendOrIgnoreError({ watchBoard: { enabled: false } });
-  }, [store, store.welcome]);
-  return board;
-}
-
 export default function LivePage() {
   const { query } = useRoute();
   const store = useStaffStore();
-  const board = useBoard();
+  const { board, ...agents } = useBoard();
   usePageTitle(t("title"));
   useCurrentTime(1_000);
   const [queue, assignee] = [query.get("queue") ?? "", query.get("assignee") ?? ""];
@@ -48,7 +35,6 @@ export default function LivePage() {
     useLiveList(order === "LIST_ORDER_DUE" ? "due" : "unanswered", filter),
     useLiveList("chatting", filter),
   ];
-  const team = listTeam(board, store.team?.offlineAgents);
   const queues = (board?.queues ?? []).map(
     ({ state }) => [state?.queue ?? "", store.queueTitle(state?.queue)] as const,
   );
@@ -74,17 +60,12 @@ export default function LivePage() {
       <LiveTotals board={board} queue={queue} attentionCount={attention.total} />
       <div class="live-columns">
         <div class="stack">
-          <ConversationSection list={attention} team={team} />
+          <ConversationSection list={attention} />
           {others.map((list) => (
-            <ConversationSection
-              key={list.name}
-              list={list}
-              team={team}
-              shownAbove={attention.rows}
-            />
+            <ConversationSection key={list.name} list={list} shownAbove={attention.rows} />
           ))}
         </div>
-        {board ? <TeamList team={team} selectedId={assignee} /> : <Loading />}
+        {board ? <TeamList board={board} {...agents} selectedId={assignee} /> : <Loading />}
       </div>
       {board && <QueueTable queues={board.queues ?? []} selected={queue} />}
     </Page>
@@ -102,8 +83,7 @@ function LiveTotals(props: { board?: BoardPush; queue: string; attentionCount?: 
   const sum = (read: (queue: BoardQueue) => number | undefined) =>
     formatCount(board && queues.reduce((total, queue) => total + (read(queue) ?? 0), 0));
   // Agents can serve several queues, so the queues' numbers cannot be added up.
-  const online =
-    board && (board.agents ?? []).filter(({ state }) => state?.status === "AGENT_STATUS_ONLINE");
+  const online = board && (board.agentsOnline ?? 0);
   const longestWait = formatLongestWait(queues, store.serverTimeMs());
   const tiles = [
     {
@@ -123,7 +103,7 @@ function LiveTotals(props: { board?: BoardPush; queue: string; attentionCount?: 
     },
     {
       title: t("agentsOnline"),
-      value: queue ? sum((one) => one.agentsOnline) : formatCount(online?.length),
+      value: queue ? sum((one) => one.agentsOnline) : formatCount(online),
     },
     {
       title: t("snoozed"),

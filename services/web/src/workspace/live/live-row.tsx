@@ -2,6 +2,7 @@
 
 import { type ConversationState, parseTimestampMs, Rejected } from "@frontdesk/client/staff";
 import { UserPlusIcon } from "lucide-preact";
+import { useState } from "preact/hooks";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentStatusName } from "../agents/agent-status";
 import { channelTitle } from "../channels/site-channels";
@@ -10,15 +11,14 @@ import { Avatar, Badge, OptionList, Popover } from "../kit";
 import { conversationHref } from "../navigation/router";
 import { languageName } from "../page-language";
 import { requestErrorText } from "../problems/request-error-texts";
+import { useColleagues } from "../store/colleagues";
 import { getCustomerName } from "../store/customer-name";
-import { useStaffStore } from "../store/use-workspace";
+import { useStaffStore, useTeam } from "../store/use-workspace";
 import { getDueTone, priorityText, remainingTimeText, targetName } from "../tickets/ticket-texts";
-import type { TeamMember } from "./live-data";
 import { t } from "./texts";
 
 interface LiveRowProps {
   state: ConversationState;
-  team: TeamMember[];
   onChange(): void;
 }
 
@@ -82,14 +82,16 @@ export function LiveRow(props: LiveRowProps) {
   );
 }
 
-function AssigneeOptions({ state, team, onChange, close }: LiveRowProps & { close(): void }) {
+function AssigneeOptions({ state, onChange, close }: LiveRowProps & { close(): void }) {
   const store = useStaffStore();
   const { conversationId = "", assignee } = state;
-  const options = team.map(
-    ({ id, name, status = "AGENT_STATUS_OFFLINE", usedSlots = 0, capacity }) => ({
-      value: id,
-      label: name,
-      leading: <AgentAvatar store={store} agent={{ id, name }} size="xs" status={status} />,
+  useTeam();
+  const [text, setText] = useState("");
+  const options = useColleagues(text).map(
+    ({ agent, status = "AGENT_STATUS_OFFLINE", usedSlots = 0, capacity }) => ({
+      value: agent?.id ?? "",
+      label: agent?.name ?? "",
+      leading: <AgentAvatar store={store} agent={agent} size="xs" status={status} />,
       hint: status === "AGENT_STATUS_ONLINE" ? `${usedSlots}/${capacity}` : agentStatusName(status),
     }),
   );
@@ -109,6 +111,7 @@ function AssigneeOptions({ state, team, onChange, close }: LiveRowProps & { clos
       label={t("assign")}
       options={assignee ? [...options, { value: "", label: t("unassign") }] : options}
       value={assignee?.id}
+      onType={setText}
       onPick={assign}
       close={close}
     />

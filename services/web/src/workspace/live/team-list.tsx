@@ -1,20 +1,32 @@
 // The agents with their status and their load. A click lists only one agent's conversations.
 
-import { parseTimestampMs } from "@frontdesk/client/staff";
-import { useState } from "preact/hooks";
+import { type BoardPush, parseTimestampMs } from "@frontdesk/client/staff";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentStatusName } from "../agents/agent-status";
+import { ColleagueSearch } from "../agents/colleague-search";
 import { shortWaitText } from "../durations";
 import { Badge, Button, Card } from "../kit";
 import { changeQuery } from "../reports/report-address";
 import { useStaffStore } from "../store/use-workspace";
-import type { TeamMember } from "./live-data";
+import { listTeam, type TeamMember } from "./live-data";
 import { t } from "./texts";
+import { AGENTS_PER_STEP, type BoardSelection } from "./use-board";
 
-const ROWS_PER_STEP = 30;
+interface TeamListProps {
+  board: BoardPush;
+  selection: BoardSelection;
+  select(selection: BoardSelection): void;
+  selectedId: string;
+}
 
-export function TeamList({ team, selectedId }: { team: TeamMember[]; selectedId: string }) {
-  const [rowCount, setRowCount] = useState(ROWS_PER_STEP);
+export function TeamList({
+  board,
+  selection: { query, agentLimit },
+  select,
+  selectedId,
+}: TeamListProps) {
+  const { agentCount = 0 } = board;
+  const isLarge = useStaffStore().team?.hasMore;
   const showAll = selectedId && (
     <Button class="link-button" onClick={() => changeQuery({ assignee: "" })}>
       {t("showEverybody")}
@@ -22,14 +34,17 @@ export function TeamList({ team, selectedId }: { team: TeamMember[]; selectedId:
   );
   return (
     <Card title={t("team")} actions={showAll}>
+      {isLarge && (
+        <ColleagueSearch value={query} onInput={(text) => select({ query: text, agentLimit })} />
+      )}
       <ul class="figure-rows live-team">
-        {team.slice(0, rowCount).map((member) => (
+        {listTeam(board).map((member) => (
           <TeamRow key={member.id} member={member} isSelected={member.id === selectedId} />
         ))}
       </ul>
-      {rowCount < team.length && (
-        <Button onClick={() => setRowCount(rowCount + ROWS_PER_STEP)}>
-          {t("showMore", { count: team.length - rowCount })}
+      {agentLimit < agentCount && (
+        <Button onClick={() => select({ query, agentLimit: agentLimit + AGENTS_PER_STEP })}>
+          {t("showMore", { count: agentCount - agentLimit })}
         </Button>
       )}
     </Card>

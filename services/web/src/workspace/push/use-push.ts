@@ -4,6 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { readStoredText, writeStoredText } from "../../ui/browser-storage";
 import { navigate, notificationHref } from "../navigation/router";
 import { closeWorkerNotifications } from "../notifications/service-worker";
+import { spreadOverTeamMs } from "../store/colleagues";
 import type { StaffStore } from "../store/staff-store";
 
 /** A person's wish for this device. It outlasts the sign-in, which the subscription does not. */
@@ -25,11 +26,14 @@ export function usePush(store: StaffStore): void {
   const openId = document.hidden ? undefined : store.chats.selected?.id;
   useEffect(() => void (openId && closeWorkerNotifications(openId)), [openId]);
   // It rises when a push service drops a device, which may be this one.
-  const [revision, setRevision] = useState<number>();
-  useEffect(
-    () => store.onFrame(({ inbox }) => inbox && setRevision(inbox.featureRevisions?.push)),
-    [],
-  );
+  const [revision, setRevision] = useState(0);
+  useEffect(() => {
+    const follow = (next = 0) => setRevision((known) => Math.max(known, next));
+    return store.onFrame(
+      ({ inbox }) =>
+        inbox && setTimeout(follow, spreadOverTeamMs(store), inbox.featureRevisions?.push),
+    );
+  }, []);
   useEffect(() => {
     if (!store.welcome || !readPushChoice(store)) return;
     // The next connection tries again.

@@ -19,6 +19,7 @@ import {
 } from "../kit";
 import { currentRoute } from "../navigation/router";
 import { describeProblem } from "../problems/problem-texts";
+import { findColleague, useColleagueNames, useColleagues } from "../store/colleagues";
 import { useStaffStore } from "../store/use-workspace";
 import { FigureTiles } from "./figure-tiles";
 import { QueryNumber, readNumber } from "./query-fields";
@@ -85,10 +86,14 @@ export function ReplayView({ scope }: { scope: ReportScope }) {
 }
 
 function AbsentAgentsField({ ids }: { ids: string[] }) {
-  const { agents = [], offlineAgents = [] } = useStaffStore().team ?? {};
-  const people = [...agents.map(({ agent }) => agent), ...offlineAgents];
-  const options = people.map((one) => ({ value: one?.id ?? "", label: one?.name ?? "" }));
-  const names = options.filter(({ value }) => ids.includes(value)).map(({ label }) => label);
+  const store = useStaffStore();
+  const [text, setText] = useState("");
+  const options = useColleagues(text).map(({ agent }) => ({
+    value: agent?.id ?? "",
+    label: agent?.name ?? "",
+  }));
+  useColleagueNames(ids);
+  const names = ids.flatMap((id) => findColleague(store, id)?.name ?? []);
   const toggle = (id: string) =>
     changeQuery({ absent: ids.includes(id) ? ids.filter((one) => one !== id) : [...ids, id] });
   return (
@@ -97,6 +102,7 @@ function AbsentAgentsField({ ids }: { ids: string[] }) {
       Icon={UserMinusIcon}
       options={options}
       value={ids}
+      onType={setText}
       onPick={toggle}
     >
       <span class="truncated">

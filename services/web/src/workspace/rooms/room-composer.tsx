@@ -7,12 +7,12 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { countExcessCharacters } from "../../ui/text-limit";
 import { ComposerField, type FieldControls } from "../composer/composer-field";
 import { ExcessNotice } from "../composer/excess-notice";
-import { listColleagues, useColleagueSuggestions } from "../composer/mention-picker";
+import { useColleagueSuggestions } from "../composer/mention-picker";
 import { SuggestionList } from "../composer/suggestion-list";
 import { IconButton } from "../kit";
 import { currentRoute, navigate } from "../navigation/router";
 import { findMentionedColleagueIds } from "../store/mentions";
-import { useStaffStore, useWorkspace } from "../store/use-workspace";
+import { useWorkspace } from "../store/use-workspace";
 import { getRoomList } from "./room-list";
 import { t } from "./texts";
 
@@ -46,11 +46,10 @@ function useRoomDraft(roomId: string) {
 }
 
 export function RoomComposer({ roomId = "", name = "", colleagueId }: Room) {
-  const colleagues = listColleagues(useStaffStore(), false);
   const { draft, excess, write, send } = useRoomDraft(roomId);
   const controls = useRef<FieldControls>(null);
   const [typedText, setTypedText] = useState("");
-  const mentions = useColleagueSuggestions(colleagueId ? [] : colleagues, draft, {
+  const mentions = useColleagueSuggestions(colleagueId ? "nobody" : "people", draft, {
     typedText,
     insert: (...text) => controls.current?.insert(...text),
     closeLists: () => setTypedText(""),

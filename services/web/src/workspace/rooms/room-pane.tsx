@@ -40,7 +40,7 @@ export function RoomPane(room: Room) {
 function RoomLog({ room, beforeSeq }: { room: Room; beforeSeq: number }) {
   const rooms = getRoomList(useWorkspace());
   const request = { roomId: room.roomId, beforeSeq, markRead: !document.hidden };
-  const page = useQuery("ReadRoom", request, { deps: [rooms.revision, room.lastSeq] });
+  const page = useQuery("ReadRoom", request, { deps: [room.lastSeq, room.erasureCount] });
   const messages = page.data?.messages?.toReversed() ?? [];
   const { scrollContainer, onScroll } = useScrollToEnd();
   const hasEarlier = messages.length === PAGE_SIZE && messages[0]?.seq !== 1;

@@ -2,9 +2,9 @@
 
 import type { EnsureRoomRequest } from "@frontdesk/client/api";
 import { HashIcon, MessagesSquareIcon, PlusIcon } from "lucide-preact";
-import { useEffect } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { AgentAvatar } from "../agents/agent-avatar";
-import { listColleagues } from "../composer/mention-picker";
+import { useOtherColleagues } from "../composer/mention-picker";
 import { EmptyState, LoadFailure, Loading, Picker } from "../kit";
 import { navigate, routeHref, useRoute } from "../navigation/router";
 import { useTeam, useWorkspace } from "../store/use-workspace";
@@ -24,6 +24,8 @@ export default function RoomsPage() {
   const listed = all?.filter((one) => !one.colleagueId || one.lastSeq || one === room);
   listed?.sort((a, b) => Number(!!a.colleagueId) - Number(!!b.colleagueId));
   useTeam();
+  const [text, setText] = useState("");
+  const colleagues = useOtherColleagues(text, false);
   useEffect(() => void reload(), []);
   const open = (request: EnsureRoomRequest) =>
     store.attempt(async () => {
@@ -39,7 +41,8 @@ export default function RoomsPage() {
           label={t("new")}
           placeholder={t("newHint")}
           Icon={PlusIcon}
-          options={listColleagues(store, false).map(({ id, name }) => ({ value: id, label: name }))}
+          options={colleagues.map(({ id, name }) => ({ value: id, label: name }))}
+          onType={setText}
           onPick={(colleagueId) => open({ colleagueId })}
           create={(name) => open({ name })}
         >

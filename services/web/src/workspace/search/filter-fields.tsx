@@ -1,7 +1,10 @@
 // The conditions of a search besides its words.
 
-import { listStaff } from "../inbox/conditions";
+import { useState } from "preact/hooks";
+import { ColleagueSearch } from "../agents/colleague-search";
+import { listByName } from "../inbox/conditions";
 import { bindText, renderOptions } from "../kit";
+import { findColleague, useColleagueNames, useColleagues } from "../store/colleagues";
 import { useStaffStore, useTeam } from "../store/use-workspace";
 import {
   type FilterKey,
@@ -18,10 +21,20 @@ export interface FilterProps {
 
 type Choice = [value: string, title: string];
 
+/** The chosen agent stays a choice during a search for others. */
+function useAgentChoices(text: string, chosenId: string | undefined): Choice[] {
+  useColleagueNames([chosenId]);
+  const chosen = findColleague(useStaffStore(), chosenId);
+  const staff = useColleagues(text).filter(({ agent }) => agent?.id !== chosenId);
+  if (chosen) staff.push({ agent: chosen });
+  return listByName(staff).map(({ id, name }): Choice => [id, name]);
+}
+
 export function FilterFields({ filter, onChange }: FilterProps) {
   const store = useStaffStore();
   const team = useTeam();
-  const agents = listStaff(store).map(({ id, name }): Choice => [id, name]);
+  const [agentText, setAgentText] = useState("");
+  const agents = useAgentChoices(agentText, filter.agent);
   const queues = (team?.queues ?? []).map((queue): Choice => [queue, store.queueTitle(queue)]);
   const states = (Object.keys(SEARCHED_STATES) as (keyof typeof SEARCHED_STATES)[]).map(
     (state): Choice => [state, t(`state.${state}`)],
@@ -37,6 +50,9 @@ export function FilterFields({ filter, onChange }: FilterProps) {
         <label class="field-label" for={control.id}>
           {t(`filter.${key}`)}
         </label>
+        {key === "agent" && team?.hasMore && (
+          <ColleagueSearch value={agentText} onInput={setAgentText} />
+        )}
         {kind === "text" && <input maxLength={MAX_FILTER_LENGTH} autocomplete="off" {...control} />}
         {kind === "date" && <input type="date" {...control} />}
         {Array.isArray(kind) && (

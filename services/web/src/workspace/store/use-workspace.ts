@@ -14,6 +14,8 @@ const ID_PATTERN = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
 /** Stands for a damaged id in an address, which could make the server end the connection. */
 const UNKNOWN_ID = "00000000-0000-7000-8000-000000000000";
 
+export const isWellFormedId = (id: string) => ID_PATTERN.test(id);
+
 export const StoreContext = createContext<StaffStore | undefined>(undefined);
 
 export function useStaffStore(): StaffStore {
@@ -39,14 +41,14 @@ export function useFrames(listener: (frame: ServerFrame) => void): void {
 export function useChat(id: string | undefined, state?: ConversationState): StaffChat | undefined {
   const { chats } = useWorkspace();
   const chat = useMemo(
-    () => (id ? chats.open(ID_PATTERN.test(id) ? id : UNKNOWN_ID, state) : undefined),
+    () => (id ? chats.open(isWellFormedId(id) ? id : UNKNOWN_ID, state) : undefined),
     [chats, id],
   );
   useLayoutEffect(() => chat && chats.select(chat), [chats, chat]);
   return chat;
 }
 
-/** The colleagues and queues. The known ones show at once, while they are loaded again. */
+/** The queues and the most available colleagues. The known ones show while they load again. */
 export function useTeam(): Team | undefined {
   const store = useWorkspace();
   useEffect(() => {

@@ -2,21 +2,21 @@
 
 import type { AgentState } from "@frontdesk/client/staff";
 import { UserXIcon } from "lucide-preact";
+import { useState } from "preact/hooks";
 import { AgentAvatar } from "../../agents/agent-avatar";
 import { agentName } from "../../agents/agent-name";
-import { availabilityText, compareAvailability } from "../../agents/colleague-picker";
+import { availabilityText } from "../../agents/colleague-picker";
 import type { PickerOption } from "../../kit";
+import { useColleagues } from "../../store/colleagues";
 import { useStaffStore, useTeam } from "../../store/use-workspace";
 import { t } from "../texts";
 
 /** The empty value means nobody. A live chat goes only to a colleague who is online. */
-export function useAssigneeOptions(isLive = false): PickerOption[] {
+export function useAssigneeOptions(isLive = false) {
   const store = useStaffStore();
-  const { agents = [], offlineAgents = [] } = useTeam() ?? {};
-  const offline = offlineAgents.map(
-    (agent): AgentState => ({ agent, status: "AGENT_STATUS_OFFLINE" }),
-  );
-  const colleagues = [...agents.toSorted(compareAvailability), ...offline].filter(
+  useTeam();
+  const [text, onType] = useState("");
+  const colleagues = useColleagues(text).filter(
     ({ agent, status }) =>
       agent?.id !== store.me.id && (!isLive || status === "AGENT_STATUS_ONLINE"),
   );
@@ -26,9 +26,10 @@ export function useAssigneeOptions(isLive = false): PickerOption[] {
     hint: availabilityText(state),
     leading: <AgentAvatar store={store} agent={state.agent} size="xs" />,
   });
-  return [
+  const options: PickerOption[] = [
     { ...describe({ agent: store.me }), hint: t("you") },
     ...colleagues.map(describe),
     { value: "", label: t("noAssignee"), leading: <UserXIcon /> },
   ];
+  return { options, onType };
 }

@@ -55,7 +55,7 @@ function AssignDialog(props: ChatDialogProps) {
   return (
     <PickerDialog
       label={t("command.assign")}
-      options={useAssigneeOptions(props.chat.isLive)}
+      {...useAssigneeOptions(props.chat.isLive)}
       value={props.chat.ticket.assignee?.id ?? ""}
       onPick={(agentId) => assignConversation(props, agentId)}
       close={props.close}
