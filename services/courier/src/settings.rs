@@ -5,15 +5,19 @@ use frontdesk_runtime::outbound::NetworkRange;
 use frontdesk_runtime::outbound::OutboundClient;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::num::NonZeroU8;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
+
+/// At half a second each, they send 16 emails a second.
+const DEFAULT_SMTP_CONNECTIONS: NonZeroU8 = NonZeroU8::new(8).expect("8 is not 0");
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CourierSettings {
-    /// Seconds between two checks for new events, 1–3,600. Search and mail see the messages of an
-    /// open chat within this time. Webhooks do not wait for the check, nor do answers to a visitor
-    /// who has left contact details or written by mail. Search needs a minute for each 5,000 chats.
+    /// Seconds between two checks for new events, 1–3,600. Email sees the messages of an open chat
+    /// within this time. Webhooks and search do not wait for the check, nor do answers to a visitor
+    /// who has left contact details or written by email.
     pub check_secs: u64,
     /// Seconds between two looks at the page Health, 1–3,600. Administrators get a notice about a
     /// problem that has lasted this long.
@@ -25,6 +29,8 @@ pub struct CourierSettings {
     pub smtp_url: String,
     /// A PEM file with authorities that are trusted for the SMTP server, besides the system's.
     pub smtp_ca_file: Option<PathBuf>,
+    /// Emails that one site sends at once. Mail servers limit the connections of one client.
+    pub smtp_connections: NonZeroU8,
     /// The mailbox for incoming mail: `imaps://USER:PASSWORD@HOST/INBOX`. Empty: no mailbox.
     pub imap_url: String,
     /// A PEM file with the authorities that are trusted for the IMAP server, instead of the
@@ -74,6 +80,7 @@ impl Default for CourierSettings {
             public_url: String::new(),
             smtp_url: String::new(),
             smtp_ca_file: None,
+            smtp_connections: DEFAULT_SMTP_CONNECTIONS,
             imap_url: String::new(),
             imap_ca_file: None,
             imap_poll_secs: 30,

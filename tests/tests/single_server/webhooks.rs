@@ -271,12 +271,12 @@ async fn removed_message_is_in_no_file_search_result_or_later_webhook() {
 #[tokio::test(flavor = "multi_thread")]
 async fn dead_receiver_causes_no_storm_and_loses_nothing() {
     /// The failures before the webhook slows down, and the deliveries that are then under way.
-    const FIRST_ATTEMPTS: usize = 2 * 64;
+    const FIRST_ATTEMPTS: usize = 64 + 256;
     let site = WebhookSite::start(ServerOptions::default()).await;
     site.receiver.answer_with(|_| StatusCode::SERVICE_UNAVAILABLE);
     let started_at = Instant::now();
     let mut ids = Vec::new();
-    for _ in 0..10 {
+    for _ in 0..20 {
         let chats = futures::future::join_all((0..18).map(|_| site.start_chat(&["Hello"]))).await;
         ids.extend(chats.iter().map(|chat| chat.id().to_owned()));
     }

@@ -37,10 +37,10 @@ impl Subscriber for AssistantSubject {
         SubscriberProfile {
             name: "assistant".into(),
             kind: "assistant",
-            pace: Pace::Lazy,
+            pace: Pace::ForAssistant,
             start: SubscriberStart::WhenAdded,
-            // Most of them wait for a model.
-            max_concurrency: 64,
+            // Most of them wait for a model: 60 turns a second, of 4 s each.
+            max_concurrency: 256,
         }
     }
 

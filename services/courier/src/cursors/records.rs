@@ -69,6 +69,23 @@ pub(crate) struct SubscriberCursor {
 }
 
 impl SubscriberCursor {
+    /// The cursor of a conversation that the subscriber has not seen yet.
+    pub(crate) fn unstored(conversation: ConversationId) -> Self {
+        Self {
+            conversation,
+            seq: Seq::ZERO,
+            head: Seq::ZERO,
+            generation: 0,
+            revision: 0,
+            due_at: None,
+            attempts: 0,
+            failing_since: None,
+            last_error: None,
+            is_live: false,
+            erased_at: None,
+        }
+    }
+
     /// A text that is not JSON counts as a problem without a code.
     pub(crate) fn last_problem(&self) -> Option<Problem> {
         let stored = self.last_error.as_deref()?;

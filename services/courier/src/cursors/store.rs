@@ -10,12 +10,13 @@ use super::records::{
 };
 use crate::store::CourierStore;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
-use frontdesk_core::time::Timestamp;
+use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_store::desk::{
     FeatureTables, PersonalData, Row, Statement, StoreResult, as_json, as_list,
 };
 use frontdesk_store::sql;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use uuid::Uuid;
 
 pub(crate) const TABLES: FeatureTables = FeatureTables {
@@ -153,13 +154,17 @@ impl CourierStore {
         heads.sort_by_key(|one| (one.subscriber, one.conversation, Reverse(one.head)));
         heads.dedup_by_key(|one| (one.subscriber, one.conversation));
         for chunk in heads.chunks(ROWS_PER_STEP) {
+            // Most heads of a check are known. `ON CONFLICT` alone would lock each of their rows.
             let insert = sql!(
                 "INSERT INTO subscribers AS c (site, subscriber, conversation, head, due_at)
                 SELECT s.site, s.name, h.conversation, h.head, h.due_at
                 FROM subscriptions AS s, (SELECT unnest($2::text[]) AS name,
                     unnest($3::uuid[]) AS conversation, unnest($4::bigint[]) AS head,
                     unnest($5::bigint[]) AS due_at) AS h
-                WHERE s.site = $1 AND s.name = h.name /*postgres ORDER BY s.name, h.conversation*/
+                WHERE s.site = $1 AND s.name = h.name
+                /*postgres AND (SELECT head >= h.head AND generation >= s.generation FROM subscribers
+                    WHERE site = $1 AND subscriber = h.name AND conversation = h.conversation
+                ) IS NOT TRUE ORDER BY s.name, h.conversation*/
                 ON CONFLICT (site, subscriber, conversation) DO UPDATE
                 SET head = greatest(c.head, excluded.head),
                     due_at = CASE WHEN c.attempts > 0 AND c.generation >= {CURRENT_GENERATION}
@@ -175,6 +180,29 @@ impl CourierStore {
             self.execute(insert).await?;
         }
         Ok(())
+    }
+
+    pub(crate) async fn find_cursors(
+        &self,
+        site: &SiteId,
+        name: &str,
+        conversations: &[ConversationId],
+    ) -> StoreResult<BTreeMap<ConversationId, SubscriberCursor>> {
+        if conversations.is_empty() {
+            return Ok(BTreeMap::new());
+        }
+
+        // With `= ANY`, PostgreSQL may read all cursors of the subscriber.
+        let select = sql!(
+            "/*postgres SELECT c.* FROM unnest($3::uuid[]) AS wanted, LATERAL (*/
+            SELECT {CURSOR_COLUMNS} FROM subscribers WHERE {OF_SUBSCRIBER}
+                AND conversation = /*sqlite $3*/ /*postgres wanted LIMIT 1) AS c*/",
+            site,
+            name,
+            as_list(conversations),
+        );
+        let found = self.fetch_all(select, read_cursor).await?;
+        Ok(found.into_iter().map(|cursor| (cursor.conversation, cursor)).collect())
     }
 
     pub(crate) async fn list_due_cursors(
@@ -202,17 +230,26 @@ impl CourierStore {
         name: &str,
         now: Timestamp,
     ) -> StoreResult<Option<Timestamp>> {
+        self.find_first_due_time(site, name, now + Millis::new(1)).await
+    }
+
+    pub(crate) async fn find_first_due_time(
+        &self,
+        site: &SiteId,
+        name: &str,
+        earliest: Timestamp,
+    ) -> StoreResult<Option<Timestamp>> {
         let select = sql!(
-            "SELECT due_at FROM {DUE_CURSORS} WHERE {OF_SUBSCRIBER} AND due_at > $3
+            "SELECT due_at FROM {DUE_CURSORS} WHERE {OF_SUBSCRIBER} AND due_at >= $3
             ORDER BY due_at LIMIT 1",
             site,
             name,
-            now,
+            earliest,
         );
         self.fetch_optional(select, Row::read).await
     }
 
-    /// Stores the cursors whose revision has not changed. Never creates a cursor or lowers a head.
+    /// Stores the cursors whose revision has not changed; a missing one has 0. Never lowers a head.
     /// A cursor becomes due at `now` if new events or a replay have arrived since it was read.
     pub(crate) async fn save_cursors(
         &self,
@@ -235,17 +272,19 @@ impl CourierStore {
                 unnest($10::bigint[]) AS attempts, unnest($11::bigint[]) AS failing_since,
                 unnest($12::text[]) AS last_error, unnest($13::boolean[]) AS is_live,
                 unnest($14::bigint[]) AS erased_at) AS u
-            WHERE revision = (SELECT revision FROM subscribers
-                WHERE {OF_SUBSCRIBER} AND conversation = u.conversation /*postgres FOR UPDATE*/)
+            WHERE revision - 1 = coalesce((SELECT revision FROM subscribers
+                WHERE {OF_SUBSCRIBER} AND conversation = u.conversation /*postgres FOR UPDATE*/),
+                (SELECT 0 FROM subscriptions WHERE site = $1 AND name = $2))
             ON CONFLICT (site, subscriber, conversation) DO UPDATE
             SET seq = excluded.seq, head = greatest(c.head, excluded.head),
-                generation = excluded.generation, revision = c.revision + 1,
+                generation = excluded.generation, revision = excluded.revision,
                 due_at = CASE WHEN c.conversation = ANY($15)
                         AND (c.head > excluded.head OR excluded.generation < {CURRENT_GENERATION})
                     THEN least(coalesce(excluded.due_at, $3), $3) ELSE excluded.due_at END,
                 attempts = excluded.attempts, failing_since = excluded.failing_since,
                 last_error = excluded.last_error, is_live = excluded.is_live,
-                erased_at = excluded.erased_at",
+                erased_at = excluded.erased_at
+            WHERE c.revision = excluded.revision - 1",
             site,
             name,
             now,
@@ -253,7 +292,7 @@ impl CourierStore {
             as_list(cursors().map(|cursor| cursor.seq)),
             as_list(cursors().map(|cursor| cursor.head)),
             as_list(cursors().map(|cursor| cursor.generation)),
-            as_list(cursors().map(|cursor| cursor.revision)),
+            as_list(cursors().map(|cursor| cursor.revision + 1)),
             as_list(cursors().map(|cursor| cursor.due_at)),
             as_list(cursors().map(|cursor| cursor.attempts)),
             as_list(cursors().map(|cursor| cursor.failing_since)),

@@ -14,6 +14,7 @@ frontdesk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
     subscriptions_keep_their_start_and_replays,
     new_heads_make_cursors_due,
     outdated_cursor_update_is_rejected,
+    first_save_creates_the_cursor_once,
     failed_cursors_wait_until_they_are_resumed,
     cursors_of_removed_subscribers_and_erased_chats_go_away,
 );
@@ -175,8 +176,29 @@ async fn outdated_cursor_update_is_rejected(desk: &mut TestStore) {
         |seq| SubscriberCursor { seq: Seq::new(seq), due_at: Some(time(100)), ..finished(&read) };
     table.save(timer_at_seq(8), 20).await;
     table.save(timer_at_seq(3), 30).await;
-    table.save(SubscriberCursor { conversation: conversation_id(2), ..timer_at_seq(1) }, 30).await;
+    let removed =
+        SubscriberCursor { conversation: conversation_id(2), revision: 1, ..timer_at_seq(1) };
+    table.save(removed, 30).await;
     assert_eq!(table.schedule().await, [(8, 9, 100)]);
+}
+
+async fn first_save_creates_the_cursor_once(desk: &mut TestStore) {
+    let table = CursorTable::create(desk).await;
+    let ids = [1, 2, 3].map(conversation_id);
+    let finished_at = |id, head| {
+        finished(&SubscriberCursor { head: Seq::new(head), ..SubscriberCursor::unstored(id) })
+    };
+
+    table.save(finished_at(ids[0], 4), 10).await;
+    table.save(finished_at(ids[0], 2), 20).await;
+    // A check finds a later event during the first call.
+    table.raise(&[(2, 5)], 25).await;
+    table.save(finished_at(ids[1], 3), 30).await;
+
+    let found = table.desk.find_cursors(&table.site, NAME, &ids).await.expect("cannot read");
+    assert_eq!(found.len(), 2);
+    assert_eq!(found[&ids[0]], SubscriberCursor { revision: 1, ..finished_at(ids[0], 4) });
+    assert_eq!(table.schedule().await, [(3, 5, 30)]);
 }
 
 async fn failed_cursors_wait_until_they_are_resumed(desk: &mut TestStore) {
@@ -226,6 +248,7 @@ async fn cursors_of_removed_subscribers_and_erased_chats_go_away(desk: &mut Test
     assert_eq!(table.due(50).await.len(), 2_098);
     assert_eq!(desk.remove_subscription(site, NAME).await, Ok(()));
     table.raise(&[(1, 5)], 60).await;
+    table.save(failed(&SubscriberCursor::unstored(conversation_id(1)), 60, Some(70)), 60).await;
     assert_eq!(table.schedule().await, []);
     assert_eq!(desk.list_subscriptions(site).await.map(|all| all.len()), Ok(1));
 }

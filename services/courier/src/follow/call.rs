@@ -70,7 +70,10 @@ pub(super) async fn call_subscriber(
     });
 
     count_batch(kind, outcome_label(&outcome.next));
-    let update = advance_cursor(cursor, &batch, outcome);
+    let mut update = advance_cursor(cursor, &batch, outcome);
+    // The checks need not look for plain messages, because none of them concerns the assistant.
+    update.cursor.is_live &= lane.profile.pace != Pace::ForAssistant;
+
     // An earlier call may have stored something after the desk erased the conversation.
     if batch.summary.erased
         && let Err(error) = site.context.store.erase_courier_data(&site.id, batch.summary.id).await

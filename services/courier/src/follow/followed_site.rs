@@ -1,66 +1,27 @@
-//! The state that the tasks of one site share, and the task that stores its notices.
+//! The state that the tasks of one site share. It passes notices to the lanes.
 
-use super::Pace;
 use super::lane::LaneHandle;
+use super::noticed_heads::{MAX_TIME_IN_MEMORY, NoticedHead};
 use super::pages::PageReader;
-use super::pauses::FailureStreak;
+use super::site_load::SiteLoad;
 use crate::CourierContext;
 use crate::cursors::ChangeSignal;
 use crate::cursors::records::RaisedHead;
 use crate::store::store_error_to_api_error;
-use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::{ApiError, HeadNotice};
 use parking_lot::Mutex;
-use std::collections::HashMap;
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::sync::{Notify, Semaphore};
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
-/// Conversations for which notices may wait: about 1 MiB. The next check finds all others.
-const MAX_WAITING_NOTICES: usize = 16_384;
-/// Each change of a live chat adds this much to a debt that time pays off. So a rush means more than
-/// 50 changes a second.
-const DEBT_PER_CHANGE: Duration = Duration::from_millis(20);
-const DEBT_OF_SPIKE: Duration = Duration::from_secs(5);
-const MAX_DEBT: Duration = Duration::from_secs(8);
-/// In a rush, lists and search take all changes that a conversation has within this time together.
-const GATHERING_TIME: Duration = Duration::from_secs(2);
-const GATHERING_STEP: Duration = Duration::from_millis(500);
-const LIVE_SEARCH_DELAY: Millis = Millis::from_secs(30);
-
-/// The work that waits for either the background lanes or the others.
+/// Either the background lanes or the others.
 #[derive(Default)]
 pub(super) struct LaneGroup {
     pub(super) is_background: bool,
     /// Fires when the heads of live conversations should be compared.
     pub(super) live_check_request: Notify,
-    /// Each with the time since which it waits.
-    notices: Mutex<HashMap<ConversationId, (HeadNotice, Instant)>>,
-    new_notices: Notify,
-}
-
-impl LaneGroup {
-    fn merge_notices(&self, notices: &[HeadNotice]) {
-        let mut waiting = self.notices.lock();
-        let now = Instant::now();
-        for &notice in notices.iter().filter(|n| n.changes_summary || !self.is_background) {
-            if let Some((earlier, _)) = waiting.get_mut(&notice.conversation) {
-                earlier.merge_with(notice);
-            } else if waiting.len() < MAX_WAITING_NOTICES {
-                waiting.insert(notice.conversation, (notice, now));
-            }
-        }
-        self.new_notices.notify_one();
-    }
-
-    fn take_notices(&self, min_age: Duration) -> Vec<HeadNotice> {
-        let mut waiting = self.notices.lock();
-        let now = Instant::now();
-        let old = waiting.extract_if(|_, (_, since)| now - *since >= min_age);
-        old.map(|(_, (notice, _))| notice).collect()
-    }
 }
 
 pub(super) struct FollowedSite {
@@ -73,7 +34,7 @@ pub(super) struct FollowedSite {
     pub(super) check_request: Notify,
     lanes: Mutex<Vec<Arc<LaneHandle>>>,
     pub(super) groups: [LaneGroup; 2],
-    debt_paid_at: Mutex<Instant>,
+    load: Mutex<SiteLoad>,
 }
 
 impl FollowedSite {
@@ -87,7 +48,7 @@ impl FollowedSite {
             lanes: Mutex::default(),
             groups: [false, true]
                 .map(|is_background| LaneGroup { is_background, ..Default::default() }),
-            debt_paid_at: Mutex::new(Instant::now()),
+            load: Mutex::new(SiteLoad::new()),
         }
     }
 
@@ -104,40 +65,39 @@ impl FollowedSite {
         lanes.filter(|lane| lane.profile.pace.is_background() == group.is_background).collect()
     }
 
-    pub(super) fn is_in_spike(&self) -> bool {
-        *self.debt_paid_at.lock() > Instant::now() + DEBT_OF_SPIKE
+    pub(super) fn current_load(&self) -> SiteLoad {
+        *self.load.lock()
     }
 
     pub(super) fn queue_notices(&self, notices: &[HeadNotice]) {
-        let changes = notices.iter().filter(|n| n.is_live && n.changes_summary).count() as u32;
-        let mut paid_at = self.debt_paid_at.lock();
-        let now = Instant::now();
-        *paid_at = (now.max(*paid_at) + DEBT_PER_CHANGE * changes).min(now + MAX_DEBT);
-        self.groups.iter().for_each(|group| group.merge_notices(notices));
-    }
+        self.load.lock().count_notices(notices);
+        let load = self.current_load();
 
-    /// Never returns.
-    pub(super) async fn store_notices(&self, group: &LaneGroup) {
-        let mut failures = FailureStreak::default();
-        loop {
-            group.new_notices.notified().await;
-            let mut min_age = Duration::ZERO;
-            if group.is_background && self.is_in_spike() {
-                sleep(GATHERING_STEP).await;
-                min_age = GATHERING_TIME;
-                // Younger notices stay for the next step.
-                group.new_notices.notify_one();
-            }
-
-            let notices = group.take_notices(min_age);
-            match self.raise_heads(&self.lanes_of_group(group), &notices).await {
-                Ok(()) => failures.reset(),
-                Err(error) => {
-                    group.merge_notices(&notices);
-                    sleep(failures.record_failure("notices", &error)).await;
+        for lane in self.lanes() {
+            let mut noticed = lane.noticed.lock();
+            for notice in notices {
+                if let Some(delay) = load.delay_of_notice(lane.profile.pace, notice) {
+                    noticed.add_head(notice.conversation, notice.head, delay);
+                    lane.wake.notify_one();
                 }
             }
         }
+    }
+
+    /// Lets these heads wait in the table.
+    pub(super) async fn store_noticed_heads(
+        &self,
+        lane: &LaneHandle,
+        noticed: &[NoticedHead],
+    ) -> Result<(), ApiError> {
+        let now = self.context.clock.now();
+        let heads = Vec::from_iter(noticed.iter().map(|one| RaisedHead {
+            subscriber: &lane.profile.name,
+            conversation: one.conversation,
+            head: one.head,
+            due_at: now + Millis::from(one.due_at.saturating_duration_since(Instant::now())),
+        }));
+        self.store_heads(heads).await
     }
 
     /// Makes the lanes' cursors due where these heads are new to them and concern them.
@@ -147,23 +107,22 @@ impl FollowedSite {
         notices: &[HeadNotice],
     ) -> Result<(), ApiError> {
         let now = self.context.clock.now();
-        let is_in_spike = self.is_in_spike();
+        let load = self.current_load();
         let mut heads = Vec::new();
-        for &HeadNotice { conversation, head, changes_summary, is_live, may_concern_email } in
-            notices
-        {
+        for notice in notices {
             for lane in lanes {
-                let due_at = match lane.profile.pace {
-                    Pace::Prompt => now,
-                    _ if !changes_summary => continue,
-                    Pace::ForEmail if !may_concern_email => continue,
-                    Pace::ForSearch if is_in_spike && is_live && !may_concern_email => {
-                        now + LIVE_SEARCH_DELAY
-                    }
-                    _ => now,
-                };
-                let subscriber = &lane.profile.name;
-                heads.push(RaisedHead { subscriber, conversation, head, due_at });
+                let Some(delay) = load.delay_of_notice(lane.profile.pace, notice) else { continue };
+                heads.push(RaisedHead {
+                    subscriber: &lane.profile.name,
+                    conversation: notice.conversation,
+                    head: notice.head,
+                    // These events are late already, so only the long delay of a spike applies.
+                    due_at: if delay > MAX_TIME_IN_MEMORY {
+                        now + Millis::from(delay)
+                    } else {
+                        now
+                    },
+                });
             }
         }
         self.store_heads(heads).await

@@ -1,4 +1,4 @@
-//! The task of one subscriber of one site. It takes due cursors from the table, calls the
+//! The task of one subscriber of one site. It takes notices and due cursors, calls the
 //! subscriber for many conversations at once, and stores their new cursors together. It never has
 //! two calls for one conversation.
 
@@ -6,6 +6,7 @@ use super::call::{PAUSE_AFTER_DEFECT, call_subscriber, postpone_cursor};
 use super::catch_up::advance_catch_up;
 use super::followed_site::FollowedSite;
 use super::metrics::LaneBacklog;
+use super::noticed_heads::{NoticedHead, NoticedHeads};
 use super::pauses::FailureStreak;
 use super::{Pace, Subscriber, SubscriberProfile};
 use crate::cursors::records::{CursorCounts, CursorUpdate, SubscriberCursor, Subscription};
@@ -16,20 +17,22 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::tasks;
 use parking_lot::Mutex;
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, Semaphore};
 use tokio::task::{AbortHandle, Id, JoinError, JoinSet};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 
-/// Calls that may run or wait in memory. All others wait in the table.
-const MAX_STARTED_CALLS: usize = 256;
+/// Calls that one round begins. All others wait in the table.
+const CALLS_PER_ROUND: usize = 256;
 /// Pause after a round, so that the next one stores many cursors in one transaction.
 const PROMPT_PAUSE: Duration = Duration::from_millis(20);
 const LAZY_PAUSE: Duration = Duration::from_millis(150);
-/// In a rush, background lanes rest this long after a round: at most 850 conversations a second.
+/// The pause of a lane that keeps up, although it yields to the chats.
+const YIELDING_PAUSE: Duration = Duration::from_millis(500);
+/// In a spike, lists and search work off a backlog at no more than 850 conversations a second.
 const SPIKE_PAUSE: Duration = Duration::from_millis(300);
 /// Another process may have started a replay.
 const MAX_SUBSCRIPTION_AGE: Duration = Duration::from_secs(2);
@@ -41,6 +44,7 @@ pub(super) struct LaneHandle {
     pub(super) profile: SubscriberProfile,
     /// Fires when cursors may have become due.
     pub(super) wake: Notify,
+    pub(super) noticed: Mutex<NoticedHeads>,
     current: Mutex<(Arc<dyn Subscriber>, Arc<SiteConfig>)>,
     backlog: Mutex<LaneBacklog>,
     call_permits: Semaphore,
@@ -50,9 +54,10 @@ impl LaneHandle {
     pub(super) fn new(subscriber: Arc<dyn Subscriber>, config: Arc<SiteConfig>) -> Self {
         let profile = subscriber.profile();
         Self {
-            call_permits: Semaphore::new(profile.max_concurrency.clamp(1, MAX_STARTED_CALLS)),
+            call_permits: Semaphore::new(profile.max_concurrency.max(1)),
             profile,
             wake: Notify::new(),
+            noticed: Mutex::default(),
             current: Mutex::new((subscriber, config)),
             backlog: Mutex::default(),
         }
@@ -140,51 +145,120 @@ impl Lane {
                 NextRound::WhenCallEnds => (false, None),
                 NextRound::AtTimer(timer) => (true, timer),
             };
-            let pause = match handle.profile.pace {
-                pace if pace.is_background() && self.site.is_in_spike() => SPIKE_PAUSE,
-                pace if is_idle && pace != Pace::Prompt => LAZY_PAUSE,
-                _ => PROMPT_PAUSE,
-            };
-            sleep(pause).await;
+            sleep(self.choose_pause(is_idle)).await;
 
+            let ready_at = handle.noticed.lock().next_ready_at(&self.busy_conversations());
             tokio::select! {
                 biased;
                 Ok(()) = cursor_changes.changed() => self.handle_cursor_change(&mut seen_skips),
                 () = handle.wake.notified() => {}
                 Some(ended) = self.calls.join_next_with_id() => self.record_ended_call(ended),
                 () = clock.sleep_until(timer.unwrap_or_default()), if timer.is_some() => {}
+                () = sleep_until(ready_at.unwrap_or_else(Instant::now)), if ready_at.is_some() => {}
             }
+        }
+    }
+
+    fn choose_pause(&self, keeps_up: bool) -> Duration {
+        let load = self.site.current_load();
+        match self.handle.profile.pace {
+            pace if !keeps_up && pace.is_background() && load.is_in_spike() => SPIKE_PAUSE,
+            _ if !keeps_up => PROMPT_PAUSE,
+            Pace::ForLists if load.is_in_spike() => YIELDING_PAUSE,
+            Pace::ForSearch if load.is_busy() => YIELDING_PAUSE,
+            Pace::Prompt if !load.is_busy() => PROMPT_PAUSE,
+            _ => LAZY_PAUSE,
         }
     }
 
     async fn run_round(&mut self) -> Result<NextRound, ApiError> {
         self.save_ended_calls().await?;
-        if self.started.len() > MAX_STARTED_CALLS / 2 {
-            let oldest_due = self.started.values().filter_map(|(cursor, _)| cursor.due_at).min();
-            self.handle.backlog.lock().oldest_due = oldest_due;
-            return Ok(NextRound::WhenCallEnds);
-        }
-
         let subscription = self.load_subscription().await?;
-        let site = self.site.clone();
-        let now = self.site.context.clock.now();
-        let store = &site.context.store;
-        let name = &subscription.name;
-        let due = store.list_due_cursors(&site.id, name, now, MAX_STARTED_CALLS as u32).await;
-        let due = due.map_err(store_error_to_api_error)?;
-        self.handle.backlog.lock().oldest_due = due.first().and_then(|cursor| cursor.due_at);
 
-        let has_backlog = due.len() >= MAX_STARTED_CALLS;
-        self.start_calls(&subscription, due);
-        if has_backlog {
-            return Ok(NextRound::WhenCallEnds);
-        }
-        if advance_catch_up(&site, &self.handle, &subscription).await? {
+        // The table goes first, because its cursors have waited longer.
+        let next_round = self.start_due_calls(&subscription).await?;
+        let has_backlog = next_round == NextRound::WhenCallEnds;
+        let room = if has_backlog { 0 } else { CALLS_PER_ROUND };
+        self.start_noticed_calls(&subscription, room).await?;
+
+        let oldest_due = self.started.values().filter_map(|(cursor, _)| cursor.due_at).min();
+        self.handle.backlog.lock().oldest_due = oldest_due;
+
+        if !has_backlog && advance_catch_up(&self.site, &self.handle, &subscription).await? {
             self.subscription = None;
             return Ok(NextRound::Now);
         }
+        Ok(next_round)
+    }
+
+    async fn start_due_calls(
+        &mut self,
+        subscription: &Arc<Subscription>,
+    ) -> Result<NextRound, ApiError> {
+        if self.started.len() > self.handle.profile.max_concurrency + CALLS_PER_ROUND / 4 {
+            return Ok(NextRound::WhenCallEnds);
+        }
+
+        let site = self.site.clone();
+        let now = site.context.clock.now();
+        let store = &site.context.store;
+        let name = &subscription.name;
+        let first = store.find_first_due_time(&site.id, name, Timestamp::ZERO).await;
+        let first = first.map_err(store_error_to_api_error)?;
+        if first.is_none_or(|first| first > now) {
+            return Ok(NextRound::AtTimer(first));
+        }
+
+        let limit = self.started.len() + CALLS_PER_ROUND;
+        let due = store.list_due_cursors(&site.id, name, now, limit as u32).await;
+        let due = due.map_err(store_error_to_api_error)?;
+        let has_backlog = due.len() >= limit;
+        self.start_calls(subscription, due);
+        if has_backlog {
+            return Ok(NextRound::WhenCallEnds);
+        }
+
         let timer = store.find_next_due_time(&site.id, name, now).await;
         timer.map(NextRound::AtTimer).map_err(store_error_to_api_error)
+    }
+
+    /// Begins at most `room` calls without a write. The other heads go to the table.
+    async fn start_noticed_calls(
+        &mut self,
+        subscription: &Arc<Subscription>,
+        room: usize,
+    ) -> Result<(), ApiError> {
+        let ready = self.handle.noticed.lock().list_ready(&self.busy_conversations());
+        let (mut due, mut postponed): (Vec<NoticedHead>, Vec<NoticedHead>) =
+            ready.iter().copied().partition(|noticed| noticed.due_at <= Instant::now());
+        postponed.extend(due.split_off(room.min(due.len())));
+
+        let site = self.site.clone();
+        let ids = Vec::from_iter(due.iter().map(|noticed| noticed.conversation));
+        let stored = site.context.store.find_cursors(&site.id, &subscription.name, &ids).await;
+        let mut stored = stored.map_err(store_error_to_api_error)?;
+
+        let due_at = Some(site.context.clock.now());
+        let mut cursors = Vec::new();
+        for noticed in due {
+            let id = noticed.conversation;
+            let cursor = stored.remove(&id).unwrap_or_else(|| SubscriberCursor::unstored(id));
+            if cursor.attempts > 0 {
+                postponed.push(noticed);
+            } else if cursor.head < noticed.head || cursor.generation < subscription.generation {
+                let head = cursor.head.max(noticed.head);
+                cursors.push(SubscriberCursor { head, due_at, ..cursor });
+            }
+        }
+
+        site.store_noticed_heads(&self.handle, &postponed).await?;
+        self.start_calls(subscription, cursors);
+        self.handle.noticed.lock().remove_handled(&ready);
+        Ok(())
+    }
+
+    fn busy_conversations(&self) -> BTreeSet<ConversationId> {
+        self.started.values().map(|(cursor, _)| cursor.conversation).collect()
     }
 
     async fn load_subscription(&mut self) -> Result<Arc<Subscription>, ApiError> {
@@ -203,8 +277,7 @@ impl Lane {
 
     /// Cursors stay due in the table while their calls run, so `due` contains these too.
     fn start_calls(&mut self, subscription: &Arc<Subscription>, due: Vec<SubscriberCursor>) {
-        let busy: HashSet<ConversationId> =
-            self.started.values().map(|(cursor, _)| cursor.conversation).collect();
+        let busy = self.busy_conversations();
         for cursor in due.into_iter().filter(|cursor| !busy.contains(&cursor.conversation)) {
             let site = self.site.clone();
             let handle = self.handle.clone();
@@ -275,6 +348,11 @@ impl Lane {
 
     async fn finish_calls(&mut self) {
         self.handle.call_permits.close();
+        // The table does not know of the calls that began with a notice.
+        for (cursor, _) in self.started.values() {
+            self.handle.noticed.lock().add_head(cursor.conversation, cursor.head, Duration::ZERO);
+        }
+
         let all_ended = async {
             while let Some(ended) = self.calls.join_next_with_id().await {
                 self.record_ended_call(ended);

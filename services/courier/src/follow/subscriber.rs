@@ -64,9 +64,11 @@ pub(crate) enum Pace {
     Lazy,
     /// Like `Lazy`, but only from the moment at which a conversation may concern mail.
     ForEmail,
-    /// Like `Lazy`, but a few seconds later in a rush.
+    /// Called only when a conversation asks the assistant for a reply.
+    ForAssistant,
+    /// Like `Lazy`, but a few seconds later in a traffic spike.
     ForLists,
-    /// Like `ForLists`. In a rush, a live chat without an address waits for `LIVE_SEARCH_DELAY`.
+    /// Called after every event. Plain messages wait some seconds, and on a busy site all events do.
     ForSearch,
 }
 

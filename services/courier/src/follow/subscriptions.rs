@@ -12,7 +12,7 @@ use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::{Supervisor, with_clone};
-use futures::future::{join, join_all};
+use futures::future::join_all;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -59,8 +59,7 @@ pub(super) async fn follow_site(
                 lanes.apply_latest_config().await;
             }
         };
-        let groups =
-            site.groups.iter().map(|g| join(site.store_notices(g), run_live_checks(&site, g)));
+        let groups = site.groups.iter().map(|group| run_live_checks(&site, group));
         tokio::join!(config_changes, join_all(groups), run_checks(&site), jobs);
     };
     stop.run_until_cancelled(following).await;
@@ -101,6 +100,15 @@ impl SiteLanes {
                 add.await.map_err(store_error_to_api_error)?;
             }
         }
+
+        // `finish_subscriber` looks for unfinished work in the table.
+        for lane in self.site.lanes() {
+            if !wanted.contains_key(&lane.profile.name) {
+                let unfinished = lane.noticed.lock().list_all();
+                self.site.store_noticed_heads(&lane, &unfinished).await?;
+            }
+        }
+
         self.start_or_update_lanes(wanted, config);
         self.applied_config.send_replace(Some(config.clone()));
         for subscription in &stored {

@@ -3,8 +3,8 @@
 
 use crate::CourierContext;
 use crate::follow::{
-    BatchOutcome, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
-    SubscriberStart, WriteGroup,
+    BatchOutcome, CallGroup, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
+    SubscriberStart,
 };
 use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
@@ -24,7 +24,7 @@ pub(crate) struct InboxSubject(pub(crate) CourierContext);
 
 impl Subject for InboxSubject {
     fn subscribers_of_site(&self, _: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
-        vec![Arc::new(InboxWriter { context: self.0.clone(), group: WriteGroup::new() })]
+        vec![Arc::new(InboxWriter { context: self.0.clone(), group: CallGroup::new() })]
     }
 }
 
@@ -34,10 +34,17 @@ pub(crate) async fn begin_rebuild(context: &CourierContext, site: &SiteId) -> Re
     context.cursors.replay_from(site, SUBSCRIBER_NAME, Timestamp::ZERO).await
 }
 
+struct CountedRow {
+    row: InboxRow,
+    shares: Vec<ReportShare>,
+    /// An earlier call may have stored the shares up to this event.
+    cursor: Seq,
+}
+
 /// Belongs to one site.
 struct InboxWriter {
     context: CourierContext,
-    group: WriteGroup<(InboxRow, Vec<ReportShare>)>,
+    group: CallGroup<CountedRow>,
 }
 
 impl InboxWriter {
@@ -51,19 +58,34 @@ impl InboxWriter {
             (row.head, row.active_at) = (last.seq, last.at);
         }
 
-        let item = (row, counted.clone().unwrap_or_default());
-        let write_all = |items: Vec<(InboxRow, Vec<ReportShare>)>| async move {
-            let (rows, shares): (Vec<_>, Vec<_>) = items.into_iter().unzip();
-            let mut statements =
-                inbox_row_statements(&batch.site.id, &rows, self.context.clock.now());
-            statements.extend(report_share_statements(shares.concat()));
-            let written = self.context.store.transaction(statements).await;
-            written.map(drop).map_err(store_error_to_api_error)
-        };
+        let shares = counted.clone().unwrap_or_default();
+        let item = CountedRow { row, shares, cursor: batch.cursor };
+        let write_all = |items: Vec<CountedRow>| self.write_rows(&batch.site.id, items);
         if batch.cursor == Seq::ZERO || !batch.has_more {
-            self.group.write(batch.summary.id, item, write_all).await?;
+            self.group.join(batch.summary.id, item, write_all).await?;
         }
         counted.and(linked).and(crate::channels::fail_new_answers(&self.context, batch).await)
+    }
+
+    async fn write_rows(&self, site: &SiteId, items: Vec<CountedRow>) -> Result<(), ApiError> {
+        let mut rows = Vec::new();
+        let mut changed = Vec::new();
+        let mut maybe_stored = Vec::new();
+        for CountedRow { row, shares, cursor } in items {
+            rows.push(row);
+            match shares.iter().any(|share| share.head <= cursor) {
+                true => maybe_stored.extend(shares),
+                false => changed.extend(shares),
+            }
+        }
+
+        let store = &self.context.store;
+        store.drop_unchanged_shares(&mut maybe_stored).await.map_err(store_error_to_api_error)?;
+        changed.extend(maybe_stored);
+
+        let mut statements = inbox_row_statements(site, &rows, self.context.clock.now());
+        statements.extend(report_share_statements(changed));
+        store.transaction(statements).await.map(drop).map_err(store_error_to_api_error)
     }
 }
 

@@ -2,7 +2,6 @@
 
 use crate::CourierContext;
 use crate::follow::{EventBatch, Subject};
-use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
 use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::ids::Seq;
@@ -64,12 +63,7 @@ pub(crate) async fn count_conversation(
             began_at,
             cells: share.cells,
         });
-    let mut shares = Vec::from_iter(shares);
-
-    if shares.iter().any(|share| share.head <= batch.cursor) {
-        context.store.drop_unchanged_shares(&mut shares).await.map_err(store_error_to_api_error)?;
-    }
-    Ok(shares)
+    Ok(shares.collect())
 }
 
 pub(crate) struct ReportSumRenewal(pub(crate) CourierContext);

@@ -2,33 +2,36 @@
 
 use crate::CourierContext;
 use crate::follow::{
-    BatchOutcome, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart, WriteGroup,
+    BatchOutcome, CallGroup, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
 use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
 use frontdesk_core::conversation::EventBody;
-use frontdesk_core::ids::{Seq, SiteId};
+use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::principal::Audience;
-use frontdesk_core::search::{EntryTerms, IndexEntry, MAX_WORD_TERMS};
+use frontdesk_core::search::{EntryTerms, IndexEntry, MAX_WORD_TERMS, Term};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::ApiError;
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
 const SUBSCRIBER_NAME: &str = "search";
 /// They share one commit.
-const CONVERSATIONS_AT_ONCE: usize = 32;
+const CONVERSATIONS_AT_ONCE: usize = 128;
 /// A busy site always has a few conversations that wait for their turn.
 const MAX_PENDING_WHILE_COMPLETE: u64 = 100;
 
 pub(super) struct SearchIndexer {
     context: CourierContext,
     /// Belongs to one site, so each site has an indexer of its own.
-    group: WriteGroup<IndexEntry>,
+    group: CallGroup<IndexEntry>,
+    term_reads: CallGroup<ConversationId, Arc<BTreeMap<ConversationId, Vec<Term>>>>,
 }
 
 impl SearchIndexer {
     pub(super) fn new(context: &CourierContext) -> Self {
-        Self { context: context.clone(), group: WriteGroup::new() }
+        Self { context: context.clone(), group: CallGroup::new(), term_reads: CallGroup::new() }
     }
 
     /// Existing entries stay until they are replaced, so searches keep working.
@@ -63,6 +66,15 @@ impl SearchIndexer {
         self.begin_rebuild(site).await
     }
 
+    async fn load_terms(&self, site: &SiteId, id: ConversationId) -> Result<Vec<Term>, ApiError> {
+        let read_all = |ids: Vec<ConversationId>| async move {
+            let found = self.context.store.search_index().load_index_terms(site, ids).await;
+            found.map(Arc::new).map_err(store_error_to_api_error)
+        };
+        let found = self.term_reads.join(id, id, read_all).await?;
+        Ok(found.get(&id).cloned().unwrap_or_default())
+    }
+
     /// Returns whether the entry takes no further words.
     async fn index_batch(&self, batch: &EventBatch) -> Result<bool, ApiError> {
         let index = self.context.store.search_index();
@@ -77,9 +89,7 @@ impl SearchIndexer {
 
         let stored = match batch.cursor {
             Seq::ZERO => Vec::new(),
-            _ => {
-                index.load_index_terms(site, summary.id).await.map_err(store_error_to_api_error)?
-            }
+            _ => self.load_terms(site, summary.id).await?,
         };
         let mut terms = EntryTerms::from_stored_terms(site, &stored);
         terms.add_summary(summary);
@@ -104,7 +114,7 @@ impl SearchIndexer {
             self.rebuild_if_lost(site).await?;
             index.put_index_entries(site, entries).await.map_err(store_error_to_api_error)
         };
-        self.group.write(summary.id, entry, write_all).await.map(|()| is_full)
+        self.group.join(summary.id, entry, write_all).await.map(|()| is_full)
     }
 }
 

@@ -4,12 +4,15 @@
 use super::mailchimp::MailchimpAudience;
 use crate::CourierContext;
 use crate::follow::{
-    BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
+    BatchOutcome, CallGroup, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile,
+    SubscriberStart,
 };
 use crate::signed_requests::{DeliveryError, WebhookRequest, WebhookSender};
+use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
 use frontdesk_core::conversation::{Event, EventBody};
-use frontdesk_core::ids::{Seq, WebhookId};
+use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
+use frontdesk_core::ids::{ConversationId, Seq, WebhookId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{
@@ -19,14 +22,18 @@ use frontdesk_proto::convert::{
     customer_record_to_proto, event_to_proto, summary_to_conversation_state,
 };
 use parking_lot::Mutex;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, OnceCell};
 use tokio::time::{Instant, timeout};
 
 /// After this time a call stores its cursor and gives way to other conversations. The next call
 /// also sees an erasure or a new secret.
 const TURN_DURATION: Duration = Duration::from_secs(1);
+
+/// The events of one call share one read of their customer.
+type CustomerOfCall = OnceCell<Option<CustomerRecord>>;
 
 pub(super) fn subscriber_name(webhook: &WebhookId) -> String {
     format!("webhook:{webhook}")
@@ -39,6 +46,7 @@ pub(super) struct WebhookSubscriber {
     sender: Arc<WebhookSender>,
     pacer: Mutex<FailurePacer>,
     receiver_recovered: Notify,
+    customer_reads: CallGroup<CustomerFacts, Arc<BTreeMap<ConversationId, Option<CustomerRecord>>>>,
 }
 
 impl WebhookSubscriber {
@@ -51,7 +59,16 @@ impl WebhookSubscriber {
         let starts_at = webhook.secrets.oldest_created_at()?;
         let pacer = Mutex::default();
         let receiver_recovered = Notify::new();
-        Some(Self { webhook, context, starts_at, sender, pacer, receiver_recovered })
+        let customer_reads = CallGroup::new();
+        Some(Self {
+            webhook,
+            context,
+            starts_at,
+            sender,
+            pacer,
+            receiver_recovered,
+            customer_reads,
+        })
     }
 
     /// `None` if the webhook does not get this event.
@@ -59,10 +76,12 @@ impl WebhookSubscriber {
         &self,
         batch: &EventBatch,
         event: &Event,
+        customer: &CustomerOfCall,
     ) -> Option<Result<(), DeliveryError>> {
         let Self { context, sender, webhook, .. } = self;
         if webhook.format != WebhookFormat::Mailchimp {
-            return Some(self.describe_and_send(batch, self.build_request(batch, event)?).await);
+            let request = self.build_request(batch, event)?;
+            return Some(self.describe_and_send(batch, request, customer).await);
         }
         if batch.summary.erased || !webhook.may_cause_subscription(event) {
             return None;
@@ -91,17 +110,41 @@ impl WebhookSubscriber {
         &self,
         batch: &EventBatch,
         mut request: WebhookRequest,
+        customer: &CustomerOfCall,
     ) -> Result<(), DeliveryError> {
         let mut conversation = summary_to_conversation_state(&batch.summary, Audience::Internal);
         // A plain message stores no summary.
         conversation.head_seq = conversation.head_seq.max(batch.last_seq().get());
-        let customer = self.sender.database.link_customer(&batch.summary, &[]).await;
-        if let Some(mut customer) = customer.map_err(|_| DeliveryError::CustomerUnavailable)? {
+        let customer = customer.get_or_try_init(|| self.find_customer(batch)).await?;
+        if let Some(mut customer) = customer.clone() {
             customer.note.clear();
             request.payload.customer = Some(customer_record_to_proto(&customer));
         }
         request.payload.conversation = Some(conversation);
         self.sender.send(&self.webhook, request).await
+    }
+
+    async fn find_customer(
+        &self,
+        batch: &EventBatch,
+    ) -> Result<Option<CustomerRecord>, DeliveryError> {
+        let summary = &batch.summary;
+        if summary.erased {
+            return Ok(None);
+        }
+
+        let database = &self.sender.database;
+        let read_all = |facts: Vec<CustomerFacts>| async move {
+            let found = database.find_linked_customers(&summary.site, &facts).await;
+            found.map(Arc::new).map_err(store_error_to_api_error)
+        };
+        let facts = CustomerFacts::of_conversation(summary, &[]);
+        let linked = self.customer_reads.join(summary.id, facts, read_all).await;
+        if let Some(customer) = linked.ok().and_then(|linked| linked.get(&summary.id).cloned()) {
+            return Ok(customer);
+        }
+
+        database.link_customer(summary, &[]).await.map_err(|_| DeliveryError::CustomerUnavailable)
     }
 
     /// `cursor` is the event before the one that has failed.
@@ -145,12 +188,13 @@ impl Subscriber for WebhookSubscriber {
 
     async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
         let turn_ends_at = Instant::now() + TURN_DURATION;
+        let customer = CustomerOfCall::new();
         let mut cursor = batch.cursor;
         for event in &batch.events {
             if cursor != batch.cursor && Instant::now() >= turn_ends_at {
                 return BatchOutcome { cursor, next: NextCall::At(self.sender.now()) };
             }
-            if let Some(result) = self.deliver_event(batch, event).await {
+            if let Some(result) = self.deliver_event(batch, event, &customer).await {
                 if let Err(error) = result {
                     return self.handle_failure(batch, cursor, error).await;
                 }

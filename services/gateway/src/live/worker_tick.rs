@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
-const TICK_MICROS: u64 = 4_000;
+const TICK_MICROS: u64 = 8_000;
 /// One client that sends without a pause would gain nothing from ticks.
 const MIN_CLIENT_SILENCE: Duration = Duration::from_millis(100);
 /// Credit runs out as time passes, so it grows only above 200 inputs a second.
@@ -46,6 +46,6 @@ fn now_micros() -> u64 {
 fn threads_wait_only_while_inputs_are_frequent() {
     let credit_after = |gap_micros| (0..10_000_000).step_by(gap_micros).fold(0, add_credit);
     assert_eq!(time_to_tick(credit_after(6_000), 10_001_000), None);
-    assert_eq!(time_to_tick(credit_after(4_000), 10_001_000), Some(Duration::from_millis(3)));
+    assert_eq!(time_to_tick(credit_after(4_000), 10_001_000), Some(Duration::from_millis(7)));
     assert_eq!(time_to_tick(credit_after(100), 10_600_000), None);
 }

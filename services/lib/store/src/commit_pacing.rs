@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-/// The interval grows from commit to commit once more than 500 appends arrive in a second.
-const INTERVAL_PER_APPEND: Duration = Duration::from_millis(2);
+/// The interval grows from commit to commit once more than 200 appends arrive in a second.
+const INTERVAL_PER_APPEND: Duration = Duration::from_millis(5);
 /// Must stay well below `gateway.overload_delay_ms`, or the wait itself turns visitors away.
 const LONGEST_INTERVAL: Duration = Duration::from_millis(20);
 /// A group of this size gains little from more appends.
@@ -25,6 +25,6 @@ mod tests {
     #[test]
     fn neither_a_single_writer_nor_a_backlog_waits() {
         let millis = |appends| interval_after_group(appends).as_millis();
-        assert_eq!([0, 1, 2, 4, 100, 1_000].map(millis), [0, 0, 2, 6, 20, 0]);
+        assert_eq!([0, 1, 2, 4, 100, 1_000].map(millis), [0, 0, 5, 15, 20, 0]);
     }
 }

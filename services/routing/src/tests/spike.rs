@@ -22,11 +22,11 @@ async fn check_reads_recent_changes_and_a_part_of_the_rest() {
     let fixture = RoutingFixture::new();
     let mut pager = OpenConversationPager::default();
     let sessions = fixture.roles.sessions.as_ref();
-    *sessions.page_length.lock() = 5_000;
-    (1..=5_100).for_each(|n| fixture.open_conversation(n));
+    *sessions.page_length.lock() = 2_000;
+    (1..=2_100).for_each(|n| fixture.open_conversation(n));
 
     for (new, expected, ends_pass) in
-        [(9_001, 5_101, true), (9_002, 5_002, false), (9_003, 103, true)]
+        [(9_001, 2_101, true), (9_002, 2_002, false), (9_003, 103, true)]
     {
         fixture.advance_seconds(10).await;
         fixture.open_conversation(new);
@@ -36,6 +36,6 @@ async fn check_reads_recent_changes_and_a_part_of_the_rest() {
             count += page.len();
         }
         assert_eq!((count, pager.is_missing(conversation_id(7_000))), (expected, ends_pass));
-        assert!(![1, 5_100, new].into_iter().any(|n| pager.is_missing(conversation_id(n))));
+        assert!(![1, 2_100, new].into_iter().any(|n| pager.is_missing(conversation_id(n))));
     }
 }

@@ -4,6 +4,7 @@
 use super::active_conversation::{AppendRejection, EncodedEvent, PendingAppend, Uncommitted};
 use super::submit::{AppendInFlight, FinishedAppend};
 use super::{JOURNAL_TIMEOUT, MAX_LATE_APPENDS, Shard};
+use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_rpc::HeadNotice;
 use frontdesk_store::journal::AppendOutcome;
@@ -102,7 +103,7 @@ impl Shard {
         self.statistics.record_commit(id, duration, self.turn_started_at);
         append.events.iter().for_each(|e| self.deps.first_records.keep_record(id, &e.record));
         self.queue_events_for_gateways(id, &append.events);
-        self.queue_courier_notice(id, &append.events, append.summary.is_some());
+        self.queue_courier_notice(id, &append.events, append.summary.as_deref());
         if let Some(summary) = append.summary {
             self.deps.notifier.queue_changed_summary(summary, &self.deps.metrics);
         }
@@ -115,22 +116,18 @@ impl Shard {
         &self,
         id: ConversationId,
         events: &[EncodedEvent],
-        changes_summary: bool,
+        changed_summary: Option<&ConversationSummary>,
     ) {
-        let notifier = &self.deps.courier_notifier;
-        if (changes_summary || notifier.has_prompt_sites())
-            && let Some(conversation) = self.actors.get(id).and_then(|a| a.conversation.as_ref())
-            && let Some(last) = events.last()
-        {
-            let notice = HeadNotice {
-                conversation: id,
-                head: last.record.seq,
-                changes_summary,
-                is_live: conversation.phase().is_live(),
-                may_concern_email: changes_summary && conversation.may_concern_email(),
-            };
-            notifier.queue_notice(conversation.site(), notice);
-        }
+        let conversation = self.actors.get(id).and_then(|actor| actor.conversation.as_ref());
+        let (Some(conversation), Some(last)) = (conversation, events.last()) else { return };
+
+        let head = last.record.seq;
+        let is_start = events[0].record.seq.get() == 1;
+        let notice = match changed_summary {
+            Some(summary) => HeadNotice { head, is_start, ..HeadNotice::of_summary(summary) },
+            None => HeadNotice::of_plain_message(id, head),
+        };
+        self.deps.courier_notifier.queue_notice(conversation.site(), notice);
     }
 
     /// Gives up appends that the journal has not answered in time, to make room for others. Their

@@ -297,11 +297,10 @@ impl Shard {
             return;
         }
         self.queue_events_for_gateways(id, events);
-        self.queue_courier_notice(id, events, true);
         if let Some(conversation) = self.actors.get(id).and_then(|r| r.conversation.as_ref()) {
-            self.deps
-                .notifier
-                .queue_changed_summary(Arc::new(conversation.summary()), &self.deps.metrics);
+            let summary = conversation.summary();
+            self.queue_courier_notice(id, events, Some(&summary));
+            self.deps.notifier.queue_changed_summary(Arc::new(summary), &self.deps.metrics);
         }
     }
 

@@ -27,8 +27,6 @@ use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApiError, with_deadline};
 use std::sync::Arc;
 
-/// For each site. Mail servers limit the connections of one client.
-const MAX_CONCURRENT_CONVERSATIONS: usize = 4;
 /// An answer that a limit holds back is tried again after this time.
 const LIMIT_PAUSE: Millis = Millis::from_mins(10);
 
@@ -42,7 +40,7 @@ impl Subscriber for EmailSubscriber {
             kind: "email",
             pace: Pace::ForEmail,
             start: SubscriberStart::WhenAdded,
-            max_concurrency: MAX_CONCURRENT_CONVERSATIONS,
+            max_concurrency: self.0.context.settings.smtp_connections.get().into(),
         }
     }
 

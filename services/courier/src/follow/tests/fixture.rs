@@ -187,7 +187,12 @@ impl Fixture {
         };
         self.roles.sessions.apply_command_at(id, &origin, command, at).unwrap();
         let changes_summary = !matches!(command, Command::Send { .. });
-        HeadNotice { changes_summary, ..HeadNotice::of_summary(&self.roles.sessions.summary(id)) }
+        let is_start = matches!(command, Command::Start(_));
+        HeadNotice {
+            changes_summary,
+            is_start,
+            ..HeadNotice::of_summary(&self.roles.sessions.summary(id))
+        }
     }
 
     /// Returns when all subscribers have caught up.

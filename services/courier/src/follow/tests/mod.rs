@@ -335,3 +335,62 @@ async fn only_pages_of_plain_messages_are_skipped() {
         assert_eq!(prompt.batches.lock().len(), pages);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn notice_causes_no_write_before_its_call_and_a_lost_call_is_repeated() {
+    let held = prompt_recorder();
+    let test = Fixture::new(RARE_CHECK_SECS, &[&held]).await;
+    let follower = test.start_follower().await;
+    test.let_time_pass(SETTLING_TIME).await;
+    held.is_held.send_replace(true);
+
+    let start = send_notice(&follower, test.start_chat(test.now())).await;
+    test.wait_until(async || held.is_running()).await;
+    test.run_with_time(follower.stop_following()).await;
+    let stored =
+        test.context.store.find_cursors(&demo_site(), "prompt", &[start.conversation]).await;
+    assert!(stored.unwrap().is_empty());
+
+    let successor = prompt_recorder();
+    test.configure_subscribers(&[&successor]).await;
+    let _follower = test.start_follower().await;
+    test.wait_until(async || successor.has_reached(start)).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn notices_beyond_one_round_wait_in_the_table() {
+    let prompt = prompt_recorder();
+    let test = Fixture::new(RARE_CHECK_SECS, &[&prompt]).await;
+    let follower = test.start_follower().await;
+    test.let_time_pass(SETTLING_TIME).await;
+    let starts = Vec::from_iter((0..300).map(|_| test.start_chat(test.now())));
+    prompt.is_held.send_replace(true);
+
+    follower.notice_new_heads(&demo_site(), starts.clone()).await.unwrap();
+    test.wait_until(async || prompt.is_running()).await;
+    assert_eq!(test.context.cursors.count(&demo_site(), "prompt").await.unwrap().pending, 44);
+
+    prompt.is_held.send_replace(false);
+    test.wait_until(async || starts.iter().all(|start| prompt.has_reached(*start))).await;
+    assert!(starts.iter().all(|one| prompt.handled_seqs(one.conversation) == seqs_from(1, *one)));
+}
+
+#[tokio::test(start_paused = true)]
+async fn plain_messages_reach_search_together_and_never_the_assistant() {
+    let search = Recorder::new("search", Pace::ForSearch, SubscriberStart::Beginning);
+    let assistant = Recorder::new("assistant", Pace::ForAssistant, SubscriberStart::Beginning);
+    let test = Fixture::new(RARE_CHECK_SECS, &[&search, &assistant]).await;
+    *test.roles.sessions.page_length.lock() = 70;
+    let id = test.start_chat(test.now()).conversation;
+    let follower = test.start_follower().await;
+    test.let_time_pass(SETTLING_TIME).await;
+    let sent_at = test.now();
+
+    send_notice(&follower, test.send_message(id, sent_at)).await;
+    test.let_time_pass(Duration::from_secs(2)).await;
+    let last = send_notice(&follower, test.send_message(id, test.now())).await;
+    test.wait_until(async || search.has_reached(last)).await;
+
+    assert!(test.now().since(sent_at) < Millis::from_secs(15));
+    assert_eq!([&search, &assistant].map(|one| one.batches.lock().len()), [2, 0]);
+}

@@ -23,7 +23,11 @@ pub struct HeadNotice {
     /// `false` if the new events are only plain messages.
     pub changes_summary: bool,
     pub is_live: bool,
+    /// The new events include the first one.
+    pub is_start: bool,
     pub may_concern_email: bool,
+    /// The conversation waits for the assistant. An erasure concerns every subscriber.
+    pub concerns_assistant: bool,
 }
 
 impl HeadNotice {
@@ -33,7 +37,22 @@ impl HeadNotice {
             head: summary.head_seq,
             changes_summary: true,
             is_live: summary.phase.is_live(),
+            is_start: false,
             may_concern_email: summary.may_concern_email(),
+            concerns_assistant: summary.request.assistant_turn().is_some() || summary.erased,
+        }
+    }
+
+    /// Only a live conversation gets events that store no summary.
+    pub fn of_plain_message(conversation: ConversationId, head: Seq) -> Self {
+        Self {
+            conversation,
+            head,
+            changes_summary: false,
+            is_live: true,
+            is_start: false,
+            may_concern_email: false,
+            concerns_assistant: false,
         }
     }
 
@@ -42,7 +61,9 @@ impl HeadNotice {
         self.head = self.head.max(other.head);
         self.changes_summary |= other.changes_summary;
         self.is_live &= other.is_live;
+        self.is_start |= other.is_start;
         self.may_concern_email |= other.may_concern_email;
+        self.concerns_assistant |= other.concerns_assistant;
     }
 }
 

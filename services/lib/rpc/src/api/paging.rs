@@ -14,7 +14,7 @@ const CONVERSATIONS_PER_PAGE: u32 = 500;
 /// time would hide conversations that were changed while the clock was ahead.
 const MAX_LISTED_CONVERSATIONS: usize = 1_000_000;
 /// A check reads so many conversations besides the recently changed ones.
-const OLD_CONVERSATIONS_PER_CHECK: usize = 5_000;
+const OLD_CONVERSATIONS_PER_CHECK: usize = 2_000;
 /// A change whose commit takes longer may have to wait for the next pass.
 const COMMIT_ALLOWANCE: Millis = Millis::from_secs(5);
 

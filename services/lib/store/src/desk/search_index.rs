@@ -5,6 +5,7 @@ use super::DeskStoreError;
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::search::{IndexEntry, IndexPosition, IndexQuery, Term};
+use std::collections::BTreeMap;
 
 /// An entry that matches a query.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -17,12 +18,12 @@ pub struct IndexMatch {
 /// These calls have connections of their own, so they delay no other call of the store.
 #[async_trait]
 pub trait SearchIndexStore: Send + Sync {
-    /// Sorted. Empty if the conversation has no entry.
+    /// The sorted terms of those conversations that have an entry.
     async fn load_index_terms(
         &self,
         site: &SiteId,
-        conversation: ConversationId,
-    ) -> Result<Vec<Term>, DeskStoreError>;
+        conversations: Vec<ConversationId>,
+    ) -> Result<BTreeMap<ConversationId, Vec<Term>>, DeskStoreError>;
 
     /// Adds entries of different conversations, or replaces their terms, all or none. An entry
     /// keeps its first position.

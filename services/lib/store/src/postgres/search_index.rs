@@ -7,13 +7,15 @@ use crate::postgres::connection_pool::{PostgresPool, QueryParams};
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::search::{IndexEntry, IndexPosition, IndexQuery, MatchFrequency, Term};
+use std::collections::BTreeMap;
 use tokio_postgres::Row;
 use uuid::Uuid;
 
 /// Entries that a search reads in order before it considers the GIN index. They take about 15 ms.
 const NEWEST_ENTRIES_TO_SCAN: i32 = 4_000;
 
-const SELECT_TERMS: &str = "SELECT terms FROM search_entries WHERE conversation = $1 AND site = $2";
+const SELECT_TERMS: &str = "SELECT wanted, terms FROM unnest($1::uuid[]) AS wanted,
+    LATERAL (SELECT terms FROM search_entries WHERE conversation = wanted AND site || '' = $2 LIMIT 1) e";
 /// The terms of all entries arrive in one array, because an array of arrays must be rectangular.
 const UPSERT_ENTRIES: &str = "INSERT INTO search_entries AS e (conversation, site, place, terms)
     SELECT n.conversation, $1::text, n.place, ($6::bigint[])[n.first_term : n.last_term]
@@ -31,11 +33,16 @@ impl SearchIndexStore for PostgresDesk {
     async fn load_index_terms(
         &self,
         site: &SiteId,
-        conversation: ConversationId,
-    ) -> Result<Vec<Term>, DeskStoreError> {
-        let params: QueryParams<'_> = &[&conversation.as_uuid(), &site.as_str()];
+        conversations: Vec<ConversationId>,
+    ) -> Result<BTreeMap<ConversationId, Vec<Term>>, DeskStoreError> {
+        let ids: Vec<Uuid> = conversations.iter().map(|id| id.as_uuid()).collect();
+        let params: QueryParams<'_> = &[&ids, &site.as_str()];
         let rows = query_pool(&self.index_writer_pool, SELECT_TERMS, params).await?;
-        Ok(rows.iter().flat_map(|row| row.get::<_, Vec<i64>>(0)).map(Term).collect())
+        let read_entry = |row: &Row| {
+            let terms = row.get::<_, Vec<i64>>(1).into_iter().map(Term);
+            (ConversationId::from_uuid(row.get(0)), Vec::from_iter(terms))
+        };
+        Ok(rows.iter().map(read_entry).collect())
     }
 
     async fn put_index_entries(

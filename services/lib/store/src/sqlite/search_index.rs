@@ -15,6 +15,7 @@ use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::search::{IndexEntry, IndexPosition, IndexQuery, Term};
 use rusqlite::{Connection, OptionalExtension as _, params};
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::Path;
 use uuid::Uuid;
@@ -125,11 +126,15 @@ impl SearchIndexStore for SqliteDesk {
     async fn load_index_terms(
         &self,
         site: &SiteId,
-        conversation: ConversationId,
-    ) -> Result<Vec<Term>, DeskStoreError> {
+        conversations: Vec<ConversationId>,
+    ) -> Result<BTreeMap<ConversationId, Vec<Term>>, DeskStoreError> {
         let site = site.clone();
-        let stored = self.search_file.run_on_writer(move |c| select_entry(c, &site, conversation));
-        Ok(stored.await?.map(|entry| entry.terms).unwrap_or_default())
+        let select_all = move |connection: &mut Connection| {
+            let entries = conversations.into_iter().map(|id| select_entry(connection, &site, id));
+            entries.collect::<rusqlite::Result<Vec<_>>>()
+        };
+        let stored = self.search_file.run_on_writer(select_all).await?;
+        Ok(stored.into_iter().flatten().map(|entry| (entry.conversation, entry.terms)).collect())
     }
 
     async fn put_index_entries(

@@ -1,6 +1,7 @@
 //! Things that happened and change no state. The conversation stores an activity without looking at
 //! its kind, so a new kind needs no code here.
 
+use super::automation::assistant_reply::ASSISTANT_ACTIVITIES;
 use super::state::Conversation;
 use crate::ids::{AttachmentId, ClientMsgId, ConversationId, Seq};
 use crate::principal::Audience;
@@ -84,7 +85,7 @@ impl Conversation {
         if activity.lists_visited_pages() {
             let count = self.ticket.page_activities.get_or_insert(0);
             *count = count.saturating_add(1);
-        } else {
+        } else if !ASSISTANT_ACTIVITIES.contains(&&*activity.kind) {
             self.has_activities = true;
         }
     }

@@ -48,8 +48,8 @@ pub struct ConversationSummary {
     /// The addresses in Cc of the next reply.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub email_copies: Vec<Arc<str>>,
-    /// Saves a reader who looks for activities from reading all events in vain. Visited pages do
-    /// not count, because every chat of a site may have them.
+    /// Saves a reader who looks for activities from reading all events in vain. Visited pages and
+    /// the assistant's steps do not count, because every chat of a site may have them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_activities: bool,
     /// The state on which alarms depend.

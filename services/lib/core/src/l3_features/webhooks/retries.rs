@@ -2,8 +2,9 @@
 
 use crate::time::{Millis, Timestamp};
 
-/// Conversations that one webhook delivers at once.
-pub const MAX_WEBHOOK_CONCURRENCY: usize = 64;
+/// Conversations that one webhook delivers at once: 1,280 events a second, at 200 ms each.
+pub const MAX_WEBHOOK_CONCURRENCY: usize = 256;
+const FAILURES_BEFORE_PAUSES: usize = 64;
 
 const FIRST_DELAY: Millis = Millis::from_secs(5);
 /// Jitter adds up to a fifth, which makes it 6 h.
@@ -39,7 +40,7 @@ impl FailurePacer {
     /// Returns how long the failed delivery must keep its place among the concurrent ones.
     pub fn record_failure(&mut self, now: Timestamp) -> Millis {
         self.failures_in_a_row = self.failures_in_a_row.saturating_add(1);
-        if self.failures_in_a_row <= MAX_WEBHOOK_CONCURRENCY {
+        if self.failures_in_a_row <= FAILURES_BEFORE_PAUSES {
             return Millis::ZERO;
         }
         let pause = (self.last_pause_ends_at + FAILURE_INTERVAL).since(now).min(LONGEST_PAUSE);
@@ -49,7 +50,7 @@ impl FailurePacer {
 
     /// Returns whether deliveries may be pausing. They continue at once.
     pub fn record_success(&mut self) -> bool {
-        std::mem::take(self).failures_in_a_row > MAX_WEBHOOK_CONCURRENCY
+        std::mem::take(self).failures_in_a_row > FAILURES_BEFORE_PAUSES
     }
 }
 
@@ -91,7 +92,7 @@ mod tests {
         while let Some(place) = free_at.iter_mut().min().filter(|at| **at < end) {
             *place = *place + pacer.record_failure(*place);
             attempts += 1;
-            assert!(attempts <= 1_000 + 2 * MAX_WEBHOOK_CONCURRENCY);
+            assert!(attempts <= 1_000 + FAILURES_BEFORE_PAUSES + MAX_WEBHOOK_CONCURRENCY);
         }
         assert!(attempts >= 1_000);
         assert!(pacer.record_success());

@@ -107,15 +107,23 @@ async fn index_entries_are_replaced_and_erased(desk: &mut TestDatabase<DeskDatab
     assert_eq!(desk.search_index().is_site_indexed(&site).await, Ok(true));
     assert_eq!(desk.search_index().is_site_indexed(&site_id("two")).await, Ok(false));
     let stored_terms = numbered_entry(&site, 1, "red new").terms;
-    assert_eq!(desk.search_index().load_index_terms(&site, first).await, Ok(stored_terms));
-    assert_eq!(desk.search_index().load_index_terms(&site_id("two"), first).await, Ok(vec![]));
+    let both = [(first, stored_terms), (second, numbered_entry(&site, 2, "red old").terms)];
+    assert_eq!(
+        desk.search_index().load_index_terms(&site, vec![first, second]).await,
+        Ok(both.into())
+    );
+    let of_other_site = desk.search_index().load_index_terms(&site_id("two"), vec![first]).await;
+    assert_eq!(of_other_site, Ok([].into()));
     assert_eq!(find_all_pages(desk, &text_query(&site, "red")).await, [second, first]);
     assert_eq!(find_all_pages(desk, &text_query(&site, "old")).await, [second]);
     assert_eq!(find_all_pages(desk, &text_query(&site, "red new")).await, [first]);
 
     for conversation in [first, first, second] {
         assert_eq!(desk.erase_courier_data(&site, conversation).await, Ok(()));
-        assert_eq!(desk.search_index().load_index_terms(&site, conversation).await, Ok(vec![]));
+        assert_eq!(
+            desk.search_index().load_index_terms(&site, vec![conversation]).await,
+            Ok([].into())
+        );
         assert!(!find_all_pages(desk, &text_query(&site, "red")).await.contains(&conversation));
     }
     put_entries(desk, &site, &[numbered_entry(&site, 1, "blue")]).await;

@@ -44,6 +44,19 @@ pub fn empty_customer_record(visitor: VisitorId, at: Timestamp) -> CustomerRecor
     record
 }
 
+/// `None` if the visitor's record stays as it is.
+fn record_with_new_facts(
+    site: &SiteId,
+    facts: &CustomerFacts,
+    own: Option<&CustomerRecord>,
+    known: &[CustomerRecord],
+) -> Option<CustomerRecord> {
+    let old = own.cloned().unwrap_or_else(|| empty_customer_record(facts.visitor, facts.at));
+    let mut record = old.clone();
+    record.learn_facts(site, facts, known);
+    (record != old && record.find_exceeded_limit().is_none()).then_some(record)
+}
+
 impl DeskDatabase {
     pub async fn find_customer(
         &self,
@@ -97,6 +110,28 @@ impl DeskDatabase {
         self.learn_customer_facts(&summary.site, &facts).await
     }
 
+    /// Answers as `learn_customer_facts` does, with one query for many conversations. Leaves out
+    /// those whose facts would change a record.
+    pub async fn find_linked_customers(
+        &self,
+        site: &SiteId,
+        all_facts: &[CustomerFacts],
+    ) -> StoreResult<BTreeMap<ConversationId, Option<CustomerRecord>>> {
+        let visitors =
+            Vec::from_iter(all_facts.iter().flat_map(|facts| facts.named_visitors(site)));
+        let records = self.find_customers_of_visitors(site, &visitors).await?;
+
+        let find_unchanged = |facts: &CustomerFacts| {
+            let named = facts.named_visitors(site);
+            let known = Vec::from_iter(named.iter().filter_map(|id| records.get(id)).cloned());
+            let own = records.get(&facts.visitor);
+            let is_unchanged = known.iter().all(|record| !record.is_being_erased)
+                && record_with_new_facts(site, facts, own, &known).is_none();
+            facts.conversation.filter(|_| is_unchanged).map(|id| (id, own.cloned()))
+        };
+        Ok(all_facts.iter().filter_map(find_unchanged).collect())
+    }
+
     /// Creates, completes or merges records. Returns the visitor's record, or `None` if nothing is
     /// known or the customer is erased.
     pub async fn learn_customer_facts(
@@ -114,12 +149,9 @@ impl DeskDatabase {
                 return Ok(None);
             }
 
-            let old = own.clone().unwrap_or_else(|| empty_customer_record(facts.visitor, facts.at));
-            let mut record = old.clone();
-            record.learn_facts(site, facts, &known);
-            if record == old || record.find_exceeded_limit().is_some() {
+            let Some(mut record) = record_with_new_facts(site, facts, own.as_ref(), &known) else {
                 return Ok(own);
-            }
+            };
 
             known.retain(|other| !other.visitors.is_disjoint(&record.visitors));
             let mut statements = replace_records(site, &known, &mut record, facts.at);

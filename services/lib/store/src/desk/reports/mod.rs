@@ -94,21 +94,24 @@ pub fn damaged_report_error() -> DeskStoreError {
 }
 
 impl DeskDatabase {
-    /// Keeps only those shares of one conversation that an event has changed since they were stored.
+    /// Keeps only those shares of one site that an event has changed since they were stored.
     pub async fn drop_unchanged_shares(&self, shares: &mut Vec<ReportShare>) -> StoreResult<()> {
         let Some(first) = shares.first() else { return Ok(()) };
         let select = sql!(
-            "SELECT began_at, head FROM report_shares
-            WHERE site = $1 AND began_at = ANY($2) AND conversation = $3",
+            "SELECT s.conversation, s.began_at, (SELECT head FROM report_shares
+                WHERE site = $1 AND began_at = s.began_at AND conversation = s.conversation)
+            FROM (SELECT unnest($2::bigint[]) AS began_at, unnest($3::uuid[]) AS conversation) AS s",
             &first.site,
             as_list(shares.iter().map(|share| share.began_at)),
-            first.conversation
+            as_list(shares.iter().map(|share| share.conversation)),
         );
-        let stored: Vec<(Timestamp, Seq)> =
-            self.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await?;
+        let stored: Vec<((ConversationId, Timestamp), Option<Seq>)> =
+            self.fetch_all(select, |row| Ok(((row.read()?, row.read()?), row.read()?))).await?;
 
         let stored = BTreeMap::from_iter(stored);
-        shares.retain(|share| stored.get(&share.began_at) < Some(&share.head));
+        shares.retain(|share| {
+            stored.get(&(share.conversation, share.began_at)).copied().flatten() < Some(share.head)
+        });
         Ok(())
     }
 

@@ -9,6 +9,8 @@ pub const ASSISTANT_ASKED: &str = "assistant_asked";
 pub const ASSISTANT_REPLIED: &str = "assistant_replied";
 pub const ASSISTANT_CONFIRMED: &str = "assistant_confirmed";
 pub const ASSISTANT_HANDED_OVER: &str = "assistant_handed_over";
+pub(crate) const ASSISTANT_ACTIVITIES: [&str; 4] =
+    [ASSISTANT_ASKED, ASSISTANT_REPLIED, ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER];
 /// In the data of `ASSISTANT_REPLIED`: the answer is complete without the team.
 pub(in crate::l2_engine::conversation) const NEEDS_NO_ACTION: &str = "needs_no_action";
 

@@ -1,4 +1,4 @@
-//! Lets the concurrent calls of a subscriber share one commit.
+//! Lets the concurrent calls of a subscriber share one commit or one query.
 
 use frontdesk_core::ids::ConversationId;
 use frontdesk_rpc::ApiError;
@@ -10,26 +10,27 @@ use tokio::sync::{Semaphore, oneshot};
 /// The first call of a group waits this long for the others.
 const GROUP_DELAY: Duration = Duration::from_millis(10);
 
-type Answer = oneshot::Sender<Result<(), ApiError>>;
+type Answer<A> = oneshot::Sender<Result<A, ApiError>>;
 
-pub(crate) struct WriteGroup<T> {
-    waiting: Mutex<BTreeMap<ConversationId, (T, Answer)>>,
-    /// The holder of its one permit writes for all calls that wait.
+/// Each call brings a `T`, and all calls of a group get the same `A`.
+pub(crate) struct CallGroup<T, A = ()> {
+    waiting: Mutex<BTreeMap<ConversationId, (T, Answer<A>)>>,
+    /// The holder of its one permit works for all calls that wait.
     turn: Semaphore,
 }
 
-impl<T> WriteGroup<T> {
+impl<T, A: Clone> CallGroup<T, A> {
     pub(crate) fn new() -> Self {
         Self { waiting: Mutex::default(), turn: Semaphore::new(1) }
     }
 
-    /// Only one call of a group runs its `write_all`, with the items in the order of their ids.
-    pub(crate) async fn write<F: Future<Output = Result<(), ApiError>>>(
+    /// Only one call of a group runs its `run_all`, with the items in the order of their ids.
+    pub(crate) async fn join<F: Future<Output = Result<A, ApiError>>>(
         &self,
         conversation: ConversationId,
         item: T,
-        write_all: impl FnOnce(Vec<T>) -> F,
-    ) -> Result<(), ApiError> {
+        run_all: impl FnOnce(Vec<T>) -> F,
+    ) -> Result<A, ApiError> {
         let (answer, mut answered) = oneshot::channel();
         self.waiting.lock().insert(conversation, (item, answer));
         let _turn = self.turn.acquire().await;
@@ -38,11 +39,11 @@ impl<T> WriteGroup<T> {
             let mut group = std::mem::take(&mut *self.waiting.lock());
             // The conversation of a cancelled call may be erased by now.
             group.retain(|_, (_, answer)| !answer.is_closed());
-            let (items, answers): (Vec<T>, Vec<Answer>) = group.into_values().unzip();
-            let written = write_all(items).await;
-            answers.into_iter().for_each(|answer| drop(answer.send(written.clone())));
+            let (items, answers): (Vec<T>, Vec<Answer<A>>) = group.into_values().unzip();
+            let result = run_all(items).await;
+            answers.into_iter().for_each(|answer| drop(answer.send(result.clone())));
         }
-        answered.try_recv().map_err(|_| ApiError::unavailable("the write was cancelled"))?
+        answered.try_recv().map_err(|_| ApiError::unavailable("the shared call was cancelled"))?
     }
 }
 
@@ -53,11 +54,11 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn calls_share_one_write_and_its_failure_but_cancelled_ones_are_left_out() {
-        let group = WriteGroup::new();
+        let group = CallGroup::<u128>::new();
         let writes = &Mutex::new(Vec::new());
         let write = |number| {
             let id = ConversationId::from_uuid(uuid::Uuid::from_u128(number));
-            group.write(id, number, move |items| async move {
+            group.join(id, number, move |items| async move {
                 writes.lock().push(items);
                 Err(ApiError::Internal("full".into()))
             })
