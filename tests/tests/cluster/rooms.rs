@@ -1,7 +1,20 @@
 //! Tests on PostgreSQL who reads the messages of rooms, and what erases them.
 
+use frontdesk_client::Transport;
+use frontdesk_proto::v1::WatchInbox;
+use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_tests::cluster::TestCluster;
+use frontdesk_tests::test_connection::TestConnection;
 use serde_json::json;
+
+/// Returns the reader's own revision once the team room has its message.
+async fn wait_for_team_message(workspace: &mut TestConnection) -> u32 {
+    let select = |frame: &Frame| match frame {
+        Frame::Rooms(push) if push.team_rooms.first()?.last_seq == 1 => Some(push.own_revision),
+        _ => None,
+    };
+    workspace.wait_for_push("the team room's message", select).await
+}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn direct_messages_stay_private_and_go_with_their_conversation() {
@@ -12,6 +25,12 @@ async fn direct_messages_stay_private_and_go_with_their_conversation() {
     let lead = site.supervisor().await;
     let alex = sign_in(0).await;
     let kim = sign_in(1).await;
+    let mut member = site.connect_with_token(Transport::Grpc, &alex.token).await;
+    let mut third_person = site.connect_supervisor(Transport::Grpc).await;
+    for workspace in [&mut member, &mut third_person] {
+        workspace.request_or_panic(WatchInbox { enabled: true, ..Default::default() }).await;
+    }
+
     let colleague = json!({ "colleagueId": kim.subject.unwrap().id });
     let alex = site.caller(&alex.token);
     let kim = site.caller(&kim.token);
@@ -34,6 +53,9 @@ async fn direct_messages_stay_private_and_go_with_their_conversation() {
     let team = kim.call_json("EnsureRoom", json!({ "name": "All" })).await["roomId"].take();
     let question = json!({ "roomId": team, "text": format!("Who takes {linked}?") });
     kim.call_json("PostToRoom", question).await;
+    assert_ne!(wait_for_team_message(&mut member).await, 0);
+    assert_eq!(wait_for_team_message(&mut third_person).await, 0);
+
     let customer = json!({ "customerId": created["visitor"]["id"] });
     let answer = lead.call_over_http("ExportCustomer", customer).await;
     let export = answer.body_text();
