@@ -14,8 +14,9 @@ use frontdesk_rpc::{ApiError, ApiHandlers, Assistant, CourierCalls, ForwardedCal
 use frontdesk_runtime::clock::Clock;
 use frontdesk_store::attachments::AttachmentStore;
 use serde_json::Value;
-use std::str::FromStr;
 use std::sync::Arc;
+
+pub(crate) use frontdesk_rpc::parse_optional;
 
 /// Jobs and handlers of all features may use these.
 #[derive(Clone)]
@@ -117,12 +118,6 @@ impl Call {
         let entry = site_change_audit_entry(self.site(), action, self.author.clone(), &details);
         Ok(AuditEntry { subject: subject.to_string(), ..entry })
     }
-}
-
-/// Parses a field of a request that may be empty.
-pub(crate) fn parse_optional<T: FromStr>(field: &str, text: &str) -> Result<Option<T>, ApiError> {
-    let parse = || text.parse().map_err(|_| ApiError::invalid_field(field, "is not valid"));
-    (!text.is_empty()).then(parse).transpose()
 }
 
 #[cfg(test)]

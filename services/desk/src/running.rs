@@ -10,11 +10,13 @@ use crate::voice_calls::VoiceCallKeeper;
 use async_trait::async_trait;
 use frontdesk_core::identity::open_sign_ins::TokenOrigin;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
+use frontdesk_core::inbox::{ListChanges, ListCursor};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::voice_calls::VoiceCallState;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
-    ApiError, ApiHandlers, Assistant, CourierCalls, DeskApi, ForwardedAnswer, ForwardedCall,
+    AgentsListViews, ApiError, ApiHandlers, Assistant, CourierCalls, DeskApi, ForwardedAnswer,
+    ForwardedCall, ListEntry,
 };
 use std::sync::Arc;
 
@@ -64,6 +66,30 @@ impl DeskApi for DeskApiService {
 
         let (call, request) = Call::from_forwarded(self.deps.clone(), forwarded);
         ForwardedAnswer::of_handler(handler(call, request)).await
+    }
+
+    async fn read_list_changes(
+        &self,
+        site: &SiteId,
+        cursor: ListCursor,
+    ) -> Result<ListChanges, ApiError> {
+        Ok(self.deps.desk.store.read_list_changes(site, cursor).await.map_err(DeskError::from)?)
+    }
+
+    async fn load_list_entries(
+        &self,
+        site: &SiteId,
+        ids: Vec<ConversationId>,
+    ) -> Result<Vec<ListEntry>, ApiError> {
+        Ok(crate::inbox::load_list_entries(&self.deps.context, site, ids).await?)
+    }
+
+    async fn load_list_views(
+        &self,
+        site: &SiteId,
+        agents: Vec<AgentId>,
+    ) -> Result<AgentsListViews, ApiError> {
+        Ok(crate::inbox::load_list_views(&self.deps.desk, site, &agents).await?)
     }
 
     async fn open_call(

@@ -1,24 +1,14 @@
 //! The alerts of one staff member. They name conversations, and must never show their content.
 
-use super::micros_to_proto;
 use crate::api::Call;
 use crate::error::DeskError;
 use crate::store::DeskStore;
-use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
-use frontdesk_core::work_alerts::AlertKind;
+use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_core::inbox::{AlertReader, MAX_COUNTED_ALERTS, MAX_LISTED_ALERTS};
 use frontdesk_proto::v1;
+use frontdesk_rpc::alert_to_proto;
 use frontdesk_store::desk::{Row, StoreResult, as_json};
 use frontdesk_store::sql;
-
-const MAX_LISTED_ALERTS: u32 = 100;
-const MAX_COUNTED_ALERTS: u32 = 1_000;
-
-pub(super) struct AlertReader<'a> {
-    pub(super) agent: AgentId,
-    /// Empty stands for all queues.
-    pub(super) queues: &'a [QueueId],
-    pub(super) is_supervisor: bool,
-}
 
 pub(super) async fn list_alerts(
     call: Call,
@@ -62,14 +52,5 @@ impl DeskStore {
 }
 
 fn read_alert(row: &mut Row) -> StoreResult<v1::Alert> {
-    let conversation_id = row.read::<ConversationId>()?.to_string();
-    let kind = match row.read_name::<AlertKind>()? {
-        AlertKind::Unassigned => v1::AlertKind::Unassigned,
-        AlertKind::Woken => v1::AlertKind::Woken,
-        AlertKind::Undelivered => v1::AlertKind::Undelivered,
-        AlertKind::MissedTarget => v1::AlertKind::MissedTarget,
-        AlertKind::WindowClosing => v1::AlertKind::WindowClosing,
-    };
-    let raised_at = Some(micros_to_proto(row.read()?));
-    Ok(v1::Alert { conversation_id, kind: kind.into(), raised_at })
+    Ok(alert_to_proto(row.read()?, row.read_name()?, row.read()?))
 }

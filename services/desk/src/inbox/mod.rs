@@ -2,37 +2,41 @@
 //! shows comes from `sessions`, so an outdated row never shows erased or forbidden content.
 
 mod alerts;
+mod changes;
 mod push;
-mod request;
 mod store;
 #[cfg(test)]
 mod tests;
 mod views;
 
 pub(crate) use push::{build_inbox_push, raise_feature_revision};
+pub(crate) use views::{load_list_views, raise_views_revision};
 
-use crate::api::{Call, Handlers};
+use crate::api::{Call, CallTo, DeskContext, Handlers};
 use crate::customers::visitors_of_customer;
 use crate::error::DeskError;
 use crate::feature::Feature;
+use changes::CachedListIndexes;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::{AgentId, ConversationId, Seq};
-use frontdesk_core::inbox::{InboxReader, customer_waiting_since};
+use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
+use frontdesk_core::inbox::{DEFAULT_LIST_SIZE, InboxReader, ListAudience, customer_waiting_since};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_proto::convert::{summary_to_conversation_state, timestamp_to_proto};
-use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::{self, event::Body};
-use frontdesk_rpc::{ApiError, ConversationFilter, resolve_page_limit};
+use frontdesk_rpc::{
+    ApiError, ConversationFilter, ListEntry, format_list_token, micros_to_proto, parse_list_filter,
+    parse_list_token, resolve_page_limit, sorting_from_proto,
+};
 use frontdesk_store::desk::{FeatureTables, PersonalData};
 use frontdesk_store::{schema, searched_texts};
 use serde_json::json;
-use store::InboxList;
+use store::{InboxList, UnresolvedRows};
 
-pub(crate) const FEATURE: Feature = Feature {
+pub(crate) const FEATURE: Feature<CachedListIndexes> = Feature {
     tables: FeatureTables { schema: Some(schema!("inbox")), personal_data: PERSONAL_DATA },
     handlers: &[add_handlers],
-    jobs: &[],
+    jobs: &[changes::create_cleanup_job],
 };
 
 const PERSONAL_DATA: &[PersonalData] = &[searched_texts!(
@@ -41,36 +45,39 @@ const PERSONAL_DATA: &[PersonalData] = &[searched_texts!(
     FROM saved_views v LEFT JOIN accounts a ON a.id = v.account WHERE v.site = $1"
 )];
 
-const DEFAULT_PAGE_SIZE: u32 = 50;
 const MAX_PAGE_SIZE: u32 = 100;
 /// As JSON. The page ends early, so that it stays below the 4 MiB that gRPC clients accept.
 const MAX_BYTES_WITH_MESSAGES: usize = 1024 * 1024;
 
-fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut Handlers<CachedListIndexes>) {
     handlers.add(list_conversations);
     handlers.add(alerts::list_alerts);
     views::add_handlers(handlers);
 }
 
 async fn list_conversations(
-    call: Call,
+    call: CallTo<CachedListIndexes>,
     request: v1::ListConversationsRequest,
 ) -> Result<v1::ListConversationsResponse, DeskError> {
-    let size = resolve_page_limit(request.page_size, DEFAULT_PAGE_SIZE, MAX_PAGE_SIZE)?;
+    let size = resolve_page_limit(request.page_size, DEFAULT_LIST_SIZE, MAX_PAGE_SIZE)?;
     let list = open_list(&call, &request).await?;
-    let after = request::parse_page_token(&request)?;
+    let after = parse_list_token(&request)?;
     let since =
         request.changed_since.map(|at| at.seconds * 1_000_000 + i64::from(at.nanos / 1_000));
     let mut page = match since {
         Some(since) => list.find_changes(after.map_or(since, |after| after.0), size).await?,
-        None => list.find_page(after, size).await?,
+        None if after.is_none() && list.filter.visitors.is_none() => {
+            list.find_page(None, size, find_indexed_rows(&call, &list, size).await?).await?
+        }
+        None => list.find_page(after, size, None).await?,
     };
 
     let reader = list.filter.reader.as_ref();
     let mut summaries =
-        load_summaries(&call, page.rows.iter().map(|(_, id)| *id).collect()).await?;
+        load_summaries(&call, call.site(), page.rows.iter().map(|(_, id)| *id).collect()).await?;
     summaries.retain(|summary| {
-        (!summary.erased || since.is_some()) && reader.is_none_or(|r| r.may_list(summary))
+        (!summary.erased || since.is_some())
+            && reader.is_none_or(|r| r.may_list(&ListAudience::of_summary(summary)))
     });
     call.desk.store.apply_customer_names(call.site(), &mut summaries).await?;
 
@@ -96,7 +103,7 @@ async fn list_conversations(
         call.audit(call.site(), json!({ "conversations": ids })).await?;
     }
 
-    let next_page_token = page.next_page.map(|last| request::format_page_token(&request, last));
+    let next_page_token = page.next_page.map(|last| format_list_token(&request, last));
     Ok(v1::ListConversationsResponse {
         conversations,
         next_page_token: next_page_token.unwrap_or_default(),
@@ -104,6 +111,22 @@ async fn list_conversations(
         total_size_capped: page.is_total_capped,
         next_changed_since: page.changed_until.map(micros_to_proto),
     })
+}
+
+/// The unresolved rows for a first page, if the site's index is ready.
+async fn find_indexed_rows(
+    call: &CallTo<CachedListIndexes>,
+    list: &InboxList<'_>,
+    size: u32,
+) -> Result<Option<UnresolvedRows>, DeskError> {
+    let index = call.feature.lock_current_index(list.store, list.site).await?;
+    let Some(mut index) = index else { return Ok(None) };
+
+    let caller = AgentId::from_uuid(call.caller.id);
+    let mut open = index.open_list(caller, &list.filter, sorting_from_proto(list.order));
+    let rows = index.first_rows(&open, size as usize + 1);
+    let positions = rows.iter().map(|row| row.position()).collect();
+    Ok(Some(UnresolvedRows { positions, total: index.count_rows(&mut open) }))
 }
 
 /// The list that a request describes, as its caller may see it.
@@ -114,7 +137,7 @@ async fn open_list<'a>(
     let site = call.site();
     let agent = AgentId::from_uuid(call.caller.id);
     let config = call.desk.find_site_config(site).await?.ok_or(DeskError::NotFound("site"))?;
-    let mut filter = request::parse_filter(request, &config, agent)?;
+    let mut filter = parse_list_filter(request, &config, agent)?;
     if !request.customer_id.is_empty() {
         filter.visitors = Some(visitors_of_customer(call, &request.customer_id).await?);
     }
@@ -132,16 +155,17 @@ async fn open_list<'a>(
 
 /// In the order of `ids`, and without attributes.
 pub(crate) async fn load_summaries(
-    call: &Call,
+    context: &DeskContext,
+    site: &SiteId,
     ids: Vec<ConversationId>,
 ) -> Result<Vec<ConversationSummary>, ApiError> {
     let mut summaries = Vec::new();
     let mut missing = ids.clone();
     // A list of `sessions` ends at a number of bytes.
     while !missing.is_empty() {
-        let site = call.site().clone();
+        let site = site.clone();
         let filter = ConversationFilter::WithIds(missing.clone());
-        let found = call.sessions.list_conversation_summaries(site, filter, MAX_PAGE_SIZE);
+        let found = context.sessions.list_conversation_summaries(site, filter, MAX_PAGE_SIZE);
         let found = found.await?;
         if found.is_empty() {
             break;
@@ -151,6 +175,23 @@ pub(crate) async fn load_summaries(
     }
     summaries.sort_by_cached_key(|summary| ids.iter().position(|id| *id == summary.id));
     Ok(summaries)
+}
+
+pub(crate) async fn load_list_entries(
+    context: &DeskContext,
+    site: &SiteId,
+    ids: Vec<ConversationId>,
+) -> Result<Vec<ListEntry>, DeskError> {
+    let mut summaries = load_summaries(context, site, ids).await?;
+    summaries.retain(|summary| !summary.erased);
+    context.desk.store.apply_customer_names(site, &mut summaries).await?;
+
+    let entries = summaries.iter().map(|summary| ListEntry {
+        id: summary.id,
+        audience: ListAudience::of_summary(summary),
+        state: summary_to_list_entry(summary),
+    });
+    Ok(entries.collect())
 }
 
 pub(crate) fn summary_to_list_entry(summary: &ConversationSummary) -> v1::ConversationState {
@@ -177,9 +218,4 @@ async fn load_entry_with_messages(
         has_more_messages: page.has_more,
         ..summary_to_list_entry(&whole)
     })
-}
-
-fn micros_to_proto(micros: i64) -> ProtoTimestamp {
-    let nanos = micros.rem_euclid(1_000_000) as i32 * 1_000;
-    ProtoTimestamp { seconds: micros.div_euclid(1_000_000), nanos }
 }

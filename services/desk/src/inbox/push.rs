@@ -1,10 +1,10 @@
 //! Tells the workspaces of a site that its lists, or the data of a feature, have changed.
 
-use super::micros_to_proto;
 use crate::error::DeskError;
 use crate::state::DeskState;
 use frontdesk_core::ids::SiteId;
 use frontdesk_proto::v1;
+use frontdesk_rpc::micros_to_proto;
 use frontdesk_store::desk::Statement;
 use frontdesk_store::sql;
 

@@ -8,6 +8,8 @@ CREATE TABLE saved_views (
     PRIMARY KEY (site, id)
 );
 
+CREATE INDEX saved_views_of_account ON saved_views (site, account);
+
 -- `InboxPush` carries them to the workspaces, which then load the feature's data again.
 CREATE TABLE feature_revisions (
     site text NOT NULL,

@@ -1,10 +1,12 @@
-//! Finds the conversations of a list. It reads all unresolved ones, because they are few.
+//! Finds the conversations of a list. Without a `ListIndex`, it reads all unresolved ones.
 //! It reads only the resolved ones with the list's rarest term.
 
 use crate::store::DeskStore;
 use frontdesk_core::conversation::NO_TIMER;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
-use frontdesk_core::inbox::{InboxFilter, InboxReader, ListTerm, ListedPhase};
+use frontdesk_core::inbox::{
+    InboxFilter, InboxReader, LAST_SORT_VALUE, ListPosition, ListTerm, ListedPhase,
+};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1::ListOrder;
 use frontdesk_store::desk::{Row, StoreResult, as_json};
@@ -29,12 +31,12 @@ const MATCHES: &str = "CASE WHEN (flags & $2) = $3 AND started_at >= $4 AND star
         OR /*sqlite instr*/ /*postgres strpos*/ ($9, substr(terms, 2, 11)) > 0)) OR terms LIKE $7)
     THEN true ELSE false END";
 /// By the number of a `ListOrder`. The highest value comes first.
-const SORT_VALUE: &str = "coalesce(CASE $13::bigint WHEN 0 THEN started_at WHEN 1 THEN active_at
-    WHEN 2 THEN -waiting_since WHEN 3 THEN -due_at ELSE -wakes_at END, -9000000000000000)";
+const SORT_VALUE: &str = "CASE $13::bigint WHEN 0 THEN started_at WHEN 1 THEN active_at
+    WHEN 2 THEN -waiting_since WHEN 3 THEN -due_at ELSE -wakes_at END";
 const UNRESOLVED: &str =
     "inbox /*sqlite INDEXED BY inbox_unresolved*/ WHERE site = $1 AND is_unresolved";
 /// Reads a JSON list, which follows in parentheses.
-const SELECT_IDS: &str = "/*sqlite SELECT unhex(value, '-') FROM json_each*/
+pub(super) const SELECT_IDS: &str = "/*sqlite SELECT unhex(value, '-') FROM json_each*/
     /*postgres SELECT value::uuid FROM json_array_elements_text*/";
 
 /// A query that contains `MATCHES`. Its own parameters begin with `$10`.
@@ -56,9 +58,6 @@ macro_rules! list_sql {
         .long_read()
     };
 }
-
-/// The value by which a list is sorted, and the conversation.
-pub(super) type ListPosition = (i64, ConversationId);
 
 fn read_position(row: &mut Row) -> StoreResult<ListPosition> {
     Ok((row.read()?, row.read()?))
@@ -89,6 +88,13 @@ impl InboxPage {
     }
 }
 
+/// The unresolved conversations of a page, and one more.
+pub(super) struct UnresolvedRows {
+    pub(super) positions: Vec<ListPosition>,
+    /// Of all pages. Only on the first page.
+    pub(super) total: u32,
+}
+
 pub(super) struct InboxList<'a> {
     pub(super) store: &'a DeskStore,
     pub(super) site: &'a SiteId,
@@ -112,6 +118,7 @@ impl InboxList<'_> {
         &self,
         after: Option<ListPosition>,
         size: u32,
+        indexed: Option<UnresolvedRows>,
     ) -> StoreResult<InboxPage> {
         let start = after.unwrap_or(position_at(i64::MAX));
         let mut page = InboxPage::default();
@@ -126,13 +133,12 @@ impl InboxList<'_> {
             page.is_total_capped = found.len() as u32 > page.total || read_from.is_some();
         }
         if self.filter.visitors.is_none() {
-            let unresolved = self.find_unresolved(start, size + 1).await?;
-            page.total += match unresolved.len() as u32 {
-                _ if after.is_some() => 0,
-                count if count <= size => count,
-                _ => self.count_unresolved().await?,
+            let UnresolvedRows { positions, total } = match indexed {
+                Some(rows) => rows,
+                None => self.find_unresolved(after, size).await?,
             };
-            found.extend(unresolved.into_iter().filter(|position| Some(*position) > read_from));
+            page.total += total;
+            found.extend(positions.into_iter().filter(|position| Some(*position) > read_from));
         }
 
         page.rows = found.iter().rev().take(size as usize).copied().collect();
@@ -141,21 +147,31 @@ impl InboxList<'_> {
         Ok(page)
     }
 
-    async fn find_unresolved(
+    pub(super) async fn find_unresolved(
         &self,
-        after: ListPosition,
-        limit: u32,
-    ) -> StoreResult<Vec<ListPosition>> {
+        after: Option<ListPosition>,
+        size: u32,
+    ) -> StoreResult<UnresolvedRows> {
+        let start = after.unwrap_or(position_at(i64::MAX));
         let select = list_sql!(
             self,
-            "SELECT {SORT_VALUE}, conversation FROM {UNRESOLVED} AND {MATCHES}
-                AND ({SORT_VALUE}, conversation) < ($10, $11) ORDER BY 1 DESC, 2 DESC LIMIT $12",
-            after.0,
-            after.1,
-            limit,
+            "SELECT coalesce({SORT_VALUE}, {LAST_SORT_VALUE}), conversation
+            FROM {UNRESOLVED} AND {MATCHES}
+                AND (coalesce({SORT_VALUE}, {LAST_SORT_VALUE}), conversation) < ($10, $11)
+            ORDER BY 1 DESC, 2 DESC LIMIT $12",
+            start.0,
+            start.1,
+            size + 1,
             self.order as i64
         );
-        self.store.fetch_all(select, read_position).await
+        let positions = self.store.fetch_all(select, read_position).await?;
+
+        let total = match positions.len() as u32 {
+            _ if after.is_some() => 0,
+            count if count <= size => count,
+            _ => self.count_unresolved().await?,
+        };
+        Ok(UnresolvedRows { positions, total })
     }
 
     async fn find_of_visitors(
@@ -166,9 +182,11 @@ impl InboxList<'_> {
     ) -> StoreResult<BTreeSet<ListPosition>> {
         let select = list_sql!(
             self,
-            "SELECT {SORT_VALUE}, conversation FROM inbox /*sqlite INDEXED BY inbox_of_visitor*/
+            "SELECT coalesce({SORT_VALUE}, {LAST_SORT_VALUE}), conversation
+            FROM inbox /*sqlite INDEXED BY inbox_of_visitor*/
             WHERE site = $1 AND visitor = ANY(ARRAY({SELECT_IDS} ($14::text::json))) AND {MATCHES}
-                AND ({SORT_VALUE}, conversation) < ($10, $11) ORDER BY 1 DESC, 2 DESC LIMIT $12",
+                AND (coalesce({SORT_VALUE}, {LAST_SORT_VALUE}), conversation) < ($10, $11)
+            ORDER BY 1 DESC, 2 DESC LIMIT $12",
             after.0,
             after.1,
             limit,

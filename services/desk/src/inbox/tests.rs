@@ -1,22 +1,23 @@
 //! Compares the lists with their definitions on both databases, and tests saved views.
 
-use super::alerts::AlertReader;
-use super::request::parse_filter;
 use super::store::InboxList;
 use crate::store::TestStore;
 use crate::test_api::TestApi;
 use crate::test_chats::TestChats;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, VisitorId};
-use frontdesk_core::inbox::{InboxReader, InboxRow};
+use frontdesk_core::inbox::{AlertReader, InboxReader, InboxRow, ListIndex, ListedPhase};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::site::queue_limit::ReadableQueues;
+use frontdesk_core::stable_hash::hash_bytes;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::work_alerts::AlertKind;
 use frontdesk_fakes::test_principal;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, ForwardedCall};
+use frontdesk_rpc::{
+    ApiError, ForwardedCall, alert_to_proto, parse_list_filter, sorting_from_proto,
+};
 use frontdesk_store::conformance::desk::{add_sites, sample_site};
 use frontdesk_store::desk::inbox_row_statements;
 use serde_json::{Value, from_value, json};
@@ -25,6 +26,7 @@ use uuid::Uuid;
 
 frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     lists_agree_with_their_definitions,
+    index_agrees_with_the_sql_after_random_changes,
     alert_keeps_its_time_and_reaches_the_responsible_people,
     count_stops_after_a_thousand_resolved_conversations,
     changes_survive_an_earlier_clock_and_a_late_writer,
@@ -121,18 +123,18 @@ async fn alert_keeps_its_time_and_reaches_the_responsible_people(desk: &mut Test
 
 fn open_list(store: &TestStore, request: Value) -> InboxList<'_> {
     let request = from_value(request).unwrap();
-    let filter = parse_filter(&request, &SITE, me()).unwrap();
+    let filter = parse_list_filter(&request, &SITE, me()).unwrap();
     let now = Timestamp::from_millis(60_000);
     InboxList { store, site: &SITE.id, filter, order: request.order(), now }
 }
 
 /// Also checks the count.
 async fn read_all_pages(list: &InboxList<'_>) -> Vec<u128> {
-    let first = list.find_page(None, 7).await.unwrap();
+    let first = list.find_page(None, 7, None).await.unwrap();
     let mut rows = first.rows;
     let mut next_page = first.next_page;
     while next_page.is_some() {
-        let page = list.find_page(next_page, 7).await.unwrap();
+        let page = list.find_page(next_page, 7, None).await.unwrap();
         rows.extend(page.rows);
         next_page = page.next_page;
     }
@@ -173,9 +175,102 @@ async fn lists_agree_with_their_definitions(desk: &mut TestStore) {
     check(json!({ "startedFrom": from, "startedBefore": before }), |n| (10..40).contains(&n)).await;
 }
 
+/// Gives about a third of the conversations the facts of another one, and a new phase and times.
+async fn shuffle_rows(desk: &TestStore, summaries: &[ConversationSummary], round: u32) {
+    use ListedPhase::{Assigned, Erased, Inbox, Resolved, Snoozed, Waiting};
+    let alerts = [None, Some(AlertKind::Unassigned), Some(AlertKind::Undelivered)];
+
+    let mut rows = Vec::new();
+    for summary in summaries {
+        let draw = |fact: &str, choices: usize| {
+            let hash = hash_bytes(format!("{round} {fact} {} end", summary.id).as_bytes());
+            (hash >> 20) as usize % choices
+        };
+        let time = |fact: &str| Timestamp::from_millis(draw(fact, 5) as u64);
+        let optional_time = |fact: &str| Some(time(fact)).filter(|at| *at != Timestamp::ZERO);
+        let model = InboxRow::of_summary(&summaries[draw("model", summaries.len())], time("now"));
+        let phase = [Assigned, Inbox, Resolved, Snoozed, Waiting][draw("phase", 5)];
+        let phase = if round > 8 && draw("erased", 9) == 0 { Erased } else { phase };
+        let row = InboxRow {
+            conversation: summary.id,
+            started_at: summary.started_at,
+            phase,
+            flags: (model.flags & !model.phase.flag()) | phase.flag(),
+            active_at: time("active"),
+            waiting_since: optional_time("waiting"),
+            due_at: optional_time("due"),
+            wakes_at: optional_time("wakes"),
+            alert: alerts[draw("alert", 3)].filter(|_| !matches!(phase, Resolved | Erased)),
+            ..model
+        };
+        rows.extend((draw("changes", 3) == 0).then_some(row));
+    }
+    desk.transaction(inbox_row_statements(&SITE.id, &rows, Timestamp::ZERO)).await.unwrap();
+}
+
+/// Each for a supervisor, for an agent, and for agents who are limited to queues.
+fn open_sample_lists(desk: &TestStore) -> Vec<InboxList<'_>> {
+    let requests = [
+        json!({ "assignee": "me", "order": "LIST_ORDER_ACTIVITY" }),
+        json!({ "assignee": "none", "order": "LIST_ORDER_WAITING" }),
+        json!({ "state": "LISTED_STATE_SNOOZED", "order": "LIST_ORDER_WAKING" }),
+        json!({ "tags": ["a1"], "ratings": [1, 3], "order": "LIST_ORDER_DUE" }),
+        json!({ "mentioned": "me" }),
+        json!({ "priority": "normal", "startedFrom": "1970-01-01T00:00:05Z" }),
+    ];
+
+    let mut lists = Vec::new();
+    for request in requests {
+        lists.push(open_list(desk, request.clone()));
+        for names in ["", "sales", "sales general"] {
+            let queues = names.split_whitespace().map(|name| name.parse().unwrap()).collect();
+            let mut list = open_list(desk, request.clone());
+            list.filter.reader = Some(InboxReader { agent: me(), queues: ReadableQueues(queues) });
+            lists.push(list);
+        }
+    }
+    lists
+}
+
+async fn index_agrees_with_the_sql_after_random_changes(desk: &mut TestStore) {
+    let summaries = add_summaries(desk, 120).await;
+    let sales = ["sales".parse().unwrap()];
+    let mut index = ListIndex::new(1_000);
+
+    for round in 0..12 {
+        shuffle_rows(desk, &summaries, round).await;
+        let mut has_more = true;
+        while has_more || !index.is_loaded() {
+            let cursor = index.next_cursor(round == 5);
+            let changes = desk.read_list_changes(&SITE.id, cursor).await.unwrap();
+            has_more = changes.has_more;
+            index.apply_changes(changes);
+        }
+
+        for list in open_sample_lists(desk) {
+            let truth = list.find_unresolved(None, 9).await.unwrap();
+            let mut open = index.open_list(me(), &list.filter, sorting_from_proto(list.order));
+            let found =
+                Vec::from_iter(index.first_rows(&open, 10).iter().map(|row| row.position()));
+            assert_eq!(found, truth.positions, "{round} {:?}", list.filter);
+            assert_eq!(index.count_rows(&mut open), truth.total, "{round} {:?}", list.filter);
+        }
+        for is_supervisor in [false, true] {
+            let reader = AlertReader { agent: me(), queues: &sales, is_supervisor };
+            let truth = desk.find_alerts(&SITE.id, &reader).await.unwrap();
+            let open = index.open_alerts(&reader);
+            let found = index.first_rows(&open, 100).into_iter().map(|row| {
+                let kind = index.find_alert(row.conversation).unwrap();
+                alert_to_proto(row.conversation, kind, row.sort_value)
+            });
+            assert_eq!(Vec::from_iter(found), truth.alerts, "{round} {reader:?}");
+        }
+    }
+}
+
 async fn count_stops_after_a_thousand_resolved_conversations(desk: &mut TestStore) {
     add_summaries(desk, 1_300).await;
-    let page = open_list(desk, json!({})).find_page(None, 1).await.unwrap();
+    let page = open_list(desk, json!({})).find_page(None, 1, None).await.unwrap();
     assert_eq!((page.total, page.is_total_capped), (1_260, true));
 }
 

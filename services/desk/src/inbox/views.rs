@@ -1,17 +1,22 @@
 //! Built-in and saved views with their counts.
 
-use super::open_list;
-use crate::api::{Call, Handlers};
+use super::changes::CachedListIndexes;
+use super::store::SELECT_IDS;
+use super::{open_list, raise_feature_revision};
+use crate::api::{Call, CallTo, Handlers};
 use crate::error::DeskError;
+use crate::state::DeskState;
 use crate::validate::normalize_name;
+use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_proto::v1::{self, ListConversationsRequest, ListOrder, ListedState};
-use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::{Row, StoreResult, Value, as_json};
+use frontdesk_rpc::{
+    AgentsListViews, ApiError, VIEWS_FEATURE, check_lasting_query, sorting_from_proto,
+};
+use frontdesk_store::desk::{Row, Statement, StoreResult, Value, as_json};
 use frontdesk_store::sql;
 use uuid::Uuid;
 
-/// For each account, and shared. Counting one takes about a millisecond for 10,000 open
-/// conversations.
+/// For each account, and shared.
 const MAX_SAVED_VIEWS: u32 = 20;
 const VIEW_COLUMNS: &str = "id, name, query, account IS NULL";
 const CHANGEABLE_VIEW: &str = "site = $1 AND id = $2 AND (account = $3 OR account IS NULL AND $4)";
@@ -24,17 +29,23 @@ const BUILT_IN_VIEWS: [(&str, ListedState, &str, &str, ListOrder); 5] = [
     ("all", ListedState::Open, "", "", ListOrder::Activity),
 ];
 
-pub(super) fn add_handlers(handlers: &mut Handlers) {
+pub(super) fn add_handlers(handlers: &mut Handlers<CachedListIndexes>) {
     handlers.add(list_views);
     handlers.add_idempotent(create_view);
     handlers.add(update_view);
     handlers.add(delete_view);
 }
 
-async fn list_views(
-    call: Call,
-    _: v1::ListViewsRequest,
-) -> Result<v1::ListViewsResponse, DeskError> {
+/// Makes the gateways load their workspaces' views and unread reviews again.
+pub(crate) fn raise_views_revision(site: &SiteId) -> Statement {
+    raise_feature_revision(site, VIEWS_FEATURE)
+}
+
+pub(crate) async fn load_list_views(
+    desk: &DeskState,
+    site: &SiteId,
+    agents: &[AgentId],
+) -> Result<AgentsListViews, DeskError> {
     let built_in = BUILT_IN_VIEWS.map(|(id, state, assignee, mentioned, order)| {
         let query = ListConversationsRequest {
             state: state.into(),
@@ -43,31 +54,57 @@ async fn list_views(
             order: order.into(),
             ..Default::default()
         };
-        v1::View { view_id: id.into(), query: Some(query), ..Default::default() }
+        (None, v1::View { view_id: id.into(), query: Some(query), ..Default::default() })
     });
 
     let select = sql!(
-        "SELECT {VIEW_COLUMNS} FROM saved_views
-        WHERE site = $1 AND (account = $2 OR account IS NULL) ORDER BY name, id",
-        call.site(),
-        call.caller.id
+        "SELECT account, {VIEW_COLUMNS} FROM saved_views WHERE site = $1
+            AND (account IS NULL OR account = ANY(ARRAY({SELECT_IDS} ($2::text::json))))
+        ORDER BY name, id",
+        site,
+        as_json(&agents)
     );
-    let mut views = Vec::from(built_in);
-    views.extend(call.desk.store.fetch_all(select, read_view).await?);
+    let read = |row: &mut Row| Ok((row.read::<Option<AgentId>>()?, read_view(row)?));
+    let mut views: Vec<(Option<AgentId>, v1::View)> = Vec::from(built_in);
+    views.extend(desk.store.fetch_all(select, read).await?);
 
-    for view in &mut views {
-        view.unresolved_count = match open_list(&call, view.query.get_or_insert_default()).await {
+    let unread_reviews = match desk.load_site_config(site).await?.scorecards[..] {
+        [] => None,
+        _ => Some(desk.store.count_unread_reviews(site, agents).await?),
+    };
+    Ok(AgentsListViews { views, unread_reviews })
+}
+
+async fn list_views(
+    call: CallTo<CachedListIndexes>,
+    _: v1::ListViewsRequest,
+) -> Result<v1::ListViewsResponse, DeskError> {
+    let caller = AgentId::from_uuid(call.caller.id);
+    let mut answer = load_list_views(&call.desk, call.site(), &[caller]).await?.of_agent(caller);
+
+    let mut index = call.feature.lock_current_index(&call.desk.store, call.site()).await?;
+    for view in &mut answer.views {
+        let list = match open_list(&call, view.query.get_or_insert_default()).await {
             // The site has deleted the view's priority.
-            Err(DeskError::Api(ApiError::InvalidFields(_))) => 0,
-            list => list?.count_unresolved().await?,
+            Err(DeskError::Api(ApiError::InvalidFields(_))) => continue,
+            list => list?,
+        };
+        view.unresolved_count = match &mut index {
+            Some(index) => {
+                let mut open =
+                    index.open_list(caller, &list.filter, sorting_from_proto(list.order));
+                index.count_rows(&mut open)
+            }
+            None => list.count_unresolved().await?,
         };
     }
+    Ok(answer)
+}
 
-    let unread_reviews = match call.desk.load_site_config(call.site()).await?.scorecards[..] {
-        [] => None,
-        _ => Some(call.desk.store.count_unread_reviews(call.site(), call.caller.id).await?),
-    };
-    Ok(v1::ListViewsResponse { views, unread_reviews })
+/// Returns the view, if the statement returns one.
+async fn store_view_change(call: &Call, change: Statement) -> StoreResult<Option<v1::View>> {
+    let statements = vec![change, raise_views_revision(call.site())];
+    call.desk.store.transaction(statements).await?.first_mut().map(read_view).transpose()
 }
 
 async fn create_view(call: Call, request: v1::CreateViewRequest) -> Result<v1::View, DeskError> {
@@ -89,7 +126,7 @@ async fn create_view(call: Call, request: v1::CreateViewRequest) -> Result<v1::V
         query
     );
     let full = || ApiError::InvalidState(format!("{MAX_SAVED_VIEWS} views exist: delete one"));
-    Ok(call.desk.store.fetch_optional(insert, read_view).await?.ok_or_else(full)?)
+    Ok(store_view_change(&call, insert).await?.ok_or_else(full)?)
 }
 
 async fn update_view(call: Call, request: v1::UpdateViewRequest) -> Result<v1::View, DeskError> {
@@ -107,7 +144,7 @@ async fn update_view(call: Call, request: v1::UpdateViewRequest) -> Result<v1::V
         request.name.as_deref().map(normalize_name).transpose()?,
         query
     );
-    Ok(call.desk.store.fetch_one(update.or_missing("view"), read_view).await?)
+    store_view_change(&call, update).await?.ok_or(DeskError::NotFound("view"))
 }
 
 async fn delete_view(
@@ -121,20 +158,14 @@ async fn delete_view(
         call.caller.id,
         call.caller.role.may_supervise()
     );
-    call.desk.store.execute(delete.or_missing("view")).await?;
+    store_view_change(&call, delete.or_missing("view")).await?;
     Ok(v1::DeleteViewResponse {})
 }
 
 /// Returns the query as it is stored.
 async fn check_query(call: &Call, query: &ListConversationsRequest) -> Result<Value, DeskError> {
     open_list(call, query).await?;
-    if !query.customer_id.is_empty()
-        || query.changed_since.is_some()
-        || !query.page_token.is_empty()
-    {
-        let reason = "must not have page_token, customer_id or changed_since";
-        return Err(ApiError::invalid_field("query", reason).into());
-    }
+    check_lasting_query(query)?;
     Ok(as_json(query))
 }
 

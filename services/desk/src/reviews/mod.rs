@@ -7,6 +7,7 @@ mod store;
 use crate::api::{Call, Handlers, parse_optional};
 use crate::error::DeskError;
 use crate::feature::Feature;
+use crate::inbox::raise_views_revision;
 use frontdesk_core::reviews::ScorecardConfig;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
@@ -113,7 +114,9 @@ async fn list_reviews(
     if let Ok(id) = request.conversation_id.parse::<Uuid>() {
         const OWN: &str = "site = $1 AND conversation = $2 AND agent = $3 AND is_unread";
         let mark = sql!("UPDATE reviews SET is_unread = false WHERE {OWN}", site, id, caller);
-        store.execute(mark).await?;
+        if store.count_changed_rows(mark).await? > 0 {
+            store.execute(raise_views_revision(site)).await?;
+        }
     }
     let config = call.desk.load_site_config(call.site()).await?;
     page.scorecards = config.scorecards.iter().map(scorecard_to_proto).collect();

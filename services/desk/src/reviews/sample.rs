@@ -61,7 +61,7 @@ pub(super) async fn get_review_sample(
     drawn.truncate(MAX_LISTED);
 
     let ids = Vec::from_iter(drawn.iter().map(|(id, _)| *id));
-    let summaries = load_summaries(&call, ids).await?;
+    let summaries = load_summaries(&call, call.site(), ids).await?;
     for (id, agent) in drawn {
         match summaries.iter().find(|summary| summary.id == id && !summary.erased) {
             Some(summary) => sample.pending.push(v1::SampledConversation {

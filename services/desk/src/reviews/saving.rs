@@ -4,6 +4,7 @@ use super::scorecard_to_proto;
 use crate::api::{Call, parse_optional};
 use crate::error::DeskError;
 use crate::import::derive_uuid;
+use crate::inbox::raise_views_revision;
 use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::payment_cards::mask_card_numbers;
@@ -158,9 +159,7 @@ async fn store_with_comments(
 
     let clear =
         sql!("UPDATE review_comments SET body = '' WHERE site = $1 AND review = $2", site, id);
-    // This makes the site's workspaces load their counts again.
-    let tick = sql!("UPDATE inbox_clocks SET changed_at = changed_at + 1 WHERE site = $1", site);
-    store.transaction(vec![change, clear, put_comments, tick]).await?;
+    store.transaction(vec![change, clear, put_comments, raise_views_revision(site)]).await?;
 
     // An erasure or a removal may have passed between reading and writing.
     let remaining = read_parts(call, conversation).await?.seqs;

@@ -40,7 +40,7 @@ pub(super) async fn list_counted_conversations(
     if request.include_surveys {
         call.audit(call.site(), json!({ "conversations": ids })).await?;
     }
-    let mut summaries = load_summaries(&call, ids).await?;
+    let mut summaries = load_summaries(&call, call.site(), ids).await?;
     summaries.retain(|summary| !summary.erased);
     call.desk.store.apply_customer_names(call.site(), &mut summaries).await?;
 

@@ -1,5 +1,6 @@
 //! The one call by which a gateway forwards any method of the public API to the desk, and the table
-//! in which a role finds the handler of a method. Also the steps of a voice or screen call.
+//! in which a role finds the handler of a method. Also the steps of a voice or screen call,
+//! and the reads behind pushed lists.
 
 use super::desk::any_desk_route;
 use super::incoming_email::{decode_base64, encode_base64};
@@ -8,6 +9,7 @@ use crate::calls::role_calls;
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::identity::open_sign_ins::{SignInId, TokenOrigin};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
+use frontdesk_core::inbox::{ListAudience, ListChanges, ListCursor};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::voice_calls::VoiceCallState;
@@ -18,7 +20,8 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use prost::Message as _;
 use serde::{Deserialize, Serialize};
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
+use std::str::FromStr;
 use std::time::Duration;
 
 /// A call that has passed the rules of its method. It has no `Debug`, because it contains secrets.
@@ -78,11 +81,49 @@ impl ForwardedAnswer {
     }
 }
 
+/// A conversation as a list shows it.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct ListEntry {
+    pub id: ConversationId,
+    pub audience: ListAudience,
+    pub state: v1::ConversationState,
+}
+
+/// The views of some agents, without counts.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct AgentsListViews {
+    /// In the order of ListViews. Only a personal view has an agent.
+    pub views: Vec<(Option<AgentId>, v1::View)>,
+    /// `None` if the site has no scorecard.
+    pub unread_reviews: Option<BTreeMap<AgentId, u32>>,
+}
+
+impl AgentsListViews {
+    pub fn of_agent(&self, agent: AgentId) -> v1::ListViewsResponse {
+        let visible = self.views.iter().filter(|(author, _)| author.is_none_or(|id| id == agent));
+        let unread = self.unread_reviews.as_ref();
+        v1::ListViewsResponse {
+            views: visible.map(|(_, view)| view.clone()).collect(),
+            unread_reviews: unread.map(|counts| counts.get(&agent).copied().unwrap_or(0)),
+        }
+    }
+}
+
 role_calls! {
     "frontdesk.internal.v1.DeskApi", ToDesk;
     pub trait DeskApi {
         async fn answer_forwarded_call(call: ForwardedCall) -> ForwardedAnswer
             => any_desk_route().with_deadline(call.timeout);
+
+        async fn read_list_changes(&site: SiteId, cursor: ListCursor) -> ListChanges
+            => any_desk_route();
+
+        /// Leaves out erased conversations. The caller must check each entry's audience.
+        async fn load_list_entries(&site: SiteId, ids: Vec<ConversationId>) -> Vec<ListEntry>
+            => any_desk_route();
+
+        async fn load_list_views(&site: SiteId, agents: Vec<AgentId>) -> AgentsListViews
+            => any_desk_route();
 
         /// The conversation's open call, of any agent. If there is none, `new_agent` gets a new one.
         async fn open_call(
@@ -153,4 +194,10 @@ pub fn resolve_page_limit(requested: u32, default: u32, max: u32) -> Result<u32,
         n if n <= max => Ok(n),
         _ => Err(ApiError::InvalidArgument(format!("a page has at most {max} entries"))),
     }
+}
+
+/// Parses a field of a request that may be empty.
+pub fn parse_optional<T: FromStr>(field: &str, text: &str) -> Result<Option<T>, ApiError> {
+    let parse = || text.parse().map_err(|_| ApiError::invalid_field(field, "is not valid"));
+    (!text.is_empty()).then(parse).transpose()
 }

@@ -15,6 +15,7 @@ mod desk;
 mod desk_api;
 mod incoming_email;
 mod link_secret;
+mod list_requests;
 mod list_size;
 mod outgoing_email;
 mod paging;
@@ -42,7 +43,8 @@ pub use cluster_view::ClusterView;
 pub use courier::{COURIER_SINGLETON_SHARD, Courier, CourierCalls, HeadNotice};
 pub use desk::{AttachmentFilter, Desk, RoomChanges, SAVING_DEADLINE};
 pub use desk_api::{
-    ApiHandlers, DeskApi, ForwardedAnswer, ForwardedCall, decode_api_request, resolve_page_limit,
+    AgentsListViews, ApiHandlers, DeskApi, ForwardedAnswer, ForwardedCall, ListEntry,
+    decode_api_request, parse_optional, resolve_page_limit,
 };
 pub use frontdesk_core::conversation::CommandEnvelope;
 pub use frontdesk_core::site::{
@@ -54,6 +56,10 @@ pub use incoming_email::{
 pub use link_secret::{
     LINK_RANDOM_CHARS, LINK_SECRET_CHARS, LINK_SECRET_PREFIX, build_link_secret,
     build_password_token, is_link_for_address,
+};
+pub use list_requests::{
+    VIEWS_FEATURE, alert_to_proto, check_lasting_query, format_list_token, micros_to_proto,
+    parse_list_filter, parse_list_token, sorting_from_proto,
 };
 pub use list_size::{ListByteBudget, MAX_LIST_BYTES, truncate_list_by_bytes};
 pub use outgoing_email::{

@@ -1,16 +1,44 @@
 //! The conditions of a list, and their form for SQL.
 
 use super::{
-    FIRST_RATING_BIT, HAS_DUE_TIME, HAS_PRIORITY, ListFact, ListTerm, ListedPhase, TERM_HASHES,
-    flags_of_terms,
+    FIRST_RATING_BIT, HAS_DUE_TIME, HAS_PRIORITY, ListFact, ListTerm, ListedPhase, flags_of_terms,
+    hash_agent,
 };
 use crate::conversation::{ConversationPhase, ConversationSummary};
-use crate::ids::{AgentId, VisitorId};
+use crate::ids::{AgentId, QueueId, VisitorId};
 use crate::site::queue_limit::ReadableQueues;
 use crate::time::Timestamp;
+use serde::{Deserialize, Serialize};
+
+/// The facts of a conversation that decide which agents see it in a list.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct ListAudience {
+    queue: QueueId,
+    is_private: bool,
+    involved: Vec<AgentId>,
+}
+
+impl ListAudience {
+    /// A colleague's live chat is private. A waiting one is listed, so that an agent can pick it.
+    pub fn of_summary(summary: &ConversationSummary) -> Self {
+        Self {
+            queue: summary.queue.clone(),
+            is_private: matches!(summary.phase, ConversationPhase::Assigned { .. }),
+            involved: summary.involved_agents().collect(),
+        }
+    }
+}
+
+#[derive(Debug)]
+pub struct AlertReader<'a> {
+    pub agent: AgentId,
+    /// Empty stands for all queues.
+    pub queues: &'a [QueueId],
+    pub is_supervisor: bool,
+}
 
 /// An agent who does not see all conversations of the site.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct InboxReader {
     pub agent: AgentId,
     pub queues: ReadableQueues,
@@ -21,16 +49,14 @@ impl InboxReader {
         summary.involved_agents().any(|agent| agent == self.agent)
     }
 
-    /// A colleague's live chat is private. A waiting one is listed, so that the agent can pick it.
-    pub fn may_list(&self, summary: &ConversationSummary) -> bool {
-        let is_private = matches!(summary.phase, ConversationPhase::Assigned { .. });
-        let is_in_queues = self.queues.0.is_empty() || self.queues.0.contains(&summary.queue);
-        self.takes_part(summary) || (is_in_queues && !is_private)
+    pub fn may_list(&self, audience: &ListAudience) -> bool {
+        let is_in_queues = self.queues.0.is_empty() || self.queues.0.contains(&audience.queue);
+        audience.involved.contains(&self.agent) || (is_in_queues && !audience.is_private)
     }
 
     /// For `LIKE`: any term whose value is this agent.
     pub fn own_terms_pattern(&self) -> String {
-        format!("%{:010}%", ListFact::Involved.with_value(self.agent).0 % TERM_HASHES)
+        format!("%{:010}%", hash_agent(self.agent))
     }
 
     /// `None` stands for all queues.

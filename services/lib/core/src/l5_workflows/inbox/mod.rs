@@ -4,16 +4,27 @@
 //! Terms and flags belong to the stored format. `loadtest/desk_bench.py` writes them too.
 
 mod filter;
+mod index;
+#[cfg(test)]
+mod index_tests;
+mod row_conditions;
+mod shared_part;
 
-pub use filter::{InboxFilter, InboxReader};
+pub use filter::{AlertReader, InboxFilter, InboxReader, ListAudience};
+pub use index::{ListChanges, ListCursor, ListIndex, OpenList, RowSlice};
+pub use row_conditions::{IndexedRow, LAST_SORT_VALUE, ListPosition, ListSorting, RankedRow};
 
 use crate::conversation::{ConversationPhase, ConversationSummary, Outcome};
 use crate::ids::{AgentId, ConversationId, QueueId, Seq, VisitorId};
 use crate::stable_hash::hash_bytes;
 use crate::time::Timestamp;
 use crate::work_alerts::{AlertKind, current_alert};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use uuid::Uuid;
+
+pub const DEFAULT_LIST_SIZE: u32 = 50;
+pub const MAX_LISTED_ALERTS: u32 = 100;
+pub const MAX_COUNTED_ALERTS: u32 = 1_000;
 
 // The bits of the flags: one of 0–6 for the phase, one of 7–12 for the rating, and these.
 const FIRST_RATING_BIT: u8 = 7;
@@ -60,7 +71,7 @@ pub enum ListFact {
 }
 
 /// A fact with its value, as 11 digits: one for the fact, and ten for a hash of the value.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct ListTerm(pub u64);
 
 impl ListFact {
@@ -79,6 +90,10 @@ impl ListTerm {
     pub fn of_outcome(outcome: Outcome) -> Self {
         ListFact::HasMetTargets.with_value(outcome.as_str())
     }
+}
+
+fn hash_agent(agent: AgentId) -> u64 {
+    ListFact::Involved.with_value(agent).0 % TERM_HASHES
 }
 
 fn needs_attention(summary: &ConversationSummary) -> bool {

@@ -1,17 +1,25 @@
-//! Reads the conditions and the page token of a request for a list.
+//! Reads the conditions and the page token of a request for a list, and builds parts of its answer.
+//! The desk answers such requests, and gateways push the same lists.
 
-use super::store::ListPosition;
-use crate::api::parse_optional;
+use super::desk_api::parse_optional;
+use crate::ApiError;
 use frontdesk_core::conversation::Outcome;
-use frontdesk_core::ids::{AgentId, PriorityId};
-use frontdesk_core::inbox::{InboxFilter, ListFact, ListTerm, ListedPhase};
+use frontdesk_core::ids::{AgentId, ConversationId, PriorityId};
+use frontdesk_core::inbox::{
+    InboxFilter, ListFact, ListPosition, ListSorting, ListTerm, ListedPhase,
+};
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::stable_hash::hash_bytes;
+use frontdesk_core::work_alerts::AlertKind;
 use frontdesk_proto::convert::{WireEnum as _, timestamp_from_proto};
+use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::{
-    ConversationPhase, ListConversationsRequest, ListOrder, ListedState, SlaState,
+    self, ConversationPhase, ListConversationsRequest, ListOrder, ListedState, SlaState,
 };
-use frontdesk_rpc::ApiError;
+
+/// The entry of `feature_revisions` that changes with saved views and with unread reviews. Only
+/// gateways see it.
+pub const VIEWS_FEATURE: &str = "views";
 
 const MAX_FILTER_TAGS: usize = 8;
 const PHASES: [(ListedPhase, ConversationPhase, ListedState); 6] = [
@@ -24,7 +32,7 @@ const PHASES: [(ListedPhase, ConversationPhase, ListedState); 6] = [
 ];
 
 /// Leaves the filter's reader and visitors empty.
-pub(super) fn parse_filter(
+pub fn parse_list_filter(
     request: &ListConversationsRequest,
     site: &SiteConfig,
     caller: AgentId,
@@ -47,7 +55,7 @@ pub(super) fn parse_filter(
     let minutes = parse_optional("priority", &request.priority)?.map(find_minutes).transpose()?;
     let terms = [
         match request.assignee.as_str() {
-            "none" => Some(ListFact::Assignee.with_value("")),
+            "none" => Some(ListTerm::unassigned()),
             agent => parse_agent("assignee", agent)?.map(|id| ListFact::Assignee.with_value(id)),
         },
         parse_agent("mentioned", &request.mentioned)?.map(|id| ListFact::Mentioned.with_value(id)),
@@ -94,7 +102,7 @@ fn find_excluded_phases(request: &ListConversationsRequest) -> Result<Vec<Listed
 }
 
 /// The token ends with a hash of the request's conditions and order.
-pub(super) fn format_page_token(request: &ListConversationsRequest, last: ListPosition) -> String {
+pub fn format_list_token(request: &ListConversationsRequest, last: ListPosition) -> String {
     let (page_size, page_token, include_messages) = Default::default();
     let list =
         ListConversationsRequest { page_size, page_token, include_messages, ..request.clone() };
@@ -102,13 +110,13 @@ pub(super) fn format_page_token(request: &ListConversationsRequest, last: ListPo
     format!("{}_{}_{hash:x}", last.0, last.1)
 }
 
-pub(super) fn parse_page_token(
+pub fn parse_list_token(
     request: &ListConversationsRequest,
 ) -> Result<Option<ListPosition>, ApiError> {
     let mut parts = request.page_token.split('_');
     let value = parts.next().and_then(|value| value.parse().ok());
     let reason = match value.zip(parts.next().and_then(|id| id.parse().ok())) {
-        Some(last) if format_page_token(request, last) == request.page_token => {
+        Some(last) if format_list_token(request, last) == request.page_token => {
             return Ok(Some(last));
         }
         None if request.page_token.is_empty() => return Ok(None),
@@ -116,4 +124,40 @@ pub(super) fn parse_page_token(
         Some(_) => "belongs to another list: keep the conditions and the order of the first page",
     };
     Err(ApiError::invalid_field("page_token", reason))
+}
+
+/// A saved or watched list cannot have every condition.
+pub fn check_lasting_query(query: &ListConversationsRequest) -> Result<(), ApiError> {
+    if query.customer_id.is_empty() && query.changed_since.is_none() && query.page_token.is_empty()
+    {
+        return Ok(());
+    }
+    Err(ApiError::invalid_field("query", "must not have page_token, customer_id or changed_since"))
+}
+
+pub fn sorting_from_proto(order: ListOrder) -> ListSorting {
+    match order {
+        ListOrder::Unspecified => ListSorting::Start,
+        ListOrder::Activity => ListSorting::Activity,
+        ListOrder::Waiting => ListSorting::Waiting,
+        ListOrder::Due => ListSorting::Due,
+        ListOrder::Waking => ListSorting::Waking,
+    }
+}
+
+pub fn alert_to_proto(id: ConversationId, kind: AlertKind, raised_micros: i64) -> v1::Alert {
+    let kind = match kind {
+        AlertKind::Unassigned => v1::AlertKind::Unassigned,
+        AlertKind::Woken => v1::AlertKind::Woken,
+        AlertKind::Undelivered => v1::AlertKind::Undelivered,
+        AlertKind::MissedTarget => v1::AlertKind::MissedTarget,
+        AlertKind::WindowClosing => v1::AlertKind::WindowClosing,
+    };
+    let raised_at = Some(micros_to_proto(raised_micros));
+    v1::Alert { conversation_id: id.to_string(), kind: kind.into(), raised_at }
+}
+
+pub fn micros_to_proto(micros: i64) -> ProtoTimestamp {
+    let nanos = micros.rem_euclid(1_000_000) as i32 * 1_000;
+    ProtoTimestamp { seconds: micros.div_euclid(1_000_000), nanos }
 }
