@@ -12,6 +12,7 @@ import os
 import statistics
 import tempfile
 import time
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
@@ -22,6 +23,8 @@ from desk_bench import DAY_MS, NOW_MS, Caller, Postgres, Sqlite
 ALL = ["cluster:250", "cluster:1000", "cluster:5000", "one-process:1000", "idle-sites:1000", "conversation", "overload"]
 # Two gateways must hold all connections with 20,000 open files each.
 COMMANDS = {Postgres: (*CLUSTER, "--gateways", "3"), Sqlite: ONE_PROCESS}
+# The voters remember their ports.
+RESTARTABLE_CLUSTER = ("cluster", "up", "--base-port", "27000")
 OFFICE_IP = "127.1.0.1"
 SETTINGS = CHEAP_PASSWORDS | {
     # Visitors stand for many networks. The office is outside this range, and has the default limits.
@@ -95,7 +98,7 @@ def plan_team_scenario(agents, workspace, kills_gateway, options):
     if kills_gateway:
         # The last measured messages must have arrived.
         kill_at = sum(warm_up.values()) + options.seconds + 2
-        scenario["faults"] = [{"name": "kill", "at_seconds": kill_at, "command": "$LOADTEST_SIGNAL gateway-2 kill"}]
+        scenario["faults"] = [{"name": "kill", "at_seconds": kill_at, "command": "$LOADTEST_SIGNAL kill gateway-2"}]
         scenario["phases"].append(arrive | {"name": "kill", "seconds": SECONDS_AFTER_KILL})
     return scenario, scale
 
@@ -120,6 +123,7 @@ def team_figures(report, phases, staff):
         "memory per workspace, KiB": memory_kib / staff,
         "memory of all roles, MiB": statistics.median(steady["samples"]) / 1024,
     }
+    figures |= {one["threshold"]: one["measured"] for one in report["thresholds"] if ".growth" in one["threshold"] and one["measured"] is not None}
     if "kill" in phases:
         returns = phases["kill"]["latencies"].get("workspace_return", {"count": 0, "max_us": math.inf})
         figures |= {"workspaces back after the kill": returns["count"], "the last one after, s": returns["max_us"] / 1e6}
@@ -143,12 +147,15 @@ def measure_team(kind, options, build, generator, agents):
 
 def cpu_seconds_of_tree(pid):
     """With all descendants, also those that have ended."""
-    try:
-        ticks = sum(map(int, Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:15]))
-        children = " ".join(file.read_text() for file in Path(f"/proc/{pid}/task").glob("*/children")).split()
-    except OSError:
-        return 0
-    return ticks / os.sysconf("SC_CLK_TCK") + sum(map(cpu_seconds_of_tree, children))
+    stats = {}
+    for file in Path("/proc").glob("[0-9]*/stat"):
+        with suppress(OSError):
+            stats[file.parent.name] = file.read_text().rpartition(")")[2].split()
+
+    def ticks_of(parent):
+        return sum(map(int, stats[parent][11:15])) + sum(ticks_of(child) for child in stats if stats[child][1] == parent)
+
+    return ticks_of(str(pid)) / os.sysconf("SC_CLK_TCK")
 
 
 def measure_idle_sites(options, build, _generator, count):
@@ -161,11 +168,11 @@ def measure_idle_sites(options, build, _generator, count):
         return (cpu_seconds_of_tree(server.pid) - before) / seconds * 100
 
     with tempfile.TemporaryDirectory() as folder:
-        with running_server(build, CLUSTER, extra_agents=0, folder=folder) as server:
+        with running_server(build, RESTARTABLE_CLUSTER, extra_agents=0, folder=folder) as server:
             one_site = idle_percent(server, options.seconds / 4)
             settings = """replace(replace(settings, '"demo"', '"site-' || n || '"'), key, key || n)"""
             copy_rows(Postgres(server), "sites", count, {"id": "'site-' || n", "key": "key || n", "settings": settings})
-        with running_server(build, CLUSTER, extra_agents=0, folder=folder) as server:
+        with running_server(build, RESTARTABLE_CLUSTER, extra_agents=0, folder=folder) as server:
             all_sites = idle_percent(server, options.seconds)
     return {"the idle cluster, % of a core": one_site, "the sites add, % of a core": all_sites - one_site}
 

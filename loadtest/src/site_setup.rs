@@ -167,7 +167,7 @@ fn shared_view_query(number: u32) -> v1::ListConversationsRequest {
     query.set_order([v1::ListOrder::Activity, v1::ListOrder::Waiting][number as usize % 2]);
     match number % 5 {
         0 => query.channel = "email".into(),
-        1 => query.channel = "web".into(),
+        1 => query.push_phases(v1::ConversationPhase::Assigned),
         2 => query.queue = "general".into(),
         3 => query.needs_attention = true,
         _ => query.tags = vec![format!("topic-{number}")],
