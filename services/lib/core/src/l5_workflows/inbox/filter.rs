@@ -1,8 +1,8 @@
 //! The conditions of a list, and their form for SQL.
 
 use super::{
-    FIRST_RATING_BIT, HAS_DUE_TIME, HAS_PRIORITY, ListFact, ListTerm, ListedPhase, flags_of_terms,
-    hash_agent,
+    AgentHash, FIRST_RATING_BIT, HAS_DUE_TIME, HAS_PRIORITY, ListFact, ListTerm, ListedPhase,
+    flags_of_terms,
 };
 use crate::conversation::{ConversationPhase, ConversationSummary};
 use crate::ids::{AgentId, QueueId, VisitorId};
@@ -56,7 +56,7 @@ impl InboxReader {
 
     /// For `LIKE`: any term whose value is this agent.
     pub fn own_terms_pattern(&self) -> String {
-        format!("%{:010}%", hash_agent(self.agent))
+        format!("%{:010}%", AgentHash::of_agent(self.agent).0)
     }
 
     /// `None` stands for all queues.

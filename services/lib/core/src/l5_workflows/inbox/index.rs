@@ -6,7 +6,7 @@
 
 use super::row_conditions::{IndexedRow, ListSorting, RankedRow, RowConditions};
 use super::shared_part::{SharedPart, keep_highest};
-use super::{AlertReader, InboxFilter, ListFact, ListTerm, ListedPhase, hash_agent};
+use super::{AgentHash, AlertReader, InboxFilter, ListFact, ListTerm, ListedPhase};
 use crate::ids::{AgentId, ConversationId, QueueId};
 use crate::work_alerts::AlertKind;
 use serde::{Deserialize, Serialize};
@@ -51,7 +51,7 @@ pub struct RowSlice {
 pub struct OpenList {
     /// With their numbers. No row is in two of them.
     parts: Vec<(u64, Arc<RowConditions>)>,
-    agent_hash: u64,
+    agent_hash: AgentHash,
     own_test: RowConditions,
     /// The count of own rows outside the parts, and the version at which they were counted.
     own_count: usize,
@@ -70,8 +70,7 @@ pub struct ListIndex {
     rows: RowsById,
     max_rows: usize,
     has_overflowed: bool,
-    /// By the hash of the agent.
-    agents: BTreeMap<u64, AgentRows>,
+    agents: BTreeMap<AgentHash, AgentRows>,
     parts: BTreeMap<u64, SharedPart>,
     part_numbers: BTreeMap<RowConditions, u64>,
     /// Counts changes and new parts.
@@ -212,7 +211,7 @@ impl ListIndex {
         sorting: ListSorting,
     ) -> OpenList {
         let test = RowConditions::of_filter(filter, sorting);
-        let caller_hash = Some(hash_agent(caller));
+        let caller_hash = Some(AgentHash::of_agent(caller));
         let shared = match &filter.reader {
             _ if filter.terms.iter().any(|term| term.agent_hash() == caller_hash) => Vec::new(),
             None => vec![test.clone()],
@@ -244,7 +243,13 @@ impl ListIndex {
         own_test: RowConditions,
     ) -> OpenList {
         let parts = shared.into_iter().map(|test| self.open_part(test)).collect();
-        OpenList { parts, agent_hash: hash_agent(agent), own_test, own_count: 0, own_version: 0 }
+        OpenList {
+            parts,
+            agent_hash: AgentHash::of_agent(agent),
+            own_test,
+            own_count: 0,
+            own_version: 0,
+        }
     }
 
     fn open_part(&mut self, test: RowConditions) -> (u64, Arc<RowConditions>) {
@@ -264,14 +269,16 @@ impl ListIndex {
         self.part_numbers.retain(|_, number| self.parts.contains_key(number));
     }
 
-    /// Changes with the rows in which the list's reader takes part.
-    pub fn own_version(&self, list: &OpenList) -> u64 {
-        self.agents.get(&list.agent_hash).map_or(0, |own| own.version)
+    /// Changes with the rows in which the agent takes part.
+    pub fn own_version(&self, agent: AgentHash) -> u64 {
+        self.agents.get(&agent).map_or(0, |own| own.version)
     }
 
     /// Changes whenever the last answer of `first_rows` may be outdated.
     pub fn rows_version(&self, list: &OpenList) -> u64 {
-        self.parts_of(list).map(|part| part.version).fold(self.own_version(list), u64::max)
+        self.parts_of(list)
+            .map(|part| part.version)
+            .fold(self.own_version(list.agent_hash), u64::max)
     }
 
     /// Changes with the resolved conversations that the list may have.
@@ -284,7 +291,7 @@ impl ListIndex {
     }
 
     pub fn count_rows(&self, list: &mut OpenList) -> u32 {
-        let own_version = self.own_version(list);
+        let own_version = self.own_version(list.agent_hash);
         if list.own_version != own_version {
             list.own_version = own_version;
             list.own_count = self.find_own_rows(list).len();

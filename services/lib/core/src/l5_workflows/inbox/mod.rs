@@ -92,8 +92,14 @@ impl ListTerm {
     }
 }
 
-fn hash_agent(agent: AgentId) -> u64 {
-    ListFact::Involved.with_value(agent).0 % TERM_HASHES
+/// The value of every term that names an agent.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct AgentHash(u64);
+
+impl AgentHash {
+    pub fn of_agent(agent: AgentId) -> Self {
+        Self(ListFact::Involved.with_value(agent).0 % TERM_HASHES)
+    }
 }
 
 fn needs_attention(summary: &ConversationSummary) -> bool {

@@ -1,6 +1,6 @@
 //! A row of the lists in memory, and the conditions that select it. They must agree with the SQL.
 
-use super::{InboxFilter, ListFact, ListTerm, ListedPhase, TERM_HASHES};
+use super::{AgentHash, InboxFilter, ListFact, ListTerm, ListedPhase, TERM_HASHES};
 use crate::conversation::NO_TIMER;
 use crate::ids::ConversationId;
 use crate::time::Timestamp;
@@ -42,17 +42,17 @@ impl IndexedRow {
     }
 
     /// The hashes of the agents who take part.
-    pub(super) fn agent_hashes(&self) -> impl Iterator<Item = u64> {
+    pub(super) fn agent_hashes(&self) -> impl Iterator<Item = AgentHash> {
         self.terms.iter().filter_map(|term| term.agent_hash())
     }
 }
 
 impl ListTerm {
     /// `None` if the term names no agent.
-    pub(super) fn agent_hash(self) -> Option<u64> {
+    pub(super) fn agent_hash(self) -> Option<AgentHash> {
         let facts = ListFact::Assignee as u64..=ListFact::Involved as u64;
         let names_agent = facts.contains(&(self.0 / TERM_HASHES)) && self != Self::unassigned();
-        names_agent.then_some(self.0 % TERM_HASHES)
+        names_agent.then_some(AgentHash(self.0 % TERM_HASHES))
     }
 
     pub fn unassigned() -> Self {

@@ -1,0 +1,62 @@
+//! The settings that decide which rows a connection gets. Its lists are opened again when they change.
+
+use frontdesk_core::ids::{AgentId, QueueId};
+use frontdesk_core::inbox::{
+    AlertReader, InboxFilter, InboxReader, ListAudience, ListIndex, OpenList,
+};
+use frontdesk_core::principal::Principal;
+use frontdesk_core::site::queue_limit::ReadableQueues;
+use frontdesk_proto::v1::ListConversationsRequest;
+use frontdesk_rpc::{
+    AgentAccount, ApiError, SiteConfig, check_lasting_query, parse_list_filter, sorting_from_proto,
+};
+use std::sync::Arc;
+
+pub(super) struct ReaderAccess {
+    site: Arc<SiteConfig>,
+    agent: AgentId,
+    served_queues: Vec<QueueId>,
+    /// `None` for a supervisor.
+    limit: Option<InboxReader>,
+}
+
+impl ReaderAccess {
+    pub(super) fn new(site: &Arc<SiteConfig>, caller: &Principal, account: &AgentAccount) -> Self {
+        let agent = account.id;
+        let is_supervisor = caller.role.may_supervise() && account.role.may_supervise();
+        let queues = ReadableQueues::of_account(site, account);
+        Self {
+            site: site.clone(),
+            agent,
+            served_queues: account.profile.queues.clone(),
+            limit: (!is_supervisor).then_some(InboxReader { agent, queues }),
+        }
+    }
+
+    pub(super) fn selects_same_rows(&self, other: &Self) -> bool {
+        self.limit == other.limit
+            && self.served_queues == other.served_queues
+            && self.site.tickets.priorities == other.site.tickets.priorities
+    }
+
+    pub(super) fn may_list(&self, audience: &ListAudience) -> bool {
+        self.limit.as_ref().is_none_or(|reader| reader.may_list(audience))
+    }
+
+    pub(super) fn open_list(
+        &self,
+        index: &mut ListIndex,
+        query: &ListConversationsRequest,
+    ) -> Result<(OpenList, InboxFilter), ApiError> {
+        check_lasting_query(query)?;
+        let mut filter = parse_list_filter(query, &self.site, self.agent)?;
+        filter.reader = self.limit.clone();
+        Ok((index.open_list(self.agent, &filter, sorting_from_proto(query.order())), filter))
+    }
+
+    pub(super) fn open_alerts(&self, index: &mut ListIndex) -> OpenList {
+        let is_supervisor = self.limit.is_none();
+        let queues = &self.served_queues;
+        index.open_alerts(&AlertReader { agent: self.agent, queues, is_supervisor })
+    }
+}
