@@ -4,12 +4,13 @@
 use crate::settings::GatewaySettings;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::{
-    BusyRequester, Counting, HeldBudgets, LIMITS, LimitExceeded, RateBudgets, RecentActivity,
-    RequestCounts, Requester, Resource,
+    ActiveStaff, BusyRequester, Counting, HeldBudgets, LIMITS, LimitExceeded, RateBudgets,
+    RecentActivity, RequestCounts, Requester, Resource,
 };
 use frontdesk_runtime::outbound::NetworkRange;
 use frontdesk_telemetry::metric_catalog;
 use parking_lot::Mutex;
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tokio::time::Instant;
@@ -25,6 +26,7 @@ pub(crate) struct Limiter {
     rates: BTreeMap<Resource, Mutex<RateBudgets>>,
     held: BTreeMap<Resource, Arc<Mutex<HeldBudgets>>>,
     activity: Mutex<RecentActivity>,
+    active_staff: Mutex<ActiveStaff>,
 }
 
 /// Gives a held amount back when it is dropped.
@@ -60,6 +62,7 @@ impl Limiter {
             rates,
             held,
             activity: Mutex::default(),
+            active_staff: Mutex::default(),
         }
     }
 
@@ -71,8 +74,11 @@ impl Limiter {
         amount: u64,
     ) -> Result<(), LimitExceeded> {
         let now = self.started_at.elapsed();
-        if !self.is_unlimited(requester) {
-            let answer = self.rates[&resource].lock().spend(requester, amount, now);
+        if resource == Resource::Requests {
+            self.count_as_active(requester);
+        }
+        if let Some(limited) = self.limited_requester(resource, requester) {
+            let answer = self.rates[&resource].lock().spend(&limited, amount, now);
             answer.inspect_err(|rejection| self.count_rejection(requester, rejection))?;
         }
         if resource == Resource::Requests {
@@ -102,11 +108,9 @@ impl Limiter {
         requester: &Requester,
         amount: u64,
     ) -> Result<(), LimitExceeded> {
-        if self.is_unlimited(requester) {
-            return Ok(());
-        }
+        let Some(limited) = self.limited_requester(resource, requester) else { return Ok(()) };
         let now = self.started_at.elapsed();
-        let answer = self.rates[&resource].lock().spend_afterwards(requester, amount, now);
+        let answer = self.rates[&resource].lock().spend_afterwards(&limited, amount, now);
         answer.inspect_err(|rejection| self.count_rejection(requester, rejection))
     }
 
@@ -118,8 +122,8 @@ impl Limiter {
         estimate: u64,
         amount: u64,
     ) {
-        if !self.is_unlimited(requester) {
-            self.rates[&resource].lock().correct_spending(requester, estimate, amount);
+        if let Some(limited) = self.limited_requester(resource, requester) {
+            self.rates[&resource].lock().correct_spending(&limited, estimate, amount);
         }
     }
 
@@ -140,12 +144,18 @@ impl Limiter {
         amount: u64,
     ) -> Result<LimitPermit, LimitExceeded> {
         let budgets = self.held[&resource].clone();
-        let requester = (!self.is_unlimited(requester)).then(|| requester.clone());
+        let requester = self.limited_requester(resource, requester).map(Cow::into_owned);
         if let Some(requester) = &requester {
             let answer = budgets.lock().hold(requester, amount);
             answer.inspect_err(|rejection| self.count_rejection(requester, rejection))?;
         }
         Ok(LimitPermit { budgets, requester, amount })
+    }
+
+    /// Returns whether this is a member of the staff who was not active before.
+    pub(crate) fn count_as_active(&self, requester: &Requester) -> bool {
+        requester.is_staff()
+            && self.active_staff.lock().record_request(requester, self.started_at.elapsed())
     }
 
     /// Counts a message for the list of the busiest conversations.
@@ -167,8 +177,21 @@ impl Limiter {
         self.activity.lock().count_requests(requester, counts, now);
     }
 
-    fn is_unlimited(&self, requester: &Requester) -> bool {
-        self.unlimited_networks.iter().any(|network| network.contains(requester.address()))
+    /// `None` for a client in an unlimited network.
+    fn limited_requester<'a>(
+        &self,
+        resource: Resource,
+        requester: &'a Requester,
+    ) -> Option<Cow<'a, Requester>> {
+        if self.unlimited_networks.iter().any(|network| network.contains(requester.address())) {
+            return None;
+        }
+        if !resource.grows_with_staff(requester) {
+            return Some(Cow::Borrowed(requester));
+        }
+
+        let now = self.started_at.elapsed();
+        Some(Cow::Owned(self.active_staff.lock().with_grown_budgets(requester, now)))
     }
 }
 
@@ -252,5 +275,52 @@ mod tests {
         let _permits = [1, 2].map(|n| limiter.hold(Resource::Sockets, &load_generator, n).unwrap());
         let client = Requester::from_address([192, 0, 2, 1].into());
         assert!(limiter.hold(Resource::Sockets, &client, 1).is_ok());
+    }
+
+    fn office() -> Requester {
+        Requester::from_address([192, 0, 2, 1].into())
+    }
+
+    fn person_in_office(number: u128) -> Requester {
+        office().with_site("shop".parse().unwrap()).with_person(uuid::Uuid::from_u128(number))
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn defaults_admit_5000_agents_of_one_office_within_20_seconds() {
+        let limiter = Limiter::new(&GatewaySettings::default());
+        let mut permits = Vec::new();
+
+        for number in 0..5_000 {
+            limiter.spend(Resource::SignInAttempts, &office(), 1).unwrap();
+            limiter.spend(Resource::NewConnections, &office(), 1).unwrap();
+            limiter.spend(Resource::HttpRequests, &office(), 10).unwrap();
+            permits.push(limiter.hold(Resource::Connections, &office(), 1).unwrap());
+            limiter.spend(Resource::Requests, &person_in_office(number).into_staff(), 10).unwrap();
+            tokio::time::advance(Duration::from_millis(4)).await;
+        }
+
+        let search =
+            |n| limiter.hold(Resource::ExpensiveQueries, &person_in_office(n).into_staff(), 1);
+        permits.extend((0..1_000).flat_map(search));
+        assert_eq!(permits.len(), 5_000 + 404);
+        let checks = (0..99).flat_map(|_| limiter.hold(Resource::PasswordChecks, &office(), 1));
+        permits.extend(checks);
+        assert_eq!(permits.len(), 5_000 + 404 + 32, "half of the process's limit");
+        let tokens = (0..999).flat_map(|_| limiter.spend(Resource::VisitorTokens, &office(), 1));
+        assert_eq!(tokens.count(), 120, "visitors get no more");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn visitors_cannot_use_up_the_requests_of_the_staff() {
+        for limit in ["network_requests_per_second", "site_requests_per_second"] {
+            let limiter = limiter_with(limit, 1);
+
+            limiter.spend(Resource::Requests, &person_in_office(1), 2).unwrap();
+
+            assert!(limiter.spend(Resource::Requests, &person_in_office(2), 1).is_err());
+            assert!(
+                limiter.spend(Resource::Requests, &person_in_office(3).into_staff(), 1).is_ok()
+            );
+        }
     }
 }

@@ -57,7 +57,9 @@ impl PeerAddress {
 
     /// A client at this address whose token has been verified.
     pub(crate) fn signed_in_requester(self, principal: &Principal) -> Requester {
-        self.anonymous_requester().with_site(principal.site.clone()).with_person(principal.id)
+        let requester =
+            self.anonymous_requester().with_site(principal.site.clone()).with_person(principal.id);
+        if principal.agent_id().is_some() { requester.into_staff() } else { requester }
     }
 
     /// Whether the address is in one of these networks.

@@ -178,7 +178,13 @@ pub(crate) async fn issue_staff_token(
     });
 
     let basis = &SessionBasis::SignIn(with_deadline(CALL_DEADLINE, "desk", added).await?);
-    let grant = TokenContent { principal: &principal_of_account(account), basis, generation };
+    let principal = &principal_of_account(account);
+    // Each arriving colleague makes up for one mistyped password, or a large office is locked out.
+    if shared.limiter.count_as_active(&PeerAddress(device.address).signed_in_requester(principal)) {
+        shared.login_throttle.forgive_attempt(device.address);
+    }
+
+    let grant = TokenContent { principal, basis, generation };
     let lifetime = token_lifetime(&shared.settings, account.role).min(expires_at.since(now));
     let issued = shared.token_issuer.issue_in_session(grant, signed_in_at, now, lifetime);
     Ok(describe_token(issued.map_err(|e| ApiError::Internal(e.to_string()))?, grant, now))

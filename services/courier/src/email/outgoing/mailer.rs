@@ -4,6 +4,7 @@
 use super::dev_mailbox::DevMailbox;
 use super::email_key::EmailKey;
 use super::layout::{EmailContent, EmailLayout};
+use super::limiter::EmailLimiter;
 use super::mime::{AnswerParts, ComposedEmail, EmailAuthor};
 use super::smtp::SmtpServer;
 use super::texts::EmailTexts;
@@ -23,7 +24,7 @@ use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::{DeskStoreError, SentEmailRecord};
 use frontdesk_telemetry::metric_catalog;
 use std::time::Duration;
-use tokio::sync::{OnceCell, Semaphore};
+use tokio::sync::OnceCell;
 
 /// Nobody waits for the mail of a conversation, and some servers scan a mail before they answer.
 const BACKGROUND_DEADLINE: Duration = Duration::from_secs(60);
@@ -104,13 +105,13 @@ pub(super) struct Mailer {
     pub(super) context: CourierContext,
     pub(super) transport: EmailTransport,
     key: OnceCell<EmailKey>,
-    /// Two mails must not both take the last place below a limit.
-    admission_turn: Semaphore,
+    limiter: EmailLimiter,
 }
 
 impl Mailer {
     pub(super) fn new(context: CourierContext, transport: EmailTransport) -> Self {
-        Self { context, transport, key: OnceCell::new(), admission_turn: Semaphore::new(1) }
+        let limiter = EmailLimiter::new(context.clone());
+        Self { context, transport, key: OnceCell::new(), limiter }
     }
 
     pub(super) async fn email_key(&self) -> Result<&EmailKey, ApiError> {
@@ -155,12 +156,9 @@ impl Mailer {
         let conversation = conversation.map(|summary| summary.id);
         let at = self.context.clock.now();
         let record = SentEmailRecord { site, message_id, class, address, conversation, at };
-        let _turn = self.admission_turn.acquire().await;
-        let counts = store.count_sent_emails(&record).await?;
-        if let Some(limit) = class.find_reached_limit(counts) {
+        if let Some(limit) = self.limiter.count_unless_limited(&record).await? {
             return Err(EmailFailure::LimitReached(limit));
         }
-        store.add_sent_email(&record).await?;
         Ok(AdmittedEmail { to, record })
     }
 

@@ -5,6 +5,7 @@ mod conversation_emails;
 mod dev_mailbox;
 mod email_key;
 mod layout;
+mod limiter;
 mod mailer;
 mod mime;
 mod plan;

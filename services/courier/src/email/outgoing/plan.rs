@@ -12,7 +12,7 @@ use frontdesk_core::conversation::{
 use frontdesk_core::email::copies::was_removed_from_copy;
 use frontdesk_core::email::transcript::{may_email_transcript, transcript_recipient};
 use frontdesk_core::email::verification::verification_recipient;
-use frontdesk_core::email::{EmailClass, EmailSettings};
+use frontdesk_core::email::{EmailClass, EmailLimitScope, EmailSettings};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::{Participant, ParticipantKind};
@@ -53,10 +53,11 @@ pub(super) struct PlannedEmail {
 }
 
 impl PlannedEmail {
-    /// True for answers of people, and for a mail that a key writes first. A visitor can cause the
-    /// other mails, so waiting would make a flood last longer.
-    pub(super) fn waits_for_limit(&self) -> bool {
-        self.class == EmailClass::Answer
+    /// Every email waits for the site's limit, which other customers have used up. Only answers of
+    /// people and a key's first email wait for the others, or a flood to one address would go on.
+    pub(super) fn waits_for_limit(&self, scope: EmailLimitScope) -> bool {
+        scope == EmailLimitScope::Site
+            || self.class == EmailClass::Answer
             || self.class == EmailClass::BotAnswer && self.first_seq == OPENING_MESSAGE_SEQ
     }
 

@@ -7,7 +7,7 @@ use frontdesk_core::conversation::{
     MessageDelivery, QuestionPart, Recipients, StartRequest,
 };
 use frontdesk_core::email::transcript::decide_transcript_request;
-use frontdesk_core::email::{EmailClass, EmailSettings};
+use frontdesk_core::email::{EmailClass, EmailLimitScope, EmailSettings};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::ParticipantKind::{self, Agent, Bot, System, Visitor};
 use frontdesk_core::principal::{Origin, Participant, UserRole};
@@ -216,7 +216,8 @@ fn answers_of_a_bot_have_their_own_limits() {
     let mut chat = EmailedChat::new();
     chat.write_at(Bot, 200);
     assert_eq!(chat.planned_emails()[0].class, EmailClass::BotAnswer);
-    assert!(!chat.planned_emails()[0].waits_for_limit());
+    assert!(!chat.planned_emails()[0].waits_for_limit(EmailLimitScope::Address));
+    assert!(chat.planned_emails()[0].waits_for_limit(EmailLimitScope::Site));
 }
 
 #[test]
@@ -224,7 +225,7 @@ fn first_email_of_a_key_waits_for_its_limit() {
     let mut chat = EmailedChat::new();
     chat.events.truncate(1);
     chat.write_at(Bot, 100);
-    assert!(chat.planned_emails()[0].waits_for_limit());
+    assert!(chat.planned_emails()[0].waits_for_limit(EmailLimitScope::Address));
 }
 
 #[test]

@@ -27,7 +27,7 @@ use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApiError, with_deadline};
 use std::sync::Arc;
 
-/// An answer that a limit holds back is tried again after this time.
+/// An email that a limit holds back is tried again after this time.
 const LIMIT_PAUSE: Millis = Millis::from_mins(10);
 
 pub(super) struct EmailSubscriber(pub(super) Arc<Mailer>);
@@ -233,7 +233,7 @@ fn status_of_attempt(
         EmailFailure::NoSender => (EmailProblem::NoSender, String::new(), true),
         EmailFailure::Rejected(reason) => (EmailProblem::Rejected, reason, false),
         EmailFailure::LimitReached(limit) => {
-            (EmailProblem::TooManyEmails, limit.to_string(), email.waits_for_limit())
+            (EmailProblem::TooManyEmails, limit.to_string(), email.waits_for_limit(limit.scope))
         }
     };
 

@@ -4,7 +4,7 @@
 //! Otherwise a small limit could refuse a valid request for ever.
 
 use super::requester::BudgetOwner;
-use super::{Limit, Requester, ResourceRate};
+use super::{Counting, Limit, LimitScope, Requester, ResourceRate, budgets_for_team};
 use hashlink::LinkedHashMap;
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
@@ -32,13 +32,34 @@ fn applicable_budgets<'a>(
     limits: &'a [Limit],
     requester: &'a Requester,
 ) -> impl Iterator<Item = (Limit, BudgetOwner)> + 'a {
-    limits.iter().flat_map(|limit| {
-        let owner = requester.budget_owner(limit.scope);
+    limits.iter().flat_map(move |limit| {
+        let limit = grow_with_staff(*limit, limits, requester.staff_count(limit.scope));
+        let owner = find_budget_owner(limit, requester);
         let block = owner.as_ref().and_then(BudgetOwner::ipv6_block).map(|block| {
             let amount = limit.amount.saturating_mul(NETWORKS_PER_IPV6_BLOCK);
-            (Limit { amount, ..*limit }, block)
+            (Limit { amount, ..limit }, block)
         });
-        owner.map(|owner| (*limit, owner)).into_iter().chain(block)
+        owner.map(|owner| (limit, owner)).into_iter().chain(block)
+    })
+}
+
+/// Growth ends at half of the process's limit, so that one large team leaves room for others.
+fn grow_with_staff(limit: Limit, limits_of_resource: &[Limit], staff: u32) -> Limit {
+    let of_process = limits_of_resource.last().filter(|last| last.scope == LimitScope::Process);
+    let ceiling = of_process.map_or(u64::MAX, |of_process| of_process.amount / 2);
+    let grown = limit.amount.saturating_mul(budgets_for_team(staff).into());
+    Limit { amount: limit.amount.max(grown.min(ceiling)), ..limit }
+}
+
+fn find_budget_owner(limit: Limit, requester: &Requester) -> Option<BudgetOwner> {
+    Some(match requester.budget_owner(limit.scope)? {
+        owner if !requester.is_staff() => owner,
+        BudgetOwner::Network(network) => BudgetOwner::StaffOfNetwork(network),
+        // With two held budgets, one site could take all places of the process.
+        BudgetOwner::Site(site) if limit.resource.counting() != Counting::Held => {
+            BudgetOwner::StaffOfSite(site)
+        }
+        owner => owner,
     })
 }
 

@@ -4,6 +4,7 @@
 //! order. It draws on all of them or on none. A client who is over their own budget therefore never
 //! uses up a budget that they share with others.
 
+mod active_staff;
 mod activity;
 mod budgets;
 mod catalog;
@@ -19,6 +20,7 @@ pub mod start_throttle;
 mod tests;
 pub mod visitor_block;
 
+pub use active_staff::{ActiveStaff, budgets_for_team};
 pub use activity::{BusyRequester, RecentActivity, RequestCounts};
 pub use budgets::{HeldBudgets, LimitExceeded, RateBudgets};
 pub use catalog::{

@@ -38,6 +38,14 @@ pub struct Requester {
     site: Option<SiteId>,
     person: Option<Uuid>,
     conversation: Option<ConversationId>,
+    is_staff: bool,
+    staff_counts: StaffCounts,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct StaffCounts {
+    pub(super) of_network: u32,
+    pub(super) of_site: u32,
 }
 
 impl Requester {
@@ -47,7 +55,15 @@ impl Requester {
 
     /// A trusted proxy speaks for many networks, so it draws on the budget of none.
     pub fn from_proxy(address: IpAddr) -> Self {
-        Self { address, network: None, site: None, person: None, conversation: None }
+        Self {
+            address,
+            network: None,
+            site: None,
+            person: None,
+            conversation: None,
+            is_staff: false,
+            staff_counts: StaffCounts::default(),
+        }
     }
 
     /// The sender of a mail has no known network.
@@ -67,6 +83,27 @@ impl Requester {
     /// Set only a conversation that the person may use.
     pub fn with_conversation(self, conversation: ConversationId) -> Self {
         Self { conversation: Some(conversation), ..self }
+    }
+
+    /// The staff of a network or site has budgets that visitors cannot use up.
+    pub fn into_staff(self) -> Self {
+        Self { is_staff: true, ..self }
+    }
+
+    pub fn is_staff(&self) -> bool {
+        self.is_staff
+    }
+
+    pub(super) fn with_staff_counts(self, staff_counts: StaffCounts) -> Self {
+        Self { staff_counts, ..self }
+    }
+
+    pub(super) fn staff_count(&self, scope: LimitScope) -> u32 {
+        match scope {
+            LimitScope::Network => self.staff_counts.of_network,
+            LimitScope::Site => self.staff_counts.of_site,
+            LimitScope::Person | LimitScope::Conversation | LimitScope::Process => 0,
+        }
     }
 
     pub fn address(&self) -> IpAddr {
@@ -91,7 +128,9 @@ pub(super) enum BudgetOwner {
     Network(Network),
     /// An IPv6 /48.
     Ipv6Block(Ipv6Addr),
+    StaffOfNetwork(Network),
     Site(SiteId),
+    StaffOfSite(SiteId),
     Process,
 }
 
@@ -106,8 +145,8 @@ impl BudgetOwner {
         match self {
             Self::Person(_) => LimitScope::Person,
             Self::Conversation(_) => LimitScope::Conversation,
-            Self::Network(_) | Self::Ipv6Block(_) => LimitScope::Network,
-            Self::Site(_) => LimitScope::Site,
+            Self::Network(_) | Self::Ipv6Block(_) | Self::StaffOfNetwork(_) => LimitScope::Network,
+            Self::Site(_) | Self::StaffOfSite(_) => LimitScope::Site,
             Self::Process => LimitScope::Process,
         }
     }
@@ -121,7 +160,8 @@ impl fmt::Display for BudgetOwner {
             Self::Network(Network(IpAddr::V4(address))) => address.fmt(f),
             Self::Network(Network(IpAddr::V6(prefix))) => write!(f, "{prefix}/64"),
             Self::Ipv6Block(prefix) => write!(f, "{prefix}/48"),
-            Self::Site(site) => site.fmt(f),
+            Self::StaffOfNetwork(network) => Self::Network(*network).fmt(f),
+            Self::Site(site) | Self::StaffOfSite(site) => site.fmt(f),
             Self::Process => f.write_str("process"),
         }
     }

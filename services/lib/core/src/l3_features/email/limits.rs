@@ -1,6 +1,7 @@
 //! Limits how many mails an address, a conversation and a site get. A visitor can type any
 //! address, so these limits protect strangers. They count in the database and outlast a restart.
 
+use crate::limits::budgets_for_team;
 use crate::time::Millis;
 
 const HOUR: Millis = Millis::from_mins(60);
@@ -90,10 +91,13 @@ impl EmailClass {
         ]
     }
 
-    /// The limit that forbids one more mail, if any.
-    pub fn find_reached_limit(self, counts: SentEmailCounts) -> Option<EmailLimit> {
+    /// The limit that forbids one more mail, if any. The site's limit grows with its `staff`.
+    pub fn find_reached_limit(self, counts: SentEmailCounts, staff: u32) -> Option<EmailLimit> {
+        let [to_address, in_conversation, mut of_site] = self.email_limits();
+        of_site.emails = of_site.emails.saturating_mul(budgets_for_team(staff));
+
         let counts = [counts.to_address, counts.in_conversation, counts.of_site];
-        let mut limits = self.email_limits().into_iter().zip(counts);
+        let mut limits = [to_address, in_conversation, of_site].into_iter().zip(counts);
         limits.find(|(limit, count)| *count >= limit.emails).map(|(limit, _)| limit)
     }
 }
@@ -119,11 +123,23 @@ mod tests {
     fn each_scope_can_forbid_an_email() {
         let reached = |to_address, in_conversation, of_site| {
             let counts = SentEmailCounts { to_address, in_conversation, of_site };
-            EmailClass::Requested.find_reached_limit(counts).map(|limit| limit.scope)
+            EmailClass::Requested.find_reached_limit(counts, 1).map(|limit| limit.scope)
         };
         assert_eq!(reached(4, 9, 199), None);
         assert_eq!(reached(5, 0, 0), Some(EmailLimitScope::Address));
         assert_eq!(reached(0, 10, 0), Some(EmailLimitScope::Conversation));
         assert_eq!(reached(0, 0, 200), Some(EmailLimitScope::Site));
+    }
+
+    #[test]
+    fn only_the_limit_of_the_site_grows_with_the_team() {
+        let reached = |to_address, of_site| {
+            let counts = SentEmailCounts { to_address, in_conversation: 0, of_site };
+            EmailClass::AutoReply.find_reached_limit(counts, 5_000).map(|limit| limit.emails)
+        };
+
+        assert_eq!(reached(0, 50_499), None);
+        assert_eq!(reached(0, 50_500), Some(50_500));
+        assert_eq!(reached(1, 0), Some(1));
     }
 }

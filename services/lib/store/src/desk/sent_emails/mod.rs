@@ -34,7 +34,12 @@ pub struct SentEmailRecord {
 
 impl DeskDatabase {
     /// Counts the other mails that share a limit with this one.
-    pub async fn count_sent_emails(&self, email: &SentEmailRecord) -> StoreResult<SentEmailCounts> {
+    /// `known_of_site` replaces the site's count, which reads all emails of an hour.
+    pub async fn count_sent_emails(
+        &self,
+        email: &SentEmailRecord,
+        known_of_site: Option<u32>,
+    ) -> StoreResult<SentEmailCounts> {
         const OTHERS: &str =
             "SELECT count(*) FROM sent_emails WHERE message_id <> $1 AND class = $2";
         let [address_start, conversation_start, site_start] =
@@ -42,7 +47,7 @@ impl DeskDatabase {
         let count = sql!(
             "SELECT ({OTHERS} AND site = $3 AND address = $4 AND at > $6),
                 ({OTHERS} AND conversation = $5 AND at > $7),
-                ({OTHERS} AND site = $3 AND at > $8)",
+                coalesce($9::bigint, ({OTHERS} AND site = $3 AND at > $8))",
             email.message_id,
             email.class.stored_name(),
             email.site,
@@ -51,6 +56,7 @@ impl DeskDatabase {
             address_start,
             conversation_start,
             site_start,
+            known_of_site,
         );
         self.fetch_one(count, read_counts).await
     }
