@@ -117,6 +117,8 @@ postgres:
     name: ""
     # -- Key of the address in this secret.
     key: url
+    # -- Key of a second address in this secret, which gives the roles `desk` and `courier` a database of their own. Set it before the first installation.
+    deskKey: ""
   tlsSecret:
     # -- Secret with the authority that signed the server's certificate (`ca.crt`), if it is not a public one. The address must contain `sslmode=verify-full`.
     name: ""

@@ -78,6 +78,9 @@
 {{/* Addresses of PostgreSQL and Redis, and secrets. There is no default password. */}}
 {{- define "frontdesk.checkSources" -}}
 {{- include "frontdesk.checkOneSource" (list . "postgres.url" "postgres.existingSecret.name") -}}
+{{- if and .Values.postgres.existingSecret.deskKey (not .Values.postgres.existingSecret.name) -}}
+{{- fail "postgres.existingSecret.deskKey needs postgres.existingSecret.name" -}}
+{{- end -}}
 {{- include "frontdesk.checkOneSource" (list . "redis.host" "redis.sentinels" "redis.cluster") -}}
 {{- if and (or .Values.setup.site .Values.setup.existingSecret.documentKey) (not (and .Values.setup.site .Values.setup.existingSecret.name)) -}}
 {{- fail "\n\nA declared site needs setup.site and setup.existingSecret.name, a secret with the first administrator's email and password.\n" -}}

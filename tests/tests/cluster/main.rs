@@ -8,6 +8,7 @@ mod assistant;
 mod backup;
 mod courier_absence;
 mod courier_kills;
+mod desk_database;
 mod faults;
 mod grpcurl;
 mod incoming_email;

@@ -9,7 +9,7 @@ use frontdesk_tests::test_connection::{new_message, new_uuid};
 use serde_json::{Value, json};
 
 /// `None` if the command fails.
-fn run_supervisor_command(cluster: &TestCluster, command: &[&str]) -> Option<Value> {
+pub(crate) fn run_supervisor_command(cluster: &TestCluster, command: &[&str]) -> Option<Value> {
     let gateway = cluster.gateway(0);
     let arguments = [&["-o", "json"], command].concat();
     serde_json::from_str(&gateway.try_ctl(&gateway.supervisor_account(), &arguments).ok()?).ok()

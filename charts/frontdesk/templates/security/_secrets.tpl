@@ -26,6 +26,7 @@
 {{- /* Each row: the setting, whether this role uses it, the secret, its key. */ -}}
 {{- range list
   (list "POSTGRES__URL" (include "frontdesk.usesEngine" (list $role "postgres")) ($postgres.name | default (include "frontdesk.name" (list $root "generated-postgres"))) $postgres.key)
+  (list "POSTGRES__DESK_URL" (has $role (list "desk" "courier" "load")) $postgres.name $postgres.deskKey)
   (list "REDIS__PASSWORD" $usesRedis $redis.name $redis.key)
   (list "REDIS__SENTINEL_PASSWORD" $usesRedis $redis.name $redis.sentinelKey)
   (list "GATEWAY__OIDC__CLIENT_SECRET" (eq $role "gateway") $oidc.name $oidc.key)

@@ -4,6 +4,7 @@
 pub mod changes;
 pub mod clock;
 mod expiring_cache;
+mod fair_turns;
 pub mod outbound;
 mod pacing;
 pub mod simulation;
@@ -11,5 +12,6 @@ pub mod supervision;
 pub mod tasks;
 
 pub use expiring_cache::ExpiringCache;
+pub use fair_turns::{FairTurn, FairTurns, TooManyWaiting, TurnLimits};
 pub use pacing::{CallGatherer, Pacer};
 pub use supervision::{Blame, Job, Quarantine, Restartable, Supervisor, with_clone};

@@ -151,6 +151,14 @@ fn reject_cluster_folder(
         return Ok(());
     }
 
+    if postgres.as_ref().and_then(PostgresSettings::separate_desk_settings).is_some() {
+        return Err(CtlError::Cluster(
+            "this cluster keeps its data in two PostgreSQL databases: see \"Back up two \
+             databases\" in the handbook"
+                .into(),
+        ));
+    }
+
     let url = postgres.as_ref().and_then(PostgresSettings::url_without_password);
     let url = url.map_or_else(|| "\"$URL\"".to_owned(), |url| quote_for_shell(&url));
     Err(CtlError::Cluster(format!(

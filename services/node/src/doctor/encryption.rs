@@ -21,20 +21,24 @@ pub(super) fn check_encryption(
     redis: &RedisSettings,
 ) -> [DoctorFinding; 2] {
     [
-        evaluate_encryption(
-            "postgres tls",
-            postgres.remote_host_without_verified_tls(),
-            "TLS checks the server's certificate",
-            |host| {
-                format!(
-                    "the certificate of {host} is not checked: set sslmode=verify-full in postgres.url"
-                )
-            },
-        ),
+        check_postgres_encryption(postgres),
         evaluate_encryption("redis tls", redis.unencrypted_remote_host(), "TLS is on", |host| {
             format!("the connection to {host} is not encrypted: set redis.tls = true")
         }),
     ]
+}
+
+pub(super) fn check_postgres_encryption(postgres: &PostgresSettings) -> DoctorFinding {
+    evaluate_encryption(
+        "postgres tls",
+        postgres.remote_host_without_verified_tls(),
+        "TLS checks the server's certificate",
+        |host| {
+            format!(
+                "the certificate of {host} is not checked: set sslmode=verify-full in postgres.url"
+            )
+        },
+    )
 }
 
 /// `unprotected_host` is a server on another machine whose connection lacks `protection`.

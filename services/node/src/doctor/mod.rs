@@ -89,6 +89,8 @@ async fn run_all_checks(
         presence_group::check_presence_group(&link),
     );
     findings.extend(postgres);
+    let desk_postgres = postgres_and_redis::check_desk_postgres(&link.settings.postgres);
+    findings.extend(check_if(uses_postgres, desk_postgres).await);
 
     if let (Some(examination), Some(view)) = (&examination, &view) {
         let count = |role| view.nodes_with_role(role).count();

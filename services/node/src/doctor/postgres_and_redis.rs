@@ -1,5 +1,6 @@
 //! Checks PostgreSQL and Redis from this machine.
 
+use super::encryption::check_postgres_encryption;
 use super::finding::DoctorFinding;
 use crate::clock::now;
 use frontdesk_bus::{Bus as _, RedisBus, RedisServerStatus, RedisSettings, read_redis_status};
@@ -41,6 +42,19 @@ pub(super) async fn check_postgres(
             None,
         ),
     }
+}
+
+/// Empty unless the desk has a database of its own.
+pub(super) async fn check_desk_postgres(settings: &PostgresSettings) -> Vec<DoctorFinding> {
+    let Some(desk) = settings.separate_desk_settings() else { return Vec::new() };
+    let (mut findings, _) = check_postgres(&desk).await;
+    findings.push(check_postgres_encryption(&desk));
+
+    for finding in &mut findings {
+        finding.check.insert_str(0, "desk ");
+        finding.detail = finding.detail.replace("postgres.url", "postgres.desk_url");
+    }
+    findings
 }
 
 /// Checks that the tables belong to this presence group.

@@ -90,12 +90,13 @@ pub(super) fn redis_spec(layout: &ClusterLayout, files: &ClusterFiles) -> Proces
 pub(super) async fn open_desk_store(
     layout: &ClusterLayout,
     files: &ClusterFiles,
+    desk_url: Option<String>,
     time_limit: Duration,
 ) -> Result<DeskDatabase, LocalClusterError> {
     // All processes of a local cluster run this program.
     let url = files.postgres_url(layout);
     let active_format = DataFormat::NEWEST;
-    let settings = PostgresSettings { url, active_format, ..Default::default() };
+    let settings = PostgresSettings { url, desk_url, active_format, ..Default::default() };
     let deadline = Instant::now() + time_limit;
     loop {
         match DeskDatabase::open_postgres(&settings, &all_desk_schemas()).await {

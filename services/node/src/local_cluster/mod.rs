@@ -116,9 +116,10 @@ async fn start_all_processes(
     children.push(start(databases::postgres_spec(layout, files))?);
     children.push(start(databases::redis_spec(layout, files))?);
 
-    let desk = databases::open_desk_store(layout, files, READY_TIMEOUT).await?;
     let settings = load_settings_file(Some(files.settings_file.clone()))
         .map_err(|error| LocalClusterError::Settings(error.to_string()))?;
+    let desk_url = settings.postgres.desk_url.clone();
+    let desk = databases::open_desk_store(layout, files, desk_url, READY_TIMEOUT).await?;
     let site_spec = demo_site::DemoSiteSpec {
         site: &demo_site::DEFAULT_SITE_NAME.parse()?,
         origins: &[],

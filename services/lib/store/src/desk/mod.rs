@@ -42,11 +42,14 @@ pub use statement::Statement;
 pub use text_places::{FoundText, MAX_FOUND_TEXTS, TextPlace};
 pub use value::{FromValue, Row, ToValue, Value, as_json, as_list, as_name};
 
-pub(crate) use statement::StatementOutcome;
+pub(crate) use statement::{
+    LONG_READ_TURNS, MAX_WAITING_STATEMENTS, StatementOutcome, site_of_statements,
+};
 
 use crate::desk::search_index::SearchIndexStore;
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_runtime::TooManyWaiting;
 use frontdesk_runtime::changes::ChangeFeed;
 use std::sync::Arc;
 
@@ -88,6 +91,12 @@ pub enum DeskStoreError {
     Damaged(String),
 }
 
+impl From<TooManyWaiting> for DeskStoreError {
+    fn from(error: TooManyWaiting) -> Self {
+        Self::Unavailable(error.to_string())
+    }
+}
+
 pub type StoreResult<T> = Result<T, DeskStoreError>;
 
 /// The part that differs between the two databases.
@@ -118,7 +127,7 @@ impl DeskDatabase {
         Self { driver: Arc::new(driver), key: Arc::default(), change_feed: ChangeFeed::default() }
     }
 
-    /// Completes all waiting calls on SQLite. Later calls are `Unavailable`. This function blocks.
+    /// Completes the running calls on SQLite. Later calls are `Unavailable`. This function blocks.
     pub fn close(&self) {
         self.driver.close();
     }
@@ -158,7 +167,7 @@ impl DeskDatabase {
     }
 
     /// Runs the statements in order, all or none, and returns the rows of the first. On PostgreSQL,
-    /// each statement is a round trip, and a process runs one such transaction at a time.
+    /// each statement is a round trip, and a process runs one transaction of a site at a time.
     pub async fn transaction(&self, statements: Vec<Statement>) -> StoreResult<Vec<Row>> {
         Ok(self.run_statements(statements).await?.rows)
     }

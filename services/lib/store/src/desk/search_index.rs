@@ -15,7 +15,7 @@ pub struct IndexMatch {
     pub position: IndexPosition,
 }
 
-/// These calls have connections of their own, so they delay no other call of the store.
+/// Indexing and searching delay no short statement of the store.
 #[async_trait]
 pub trait SearchIndexStore: Send + Sync {
     /// The sorted terms of those conversations that have an entry.

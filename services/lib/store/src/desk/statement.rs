@@ -2,7 +2,14 @@
 
 use super::{DeskStoreError, Row, SqlText, StoreResult, Value};
 use frontdesk_core::ids::SiteId;
+use frontdesk_runtime::TurnLimits;
 use frontdesk_runtime::changes::ChangeTopic;
+
+/// One slow report holds up neither the lists of its site, nor another site.
+pub(crate) const LONG_READ_TURNS: TurnLimits =
+    TurnLimits { slots: 3, slots_per_site: 2, waiting_callers: MAX_WAITING_STATEMENTS };
+/// At 1 ms each, more would not be answered before their deadline.
+pub(crate) const MAX_WAITING_STATEMENTS: usize = 4_096;
 
 /// Makes a `Statement` from its text and the values of `$1`, `$2` and so on. `dialect.rs` describes
 /// the SQL. `{NAME}` inserts a constant; a variable cannot become part of the text.
@@ -74,4 +81,11 @@ impl Statement {
             _ => Ok(outcome),
         }
     }
+}
+
+pub(crate) fn site_of_statements(statements: &[Statement]) -> Option<&SiteId> {
+    statements.iter().flat_map(|statement| &statement.parameters).find_map(|value| match value {
+        Value::Site(site) => Some(site),
+        _ => None,
+    })
 }

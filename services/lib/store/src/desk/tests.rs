@@ -2,9 +2,12 @@
 
 use super::{DeskDatabase, DeskStoreError, Migration, Row, Schema, Statement, as_list};
 use crate::conformance::desk::TestDatabase;
-use crate::postgres::test_database::{create_empty_database_on, start_server};
+use crate::postgres::test_database::{
+    create_empty_database, create_empty_database_on, start_server,
+};
 use crate::sql;
 use frontdesk_core::format::DataFormat;
+use frontdesk_core::ids::SiteId;
 use std::time::Duration;
 
 const NOTES: Schema = Schema::new(
@@ -109,6 +112,26 @@ async fn closed_sqlite_database_is_unavailable() {
     let desk = TestDatabase::<DeskDatabase>::on_sqlite(&[]).await;
     desk.close();
     assert!(matches!(desk.list_sites().await, Err(DeskStoreError::Unavailable(_))));
+}
+
+#[tokio::test]
+async fn slow_statements_of_one_site_delay_no_other_site() {
+    let desk = DeskDatabase::open_postgres(&create_empty_database().await, &[]).await.unwrap();
+    let run_each_kind = |site: &str, seconds: u32| {
+        let site: SiteId = site.parse().unwrap();
+        let sleep = || sql!("SELECT $1::text FROM pg_sleep($2::bigint)", site, seconds);
+        [vec![sleep()], vec![sleep().long_read()], vec![sleep(), sleep()]]
+            .map(|statements| Box::pin(desk.transaction(statements)))
+    };
+
+    let slow = futures::future::select_all((0..8).flat_map(|_| run_each_kind("busy", 20)));
+    let quick = futures::future::try_join_all(run_each_kind("quiet", 0));
+
+    tokio::select! {
+        biased;
+        _ = slow => panic!("the quiet site has waited"),
+        answers = quick => assert!(answers.is_ok()),
+    }
 }
 
 /// Acknowledged changes are kept.

@@ -25,6 +25,8 @@ pub enum Value {
     Null,
     Integer(i64),
     Text(String),
+    /// A text. A statement waits in the queue of the first site among its parameters.
+    Site(SiteId),
     Bytes(Vec<u8>),
     List(Vec<Value>),
 }
@@ -131,7 +133,6 @@ stored_as!(u64, i64, |n| (*n).try_into().unwrap_or(i64::MAX), |n| n.try_into().m
 stored_as!(Timestamp, u64, |at| at.as_millis(), |millis| Ok(Timestamp::from_millis(millis)));
 stored_as!(Seq, u32, |seq| seq.get(), |n| Ok(Seq::new(n)));
 stored_as!(Arc<str>, String, |text| text.to_string(), |text| Ok(text.into()));
-stored_as!(SiteId, String, |id| id.to_string(), |text| text.parse().map_err(damaged));
 stored_as!(Uuid, [u8; 16], |id| id.into_bytes(), |bytes| Ok(Uuid::from_bytes(bytes)));
 stored_as!(AgentId, Uuid, |id| id.as_uuid(), |id| Ok(AgentId::from_uuid(id)));
 stored_as!(ArticleId, Uuid, |id| id.as_uuid(), |id| Ok(ArticleId::from_uuid(id)));
@@ -144,6 +145,18 @@ stored_as!(VisitorId, Uuid, |id| id.as_uuid(), |id| Ok(VisitorId::from_uuid(id))
 impl ToValue for Value {
     fn to_value(&self) -> Value {
         self.clone()
+    }
+}
+
+impl ToValue for SiteId {
+    fn to_value(&self) -> Value {
+        Value::Site(self.clone())
+    }
+}
+
+impl FromValue for SiteId {
+    fn from_value(value: Value) -> StoreResult<Self> {
+        String::from_value(value)?.parse().map_err(damaged)
     }
 }
 

@@ -88,11 +88,16 @@ impl PostgresPool {
     }
 
     /// Returns any of the connections, and opens it if necessary.
-    pub(super) async fn get_or_open_any_connection(
-        &self,
-    ) -> Result<Arc<PostgresConnection>, StatementError> {
+    async fn get_or_open_any_connection(&self) -> Result<Arc<PostgresConnection>, StatementError> {
         let request_number = self.state.next_slot.fetch_add(1, Ordering::Relaxed);
-        let own_slot = request_number % self.pool_size();
+        self.get_or_open_preferred_connection(request_number % self.pool_size()).await
+    }
+
+    /// Returns another slot's connection if this one cannot be opened.
+    pub(super) async fn get_or_open_preferred_connection(
+        &self,
+        own_slot: usize,
+    ) -> Result<Arc<PostgresConnection>, StatementError> {
         self.get_or_open_slot_connection(own_slot).await.or_else(|failure| {
             // Another connection may be open already. This does not wait for one.
             let mut other_slots = (0..self.pool_size()).filter(|slot| *slot != own_slot);
@@ -123,7 +128,8 @@ impl PostgresPool {
             return Err(StatementError::NotApplied("the database is unreachable".into()));
         }
 
-        match self.open_separate_connection().await {
+        match PostgresConnection::connect(&self.state.connection_target, &self.state.settings).await
+        {
             Ok(connection) => {
                 let connection = Arc::new(connection);
                 *slot = ConnectionSlot {
@@ -139,13 +145,6 @@ impl PostgresPool {
                 Err(StatementError::NotApplied(error.to_string()))
             }
         }
-    }
-
-    /// Opens a connection to the same database that no other caller gets.
-    pub(super) async fn open_separate_connection(
-        &self,
-    ) -> Result<PostgresConnection, PostgresOpenError> {
-        PostgresConnection::connect(&self.state.connection_target, &self.state.settings).await
     }
 
     /// Runs a statement on any connection.

@@ -1,33 +1,47 @@
-//! Runs the desk's statements on PostgreSQL. Single statements share a few connections. A
-//! transaction has a connection to itself.
+//! Runs the desk's statements on PostgreSQL. Short statements, long reads and transactions each have
+//! their own connections, at which sites take turns.
 
-use super::connection_pool::{PostgresConnection, PostgresPool};
+use super::connection_pool::PostgresConnection;
+use super::desk_location::locate_desk_tables;
 use super::error::{PostgresOpenError, StatementError};
+use super::fair_pool::{FairPostgresPool, take_turn_within};
 use super::schema_migration::migrate_schemas;
 use super::settings::PostgresSettings;
 use crate::desk::{
-    DeskDriver, DeskStoreError, Row, SHARED_SCHEMAS, Schema, Statement, StatementOutcome,
-    StoreResult, Value,
+    DeskDriver, DeskStoreError, LONG_READ_TURNS, MAX_WAITING_STATEMENTS, Row, SHARED_SCHEMAS,
+    Schema, Statement, StatementOutcome, StoreResult, Value, site_of_statements,
 };
 use async_trait::async_trait;
 use bytes::BytesMut;
+use frontdesk_runtime::{FairTurns, TurnLimits, tasks};
+use parking_lot::Mutex;
 use std::error::Error;
-use tokio::sync::Mutex;
-use tokio::time::timeout;
 use tokio_postgres::types::{FromSql, IsNull, ToSql, Type, to_sql_checked};
 
-/// The desk makes few requests.
-const DESK_CONNECTIONS: u8 = 2;
+const SHORT_STATEMENT_TURNS: TurnLimits =
+    TurnLimits { slots: 4, slots_per_site: 3, waiting_callers: MAX_WAITING_STATEMENTS };
+/// The transactions of one site would only wait for each other's locks.
+const TRANSACTION_TURNS: TurnLimits =
+    TurnLimits { slots: 2, slots_per_site: 1, ..SHORT_STATEMENT_TURNS };
+const INDEX_WRITER_TURNS: TurnLimits = TurnLimits { slots: 1, ..TRANSACTION_TURNS };
 
-/// Each connection opens when it is first used.
+impl PostgresSettings {
+    /// All pools of the desk's store together.
+    pub const DESK_CONNECTIONS: u8 = SHORT_STATEMENT_TURNS.slots
+        + LONG_READ_TURNS.slots
+        + TRANSACTION_TURNS.slots
+        + INDEX_WRITER_TURNS.slots;
+}
+
 pub(crate) struct PostgresDesk {
     settings: PostgresSettings,
-    pub(super) pool: PostgresPool,
-    long_read_pool: PostgresPool,
-    /// Transactions queue for it. Each takes it out, so a cancelled one closes it and is undone.
-    transaction_connection: Mutex<Option<PostgresConnection>>,
-    pub(super) index_writer_pool: PostgresPool,
-    pub(super) index_reader_pool: PostgresPool,
+    pub(super) pool: FairPostgresPool,
+    /// Also for searches.
+    pub(super) long_read_pool: FairPostgresPool,
+    pub(super) index_writer_pool: FairPostgresPool,
+    transaction_turns: FairTurns,
+    /// Each transaction takes one out, so a cancelled one closes it and is undone.
+    idle_transaction_connections: Mutex<Vec<PostgresConnection>>,
 }
 
 impl PostgresDesk {
@@ -35,29 +49,37 @@ impl PostgresDesk {
         settings: &PostgresSettings,
         schemas: &[Schema],
     ) -> Result<Self, PostgresOpenError> {
+        let settings = &locate_desk_tables(settings).await?;
         migrate_schemas(settings, &[SHARED_SCHEMAS, schemas].concat()).await?;
         Ok(Self {
             settings: settings.clone(),
-            pool: PostgresPool::new(settings, DESK_CONNECTIONS)?,
-            long_read_pool: PostgresPool::new(settings, 1)?,
-            transaction_connection: Mutex::default(),
-            index_writer_pool: PostgresPool::new(settings, 1)?,
-            index_reader_pool: PostgresPool::new(settings, 2)?,
+            pool: FairPostgresPool::new(settings, SHORT_STATEMENT_TURNS)?,
+            long_read_pool: FairPostgresPool::new(settings, LONG_READ_TURNS)?,
+            index_writer_pool: FairPostgresPool::new(settings, INDEX_WRITER_TURNS)?,
+            transaction_turns: FairTurns::new(TRANSACTION_TURNS),
+            idle_transaction_connections: Mutex::default(),
         })
     }
 
+    async fn take_transaction_connection(&self) -> Result<PostgresConnection, PostgresOpenError> {
+        let idle = self.idle_transaction_connections.lock().pop();
+        if let Some(connection) = idle.filter(PostgresConnection::is_open) {
+            return Ok(connection);
+        }
+        PostgresConnection::connect(&self.settings.connection_target()?, &self.settings).await
+    }
+
     async fn run_transaction(&self, statements: &[Statement]) -> StoreResult<StatementOutcome> {
-        let turn = timeout(self.settings.answer_timeout(), self.transaction_connection.lock());
-        let mut idle = turn.await.map_err(|_| unavailable("other transactions take too long"))?;
-        let connection = match idle.take().filter(PostgresConnection::is_open) {
-            Some(connection) => connection,
-            None => self.pool.open_separate_connection().await.map_err(unavailable)?,
-        };
+        let site = site_of_statements(statements);
+        let turn = take_turn_within(self.settings.answer_timeout(), &self.transaction_turns, site);
+        let _turn = turn.await.map_err(unavailable)?;
+        let connection = self.take_transaction_connection().await.map_err(unavailable)?;
+
         connection.query_rows("BEGIN", &[]).await.map_err(unavailable)?;
         let result = run_in_order(&connection, statements).await;
         let end = if result.is_ok() { "COMMIT" } else { "ROLLBACK" };
         let ended = connection.query_rows(end, &[]).await;
-        *idle = ended.is_ok().then_some(connection);
+        self.idle_transaction_connections.lock().extend(ended.is_ok().then_some(connection));
         result.and_then(|outcome| ended.map(|_| outcome).map_err(unavailable))
     }
 }
@@ -69,8 +91,15 @@ impl DeskDriver for PostgresDesk {
             return self.run_transaction(&statements).await;
         };
         let pool = if statement.is_long_read { &self.long_read_pool } else { &self.pool };
-        let connection = pool.get_or_open_any_connection().await.map_err(unavailable)?;
-        run_in_order(&connection, &statements).await
+        let borrowed = pool.borrow_connection(site_of_statements(&statements)).await;
+        let (turn, connection) = borrowed.map_err(unavailable)?;
+
+        // The server works on if the caller leaves, so the connection is not free before the answer.
+        let running = tasks::spawn("postgres.desk_statement", async move {
+            let _held_until_done = turn;
+            run_in_order(&connection, &statements).await
+        });
+        running.await.map_err(unavailable)?
     }
 }
 
@@ -126,6 +155,7 @@ impl ToSql for Value {
             Self::Integer(flag) if *wanted == Type::BOOL => (*flag != 0).to_sql(wanted, out),
             Self::Integer(integer) => integer.to_sql_checked(wanted, out),
             Self::Text(text) => text.to_sql_checked(wanted, out),
+            Self::Site(site) => site.as_str().to_sql_checked(wanted, out),
             // The binary form of a UUID is its bytes.
             Self::Bytes(bytes) if *wanted == Type::UUID => bytes.to_sql(&Type::BYTEA, out),
             Self::Bytes(bytes) => bytes.to_sql_checked(wanted, out),

@@ -45,6 +45,10 @@ pub enum PostgresOpenError {
          pool_mode = session in PgBouncer"
     )]
     SharedSessions,
+    #[error("the desk's tables are in the database of postgres.url: remove postgres.desk_url")]
+    DeskBesideJournal,
+    #[error("the desk of this cluster has a database of its own: set postgres.desk_url")]
+    MissingDeskUrl,
     #[error(transparent)]
     Migration(#[from] MigrationError),
 }

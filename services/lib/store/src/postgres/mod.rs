@@ -6,10 +6,12 @@ mod attachments;
 mod connection_pool;
 mod connection_target;
 mod desk;
+mod desk_location;
 #[cfg(test)]
 mod dump_tests;
 mod error;
 mod examination;
+mod fair_pool;
 mod journal;
 pub mod local_server;
 #[cfg(test)]

@@ -1,9 +1,10 @@
 //! The search index, on GIN. `find_search_matches` in the schema chooses the plan of a search.
 
 use super::desk::{PostgresDesk, unavailable};
+use super::fair_pool::FairPostgresPool;
 use crate::desk::DeskStoreError;
 use crate::desk::search_index::{IndexMatch, SearchIndexStore};
-use crate::postgres::connection_pool::{PostgresPool, QueryParams};
+use crate::postgres::connection_pool::QueryParams;
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::search::{IndexEntry, IndexPosition, IndexQuery, MatchFrequency, Term};
@@ -37,7 +38,7 @@ impl SearchIndexStore for PostgresDesk {
     ) -> Result<BTreeMap<ConversationId, Vec<Term>>, DeskStoreError> {
         let ids: Vec<Uuid> = conversations.iter().map(|id| id.as_uuid()).collect();
         let params: QueryParams<'_> = &[&ids, &site.as_str()];
-        let rows = query_pool(&self.index_writer_pool, SELECT_TERMS, params).await?;
+        let rows = query_pool(&self.index_writer_pool, site, SELECT_TERMS, params).await?;
         let read_entry = |row: &Row| {
             let terms = row.get::<_, Vec<i64>>(1).into_iter().map(Term);
             (ConversationId::from_uuid(row.get(0)), Vec::from_iter(terms))
@@ -61,7 +62,7 @@ impl SearchIndexStore for PostgresDesk {
             lasts.push(terms.len() as i32);
         }
         let params: QueryParams<'_> = &[&site.as_str(), &ids, &positions, &firsts, &lasts, &terms];
-        query_pool(&self.index_writer_pool, UPSERT_ENTRIES, params).await.map(drop)
+        query_pool(&self.index_writer_pool, site, UPSERT_ENTRIES, params).await.map(drop)
     }
 
     /// A desk erases too, and opens no connection of the index for that.
@@ -71,7 +72,7 @@ impl SearchIndexStore for PostgresDesk {
         conversation: ConversationId,
     ) -> Result<(), DeskStoreError> {
         let params: QueryParams<'_> = &[&conversation.as_uuid(), &site.as_str()];
-        query_pool(&self.pool, DELETE_ENTRY, params).await.map(drop)
+        query_pool(&self.pool, site, DELETE_ENTRY, params).await.map(drop)
     }
 
     async fn find_index_matches(
@@ -97,7 +98,7 @@ impl SearchIndexStore for PostgresDesk {
             &entries_to_scan,
         ];
 
-        let rows = query_pool(&self.index_reader_pool, SELECT_MATCHES, params).await?;
+        let rows = query_pool(&self.long_read_pool, &query.site, SELECT_MATCHES, params).await?;
         let match_from_row = |row: &Row| IndexMatch {
             conversation: ConversationId::from_uuid(row.get(0)),
             position: IndexPosition(row.get(1)),
@@ -106,20 +107,23 @@ impl SearchIndexStore for PostgresDesk {
     }
 
     async fn is_site_indexed(&self, site: &SiteId) -> Result<bool, DeskStoreError> {
-        Ok(!query_pool(&self.index_writer_pool, SELECT_SITE, &[&site.as_str()]).await?.is_empty())
+        Ok(!query_pool(&self.index_writer_pool, site, SELECT_SITE, &[&site.as_str()])
+            .await?
+            .is_empty())
     }
 
     async fn mark_site_as_indexed(&self, site: &SiteId) -> Result<(), DeskStoreError> {
-        query_pool(&self.index_writer_pool, INSERT_SITE, &[&site.as_str()]).await.map(drop)
+        query_pool(&self.index_writer_pool, site, INSERT_SITE, &[&site.as_str()]).await.map(drop)
     }
 }
 
 async fn query_pool(
-    pool: &PostgresPool,
+    pool: &FairPostgresPool,
+    site: &SiteId,
     sql: &'static str,
     params: QueryParams<'_>,
 ) -> Result<Vec<Row>, DeskStoreError> {
-    pool.query_rows(sql, params).await.map_err(unavailable)
+    pool.query_rows(site, sql, params).await.map_err(unavailable)
 }
 
 fn term_numbers(terms: &[Term]) -> Vec<i64> {

@@ -25,6 +25,10 @@ pub struct PostgresSettings {
     /// separated by commas. They are tried until one accepts writes, which also handles a failover.
     /// Without `sslmode` there is no TLS.
     pub url: String,
+    /// A second database for the roles `desk` and `courier`: settings, lists, reports and search.
+    /// Set it before the cluster's first start. The other settings apply to both databases.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub desk_url: Option<String>,
     /// Trusted authorities for the server's certificate, as a PEM file. Used by `verify-ca` and
     /// `verify-full`. Without it, the authorities of the system are used.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -58,6 +62,7 @@ impl Default for PostgresSettings {
     fn default() -> Self {
         Self {
             url: "postgresql://frontdesk@127.0.0.1:5432/frontdesk".to_owned(),
+            desk_url: None,
             ca: None,
             client_cert: None,
             client_key: None,
@@ -85,8 +90,12 @@ impl PostgresSettings {
     pub const LONG_QUERY_CONNECTIONS: u8 = 2;
     /// Both pools of the attachment store together.
     pub const FILE_CONNECTIONS: u8 = 6;
-    /// All pools of the desk's store, and its connection for transactions.
-    pub const DESK_CONNECTIONS: u8 = 7;
+
+    /// With `desk_url` as the URL. `None` if the desk shares the journal's database.
+    pub fn separate_desk_settings(&self) -> Option<Self> {
+        let url = self.desk_url.clone().filter(|url| !url.is_empty() && *url != self.url)?;
+        Some(Self { url, desk_url: None, ..self.clone() })
+    }
 
     pub(super) fn connection_target(&self) -> Result<ConnectionTarget, PostgresOpenError> {
         let (mut config, tls) = connection_target::parse_connection_url(self)?;

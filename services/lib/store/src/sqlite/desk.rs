@@ -1,5 +1,5 @@
-//! Runs the desk's statements on SQLite. The tables are small and seldom written, so one thread does
-//! all the work. Only long reads have another thread.
+//! Runs the desk's statements on SQLite. One thread does all short work, and a few others do the
+//! long reads. Sites take turns at both.
 
 use super::data_folder::DataFolder;
 use super::database_file::{
@@ -10,10 +10,11 @@ use super::error::{SqliteOpenError, is_data_corruption};
 use super::search_index::SearchIndexFile;
 use super::thread_pool::{DatabaseTaskError, DatabaseThreadPool, ThreadPriority};
 use crate::desk::{
-    DeskDriver, DeskStoreError, Row, SHARED_SCHEMAS, Schema, Statement, StatementOutcome,
-    StoreResult, Value,
+    DeskDriver, DeskStoreError, LONG_READ_TURNS, MAX_WAITING_STATEMENTS, Row, SHARED_SCHEMAS,
+    Schema, Statement, StatementOutcome, StoreResult, Value, site_of_statements,
 };
 use async_trait::async_trait;
+use frontdesk_runtime::{FairTurns, TurnLimits};
 use rusqlite::Connection;
 use rusqlite::ffi::{
     SQLITE_CONSTRAINT_FOREIGNKEY, SQLITE_CONSTRAINT_PRIMARYKEY, SQLITE_CONSTRAINT_UNIQUE,
@@ -29,10 +30,16 @@ pub(super) const MAX_WAITING_CALLS: usize = 1024;
 /// How long a removal tries to empty the log. A backup may be reading it.
 pub(super) const WAL_TRUNCATE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Dropping it completes all waiting calls.
+/// The slots are places in the thread's queue. So many keep it busy, and another site waits little.
+const SHORT_WORK_TURNS: TurnLimits =
+    TurnLimits { slots: 32, slots_per_site: 16, waiting_callers: MAX_WAITING_STATEMENTS };
+
+/// Dropping it completes the calls that have their turn.
 pub(crate) struct SqliteDesk {
     database_thread: DatabaseThreadPool,
-    long_read_thread: DatabaseThreadPool,
+    short_work_turns: FairTurns,
+    long_read_threads: DatabaseThreadPool,
+    long_read_turns: FairTurns,
     pub(super) search_file: SearchIndexFile,
     /// Keeps the folder locked until the threads have ended.
     _folder: DataFolder,
@@ -53,18 +60,22 @@ impl SqliteDesk {
             .pragma_update(None, "foreign_keys", true)
             .map_err(|source| SqliteOpenError::Sqlite { path: path.clone(), source })?;
 
-        let start_thread = |name, connection| {
+        let readers = (0..LONG_READ_TURNS.slots).map(|_| open_reader_connection(&path));
+        let readers = readers.collect::<Result<Vec<_>, _>>()?;
+        let start_threads = |name, connections| {
             DatabaseThreadPool::start_threads(
                 name,
                 ThreadPriority::Background,
-                vec![connection],
+                connections,
                 MAX_WAITING_CALLS,
             )
             .map_err(|source| SqliteOpenError::Folder { path: path.clone(), source })
         };
         Ok(Self {
-            database_thread: start_thread("desk-store", connection)?,
-            long_read_thread: start_thread("desk-reader", open_reader_connection(&path)?)?,
+            database_thread: start_threads("desk-store", vec![connection])?,
+            short_work_turns: FairTurns::new(SHORT_WORK_TURNS),
+            long_read_threads: start_threads("desk-reader", readers)?,
+            long_read_turns: FairTurns::new(LONG_READ_TURNS),
             search_file: SearchIndexFile::open(folder.path())?,
             _folder: folder.clone(),
         })
@@ -75,8 +86,16 @@ impl SqliteDesk {
 impl DeskDriver for SqliteDesk {
     async fn run_statements(&self, statements: Vec<Statement>) -> StoreResult<StatementOutcome> {
         let is_long_read = statements.iter().all(|statement| statement.is_long_read);
-        let thread = if is_long_read { &self.long_read_thread } else { &self.database_thread };
-        let task = thread.run_task(move |connection| run_transaction(connection, &statements));
+        let (threads, turns) = match is_long_read {
+            true => (&self.long_read_threads, &self.long_read_turns),
+            false => (&self.database_thread, &self.short_work_turns),
+        };
+
+        let turn = turns.take_turn(site_of_statements(&statements)).await?;
+        let task = threads.run_task(move |connection| {
+            let _held_until_done = turn;
+            run_transaction(connection, &statements)
+        });
         task.await.map_err(task_error_to_desk_error)?
     }
 
@@ -87,7 +106,7 @@ impl DeskDriver for SqliteDesk {
 
     fn close(&self) {
         self.database_thread.finish_tasks_and_stop();
-        self.long_read_thread.finish_tasks_and_stop();
+        self.long_read_threads.finish_tasks_and_stop();
         self.search_file.close();
     }
 }
@@ -156,6 +175,7 @@ fn bind_parameter(
         Value::Null => prepared.raw_bind_parameter(number, Null),
         Value::Integer(integer) => prepared.raw_bind_parameter(number, integer),
         Value::Text(text) => prepared.raw_bind_parameter(number, text),
+        Value::Site(site) => prepared.raw_bind_parameter(number, site.as_str()),
         Value::Bytes(bytes) => prepared.raw_bind_parameter(number, bytes),
         Value::List(values) => bind_parameter(prepared, number, &values[list_position], 0),
     }
@@ -191,13 +211,22 @@ mod tests {
     async fn long_read_delays_no_other_call() {
         let temp = tempfile::tempdir().unwrap();
         let desk = SqliteDesk::open(&DataFolder::lock(temp.path()).unwrap(), &[]).unwrap();
-        let (release, released) = std::sync::mpsc::channel::<()>();
-        let slow_read = desk.long_read_thread.run_task(move |_| Ok(released.recv()));
+        let gate = std::sync::Arc::new(tokio::sync::Mutex::new(()));
+        let release = gate.lock().await;
+        let start_slow_read = |_| {
+            let gate = gate.clone();
+            desk.long_read_threads.run_task(move |_| {
+                drop(gate.blocking_lock());
+                Ok(())
+            })
+        };
+        let _slow_reads: Vec<_> = (0..LONG_READ_TURNS.slots).map(start_slow_read).collect();
+
         let mut next_read = desk.run_statements(vec![sql!("SELECT id FROM sites").long_read()]);
         assert!(futures::poll!(&mut next_read).is_pending());
         assert!(desk.run_statements(vec![sql!("SELECT id FROM sites")]).await.is_ok());
         assert!(futures::poll!(&mut next_read).is_pending());
         drop(release);
-        assert!(slow_read.await.is_ok() && next_read.await.is_ok());
+        assert!(next_read.await.is_ok());
     }
 }

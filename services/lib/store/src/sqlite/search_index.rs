@@ -2,8 +2,8 @@
 //! file. Backups leave this file out.
 
 use super::desk::{MAX_WAITING_CALLS, SqliteDesk, WAL_TRUNCATE_TIMEOUT, task_error_to_desk_error};
-use crate::desk::DeskStoreError;
 use crate::desk::search_index::{IndexMatch, SearchIndexStore};
+use crate::desk::{DeskStoreError, LONG_READ_TURNS};
 use crate::migrations::Schema;
 use crate::sqlite::database_file::{
     DatabaseFormat, open_reader_connection, open_writer_connection, retry_wal_truncation,
@@ -14,6 +14,7 @@ use crate::sqlite::thread_pool::{DatabaseThreadPool, ThreadPriority};
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::search::{IndexEntry, IndexPosition, IndexQuery, Term};
+use frontdesk_runtime::FairTurns;
 use rusqlite::{Connection, OptionalExtension as _, params};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -21,8 +22,6 @@ use std::path::Path;
 use uuid::Uuid;
 
 const SEARCH_FILE_NAME: &str = "search.db";
-/// Searches that may wait. More would not be answered before their deadline.
-const MAX_WAITING_SEARCHES: usize = 64;
 
 const SEARCH_FORMAT: DatabaseFormat = DatabaseFormat {
     page_size_bytes: 4 * 1024,
@@ -70,6 +69,7 @@ const INSERT_SITE: &str = "INSERT OR IGNORE INTO indexed_sites (site) VALUES (?1
 pub(super) struct SearchIndexFile {
     writer_thread: DatabaseThreadPool,
     reader_threads: DatabaseThreadPool,
+    search_turns: FairTurns,
 }
 
 impl SearchIndexFile {
@@ -91,19 +91,21 @@ impl SearchIndexFile {
             opened => opened?,
         };
 
-        let readers = vec![open_reader_connection(&path)?, open_reader_connection(&path)?];
-        let start = |name, connections, max_waiting| {
+        let readers = (0..LONG_READ_TURNS.slots).map(|_| open_reader_connection(&path));
+        let readers = readers.collect::<Result<Vec<_>, _>>()?;
+        let start = |name, connections| {
             DatabaseThreadPool::start_threads(
                 name,
                 ThreadPriority::Background,
                 connections,
-                max_waiting,
+                MAX_WAITING_CALLS,
             )
             .map_err(folder_error)
         };
         Ok(Self {
-            writer_thread: start("search-writer", vec![writer], MAX_WAITING_CALLS)?,
-            reader_threads: start("search-reader", readers, MAX_WAITING_SEARCHES)?,
+            writer_thread: start("search-writer", vec![writer])?,
+            reader_threads: start("search-reader", readers)?,
+            search_turns: FairTurns::new(LONG_READ_TURNS),
         })
     }
 
@@ -168,7 +170,11 @@ impl SearchIndexStore for SqliteDesk {
     ) -> Result<Vec<IndexMatch>, DeskStoreError> {
         let query = query.clone();
         let readers = &self.search_file.reader_threads;
-        let matches = readers.run_task(move |c| select_matches(c, &query, limit));
+        let turn = self.search_file.search_turns.take_turn(Some(&query.site)).await?;
+        let matches = readers.run_task(move |connection| {
+            let _held_until_done = turn;
+            select_matches(connection, &query, limit)
+        });
         matches.await.map_err(task_error_to_desk_error)
     }
 

@@ -36,7 +36,7 @@ impl LossyProxy {
     }
 
     /// Makes the calls 1, 2 and 3, loses the first answer to the last one, and returns its result.
-    /// The first two prepare the statement on both connections, so the server executes the third.
+    /// The first two prepare the statement, so the server executes the third.
     /// A transaction loses the answer that decides it: its error or its commit.
     pub async fn lose_third_answer<T>(&self, call: impl AsyncFn(u64) -> T) -> T {
         call(1).await;
