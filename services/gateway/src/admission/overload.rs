@@ -1,29 +1,39 @@
-//! Turns new visitors away while Frontdesk answers late. It must never refuse the staff, or a
-//! request in a running chat.
+//! Slows lists and reports down while Frontdesk answers late, and then turns new visitors away. It
+//! must never hold up a request in a running chat.
 
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::start_throttle::{ArrivalStep, StartThrottle, TimedRequest};
 use frontdesk_proto::client_errors::OVERLOADED_REASON;
 use frontdesk_rpc::ApiError;
+use frontdesk_runtime::{FairTurns, TurnLimits};
 use frontdesk_telemetry::{LogLimit, metric_catalog};
 use parking_lot::Mutex;
 use std::time::Duration;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep, timeout};
 
 /// The TypeScript client sits out shorter times without telling the visitor.
 const MIN_RETRY_AFTER: Duration = Duration::from_secs(4);
 /// Those who are connected already try again sooner, so none of them waits long after a rush.
 const MAX_WAIT_FOR_START: Duration = Duration::from_secs(10);
+const MAX_WAIT_FOR_QUERY: Duration = Duration::from_secs(5);
+/// At most 50 slowed queries start in a second, so more would wait too long.
+const SLOW_QUERY_TURNS: TurnLimits =
+    TurnLimits { slots: 1, slots_per_site: 1, waiting_callers: 250 };
 
 pub(crate) struct OverloadGuard {
     started_at: Instant,
     throttle: Mutex<StartThrottle>,
+    query_turns: FairTurns,
 }
 
 impl OverloadGuard {
     pub(crate) fn new(allowed_delay_ms: u32) -> Self {
         let throttle = StartThrottle::new(Duration::from_millis(allowed_delay_ms.into()));
-        Self { started_at: Instant::now(), throttle: Mutex::new(throttle) }
+        Self {
+            started_at: Instant::now(),
+            throttle: Mutex::new(throttle),
+            query_turns: FairTurns::new(SLOW_QUERY_TURNS),
+        }
     }
 
     pub(crate) fn check_capacity(&self, site: &SiteId, step: ArrivalStep) -> Result<(), ApiError> {
@@ -43,6 +53,21 @@ impl OverloadGuard {
         let wait = if step == ArrivalStep::Start { wait.min(MAX_WAIT_FOR_START) } else { wait };
         let retry_after = wait.max(MIN_RETRY_AFTER).mul_f64(1.0 + rand::random::<f64>());
         Err(ApiError::Unavailable { reason: OVERLOADED_REASON.into(), retry_after })
+    }
+
+    /// Lets a list, a search or a report wait while messages are late. Sites take turns.
+    pub(crate) async fn admit_query(&self, site: &SiteId) -> Result<(), ApiError> {
+        let interval = self.throttle.lock().find_query_interval(self.started_at.elapsed());
+        let Some(interval) = interval else { return Ok(()) };
+
+        metric_catalog::GATEWAY_SLOWED_QUERIES.increment(1);
+        let turn = timeout(MAX_WAIT_FOR_QUERY, self.query_turns.take_turn(Some(site))).await;
+        let Ok(Ok(_turn)) = turn else {
+            let reason = "the server is busy, and chats go first".into();
+            return Err(ApiError::Unavailable { reason, retry_after: MIN_RETRY_AFTER });
+        };
+        sleep(interval).await;
+        Ok(())
     }
 
     pub(crate) fn count_start(&self, site: &SiteId) {
@@ -65,5 +90,24 @@ impl OverloadGuard {
             self.record_delay(request, began_at.elapsed());
         }
         answer
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use futures::future::join_all;
+
+    #[tokio::test(start_paused = true)]
+    async fn late_messages_slow_down_the_site_with_many_queries() {
+        let guard = OverloadGuard::new(100);
+        let [busy, quiet] = ["busy", "quiet"].map(|name| name.parse::<SiteId>().unwrap());
+        guard.record_delay(TimedRequest::Message, Duration::from_millis(80));
+        sleep(Duration::from_millis(100)).await;
+
+        let sites = std::iter::repeat_n(&busy, 200).chain([&quiet]);
+        let answers = join_all(sites.map(|site| guard.admit_query(site))).await;
+
+        assert!(answers[0].is_ok() && answers[199].is_err() && answers[200].is_ok());
     }
 }

@@ -170,7 +170,7 @@ impl Call {
         let requester = peer.signed_in_requester(&token.principal);
         let spend_one = |resource| limiter.spend(resource, &requester, 1).map(|()| None);
         let _budget = match method.rules.budget() {
-            Budget::Unspecified => None,
+            Budget::Unspecified | Budget::Lists => None,
             Budget::ExpensiveQueries => {
                 Some(limiter.hold(Resource::ExpensiveQueries, &requester, 1)?)
             }
@@ -178,6 +178,10 @@ impl Call {
             Budget::Broadcasts => spend_one(Resource::Broadcasts)?,
             Budget::OutboundCalls => spend_one(Resource::OutboundCalls)?,
         };
+        if matches!(method.rules.budget(), Budget::Lists | Budget::ExpensiveQueries) {
+            gateway.overload.admit_query(&token.principal.site).await?;
+        }
+
         let device = ClientDevice::new(peer, headers);
         Ok(Self { gateway: gateway.clone(), method, peer, device, token, author, _budget })
     }

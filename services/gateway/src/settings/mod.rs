@@ -66,7 +66,8 @@ pub struct GatewaySettings {
     /// How long a stop waits for connections to end before it closes them.
     pub stop_grace_seconds: u64,
     /// New visitors must wait while the median message takes longer than this to be stored. A
-    /// higher value admits more of a rush, and slows running chats. 0 admits everybody.
+    /// higher value admits more of a traffic spike, and slows running chats. Lists and reports slow
+    /// down from 40 % of this delay. 0 turns both off.
     pub overload_delay_ms: u32,
     /// The OpenID provider with which agents and supervisors sign in.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -108,7 +109,7 @@ impl Default for GatewaySettings {
             drain_jitter_ms: 1_000,
             drain_deadline_seconds: 10,
             stop_grace_seconds: 10,
-            overload_delay_ms: 30,
+            overload_delay_ms: 100,
             oidc: None,
             loopback_origins: false,
             grpc_reflection: false,

@@ -52,12 +52,12 @@ impl<C: ClientTransport> ClientConnection<C> {
         span.end_as_failed(error.metric_label());
     }
 
-    /// Measures one acknowledgement in 16, because a histogram is expensive for a message.
+    /// The histogram gets one acknowledgement in 16, because it is expensive for a message.
     pub(super) fn record_acknowledgement_latency(&mut self, duration: Duration) {
         if self.acknowledgement_count.is_multiple_of(ACKNOWLEDGEMENT_SAMPLE_INTERVAL) {
             self.shared.metrics.acknowledgement_time.record(duration);
-            self.shared.overload.record_delay(TimedRequest::Message, duration);
         }
+        self.shared.overload.record_delay(TimedRequest::Message, duration);
         self.acknowledgement_count = self.acknowledgement_count.wrapping_add(1);
     }
 

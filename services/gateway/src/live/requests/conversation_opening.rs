@@ -7,6 +7,7 @@ use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::conversation::ConversationOpening;
 use frontdesk_core::ids::VisitorId;
+use frontdesk_core::limits::start_throttle::TimedRequest;
 use frontdesk_rpc::{ApiError, CommandEnvelope};
 use uuid::Uuid;
 
@@ -14,9 +15,19 @@ pub(super) async fn submit_opening_command(
     client: &ConnectedClient,
     envelope: CommandEnvelope,
 ) -> Result<(), ApiError> {
+    // This wait is not measured, because a slow desk must not turn visitors away.
+    check_visitor_not_blocked(&client.shared, client.principal()).await?;
+
+    let opening = Box::pin(submit_within_open_limit(client, envelope));
+    client.shared.overload.measure_request(TimedRequest::Start, opening).await
+}
+
+async fn submit_within_open_limit(
+    client: &ConnectedClient,
+    envelope: CommandEnvelope,
+) -> Result<(), ApiError> {
     let sessions = &client.shared.deps.sessions;
     let visitor = client.principal();
-    check_visitor_not_blocked(&client.shared, visitor).await?;
     let opening = ConversationOpening {
         site: visitor.site.clone(),
         visitor: VisitorId::from_uuid(visitor.id),

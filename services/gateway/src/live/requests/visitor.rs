@@ -14,7 +14,7 @@ use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{Command, ContactDetails, ConversationPhase};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::Resource;
-use frontdesk_core::limits::start_throttle::{ArrivalStep, TimedRequest};
+use frontdesk_core::limits::start_throttle::ArrivalStep;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::visited_pages::visited_pages_activity;
 use frontdesk_proto::v1::{self, server_frame::Frame};
@@ -48,7 +48,7 @@ pub(super) fn start_conversation(
     let client = client.clone();
     Ok(RequestExecution::ordered(async move {
         let start = conversation_start::start_and_follow_conversation(&client, new_conversation);
-        client.shared.overload.measure_request(TimedRequest::Start, Box::pin(start)).await
+        Box::pin(start).await
     }))
 }
 

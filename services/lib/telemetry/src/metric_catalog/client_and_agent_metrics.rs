@@ -21,6 +21,8 @@ declare_metrics! {
     REJECTED: Counter = "frontdesk_rejected_total", labels [LIMIT];
     /// Times that a new visitor was asked to try again later, because Frontdesk is overloaded.
     GATEWAY_TURNED_AWAY: Counter = "frontdesk_gateway_turned_away_total";
+    /// Lists, searches and reports that had to wait, because messages were late.
+    GATEWAY_SLOWED_QUERIES: Counter = "frontdesk_gateway_slowed_queries_total";
     /// Connections closed by the gateway, by reason.
     GATEWAY_CLOSES: Counter = "frontdesk_gateway_closes_total", labels [CLOSE_REASON];
     /// Sign-in attempts of agents and supervisors at the gateway, by result. limited: too many

@@ -1,5 +1,5 @@
 //! Decides from a gateway's own delays how many new chats it lets start. Nobody is turned away
-//! while answers come in time, however many arrive.
+//! while answers come in time, however many arrive. Lists and reports slow down first.
 
 use crate::ids::SiteId;
 use std::collections::BTreeMap;
@@ -8,8 +8,16 @@ use std::time::Duration;
 /// The rate is adjusted this often.
 const WINDOW: Duration = Duration::from_millis(100);
 const MAX_SAMPLES_PER_WINDOW: usize = 256;
-/// Throttling begins after this many late windows in a row. Fewer may be one slow commit.
+/// Throttling needs this many windows with late answers. Fewer may be one slow commit.
 const LATE_WINDOWS_TO_BEGIN: u32 = 4;
+/// Without a spike, new visitors are not the likely cause. Slower lists get this long to help.
+const PATIENCE_WITHOUT_SPIKE: Duration = Duration::from_secs(5);
+/// Lists and reports slow down above this part of the allowed delay.
+const LATENESS_TO_SLOW_QUERIES: f64 = 0.4;
+/// They stay slow for this long, or the load that they cause would return at once.
+const SLOW_QUERY_TIME: Duration = Duration::from_secs(2);
+/// The time between two of them at the allowed delay. It grows with the delay, up to fourfold.
+const QUERY_INTERVAL: Duration = Duration::from_millis(50);
 /// Throttling begins at the rate of this time. A chat costs most after its start, so the first
 /// second of a rush says too little about what fits.
 const RECENT_SECONDS: f64 = 8.0;
@@ -23,7 +31,7 @@ const FREE_STARTS: f64 = 50.0;
 const MAX_QUIET_DELAY: Duration = Duration::from_millis(100);
 const MAX_RETRY_AFTER: Duration = Duration::from_secs(30);
 
-/// A request whose delay is measured. None of them waits for a person.
+/// A request whose delay is measured. None of them waits for a person or for the desk.
 #[derive(Debug, Clone, Copy)]
 pub enum TimedRequest {
     Message,
@@ -32,7 +40,7 @@ pub enum TimedRequest {
 }
 
 /// How many times the delay of a message each `TimedRequest` may take.
-const DELAY_FACTORS: [u32; 3] = [1, 10, 10];
+const DELAY_FACTORS: [u32; 3] = [1, 4, 4];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ArrivalStep {
@@ -51,7 +59,12 @@ pub struct StartThrottle {
     delays: [Vec<Duration>; 3],
     /// Each median of the last window, divided by what is allowed for it.
     lateness: [f64; 3],
+    /// Windows with late answers since `in_time_at`.
     late_windows: u32,
+    in_time_at: Duration,
+    queries_are_slow_until: Duration,
+    /// Starts in about the last second.
+    current_rate: f64,
     /// Starts a second, averaged over about `RECENT_SECONDS`.
     recent_rate: f64,
     /// Starts a second. `None` while everybody is admitted.
@@ -100,7 +113,15 @@ impl StartThrottle {
         Some(wait)
     }
 
+    /// The time between two lists or reports of all sites. `None` while they need not wait.
+    pub fn find_query_interval(&mut self, now: Duration) -> Option<Duration> {
+        self.advance_to(now);
+        let lateness = self.worst_lateness().clamp(LATENESS_TO_SLOW_QUERIES, 4.0);
+        (now < self.queries_are_slow_until).then(|| QUERY_INTERVAL.mul_f64(lateness))
+    }
+
     pub fn count_start(&mut self, site: &SiteId) {
+        self.current_rate += 1.0;
         self.recent_rate += 1.0 / RECENT_SECONDS;
         match self.used_free_starts.entry(site.clone()).or_default() {
             used if *used + 1.0 <= FREE_STARTS => *used += 1.0,
@@ -122,12 +143,14 @@ impl StartThrottle {
         }
 
         self.window_began_at = now;
+        self.current_rate *= (-length.as_secs_f64()).exp();
         self.recent_rate *= (-length.as_secs_f64() / RECENT_SECONDS).exp();
         self.used_free_starts.retain(|_, used| {
             *used -= FREE_STARTS_PER_SECOND * length.as_secs_f64();
             *used > 0.0
         });
         self.measure_lateness(length);
+        self.slow_down_queries_if_late(now);
         self.adjust_allowed_rate(now);
     }
 
@@ -142,7 +165,7 @@ impl StartThrottle {
             self.quiet_delay = median.min(raised).min(MAX_QUIET_DELAY);
         }
 
-        let allowed = self.allowed_delay.max(2 * self.quiet_delay);
+        let allowed = self.allowed_delay_on_this_disk();
         for (kind, lateness) in self.lateness.iter_mut().enumerate() {
             *lateness = match medians[kind].filter(|_| window < CALM_TIME_TO_END) {
                 Some(median) => median.div_duration_f64(allowed * DELAY_FACTORS[kind]),
@@ -150,6 +173,31 @@ impl StartThrottle {
                 None => *lateness * (-window.as_secs_f64()).exp(),
             };
         }
+
+        // A fading finding does not count, or one slow answer would do.
+        let mut kinds = medians.iter().zip(self.lateness);
+        if kinds.any(|(median, lateness)| median.is_some() && lateness > 1.0) {
+            self.late_windows = self.late_windows.saturating_add(1);
+        }
+    }
+
+    fn allowed_delay_on_this_disk(&self) -> Duration {
+        self.allowed_delay.max(2 * self.quiet_delay)
+    }
+
+    fn slow_down_queries_if_late(&mut self, now: Duration) {
+        let lateness = self.worst_lateness();
+        let delay = self.allowed_delay_on_this_disk().mul_f64(lateness);
+        if lateness > LATENESS_TO_SLOW_QUERIES && delay > self.quiet_delay.mul_f64(1.5) {
+            self.queries_are_slow_until = now + SLOW_QUERY_TIME;
+        }
+    }
+
+    fn must_begin_throttling(&self, now: Duration) -> bool {
+        // The constant covers the chance variation of a low rate.
+        let is_spike = self.current_rate > 1.5 * self.recent_rate + 5.0;
+        self.late_windows >= LATE_WINDOWS_TO_BEGIN
+            && (is_spike || now > self.in_time_at + PATIENCE_WITHOUT_SPIKE)
     }
 
     fn worst_lateness(&self) -> f64 {
@@ -159,9 +207,13 @@ impl StartThrottle {
     fn adjust_allowed_rate(&mut self, now: Duration) {
         let lateness = self.worst_lateness();
         let is_late = lateness > 1.0;
-        self.late_windows = if is_late { self.late_windows.saturating_add(1) } else { 0 };
+        if !is_late {
+            self.late_windows = 0;
+            self.in_time_at = now;
+        }
+
         let rate = match self.allowed_rate {
-            None => (self.late_windows >= LATE_WINDOWS_TO_BEGIN).then_some(self.recent_rate),
+            None => self.must_begin_throttling(now).then_some(self.recent_rate),
             Some(_) if !is_late && now > self.last_rejection_at + CALM_TIME_TO_END => None,
             Some(rate) if is_late => Some(rate - 0.02 * rate * (lateness - 1.0).min(1.0)),
             // The constant lets a low rate recover in seconds.
@@ -230,5 +282,34 @@ mod tests {
         assert!(server.run_arrivals("shop", 750, 60).0 < 20);
         assert_eq!(server.run_arrivals("other", 40, 1).0, 40);
         assert_eq!(server.run_arrivals("other", 2, 60).0, 2);
+    }
+
+    #[test]
+    fn queries_slow_down_before_usual_arrivals_are_turned_away() {
+        let mut server = ModelServer::new(5);
+        server.run_arrivals("shop", 28, 30);
+        assert_eq!(server.throttle.find_query_interval(server.now), None);
+
+        server.disk_ms = 500;
+        assert_eq!(server.run_arrivals("shop", 28, 4).0, 28);
+        assert_eq!(server.throttle.find_query_interval(server.now), Some(4 * QUERY_INTERVAL));
+        assert!(server.run_arrivals("shop", 28, 4).0 < 28);
+
+        server.disk_ms = 5;
+        server.run_arrivals("shop", 28, 3);
+        assert_eq!(server.throttle.find_query_interval(server.now), None);
+    }
+
+    #[test]
+    fn one_slow_answer_turns_nobody_away() {
+        let mut throttle = StartThrottle::new(Duration::from_millis(30));
+        let site = "shop".parse().unwrap();
+
+        throttle.record_delay(TimedRequest::Start, Duration::from_secs(3), Duration::ZERO);
+
+        for now in (0..3_000).map(Duration::from_millis) {
+            assert_eq!(throttle.find_wait(&site, ArrivalStep::Token, now), None);
+            throttle.count_start(&site);
+        }
     }
 }
