@@ -114,6 +114,12 @@ class Pods(unittest.TestCase):
                     maps = {m["metadata"]["name"] for m in chart.find_objects(objects, "ConfigMap")}
                     self.assertIn(volume["configMap"]["name"], maps | {"corporate-ca"})
 
+    def test_only_desk_and_courier_get_the_database_of_the_desk(self):
+        objects = chart.render_objects(chart.minimal_values(postgres={"existingSecret": {"deskKey": "desk"}}))
+        workloads = chart.workloads_by_component(objects)
+        roles = {role for role, resource in workloads.items() if "FRONTDESK_POSTGRES__DESK_URL" in str(resource)}
+        self.assertEqual(roles, {"desk", "courier"})
+
     @chart.in_every_case
     def test_objects_contain_no_passwords(self, values, objects):
         for resource in objects:

@@ -79,7 +79,7 @@
 {{- define "frontdesk.checkSources" -}}
 {{- include "frontdesk.checkOneSource" (list . "postgres.url" "postgres.existingSecret.name") -}}
 {{- if and .Values.postgres.existingSecret.deskKey (not .Values.postgres.existingSecret.name) -}}
-{{- fail "postgres.existingSecret.deskKey needs postgres.existingSecret.name" -}}
+{{- fail "\n\npostgres.existingSecret.deskKey needs postgres.existingSecret.name, a secret with both addresses.\n" -}}
 {{- end -}}
 {{- include "frontdesk.checkOneSource" (list . "redis.host" "redis.sentinels" "redis.cluster") -}}
 {{- if and (or .Values.setup.site .Values.setup.existingSecret.documentKey) (not (and .Values.setup.site .Values.setup.existingSecret.name)) -}}
