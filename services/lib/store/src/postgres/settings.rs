@@ -44,7 +44,7 @@ pub struct PostgresSettings {
     pub append_connections: u8,
     /// The minimum time between two commits on a connection that stores messages, 0–255. Messages
     /// that arrive meanwhile share a commit, and a message after a longer pause does not wait. A
-    /// higher value saves CPU time and delays acknowledgements. Above about 500 messages a second,
+    /// higher value saves CPU time and delays acknowledgements. Above about 200 messages a second,
     /// a connection waits up to 20 ms by itself. Keep this below `gateway.overload_delay_ms`.
     pub commit_interval_ms: u8,
     /// Connections of each `sessions` process for everything else.
