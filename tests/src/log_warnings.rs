@@ -64,6 +64,7 @@ const WARNINGS_DURING_FAULTS: &[AllowedWarning] = &[
         "gateway.board_load_failed",
         "a shard's owner or PostgreSQL is unavailable; it is loaded again soon",
     ),
+    ("gateway.lists_load_failed", "a role or PostgreSQL is unavailable; the pushes follow later"),
     // The owner of a shard was frozen or disconnected.
     ("sessions.shard_fenced", "an owner that has lost its shard stops this way"),
     ("gateway.reattach_failed", "the owner is unavailable; the gateway retries"),

@@ -1,7 +1,7 @@
 //! Tests that lists follow the conversations, for agents and for a program that keeps a copy.
 
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::{AgentStatus, WatchInbox, server_frame::Frame};
+use frontdesk_proto::v1::{AgentStatus, ListPush, WatchInbox, server_frame::Frame};
 use frontdesk_tests::server::TestServer;
 use serde_json::json;
 
@@ -45,4 +45,72 @@ async fn lists_follow_a_conversation_until_it_is_erased() {
     let changes = supervisor.wait_for_list(json!({ "changedSince": copy.next_changed_since }), 1);
     assert!(changes.await.conversations[0].erased);
     assert_eq!(supervisor.wait_for_list(json!({}), 1).await.total_size, 1);
+}
+
+fn watch_everything() -> WatchInbox {
+    let list = json!({ "listId": 7, "query": { "state": "LISTED_STATE_OPEN" } });
+    let request = json!({ "enabled": true, "views": true, "alerts": true, "lists": [list] });
+    serde_json::from_value(request).expect("the request does not fit the schema")
+}
+
+fn select_list(is_wanted: fn(&ListPush) -> bool) -> impl Fn(&Frame) -> Option<ListPush> {
+    move |frame| match frame {
+        Frame::List(push) if is_wanted(push) => Some(push.clone()),
+        _ => None,
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pushed_list_loses_rows_that_the_agent_may_no_longer_see() {
+    let server = TestServer::start().await;
+    let account = server.agent_account(0);
+    let mut agent = server.connect_staff(Transport::WebSocketJson, &account).await;
+    agent.request_or_panic(watch_everything()).await;
+    let has_removal = select_list(|push| !push.removed_ids.is_empty());
+
+    let (_visitor, id) = server.start_chat(Transport::Grpc, "Hello").await;
+    let push = agent.wait_for_push("the new row", select_list(|push| push.total_size == 1)).await;
+    assert_eq!((push.list_id, push.is_snapshot), (7, false));
+    assert_eq!(push.rows[0].conversation.as_ref().unwrap().conversation_id, id);
+
+    let mut colleague = server.connect_online_agent(Transport::Grpc, 1).await;
+    colleague.wait_for_offer_and_accept(&id).await;
+    assert_eq!(agent.wait_for_push("the chat is private", &has_removal).await.removed_ids, [id]);
+
+    colleague.set_status(AgentStatus::Away).await;
+    let (_second_visitor, id) = server.start_chat(Transport::Grpc, "Hi").await;
+    let has_second_chat = select_list(|push| {
+        push.rows.iter().filter_map(|row| row.conversation.as_ref()).any(|row| row.preview == "Hi")
+    });
+    agent.wait_for_push("the second row", has_second_chat).await;
+    let limited = json!({
+        "limit_agents_to_own_queues": true,
+        "queues": [{ "name": "sales" }],
+        "agents": [{ "email": account.email, "name": "Alice", "queues": ["sales"] }],
+    });
+    server.apply_document(&limited.to_string());
+    let push = agent.wait_for_push("the queue is forbidden", &has_removal).await;
+    assert_eq!((push.removed_ids, push.total_size), (vec![id], 0));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_shared_view_is_pushed_and_then_only_its_count() {
+    let server = TestServer::start().await;
+    let mut agent = server.connect_staff(Transport::Grpc, &server.agent_account(0)).await;
+    agent.request_or_panic(watch_everything()).await;
+    let select_count = |count: u32| {
+        move |frame: &Frame| match frame {
+            Frame::Views(push) if push.unresolved_counts.get(5) == Some(&count) => {
+                Some(push.views.len())
+            }
+            _ => None,
+        }
+    };
+
+    let view = json!({ "name": "General", "shared": true, "query": { "queue": "general" } });
+    server.supervisor().await.call_json("CreateView", view).await;
+    assert_eq!(agent.wait_for_push("the new view", select_count(0)).await, 6);
+
+    let _chat = server.start_chat(Transport::Grpc, "Hello").await;
+    assert_eq!(agent.wait_for_push("the new count", select_count(1)).await, 0);
 }

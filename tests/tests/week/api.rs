@@ -1,7 +1,7 @@
 //! Calls the gateway's public routes with JSON, without a network.
 
 use axum::Router;
-use axum::body::{Body, to_bytes};
+use axum::body::{Body, BodyDataStream, to_bytes};
 use futures::StreamExt as _;
 use http::Request;
 use serde_json::{Value, json};
@@ -125,9 +125,13 @@ impl Api {
 
     /// Opens a live connection, which lasts as long as its task in `tabs`.
     pub(crate) async fn open_tab(&self, tabs: &mut JoinSet<()>, frames: Value) {
+        tabs.spawn(self.open_stream(frames).await.for_each(|_| async {}));
+    }
+
+    pub(crate) async fn open_stream(&self, frames: Value) -> BodyDataStream {
         let batch = json!({ "frames": frames });
         let (_, events) =
             self.open("POST /v1/frames", ("accept", "text/event-stream"), &batch).await;
-        tabs.spawn(events.into_data_stream().for_each(|_| async {}));
+        events.into_data_stream()
     }
 }

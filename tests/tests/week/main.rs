@@ -18,6 +18,7 @@ mod known_bugs;
 mod ledger;
 mod outside;
 mod plan;
+mod pushed_list;
 mod role_restarts;
 mod scenes;
 #[path = "../sim/engine/seed_processes.rs"]

@@ -5,6 +5,7 @@ use crate::calendar::{HOUR, MINUTE, Seconds, now, to_rfc3339};
 use crate::checker::Thread;
 use crate::ledger::CustomerNumber;
 use crate::outside::Outage;
+use crate::pushed_list::ListOnScreen;
 use crate::week::Week;
 use serde_json::{Value, json};
 
@@ -45,9 +46,12 @@ impl Week {
     }
 
     pub(crate) async fn clear_inbox(&mut self) {
-        for screen in self.open_lists(&self.shop.agents[0].clone(), &[""]).await {
+        let agent = self.shop.agents[0].clone();
+        let mut pushed = ListOnScreen::open(&self.api, &agent).await;
+        for screen in self.open_lists(&agent, &[""]).await {
             self.serve(screen).await;
         }
+        pushed.assert_agrees_with_api(&self.api).await;
     }
 
     /// Returns whether the agent may change the conversation now.

@@ -4,6 +4,7 @@ pub(crate) mod agents;
 pub(crate) mod connection;
 pub(crate) mod delivery;
 pub(crate) mod frames;
+pub(crate) mod lists;
 pub(crate) mod metrics;
 pub(crate) mod open_connections;
 pub(crate) mod requests;
@@ -28,6 +29,7 @@ use frames::outbox::Outbox;
 use frontdesk_core::ids::ConnectionId;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_runtime::with_clone;
+use lists::InboxWatches;
 use open_connections::connection_table::ConnectionTable;
 use open_connections::revoked_sessions::watch_revoked_sessions;
 use std::sync::Arc;
@@ -45,9 +47,7 @@ pub(crate) struct LiveState {
     pub(crate) identity: Arc<IdentityState>,
     pub(crate) connection_table: ConnectionTable,
     registry: ReaderRegistry,
-    inbox_watchers: BoardWatchers,
-    /// They get no `feature_revisions`.
-    bot_inbox_watchers: BoardWatchers,
+    inbox_watches: InboxWatches,
     supervisor_boards: BoardWatchers,
     pollers: PollerTable,
     rooms: RoomWatchers,
@@ -64,8 +64,7 @@ impl LiveState {
             identity,
             connection_table: ConnectionTable::default(),
             registry: ReaderRegistry::default(),
-            inbox_watchers: BoardWatchers::default(),
-            bot_inbox_watchers: BoardWatchers::default(),
+            inbox_watches: InboxWatches::default(),
             supervisor_boards: BoardWatchers::default(),
             pollers: PollerTable::default(),
             rooms: RoomWatchers::default(),

@@ -23,10 +23,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
 const MAX_WATCHED_LISTS: usize = 8;
 const MAX_WATCHED_ROWS: u32 = 500;
 const MAX_TOUCHED_ROWS: usize = 1_000;
+/// The owner of a conversation stores read marks once a second.
+const TOUCH_DELAY: Duration = Duration::from_millis(1_500);
 /// A poll over HTTP ends with its last reply, so the reply waits this long for the snapshots.
 const MAX_SNAPSHOT_WAIT: Duration = Duration::from_secs(3);
 
@@ -44,9 +47,7 @@ pub(crate) struct InboxWatch {
 
 impl InboxWatch {
     pub(crate) async fn wait_for_snapshots(&self) {
-        if asks_for_lists(&self.request) {
-            let _ = tokio::time::timeout(MAX_SNAPSHOT_WAIT, self.served.notified()).await;
-        }
+        let _ = tokio::time::timeout(MAX_SNAPSHOT_WAIT, self.served.notified()).await;
     }
 }
 
@@ -61,7 +62,8 @@ struct SiteWatches {
     changed: BTreeSet<ConnectionId>,
     /// These have stopped watching since then, so a later watch begins with snapshots.
     ended: BTreeSet<ConnectionId>,
-    touched_rows: BTreeSet<ConversationId>,
+    /// With the time at which each is read again.
+    touched_rows: BTreeMap<ConversationId, Instant>,
     has_new_watch: Arc<Notify>,
 }
 
@@ -108,7 +110,10 @@ impl InboxWatches {
         if let Some(replaced) = watches.current.insert(*connection_id, watch.clone()) {
             replaced.served.notify_one();
         }
-        watches.changed.insert(*connection_id);
+        // A watch that the task never sees may have turned off a part, which then needs a snapshot.
+        if !watches.changed.insert(*connection_id) {
+            watches.ended.insert(*connection_id);
+        }
         watches.has_new_watch.notify_one();
         is_first.then(|| watches.has_new_watch.clone())
     }
@@ -127,7 +132,7 @@ impl InboxWatches {
         self.with_site(&reader.principal.site, |watches| {
             let is_watcher = watches.current.contains_key(&reader.connection_id);
             if is_watcher && watches.touched_rows.len() < MAX_TOUCHED_ROWS {
-                watches.touched_rows.insert(id);
+                watches.touched_rows.insert(id, Instant::now() + TOUCH_DELAY);
             }
         });
     }

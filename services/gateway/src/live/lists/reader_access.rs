@@ -1,6 +1,5 @@
 //! The settings that decide which rows a connection gets. Its lists are opened again when they change.
 
-use frontdesk_core::ids::{AgentId, QueueId};
 use frontdesk_core::inbox::{
     AlertReader, InboxFilter, InboxReader, ListAudience, ListIndex, OpenList,
 };
@@ -14,28 +13,34 @@ use std::sync::Arc;
 
 pub(super) struct ReaderAccess {
     site: Arc<SiteConfig>,
-    agent: AgentId,
-    served_queues: Vec<QueueId>,
+    account: Arc<AgentAccount>,
     /// `None` for a supervisor.
     limit: Option<InboxReader>,
 }
 
 impl ReaderAccess {
-    pub(super) fn new(site: &Arc<SiteConfig>, caller: &Principal, account: &AgentAccount) -> Self {
+    pub(super) fn new(
+        site: &Arc<SiteConfig>,
+        caller: &Principal,
+        account: &Arc<AgentAccount>,
+    ) -> Self {
         let agent = account.id;
         let is_supervisor = caller.role.may_supervise() && account.role.may_supervise();
         let queues = ReadableQueues::of_account(site, account);
         Self {
             site: site.clone(),
-            agent,
-            served_queues: account.profile.queues.clone(),
+            account: account.clone(),
             limit: (!is_supervisor).then_some(InboxReader { agent, queues }),
         }
     }
 
+    pub(super) fn is_made_from(&self, site: &Arc<SiteConfig>, account: &Arc<AgentAccount>) -> bool {
+        Arc::ptr_eq(&self.site, site) && Arc::ptr_eq(&self.account, account)
+    }
+
     pub(super) fn selects_same_rows(&self, other: &Self) -> bool {
         self.limit == other.limit
-            && self.served_queues == other.served_queues
+            && self.account.profile.queues == other.account.profile.queues
             && self.site.tickets.priorities == other.site.tickets.priorities
     }
 
@@ -49,14 +54,14 @@ impl ReaderAccess {
         query: &ListConversationsRequest,
     ) -> Result<(OpenList, InboxFilter), ApiError> {
         check_lasting_query(query)?;
-        let mut filter = parse_list_filter(query, &self.site, self.agent)?;
+        let mut filter = parse_list_filter(query, &self.site, self.account.id)?;
         filter.reader = self.limit.clone();
-        Ok((index.open_list(self.agent, &filter, sorting_from_proto(query.order())), filter))
+        Ok((index.open_list(self.account.id, &filter, sorting_from_proto(query.order())), filter))
     }
 
     pub(super) fn open_alerts(&self, index: &mut ListIndex) -> OpenList {
         let is_supervisor = self.limit.is_none();
-        let queues = &self.served_queues;
-        index.open_alerts(&AlertReader { agent: self.agent, queues, is_supervisor })
+        let queues = &self.account.profile.queues;
+        index.open_alerts(&AlertReader { agent: self.account.id, queues, is_supervisor })
     }
 }

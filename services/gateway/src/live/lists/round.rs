@@ -1,19 +1,17 @@
-//! One round of pushes: access, views, plans, content, frames. Its limits only keep it short. A
+//! One round of pushes: views, access, plans, content, frames. Its limits only keep it short. A
 //! connection that it leaves out gets the next round.
 
 use super::encoded_rows::load_rows;
 use super::pushed_list::RoundPace;
 use super::watcher::InboxWatcher;
-use crate::deps::{CALL_DEADLINE, GatewayDeps, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::live::LiveState;
 use frontdesk_core::inbox::ListIndex;
 use frontdesk_rpc::{ApiError, SiteConfig};
-use futures::future::try_join_all;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tokio::task::yield_now;
 
-/// After a change of accounts, each of them is an RPC.
-const ACCOUNTS_AT_ONCE: usize = 25;
 const AGENTS_PER_VIEWS_CALL: usize = 500;
 /// Loading them takes about 100 ms.
 const MAX_LOADED_ROWS: usize = 1_000;
@@ -21,7 +19,7 @@ const MAX_LOADED_ROWS: usize = 1_000;
 const WATCHERS_PER_YIELD: usize = 64;
 
 pub(super) struct PushRound<'a> {
-    pub(super) deps: &'a GatewayDeps,
+    pub(super) live: &'a LiveState,
     pub(super) site: &'a Arc<SiteConfig>,
     pub(super) index: &'a mut ListIndex,
     pub(super) watchers: Vec<&'a mut InboxWatcher>,
@@ -32,6 +30,9 @@ pub(super) struct PushRound<'a> {
 impl PushRound<'_> {
     /// Returns whether work is left.
     pub(super) async fn push_changes(mut self) -> Result<bool, ApiError> {
+        if self.watchers.is_empty() {
+            return Ok(false);
+        }
         self.update_views().await?;
         self.update_access().await?;
 
@@ -57,7 +58,7 @@ impl PushRound<'_> {
         }
 
         // Counts and alerts go on while the content cannot be loaded.
-        let mut loaded = load_rows(self.deps, &self.site.id, ids).await;
+        let mut loaded = load_rows(&self.live.deps, &self.site.id, ids).await;
         for (n, (watcher, plans)) in planned.into_iter().enumerate() {
             if let Ok(loaded) = &mut loaded {
                 watcher.send_lists(plans, loaded);
@@ -72,17 +73,12 @@ impl PushRound<'_> {
         loaded.map(|_| has_work_left)
     }
 
-    /// Where the queues of an account limit its reading, every round checks them.
+    /// A change of the site or of an account outdates their caches before it is confirmed.
     async fn update_access(&mut self) -> Result<(), ApiError> {
-        let is_limited = self.site.privacy.limit_agents_to_own_queues;
-        for watchers in self.watchers.chunks_mut(ACCOUNTS_AT_ONCE) {
-            let mut updates = Vec::new();
-            for watcher in watchers {
-                if is_limited || watcher.are_counts_due(self.index, self.pace) {
-                    updates.push(watcher.update_access(self.deps, self.site));
-                }
-            }
-            try_join_all(updates).await?;
+        let accounts = self.live.teams.load_accounts(&self.live.deps, &self.site.id).await?;
+        for watcher in &mut self.watchers {
+            let account = accounts.get(&watcher.agent);
+            watcher.update_access(self.site, account);
         }
         Ok(())
     }
@@ -105,7 +101,7 @@ impl PushRound<'_> {
         outdated.sort_by_key(|(_, views)| views.loaded_revision);
         outdated.truncate(AGENTS_PER_VIEWS_CALL);
         let agents = outdated.iter().map(|(agent, _)| *agent).collect();
-        let call = self.deps.desk_api.load_list_views(&self.site.id, agents);
+        let call = self.live.deps.desk_api.load_list_views(&self.site.id, agents);
         let loaded = with_deadline(CALL_DEADLINE, "desk", call).await?;
         for (agent, views) in outdated {
             views.set_definitions(revision, loaded.of_agent(agent));

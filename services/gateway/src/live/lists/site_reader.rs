@@ -127,14 +127,16 @@ impl SiteListReader {
         for watcher in self.watchers.values_mut() {
             if (is_regular || watcher.is_urgent) && watcher.has_room() {
                 watcher.send_revisions(&self.revisions, pace.now);
-                if watcher.needs_index() && self.index.is_loaded() {
+                if !watcher.needs_index() {
+                    watcher.finish_round();
+                } else if self.index.is_loaded() {
                     watchers.push(watcher);
                 }
             }
         }
 
         let round = PushRound {
-            deps: &self.live.deps,
+            live: &self.live,
             site: &site,
             index: &mut self.index,
             watchers,
@@ -162,9 +164,12 @@ impl SiteListReader {
         if !self.index.is_loaded() && !self.watchers.values().any(InboxWatcher::needs_index) {
             return Ok(false);
         }
-        for id in self.live.inbox_watches.with_site(&self.site, |all| take(&mut all.touched_rows)) {
-            self.index.touch_row(id);
-        }
+        let now = Instant::now();
+        self.live.inbox_watches.with_site(&self.site, |all| {
+            for (id, _) in all.touched_rows.extract_if(.., |_, due_at| *due_at <= now) {
+                self.index.touch_row(id);
+            }
+        });
 
         for _ in 0..MAX_READS_PER_ROUND {
             let is_repair_due = Instant::now() >= self.next_repair;

@@ -6,13 +6,12 @@ use super::pushed_list::{ListPushPlan, PushedList, RoundPace};
 use super::pushed_views::PushedViews;
 use super::reader_access::ReaderAccess;
 use super::{InboxWatch, asks_for_lists};
-use crate::deps::GatewayDeps;
 use crate::live::frames::codec::{build_push_frame, encode_frame};
 use crate::live::frames::outbox::FrameDurability;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::inbox::{AgentHash, ListIndex};
 use frontdesk_proto::v1::{self, server_frame::Frame};
-use frontdesk_rpc::{ApiError, SiteConfig};
+use frontdesk_rpc::{AgentAccount, SiteConfig};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -111,15 +110,17 @@ impl InboxWatcher {
         self.send_push(Frame::Inbox(push));
     }
 
-    /// The account comes from the process's cache, which a change outdates before it is confirmed.
-    pub(super) async fn update_access(
+    pub(super) fn update_access(
         &mut self,
-        deps: &GatewayDeps,
         site: &Arc<SiteConfig>,
-    ) -> Result<(), ApiError> {
-        let account = deps.find_account(&site.id, self.agent).await?;
+        account: Option<&Arc<AgentAccount>>,
+    ) {
+        let known = self.access.as_ref().zip(account);
+        if known.is_some_and(|(access, account)| access.is_made_from(site, account)) {
+            return;
+        }
         let caller = &self.watch.reader.principal;
-        let access = account.map(|account| ReaderAccess::new(site, caller, &account));
+        let access = account.map(|account| ReaderAccess::new(site, caller, account));
 
         let both = self.access.as_ref().zip(access.as_ref());
         if !both.is_some_and(|(old, new)| old.selects_same_rows(new)) {
@@ -128,7 +129,6 @@ impl InboxWatcher {
             self.alerts.iter_mut().for_each(PushedAlerts::forget_access);
         }
         self.access = access;
-        Ok(())
     }
 
     /// Each plan comes with the place of its list.

@@ -1,10 +1,11 @@
 //! The live board of a site, which only supervisors may follow, and the changes of its lists.
 
 use super::agent_lookup::parse_name_query;
-use super::{RequestResult, finished_with_frame};
+use super::{RequestExecution, RequestResult, finished_with_frame};
 use crate::live::connection::ConnectedClient;
-use crate::live::supervisor_board::start_watching_inbox;
+use crate::live::lists::start_watching_inbox;
 use crate::live::supervisor_board::{BoardWatcher, start_watching_board};
+use crate::live::team_rooms::start_watching_rooms;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use std::sync::Arc;
 
@@ -25,14 +26,19 @@ pub(super) fn set_board_watching(
 
 pub(super) fn set_inbox_watching(
     client: &Arc<ConnectedClient>,
-    r: &v1::WatchInbox,
+    r: v1::WatchInbox,
 ) -> RequestResult {
     client.require_agent_or_supervisor()?;
-    if r.enabled {
-        start_watching_inbox(&client.shared, &client.reader);
-    } else {
-        client.shared.inbox_watchers.remove_watcher(&client.reader);
-        client.shared.bot_inbox_watchers.remove_watcher(&client.reader);
+    if !r.enabled {
+        client.shared.inbox_watches.remove_watcher(&client.reader);
+        client.shared.rooms.remove_watcher(&client.reader);
+        return Ok(finished_with_frame(Some(Frame::Done(v1::Done {}))));
     }
-    Ok(finished_with_frame(Some(Frame::Done(v1::Done {}))))
+
+    let watch = start_watching_inbox(&client.shared, &client.reader, r)?;
+    start_watching_rooms(&client.shared, &client.reader);
+    Ok(RequestExecution::Concurrent(Box::pin(async move {
+        watch.wait_for_snapshots().await;
+        Ok(Some(Frame::Done(v1::Done {})))
+    })))
 }

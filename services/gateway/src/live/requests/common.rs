@@ -216,7 +216,9 @@ pub(super) fn unsubscribe_from_conversation(
     client: &Arc<ConnectedClient>,
     id: &str,
 ) -> RequestResult {
-    following::unfollow_conversation(&client.shared, &client.reader, id.parse()?);
+    let id = id.parse()?;
+    following::unfollow_conversation(&client.shared, &client.reader, id);
+    client.shared.inbox_watches.touch_row(&client.reader, id);
     Ok(finished_with_frame(Some(Frame::Done(v1::Done {}))))
 }
 

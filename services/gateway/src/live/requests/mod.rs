@@ -120,7 +120,7 @@ fn execute_request(client: &Arc<ConnectedClient>, request: Request) -> RequestEx
         Request::Snooze(r) => tickets::snooze_conversation(client, &r),
         Request::Wake(r) => tickets::wake_conversation(client, &r.conversation_id),
         Request::SetFields(r) => tickets::set_fields(client, r),
-        Request::WatchInbox(r) => board::set_inbox_watching(client, &r),
+        Request::WatchInbox(r) => board::set_inbox_watching(client, r),
         Request::ListTeam(r) => agent::list_team(client, &r),
         Request::ListMacros(r) => rules::list_macros(client, &r),
         Request::RunMacro(r) => rules::run_macro(client, r),

@@ -2,6 +2,7 @@
 
 use super::request_conversation_id;
 use crate::identity::session_basis::{ConversationScope, SessionBasis, outside_link_error};
+use crate::live::lists::asks_for_lists;
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_rpc::ApiError;
@@ -10,6 +11,7 @@ use frontdesk_rpc::ApiError;
 pub(crate) fn check_request_scope(basis: &SessionBasis, request: &Request) -> Result<(), ApiError> {
     check_link_allows(basis.conversation_scope(), request)?;
     basis.check_scope(match request {
+        Request::WatchInbox(r) if asks_for_lists(r) => ApiKeyScope::ConversationsRead,
         Request::Hello(_)
         | Request::RefreshToken(_)
         | Request::Pong(_)
