@@ -44,3 +44,20 @@ fn check_link_allows(scope: ConversationScope, request: &Request) -> Result<(), 
 pub(super) fn address_change_by_link_error() -> ApiError {
     ApiError::Forbidden("a link does not allow changing the address".into())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use frontdesk_core::identity::sign_in_settings::ApiKeyId;
+    use frontdesk_proto::v1::WatchInbox;
+
+    #[test]
+    fn key_that_reads_only_its_own_conversations_gets_no_lists() {
+        let key = SessionBasis::ApiKey { id: ApiKeyId(1), scopes: [ApiKeyScope::Read].into() };
+        let watch =
+            |lists| Request::WatchInbox(WatchInbox { enabled: true, lists, ..Default::default() });
+
+        assert!(check_request_scope(&key, &watch(Vec::new())).is_ok());
+        assert!(check_request_scope(&key, &watch(vec![Default::default()])).is_err());
+    }
+}
