@@ -5,6 +5,7 @@ use super::encoded_rows::{LoadedRows, append_list_frame};
 use super::reader_access::ReaderAccess;
 use super::sent_rows::SentRows;
 use crate::live::frames::outbox::{FrameDurability, Outbox};
+use frontdesk_core::ids::AgentId;
 use frontdesk_core::inbox::{DEFAULT_LIST_SIZE, ListIndex, OpenList, RankedRow};
 use frontdesk_proto::v1;
 use frontdesk_rpc::format_list_token;
@@ -32,9 +33,15 @@ impl RoundPace {
         Self {
             now: Instant::now(),
             counts_pause: at_rate(watchers, 1_000).min(Duration::from_millis(1_900)),
-            reread_pause: at_rate(watchers, 2).max(Duration::from_secs(2)),
+            reread_pause: at_rate(watchers, 2).max(Duration::from_secs(4)),
             reload_pause: at_rate(lists_with_resolved, 10).max(Duration::from_secs(1)),
         }
+    }
+
+    /// Agents who have reconnected together must not read their rows again together.
+    pub(super) fn staggered_for(self, agent: AgentId) -> Self {
+        let random_byte = u32::from(agent.as_uuid().as_bytes()[15]);
+        Self { reread_pause: self.reread_pause * (256 + random_byte) / 512, ..self }
     }
 }
 

@@ -77,7 +77,7 @@ impl PushRound<'_> {
     async fn update_access(&mut self) -> Result<(), ApiError> {
         let accounts = self.live.teams.load_accounts(&self.live.deps, &self.site.id).await?;
         for watcher in &mut self.watchers {
-            let account = accounts.get(&watcher.agent);
+            let account = accounts.get(&watcher.agent).filter(|account| !account.disabled);
             watcher.update_access(self.site, account);
         }
         Ok(())

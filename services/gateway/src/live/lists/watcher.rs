@@ -25,7 +25,7 @@ pub(super) struct InboxWatcher {
     watch: Arc<InboxWatch>,
     pub(super) agent: AgentId,
     agent_hash: AgentHash,
-    /// `None` without an account. The connection then gets nothing.
+    /// `None` without an enabled account. The connection then gets nothing.
     access: Option<ReaderAccess>,
     lists: Vec<PushedList>,
     pub(super) views: Option<PushedViews>,
@@ -137,6 +137,7 @@ impl InboxWatcher {
         index: &mut ListIndex,
         pace: RoundPace,
     ) -> Vec<(usize, ListPushPlan)> {
+        let pace = pace.staggered_for(self.agent);
         let are_counts_due = self.are_counts_due(index, pace);
         let Some(access) = &self.access else { return Vec::new() };
         let plans = self.lists.iter_mut().enumerate().filter_map(|(place, list)| {

@@ -40,7 +40,7 @@ proptest! {
         let mut list = open_all(&mut index, 0);
         let mut truth = BTreeMap::new();
         let mut shown = Vec::new();
-        let mut version = 0;
+        let mut version = u64::MAX;
 
         for (n, sort_value, is_read) in changes {
             change_row(&mut index, n, sort_value);

@@ -12,22 +12,22 @@ pub(super) struct SharedPart {
     /// Each `OpenList` that uses the part holds a clone.
     pub(super) test: Arc<RowConditions>,
     pub(super) total: usize,
-    /// The index's version at the last change of `first_rows`.
+    /// The index's version at the last change that a reader may show.
     pub(super) version: u64,
     /// Always the beginning of the selection, without a gap.
     first_rows: BTreeSet<RankedRow>,
-    /// 0 while the part is only counted.
-    capacity: usize,
+    /// The most rows that a reader has asked for. 0 while the part is only counted.
+    shown: usize,
 }
 
 impl SharedPart {
     pub(super) fn new(test: RowConditions, total: usize) -> Self {
-        Self { test: Arc::new(test), total, version: 0, first_rows: BTreeSet::new(), capacity: 0 }
+        Self { test: Arc::new(test), total, version: 0, first_rows: BTreeSet::new(), shown: 0 }
     }
 
     pub(super) fn remove_row(&mut self, row: RankedRow, version: u64) {
         self.total -= 1;
-        if self.first_rows.remove(&row) {
+        if self.first_rows.remove(&row) && self.is_shown(row) {
             self.version = version;
         }
     }
@@ -37,24 +37,31 @@ impl SharedPart {
             || self.first_rows.first().is_some_and(|lowest| row > *lowest);
         self.total += 1;
 
-        if leaves_no_gap {
-            self.version = version;
+        if leaves_no_gap && self.shown > 0 {
+            if self.is_shown(row) {
+                self.version = version;
+            }
             self.first_rows.insert(row);
-            if self.first_rows.len() > self.capacity {
+            if self.first_rows.len() > self.shown + SPARE_ROWS {
                 self.first_rows.pop_first();
             }
         }
     }
 
+    /// For a row that is not in `first_rows` at the moment.
+    fn is_shown(&self, row: RankedRow) -> bool {
+        self.first_rows.range(row..).take(self.shown).count() < self.shown
+    }
+
     /// Returns false if the part lacks some of its first `size` rows.
     pub(super) fn reserve_rows(&mut self, size: usize) -> bool {
-        self.capacity = self.capacity.max(size + SPARE_ROWS);
+        self.shown = self.shown.max(size);
         self.first_rows.len() >= size.min(self.total)
     }
 
     /// Takes the whole selection.
     pub(super) fn refill(&mut self, mut rows: Vec<RankedRow>) {
-        keep_highest(&mut rows, self.capacity);
+        keep_highest(&mut rows, self.shown + SPARE_ROWS);
         self.first_rows = rows.into_iter().collect();
     }
 
