@@ -2,6 +2,7 @@
 
 use crate::budgets::CourierBudgets;
 use crate::cursors::Cursors;
+use crate::list_signals::ListSignals;
 use crate::settings::CourierSettings;
 use crate::store::CourierStore;
 use frontdesk_rpc::{Assistant, Desk, Presence, Sessions, ShardOwnership, VisitorData};
@@ -36,6 +37,7 @@ pub(crate) struct CourierContext {
     pub(crate) settings: Arc<CourierSettings>,
     pub(crate) budgets: Arc<CourierBudgets>,
     pub(crate) cursors: Cursors,
+    pub(crate) list_signals: Arc<ListSignals>,
 }
 
 impl CourierContext {
@@ -55,6 +57,7 @@ impl CourierContext {
             budgets: Arc::new(CourierBudgets::new(&settings.limits)),
             settings: Arc::new(settings),
             cursors,
+            list_signals: Arc::default(),
         }
     }
 }

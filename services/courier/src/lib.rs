@@ -20,6 +20,7 @@ mod event_pages;
 mod follow;
 mod health;
 mod inbox;
+mod list_signals;
 mod push;
 mod quoted_text;
 mod reports;

@@ -19,6 +19,7 @@ mod ledger;
 mod outside;
 mod plan;
 mod pushed_list;
+mod retention;
 mod role_restarts;
 mod scenes;
 #[path = "../sim/engine/seed_processes.rs"]

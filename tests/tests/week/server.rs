@@ -14,7 +14,8 @@ use frontdesk_store::attachments::{
     AttachmentBody, AttachmentError, AttachmentStore, IncomingFile,
 };
 use frontdesk_store::desk::DeskDatabase;
-use frontdesk_store::sqlite::DataFolder;
+use frontdesk_store::journal::Journal;
+use frontdesk_store::sqlite::{DataFolder, SqliteJournal};
 use frontdesk_wiring::{OneProcessParts, RoleSettings, Wiring, schemas_of_roles, start_all_roles};
 use futures::FutureExt as _;
 use serde_json::{from_value, json};
@@ -29,9 +30,9 @@ pub(crate) const DAILY_EMAIL_STARTS: usize = 4;
 
 /// Everything that outlasts a crash.
 pub(crate) struct ServerDisk {
-    journal: Arc<MemoryJournal>,
+    journal: Arc<dyn Journal>,
     voter: MemoryDisk,
-    folder: DataFolder,
+    pub(crate) folder: DataFolder,
     _temporary: TempDir,
 }
 
@@ -47,11 +48,16 @@ impl ServerDisk {
         let temporary = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir())?;
         let folder = DataFolder::lock(temporary.path())?;
         Ok(Self {
-            journal: Arc::default(),
+            journal: Arc::new(MemoryJournal::default()),
             voter: MemoryDisk::new()?,
             folder,
             _temporary: temporary,
         })
+    }
+
+    /// The journal's writer is a real thread, so a seed no longer decides the run.
+    pub(crate) fn with_sqlite_journal(self) -> Result<Self, Box<dyn Error>> {
+        Ok(Self { journal: Arc::new(SqliteJournal::open(&self.folder)?), ..self })
     }
 
     pub(crate) async fn start_server(&self) -> Result<SimulatedServer, Box<dyn Error>> {

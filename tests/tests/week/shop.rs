@@ -26,6 +26,7 @@ const QUICK_REPLIES: &str =
 /// A point on the curve P-256, from RFC 8291.
 const DEVICE_KEY: &str =
     "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4";
+pub(crate) const OWNER_PASSWORD: &str = "oolong-kettle-71-zebra";
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ShopSettings {
@@ -137,7 +138,7 @@ impl Shop {
             "siteName": "Shop",
             "name": "Sam",
             "email": OWNER_ADDRESS,
-            "password": "oolong-kettle-71-zebra",
+            "password": OWNER_PASSWORD,
         });
         let site = api.call("", "POST /v1/setup", account.clone()).await;
         let owner = sign_in_with_phone(api, &account).await;

@@ -20,7 +20,7 @@ use tokio::time::{advance, sleep};
 
 pub(crate) const DIGEST_PREFIX: &str = "digest of the week";
 /// Without optimisation, the futures of the roles are large.
-const STACK_BYTES: usize = 64 << 20;
+pub(crate) const STACK_BYTES: usize = 64 << 20;
 
 pub(crate) struct Week {
     pub(crate) api: Api,

@@ -1,24 +1,27 @@
 //! Runs the rounds that assign and unassign conversations that are not live. It learns of changes
-//! from the rows of the lists, so a quiet site costs one small query a second.
+//! from the rows of the lists. A round without a change must not use the database.
 
 use crate::CourierContext;
 use crate::follow::{FailureStreak, Subject};
 use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
-use frontdesk_core::conversation::{Command, CommandEnvelope};
-use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary};
+use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::inbox_assignment::{InboxAssigner, InboxTeam};
 use frontdesk_core::principal::Origin;
-use frontdesk_rpc::{ApiError, ConversationFilter, with_deadline};
+use frontdesk_rpc::{ApiError, ConversationFilter, SiteConfig, with_deadline};
+use frontdesk_runtime::changes::{ChangeTopic, FeedRevision};
 use frontdesk_store::desk::{Row, StoreResult, Versioned};
 use frontdesk_store::sql;
 use std::collections::BTreeSet;
 use std::time::Duration;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const MIN_ROUND_INTERVAL: Duration = Duration::from_secs(1);
 /// Only a round notices changes of agents and settings.
 const MAX_ROUND_INTERVAL: Duration = Duration::from_secs(4);
+/// A former owner of the site may write rows late, and gives no signal.
+const MAX_READ_INTERVAL: Duration = Duration::from_secs(5 * 60);
 const ROUND_DEADLINE: Duration = Duration::from_secs(30);
 const SUMMARIES_PER_CALL: u32 = 100;
 const FLOOD_WORDS: &str =
@@ -36,14 +39,24 @@ impl Subject for AssignmentSubject {
             read_up_to: None,
             outdated: BTreeSet::new(),
             next_round: Instant::now(),
+            next_read: Instant::now(),
+            settings: None,
         };
 
+        let written_rows = self.0.list_signals.listen_to_site(site);
         let mut failures = FailureStreak::default();
+        sleep(MIN_ROUND_INTERVAL).await;
         loop {
-            tokio::time::sleep(POLL_INTERVAL).await;
             match with_deadline(ROUND_DEADLINE, "assignment", rounds.run_round_if_due()).await {
                 Ok(()) => failures.reset(),
-                Err(error) => tokio::time::sleep(failures.record_failure("assign", &error)).await,
+                Err(error) => sleep(failures.record_failure("assign", &error)).await,
+            }
+
+            let earliest = Instant::now() + MIN_ROUND_INTERVAL;
+            let pause = rounds.time_until_next_round().max(MIN_ROUND_INTERVAL);
+            if timeout(pause, written_rows.notified()).await.is_ok() {
+                rounds.next_read = earliest;
+                sleep_until(earliest).await;
             }
         }
     }
@@ -58,11 +71,29 @@ struct AssignmentRounds<'r> {
     /// The assigner needs their summaries before its next round.
     outdated: BTreeSet<ConversationId>,
     next_round: Instant,
+    next_read: Instant,
+    settings: Option<RoundSettings>,
+}
+
+struct RoundSettings {
+    revision: FeedRevision,
+    site: Versioned<SiteConfig>,
+    enabled_accounts: BTreeSet<AgentId>,
+}
+
+impl RoundSettings {
+    fn has_queue_and_assignee_of(&self, summary: &ConversationSummary) -> bool {
+        self.site.value.find_queue(&summary.queue).is_some()
+            && summary.assignee_id().is_none_or(|id| self.enabled_accounts.contains(&id))
+    }
 }
 
 impl AssignmentRounds<'_> {
     async fn run_round_if_due(&mut self) -> Result<(), ApiError> {
-        self.read_changed_rows().await.map_err(store_error_to_api_error)?;
+        if Instant::now() >= self.next_read {
+            self.read_changed_rows().await.map_err(store_error_to_api_error)?;
+            self.next_read = Instant::now() + MAX_READ_INTERVAL;
+        }
         if self.outdated.is_empty()
             && (self.assigner.is_empty() || Instant::now() < self.next_round)
         {
@@ -70,22 +101,21 @@ impl AssignmentRounds<'_> {
         }
         self.next_round = Instant::now() + MAX_ROUND_INTERVAL;
         self.load_outdated_summaries().await?;
+        self.load_settings_if_outdated().await?;
 
-        // Read after the conversations and without a cache, or a new queue or account would look
-        // like a deleted one.
-        let CourierContext { store, desk, presence, sessions, clock, .. } = self.context;
-        let site = store.find_site(self.site).await.map_err(store_error_to_api_error)?;
-        let Some(Versioned { version, value: site }) = site else { return Ok(()) };
-
-        let enabled_accounts = desk.list_enabled_account_ids(self.site).await?;
-        let agents = presence.list_agents(Some(self.site)).await?;
+        let CourierContext { store, presence, sessions, clock, .. } = self.context;
+        let Some(RoundSettings { site, enabled_accounts, .. }) = &self.settings else {
+            return Ok(());
+        };
+        let Versioned { version, value: site } = site;
+        let agents = presence.list_recent_agents(self.site).await?;
         let agents = agents.into_iter().map(|agent| (agent.id, agent)).collect();
-        let team = InboxTeam { site: &site, enabled_accounts, agents, now: clock.now() };
+        let team = InboxTeam { site, enabled_accounts, agents, now: clock.now() };
 
         let excess = self.assigner.take_excess(self.context.budgets.limits());
         let reached_limits = BTreeSet::from_iter(excess.iter().map(|(_, limit)| *limit));
         let missed = excess.into_iter().map(|(id, _)| (id, Command::ResolveAsMissed));
-        let timers = self.assigner.find_outdated_timers(&site, version);
+        let timers = self.assigner.find_outdated_timers(site, *version);
         let timers = timers.into_iter().map(|id| (id, Command::CheckTimers));
 
         let mut answers = Vec::new();
@@ -99,6 +129,27 @@ impl AssignmentRounds<'_> {
             store.report_flood(self.site, limit, FLOOD_WORDS, team.now).await;
         }
         futures::future::join_all(answers).await.into_iter().try_for_each(|answer| answer.map(drop))
+    }
+
+    async fn load_settings_if_outdated(&mut self) -> Result<(), ApiError> {
+        let CourierContext { store, desk, .. } = self.context;
+        let revision = desk
+            .change_feed()
+            .last_change(Some(self.site), &[ChangeTopic::Settings, ChangeTopic::Accounts]);
+        if self.settings.as_ref().is_none_or(|known| known.revision != revision) {
+            let site = store.find_site(self.site).await.map_err(store_error_to_api_error)?;
+            let enabled_accounts = desk.list_enabled_account_ids(self.site).await?;
+            self.settings = site.map(|site| RoundSettings { revision, site, enabled_accounts });
+        }
+        Ok(())
+    }
+
+    fn time_until_next_round(&self) -> Duration {
+        match (self.outdated.is_empty(), self.assigner.is_empty()) {
+            (false, _) => Duration::ZERO,
+            (true, false) => self.next_round - Instant::now(),
+            (true, true) => self.next_read - Instant::now(),
+        }
     }
 
     async fn read_changed_rows(&mut self) -> StoreResult<()> {
@@ -139,7 +190,11 @@ impl AssignmentRounds<'_> {
             let filter = ConversationFilter::WithIds(ids.clone());
             let list =
                 self.context.sessions.list_conversation_summaries(site, filter, SUMMARIES_PER_CALL);
-            list.await?.iter().for_each(|summary| self.assigner.update_conversation(summary));
+            for summary in list.await? {
+                // The change feed may be late, and a new queue or account must not look like a deleted one.
+                self.settings.take_if(|known| !known.has_queue_and_assignee_of(&summary));
+                self.assigner.update_conversation(&summary);
+            }
             for id in &ids {
                 self.outdated.remove(id);
             }

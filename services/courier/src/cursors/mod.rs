@@ -1,6 +1,7 @@
 //! Stores the cursors of subscribers, and lets subjects inspect and move them.
 
 pub(crate) mod records;
+mod settling;
 pub(crate) mod store;
 #[cfg(test)]
 mod store_tests;

@@ -64,8 +64,6 @@ pub(crate) struct SubscriberCursor {
     pub(crate) last_error: Option<String>,
     /// Whether the conversation was live at the last call.
     pub(crate) is_live: bool,
-    /// Set when nothing is left to do for an erased conversation.
-    pub(crate) erased_at: Option<Timestamp>,
 }
 
 impl SubscriberCursor {
@@ -82,8 +80,15 @@ impl SubscriberCursor {
             failing_since: None,
             last_error: None,
             is_live: false,
-            erased_at: None,
         }
+    }
+
+    /// Joins a settled cursor and a busy row, which may hold only a raised head.
+    pub(super) fn merged_with(self, other: Self) -> Self {
+        let head = self.head.max(other.head);
+        let due_at = self.due_at.or(other.due_at);
+        let newer = if other.revision > self.revision { other } else { self };
+        Self { head, due_at, ..newer }
     }
 
     /// A text that is not JSON counts as a problem without a code.

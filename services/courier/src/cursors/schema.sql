@@ -10,7 +10,7 @@ CREATE TABLE subscriptions (
     PRIMARY KEY (site, name)
 ) /*sqlite WITHOUT ROWID*/;
 
--- The cursor of each subscriber in each conversation.
+-- The cursors that are live, due or failed, or have changed since the last check.
 CREATE TABLE subscribers (
     site text NOT NULL,
     subscriber text NOT NULL,
@@ -24,13 +24,23 @@ CREATE TABLE subscribers (
     failing_since bigint,
     last_error text,
     is_live boolean NOT NULL DEFAULT false,
-    erased_at bigint,
     PRIMARY KEY (site, subscriber, conversation),
     FOREIGN KEY (site, subscriber) REFERENCES subscriptions (site, name) ON DELETE CASCADE
-) /*sqlite WITHOUT ROWID*/;
+) /*sqlite WITHOUT ROWID*/ /*postgres WITH (vacuum_truncate = false)*/;
 
 CREATE INDEX due_cursors ON subscribers (site, subscriber, due_at) WHERE due_at IS NOT NULL;
 CREATE INDEX failed_cursors ON subscribers (site, subscriber, failing_since)
     WHERE failing_since IS NOT NULL;
 CREATE INDEX live_cursors ON subscribers (site, subscriber, conversation) WHERE is_live;
-CREATE INDEX erased_cursors ON subscribers (site, erased_at) WHERE erased_at IS NOT NULL;
+
+-- All other cursors. If both tables have a cursor, the higher revision counts.
+CREATE TABLE settled_cursors (
+    site text NOT NULL,
+    subscriber text NOT NULL,
+    conversation uuid NOT NULL,
+    seq bigint NOT NULL,
+    head bigint NOT NULL,
+    generation bigint NOT NULL,
+    revision bigint NOT NULL,
+    PRIMARY KEY (site, subscriber, conversation)
+) /*sqlite WITHOUT ROWID*/;

@@ -16,15 +16,22 @@ use frontdesk_store::desk::{
 };
 use frontdesk_store::sql;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use uuid::Uuid;
 
 pub(crate) const TABLES: FeatureTables = FeatureTables {
     schema: Some(frontdesk_store::schema!("follow")),
     personal_data: &[
-        PersonalData::Kept {
+        PersonalData::KeptUntilDeletion {
             tables: &["subscribers"],
-            reason: "subscribers must still get the event `Erased`; the cursors go afterwards",
+            delete: |site, ids| {
+                sql!("DELETE FROM subscribers {OF_CONVERSATIONS}", site, as_list(ids))
+            },
+        },
+        PersonalData::KeptUntilDeletion {
+            tables: &["settled_cursors"],
+            delete: |site, ids| {
+                sql!("DELETE FROM settled_cursors {OF_CONVERSATIONS}", site, as_list(ids))
+            },
         },
         frontdesk_store::searched_texts!(
             "webhook",
@@ -35,11 +42,14 @@ pub(crate) const TABLES: FeatureTables = FeatureTables {
 };
 
 /// Rows that one statement changes, so that other calls wait only for milliseconds.
-const ROWS_PER_STEP: usize = 2_000;
+pub(super) const ROWS_PER_STEP: usize = 2_000;
 
-const CURSOR_COLUMNS: &str = "conversation, seq, head, generation, revision, due_at, attempts,
-    failing_since, last_error, is_live, erased_at";
-const OF_SUBSCRIBER: &str = "site = $1 AND subscriber = $2";
+pub(super) const CURSOR_COLUMNS: &str =
+    "conversation, seq, head, generation, revision, due_at, attempts,
+    failing_since, last_error, is_live";
+pub(super) const OF_SUBSCRIBER: &str = "site = $1 AND subscriber = $2";
+const OF_CONVERSATIONS: &str = "WHERE site = $1 AND conversation = ANY($2)
+    AND subscriber = ANY(ARRAY(SELECT name FROM subscriptions WHERE site = $1))";
 const DUE_CURSORS: &str = "subscribers /*sqlite INDEXED BY due_cursors*/";
 const FAILED_CURSORS: &str = "subscribers /*sqlite INDEXED BY failed_cursors*/";
 /// The generation of the subscription of the cursor `c`.
@@ -85,7 +95,16 @@ impl CourierStore {
             site,
             name,
         );
+        let delete_settled = sql!(
+            "DELETE FROM settled_cursors WHERE {OF_SUBSCRIBER} AND conversation = ANY(ARRAY(
+                SELECT conversation FROM settled_cursors WHERE {OF_SUBSCRIBER}
+                ORDER BY conversation LIMIT {ROWS_PER_STEP}))",
+            site,
+            name,
+        );
+
         self.change_in_steps(delete_cursors).await?;
+        self.change_in_steps(delete_settled).await?;
         self.execute(sql!("DELETE FROM subscriptions WHERE site = $1 AND name = $2", site, name))
             .await
     }
@@ -162,6 +181,9 @@ impl CourierStore {
                     unnest($3::uuid[]) AS conversation, unnest($4::bigint[]) AS head,
                     unnest($5::bigint[]) AS due_at) AS h
                 WHERE s.site = $1 AND s.name = h.name
+                AND (SELECT head >= h.head AND generation >= s.generation FROM settled_cursors
+                    WHERE site = $1 AND subscriber = h.name AND conversation = h.conversation
+                ) IS NOT TRUE
                 /*postgres AND (SELECT head >= h.head AND generation >= s.generation FROM subscribers
                     WHERE site = $1 AND subscriber = h.name AND conversation = h.conversation
                 ) IS NOT TRUE ORDER BY s.name, h.conversation*/
@@ -182,29 +204,6 @@ impl CourierStore {
         Ok(())
     }
 
-    pub(crate) async fn find_cursors(
-        &self,
-        site: &SiteId,
-        name: &str,
-        conversations: &[ConversationId],
-    ) -> StoreResult<BTreeMap<ConversationId, SubscriberCursor>> {
-        if conversations.is_empty() {
-            return Ok(BTreeMap::new());
-        }
-
-        // With `= ANY`, PostgreSQL may read all cursors of the subscriber.
-        let select = sql!(
-            "/*postgres SELECT c.* FROM unnest($3::uuid[]) AS wanted, LATERAL (*/
-            SELECT {CURSOR_COLUMNS} FROM subscribers WHERE {OF_SUBSCRIBER}
-                AND conversation = /*sqlite $3*/ /*postgres wanted LIMIT 1) AS c*/",
-            site,
-            name,
-            as_list(conversations),
-        );
-        let found = self.fetch_all(select, read_cursor).await?;
-        Ok(found.into_iter().map(|cursor| (cursor.conversation, cursor)).collect())
-    }
-
     pub(crate) async fn list_due_cursors(
         &self,
         site: &SiteId,
@@ -220,7 +219,8 @@ impl CourierStore {
             now,
             limit,
         );
-        self.fetch_all(select, read_cursor).await
+        let due = self.fetch_all(select, read_cursor).await?;
+        self.add_settled_positions(site, name, due).await
     }
 
     /// The first time after `now` at which a cursor is due.
@@ -270,21 +270,21 @@ impl CourierStore {
                 unnest($6::bigint[]) AS head, unnest($7::bigint[]) AS generation,
                 unnest($8::bigint[]) AS revision, unnest($9::bigint[]) AS due_at,
                 unnest($10::bigint[]) AS attempts, unnest($11::bigint[]) AS failing_since,
-                unnest($12::text[]) AS last_error, unnest($13::boolean[]) AS is_live,
-                unnest($14::bigint[]) AS erased_at) AS u
-            WHERE revision - 1 = coalesce((SELECT revision FROM subscribers
+                unnest($12::text[]) AS last_error, unnest($13::boolean[]) AS is_live) AS u
+            WHERE revision - 1 = coalesce((SELECT nullif(revision, 0) FROM subscribers
                 WHERE {OF_SUBSCRIBER} AND conversation = u.conversation /*postgres FOR UPDATE*/),
+                (SELECT revision FROM settled_cursors
+                    WHERE {OF_SUBSCRIBER} AND conversation = u.conversation),
                 (SELECT 0 FROM subscriptions WHERE site = $1 AND name = $2))
             ON CONFLICT (site, subscriber, conversation) DO UPDATE
             SET seq = excluded.seq, head = greatest(c.head, excluded.head),
                 generation = excluded.generation, revision = excluded.revision,
-                due_at = CASE WHEN c.conversation = ANY($15)
+                due_at = CASE WHEN c.conversation = ANY($14)
                         AND (c.head > excluded.head OR excluded.generation < {CURRENT_GENERATION})
                     THEN least(coalesce(excluded.due_at, $3), $3) ELSE excluded.due_at END,
                 attempts = excluded.attempts, failing_since = excluded.failing_since,
-                last_error = excluded.last_error, is_live = excluded.is_live,
-                erased_at = excluded.erased_at
-            WHERE c.revision = excluded.revision - 1",
+                last_error = excluded.last_error, is_live = excluded.is_live
+            WHERE c.revision IN (0, excluded.revision - 1)",
             site,
             name,
             now,
@@ -298,7 +298,6 @@ impl CourierStore {
             as_list(cursors().map(|cursor| cursor.failing_since)),
             as_list(cursors().map(|cursor| &cursor.last_error)),
             as_list(cursors().map(|cursor| cursor.is_live)),
-            as_list(cursors().map(|cursor| cursor.erased_at)),
             as_list(updates.iter().map(may_become_due)),
         );
         self.execute(update).await
@@ -411,25 +410,6 @@ impl CourierStore {
         self.execute(update).await
     }
 
-    /// Removes the cursors that were finished with an erased conversation before `before`.
-    pub(crate) async fn remove_erased_cursors(
-        &self,
-        site: &SiteId,
-        before: Timestamp,
-    ) -> StoreResult<()> {
-        const ERASED: &str = "WHERE site = $1 AND erased_at < $2 AND due_at IS NULL";
-        let delete = sql!(
-            "DELETE FROM subscribers WHERE
-            /*sqlite site = $1 AND (subscriber, conversation) IN (SELECT subscriber, conversation
-                FROM subscribers INDEXED BY erased_cursors {ERASED} LIMIT {ROWS_PER_STEP})*/
-            /*postgres ctid = ANY(ARRAY(SELECT ctid
-                FROM subscribers {ERASED} LIMIT {ROWS_PER_STEP} FOR UPDATE SKIP LOCKED))*/",
-            site,
-            before,
-        );
-        self.change_in_steps(delete).await.map(drop)
-    }
-
     /// Repeats a statement until it changes fewer than `ROWS_PER_STEP` rows. Returns their sum.
     async fn change_in_steps(&self, step: Statement) -> StoreResult<u64> {
         let mut total = 0;
@@ -456,7 +436,7 @@ fn read_subscription(row: &mut Row) -> StoreResult<Subscription> {
     })
 }
 
-fn read_cursor(row: &mut Row) -> StoreResult<SubscriberCursor> {
+pub(super) fn read_cursor(row: &mut Row) -> StoreResult<SubscriberCursor> {
     Ok(SubscriberCursor {
         conversation: row.read()?,
         seq: row.read()?,
@@ -468,7 +448,6 @@ fn read_cursor(row: &mut Row) -> StoreResult<SubscriberCursor> {
         failing_since: row.read()?,
         last_error: row.read()?,
         is_live: row.read()?,
-        erased_at: row.read()?,
     })
 }
 

@@ -16,7 +16,8 @@ frontdesk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
     outdated_cursor_update_is_rejected,
     first_save_creates_the_cursor_once,
     failed_cursors_wait_until_they_are_resumed,
-    cursors_of_removed_subscribers_and_erased_chats_go_away,
+    settled_cursor_keeps_its_position,
+    cursors_of_removed_subscribers_go_away,
 );
 
 const NAME: &str = "webhook:crm";
@@ -231,24 +232,47 @@ async fn failed_cursors_wait_until_they_are_resumed(desk: &mut TestStore) {
     assert_eq!(desk.count_cursors(site, NAME, time(40)).await, Ok(counts));
 }
 
-async fn cursors_of_removed_subscribers_and_erased_chats_go_away(desk: &mut TestStore) {
+async fn settled_cursor_keeps_its_position(desk: &mut TestStore) {
+    let table = CursorTable::create(desk).await;
+    let desk = &table.desk;
+    let site = &table.site;
+    let caught_up = Subscription { catch_up: None, ..table.subscription().await };
+    desk.save_catch_up(site, &caught_up).await.unwrap();
+    table.raise(&[(1, 4)], 1).await;
+    let first = table.due(1).await.remove(0);
+    table.save(finished(&first), 2).await;
+
+    assert_eq!(desk.settle_idle_cursors(site, NAME).await, Ok(false));
+    table.raise(&[(1, 4)], 3).await;
+    table.save(first, 4).await;
+    assert_eq!(desk.list_busy_subscribers(site).await.unwrap(), ["search"], "both are outdated");
+
+    table.raise(&[(1, 6)], 5).await;
+    assert_eq!(desk.settle_idle_cursors(site, NAME).await, Ok(false));
+    assert_eq!(table.schedule().await, [(4, 6, 5)]);
+    table.save(finished(&table.due(5).await[0]), 6).await;
+    assert_eq!(table.schedule().await, []);
+
+    assert_eq!(desk.settle_idle_cursors(site, NAME).await, Ok(false));
+    desk.start_replay(site, NAME, time(0)).await.unwrap();
+    table.raise(&[(1, 5)], 7).await;
+    assert_eq!(table.schedule().await, [(6, 6, 7)]);
+}
+
+async fn cursors_of_removed_subscribers_go_away(desk: &mut TestStore) {
     let table = CursorTable::create(desk).await;
     let desk = &table.desk;
     let site = &table.site;
     table.raise(&[(1, 4)], 1).await;
-    table.raise(&[(2, 4)], 2).await;
-    for (cursor, at) in table.due(2).await.iter().zip([10, 30]) {
-        table.save(SubscriberCursor { erased_at: Some(time(at)), ..finished(cursor) }, at).await;
-    }
-    assert_eq!(desk.remove_erased_cursors(site, time(20)).await, Ok(()));
-    table.raise(&[(1, 4), (2, 4)], 40).await;
-    assert_eq!(table.schedule().await, [(0, 4, 40)], "only the first cursor is new");
+    table.save(finished(&table.due(1).await[0]), 2).await;
+    assert_eq!(desk.settle_idle_cursors(site, NAME).await, Ok(false));
 
     table.raise(&(3..2_100).map(|n| (n, 1)).collect::<Vec<_>>(), 50).await;
-    assert_eq!(table.due(50).await.len(), 2_098);
+    assert_eq!(table.due(50).await.len(), 2_097);
     assert_eq!(desk.remove_subscription(site, NAME).await, Ok(()));
     table.raise(&[(1, 5)], 60).await;
     table.save(failed(&SubscriberCursor::unstored(conversation_id(1)), 60, Some(70)), 60).await;
     assert_eq!(table.schedule().await, []);
+    assert!(desk.find_cursors(site, NAME, &[conversation_id(1)]).await.unwrap().is_empty());
     assert_eq!(desk.list_subscriptions(site).await.map(|all| all.len()), Ok(1));
 }

@@ -33,6 +33,15 @@ pub(super) async fn call_subscriber(
     let (cursor, page) = match read_from_cursor(site, lane, subscription, cursor.clone()).await {
         Ok(found) => found,
         Err(error) => {
+            // A replay may have listed the conversation just before its deletion.
+            if matches!(error, ApiError::NotFound(_))
+                && site.context.store.is_conversation_deleted(cursor.conversation).await == Ok(true)
+            {
+                let cursor =
+                    SubscriberCursor { due_at: None, is_live: false, ..without_failure(cursor) };
+                return CursorUpdate { cursor, keeps_due_time: true };
+            }
+
             count_batch(kind, "unreadable");
             if let ApiError::Internal(_) = error {
                 site.context
@@ -187,7 +196,6 @@ fn advance_cursor(
     cursor.seq = seq;
     cursor.head = cursor.head.max(batch.last_seq());
     cursor.is_live = batch.summary.phase.is_live() && !batch.summary.erased;
-    cursor.erased_at = (batch.summary.erased && !has_failed).then_some(batch.now);
     CursorUpdate { cursor, keeps_due_time: has_failed }
 }
 

@@ -5,7 +5,7 @@ use super::followed_site::{FollowedSite, LaneGroup};
 use super::lane::LaneHandle;
 use super::pauses::{FailureStreak, with_jitter};
 use super::site_health::{check_interval, report_site_health};
-use crate::cursors::records::RaisedHead;
+use crate::cursors::records::{CursorCounts, RaisedHead};
 use crate::store::store_error_to_api_error;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::time::{Millis, Timestamp};
@@ -70,31 +70,34 @@ async fn check_site(
     // The stored time is too late if the clock was set back since.
     let from = checked_at.min(now - Millis::from(since_last_check));
     let margin = if is_deep { DEEP_MARGIN } else { LATE_COMMIT_MARGIN };
-    site.groups.iter().for_each(|group| group.live_check_request.notify_one());
-    raise_changed_heads(site, &lanes, from - margin).await?;
-    let names = Vec::from_iter(lanes.iter().map(|lane| lane.profile.name.clone()));
-    store.save_check_time(&site.id, &names, now).await.map_err(store_error_to_api_error)?;
+    let has_changes = raise_changed_heads(site, &lanes, from - margin).await?;
+
+    // An idle site costs three reads and its report. Its next check lists the same empty period.
+    let busy = store.list_busy_subscribers(&site.id).await.map_err(store_error_to_api_error)?;
+    if has_changes || !busy.is_empty() {
+        site.groups.iter().for_each(|group| group.live_check_request.notify_one());
+        let names = Vec::from_iter(lanes.iter().map(|lane| lane.profile.name.clone()));
+        store.save_check_time(&site.id, &names, now).await.map_err(store_error_to_api_error)?;
+    }
 
     for lane in &lanes {
-        lane.set_counts(site.context.cursors.count(&site.id, &lane.profile.name).await?);
-        // Another process may have changed cursors.
-        lane.wake.notify_one();
+        if busy.contains(&lane.profile.name) {
+            lane.set_counts(site.context.cursors.count(&site.id, &lane.profile.name).await?);
+            // It also finds the cursors that another process has changed.
+            lane.wake_and_settle_cursors();
+        } else {
+            lane.set_counts(CursorCounts::default());
+        }
     }
-    report_site_health(site, from).await?;
-
-    if is_deep {
-        // No later check lists these conversations, so their cursors are not created again.
-        let removed = store.remove_erased_cursors(&site.id, from - margin - margin).await;
-        removed.map_err(store_error_to_api_error)?;
-    }
-    Ok(())
+    report_site_health(site, from).await
 }
 
+/// Returns whether any conversation has changed.
 async fn raise_changed_heads(
     site: &FollowedSite,
     lanes: &[Arc<LaneHandle>],
     changed_since: Timestamp,
-) -> Result<(), ApiError> {
+) -> Result<bool, ApiError> {
     let mut from = ConversationPageStart { changed_since, after_id: None };
     loop {
         let sessions = &site.context.sessions;
@@ -103,7 +106,9 @@ async fn raise_changed_heads(
             sessions.list_changed_conversation_summaries(id, from, CONVERSATIONS_PER_PAGE).await?;
         let heads: Vec<_> = page.summaries.iter().map(HeadNotice::of_summary).collect();
         site.raise_heads(lanes, &heads).await?;
-        let Some(next_page) = page.next_page else { return Ok(()) };
+        let Some(next_page) = page.next_page else {
+            return Ok(from.after_id.is_some() || !heads.is_empty());
+        };
         from = next_page;
         sleep(PAUSE_BETWEEN_PAGES).await;
     }

@@ -19,6 +19,7 @@ use frontdesk_runtime::tasks;
 use parking_lot::Mutex;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::sync::{Notify, Semaphore};
 use tokio::task::{AbortHandle, Id, JoinError, JoinSet};
@@ -48,6 +49,7 @@ pub(super) struct LaneHandle {
     current: Mutex<(Arc<dyn Subscriber>, Arc<SiteConfig>)>,
     backlog: Mutex<LaneBacklog>,
     call_permits: Semaphore,
+    must_settle_cursors: AtomicBool,
 }
 
 impl LaneHandle {
@@ -60,6 +62,7 @@ impl LaneHandle {
             noticed: Mutex::default(),
             current: Mutex::new((subscriber, config)),
             backlog: Mutex::default(),
+            must_settle_cursors: AtomicBool::new(false),
         }
     }
 
@@ -78,6 +81,11 @@ impl LaneHandle {
 
     pub(super) fn backlog(&self) -> LaneBacklog {
         *self.backlog.lock()
+    }
+
+    pub(super) fn wake_and_settle_cursors(&self) {
+        self.must_settle_cursors.store(true, Ordering::Relaxed);
+        self.wake.notify_one();
     }
 
     pub(super) fn set_counts(&self, counts: CursorCounts) {
@@ -184,6 +192,7 @@ impl Lane {
         let oldest_due = self.started.values().filter_map(|(cursor, _)| cursor.due_at).min();
         self.handle.backlog.lock().oldest_due = oldest_due;
 
+        self.settle_cursors_if_requested().await?;
         if !has_backlog && advance_catch_up(&self.site, &self.handle, &subscription).await? {
             self.subscription = None;
             return Ok(NextRound::Now);
@@ -254,6 +263,18 @@ impl Lane {
         site.store_noticed_heads(&self.handle, &postponed).await?;
         self.start_calls(subscription, cursors);
         self.handle.noticed.lock().remove_handled(&ready);
+        Ok(())
+    }
+
+    async fn settle_cursors_if_requested(&mut self) -> Result<(), ApiError> {
+        if self.handle.must_settle_cursors.swap(false, Ordering::Relaxed) {
+            let store = &self.site.context.store;
+            let has_more =
+                store.settle_idle_cursors(&self.site.id, &self.handle.profile.name).await;
+            if has_more.map_err(store_error_to_api_error)? {
+                self.handle.wake_and_settle_cursors();
+            }
+        }
         Ok(())
     }
 

@@ -85,7 +85,9 @@ impl InboxWriter {
 
         let mut statements = inbox_row_statements(site, &rows, self.context.clock.now());
         statements.extend(report_share_statements(changed));
-        store.transaction(statements).await.map(drop).map_err(store_error_to_api_error)
+        store.transaction(statements).await.map_err(store_error_to_api_error)?;
+        self.context.list_signals.signal_written_rows(site);
+        Ok(())
     }
 }
 

@@ -26,7 +26,7 @@ const MAX_BOT_ABSENCE: Millis = Millis::from_mins(1);
 /// A site and its agents at the time of a round.
 pub struct InboxTeam<'t> {
     pub site: &'t SiteConfig,
-    pub enabled_accounts: BTreeSet<AgentId>,
+    pub enabled_accounts: &'t BTreeSet<AgentId>,
     /// Only those who have ever connected.
     pub agents: BTreeMap<AgentId, Arc<AgentView>>,
     pub now: Timestamp,
@@ -166,17 +166,26 @@ impl InboxAssigner {
         commands.truncate(MAX_COMMANDS_PER_ROUND);
         unassigned.sort_by_key(|(wait, _)| wait.order_key());
         let mut full_queues = BTreeSet::new();
+        // A backlog that no free agent may take must not go through the team again and again.
+        let mut unmet = Vec::new();
         for (wait, queue) in unassigned {
             if commands.len() == MAX_COMMANDS_PER_ROUND || full_queues.contains(&queue.id) {
                 continue;
             }
+            let required = team.requirements_of(wait, queue);
+            if unmet.contains(&(&queue.id, required.clone())) {
+                continue;
+            }
+
             let mut free = team.agents_with_capacity(queue, &loads);
             if free.is_empty() {
                 full_queues.insert(&queue.id);
             }
 
-            let required = team.requirements_of(wait, queue);
             free.retain(|agent| required.skill_or_language_mismatch(agent).is_none());
+            if free.is_empty() {
+                unmet.push((&queue.id, required));
+            }
             free.retain(|agent| !wait.excluded_agents.contains(&agent.id));
             let last_turn = |agent: &&AgentView| self.last_turns.get(&agent.id).copied();
             let Some(agent) = free.into_iter().min_by_key(last_turn) else { continue };
@@ -279,7 +288,7 @@ mod tests {
         };
         let team = InboxTeam {
             site: &site,
-            enabled_accounts: [1, 2, 3].map(agent_id).into(),
+            enabled_accounts: &[1, 2, 3].map(agent_id).into(),
             agents: agents.map(|agent| (agent.id, Arc::new(agent))).into(),
             now: at_secs(1_000),
         };
