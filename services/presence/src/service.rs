@@ -201,6 +201,10 @@ impl Presence for PresenceService {
         found.await.map_err(ApiError::from)
     }
 
+    async fn list_recent_agents(&self, site: &SiteId) -> Result<Vec<Arc<AgentView>>, ApiError> {
+        Ok(self.group.read_local_state(|state| state.agents_of_site(site)))
+    }
+
     fn subscribe_presence_changes(&self) -> broadcast::Receiver<PresenceChange> {
         self.group.subscribe_agent_changes()
     }

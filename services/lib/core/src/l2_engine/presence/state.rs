@@ -11,11 +11,12 @@ use super::limits::MAX_AGENTS;
 use super::placement::{PlacementTable, RoleShard, ShardMove, ShardPlacement};
 use super::recent_requests::RecentRequests;
 use crate::format::DataFormat;
-use crate::ids::{Epoch, NodeId};
+use crate::ids::{AgentId, Epoch, NodeId, SiteId};
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
+use uuid::Uuid;
 
 /// The whole state of the presence group. Equal logs lead to equal states, even if the state was
 /// stored and loaded in between.
@@ -109,6 +110,12 @@ impl PresenceState {
     /// All agents that ever connected, by site and id.
     pub fn agents(&self) -> impl Iterator<Item = &Arc<AgentView>> {
         self.agents.values().map(AgentPresence::agent_view)
+    }
+
+    pub fn agents_of_site(&self, site: &SiteId) -> Vec<Arc<AgentView>> {
+        let key = |id| AgentKey { site: site.clone(), agent: AgentId::from_uuid(id) };
+        let of_site = self.agents.range(key(Uuid::nil())..=key(Uuid::max()));
+        of_site.map(|(_, agent)| agent.agent_view().clone()).collect()
     }
 
     pub fn all_nodes(&self) -> impl Iterator<Item = &ClusterNode> {
