@@ -76,8 +76,11 @@ test("keys answer, resolve and snooze, and the list does not wait for the server
   await receiveForms(["Ada", "Ben", "Cy", "Di"]);
   await press("g", "u");
   await expectRows(["Ada", "Ben", "Cy", "Di"]);
-  await page.route("**/v1/conversations?*", () => {});
-  t.after(() => page.unrouteAll().then(() => page.reload()));
+  await page.evaluate(() => {
+    const { parse } = JSON;
+    JSON.parse = (text) => parse(text, (key, value) => (key === "list" ? undefined : value));
+  });
+  t.after(() => page.reload());
   await press("j", "j");
   await expectOpen("Ben");
   await press("r");

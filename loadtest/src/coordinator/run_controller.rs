@@ -13,6 +13,7 @@ use crate::load_plan::LoadPlan;
 use crate::progress_view::{ProgressUpdate, ProgressView};
 use crate::resource_usage;
 use crate::results::RunResult;
+use crate::worker::LIST_AUDIT_TIMEOUT;
 use crate::worker_protocol::{CoordinatorMessage, WorkerMessage};
 use futures::StreamExt;
 use std::io;
@@ -320,7 +321,7 @@ impl<'a> RunController<'a> {
             }
             Ok::<_, CoordinatorError>(())
         };
-        let time_limit = plan.closing_period() + DISCONNECT_TIMEOUT;
+        let time_limit = LIST_AUDIT_TIMEOUT + plan.closing_period() + DISCONNECT_TIMEOUT;
         timeout(time_limit, all_finished).await.map_err(|_| CoordinatorError::Worker {
             worker: 0,
             reason: format!("not all workers have finished within {time_limit:?}"),

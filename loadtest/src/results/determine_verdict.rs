@@ -146,6 +146,7 @@ impl AuditViolation {
             Self::TwoAgents => "a conversation was assigned to two agents at once",
             Self::OverCapacity => "an agent had more chats than their capacity",
             Self::Leaked => "a visitor received an internal event",
+            Self::WrongList => "a list or a count in a workspace stayed wrong",
         }
     }
 }

@@ -37,6 +37,12 @@ pub enum CountedEvent {
     TypingShown,
     #[strum(to_string = "read_receipts", message = "read receipts")]
     ReadReceiptSent,
+    #[strum(to_string = "list_calls", message = "calls that loaded a list, views or alerts")]
+    ListCalled,
+    #[strum(to_string = "failed_list_calls", message = "calls for lists that failed")]
+    ListCallFailed,
+    #[strum(to_string = "failed_page_calls", message = "other calls of workspaces that failed")]
+    PageCallFailed,
     #[strum(to_string = "webhooks", message = "messages that arrived at the webhook's receiver")]
     WebhookReceived,
     #[strum(to_string = "found", message = "new messages that a search found")]
@@ -92,6 +98,15 @@ pub enum MeasuredLatency {
     ArrivalToAssigned,
     #[strum(to_string = "connect", message = "start of the connection → the server's welcome")]
     ConnectingToWelcome,
+    #[strum(to_string = "list_lag", message = "change of a conversation → a list shows it")]
+    ChangeToListed,
+    #[strum(to_string = "list_call", message = "call for a list, views or alerts → its answer")]
+    ListCallToAnswer,
+    #[strum(
+        to_string = "workspace_return",
+        message = "loss of a workspace's connection → its lists are back"
+    )]
+    DisconnectToListed,
     #[strum(to_string = "webhook_lag", message = "planned time of a message → its webhook")]
     PlannedToWebhook,
     #[strum(to_string = "search_lag", message = "planned time of a message → a search finds it")]

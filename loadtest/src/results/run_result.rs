@@ -277,6 +277,8 @@ pub enum AuditViolation {
     OverCapacity,
     /// A visitor received an internal event.
     Leaked,
+    /// A workspace's list or count stayed wrong after the load had ended.
+    WrongList,
 }
 
 /// One violation with its ids.

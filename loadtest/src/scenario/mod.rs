@@ -67,6 +67,23 @@ pub struct AgentSettings {
     pub accept_delay_seconds: ValueDistribution,
     /// Pairs of agents also work on conversations that are not live.
     pub work_in_inbox: bool,
+    /// Also applies to supervisors, who have the page Live open.
+    pub workspace: WorkspaceMode,
+    /// The second of the run in which a workspace opens; 0 is at the sign-in.
+    pub workspace_after_seconds: ValueDistribution,
+}
+
+/// How the staff's lists stay current.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum WorkspaceMode {
+    /// The staff only chat.
+    #[default]
+    None,
+    /// As in the browser: the server pushes the changes.
+    Pushed,
+    /// As in a polling client, which loads everything again after each change.
+    Reloading,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]

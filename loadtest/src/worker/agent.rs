@@ -7,6 +7,7 @@ use super::session_factory::{SessionFactory, VirtualUserId};
 use super::virtual_user::{UnansweredRequest, VirtualUser};
 use super::visitor::RUN_ATTRIBUTE;
 use super::worker_context::{GaugeGuard, RunStage, WorkerContext};
+use super::workspace::{OpenPage, OpenWorkspace, drive_workspace, flush_workspace};
 use super::{WorkerError, sleep_until_if_set};
 use crate::message_payload::{ChatSide, MessagePayload};
 use crate::random::ReproducibleRandom;
@@ -34,6 +35,7 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(12);
 
 pub(super) struct VirtualAgent {
     user: VirtualUser,
+    workspace: Option<OpenWorkspace>,
     random: ReproducibleRandom,
     /// Chats that the agent may have at once; 0 while it is not known.
     capacity: u32,
@@ -57,11 +59,13 @@ impl VirtualAgent {
             .send_request(Request::SetStatus(SetStatus { status, reason: String::new() }))
             .await?;
         let random = ReproducibleRandom::for_purpose(context.scenario.seed, "accept", agent_number);
+        let workspace = OpenWorkspace::open_page(OpenPage::Inbox, &context, agent_number, &welcome);
+
         let mut user = VirtualUser::new(context, session, ChatSide::Agent, agent_number);
         user.disconnected_since = None;
         user.user_id = welcome.participant.as_ref().map(|you| you.id.clone()).unwrap_or_default();
         let capacity = welcome.agent_state.as_ref().map_or(0, |state| state.capacity);
-        Ok(Self { user, random, capacity, past_assignment_counts: HashMap::new() })
+        Ok(Self { user, workspace, random, capacity, past_assignment_counts: HashMap::new() })
     }
 
     pub(super) fn to_inbox_agent(&self) -> InboxAgent {
@@ -102,6 +106,7 @@ impl VirtualAgent {
                 return Ok(());
             }
 
+            flush_workspace(&mut self.workspace, &mut self.user.session);
             tokio::select! {
                 biased;
                 Ok(()) = stage.changed() => {}
@@ -114,6 +119,7 @@ impl VirtualAgent {
                         }
                     }
                 },
+                () = drive_workspace(&mut self.workspace) => {}
                 () = sleep_until_if_set(deadline) => {}
             }
         }
@@ -128,7 +134,10 @@ impl VirtualAgent {
                     self.accept_offer(conversation, offer)
                 }
                 _ if self.user.stage >= RunStage::Draining => {}
-                UserAction::SendMessage(key) => self.user.send_due_message(key),
+                UserAction::SendMessage(key) => {
+                    self.show_chat(key);
+                    self.user.send_due_message(key);
+                }
                 UserAction::ShowTyping(key) => self.user.show_typing(key),
                 UserAction::ResolveConversation(key) | UserAction::TransferConversation(key)
                     if self.stop_sending_and_check_unanswered(key) =>
@@ -143,6 +152,15 @@ impl VirtualAgent {
         }
     }
 
+    /// An agent writes in the chat that is on the screen.
+    fn show_chat(&mut self, key: u32) {
+        if let Some(workspace) = &mut self.workspace
+            && let Some(conversation) = self.user.conversations.get(&key)
+        {
+            workspace.show_chat(&conversation.conversation_id);
+        }
+    }
+
     /// Returns whether a message still has no answer. The event that ends the agent's part in a chat
     /// can overtake that answer, and the audit would then miss it.
     fn stop_sending_and_check_unanswered(&mut self, key: u32) -> bool {
@@ -152,6 +170,10 @@ impl VirtualAgent {
     }
 
     async fn handle_session_update(&mut self, incoming: SessionUpdate) {
+        if let Some(workspace) = &mut self.workspace {
+            workspace.observe_update(&incoming);
+        }
+
         match self.user.handle_common_update(incoming) {
             Some(SessionUpdate::Event(push)) => self.handle_event(*push).await,
             Some(SessionUpdate::Push(frame)) => match *frame {
@@ -222,7 +244,7 @@ impl VirtualAgent {
         self.user.audit_event(key, &push);
         match &event.body {
             Some(Body::Assigned(_)) if self.is_assigned_to_this_agent(key) => {
-                self.handle_assignment(key)
+                self.handle_assignment(key, event)
             }
             Some(Body::Released(_)) => self.handle_release(key).await,
             Some(Body::Resolved(_)) => {
@@ -268,7 +290,7 @@ impl VirtualAgent {
         assigned_agent_id == Some(&self.user.user_id)
     }
 
-    fn handle_assignment(&mut self, key: u32) {
+    fn handle_assignment(&mut self, key: u32, assigned: &Event) {
         let context = self.user.context.clone();
         let Some(conversation) = self.user.conversations.get_mut(&key) else { return };
         conversation.own_assignment_count += 1;
@@ -286,6 +308,12 @@ impl VirtualAgent {
         let number = conversation.conversation_number;
         let conversation_id = conversation.conversation_id.clone();
         self.check_agent_capacity(&conversation_id);
+        if let Some(workspace) = &mut self.workspace {
+            workspace.open_new_chat(assigned, &self.user.session);
+        }
+        // The next buffered event may end the chat, and the subscription must not follow that end.
+        flush_workspace(&mut self.workspace, &mut self.user.session);
+
         if self.user.stage < RunStage::Draining {
             let planned_start = planned_arrival_time(&context, number)
                 + context.scenario.load.conversation.first_reply_after;
@@ -348,6 +376,7 @@ mod tests {
         user.add_conversation("conversation".to_owned(), 0);
         let mut agent = VirtualAgent {
             user,
+            workspace: None,
             random: ReproducibleRandom::for_purpose(0, "accept", 0),
             capacity: 0,
             past_assignment_counts: HashMap::new(),

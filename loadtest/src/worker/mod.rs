@@ -3,6 +3,7 @@
 
 mod action_schedule;
 mod agent;
+mod api_connections;
 mod disconnect_times;
 mod idle_visitor;
 mod inbox_work;
@@ -21,6 +22,7 @@ mod virtual_user;
 mod visitor;
 mod webhook_receiver;
 mod worker_context;
+mod workspace;
 
 use crate::load_plan::LoadPlan;
 use crate::measurements::MeasurementRecorder;
@@ -38,6 +40,8 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 use user_group::VirtualUserGroup;
 use worker_context::{RunStage, WorkerContext, WorkerGauges};
+
+pub(crate) use workspace::LIST_AUDIT_TIMEOUT;
 
 /// Conversations that wait for a supervisor. More are not watched.
 const MAX_QUEUED_FOR_WATCHING: usize = 1_024;
@@ -127,6 +131,7 @@ async fn follow_coordinator(
         }
     };
     user_group.run_visitors_until(end_of_run).await?;
+    workspace::audit_lists(&context).await;
     let _ = stage.send(RunStage::Ending);
     user_group.wait_until_all_disconnected().await?;
     reporter.send_last_report().await
@@ -178,6 +183,8 @@ fn build_worker_context(
         gauges: WorkerGauges::default(),
         findings: Default::default(),
         notes: Default::default(),
+        list_audit_start: watch::channel(false).0,
+        api_connections: Default::default(),
         started_at: OnceLock::new(),
         report_sender: reports,
         watch_sender,

@@ -1,8 +1,9 @@
-//! A supervisor who watches some of the conversations and sends nothing.
+//! A supervisor who watches some of the conversations and writes nothing.
 
 use super::WorkerError;
 use super::session_factory::{SessionFactory, VirtualUserId};
 use super::worker_context::{GaugeGuard, RunStage, WorkerContext};
+use super::workspace::{OpenPage, OpenWorkspace, drive_workspace, flush_workspace};
 use crate::message_audit::{AuditFindings, ParticipantRecord, ReceivedMessageAuditor};
 use crate::message_payload::is_by_bot;
 use crate::results::{CountedEvent, MeasuredLatency};
@@ -24,6 +25,7 @@ pub(super) type SharedWatchQueue = Arc<Mutex<mpsc::Receiver<(String, u32)>>>;
 pub(super) struct VirtualSupervisor {
     context: Arc<WorkerContext>,
     session: ClientSession,
+    workspace: Option<OpenWorkspace>,
     supervisor_number: u32,
     watched_conversations: HashMap<String, (u32, ReceivedMessageAuditor)>,
     findings: AuditFindings,
@@ -36,12 +38,22 @@ impl VirtualSupervisor {
         supervisor_number: u32,
         login: &StaffLogin,
     ) -> Result<Self, WorkerError> {
-        let (session, _) = session_factory
+        let (session, welcome) = session_factory
             .open_staff_session(&context, VirtualUserId::Supervisor(supervisor_number), login)
             .await?;
+        let workspace =
+            OpenWorkspace::open_page(OpenPage::Live, &context, supervisor_number, &welcome);
+
         let watched = HashMap::new();
         let findings = AuditFindings::default();
-        Ok(Self { context, session, supervisor_number, watched_conversations: watched, findings })
+        Ok(Self {
+            context,
+            session,
+            workspace,
+            supervisor_number,
+            watched_conversations: watched,
+            findings,
+        })
     }
 
     pub(super) async fn watch_conversations(
@@ -53,10 +65,12 @@ impl VirtualSupervisor {
         let _connection_gauge = GaugeGuard::new(&context.gauges.open_connections);
         while *stage.borrow_and_update() != RunStage::Ending {
             let has_room = self.watched_conversations.len() < MAX_WATCHED_CONVERSATIONS;
+            flush_workspace(&mut self.workspace, &mut self.session);
             tokio::select! {
                 biased;
                 Ok(()) = stage.changed() => {}
                 incoming = self.session.next_update() => self.handle_session_update(incoming?).await,
+                () = drive_workspace(&mut self.workspace) => {}
                 Some((id, number)) = async { watch_queue.lock().await.recv().await }, if has_room => {
                     self.subscribe_to_conversation(id, number);
                 }
@@ -87,6 +101,13 @@ impl VirtualSupervisor {
     }
 
     async fn handle_session_update(&mut self, incoming: SessionUpdate) {
+        // The watched conversations are not part of the page Live.
+        if let Some(workspace) = &mut self.workspace
+            && !matches!(incoming, SessionUpdate::Event(_))
+        {
+            workspace.observe_update(&incoming);
+        }
+
         match incoming {
             SessionUpdate::Event(push) => self.check_watched_event(&push).await,
             SessionUpdate::OrderViolation { conversation, violation } => {

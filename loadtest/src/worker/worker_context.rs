@@ -1,5 +1,6 @@
 //! State shared by all simulated users of one worker.
 
+use super::api_connections::ApiConnections;
 use super::precise_timer::PreciseTimer;
 use super::send_to_coordinator;
 use crate::load_plan::LoadPlan;
@@ -16,7 +17,7 @@ use std::net::IpAddr;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
 /// Notes kept between two reports. More are dropped.
@@ -67,6 +68,9 @@ pub(super) struct WorkerContext {
     pub(super) gauges: WorkerGauges,
     pub(super) findings: Mutex<AuditFindings>,
     pub(super) notes: Mutex<Vec<String>>,
+    /// Each workspace holds a receiver until its lists are audited.
+    pub(super) list_audit_start: watch::Sender<bool>,
+    pub(super) api_connections: ApiConnections,
     pub(super) started_at: OnceLock<Instant>,
     pub(super) report_sender: mpsc::Sender<WorkerMessage>,
     /// Conversations offered to supervisors for watching: id and number.

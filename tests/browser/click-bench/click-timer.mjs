@@ -8,8 +8,6 @@ function countOpenRequests() {
   globalThis.openRequests = new Set();
   globalThis.fetch = (...args) => {
     const answer = fetch(...args);
-    // The counts of the views are loaded every second, whatever was clicked.
-    if (String(args[0]).includes("/v1/views")) return answer;
     globalThis.openRequests.add(answer);
     answer
       .then((response) => response.clone().arrayBuffer())

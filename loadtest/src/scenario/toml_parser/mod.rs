@@ -10,7 +10,7 @@ mod value_checks;
 
 use super::{
     AgentSettings, ArrivalPattern, LoadLevel, LoadPhase, LoadSettings, MessagePace, Scenario,
-    SupervisorSettings, TransportMix,
+    SupervisorSettings, TransportMix, WorkspaceMode,
 };
 use crate::fault_injection::PlannedFault;
 use crate::results::{RunPurpose, Threshold};
@@ -79,6 +79,8 @@ struct RawAgents {
     count: Option<Spanned<f64>>,
     accept_seconds: Option<Spanned<RawDistribution>>,
     work_in_inbox: Option<bool>,
+    workspace: Option<WorkspaceMode>,
+    workspace_after_seconds: Option<Spanned<RawDistribution>>,
 }
 
 #[derive(Deserialize, Default)]
@@ -222,6 +224,13 @@ fn convert_agent_settings(raw: RawAgents) -> ParseResult<AgentSettings> {
         count: validate_number(raw.count, "count", 0.0..=10_000.0)?.unwrap_or(0.0) as u32,
         accept_delay_seconds: accept_delay,
         work_in_inbox: raw.work_in_inbox.unwrap_or_default(),
+        workspace: raw.workspace.unwrap_or_default(),
+        workspace_after_seconds: convert_distribution(
+            raw.workspace_after_seconds,
+            "workspace_after_seconds",
+            0.0..=86_400.0,
+            0.0,
+        )?,
     })
 }
 

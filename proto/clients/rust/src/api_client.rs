@@ -1,6 +1,6 @@
 //! Makes any call of the API over gRPC. The type of the request selects the method.
 
-use crate::connect_error::ConnectError;
+use crate::connect_error::{ConnectError, GatewayAddressError};
 use crate::gateway_address::GatewayAddress;
 use bytes::Bytes;
 use frontdesk_schema::method::{StreamRequest, UnaryRequest};
@@ -36,14 +36,20 @@ impl ApiClient {
     /// Connects to a gateway. `token` is an API key or a sign-in token, and may be empty for public
     /// methods. Fails if the token is not a valid header value or the connection cannot be opened.
     pub async fn connect(address: &GatewayAddress, token: &str) -> Result<Self, ConnectError> {
+        Self::without_token(address.connect_grpc_channel().await?).with_token(token)
+    }
+
+    /// Returns a client without a token, which connects at its first call.
+    pub fn connect_lazily(address: &GatewayAddress) -> Result<Self, GatewayAddressError> {
+        address.create_lazy_grpc_channel().map(Self::without_token)
+    }
+
+    /// Returns a clone that calls with another token. Fails if that is not a valid header value.
+    pub fn with_token(&self, token: &str) -> Result<Self, ConnectError> {
         let bearer = format!("Bearer {token}").parse::<MetadataValue<Ascii>>();
         let mut bearer = bearer.map_err(|_| ConnectError::Rejected("not a token".to_owned()))?;
         bearer.set_sensitive(true);
-        let channel = address.connect_grpc_channel().await?;
-        Ok(Self {
-            authorization: (!token.is_empty()).then_some(bearer),
-            ..Self::without_token(channel)
-        })
+        Ok(Self { authorization: (!token.is_empty()).then_some(bearer), ..self.clone() })
     }
 
     pub(crate) fn without_token(channel: Channel) -> Self {

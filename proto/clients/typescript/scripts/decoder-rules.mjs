@@ -23,6 +23,7 @@ export const REQUIRED_MEMBERS = {
   OfferRemovedPush: ["offerId"],
   OpenConversationLinkResponse: ["token", "conversationId", "siteKey"],
   PasswordLink: ["email"],
+  PushedRow: ["conversation"],
   QueuePosition: ["conversationId"],
   RateConversation: ["score"],
   ReadPasswordLinkResponse: ["link"],

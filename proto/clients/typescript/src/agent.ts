@@ -12,16 +12,20 @@ import { SignIn } from "./generated/methods.js";
 import type {
   AgentState,
   AgentStatus,
+  Alert,
   BoardPush,
   FieldDefinition,
   NamedPriority,
   OfferPush,
   Participant,
   ServerFrame,
+  View,
+  WatchInbox,
   Welcome,
 } from "./generated/schema.js";
 import { callMethod, normalizeBaseUrl } from "./http/http-api.js";
 import { Observable } from "./observable.js";
+import { applyAlertsPush, applyListPush, applyViewsPush, type PushedList } from "./pushed-lists.js";
 import { JsonStore, type StorageChoice } from "./storage.js";
 import type { ClientRequest } from "./wire/client-requests.js";
 
@@ -53,8 +57,12 @@ export interface AgentSnapshot extends ConnectionState {
   readonly fields?: readonly FieldDefinition[] | undefined;
   /** For supervisors, after `watchBoard`. */
   readonly board?: BoardPush | undefined;
-  /** After `watchInbox`: the last change in any list of conversations. */
-  readonly inboxChangedAt?: string | undefined;
+  /** After `watchInbox` with `lists`: the lists by their ids. */
+  readonly lists?: Readonly<Record<number, PushedList>> | undefined;
+  /** After `watchInbox` with `views`: the views and their counts. */
+  readonly views?: readonly View[] | undefined;
+  /** After `watchInbox` with `alerts`: the newest alerts. */
+  readonly alerts?: readonly Alert[] | undefined;
 }
 
 /** The client of one member of the staff. It connects at once, and stays connected until `close`. */
@@ -63,6 +71,7 @@ export class Agent extends Observable {
   /** Requests whose effect ends with the connection, by kind. Each new connection repeats them. */
   readonly #standingRequests = new Map<string, ClientRequest>();
   readonly #watchedIds = new Set<string>();
+  #watchedListIds: number[] = [];
   #state: AgentSnapshot = { connection: "idle", offers: [], chats: [] };
 
   /** `url` is the server's address. It may have a path. */
@@ -128,9 +137,17 @@ export class Agent extends Observable {
     return this.#requestOnEachConnection({ watchBoard: { enabled, ...agents } });
   }
 
-  /** Turns the updates of `state.inboxChangedAt` on or off. Rejects with `Rejected`. */
-  watchInbox(enabled = true): Promise<void> {
-    return this.#requestOnEachConnection({ watchInbox: { enabled } });
+  /**
+   * Keeps `state.lists`, `state.views` and `state.alerts` current. Each call replaces the previous
+   * one, and `{ enabled: false }` ends all updates. Rejects with `Rejected`.
+   */
+  async watchInbox(parts: WatchInbox): Promise<void> {
+    this.#watchedListIds = (parts.lists ?? []).map(({ listId = 0 }) => listId);
+    await this.#requestOnEachConnection({ watchInbox: { enabled: true, ...parts } });
+
+    const lists = Object.entries(this.#state.lists ?? {});
+    const watched = lists.filter(([id]) => this.#watchedListIds.includes(Number(id)));
+    this.#update({ lists: Object.fromEntries(watched) });
   }
 
   /** Rejects with `Rejected` if the offer has ended. */
@@ -193,7 +210,14 @@ export class Agent extends Observable {
     );
   }
 
-  #handlePush({ offer, offerRemoved, assignment, agentState, board, inbox }: ServerFrame): void {
+  #handlePush({
+    offer,
+    offerRemoved,
+    assignment,
+    agentState,
+    board,
+    ...others
+  }: ServerFrame): void {
     const { offers, me } = this.#state;
     if (offer && !offers.some((one) => one.offerId === offer.offerId))
       this.#update({ offers: [...offers, offer] });
@@ -201,7 +225,15 @@ export class Agent extends Observable {
     if (offerRemoved) this.#removeOffer(offerRemoved.offerId);
     if (agentState && agentState.agent?.id === me?.id) this.#update({ presence: agentState });
     if (board) this.#update({ board: applyBoardPush(this.state.board, board) });
-    if (inbox) this.#update({ inboxChangedAt: inbox.changedAt });
+    this.#handleInboxPush(others);
+  }
+
+  #handleInboxPush({ list, views, alerts }: ServerFrame): void {
+    const old = this.#state;
+    const id = list?.listId ?? 0;
+    if (list) this.#update({ lists: { ...old.lists, [id]: applyListPush(old.lists?.[id], list) } });
+    if (views) this.#update({ views: applyViewsPush(old.views ?? [], views) });
+    if (alerts) this.#update({ alerts: applyAlertsPush(old.alerts ?? [], alerts) });
   }
 
   /** Stops following a chat in which this agent no longer takes part. */

@@ -42,6 +42,7 @@ export { fetchJson } from "./http/http-api.js";
 export { createRandomId } from "./ids.js";
 export * from "./index.js";
 export { dropRemovedContent } from "./messages.js";
+export * from "./pushed-lists.js";
 export { JsonStore } from "./storage.js";
 export { findMissingFields, findPriority, type SnoozeOptions } from "./tickets.js";
 export type * from "./wire/client-requests.js";

@@ -11,7 +11,7 @@ import { LOST_CLOSE_CODE, OVERLOAD_CLOSE_CODE } from "./reconnect-policy.js";
 const STREAM_START_TIMEOUT_MS = 4_000;
 const MAX_POLL_SECONDS = 25;
 const MIN_POLL_INTERVAL_MS = 250;
-/** Each poll brings the whole board, so it ends at once. */
+/** Each poll brings snapshots of all that is watched, so it ends at once. */
 const MIN_BOARD_POLL_INTERVAL_MS = 2_000;
 
 export function openHttpCarrier(baseUrl: string, host: CarrierHost): Carrier {
@@ -101,13 +101,12 @@ export function openHttpCarrier(baseUrl: string, host: CarrierHost): Carrier {
       answeredListener?.abort();
     },
     observeRequest(frame) {
-      const watch = (kind: string, enabled = false) => {
-        const request = `{"${kind}":{"enabled":true}}`;
-        watchFrames = watchFrames.filter((other) => other !== request);
-        if (enabled) watchFrames.push(request);
+      const watch = (kind: string, request: { enabled?: boolean | undefined }) => {
+        watchFrames = watchFrames.filter((other) => !other.startsWith(`{"${kind}"`));
+        if (request.enabled) watchFrames.push(JSON.stringify({ [kind]: request }));
       };
-      if ("watchBoard" in frame) watch("watchBoard", frame.watchBoard.enabled);
-      if ("watchInbox" in frame) watch("watchInbox", frame.watchInbox.enabled);
+      if ("watchBoard" in frame) watch("watchBoard", frame.watchBoard);
+      if ("watchInbox" in frame) watch("watchInbox", frame.watchInbox);
     },
     observeFrame({ offer, offerRemoved }) {
       if (offer) knownOffers.add(offer.offerId);

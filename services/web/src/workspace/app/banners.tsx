@@ -11,7 +11,6 @@ import { useQuery, useWorkspace } from "../store/use-workspace";
 import { t as common } from "../texts";
 import { t } from "./texts";
 
-const WAITING_COUNT_INTERVAL_MS = 15_000;
 const HEALTH_INTERVAL_MS = 60_000;
 
 export function Banners() {
@@ -67,18 +66,11 @@ function HealthBanner() {
   );
 }
 
-/** The customers who wait for a live chat in the agent's queues. */
-export function useWaitingCount(isNeeded: boolean): number {
-  const deps = [useWorkspace().inboxChangedAt];
-  const options = { deps, intervalMs: WAITING_COUNT_INTERVAL_MS };
-  return useQuery("GetWaitingCount", isNeeded ? {} : undefined, options).data?.waiting ?? 0;
-}
-
 function StatusBanner() {
   const store = useWorkspace();
   const { status = "AGENT_STATUS_OFFLINE" } = store.agentState;
   const { wasSetToAway } = store.ownStatus;
-  const count = useWaitingCount(status !== "AGENT_STATUS_ONLINE");
+  const count = status === "AGENT_STATUS_ONLINE" ? 0 : store.waiting.count;
   const isInInbox = useRoute().feature === "inbox";
   const [dismissed, setDismissed] = useState<string>();
   const needsHint = count > 0 || (isInInbox && status !== "AGENT_STATUS_ONLINE");

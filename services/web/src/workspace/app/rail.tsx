@@ -12,7 +12,6 @@ import type { Feature, RailCount } from "../store/feature";
 import type { StaffStore } from "../store/staff-store";
 import { useWorkspace } from "../store/use-workspace";
 import { AgentStatusMenu } from "./agent-status-menu";
-import { useWaitingCount } from "./banners";
 import { FEATURES } from "./features";
 import { t } from "./texts";
 
@@ -26,11 +25,10 @@ const ShortcutSheet = lazyComponent(() => import("../search/shortcut-sheet"));
 export function Rail() {
   const store = useWorkspace();
   const route = useRoute();
-  const waiting = useWaitingCount(store.isSupervisor);
   const counts: Record<string, RailCount> = {
     inbox: countInboxWork(store),
-    reviews: { kind: "unread", count: store.unreadReviews },
-    live: { kind: "waiting", count: waiting },
+    reviews: { kind: "unread", count: store.views.unreadReviews },
+    live: { kind: "waiting", count: store.waiting.count },
     settings: { kind: "unsaved", count: store.unsavedSettingsCount },
   };
   for (const { name, railCount } of FEATURES) if (railCount) counts[name] = railCount(store);
@@ -43,7 +41,7 @@ export function Rail() {
   }, [urgent, title]);
   const features = FEATURES.filter(
     (one) => one.keys && (store.isSupervisor || !one.needsSupervisor),
-  ).filter(({ name }) => name !== "reviews" || store.unreadReviews !== undefined);
+  ).filter(({ name }) => name !== "reviews" || store.views.unreadReviews !== undefined);
   return (
     <nav class="rail" aria-label={t("workspace")}>
       <FrontdeskLogo />

@@ -5,9 +5,12 @@ import { ChannelIcon } from "../channels/site-channels";
 import { Badge, Button, Card, LoadFailure, Loading, RatingBadge } from "../kit";
 import { conversationHref, routeHref } from "../navigation/router";
 import { PAGE_LANGUAGE } from "../page-language";
-import { usePagedAnswer } from "../store/paged-answer";
+import { customerCache } from "../store/customer-name";
+import { type KeptPages, usePagedAnswer } from "../store/paged-answer";
+import type { StaffChat } from "../store/staff-chat";
 import { useQuery, useStaffStore } from "../store/use-workspace";
 import { t } from "./texts";
+import { findShownLiveChat } from "./use-customer";
 
 const SCORES = [1, 2, 3, 4, 5];
 const DATE_FORMAT = new Intl.DateTimeFormat(PAGE_LANGUAGE, { dateStyle: "medium" });
@@ -16,12 +19,25 @@ export function formatDate(time = ""): string {
   return Date.parse(time) ? DATE_FORMAT.format(Date.parse(time)) : "";
 }
 
+type KeptHistory = KeptPages<"SearchConversations"> & { identity: string };
+const keptHistories = new WeakMap<StaffChat, KeptHistory>();
+
+/** A merge or a further address may bring more conversations. */
+function findKeptHistory(chat: StaffChat): KeptHistory {
+  const { visitorIds, addresses } = customerCache.get(chat.visitor.id) ?? {};
+  const identity = JSON.stringify([visitorIds?.length ?? 1, addresses]);
+  const known = keptHistories.get(chat);
+  const kept = known?.identity === identity ? known : { identity };
+  keptHistories.set(chat, kept);
+  return kept;
+}
+
 /** With `exceptId`, it is the short list beside that conversation. */
 export function CustomerConversations({ id, exceptId }: { id: string; exceptId?: string }) {
-  const answer = usePagedAnswer("SearchConversations", {
-    customerId: id,
-    pageSize: exceptId ? 5 : 25,
-  });
+  const chat = findShownLiveChat(useStaffStore(), id);
+  const request = { customerId: id, pageSize: exceptId ? 5 : 25 };
+  const kept = chat && chat.id === exceptId ? findKeptHistory(chat) : undefined;
+  const answer = usePagedAnswer("SearchConversations", request, kept);
   const hits = answer.pages
     .flatMap((page) => page.hits ?? [])
     .filter((hit) => hit.conversation?.conversationId !== exceptId);

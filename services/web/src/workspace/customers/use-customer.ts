@@ -1,14 +1,19 @@
 // Reads a customer's record. The cached one shows at once, and the server's replaces it.
 
-import { HttpError } from "@frontdesk/client/api";
+import { type Customer, HttpError } from "@frontdesk/client/api";
+import type { Welcome } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
 import { useStore } from "../../ui/observable-store";
 import { customerCache } from "../store/customer-name";
+import type { StaffChat } from "../store/staff-chat";
 import type { StaffStore } from "../store/staff-store";
 import { useStaffStore, useWorkspace } from "../store/use-workspace";
 
 /** The audit log records each read, so the parts of one page share a call. */
 const runningReads = new Map<string, Promise<void>>();
+
+/** The connection and the server's time of each record's read. */
+const recordReads = new WeakMap<Customer, { welcome: Welcome | undefined; atMs: number }>();
 
 /** The server copies what a customer tells into the record within this time. */
 const RECORD_DELAY_MS = 2_000;
@@ -24,14 +29,35 @@ export function useCustomer(id: string | undefined, toldAt = "") {
       (error) => setFailure({ id, error }),
     );
   };
-  useEffect(reload, [id, store.welcome]);
+  const mayBeBehind = () => store.serverTimeMs() - Date.parse(toldAt) < 2 * RECORD_DELAY_MS;
   useEffect(() => {
-    const mayBeBehind = store.serverTimeMs() - Date.parse(toldAt) < 2 * RECORD_DELAY_MS;
-    const timer = mayBeBehind ? setTimeout(reload, RECORD_DELAY_MS) : undefined;
+    if (!canKeepRecord(store, id, mayBeBehind() ? "" : toldAt)) reload();
+  }, [id, store.welcome]);
+  useEffect(() => {
+    const reloadIfBehind = () => canKeepRecord(store, id, toldAt) || reload();
+    const timer = mayBeBehind() ? setTimeout(reloadIfBehind, RECORD_DELAY_MS) : undefined;
     return () => clearTimeout(timer);
   }, [id, toldAt]);
   const error = failure?.id === id ? failure?.error : undefined;
   return { customer: useStore(customerCache).get(id), error, isMissing: isMissing(error), reload };
+}
+
+/**
+ * The agent's own live chat with this visitor, if it is on the screen. An agent switches between
+ * such chats for each reply, so a return loads no more than staying would have.
+ */
+export function findShownLiveChat({ chats }: StaffStore, visitorId = ""): StaffChat | undefined {
+  const chat = chats.selected;
+  const isOwnLiveChat = chat?.isOwn && chat.phase === "CONVERSATION_PHASE_ASSIGNED";
+  return isOwnLiveChat && chat.visitor.id === visitorId ? chat : undefined;
+}
+
+function canKeepRecord(store: StaffStore, id: string | undefined, toldAt: string): boolean {
+  const chat = findShownLiveChat(store, id);
+  const cached = customerCache.get(id);
+  const read = cached && recordReads.get(cached);
+  if (!chat || !read || read.welcome !== store.welcome) return false;
+  return read.atMs >= (toldAt ? Date.parse(toldAt) + RECORD_DELAY_MS : 0);
 }
 
 /** No frame announces a colleague's edit. Another name in a list shows that the record is old. */
@@ -53,8 +79,10 @@ function shareRead(store: StaffStore, id: string): Promise<void> {
 async function readCustomer(store: StaffStore, customerId: string): Promise<void> {
   store.ended.addEventListener("abort", customerCache.clear);
   const cached = customerCache.get(customerId);
+  const read = { welcome: store.welcome, atMs: store.serverTimeMs() };
   try {
     const customer = await store.call("GetCustomer", { customerId });
+    recordReads.set(customer, read);
     const isEditedMeanwhile = customerCache.get(customerId) !== cached;
     if (!isEditedMeanwhile && !store.ended.aborted) customerCache.add(customer, customerId);
   } catch (error) {

@@ -10,6 +10,8 @@ import { t } from "./texts";
 import type { ConversationList } from "./use-conversation-list";
 
 const MAX_BATCH_SIZE = 100;
+/** A change that alters nothing brings no new row. */
+const MAX_PREDICTION_MS = 10_000;
 
 export type BulkChange = Omit<ApiRequest<"BatchUpdateConversations">, "conversationIds">;
 
@@ -26,18 +28,23 @@ export async function changeRows(
   };
   const seenSeqs = ids.map(seenSeqOf);
   const result = predictResult(store, change);
-  for (const id of ids) list.expected.set(id, result);
+  for (const id of ids) list.expected.set(id, { result, afterSeq: seenSeqOf(id) });
+  const dropPredictions = (ids: string[]) => {
+    for (const id of ids) if (list.expected.get(id)?.result === result) list.expected.delete(id);
+    store.notifyChange();
+  };
   store.notifyChange();
+
   const { changed, reason } = await sendInBatches(store, ids, seenSeqs, change);
   const rejected = ids.filter((id) => !changed.includes(id));
   const undo = { label: t("undo"), run: () => changeRows(store, list, changed, { reopen: {} }) };
   if (reason) store.showToast(t("notChanged", { count: rejected.length, reason }));
   else if (change.resolve) store.showToast(t("resolvedRows", { count: ids.length }), undo);
   else store.showToast(t("changedRows", { count: ids.length }));
-  // A page may still list them, but it has their new state.
+
+  dropPredictions(rejected);
+  setTimeout(dropPredictions, MAX_PREDICTION_MS, changed);
   await list.pages.reload();
-  for (const id of ids) list.expected.delete(id);
-  store.notifyChange();
   return rejected;
 }
 

@@ -3,7 +3,7 @@
 import "./inbox.css";
 import { BookmarkXIcon } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
-import { EmptyState, LoadFailure, Loading } from "../kit";
+import { EmptyState, Loading } from "../kit";
 import { lazyComponent } from "../navigation/lazy";
 import { routeHref, usePageTitle, useRoute } from "../navigation/router";
 import { useWorkspace } from "../store/use-workspace";
@@ -61,16 +61,16 @@ function ShownView({ view }: { view: InboxView }) {
 
 /** The views have not arrived yet, or somebody has just saved or deleted this one. */
 function MissingView({ viewId }: { viewId: string }) {
-  const { views, reloadViews } = useWorkspace();
+  const { views } = useWorkspace();
+  const haveArrived = views.all.length > 0;
   const [hasAsked, setAsked] = useState(false);
-  useEffect(() => void reloadViews().then(() => setAsked(true)), []);
+  useEffect(() => void (haveArrived && views.reload().then(() => setAsked(true))), [haveArrived]);
   return (
     <div class="inbox" data-shows="list">
       <ViewLinks current={viewId} />
       <div class="inbox-list">
         {!hasAsked && <Loading rows={4} />}
-        <LoadFailure error={hasAsked && views.length === 0} reload={reloadViews} />
-        {hasAsked && views.length > 0 && (
+        {hasAsked && (
           <EmptyState Icon={BookmarkXIcon} title={t("unknownView")}>
             {t("unknownViewHint")}
           </EmptyState>

@@ -42,14 +42,18 @@ export function applyAddress(view: ListQuery, address: URLSearchParams): ListQue
   return query;
 }
 
+const isTime = (name: ConditionName) => name === "startedFrom" || name === "startedBefore";
+
+/** The server ends a connection whose frame it cannot parse. */
 function isReadable(name: ConditionName, value: string): boolean {
-  if (name === "ratings") return /^\d+$/.test(value);
-  if (name === "startedFrom" || name === "startedBefore") return !Number.isNaN(Date.parse(value));
+  if (name === "ratings") return /^\d$/.test(value);
+  if (isTime(name)) return /^[12]/.test(new Date(value).toJSON() ?? "");
   return value !== "";
 }
 
 function parseValues(name: ConditionName, values: string[]): unknown {
   if (name === "ratings") return values.map(Number);
+  if (isTime(name)) return new Date(values[0] ?? "").toJSON();
   if (name === "needsAttention") return values[0] === "true";
   return REPEATED_NAMES.includes(name) ? values : values[0];
 }
@@ -58,6 +62,11 @@ function parseValues(name: ConditionName, values: string[]): unknown {
 export function canBeSorted({ state, phases, outcome }: ListQuery): boolean {
   if (outcome) return false;
   return state !== "LISTED_STATE_RESOLVED" && !phases?.includes("CONVERSATION_PHASE_RESOLVED");
+}
+
+export function mayListResolved(query: ListQuery): boolean {
+  const { state, phases, order = "LIST_ORDER_UNSPECIFIED" } = query;
+  return !canBeSorted(query) || (!state && !phases?.length && order === "LIST_ORDER_UNSPECIFIED");
 }
 
 /** Without the order. */

@@ -17,7 +17,7 @@ const mayChange = (store: StaffStore, view: InboxView) =>
   view.name && (!view.shared || store.isSupervisor);
 
 async function showSavedView(store: StaffStore, viewId: string | undefined): Promise<void> {
-  await store.reloadViews();
+  await store.views.reload();
   navigate(routeHref(["inbox", viewId, currentRoute().path[1]]));
 }
 
@@ -51,7 +51,7 @@ export function SavedViewMenu({ view }: { view: InboxView }) {
   const remove = async () => {
     await store.call("DeleteView", { viewId: view.id });
     navigate(routeHref(["inbox", "mine"]), { replace: true });
-    await store.reloadViews();
+    await store.views.reload();
   };
   const items = [
     { label: t("renameView"), Icon: PencilIcon, run: () => setDialog("rename") },

@@ -1,7 +1,7 @@
 // A list of conversations that stays current. The last lists are kept, so that they show at once.
 
 import type { ConversationState } from "@frontdesk/client/staff";
-import { useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { useStore } from "../../ui/observable-store";
 import type { StaffStore } from "../store/staff-store";
 import { useWorkspace } from "../store/use-workspace";
@@ -12,6 +12,12 @@ import { PagedList } from "./paged-list";
 const MAX_KEPT_LISTS = 10;
 const keptLists = new WeakMap<StaffStore, Map<string, PagedList>>();
 
+/** A change that is on its way. Its result shows until the row has an event after `afterSeq`. */
+interface ExpectedChange {
+  result: Partial<ConversationState>;
+  afterSeq: number;
+}
+
 export type ConversationList = ReturnType<typeof useConversationList>;
 
 /** `addsOwnChats` is for the view Mine, which also has the chats in which the agent is a guest. */
@@ -19,22 +25,19 @@ export function useConversationList(query: ListQuery, addsOwnChats: boolean) {
   const store = useWorkspace();
   const key = JSON.stringify(query);
   const pages = useStore(useMemo(() => findPagedList(store, query), [store, key]));
-  /** The expected results of changes that are on their way. */
-  const [expected] = useState(() => new Map<string, Partial<ConversationState>>());
-  useLayoutEffect(() => {
-    const reloadIfVisible = () => void (document.hidden || pages.reload());
-    reloadIfVisible();
-    document.addEventListener("visibilitychange", reloadIfVisible);
-    return () => document.removeEventListener("visibilitychange", reloadIfVisible);
-  }, [pages, store.inboxChangedAt, store.welcome]);
+  const [expected] = useState(() => new Map<string, ExpectedChange>());
+  const makeCurrent = (row: ConversationState) => {
+    const current = applyFollowedChat(row, store.chats.get(row.conversationId));
+    const change = expected.get(row.conversationId);
+    return change && (row.headSeq ?? 0) <= change.afterSeq
+      ? { ...current, ...change.result }
+      : current;
+  };
 
   const listed = addsOwnChats ? addOwnChats(store, pages, query) : pages.rows;
   const isGuest = (row: ConversationState) => row.guests?.some(({ id }) => id === store.me.id);
   const rows = listed
-    .map((row) => applyFollowedChat(row, store.chats.get(row.conversationId)))
-    .map((row) =>
-      expected.has(row.conversationId) ? { ...row, ...expected.get(row.conversationId) } : row,
-    )
+    .map(makeCurrent)
     .filter((row) => stillMatches(row, query, store.me.id) || (addsOwnChats && isGuest(row)));
   const unloaded = pages.isComplete ? 0 : (pages.firstPage?.totalSize ?? 0) - pages.rows.length;
   const count = pages.firstPage && rows.length + Math.max(0, unloaded);
@@ -43,9 +46,7 @@ export function useConversationList(query: ListQuery, addsOwnChats: boolean) {
 
 function findPagedList(store: StaffStore, query: ListQuery): PagedList {
   const [key, lists] = [JSON.stringify(query), keptLists.get(store)];
-  const list =
-    lists?.get(key) ??
-    new PagedList((pageToken) => store.call("ListConversations", { ...query, pageToken }));
+  const list = lists?.get(key) ?? new PagedList(store, query);
   keptLists.set(store, new Map([...(lists ?? [])].slice(-MAX_KEPT_LISTS)).set(key, list));
   return list;
 }

@@ -45,7 +45,8 @@ export interface InboxView extends View {
   isUnlisted?: boolean;
 }
 
-export function listViews({ views }: StaffStore): InboxView[] {
+export function listViews(store: StaffStore): InboxView[] {
+  const views = store.views.all;
   const builtIn = BUILT_IN_VIEWS.map((view) => ({
     ...view,
     ...views.find(({ viewId }) => viewId === view.id),

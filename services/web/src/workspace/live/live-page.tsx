@@ -8,16 +8,16 @@ import { FigureTiles } from "../reports/figure-tiles";
 import { QuerySelect } from "../reports/query-fields";
 import { changeQuery, readChoice } from "../reports/report-address";
 import { useQuery, useStaffStore } from "../store/use-workspace";
-import { ConversationSection, useLiveList } from "./conversation-section";
+import { ConversationSection } from "./conversation-section";
 import { formatCount, formatLongestWait } from "./live-data";
 import { QueueTable } from "./queue-table";
 import { TeamList } from "./team-list";
 import { t } from "./texts";
 import { useBoard } from "./use-board";
+import { useLiveList, useSnoozedCount } from "./use-live-list";
 import "./live.css";
 
 const WEBHOOK_CHECK_INTERVAL_MS = 60_000;
-const SLOW_REFRESH_INTERVAL_MS = 15_000;
 const ORDERS = ["LIST_ORDER_WAITING", "LIST_ORDER_DUE"] as const;
 
 export default function LivePage() {
@@ -75,10 +75,7 @@ export default function LivePage() {
 function LiveTotals(props: { board?: BoardPush; queue: string; attentionCount?: number }) {
   const { board, queue, attentionCount } = props;
   const store = useStaffStore();
-  const request = { state: "LISTED_STATE_SNOOZED", queue, pageSize: 1 } as const;
-  const snoozed = useQuery("ListConversations", request, {
-    intervalMs: SLOW_REFRESH_INTERVAL_MS,
-  }).data;
+  const snoozed = useSnoozedCount(queue);
   const queues = (board?.queues ?? []).filter(({ state }) => !queue || state?.queue === queue);
   const sum = (read: (queue: BoardQueue) => number | undefined) =>
     formatCount(board && queues.reduce((total, queue) => total + (read(queue) ?? 0), 0));
@@ -107,8 +104,8 @@ function LiveTotals(props: { board?: BoardPush; queue: string; attentionCount?: 
     },
     {
       title: t("snoozed"),
-      value: formatCount(snoozed && (snoozed.totalSize ?? 0)),
-      href: routeHref(["inbox", "any"], { state: request.state, queue }),
+      value: formatCount(snoozed),
+      href: routeHref(["inbox", "any"], { state: "LISTED_STATE_SNOOZED", queue }),
     },
     {
       title: t("today"),

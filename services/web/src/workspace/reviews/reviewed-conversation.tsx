@@ -26,7 +26,7 @@ export function ReviewedConversation({ conversationId }: { conversationId: strin
   const draft = useReviewDraft(chat, list.data);
   const reviews = list.data?.reviews ?? [];
   // The call has marked them as read.
-  useEffect(() => void (list.data && store.reloadViews()), [list.data]);
+  useEffect(() => void (list.data && store.views.reload()), [list.data]);
   useEffect(() => {
     if (chat?.hasEarlierEvents) void store.actions.loadEarlierEvents(chat);
   }, [chat?.hasEarlierEvents, chat?.events[0]?.seq]);

@@ -4,7 +4,7 @@
 import type { ConversationEvent, ConversationState, ServerFrame } from "@frontdesk/client/staff";
 import { t } from "../texts";
 import { shareReadMark } from "./other-tabs";
-import { serialTask } from "./serial-task";
+import { pacedTask, serialTask } from "./serial-task";
 import { isVisitorMessage, StaffChat } from "./staff-chat";
 import type { StaffStore } from "./staff-store";
 
@@ -160,11 +160,12 @@ export class FollowedChats {
     queueMicrotask(() => this.markSelectedRead());
   }
 
-  handlePush({ typing, readReceipt, visitorPresence, assignment, inbox }: ServerFrame): void {
+  handlePush(frame: ServerFrame): void {
+    const { typing, readReceipt, visitorPresence, assignment } = frame;
     if (typing) this.get(typing.conversationId)?.applyTypingPush(typing);
     if (readReceipt) this.get(readReceipt.conversationId)?.applyReadReceipt(readReceipt);
     this.get(visitorPresence?.conversationId)?.setVisitorLeftAt(visitorPresence?.leftAt);
-    if (inbox && this.selected) this.#renewDoubtfulSubscription(this.selected);
+    this.#checkSelectedSubscription(frame);
     if (!assignment?.conversationId) return;
     this.#backlog.unshift({ conversationId: assignment.conversationId });
     void this.#followBacklog();
@@ -208,10 +209,29 @@ export class FollowedChats {
     if (isCut) void this.#store.actions.loadStartEvent(chat);
   }
 
+  /** A change of the selected conversation shows in its list, or perhaps only in a count. */
+  #checkSelectedSubscription({ list, views, inbox }: ServerFrame): void {
+    const chat = this.selected;
+    if (!chat || !this.#isDoubtful(chat)) return;
+    const row = list?.rows?.find(({ conversation }) => conversation.conversationId === chat.id);
+    const isBehind = (row?.conversation.headSeq ?? 0) > lastSeq(chat);
+    const hasLeftList = chat.isOpen && list?.removedIds?.includes(chat.id);
+    if (isBehind || hasLeftList) this.#renewDoubtfulSubscription(chat);
+    else if (inbox || (views && !chat.isResolved)) void this.#renewSelectedSubscription();
+  }
+
+  readonly #renewSelectedSubscription = pacedTask(() => {
+    if (this.selected) this.#renewDoubtfulSubscription(this.selected);
+  });
+
   /** The server silently ends an agent's subscription when a colleague gets the conversation. */
-  #renewDoubtfulSubscription(chat: StaffChat): void {
+  #isDoubtful(chat: StaffChat): boolean {
     const mayHaveEnded = !this.#store.isSupervisor && !takesPart(chat) && chat.events.length > 0;
-    if (!mayHaveEnded && !chat.isInaccessible) return;
+    return mayHaveEnded || chat.isInaccessible;
+  }
+
+  #renewDoubtfulSubscription(chat: StaffChat): void {
+    if (!this.#isDoubtful(chat)) return;
     this.#store.client.follower.unfollowConversation(chat.id);
     this.#subscribe(chat);
   }

@@ -25,10 +25,18 @@ export interface PagedAnswer<Page> {
 /** The server allows a person only two searches at once, so they wait for each other. */
 let latestCall: Promise<unknown> = Promise.resolve();
 
-/** Without a request it has no pages. */
+/** Holds a complete answer beyond the life of a component. */
+export interface KeptPages<Method extends SearchMethod> {
+  pages?: ApiResponse<Method>[];
+}
+
+const isIncompletePage = (page: object) => "incomplete" in page && page.incomplete;
+
+/** Without a request it has no pages. With pages in `kept`, it makes no first call. */
 export function usePagedAnswer<Method extends SearchMethod>(
   method: Method,
   request: ApiRequest<Method> | undefined,
+  kept?: KeptPages<Method>,
 ): PagedAnswer<ApiResponse<Method>> {
   type Page = ApiResponse<Method>;
   const store = useStaffStore();
@@ -49,6 +57,7 @@ export function usePagedAnswer<Method extends SearchMethod>(
         const page = request && (await store.call(method, { ...request, pageToken }));
         if (!isNewest()) return;
         setPages(page ? [...earlierPages, page] : []);
+        if (kept && page && !isIncompletePage(page)) kept.pages = [...earlierPages, page];
         setStatus("loaded");
       })
       .catch((failure) => {
@@ -63,6 +72,11 @@ export function usePagedAnswer<Method extends SearchMethod>(
   };
 
   useLayoutEffect(() => {
+    if (kept?.pages) {
+      setPages(kept.pages);
+      setStatus("loaded");
+      return;
+    }
     setStatus("loading");
     reloadCount.current = 0;
     const timer = setTimeout(load, newestLoad.current === 0 ? 0 : TYPING_PAUSE_MS, []);
@@ -72,7 +86,7 @@ export function usePagedAnswer<Method extends SearchMethod>(
     };
   }, [JSON.stringify(request)]);
 
-  const isIncomplete = pages.some((page) => "incomplete" in page && page.incomplete);
+  const isIncomplete = pages.some(isIncompletePage);
   useEffect(() => {
     if (!isIncomplete || pages.length > 1 || status !== "loaded") return;
     const timer = setTimeout(load, INCOMPLETE_RELOAD_MS * ++reloadCount.current, []);

@@ -6,7 +6,6 @@ import {
   type ApiResponse,
   HttpError,
   type MethodName,
-  type View,
 } from "@frontdesk/client/api";
 import {
   type AgentState,
@@ -36,12 +35,14 @@ import { StoredDrafts } from "./chat-drafts";
 import type { Feature } from "./feature";
 import { FollowedChats } from "./followed-chats";
 import { AlertList } from "./incoming/alert-list";
+import { InboxWatch } from "./incoming/inbox-watch";
 import { OfferList } from "./incoming/offer-list";
 import { OwnAgentStatus, type StatusChoice } from "./incoming/own-agent-status";
 import { StaffRequestList, staffRequestTitle } from "./incoming/staff-requests";
+import { ViewList } from "./incoming/view-list";
+import { WaitingCount } from "./incoming/waiting-count";
 import { applyChangeOfOtherTab } from "./other-tabs";
 import { ReplyOriginals } from "./reply-originals";
-import { serialTask } from "./serial-task";
 import { getRequestKind, StaffActions } from "./staff-actions";
 import type { StaffSession } from "./staff-session";
 
@@ -67,6 +68,9 @@ export class StaffStore extends ObservableStore {
   });
   readonly actions = new StaffActions(this);
   readonly alerts = new AlertList(this);
+  readonly inboxWatch = new InboxWatch(this);
+  readonly views = new ViewList(this);
+  readonly waiting = new WaitingCount(this);
   readonly chats = new FollowedChats(this);
   readonly features: readonly Feature[];
   readonly ownStatus = new OwnAgentStatus();
@@ -94,12 +98,6 @@ export class StaffStore extends ObservableStore {
   /** A new object for each connection. Its queue titles, priorities and fields are kept current. */
   welcome: Welcome | undefined;
   hasReconnected = false;
-  /** The last change in any list of the site. */
-  inboxChangedAt: string | undefined;
-  /** Empty until they are loaded. */
-  views: View[] = [];
-  /** Undefined on a site without a scorecard. */
-  unreadReviews: number | undefined;
   team: Team | undefined;
   toast: Toast | undefined;
   unsavedSettingsCount = 0;
@@ -137,13 +135,12 @@ export class StaffStore extends ObservableStore {
       },
     });
     const signal = this.ended;
-    document.addEventListener("visibilitychange", () => this.#refreshIfVisible(), { signal });
+    document.addEventListener("visibilitychange", () => this.#followVisibility(), { signal });
     window.addEventListener("storage", (event) => applyChangeOfOtherTab(this, event), { signal });
     this.client.outbox.restoreEntries();
     this.originals = new ReplyOriginals(this.client, site, id);
     for (const feature of features) feature.start?.(this);
     this.client.connect();
-    void this.reloadViews();
   }
 
   /** Offers that can still be accepted. The most urgent comes first. */
@@ -220,12 +217,6 @@ export class StaffStore extends ObservableStore {
   attempt<Result>(action: () => Promise<Result>): Promise<Result | undefined> {
     return action().catch((error) => void this.showToast(requestErrorText(error)));
   }
-
-  readonly reloadViews = serialTask(async () => {
-    const answer = await this.call("ListViews", {}).catch(() => undefined);
-    if (answer) [this.views, this.unreadReviews] = [answer.views ?? [], answer.unreadReviews];
-    this.notifyChange();
-  });
 
   async reloadTeam(maxAgeMs = 0): Promise<void> {
     if (!this.isConnected || Date.now() - this.#teamLoadedAtMs < maxAgeMs) return;
@@ -310,9 +301,9 @@ export class StaffStore extends ObservableStore {
     this.ownStatus.clearChoice();
   }
 
-  #refreshIfVisible(): void {
+  #followVisibility(): void {
     this.chats.markSelectedRead();
-    if (!document.hidden) void this.reloadViews();
+    void this.inboxWatch.sendIfChanged();
   }
 
   #handleConnectionState({ connection, stopReason }: ConnectionState): void {
@@ -339,7 +330,7 @@ export class StaffStore extends ObservableStore {
     const choice = this.ownStatus.handleReconnect(welcome.agentState);
     if (choice) void this.#sendStatus(choice);
     void this.chats.loadOwnChats();
-    void this.actions.sendUntilAnswered({ watchInbox: { enabled: true } });
+    void this.inboxWatch.sendIfChanged();
     this.#announceFrame({ welcome });
   }
 
@@ -351,7 +342,7 @@ export class StaffStore extends ObservableStore {
   }
 
   #handlePush(frame: ServerFrame): void {
-    const { offer, offerRemoved, agentState, inbox } = frame;
+    const { offer, offerRemoved, agentState, inbox, views, alerts } = frame;
     this.chats.handlePush(frame);
     if (offer) this.offerList.addOffer(offer);
     if (offerRemoved?.outcome === "OFFER_OUTCOME_EXPIRED")
@@ -361,10 +352,10 @@ export class StaffStore extends ObservableStore {
     if (inbox) {
       if (inbox.definitionsTag !== this.#definitionsTag) void this.reloadTeam();
       this.#definitionsTag = inbox.definitionsTag;
-      this.inboxChangedAt = inbox.changedAt;
-      void this.alerts.reloadIfChanged();
-      this.#refreshIfVisible();
     }
+    if (views) this.views.applyPush(views);
+    if (alerts) this.alerts.applyPush(alerts);
+    this.inboxWatch.handlePush(frame);
     this.#receiveStaffRequest(frame);
     this.#announceFrame(frame);
   }

@@ -1,12 +1,11 @@
 // The conversations that call for the agent now. It sounds for a new one, also in a hidden tab. A
-// flood must never make it sound or load without a pause.
+// flood must never make it sound without a pause.
 
-import type { Alert } from "@frontdesk/client/api";
+import type { Alert, AlertsPush } from "@frontdesk/client/api";
+import { applyAlertsPush } from "@frontdesk/client/staff";
 import { t } from "../../texts";
-import { serialTask } from "../serial-task";
 import type { StaffStore } from "../staff-store";
 
-const RELOAD_PAUSE_MS = 2_000;
 /** Further alerts of the same kind only raise the count. */
 const SOUND_PAUSE_MS = 15_000;
 
@@ -22,9 +21,8 @@ export const ALERT_TITLES: Record<string, string> = {
 export class AlertList {
   readonly #store: StaffStore;
   readonly #soundedAtMs = new Map<string, number>();
-  /** Newest first. Undefined until they are loaded. */
+  /** Newest first. Undefined until they have arrived. */
   #alerts: Alert[] | undefined;
-  #loadedChange: string | undefined;
   count = 0;
 
   constructor(store: StaffStore) {
@@ -40,21 +38,11 @@ export class AlertList {
     return alert?.kind === "ALERT_KIND_UNDELIVERED";
   }
 
-  /** Call this after each InboxPush. The next one repeats a load that has failed. */
-  readonly reloadIfChanged = serialTask(async () => {
-    const change = this.#store.inboxChangedAt ?? "";
-    if (change === this.#loadedChange) return;
-    const answer = await this.#store.call("ListAlerts", {}).catch(() => undefined);
-    if (!answer) return;
-
-    const { alerts = [], totalSize = 0 } = answer;
-    for (const alert of alerts) if (this.#isNew(alert)) this.#announce(alert);
-    this.#alerts = alerts;
-    this.#loadedChange = change;
-    this.count = totalSize;
-    this.#store.notifyChange();
-    await new Promise((resolve) => setTimeout(resolve, RELOAD_PAUSE_MS));
-  });
+  applyPush(push: AlertsPush): void {
+    for (const alert of push.alerts ?? []) if (this.#isNew(alert)) this.#announce(alert);
+    this.#alerts = applyAlertsPush(this.#alerts ?? [], push);
+    this.count = push.totalSize ?? 0;
+  }
 
   /** The alerts that wait at the sign-in are not new. */
   #isNew(alert: Alert): boolean {

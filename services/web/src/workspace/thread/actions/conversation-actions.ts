@@ -82,7 +82,7 @@ function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionNa
     release: isServed && store.isSupervisor,
     move: canManage,
     priority: store.isSupervisor && !isResolved,
-    review: store.isSupervisor && store.unreadReviews !== undefined,
+    review: store.isSupervisor && store.views.unreadReviews !== undefined,
     copyLink: navigator.clipboard !== undefined,
     download: true,
     email: store.welcome?.sendsEmail,
