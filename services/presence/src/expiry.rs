@@ -12,7 +12,7 @@ use uuid::Uuid;
 /// is behind.
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 /// Every command applies the due timeouts. After one this recent, the next is awaited as long.
-const NEXT_COMMAND_WAIT: Duration = Duration::from_millis(150);
+const NEXT_COMMAND_WAIT: Duration = Duration::from_millis(250);
 /// Interval of checking whether the clock was set back.
 const CLOCK_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 

@@ -89,6 +89,7 @@ async fn notify_observer(
             }
         };
 
+        pacer.record_batch_size(batch.len());
         was_full = batch.len() == MAX_CHANGES_PER_NOTIFICATION;
         let call = observer.observe_changed_conversations(batch.clone());
         if let Err(error) = with_deadline(NOTIFICATION_TIMEOUT, "queueing or routing", call).await {

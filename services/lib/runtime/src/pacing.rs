@@ -10,6 +10,8 @@ use tokio::time::{Instant, sleep_until};
 
 /// Turns that may follow each other at once after a pause, so one person's steps never wait.
 const FREE_TURNS: u32 = 8;
+/// A batch of this size shows many callers, and not one who waits for each answer.
+const CROWDED_BATCH: usize = 6;
 const MAX_GATHERED_CALLS: usize = 512;
 
 /// Allows one turn for each interval, on average.
@@ -19,6 +21,7 @@ pub struct Pacer {
     free_turns: u32,
     /// When the turns so far would have ended, at one for each interval.
     busy_until: Instant,
+    is_crowded: bool,
 }
 
 impl Pacer {
@@ -27,17 +30,24 @@ impl Pacer {
     }
 
     pub fn with_free_turns(interval: Duration, free_turns: u32) -> Self {
-        Self { interval, free_turns, busy_until: Instant::now() }
+        Self { interval, free_turns, busy_until: Instant::now(), is_crowded: false }
     }
 
-    /// Waits at most one interval. A cancelled wait takes no turn.
+    /// After a batch of many items, the next turn takes two intervals.
+    pub fn record_batch_size(&mut self, items: usize) {
+        self.is_crowded = items >= CROWDED_BATCH;
+    }
+
+    /// Waits at most as long as one turn takes. A cancelled wait takes no turn.
     pub async fn wait_for_turn(&mut self) {
         let now = Instant::now();
         let wait = self.busy_until.saturating_duration_since(now + self.interval * self.free_turns);
         if !wait.is_zero() {
             sleep_until(now + wait).await;
         }
-        self.busy_until = self.busy_until.max(now) + self.interval;
+
+        let intervals = if self.is_crowded { 2 } else { 1 };
+        self.busy_until = self.busy_until.max(now) + self.interval * intervals;
     }
 
     /// Waits for an item and for a turn; a full batch needs no turn. Returns `None` once the
@@ -52,6 +62,7 @@ impl Pacer {
             self.wait_for_turn().await;
         }
         batch.extend(std::iter::from_fn(|| items.try_recv().ok()).take(limit - 1));
+        self.record_batch_size(batch.len());
         Some(batch)
     }
 }
@@ -99,5 +110,25 @@ impl<Q: Send + 'static, A: Send + 'static, E: Clone + Send + 'static> CallGather
         let (caller, answer) = oneshot::channel();
         self.calls.send((request, caller)).await.ok()?;
         answer.await.ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_crowd_gets_half_as_many_turns() {
+        for (items, seconds) in [(1, 10), (CROWDED_BATCH, 20)] {
+            let mut pacer = Pacer::with_free_turns(Duration::from_secs(1), 0);
+            let started_at = Instant::now();
+
+            for _ in 0..=10 {
+                pacer.record_batch_size(items);
+                pacer.wait_for_turn().await;
+            }
+
+            assert_eq!(started_at.elapsed().as_secs(), seconds);
+        }
     }
 }
