@@ -21,6 +21,15 @@ use uuid::Uuid;
 pub(crate) const TABLES: FeatureTables = FeatureTables {
     schema: Some(frontdesk_store::schema!("follow")),
     personal_data: &[
+        // Each subscriber must get the event `Erased`.
+        PersonalData::DelaysDeletion(|site, ids| {
+            sql!(
+                "SELECT conversation FROM subscribers {OF_CONVERSATIONS} AND seq < head
+                AND coalesce(due_at, failing_since) IS NOT NULL",
+                site,
+                as_list(ids)
+            )
+        }),
         PersonalData::KeptUntilDeletion {
             tables: &["subscribers"],
             delete: |site, ids| {

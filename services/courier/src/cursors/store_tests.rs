@@ -9,6 +9,7 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_fakes::conversation_id;
 use frontdesk_store::conformance::desk::{add_sites, site_id};
 use frontdesk_store::desk::DeskStoreError;
+use frontdesk_store::desk::PersonalDataCatalog;
 
 frontdesk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
     subscriptions_keep_their_start_and_replays,
@@ -16,6 +17,7 @@ frontdesk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
     outdated_cursor_update_is_rejected,
     first_save_creates_the_cursor_once,
     failed_cursors_wait_until_they_are_resumed,
+    stuck_cursor_delays_a_deletion,
     settled_cursor_keeps_its_position,
     cursors_of_removed_subscribers_go_away,
 );
@@ -275,4 +277,20 @@ async fn cursors_of_removed_subscribers_go_away(desk: &mut TestStore) {
     assert_eq!(table.schedule().await, []);
     assert!(desk.find_cursors(site, NAME, &[conversation_id(1)]).await.unwrap().is_empty());
     assert_eq!(desk.list_subscriptions(site).await.map(|all| all.len()), Ok(1));
+}
+
+async fn stuck_cursor_delays_a_deletion(desk: &mut TestStore) {
+    let table = CursorTable::create(desk).await;
+    let catalog = PersonalDataCatalog::new((*table.desk).clone(), &[super::store::TABLES]);
+    let ids = [1, 2].map(conversation_id);
+    table.raise(&[(1, 4)], 1).await;
+    table.save(failed(&table.due(1).await[0], 2, None), 2).await;
+    table.raise(&[(2, 4)], 3).await;
+    table.save(finished(&table.due(3).await[0]), 4).await;
+
+    let deletable = catalog.select_deletable(&table.site, ids.to_vec()).await.unwrap();
+    catalog.delete_kept_rows(&table.site, &deletable, time(5)).await.unwrap();
+
+    let left = table.desk.find_cursors(&table.site, NAME, &ids).await.unwrap();
+    assert_eq!(Vec::from_iter(left.into_keys()), [ids[0]]);
 }

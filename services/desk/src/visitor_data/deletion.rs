@@ -37,6 +37,7 @@ impl VisitorDataService {
 
         if !rows.is_empty() {
             let ids = Vec::from_iter(rows.iter().map(|(_, id)| *id));
+            let ids = self.catalog.select_deletable(site, ids).await?;
             self.delete_conversations(site, &ids, now).await?;
         }
         Ok(rows.get(DELETIONS_PER_PAGE - 1).map(|(changed_at, _)| *changed_at))

@@ -2,7 +2,7 @@
 //! all features, and must name none of them.
 
 use super::deletions::mark_as_deleted;
-use super::{DeskDatabase, SHARED_TABLES, Schema, Statement, StoreResult, TextPlace};
+use super::{DeskDatabase, Row, SHARED_TABLES, Schema, Statement, StoreResult, TextPlace};
 use crate::attachments::AttachmentStore;
 use frontdesk_core::customers::CustomerRecord;
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, SiteId, VisitorId};
@@ -77,6 +77,8 @@ pub enum PersonalData {
         tables: &'static [&'static str],
         delete: fn(&SiteId, &[ConversationId]) -> Statement,
     },
+    /// Selects those of these erased conversations that the feature still needs.
+    DelaysDeletion(fn(&SiteId, &[ConversationId]) -> Statement),
     /// Rows that outlast an erasure. Of a customer they may hold only ids, hashes and figures.
     Kept { tables: &'static [&'static str], reason: &'static str },
     /// Free text, which has no source to follow. Export and erasure name it: see `searched_texts!`.
@@ -146,6 +148,7 @@ impl PersonalDataCatalog {
             PersonalData::Searched(place) => Some(*place),
             PersonalData::Erased { .. }
             | PersonalData::KeptUntilDeletion { .. }
+            | PersonalData::DelaysDeletion(_)
             | PersonalData::Kept { .. } => None,
         });
         places.collect()
@@ -163,6 +166,21 @@ impl PersonalDataCatalog {
             }
         }
         Ok(page)
+    }
+
+    pub async fn select_deletable(
+        &self,
+        site: &SiteId,
+        mut conversations: Vec<ConversationId>,
+    ) -> StoreResult<Vec<ConversationId>> {
+        for data in &self.personal_data {
+            if let PersonalData::DelaysDeletion(select) = data {
+                let needed: Vec<ConversationId> =
+                    self.database.fetch_all(select(site, &conversations), Row::read).await?;
+                conversations.retain(|id| !needed.contains(id));
+            }
+        }
+        Ok(conversations)
     }
 
     /// Leaves a mark for each of these erased conversations.
