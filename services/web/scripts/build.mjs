@@ -29,7 +29,7 @@ const WORKSPACE_CHUNKS = [
 ];
 
 const STAFF_FRAMES =
-  /^ +\w+: decode(Team|MacroList|AgentState|(Viewing|Offer\w*|Assignment|Invitation|Mention|Inbox|Board|VisitorPresence)Push),$/gm;
+  /^ +\w+: decode(Team|MacroList|AgentState|(Viewing|Offer\w*|Assignment|Invitation|Mention|Inbox|List|Views|Alerts|Rooms|Board|VisitorPresence)Push),$/gm;
 /** A visitor never gets these frames, so the widget needs no decoders for them. */
 const withoutStaffFrames = {
   name: "without-staff-frames",

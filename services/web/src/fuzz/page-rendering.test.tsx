@@ -191,7 +191,7 @@ describe("the workspace", () => {
       location.hash = hash;
       const store = new StaffStore(createFakeSession(person), FEATURES);
       await connectAsParticipant(server, person, TICKET_SETTINGS);
-      store.views = [{ viewId: "mine", query: { assignee: "me" } }];
+      store.views.applyPush({ views: [{ viewId: "mine", query: { assignee: "me" } }] });
       const container = new FakeElement("div");
       render(<Shell store={store} />, container as unknown as Element);
       // The customer column follows the first paint.

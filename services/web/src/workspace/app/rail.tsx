@@ -65,7 +65,7 @@ function countInboxWork({ alerts, chats, views }: StaffStore): RailCount {
   const count = alerts.count + unread.length;
   if (count > 0)
     return { kind: alerts.count > 0 ? "waiting" : "unread", count, urgentCount: count };
-  return { kind: "open", count: views.find((view) => view.viewId === "mine")?.unresolvedCount };
+  return { kind: "open", count: views.all.find((view) => view.viewId === "mine")?.unresolvedCount };
 }
 
 const COUNT_TONES = { unread: "accent", open: "neutral", waiting: "warning", unsaved: "warning" };

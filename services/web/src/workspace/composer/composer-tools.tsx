@@ -11,14 +11,19 @@ import {
   TextQuoteIcon,
 } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { EmojiPicker } from "../../ui/emoji-picker";
 import { FilePicker } from "../../ui/file-upload";
 import { FormDialog, IconButton, Labeled, ProblemText } from "../kit";
 import { keysLabel } from "../navigation/commands";
+import { lazyComponent } from "../navigation/lazy";
 import type { StaffChat } from "../store/staff-chat";
 import type { FieldProps, TextFormat } from "./composer-field";
 import { t } from "./texts";
 import "../../ui/emoji-picker.css";
+
+const EmojiPicker = lazyComponent(
+  async () => ({ default: (await import("../../ui/emoji-picker")).EmojiPicker }),
+  <span class="icon-button" />,
+);
 
 const FORMATS = [
   ["strong", BoldIcon, "mod+b"],
