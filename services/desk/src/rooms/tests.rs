@@ -31,7 +31,7 @@ async fn retention_erases_only_old_messages() {
     for (text, kept) in [("title: Shop", &[2, 1][..]), ("retention: { resolved: 10d }", &[2])] {
         let change = v1::ApplyConfigurationRequest { document: text.into(), ..Default::default() };
         api.call(change).await.unwrap();
-        api.visitor_data.erase_expired_data(&mut Default::default()).await.unwrap();
+        api.visitor_data.erase_all_expired_data().await.unwrap();
         assert_eq!(list_seqs(&api).await, kept);
     }
 }

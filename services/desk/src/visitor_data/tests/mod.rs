@@ -45,6 +45,12 @@ struct VisitorDataFixture {
     service: VisitorDataService,
 }
 
+impl VisitorDataService {
+    pub(crate) async fn erase_all_expired_data(&self) -> Result<(), ApiError> {
+        self.erase_expired_data(Instant::now() + Duration::from_secs(600)).await
+    }
+}
+
 impl VisitorDataFixture {
     async fn new() -> Self {
         let (desk, folder) = start_demo_desk().await;
@@ -85,7 +91,7 @@ impl VisitorDataFixture {
     }
 
     async fn check_retention(&self) -> Result<(), ApiError> {
-        self.service.erase_expired_data(Instant::now() + Duration::from_secs(600)).await
+        self.service.erase_all_expired_data().await
     }
 
     async fn configure_retention(&self, retention: &str) {
