@@ -42,8 +42,8 @@ function recordRequests({ page }) {
       step.calls.push(findMethodName(request.method(), pathname));
   });
   const recordFrame = ({ id, ...frame }) => {
-    // A timer repeats this one during any step.
-    if (frame.viewing && JSON.stringify(frame) === lastViewing) return;
+    // Only the start of a viewing counts, because a timer repeats it during any step.
+    if (frame.viewing && (!frame.viewing.viewing || JSON.stringify(frame) === lastViewing)) return;
     if (frame.viewing) lastViewing = JSON.stringify(frame);
     if (frame.watchInbox) step.lists = frame.watchInbox.lists;
     step.frames.push(...Object.keys(frame));
