@@ -3,7 +3,7 @@
 //! `DAILY_CONVERSATIONS=n` sets the size, and `--nocapture` prints the rows and bytes.
 
 use crate::api::{Api, items_of, text_of};
-use crate::calendar::{DAY, MINUTE, follow_this_runtime, now, to_rfc3339};
+use crate::calendar::{DAY, HOUR, MINUTE, follow_this_runtime, now, to_rfc3339};
 use crate::outside::{Outside, post_whatsapp_event};
 use crate::server::ServerDisk;
 use crate::shop::{
@@ -40,7 +40,7 @@ const TABLE_PARTS: [(&str, &str, &str); 2] = [
     ("segments", "abandoned segments", "conversation IS NULL"),
 ];
 
-#[derive(Debug, Clone, Copy)]
+#[derive(Clone, Copy)]
 struct TableSize {
     rows: i64,
     /// With its indexes and its parts.
@@ -64,7 +64,10 @@ fn database_levels_off_within_120_days() {
     let mut growing = Vec::new();
     for (table, late) in sizes[&120].iter().filter(|(_, size)| size.rows > 0) {
         let early = sizes[&60][table];
-        println!("{table:28} day 60: {early:?}, day 120: {late:?}");
+        println!(
+            "{table:28} from day 60 to 120: {} to {} rows, {} to {} bytes",
+            early.rows, late.rows, early.bytes, late.bytes
+        );
         if late.rows > early.rows + early.rows / 5 + 3 {
             growing.push(table.as_str());
         }
@@ -112,8 +115,10 @@ async fn slow_down_clock() {
 
 /// Each conversation has a new customer. They are spread evenly, which gives the most sums.
 async fn import_last_days(api: &Api, owner: &str, count: u64) {
+    // From a full hour, so that the same number of them cross into another quarter each time.
+    let latest = (now() / HOUR - 1) * HOUR;
     let conversations = Vec::from_iter((0..count).map(|number| {
-        let at = now() - 10 * MINUTE - number * STEP_DAYS * DAY / count;
+        let at = latest - number * STEP_DAYS * DAY / count;
         let agent = json!({ "email": FIRST_AGENT_ADDRESS, "name": "Alex" });
         json!({
             "externalId": at.to_string(),
