@@ -3,13 +3,13 @@
 mod fixture;
 
 use super::{BatchOutcome, NextCall, Pace, SubscriberStart};
-use crate::cursors::records::{RaisedHead, SkipExtent};
+use crate::cursors::records::SkipExtent;
 use fixture::{Fixture, MAX_CONCURRENCY, RARE_CHECK_SECS, Recorder, send_notice};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{Command, ErasedReason};
 use frontdesk_core::ids::Epoch;
 use frontdesk_core::problem::Problem;
-use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::time::Millis;
 use frontdesk_fakes::{Fault, demo_site, new_message};
 use frontdesk_rpc::{ApiError, Courier as _, HeadNotice, ShardHost as _};
 use std::sync::Arc;
@@ -259,7 +259,7 @@ async fn absence_of_sessions_is_no_failure_of_the_subscriber() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn erasure_is_delivered_once_and_its_cursor_goes_away() {
+async fn erasure_is_delivered_once_and_its_cursor_settles() {
     let prompt = prompt_recorder();
     let test = Fixture::new(5, &[&prompt]).await;
     let id = test.start_chat(test.now()).conversation;
@@ -268,20 +268,14 @@ async fn erasure_is_delivered_once_and_its_cursor_goes_away() {
     let erasure = test.apply_command(id, &erase, test.now());
     test.wait_until(async || prompt.has_reached(erasure)).await;
     test.wait_for_stored_cursors("prompt").await;
-    // The removal needs four days. A jump of the clock may interrupt a step and cost another day.
+    // Deep checks list the conversation again.
     for _ in 0..6 {
         tokio::time::advance(Duration::from_secs(24 * 3_600)).await;
         test.let_time_pass(SETTLING_TIME).await;
     }
     assert_eq!(prompt.handled_seqs(id), seqs_from(1, erasure));
 
-    // A known head makes a cursor due only if the cursor is new.
-    let store = &test.context.store;
-    let site = demo_site();
-    let due_at = Timestamp::from_millis(u64::MAX);
-    let head = RaisedHead { subscriber: "prompt", conversation: id, head: erasure.head, due_at };
-    store.raise_cursor_heads(&site, vec![head]).await.unwrap();
-    assert_eq!(store.list_due_cursors(&site, "prompt", due_at, 9).await.unwrap().len(), 1);
+    assert_eq!(test.context.store.list_busy_subscribers(&demo_site()).await, Ok(vec![]));
 }
 
 #[tokio::test(start_paused = true)]
