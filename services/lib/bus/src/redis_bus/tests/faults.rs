@@ -71,11 +71,12 @@ async fn reconnected_publisher_reports_lagged_before_next_batch() {
     gateway.expect_delivery(&publishing_bus, "a").await;
     disconnect_publishers(&server, &gateway, &publishing_bus).await;
     gateway.publish_until_outcome(&publishing_bus, "b", PublishOutcome::Accepted).await;
-    let mut received = vec![gateway.receive_next().await];
-    while received.last() != Some(&SubscriptionItem::Batch(Bytes::from_static(b"b"))) {
-        received.push(gateway.receive_next().await);
+
+    // If both arrive together, `Lagged` replaces this batch.
+    while let SubscriptionItem::Batch(batch) = gateway.receive_next().await {
+        assert_ne!(batch, "b", "the batch has arrived before the loss was reported");
     }
-    assert!(received.contains(&SubscriptionItem::Lagged), "{received:?}");
+    gateway.expect_delivery(&publishing_bus, "c").await;
 }
 
 /// Closes the publishing connections until a publish is refused.
