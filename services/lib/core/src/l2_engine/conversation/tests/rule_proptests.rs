@@ -119,6 +119,11 @@ proptest! {
         check_append(&chat, &chat.events)?;
         for ((origin, command, secs), kind) in commands.into_iter().zip(likely_steps) {
             chat.now_secs = 1_000 + secs;
+            // The roles always pass a received message on in its customer's name.
+            let origin = match (origin, &command) {
+                (Origin::System, Command::ReceiveMessage(_)) => visitor_origin(),
+                (origin, _) => origin,
+            };
             for (origin, command) in [likely_step(&chat, kind), (origin, command)] {
                 let before = chat.conversation.clone();
                 let Ok(applied) = chat.try_command(&origin, &command) else {
