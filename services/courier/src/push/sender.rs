@@ -82,6 +82,8 @@ impl PushSubscriber {
         let visitor = &batch.summary.visitor;
         let record = self.context.store.find_customer(site, VisitorId::from_uuid(visitor.id)).await;
         let record = record.map_err(store_error_to_api_error)?;
+        let shows_all = !batch.site.privacy.limit_agents_to_own_queues;
+        let record = record.filter(|record| shows_all || record.is_opened_by(&batch.summary));
         let customer = record.as_ref().map_or(&*visitor.name, |record| record.display_name());
         let shorten = |text: &str| text.chars().take(MAX_TEXT_CHARS).collect::<String>();
         let payload = serde_json::json!({

@@ -4,7 +4,7 @@ use crate::CourierContext;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::conversation::email_facts::{FOLDED, SUBJECT};
-use frontdesk_core::ids::{AgentId, ConversationId, Seq};
+use frontdesk_core::ids::{AgentId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::search::{
     ExcerptFinder, ExcerptPart, IndexPosition, IndexQuery, searchable_text,
@@ -52,6 +52,26 @@ impl<'r> HitReader<'r> {
             context.desk.find_agent_account(&reader.site, AgentId::from_uuid(reader.id)).await?;
         let (site, account) = site.zip(account).ok_or(ApiError::NotFound("account".into()))?;
         Ok(Self { context, reader, queues: ReadableQueues::of_account(&site, &account) })
+    }
+
+    /// Gives each visitor the name of their record, unless it may be hidden from the reader.
+    pub(super) async fn apply_visible_names(
+        &self,
+        summaries: &mut [ConversationSummary],
+    ) -> Result<(), ApiError> {
+        let visitors = Vec::from_iter(summaries.iter().map(|s| VisitorId::from_uuid(s.visitor.id)));
+        let records = self.context.store.find_customers_of_visitors(&self.reader.site, &visitors);
+        let records = records.await.map_err(store_error_to_api_error)?;
+
+        for (summary, visitor) in summaries.iter_mut().zip(&visitors) {
+            if let Some(record) = records.get(visitor)
+                && !summary.erased
+                && (self.queues.0.is_empty() || record.is_opened_by(summary))
+            {
+                summary.visitor.name = record.display_name().into();
+            }
+        }
+        Ok(())
     }
 
     pub(super) async fn find_page(

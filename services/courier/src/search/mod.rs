@@ -56,8 +56,7 @@ impl Search for SearchService {
         }
 
         let mut found = hit_reader.find_page(query, page).await?;
-        let naming = self.context.store.apply_customer_names(&reader.site, &mut found.summaries);
-        naming.await.map_err(store_error_to_api_error)?;
+        hit_reader.apply_visible_names(&mut found.summaries).await?;
         let mut hits = hit_reader.build_hits(&found.summaries, &filter.text).await?;
         if let Some((visitors, _)) = &filter.customer {
             for (hit, summary) in hits.iter_mut().zip(&found.summaries) {

@@ -72,7 +72,9 @@ async fn create_conversation(
     };
 
     // The courier would do this a moment later, but the caller may ask for the customer at once.
-    if let Some(record) = call.desk.store.link_customer(&summary, &[]).await? {
+    if let Some(record) = call.desk.store.link_customer(&summary, &[]).await?
+        && (record.is_opened_by(&summary) || find_queue_limit(&call).await?.is_none())
+    {
         summary.visitor.name = record.display_name().into();
     }
     Ok(summary_to_conversation_state(&summary, Audience::Internal))

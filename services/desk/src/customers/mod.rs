@@ -9,7 +9,7 @@ mod reply_addresses;
 #[cfg(test)]
 mod tests;
 
-use crate::api::Call;
+use crate::api::{Call, DeskContext};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, EMAIL_CHANNEL, VerifiedAddress};
@@ -164,6 +164,29 @@ async fn may_see_customer(call: &Call, record: &CustomerRecord) -> Result<bool, 
         queues.allow_assigning(&call.caller, summary) && record.is_opened_by(summary)
     };
     Ok(list_conversations_of_record(call, record).await?.iter().any(opens_record))
+}
+
+/// Gives each visitor the name of their record, unless it may be hidden from an agent of the queue.
+/// This cannot depend on the reader, because all readers share the rows of pushed lists.
+pub(crate) async fn apply_visible_names(
+    context: &DeskContext,
+    site: &SiteId,
+    summaries: &mut [ConversationSummary],
+) -> Result<(), DeskError> {
+    let config = context.desk.find_site_config(site).await?;
+    let shows_all = config.is_some_and(|config| !config.privacy.limit_agents_to_own_queues);
+    let visitors = Vec::from_iter(summaries.iter().map(|s| VisitorId::from_uuid(s.visitor.id)));
+    let records = context.desk.store.find_customers_of_visitors(site, &visitors).await?;
+
+    for (summary, visitor) in summaries.iter_mut().zip(&visitors) {
+        if let Some(record) = records.get(visitor)
+            && !summary.erased
+            && (shows_all || record.is_opened_by(summary))
+        {
+            summary.visitor.name = record.display_name().into();
+        }
+    }
+    Ok(())
 }
 
 /// For a change that affects all conversations of the customer.

@@ -13,7 +13,7 @@ pub(crate) use push::{build_inbox_push, raise_feature_revision};
 pub(crate) use views::{load_list_views, raise_views_revision};
 
 use crate::api::{Call, CallTo, DeskContext, Handlers};
-use crate::customers::visitors_of_customer;
+use crate::customers::{apply_visible_names, visitors_of_customer};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use changes::CachedListIndexes;
@@ -79,7 +79,7 @@ async fn list_conversations(
         (!summary.erased || since.is_some())
             && reader.is_none_or(|r| r.may_list(&ListAudience::of_summary(summary)))
     });
-    call.desk.store.apply_customer_names(call.site(), &mut summaries).await?;
+    apply_visible_names(&call, call.site(), &mut summaries).await?;
 
     let mut conversations = Vec::new();
     let mut bytes = 0;
@@ -184,7 +184,7 @@ pub(crate) async fn load_list_entries(
 ) -> Result<Vec<ListEntry>, DeskError> {
     let mut summaries = load_summaries(context, site, ids).await?;
     summaries.retain(|summary| !summary.erased);
-    context.desk.store.apply_customer_names(site, &mut summaries).await?;
+    apply_visible_names(context, site, &mut summaries).await?;
 
     let entries = summaries.iter().map(|summary| ListEntry {
         id: summary.id,

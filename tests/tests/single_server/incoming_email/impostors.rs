@@ -8,6 +8,7 @@ use crate::outgoing_email::{ReadEmail, start_server_with_document};
 use crate::staff_accounts::call;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{ConversationPhase, SenderCheck, StartConversation};
+use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{new_message, new_uuid};
 use serde_json::json;
@@ -228,15 +229,51 @@ async fn conversation_with_copies_gets_no_code() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn limited_agents_block_resolves_no_hidden_conversation() {
-    let server = start_server_with_relay().await;
+async fn sign_in_agent_limited_to_sales(server: &TestServer) -> String {
     let caller = server.supervisor().await;
     let agent =
         json!({ "email": server.agent_account(0).email, "name": "Alex", "queues": ["sales"] });
     let limit = json!({ "limit_agents_to_own_queues": true, "queues": [{ "name": "sales" }], "agents": [agent] });
     caller.call_json("ApplyConfiguration", json!({ "document": limit.to_string() })).await;
-    let token = server.sign_in(&server.agent_account(0)).await.token;
+    server.sign_in(&server.agent_account(0)).await.token
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn forged_email_shows_a_limited_agent_no_hidden_name() {
+    let server = &start_server_with_relay().await;
+    let caller = server.supervisor().await;
+    let token = &sign_in_agent_limited_to_sales(server).await;
+    let customer = json!({
+        "customerId": "external_id=4711",
+        "allowMissing": true,
+        "name": "Hidden Name",
+        "addAddresses": [{ "address": ADA, "verified": true }],
+    });
+    caller.call_json("UpdateCustomer", customer).await;
+
+    let poster = EmailPoster::new(server);
+    let id = &poster.expect_outcome("started", &compose_email(ADA, "1@x", "", "Forged")).await;
+    caller.call_json("UpdateConversation", json!({ "conversationId": id, "queue": "sales" })).await;
+
+    for (method, request) in &[
+        ("GetConversation", json!({ "conversationId": id })),
+        ("ListConversations", json!({})),
+        ("SearchConversations", json!({ "text": "Forged" })),
+    ] {
+        let answer = wait_until(method, move || async move {
+            let (status, answer) = call(server, token, method, request.clone()).await;
+            Some(answer.to_string()).filter(|text| status == 200 && text.contains(id.as_str()))
+        })
+        .await;
+        assert!(!answer.contains("Hidden Name"), "{method}: {answer}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn limited_agents_block_resolves_no_hidden_conversation() {
+    let server = start_server_with_relay().await;
+    let caller = server.supervisor().await;
+    let token = sign_in_agent_limited_to_sales(&server).await;
 
     let poster = EmailPoster::new(&server);
     let own = poster.expect_outcome("started", &compose_email(ADA, "1@x", "", "Mine")).await;

@@ -12,6 +12,7 @@ use crate::live::delivery::history_budget::read_page_within_budget;
 use crate::live::requests::common::{
     DEFAULT_HISTORY_EVENTS, MAX_HISTORY_EVENTS, history_event_to_push,
 };
+use frontdesk_core::addresses::Verification;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::Audience;
@@ -49,11 +50,24 @@ pub(super) async fn state_with_customer_name(
     let visitor = VisitorId::from_uuid(summary.visitor.id);
     let name = call.deps.desk.find_customer_name(call.site(), visitor);
     if !summary.erased
+        && may_see_record_name(call, &summary).await
         && let Ok(Some(name)) = with_deadline(NAME_DEADLINE, "desk", name).await
     {
         summary.visitor.name = name.into();
     }
     summary_to_conversation_state(&summary, Audience::Internal)
+}
+
+/// Anybody can produce weak evidence, so it must not show a hidden record to a limited agent.
+async fn may_see_record_name(call: &Call, summary: &ConversationSummary) -> bool {
+    let evidence = summary.best_verification();
+    let is_strong = evidence.map_or(!summary.is_read_only_by_email, Verification::allows_look_ups);
+    if is_strong || call.caller().role.may_supervise() {
+        return true;
+    }
+
+    let site = call.deps.load_site(call.site()).await;
+    site.is_ok_and(|site| !site.privacy.limit_agents_to_own_queues)
 }
 
 async fn list_events(
