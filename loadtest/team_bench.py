@@ -138,7 +138,7 @@ def measure_team(kind, options, build, generator, agents):
         if history := round(options.history * scale):
             fill_history(server, kind(server), history)
         file = server.write_scenario(scenario)
-        saved = options.out / f"{build.name}-{kind.__name__.lower()}-{agents}"
+        saved = options.out / f"{workspace}-{kind.__name__.lower()}-{agents}"
         arguments = [f"--agents={agents}", f"--staff-source-ip={OFFICE_IP}", f"--html={saved}.html"]
         report, phases = bench.run_and_sample(server.memory_of_roles, server, generator, file, *arguments)
         Path(f"{saved}.json").write_text(json.dumps(report))
@@ -184,7 +184,7 @@ def draw_cores_against_agents(table):
         name, _, figure = row.partition(": ")
         if name.startswith("cluster:") and figure in (CORES, CORES_WITHOUT):
             for build, [cores] in cells.items():
-                lines.setdefault(Path(build).name + figure.removeprefix(CORES), []).append((int(name.split(":")[1]), cores))
+                lines.setdefault(build + figure.removeprefix(CORES), []).append((int(name.split(":")[1]), cores))
     points = [point for line in lines.values() for point in line] or [(1, 1)]
     most_agents, most_cores = (math.ceil(max(values)) for values in zip(*points))
     x = lambda agents: round(50 + 540 * agents / most_agents)
@@ -197,9 +197,9 @@ def draw_cores_against_agents(table):
     for n, (label, line) in enumerate(sorted(lines.items())):
         colour, dash = ["#0072b2", "#d55e00", "#009e73"][n // 2 % 3], f'stroke-dasharray="{n % 2 * 5}"'
         path = " ".join(f"{x(agents)},{y(cores)}" for agents, cores in sorted(line))
-        shapes.append(f'<path d="M{path} M370 {250 + 16 * n}h25" fill="none" stroke="{colour}" stroke-width="2" {dash}/>')
+        shapes.append(f'<path d="M{path} M290 {250 + 16 * n}h25" fill="none" stroke="{colour}" stroke-width="2" {dash}/>')
         shapes += [f'<circle cx="{x(agents)}" cy="{y(cores)}" r="3" fill="{colour}"/>' for agents, cores in line]
-        shapes.append(f'<text x="402" y="{254 + 16 * n}">{label}</text>')
+        shapes.append(f'<text x="322" y="{254 + 16 * n}">{label}</text>')
     opening = '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 640 360" font-family="sans-serif" font-size="13">'
     return "\n".join([opening, *shapes, "</svg>\n"])
 

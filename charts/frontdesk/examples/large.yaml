@@ -1,5 +1,5 @@
-# Additions to production.yaml for about 100,000 chats at once. The handbook's page "Size a cluster"
-# says what PostgreSQL and Redis need.
+# Additions to production.yaml for up to 5,000 agents, or 100,000 chats at once. These sizes are
+# extrapolated. The handbook's page "Size a cluster" says from what, and what PostgreSQL and Redis need.
 #
 #   helm install … -f production.yaml -f large.yaml
 presence: &medium

@@ -1,4 +1,4 @@
-# For about ten thousand visitors and agents at once. It expects PostgreSQL, Redis, a Gateway (Gateway
+# A start for 1,000 agents and 10,000 visitors at once. It expects PostgreSQL, Redis, a Gateway (Gateway
 # API), KEDA, the Prometheus operator and Grafana. Replace all names and addresses with yours.
 image:
   registry: images.example
