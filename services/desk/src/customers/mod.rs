@@ -215,14 +215,18 @@ pub(crate) async fn require_right_to_vouch(call: &Call) -> Result<(), DeskError>
     find_queue_limit(call).await?.map_or(Ok(()), |_| Err(DeskError::Forbidden(reason.into())))
 }
 
-/// Checks no rights.
+/// A hidden record counts as none, or a list would tell which addresses and ids belong together.
 pub(crate) async fn visitors_of_customer(
     call: &Call,
     customer_id: &str,
 ) -> Result<Vec<VisitorId>, DeskError> {
     let visitor = parse_customer_id(call.site(), customer_id)?;
-    let record = call.desk.store.find_customer(call.site(), visitor).await?;
-    Ok(record.map_or(vec![visitor], |record| record.visitors.into_iter().collect()))
+    match call.desk.store.find_customer(call.site(), visitor).await? {
+        Some(record) if may_see_customer(call, &record).await? => {
+            Ok(record.visitors.into_iter().collect())
+        }
+        _ => Ok(vec![visitor]),
+    }
 }
 
 /// A new conversation would show the customer's record to its author.

@@ -267,6 +267,11 @@ async fn forged_email_shows_a_limited_agent_no_hidden_name() {
         .await;
         assert!(!answer.contains("Hidden Name"), "{method}: {answer}");
     }
+
+    let guess = json!({ "customerId": "external_id=4711" });
+    assert_eq!(caller.call_json("ListConversations", guess.clone()).await["totalSize"], 1);
+    let (status, answer) = call(server, token, "ListConversations", guess).await;
+    assert!(status == 200 && !answer.to_string().contains(id.as_str()), "{answer}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
