@@ -73,7 +73,8 @@ async fn pushed_list_loses_rows_that_the_agent_may_no_longer_see() {
     assert_eq!((push.list_id, push.is_snapshot), (7, false));
     assert_eq!(push.rows[0].conversation.as_ref().unwrap().conversation_id, id);
 
-    let mut colleague = server.connect_online_agent(Transport::Grpc, 1).await;
+    let mut colleague = server.connect_supervisor(Transport::Grpc).await;
+    colleague.set_status(AgentStatus::Online).await;
     colleague.wait_for_offer_and_accept(&id).await;
     assert_eq!(agent.wait_for_push("the chat is private", &has_removal).await.removed_ids, [id]);
 

@@ -7,9 +7,10 @@ use crate::follow::EventBatch;
 use crate::signed_requests::{DeliveryError, send_request};
 use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
+use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::health::{HealthKind, HealthSubject};
-use frontdesk_core::ids::{AgentId, SiteId, VisitorId};
+use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::push::{PushKey, PushRecipients, PushSubscription};
 use frontdesk_core::push_plan::{PUSH_LIFETIME, PlannedPush};
 use frontdesk_core::time::Timestamp;
@@ -79,17 +80,16 @@ impl PushSubscriber {
         push: &PlannedPush,
     ) -> Result<String, ApiError> {
         let site = &batch.site.id;
-        let visitor = &batch.summary.visitor;
-        let record = self.context.store.find_customer(site, VisitorId::from_uuid(visitor.id)).await;
-        let record = record.map_err(store_error_to_api_error)?;
-        let shows_all = !batch.site.privacy.limit_agents_to_own_queues;
-        let record = record.filter(|record| shows_all || record.is_opened_by(&batch.summary));
-        let customer = record.as_ref().map_or(&*visitor.name, |record| record.display_name());
+        let is_limited = batch.site.privacy.limit_agents_to_own_queues;
+        let mut named = [ConversationSummary::clone(&batch.summary)];
+        let naming = self.context.store.apply_customer_names(site, &mut named, is_limited);
+        naming.await.map_err(store_error_to_api_error)?;
+        let customer = &*named[0].visitor.name;
         let shorten = |text: &str| text.chars().take(MAX_TEXT_CHARS).collect::<String>();
         let payload = serde_json::json!({
             "occasion": push.occasion,
             "conversationId": batch.summary.id.to_string(),
-            "visitorId": visitor.id.to_string(),
+            "visitorId": batch.summary.visitor.id.to_string(),
             "name": shorten(push.author.as_deref().unwrap_or(customer)),
             "text": shorten(&push.text),
         });

@@ -4,7 +4,7 @@ use crate::CourierContext;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::conversation::email_facts::{FOLDED, SUBJECT};
-use frontdesk_core::ids::{AgentId, ConversationId, Seq, VisitorId};
+use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::search::{
     ExcerptFinder, ExcerptPart, IndexPosition, IndexQuery, searchable_text,
@@ -59,19 +59,10 @@ impl<'r> HitReader<'r> {
         &self,
         summaries: &mut [ConversationSummary],
     ) -> Result<(), ApiError> {
-        let visitors = Vec::from_iter(summaries.iter().map(|s| VisitorId::from_uuid(s.visitor.id)));
-        let records = self.context.store.find_customers_of_visitors(&self.reader.site, &visitors);
-        let records = records.await.map_err(store_error_to_api_error)?;
-
-        for (summary, visitor) in summaries.iter_mut().zip(&visitors) {
-            if let Some(record) = records.get(visitor)
-                && !summary.erased
-                && (self.queues.0.is_empty() || record.is_opened_by(summary))
-            {
-                summary.visitor.name = record.display_name().into();
-            }
-        }
-        Ok(())
+        let is_limited = !self.queues.0.is_empty();
+        let naming =
+            self.context.store.apply_customer_names(&self.reader.site, summaries, is_limited);
+        naming.await.map_err(store_error_to_api_error)
     }
 
     pub(super) async fn find_page(

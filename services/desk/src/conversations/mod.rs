@@ -72,11 +72,10 @@ async fn create_conversation(
     };
 
     // The courier would do this a moment later, but the caller may ask for the customer at once.
-    if let Some(record) = call.desk.store.link_customer(&summary, &[]).await?
-        && (record.is_opened_by(&summary) || find_queue_limit(&call).await?.is_none())
-    {
-        summary.visitor.name = record.display_name().into();
-    }
+    call.desk.store.link_customer(&summary, &[]).await?;
+    let is_limited = find_queue_limit(&call).await?.is_some();
+    let named = std::slice::from_mut(&mut summary);
+    call.desk.store.apply_customer_names(call.site(), named, is_limited).await?;
     Ok(summary_to_conversation_state(&summary, Audience::Internal))
 }
 

@@ -174,19 +174,8 @@ pub(crate) async fn apply_visible_names(
     summaries: &mut [ConversationSummary],
 ) -> Result<(), DeskError> {
     let config = context.desk.find_site_config(site).await?;
-    let shows_all = config.is_some_and(|config| !config.privacy.limit_agents_to_own_queues);
-    let visitors = Vec::from_iter(summaries.iter().map(|s| VisitorId::from_uuid(s.visitor.id)));
-    let records = context.desk.store.find_customers_of_visitors(site, &visitors).await?;
-
-    for (summary, visitor) in summaries.iter_mut().zip(&visitors) {
-        if let Some(record) = records.get(visitor)
-            && !summary.erased
-            && (shows_all || record.is_opened_by(summary))
-        {
-            summary.visitor.name = record.display_name().into();
-        }
-    }
-    Ok(())
+    let is_limited = config.is_none_or(|config| config.privacy.limit_agents_to_own_queues);
+    Ok(context.desk.store.apply_customer_names(site, summaries, is_limited).await?)
 }
 
 /// For a change that affects all conversations of the customer.

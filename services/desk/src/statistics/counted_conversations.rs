@@ -42,7 +42,8 @@ pub(super) async fn list_counted_conversations(
     }
     let mut summaries = load_summaries(&call, call.site(), ids).await?;
     summaries.retain(|summary| !summary.erased);
-    call.desk.store.apply_customer_names(call.site(), &mut summaries).await?;
+    let is_limited = !call.caller.role.may_supervise();
+    call.desk.store.apply_customer_names(call.site(), &mut summaries, is_limited).await?;
 
     let mut conversations = Vec::new();
     for share in &found {

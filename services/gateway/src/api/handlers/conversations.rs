@@ -12,7 +12,6 @@ use crate::live::delivery::history_budget::read_page_within_budget;
 use crate::live::requests::common::{
     DEFAULT_HISTORY_EVENTS, MAX_HISTORY_EVENTS, history_event_to_push,
 };
-use frontdesk_core::addresses::Verification;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::Audience;
@@ -47,27 +46,30 @@ pub(super) async fn state_with_customer_name(
     call: &Call,
     mut summary: ConversationSummary,
 ) -> v1::ConversationState {
-    let visitor = VisitorId::from_uuid(summary.visitor.id);
-    let name = call.deps.desk.find_customer_name(call.site(), visitor);
+    let name = with_deadline(NAME_DEADLINE, "desk", find_visible_name(call, &summary)).await;
     if !summary.erased
-        && may_see_record_name(call, &summary).await
-        && let Ok(Some(name)) = with_deadline(NAME_DEADLINE, "desk", name).await
+        && let Ok(Some(name)) = name
     {
         summary.visitor.name = name.into();
     }
     summary_to_conversation_state(&summary, Audience::Internal)
 }
 
-/// Anybody can produce weak evidence, so it must not show a hidden record to a limited agent.
-async fn may_see_record_name(call: &Call, summary: &ConversationSummary) -> bool {
-    let evidence = summary.best_verification();
-    let is_strong = evidence.map_or(!summary.is_read_only_by_email, Verification::allows_look_ups);
-    if is_strong || call.caller().role.may_supervise() {
-        return true;
+/// An agent who may be limited to queues gets the name that lists show.
+async fn find_visible_name(
+    call: &Call,
+    summary: &ConversationSummary,
+) -> Result<Option<String>, ApiError> {
+    let site = call.site();
+    let is_limited = !call.caller().role.may_supervise()
+        && call.deps.load_site(site).await?.privacy.limit_agents_to_own_queues;
+    if !is_limited {
+        let visitor = VisitorId::from_uuid(summary.visitor.id);
+        return call.deps.desk.find_customer_name(site, visitor).await;
     }
 
-    let site = call.deps.load_site(call.site()).await;
-    site.is_ok_and(|site| !site.privacy.limit_agents_to_own_queues)
+    let mut entries = call.deps.desk_api.load_list_entries(site, vec![summary.id]).await?;
+    Ok(entries.pop().and_then(|entry| entry.state.visitor).map(|visitor| visitor.name))
 }
 
 async fn list_events(

@@ -81,16 +81,21 @@ impl DeskDatabase {
         Ok(found.into_iter().collect())
     }
 
-    /// Gives each visitor the name of their record. Only the staff may see the result.
+    /// Gives each visitor the name of their record. Only the staff may see the result. If a
+    /// reader may be limited to queues, the conversation must open the record.
     pub async fn apply_customer_names(
         &self,
         site: &SiteId,
         summaries: &mut [ConversationSummary],
+        is_reader_limited: bool,
     ) -> StoreResult<()> {
         let ids = Vec::from_iter(summaries.iter().map(|s| VisitorId::from_uuid(s.visitor.id)));
         let records = self.find_customers_of_visitors(site, &ids).await?;
         for (summary, visitor) in summaries.iter_mut().zip(&ids) {
-            if let Some(record) = records.get(visitor).filter(|_| !summary.erased) {
+            if let Some(record) = records.get(visitor)
+                && !summary.erased
+                && (!is_reader_limited || record.is_opened_by(summary))
+            {
                 summary.visitor.name = record.display_name().into();
             }
         }
