@@ -16,6 +16,7 @@ const registry = createFileRegistry(fromJsonString(FileDescriptorSetSchema, desc
 
 /** A message has no meaning without these members, so a server always writes them. */
 const REQUIRED_MEMBERS = new Set([
+  "conversation",
   "conversationId",
   "offerId",
   "seq",
