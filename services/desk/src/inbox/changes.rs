@@ -37,14 +37,19 @@ fn read_indexed_row(row: &mut Row) -> StoreResult<(ConversationId, IndexedRow)> 
 }
 
 impl DeskStore {
+    /// The time of the site's last change, in microseconds.
+    pub(super) async fn read_list_clock(&self, site: &SiteId) -> StoreResult<i64> {
+        let clock = sql!("SELECT changed_at FROM inbox_clocks WHERE site = $1", site);
+        Ok(self.fetch_optional(clock, Row::read::<i64>).await?.unwrap_or(0))
+    }
+
     /// Each query reads a short range of one index, so none waits with the long reads.
     pub(crate) async fn read_list_changes(
         &self,
         site: &SiteId,
         cursor: ListCursor,
     ) -> StoreResult<ListChanges> {
-        let clock = sql!("SELECT changed_at FROM inbox_clocks WHERE site = $1", site);
-        let changed_until: i64 = self.fetch_optional(clock, Row::read).await?.unwrap_or(0);
+        let changed_until = self.read_list_clock(site).await?;
         let mut changes = ListChanges { changed_until, ..ListChanges::default() };
 
         if let Some(after) = cursor.changed_after.filter(|after| *after < changed_until) {

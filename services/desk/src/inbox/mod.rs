@@ -126,7 +126,8 @@ async fn find_indexed_rows(
     let mut open = index.open_list(caller, &list.filter, sorting_from_proto(list.order));
     let rows = index.first_rows(&open, size as usize + 1);
     let positions = rows.iter().map(|row| row.position()).collect();
-    Ok(Some(UnresolvedRows { positions, total: index.count_rows(&mut open) }))
+    let changed_until = index.next_cursor(false).changed_after.unwrap_or(0);
+    Ok(Some(UnresolvedRows { positions, changed_until, total: index.count_rows(&mut open) }))
 }
 
 /// The list that a request describes, as its caller may see it.

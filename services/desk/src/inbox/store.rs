@@ -91,6 +91,8 @@ impl InboxPage {
 /// The unresolved conversations of a page, and one more.
 pub(super) struct UnresolvedRows {
     pub(super) positions: Vec<ListPosition>,
+    /// They have all changes up to this time, in microseconds.
+    pub(super) changed_until: i64,
     /// Of all pages. Only on the first page.
     pub(super) total: u32,
 }
@@ -122,6 +124,13 @@ impl InboxList<'_> {
     ) -> StoreResult<InboxPage> {
         let start = after.unwrap_or(position_at(i64::MAX));
         let mut page = InboxPage::default();
+        let unresolved = match indexed {
+            None if self.filter.visitors.is_none() => {
+                Some(self.find_unresolved(after, size).await?)
+            }
+            indexed => indexed,
+        };
+
         // The first page reads further, in order to count.
         let wanted = if after.is_none() { MAX_COUNTED_RESOLVED } else { size } + 1;
         let (mut found, read_from) = match &self.filter.visitors {
@@ -132,19 +141,41 @@ impl InboxList<'_> {
             page.total = MAX_COUNTED_RESOLVED.min(found.len() as u32);
             page.is_total_capped = found.len() as u32 > page.total || read_from.is_some();
         }
-        if self.filter.visitors.is_none() {
-            let UnresolvedRows { positions, total } = match indexed {
-                Some(rows) => rows,
-                None => self.find_unresolved(after, size).await?,
-            };
+        if let Some(UnresolvedRows { mut positions, changed_until, total }) = unresolved {
             page.total += total;
+            positions.extend(self.find_moved(changed_until, start).await?);
             found.extend(positions.into_iter().filter(|position| Some(*position) > read_from));
         }
 
         page.rows = found.iter().rev().take(size as usize).copied().collect();
         page.next_page =
             page.rows.last().copied().filter(|_| found.len() > size as usize).or(read_from);
+        if after.is_none() && page.next_page.is_none() {
+            page.total = page.rows.len() as u32;
+        }
         Ok(page)
+    }
+
+    /// A conversation that is reopened between the reads of unresolved and resolved rows is in
+    /// neither. This finds it among the changes since the first read.
+    async fn find_moved(&self, since: i64, after: ListPosition) -> StoreResult<Vec<ListPosition>> {
+        if !self.filter.includes_resolved() {
+            return Ok(Vec::new());
+        }
+        let until = self.store.read_list_clock(self.site).await?;
+        if until <= since {
+            return Ok(Vec::new());
+        }
+
+        let select = list_sql!(
+            self,
+            "SELECT started_at, conversation FROM inbox /*sqlite INDEXED BY inbox_changes*/
+            WHERE site = $1 AND changed_at > $10 AND {MATCHES}
+            ORDER BY changed_at LIMIT {MAX_READ_CHANGES}",
+            since
+        );
+        let changed = self.store.fetch_all(select, read_position).await?;
+        Ok(changed.into_iter().filter(|position| *position < after).collect())
     }
 
     pub(super) async fn find_unresolved(
@@ -152,6 +183,7 @@ impl InboxList<'_> {
         after: Option<ListPosition>,
         size: u32,
     ) -> StoreResult<UnresolvedRows> {
+        let changed_until = self.store.read_list_clock(self.site).await?;
         let start = after.unwrap_or(position_at(i64::MAX));
         let select = list_sql!(
             self,
@@ -171,7 +203,7 @@ impl InboxList<'_> {
             count if count <= size => count,
             _ => self.count_unresolved().await?,
         };
-        Ok(UnresolvedRows { positions, total })
+        Ok(UnresolvedRows { positions, changed_until, total })
     }
 
     async fn find_of_visitors(

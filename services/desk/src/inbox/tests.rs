@@ -26,6 +26,7 @@ use uuid::Uuid;
 
 frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     lists_agree_with_their_definitions,
+    conversation_that_is_reopened_during_a_call_is_listed,
     index_agrees_with_the_sql_after_random_changes,
     alert_keeps_its_time_and_reaches_the_responsible_people,
     count_stops_after_a_thousand_resolved_conversations,
@@ -266,6 +267,18 @@ async fn index_agrees_with_the_sql_after_random_changes(desk: &mut TestStore) {
             assert_eq!(Vec::from_iter(found), truth.alerts, "{round} {reader:?}");
         }
     }
+}
+
+async fn conversation_that_is_reopened_during_a_call_is_listed(desk: &mut TestStore) {
+    let mut summaries = add_summaries(desk, 1).await;
+    let list = open_list(desk, json!({}));
+    let unresolved = list.find_unresolved(None, 7).await.unwrap();
+
+    summaries[0].phase = ConversationPhase::Inbox;
+    write_rows(desk, &summaries, 9_001).await;
+    let page = list.find_page(None, 7, Some(unresolved)).await.unwrap();
+
+    assert_eq!((page.rows.len(), page.total), (1, 1));
 }
 
 async fn count_stops_after_a_thousand_resolved_conversations(desk: &mut TestStore) {
