@@ -5,7 +5,10 @@
 pub(crate) mod tests;
 
 use crate::api::{Call, Handlers, parse_optional};
-use crate::customers::{find_or_create_customer, find_queue_limit, reject_hidden_customer};
+use crate::customers::{
+    find_or_create_customer, find_queue_limit, reject_hidden_customer,
+    require_right_to_add_conversations,
+};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::addresses::ClaimedAddress;
@@ -170,6 +173,7 @@ async fn choose_visitor(
         return choose_owner_of_address(call, to.as_str(), name).await;
     }
 
+    require_right_to_add_conversations(call, &found.record).await?;
     let given = address.map(|address| Arc::<str>::from(address.as_str()));
     let name = found.record.name;
     let address = given.or(found.email.map(|e| e.as_str().into()));

@@ -6,7 +6,7 @@ use super::{
     DEFAULT_PAGE_LIMIT, EXTERNAL_ID_PREFIX, MAX_PAGE_LIMIT, NO_CUSTOMER, began_with_claimed_email,
     find_queue_limit, list_conversations_of_record, list_latest_conversations,
     load_visible_customer, may_see_customer, parse_customer_id, reject_partly_hidden_customer,
-    require_right_to_vouch, retain_visible,
+    require_right_to_add_conversations, require_right_to_vouch, retain_visible,
 };
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
@@ -141,8 +141,10 @@ async fn merge_customer(
             return Ok(customer_record_to_proto(&other));
         }
 
-        reject_partly_hidden_customer(&call, &kept).await?;
-        reject_partly_hidden_customer(&call, &other).await?;
+        for record in [&kept, &other] {
+            reject_partly_hidden_customer(&call, record).await?;
+            require_right_to_add_conversations(&call, record).await?;
+        }
         if [&kept, &other].iter().all(|one| {
             !one.verified_visitors(call.site()).is_empty() || one.has_unconfirmed_owner()
         }) {

@@ -106,6 +106,29 @@ async fn limited_agent_neither_opens_nor_changes_a_hidden_customer_by_email() {
 }
 
 #[tokio::test]
+async fn limited_agent_adds_no_conversation_to_an_unchecked_sender() {
+    let api = start_api().await;
+    let alex = limit_agent_to_sales(&api).await;
+    api.chats.receive_email(ADA, SenderCheck::Unverified, "sales");
+    let customer_id = format!("email={ADA}");
+    let form_of = |customer: Value| -> v1::CreateConversationRequest {
+        let kind = "FIRST_MESSAGE_KIND_FORM";
+        let form = json!({ "kind": kind, "customer": customer, "text": "Help", "queue": "sales" });
+        from_value(form).unwrap()
+    };
+
+    let form = form_of(json!({ "customerId": customer_id }));
+    let added = api.call_with(form, |call| call.caller = alex.clone()).await;
+    assert!(matches!(added, Err(ApiError::Forbidden(_))), "{added:?}");
+
+    let other = api.call(form_of(json!({ "email": EVE }))).await.unwrap();
+    let other_customer_id = other.visitor.unwrap().id;
+    let merge = v1::MergeCustomerRequest { customer_id, other_customer_id };
+    let merged = api.call_with(merge, |call| call.caller = alex.clone()).await;
+    assert!(matches!(merged, Err(ApiError::Forbidden(_))), "{merged:?}");
+}
+
+#[tokio::test]
 async fn staffs_word_verifies_the_conversation_and_can_be_withdrawn() {
     let api = start_api().await;
     let visitor = VisitorId::from_uuid(uuid::Uuid::now_v7());

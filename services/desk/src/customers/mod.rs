@@ -204,6 +204,21 @@ pub(crate) async fn require_right_to_vouch(call: &Call) -> Result<(), DeskError>
     find_queue_limit(call).await?.map_or(Ok(()), |_| Err(DeskError::Forbidden(reason.into())))
 }
 
+/// Anybody can create a record with a relayed or unchecked email. A form or a chat that a limited
+/// agent adds to it would keep it visible after the address's owner has arrived.
+pub(crate) async fn require_right_to_add_conversations(
+    call: &Call,
+    record: &CustomerRecord,
+) -> Result<(), DeskError> {
+    let evidence = record.verified_addresses().map(VerifiedAddress::verification).max();
+    let is_weak = evidence.map_or(record.has_unconfirmed_owner(), |best| !best.allows_look_ups());
+    if is_weak && record.external_id.is_empty() && find_queue_limit(call).await?.is_some() {
+        let reason = "nothing has checked this customer's address; ask a supervisor";
+        return Err(DeskError::Forbidden(reason.into()));
+    }
+    Ok(())
+}
+
 /// A hidden record counts as none, or a list would tell which addresses and ids belong together.
 pub(crate) async fn visitors_of_customer(
     call: &Call,
