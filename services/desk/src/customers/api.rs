@@ -173,11 +173,15 @@ async fn try_edits(
     let site = call.site();
     let mut record = old.clone();
     apply_edits(site, &mut record, request)?;
+    // This also strengthens an address that the record has, and verifies it in a conversation.
+    if request.add_addresses.iter().any(|added| added.verified) {
+        require_right_to_vouch(call).await?;
+    }
     check_new_identities(call, &old, &record).await?;
     if record.verified_visitors(site) != old.verified_visitors(site) {
         check_edit_from_conversation(call, &old, &record, &request.conversation_id).await?;
     }
-    if !request.remove_addresses.is_empty() {
+    if !request.remove_addresses.is_empty() || record.external_id != old.external_id {
         reject_partly_hidden_customer(call, &old).await?;
     }
 

@@ -129,6 +129,26 @@ async fn limited_agent_adds_no_conversation_to_an_unchecked_sender() {
 }
 
 #[tokio::test]
+async fn limited_agent_does_not_strengthen_an_unchecked_address() {
+    let api = start_api().await;
+    let alex = limit_agent_to_sales(&api).await;
+    api.chats.receive_email(ADA, SenderCheck::Unverified, "sales");
+    let read = v1::GetCustomerRequest { customer_id: format!("email={ADA}") };
+    let before = api.call(read.clone()).await.unwrap().addresses;
+
+    let vouch = edit_of_ada(json!({ "addAddresses": [{ "address": ADA, "verified": true }] }));
+    let vouched = api.call_with(vouch, |call| call.caller = alex.clone()).await;
+    assert!(matches!(vouched, Err(ApiError::Forbidden(_))), "{vouched:?}");
+
+    let kind = "FIRST_MESSAGE_KIND_WIDGET";
+    let message = json!({ "kind": kind, "customer": { "email": ADA }, "text": "Hello" });
+    let message: v1::CreateConversationRequest = from_value(message).unwrap();
+    api.call_with(message, |call| call.caller = alex.clone()).await.unwrap_err();
+
+    assert_eq!(api.call(read).await.unwrap().addresses, before);
+}
+
+#[tokio::test]
 async fn staffs_word_verifies_the_conversation_and_can_be_withdrawn() {
     let api = start_api().await;
     let visitor = VisitorId::from_uuid(uuid::Uuid::now_v7());

@@ -248,9 +248,13 @@ pub(crate) async fn find_or_create_customer(
     call: &Call,
     reference: &v1::CustomerReference,
 ) -> Result<ReferencedCustomer, DeskError> {
-    let facts = read_customer_reference(call, reference, false).await?;
+    let mut facts = read_customer_reference(call, reference, false).await?;
     if find_queue_limit(call).await?.is_some() {
         load_visible_customer(call, &facts.visitor.to_string()).await?;
+        // Their word must not strengthen the evidence for an address.
+        for address in &mut facts.addresses {
+            *address = CustomerAddress::Claimed(address.claim().clone());
+        }
     }
     store_referenced_customer(call, &facts).await
 }
