@@ -192,6 +192,26 @@ async fn no_correction_hands_over_the_owners_words_or_comes_from_a_key() {
 }
 
 #[tokio::test]
+async fn claimed_email_takes_no_other_address_after_a_message_through_its_link() {
+    for (has_replied, expected) in [(false, EVE), (true, "")] {
+        let api = start_api().await;
+        let id = api.chats.receive_email(ADA, SenderCheck::Claimed, "general");
+        let visitor = VisitorId::from_uuid(api.chats.role.summary(id).visitor.id);
+        if has_replied {
+            api.chats.apply_visitor_command(id, visitor, &frontdesk_fakes::new_message("My IBAN"));
+        }
+
+        for (field, address) in [("removeAddresses", ADA), ("addAddresses", EVE)] {
+            let mut edit = edit_of_ada(json!({ field: [{ "address": address }] }));
+            edit.customer_id = visitor.to_string();
+            api.call(edit).await.unwrap();
+        }
+
+        assert_eq!(recipient_of(&api, id), expected);
+    }
+}
+
+#[tokio::test]
 async fn weak_evidence_changes_no_verified_address() {
     let api = start_api().await;
     api.chats.receive_email(ADA, SenderCheck::Unverified, "general");

@@ -78,15 +78,14 @@ pub(super) async fn has_owner_written(
     call: &Call,
     summary: &ConversationSummary,
 ) -> Result<bool, DeskError> {
-    let evidence = summary.best_verification();
-    if evidence > Some(Verification::Staff) {
+    if summary.best_verification() > Some(Verification::Staff) {
         return Ok(true);
     }
 
     let mut next = Some(Seq::ZERO);
     while let Some(after) = next {
         let page = call.sessions.scan_event_page(summary.id, Audience::Public, after).await?;
-        if page.events.iter().any(|event| has_other_evidence(event, evidence)) {
+        if page.events.iter().any(|event| has_other_evidence(event, summary)) {
             return Ok(true);
         }
         next = page.next_page;
@@ -95,10 +94,13 @@ pub(super) async fn has_owner_written(
 }
 
 /// Whether a customer's message came in another way than the conversation's address did.
-fn has_other_evidence(event: &v1::Event, evidence: Option<Verification>) -> bool {
+fn has_other_evidence(event: &v1::Event, summary: &ConversationSummary) -> bool {
     let Some(v1::event::Body::Message(message)) = &event.body else { return false };
     let own = message.origin.as_ref().and_then(|own| Verification::from_proto(own.verification()));
-    own != evidence && event.by.as_ref().is_some_and(|by| by.kind() == v1::ParticipantKind::Visitor)
+    let came_through_link = message.origin.is_none() && !summary.is_readable_in_widget();
+
+    (came_through_link || own != summary.best_verification())
+        && event.by.as_ref().is_some_and(|by| by.kind() == v1::ParticipantKind::Visitor)
 }
 
 /// Verifies the conversation's address if the request vouches for it, or makes it a claim again.
