@@ -75,7 +75,7 @@ async fn flood_of_questions_is_bounded_and_displaces_nobody() {
         ServerOptions::default().with_setting("gateway.limits.site_left_anonymous_chats", cap);
     let server = start_configured_server(options, DOCUMENT).await;
     let supervisor = server.supervisor().await;
-    let jwt = customer_jwt(&create_secret(&server, &[]), "ada");
+    let secret = create_secret(&server, &[]);
 
     let pushes = PushCounter::start().await.unwrap();
     let agent = server.caller(&server.sign_in(&server.agent_account(0)).await.token);
@@ -86,6 +86,7 @@ async fn flood_of_questions_is_bounded_and_displaces_nobody() {
 
     let flood = async {
         let last = ask_and_leave(&server, visitors).await;
+        let jwt = customer_jwt(&secret, "ada");
         let (mut customer, _) = connect_visitor(&server, &jwt, "").await;
         let verified = customer.start_conversation("The tea was mouldy").await.conversation_id;
         drop(customer);
