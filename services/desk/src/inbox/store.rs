@@ -93,7 +93,7 @@ pub(super) struct UnresolvedRows {
     pub(super) positions: Vec<ListPosition>,
     /// They have all changes up to this time, in microseconds.
     pub(super) changed_until: i64,
-    /// Of all pages. Only on the first page.
+    /// Counts the conversations of all pages. Only the first page sets it.
     pub(super) total: u32,
 }
 
