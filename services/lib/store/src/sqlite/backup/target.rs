@@ -9,9 +9,14 @@ use frontdesk_core::time::Timestamp;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use tokio::fs;
+use tokio::sync::Mutex;
 
 /// Holds a backup in the data folder while it is uploaded.
 const UPLOAD_FOLDER: &str = "backup-upload";
+
+/// The thread that makes or removes a backup holds this lock. The thread goes on if its caller is
+/// dropped, and a restarted caller must not take its files for the remains of a crash.
+static FOLDER_CHANGE: Mutex<()> = Mutex::const_new(());
 
 pub enum BackupTarget {
     Folder(PathBuf),
@@ -27,8 +32,9 @@ impl BackupTarget {
         }
     }
 
-    /// The names of everything in the target, also of what is no backup.
+    /// The names of everything in the target, also of what is no backup. Waits for a running copy.
     pub async fn list_names(&self) -> Result<Vec<String>, BackupError> {
+        drop(FOLDER_CHANGE.lock().await);
         let names = match self {
             Self::Folder(folder) => list_local_folder(folder).await,
             Self::Bucket(bucket) => bucket.list_folder("").await,
@@ -120,12 +126,24 @@ async fn back_up_into(
     let parent = folder.to_owned();
     let backup = folder.join(name);
     let data = data.to_owned();
-    let task = tokio::task::spawn_blocking(move || {
+    let copy = change_folder(move || {
         std::fs::create_dir_all(&parent).map_err(file_error(&parent))?;
         make::require_room_for_backup(&data, &parent).map_err(file_error(&parent))?;
         create_backup(&data, &backup, env!("CARGO_PKG_VERSION"), now)
     });
-    task.await.map_err(|panic| file_error(folder)(panic.into()))?
+    copy.await.map_err(file_error(folder))?
+}
+
+/// Runs `change` on another thread, after all earlier changes. Fails only if it panics.
+async fn change_folder<T: Send + 'static>(
+    change: impl FnOnce() -> T + Send + 'static,
+) -> io::Result<T> {
+    let guard = FOLDER_CHANGE.lock().await;
+    let thread = tokio::task::spawn_blocking(move || {
+        let _guard = guard;
+        change()
+    });
+    thread.await.map_err(io::Error::from)
 }
 
 pub(crate) async fn list_local_folder(folder: &Path) -> io::Result<Vec<String>> {
@@ -138,8 +156,12 @@ pub(crate) async fn list_local_folder(folder: &Path) -> io::Result<Vec<String>> 
 }
 
 async fn remove_local_backup(backup: &Path) -> io::Result<()> {
-    unless_missing(fs::remove_file(backup.join(MANIFEST_FILE_NAME)).await)?;
-    unless_missing(fs::remove_dir_all(backup).await).map(drop)
+    let backup = backup.to_owned();
+    let removal = change_folder(move || -> io::Result<()> {
+        unless_missing(std::fs::remove_file(backup.join(MANIFEST_FILE_NAME)))?;
+        unless_missing(std::fs::remove_dir_all(backup)).map(drop)
+    });
+    removal.await?
 }
 
 fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {

@@ -1,6 +1,6 @@
 //! Backups of a journal that is in use, and refused requests.
 
-use super::{BackupError, check_backup, create_backup, restore_backup};
+use super::{BackupError, BackupTarget, check_backup, create_backup, restore_backup};
 use crate::attachments::LocalAttachments;
 use crate::conformance::attachments::{read_stored_size, try_store_file};
 use crate::conformance::sample_data::{read_all_records, single_record_append};
@@ -10,6 +10,7 @@ use crate::sqlite::{DataFolder, SqliteJournal};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Epoch};
 use frontdesk_core::time::Timestamp;
+use futures::FutureExt as _;
 use std::fs::{self, OpenOptions};
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
@@ -77,6 +78,16 @@ async fn restored_journal_accepts_new_shard_owners() {
     assert_eq!(journal.append(single_record_append(CONVERSATION, 1, 5)).await, AppendOutcome::Ok);
     let files = LocalAttachments::open(restored.join("attachments")).unwrap();
     assert_eq!(read_stored_size(&files, 9).await, Some(4));
+}
+
+#[tokio::test]
+async fn target_waits_for_the_copy_of_a_dropped_caller() {
+    let server = BackupFixture::start().await;
+    let target = BackupTarget::Folder(server.path("backups"));
+
+    drop(target.add_backup(&server.path("data"), "first", Timestamp::ZERO).now_or_never());
+
+    assert_eq!(target.list_names().await.unwrap(), ["first"]);
 }
 
 fn change_file(path: &Path, edit: impl FnOnce(&mut Vec<u8>)) {
