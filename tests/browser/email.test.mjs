@@ -166,13 +166,19 @@ test("the agent unfolds a quotation, gets the original, and replies to all", asy
 });
 
 test("a reply that could not leave is sent again to the corrected address", async () => {
+  const form = await frontdesk.callAs("supervisor", "CreateConversation", {
+    kind: "FIRST_MESSAGE_KIND_FORM",
+    customer: { email: "mara@exmaple.org" },
+    text: "Has my lamp left?",
+  });
+  await pickConversation(agent, "Has my lamp left?");
   const edit = (field, address) =>
     frontdesk.callAs("supervisor", "UpdateCustomer", {
-      customerId: "email=mara.quill@example.com",
-      conversationId: agent.page.url().match(/[\da-f-]{36}/)[0],
+      customerId: form.visitor.id,
+      conversationId: form.conversationId,
       [field]: [{ address }],
     });
-  await edit("removeAddresses", "mara.quill@example.com");
+  await edit("removeAddresses", "mara@exmaple.org");
   await sendAgentMessage(agent, "The blue lamp is on its way.");
   const button = agent.page.getByRole("button", { name: "Send again" });
   await button.waitFor();

@@ -102,7 +102,9 @@ async fn backup_made_under_load_restores_all_conversations() {
     let restored_folder = folder.path().join("restored");
     let restored_path = restored_folder.display().to_string();
     let restore = ["restore", &backup_path, "--data", &restored_path];
-    expect_success(run_ctl_offline(&restore));
+    let output = run_ctl_offline(&restore);
+    assert!(String::from_utf8_lossy(&output.stderr).contains("their links work again"));
+    expect_success(output);
     assert_eq!(expect_failure(&restore, 2).lines().count(), 1);
     corrupt_file(&backup.join("journal.db"));
     let errors = expect_failure(&["backup", &backup_path, "--check"], 1);

@@ -8,7 +8,9 @@ use crate::follow::EventBatch;
 use crate::quoted_text::unquoted_lines;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::email_facts::{COLLEAGUE, SUBJECT};
-use frontdesk_core::conversation::{Activity, Command, CommandOutcome, EventBody, SenderCheck};
+use frontdesk_core::conversation::{
+    Activity, Command, CommandOutcome, ConversationSummary, Disclosure, EventBody, SenderCheck,
+};
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::principal::Origin;
 use frontdesk_rpc::ApiError;
@@ -20,7 +22,7 @@ const CODE_PREFIX: &str = "fd-";
 const CODE_LETTERS: usize = 60;
 const DAY_SECONDS: u64 = 86_400;
 
-struct CodeSigner<'a>(&'a CourierContext, &'a SiteId, &'static str);
+struct CodeSigner<'a>(&'a CourierContext, &'a SiteId, &'a str);
 
 impl CodeSigner<'_> {
     fn sign_code(&self, id: Uuid, expiry: u32) -> String {
@@ -37,16 +39,19 @@ impl CodeSigner<'_> {
     }
 
     fn verify_code(&self, code: &str) -> Result<Uuid, ApiError> {
-        let read_number = |start: usize, length| {
-            let letters = code.bytes().skip(CODE_PREFIX.len() + start).take(length);
-            letters.fold(0, |number, letter| (number << 4) | u128::from(letter.wrapping_sub(b'a')))
-        };
-        let id = Uuid::from_u128(read_number(0, 32));
-        let expiry = read_number(32, 8) as u32;
+        let (id, expiry) = read_id_and_expiry(code);
         let is_valid = is_same_secret(code, self.sign_code(id, expiry))
             && self.0.clock.now().as_millis() / 1_000 < u64::from(expiry);
         is_valid.then_some(id).ok_or_else(no_link)
     }
+}
+
+fn read_id_and_expiry(code: &str) -> (Uuid, u32) {
+    let read_number = |start: usize, length| {
+        let letters = code.bytes().skip(CODE_PREFIX.len() + start).take(length);
+        letters.fold(0, |number, letter| (number << 4) | u128::from(letter.wrapping_sub(b'a')))
+    };
+    (Uuid::from_u128(read_number(0, 32)), read_number(32, 8) as u32)
 }
 
 fn no_link() -> ApiError {
@@ -71,23 +76,39 @@ pub(super) fn open_file_link(
     CodeSigner(context, site, "file").verify_code(code).map(AttachmentId::from_uuid)
 }
 
-pub(super) fn create_customer_code(
+/// The signature covers the conversation's readers, so a change of them ends the code.
+fn customer_code_purpose(summary: &ConversationSummary) -> String {
+    format!("customer {}", summary.reader_history.changed_seq.get())
+}
+
+async fn load_joinable_summary(
+    context: &CourierContext,
+    id: ConversationId,
+) -> Result<ConversationSummary, ApiError> {
+    let summary = context.find_summary(id).await?;
+    summary.filter(|summary| summary.may_disclose(Disclosure::JoinCode)).ok_or_else(no_link)
+}
+
+pub(super) async fn create_customer_code(
     context: &CourierContext,
     site: &SiteId,
     id: ConversationId,
-) -> String {
-    CodeSigner(context, site, "customer").create_code(id.as_uuid(), 1)
+) -> Result<String, ApiError> {
+    let purpose = customer_code_purpose(&load_joinable_summary(context, id).await?);
+    Ok(CodeSigner(context, site, &purpose).create_code(id.as_uuid(), 1))
 }
 
-/// Merges the record of `visitor`, whose identity is proven, into that of the code's customer.
+/// Merges the record of `visitor`, whose identity is verified, into that of the code's customer.
 pub(super) async fn use_customer_code(
     context: &CourierContext,
     site: &SiteId,
     code: &str,
     visitor: VisitorId,
 ) -> Result<(), ApiError> {
-    let id = ConversationId::from_uuid(CodeSigner(context, site, "customer").verify_code(code)?);
-    let summary = context.find_summary(id).await?.filter(|s| !s.erased).ok_or_else(no_link)?;
+    let id = ConversationId::from_uuid(read_id_and_expiry(code).0);
+    let summary = load_joinable_summary(context, id).await?;
+    CodeSigner(context, site, &customer_code_purpose(&summary)).verify_code(code)?;
+
     let both = [VisitorId::from_uuid(summary.visitor.id), visitor];
     let now = context.clock.now();
     let mut attempts = ChangeAttempts::default();
@@ -147,7 +168,9 @@ pub(crate) async fn use_received_codes(
     let visitor = VisitorId::from_uuid(batch.summary.visitor.id);
     for event in &batch.events {
         let EventBody::Message { text, origin: Some(origin), .. } = &event.body else { continue };
+        // After a redirection, the sender may be another person than the visitor.
         if origin.sender_check == SenderCheck::Verified
+            && !batch.summary.reader_history.was_redirected
             && !origin.data.contains_key(COLLEAGUE)
             && !origin.data.contains_key("machine")
             && let Some(code) = find_own_code(origin.fact(SUBJECT), text)

@@ -243,7 +243,7 @@ impl Channels for ChannelEngine {
         site: &SiteId,
         conversation: ConversationId,
     ) -> Result<String, ApiError> {
-        Ok(links::create_customer_code(&self.context, site, conversation))
+        links::create_customer_code(&self.context, site, conversation).await
     }
 
     async fn use_customer_code(

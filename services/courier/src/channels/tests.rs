@@ -6,6 +6,7 @@ use crate::email::incoming::link_tests::build_context;
 use frontdesk_core::channels::ChannelConfig;
 use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::AttachmentId;
+use frontdesk_core::principal::Origin;
 use frontdesk_fakes::{TestClock, TestSite, at_second, demo_site};
 
 const DAY: u64 = 86_400;
@@ -46,7 +47,15 @@ async fn codes_expire_and_a_week_ends_a_conversation_but_not_the_check_for_repea
         );
     }
 
-    let code = links::create_customer_code(&context, &site, old.conversation);
+    let early = links::create_customer_code(&context, &site, old.conversation).await.unwrap();
+    for addresses in [vec!["eve@evil.example".parse().unwrap()], vec![]] {
+        let copies = Command::SetEmailCopies { addresses };
+        roles.sessions.apply_command(old.conversation, &Origin::System, &copies).unwrap();
+        let used = links::use_customer_code(&context, &site, &early, old.visitor).await;
+        assert!(used.is_err(), "the code has outlasted a change of the readers");
+    }
+
+    let code = links::create_customer_code(&context, &site, old.conversation).await.unwrap();
     let file = links::create_file_code(&context, &site, AttachmentId::from_uuid(uuid::Uuid::max()));
     for age in [DAY - 1, DAY, 30 * DAY - 1, 30 * DAY] {
         clock.set(at_second(7 * DAY + age));

@@ -2,13 +2,13 @@
 //! audit log must get only the names of settings.
 
 use crate::api::{Call, Handlers, parse_optional};
-use crate::customers::{began_with_claimed_email, find_queue_limit, require_right_to_vouch};
+use crate::customers::{find_queue_limit, require_right_to_vouch};
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::channels::{ChannelConfig, MAX_CHANNELS};
 use frontdesk_core::conversation::{
-    ConversationSummary, MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, is_messenger, is_valid_channel_name,
+    ConversationSummary, Disclosure, MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, is_messenger,
+    is_valid_channel_name,
 };
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::problem;
@@ -154,16 +154,9 @@ async fn create_customer_link(
 ) -> Result<v1::CustomerLink, DeskError> {
     let summary = find_conversation(&call, &request.conversation_id).await?;
     require_right_to_vouch(&call).await?;
-    // A stranger may have begun this conversation, and may get its replies in Cc.
-    let is_weak_email = |address: &CustomerAddress| {
-        address.is_email() && address.verification().is_some_and(|how| !how.allows_look_ups())
-    };
-    if began_with_claimed_email(&summary) || summary.addresses.iter().any(is_weak_email) {
-        let reason = "no mail server has verified the sender, so the code could reach a stranger";
-        return Err(ApiError::InvalidState(reason.into()).into());
-    }
-    if !summary.email_copies.is_empty() {
-        let reason = "the recipients in Cc would get the code too; remove them first";
+    if !summary.may_disclose(Disclosure::JoinCode) {
+        let reason = "the code could reach a stranger: the conversation has recipients in Cc, \
+                      or an address that is unchecked or was corrected";
         return Err(ApiError::InvalidState(reason.into()).into());
     }
 

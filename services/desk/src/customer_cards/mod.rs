@@ -1,11 +1,12 @@
 //! Checks that the caller may see a customer, and lets the courier load a card about them.
 
 use crate::api::{Call, Handlers};
-use crate::customers::load_visible_customer;
+use crate::customers::{find_record_access, load_visible_customer};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::conversation::MAX_LANGUAGE_BYTES;
 use frontdesk_core::customer_cards::CustomerCardIdentity;
+use frontdesk_core::customers::RecordAccess;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::FeatureTables;
@@ -27,6 +28,10 @@ async fn get_card(call: Call, request: v1::GetCardRequest) -> Result<v1::Custome
     let card = site.active_customer_cards().find(|card| card.id.as_str() == request.name);
     call.audit(record.id, json!({ "card": card.map(|card| &card.id) })).await?;
     let card = card.ok_or(DeskError::NotFound("card"))?.clone();
-    let customer = CustomerCardIdentity::of_record(&record);
+
+    let customer = match find_record_access(&call, &record).await? {
+        RecordAccess::Full => CustomerCardIdentity::of_record(&record),
+        RecordAccess::Provisional | RecordAccess::Hidden => CustomerCardIdentity::default(),
+    };
     Ok(call.courier.webhooks.load_card(call.site(), card, customer, request.language).await?)
 }

@@ -1,7 +1,7 @@
 //! The calls that read and change customers. A change that loses a race reads the records again.
 
 use super::edits::{apply_edits, check_limits};
-use super::reply_addresses::{correct_reply_addresses, has_owner_written};
+use super::reply_addresses::correct_reply_addresses;
 use super::{
     DEFAULT_PAGE_LIMIT, EXTERNAL_ID_PREFIX, MAX_PAGE_LIMIT, NO_CUSTOMER, began_with_claimed_email,
     find_queue_limit, list_conversations_of_record, list_latest_conversations,
@@ -243,8 +243,10 @@ async fn check_edit_from_conversation(
     let loses_address = named
         .verified_email()
         .is_some_and(|own| !new.addresses.iter().any(|kept| kept.equals_email(own.as_str())));
+    let may_be_forged =
+        named.best_verification() < Some(Verification::Staff) && old.is_better_verified_than(named);
 
-    if !old.is_opened_by(named) || loses_address && has_owner_written(call, named).await? {
+    if may_be_forged || loses_address && named.reader_history.is_address_final {
         let reason = "this change could give a customer's data to another person; \
                       start a new conversation with the other address";
         return Err(DeskError::Forbidden(reason.into()));

@@ -175,7 +175,8 @@ async fn no_correction_hands_over_the_owners_words_or_comes_from_a_key() {
     for (check, has_replied, is_bot) in [
         (SenderCheck::Verified, false, false),
         (SenderCheck::Relayed, true, false),
-        (SenderCheck::Unverified, false, true),
+        (SenderCheck::Unverified, false, false),
+        (SenderCheck::Relayed, false, true),
     ] {
         let api = start_api().await;
         let id = api.chats.receive_email(ADA, check, "general");
@@ -239,4 +240,17 @@ async fn staffs_word_covers_one_visitor_of_a_merged_record() {
         chats.map(|id| api.chats.role.summary(id).verified_email().is_some()),
         [false, true]
     );
+}
+
+#[tokio::test]
+async fn key_cannot_turn_a_corrected_conversation_back_to_its_first_address() {
+    let api = start_api().await;
+    let id = api.chats.receive_email(ADA, SenderCheck::Relayed, "general");
+    api.call(correction_in(id)).await.unwrap();
+    let back =
+        json!({ "removeAddresses": [{ "address": EVE }], "addAddresses": [{ "address": ADA }] });
+
+    api.call_with(edit_of_ada(back), |call| call.caller.is_bot = true).await.unwrap();
+
+    assert_eq!(recipient_of(&api, id), "");
 }

@@ -14,7 +14,7 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, EMAIL_CHANNEL, VerifiedAddress};
 use frontdesk_core::conversation::{ConversationSummary, SignedCustomer};
-use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
+use frontdesk_core::customers::{CustomerFacts, CustomerRecord, RecordAccess};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{AgentId, QueueId, SiteId, VisitorId};
 use frontdesk_core::site::queue_limit::ReadableQueues;
@@ -158,12 +158,17 @@ async fn list_conversations_of_record(
     Ok(summaries)
 }
 
+pub(crate) async fn find_record_access(
+    call: &Call,
+    record: &CustomerRecord,
+) -> Result<RecordAccess, DeskError> {
+    let Some(queues) = find_queue_limit(call).await? else { return Ok(RecordAccess::Full) };
+    let summaries = list_conversations_of_record(call, record).await?;
+    Ok(record.decide_access(&summaries, |one| queues.allow_assigning(&call.caller, one)))
+}
+
 async fn may_see_customer(call: &Call, record: &CustomerRecord) -> Result<bool, DeskError> {
-    let Some(queues) = find_queue_limit(call).await? else { return Ok(true) };
-    let opens_record = |summary: &ConversationSummary| {
-        queues.allow_assigning(&call.caller, summary) && record.is_opened_by(summary)
-    };
-    Ok(list_conversations_of_record(call, record).await?.iter().any(opens_record))
+    Ok(find_record_access(call, record).await? != RecordAccess::Hidden)
 }
 
 /// Gives each visitor the name of their record, unless it may be hidden from an agent of the queue.
@@ -193,7 +198,7 @@ async fn reject_partly_hidden_customer(
 
 /// All people who claim one address in the same way, such as through one form, share the visitor of
 /// such a conversation. Its record may therefore have the emails of the address's owner.
-pub(crate) fn began_with_claimed_email(summary: &ConversationSummary) -> bool {
+fn began_with_claimed_email(summary: &ConversationSummary) -> bool {
     summary.channel.as_deref() == Some(EMAIL_CHANNEL) && summary.best_verification().is_none()
 }
 
@@ -204,15 +209,12 @@ pub(crate) async fn require_right_to_vouch(call: &Call) -> Result<(), DeskError>
     find_queue_limit(call).await?.map_or(Ok(()), |_| Err(DeskError::Forbidden(reason.into())))
 }
 
-/// Anybody can create a record with a relayed or unchecked email. A form or a chat that a limited
-/// agent adds to it would keep it visible after the address's owner has arrived.
+/// A form or a chat would turn a limited agent's provisional access into a full one.
 pub(crate) async fn require_right_to_add_conversations(
     call: &Call,
     record: &CustomerRecord,
 ) -> Result<(), DeskError> {
-    let evidence = record.verified_addresses().map(VerifiedAddress::verification).max();
-    let is_weak = evidence.map_or(record.has_unconfirmed_owner(), |best| !best.allows_look_ups());
-    if is_weak && record.external_id.is_empty() && find_queue_limit(call).await?.is_some() {
+    if find_record_access(call, record).await? != RecordAccess::Full {
         let reason = "nothing has checked this customer's address; ask a supervisor";
         return Err(DeskError::Forbidden(reason.into()));
     }

@@ -5,14 +5,12 @@ use super::edits::address_from_proto;
 use super::{find_queue_limit, list_conversations_of_record, parse_customer_id};
 use crate::api::Call;
 use crate::error::DeskError;
-use frontdesk_core::addresses::{CustomerAddress, Verification};
+use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::audit::{AuditAction, AuditEntry};
-use frontdesk_core::conversation::{AddressCorrection, Command, ConversationSummary};
+use frontdesk_core::conversation::{AddressCorrection, Command, ConversationSummary, Disclosure};
 use frontdesk_core::customers::CustomerRecord;
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::ids::Seq;
-use frontdesk_core::principal::{Audience, Origin};
-use frontdesk_proto::convert::WireEnum as _;
+use frontdesk_core::principal::Origin;
 use frontdesk_proto::v1;
 use frontdesk_rpc::CommandEnvelope;
 use uuid::Uuid;
@@ -42,9 +40,7 @@ pub(super) async fn correct_reply_addresses(
         let is_named = summary.id.to_string() == request.conversation_id;
         let is_only_claim = summaries.len() == 1 && summary.best_verification().is_none();
         // A key that may only edit customers would read the conversation through the next link.
-        let is_chosen = (is_named || is_only_claim)
-            && !call.caller.is_bot
-            && !has_owner_written(call, summary).await?;
+        let is_chosen = (is_named || is_only_claim) && !call.caller.is_bot;
         if let Some(correction) = plan_correction(record, request, summary, is_chosen) {
             submit_audited_correction(call, summary, Box::new(correction)).await?;
         }
@@ -71,36 +67,6 @@ fn find_vouched_visitor(
         .filter(|one| !(one.is_read_only_by_email && one.verified_email().is_some()));
     let first = claimants.next()?.visitor.id;
     claimants.all(|other| other.visitor.id == first).then_some(first)
-}
-
-/// Then the address was no typing mistake, and no other address may read the owner's words.
-pub(super) async fn has_owner_written(
-    call: &Call,
-    summary: &ConversationSummary,
-) -> Result<bool, DeskError> {
-    if summary.best_verification() > Some(Verification::Staff) {
-        return Ok(true);
-    }
-
-    let mut next = Some(Seq::ZERO);
-    while let Some(after) = next {
-        let page = call.sessions.scan_event_page(summary.id, Audience::Public, after).await?;
-        if page.events.iter().any(|event| has_other_evidence(event, summary)) {
-            return Ok(true);
-        }
-        next = page.next_page;
-    }
-    Ok(false)
-}
-
-/// Whether a customer's message came in another way than the conversation's address did.
-fn has_other_evidence(event: &v1::Event, summary: &ConversationSummary) -> bool {
-    let Some(v1::event::Body::Message(message)) = &event.body else { return false };
-    let own = message.origin.as_ref().and_then(|own| Verification::from_proto(own.verification()));
-    let came_through_link = message.origin.is_none() && !summary.is_readable_in_widget();
-
-    (came_through_link || own != summary.best_verification())
-        && event.by.as_ref().is_some_and(|by| by.kind() == v1::ParticipantKind::Visitor)
 }
 
 /// Verifies the conversation's address if the request vouches for it, or makes it a claim again.
@@ -154,8 +120,7 @@ async fn submit_audited_correction(
     Ok(())
 }
 
-/// The next reply opens the conversation to its new address, and a stranger may have asked for the
-/// correction. So only the chosen conversation takes an address that it never had.
+/// `None` if the request does not concern the conversation's address.
 fn plan_correction(
     record: &CustomerRecord,
     request: &v1::UpdateCustomerRequest,
@@ -166,17 +131,16 @@ fn plan_correction(
     let removed =
         email_addresses(removed.filter(|gone| record.find_address(gone.claim()).is_none()));
 
-    let is_own =
-        |new: &CustomerAddress| summary.addresses.iter().any(|own| own.claim() == new.claim());
     let added = request.add_addresses.iter().map(address_from_proto);
-    let added = added.filter(|new| is_chosen || is_own(new));
     // A claimant must not learn a verified address, and a claim must not get a verified thread.
     let is_verified = summary.best_verification().is_some();
     let kept = record
         .addresses
         .iter()
         .filter(|kept| is_chosen && kept.verified().is_some() == is_verified);
-    let replacement = email_addresses(added.chain(kept.cloned())).into_iter().next();
+    let replacement = email_addresses(added.chain(kept.cloned()))
+        .into_iter()
+        .find(|to| summary.may_disclose(Disclosure::Correction { to: to.as_str(), is_chosen }));
 
     let is_affected = match &summary.email_address {
         Some(own) => removed.iter().any(|gone| own.eq_ignore_ascii_case(gone.as_str())),

@@ -3,13 +3,16 @@
 use super::IdentityState;
 use super::session_basis::SessionBasis;
 use crate::deps::{CALL_DEADLINE, with_deadline};
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::conversation::{ConversationSummary, Disclosure};
 use frontdesk_rpc::ApiError;
 use ring::digest::{SHA256, digest};
 
 /// The basis of a token for the conversation's present address. `None` if no link may open it.
 pub(crate) fn current_link_basis(summary: &ConversationSummary) -> Option<SessionBasis> {
-    let address = summary.email_address.as_ref().filter(|_| !summary.erased)?;
+    let address = summary
+        .email_address
+        .as_deref()
+        .filter(|&to| summary.may_disclose(Disclosure::Email { to }))?;
     let hash = digest(&SHA256, format!("{} {}", summary.id, address.to_lowercase()).as_bytes());
     let address_hash = *hash.as_ref().first_chunk()?;
     Some(SessionBasis::ConversationLink { conversation: summary.id, address_hash })

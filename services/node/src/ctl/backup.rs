@@ -71,6 +71,10 @@ pub(super) async fn restore_backup(
     print_backup_summary(output, "was restored", &data, &manifest)?;
     let key_file = data.join(ENCRYPTION_KEY_FILE);
     eprintln!("Copy your key to {}, unless you set encryption.secret.", key_file.display());
+    eprintln!(
+        "Addresses that were corrected after the backup are back, and their links work again. \
+         Ask your team to correct them again before it replies."
+    );
     if let Err(error) = carry_over_erasures(erasure_log, &data).await {
         eprintln!("Warning: cannot copy the erasure log, so erased data may be back: {error}");
     }

@@ -229,7 +229,7 @@ async fn conversation_with_copies_gets_no_code() {
     }
 }
 
-async fn sign_in_agent_limited_to_sales(server: &TestServer) -> String {
+pub(super) async fn sign_in_agent_limited_to_sales(server: &TestServer) -> String {
     let caller = server.supervisor().await;
     let agent =
         json!({ "email": server.agent_account(0).email, "name": "Alex", "queues": ["sales"] });

@@ -14,7 +14,7 @@ use crate::email::status::{EmailKind, EmailProblem};
 use crate::event_pages::read_events_before;
 use frontdesk_core::conversation::email_facts::{COLLEAGUE, SENT_BY, SUBJECT, TO};
 use frontdesk_core::conversation::{
-    Attachment, ConversationSummary, Event, EventBody, QuestionPart, SUBJECT_ATTRIBUTE,
+    Attachment, ConversationSummary, Disclosure, Event, EventBody, QuestionPart, SUBJECT_ATTRIBUTE,
 };
 use frontdesk_core::email::EmailClass;
 use frontdesk_core::email_address::EmailAddress;
@@ -64,7 +64,8 @@ impl ConversationEmails<'_> {
         let to = to.ok_or(EmailFailure::Impossible(EmailProblem::NoAddress))?;
         let mut draft = self.draft_email(email).await?;
         // A transcript for another address must not let its reader write as the verified visitor.
-        let is_for_visitor = own_address.as_ref() == Some(&to) && email.copy_to.is_none();
+        let is_for_visitor = self.summary.may_disclose(Disclosure::Email { to: to.as_str() })
+            && email.copy_to.is_none();
 
         let recipient =
             if is_for_visitor { EmailRecipient::Visitor } else { EmailRecipient::ThirdParty };

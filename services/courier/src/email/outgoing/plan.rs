@@ -6,8 +6,8 @@ use crate::backoff::Backoff;
 use crate::email::EMAIL_CHANNEL;
 use crate::email::status::{EmailKind, EmailState, EmailStatus, finished_email};
 use frontdesk_core::conversation::{
-    ContactStatus, ConversationSummary, Event, EventBody, OPENING_MESSAGE_SEQ, Recipients,
-    is_messenger,
+    ContactStatus, ConversationSummary, Disclosure, Event, EventBody, OPENING_MESSAGE_SEQ,
+    Recipients, is_messenger,
 };
 use frontdesk_core::email::copies::was_removed_from_copy;
 use frontdesk_core::email::transcript::{may_email_transcript, transcript_recipient};
@@ -133,11 +133,10 @@ fn plan_answers(
     events: &[Event],
     finished: &[EmailStatus],
 ) -> Vec<PlannedEmail> {
-    let address: Option<EmailAddress> =
-        summary.email_address.as_ref().and_then(|text| text.parse().ok());
+    let has_address = summary.email_address.is_some();
     let mut messages = unseen_messages(summary, events);
     messages.retain(|message| {
-        (address.is_some() || stored_recipients(message).is_some())
+        (has_address || stored_recipients(message).is_some())
             && !is_finished(message, None, finished)
     });
 
@@ -145,7 +144,10 @@ fn plan_answers(
     let mut emails =
         Vec::from_iter(groups.flat_map(|group| collect_messages(group, settings.unread_after)));
     for email in &mut emails {
-        email.is_cancelled = email.recipients().is_some_and(|stored| stored.to != address);
+        email.is_cancelled = email.recipients().is_some_and(|stored| match &stored.to {
+            Some(to) => !summary.may_disclose(Disclosure::Email { to: to.as_str() }),
+            None => has_address,
+        });
     }
     emails
 }
@@ -242,7 +244,7 @@ fn plan_emails_of_event(summary: &ConversationSummary, event: &Event) -> Vec<Pla
     if let Some(to) = verification_recipient(event) {
         let class = class_unless_by_agent(EmailClass::Requested);
         let planned = email(EmailKind::Verification, class, PlannedContent::Verification);
-        let is_cancelled = summary.email_address.as_deref() != Some(to);
+        let is_cancelled = !summary.may_disclose(Disclosure::Email { to });
         return vec![PlannedEmail { is_cancelled, ..planned }];
     }
     match &event.body {
@@ -254,7 +256,10 @@ fn plan_emails_of_event(summary: &ConversationSummary, event: &Event) -> Vec<Pla
             let has_transcript = fired.sends_transcript() && may_email_transcript(summary, to);
             template.into_iter().chain(has_transcript.then(|| transcript(None))).collect()
         }
-        _ => Vec::from_iter(transcript_recipient(event).map(|to| transcript(Some(to.into())))),
+        _ => Vec::from_iter(transcript_recipient(event).map(|to| PlannedEmail {
+            is_cancelled: !summary.may_disclose(Disclosure::Transcript { to, seq }),
+            ..transcript(Some(to.into()))
+        })),
     }
 }
 

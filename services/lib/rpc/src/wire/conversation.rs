@@ -4,8 +4,8 @@ use super::{wire_enum, wire_oneof, wire_struct, wire_tuple};
 use frontdesk_core::conversation::{
     AlarmTracker, AttentionRequest, AttentionRequestKind, AutomationHold, AutomationStep,
     ContactStatus, ConversationPhase, ConversationSummary, Exchange, ImportMark, MessagePreview,
-    MessageRemovals, Offer, PendingTransfer, QueueArrival, RequestClocks, RequestParts,
-    SignedCustomer, Snooze, TicketState, VisitorConnection,
+    MessageRemovals, Offer, PendingTransfer, QueueArrival, ReaderHistory, RequestClocks,
+    RequestParts, SignedCustomer, Snooze, TicketState, VisitorConnection,
 };
 use frontdesk_core::principal::Participant;
 use frontdesk_core::time::Timestamp;
@@ -25,6 +25,7 @@ wire_struct!(ConversationSummary {
     addresses,
     is_read_only_by_email,
     email_copies,
+    reader_history,
     has_activities,
     alarm_tracker,
     ticket,
@@ -65,6 +66,13 @@ wire_oneof!(ConversationPhase in conversation_phase {
     Inbox,
     Snoozed(value),
     Resolved { at },
+});
+wire_struct!(ReaderHistory {
+    is_address_final,
+    was_redirected,
+    is_unconfirmed,
+    removed_address,
+    changed_seq
 });
 wire_struct!(Offer { id, agent, expires_at });
 wire_struct!(Snooze { since, until, wakes_on });

@@ -150,6 +150,7 @@ pub(crate) fn waiting_summary(
         addresses: Vec::new(),
         is_read_only_by_email: false,
         email_copies: Vec::new(),
+        reader_history: Default::default(),
         has_activities: false,
         alarm_tracker: AlarmTracker::default(),
         request: Default::default(),

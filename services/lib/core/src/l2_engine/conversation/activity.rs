@@ -15,6 +15,7 @@ pub const VISITED_PAGES_ACTIVITY: &str = "visited_pages";
 const MAX_PAGE_ACTIVITIES: u8 = 100;
 
 pub const DELIVERY_ACTIVITY: &str = "delivery";
+pub(crate) const TRANSCRIPT_ACTIVITY: &str = "transcript_requested";
 
 const TRANSCRIPTION: &str = "transcription";
 /// About eight minutes of speech.

@@ -27,6 +27,11 @@ pub(super) struct Correspondents {
     confirmed: Option<Box<CustomerAddress>>,
 }
 
+pub(super) fn verification_in_activity(activity: &Activity) -> Option<Verification> {
+    let is_verification = &*activity.kind == VERIFICATION_ACTIVITY;
+    activity.value("verification").parse().ok().filter(|_| is_verification)
+}
+
 impl Correspondents {
     pub(super) fn customer(&self) -> Option<&Arc<SignedCustomer>> {
         self.customer.as_ref()
@@ -52,8 +57,13 @@ impl Correspondents {
             EventBody::ContactProvided(contact) => self.contact = Some(Box::new(contact.clone())),
             EventBody::CustomerIdentified(customer) => {
                 self.customer = Some(customer.clone());
-                // On a shared computer, another person may have confirmed the address.
+                // On a shared computer, another person may have typed or confirmed the address.
                 self.confirmed = None;
+                if let Some(contact) = &mut self.contact
+                    && customer.can_receive_email()
+                {
+                    contact.email = customer.email.clone();
+                }
             }
             EventBody::RecipientsChanged(recipients) => {
                 let to = recipients.to.as_ref().map_or("", EmailAddress::as_str);
@@ -61,7 +71,7 @@ impl Correspondents {
             }
             EventBody::Activity(activity) if &*activity.kind == VERIFICATION_ACTIVITY => {
                 let claim = ClaimedAddress::email(activity.value("address"));
-                let stored = activity.value("verification").parse().ok();
+                let stored = verification_in_activity(activity);
                 let address = CustomerAddress::from_stored_verification(claim, stored);
                 self.confirmed = Some(Box::new(address));
             }
@@ -88,7 +98,7 @@ impl Conversation {
 
     /// See `ConversationSummary::addresses`. Other attributes may name other people.
     pub(super) fn list_addresses(&self) -> Vec<CustomerAddress> {
-        let Correspondents { customer, opening_address, confirmed, .. } = &self.correspondents;
+        let Correspondents { customer, opening_address, confirmed, .. } = &*self.correspondents;
         let opening = opening_address.as_deref();
         let typed = self.attributes.get(EMAIL_ATTRIBUTE).map(|text| text.trim());
         let candidates = [

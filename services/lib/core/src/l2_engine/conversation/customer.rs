@@ -6,7 +6,7 @@ use super::email_facts::SENDER_ATTRIBUTES;
 use super::event::EventBody;
 use super::state::Conversation;
 use crate::addresses::{ClaimedAddress, CustomerAddress, Verification};
-use crate::email_address::is_address_text;
+use crate::email_address::{EmailAddress, is_address_text};
 use crate::files::file_name::changes_text_direction;
 use crate::ids::VisitorId;
 use crate::principal::Participant;
@@ -57,6 +57,10 @@ impl SignedCustomer {
             let reserved = Arc::from(format!("{SIGNED_ATTRIBUTE_PREFIX}{key}"));
             [key.clone(), reserved].map(|key| (key, value.clone()))
         })
+    }
+
+    pub(super) fn can_receive_email(&self) -> bool {
+        self.email.parse::<EmailAddress>().is_ok()
     }
 
     pub fn address(&self) -> Option<CustomerAddress> {

@@ -28,6 +28,7 @@ mod labels;
 mod messenger_facts;
 mod openings;
 mod permissions;
+mod readers;
 mod recent_messages;
 mod request;
 mod snooze;
@@ -43,6 +44,7 @@ mod unserved;
 
 pub use crate::addresses::SenderCheck;
 pub use crate::protocol_limits::*;
+pub(crate) use activity::TRANSCRIPT_ACTIVITY;
 pub use activity::{Activity, DELIVERY_ACTIVITY, VISITED_PAGES_ACTIVITY};
 pub use apply_command::AppliedCommand;
 pub use automation::alarm::RaisedAlarm;
@@ -84,6 +86,7 @@ pub use messenger_facts::{
     BUTTON_KEY, ECHO_PREFIX, FILES_OF_KEY, WINDOW_KEY, WRITTEN_AT_KEY, is_messenger,
 };
 pub use openings::{ConversationOpening, PendingOpenings, may_open_conversation};
+pub use readers::{Disclosure, ReaderHistory};
 pub use request::{
     AutomationHold, AutomationStep, Exchange, Outcome, Request, RequestClocks, RequestParts, Turn,
 };

@@ -11,6 +11,7 @@ use super::event::{Consent, Event, EventBody, QueuedReason};
 use super::guests::InvolvedStaff;
 use super::inbox::LatestMessages;
 use super::labels::ConversationLabels;
+use super::readers::ReaderHistory;
 use super::recent_messages::RecentMessageIds;
 use super::request::Request;
 use super::snooze::Snooze;
@@ -83,7 +84,9 @@ pub struct Conversation {
     pub(super) reference: ConversationReference,
     pub(super) site: SiteId,
     pub(super) visitor: Participant,
-    pub(super) correspondents: Correspondents,
+    pub(super) correspondents: Box<Correspondents>,
+    #[serde(default, skip_serializing_if = "ReaderHistory::is_empty")]
+    pub(super) reader_history: ReaderHistory,
     pub(super) attributes: BTreeMap<Arc<str>, Arc<str>>,
     pub(super) entry_point: Box<EntryPoint>,
     pub(super) language: Arc<str>,
@@ -145,7 +148,8 @@ impl Conversation {
             reference: *reference,
             site: site.clone(),
             visitor: event.by.clone(),
-            correspondents: Correspondents::default(),
+            correspondents: Box::default(),
+            reader_history: ReaderHistory::default(),
             attributes: attributes.clone(),
             entry_point: Box::new(EntryPoint {
                 page: page.clone(),
@@ -209,6 +213,7 @@ impl Conversation {
         }
 
         self.latest_messages.remember_if_message(event);
+        self.update_reader_history(event);
         self.update_recipients(event);
         self.correspondents.apply_event(event);
         self.update_contact_status(event);

@@ -5,6 +5,7 @@ use super::customer::SignedCustomer;
 use super::event::Consent;
 use super::guests::AttentionRequest;
 use super::inbox::MessagePreview;
+use super::readers::ReaderHistory;
 use super::request::Request;
 use super::state::{Conversation, ConversationPhase};
 use super::ticket::TicketState;
@@ -48,6 +49,8 @@ pub struct ConversationSummary {
     /// The addresses in Cc of the next reply.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub email_copies: Vec<Arc<str>>,
+    #[serde(default, skip_serializing_if = "ReaderHistory::is_empty")]
+    pub reader_history: ReaderHistory,
     /// Saves a reader who looks for activities from reading all events in vain. Visited pages and
     /// the assistant's steps do not count, because every chat of a site may have them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -154,6 +157,7 @@ impl Conversation {
             addresses: self.list_addresses(),
             is_read_only_by_email: self.is_read_only_by_email(),
             email_copies: self.copies_of_next_reply(),
+            reader_history: self.reader_history.clone(),
             has_activities: self.has_activities,
             alarm_tracker: AlarmTracker::clone(&self.alarm_tracker),
             ticket: TicketState::clone(&self.ticket),

@@ -1,7 +1,7 @@
 //! The identity with which a look-up or a mailing list may act for the author of a message.
 
 use crate::addresses::{CustomerAddress, VerifiedAddress};
-use crate::conversation::{ConversationSummary, MessageOrigin};
+use crate::conversation::{ConversationSummary, Disclosure, MessageOrigin};
 
 #[derive(Debug, PartialEq, Eq)]
 pub struct VerifiedCustomer<'s> {
@@ -20,7 +20,8 @@ impl<'s> VerifiedCustomer<'s> {
             address.verified().filter(|own| own.verification().allows_look_ups()).cloned()
         };
         let Some(origin) = origin else {
-            let customer = summary.customer.as_ref()?;
+            let customer =
+                summary.customer.as_ref().filter(|_| summary.may_disclose(Disclosure::LookUp))?;
             let email = customer.address().and_then(fit_for_look_ups);
             return Some(Self { external_id: Some(&customer.id), email });
         };

@@ -63,6 +63,14 @@ pub enum CustomerEdit {
     RemovedAddress(VisitorId),
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RecordAccess {
+    Hidden,
+    /// Without cards, and only until the customer appears elsewhere.
+    Provisional,
+    Full,
+}
+
 impl CustomerRecord {
     pub fn new(id: CustomerId, created_at: Timestamp) -> Self {
         Self {
@@ -105,15 +113,29 @@ impl CustomerRecord {
         is_weak && self.external_id.is_empty()
     }
 
-    /// Whether this conversation of the customer shows the record to an agent of its queue. Anybody
-    /// can produce weak evidence, so it opens only a record that rests on nothing stronger.
-    pub fn is_opened_by(&self, summary: &ConversationSummary) -> bool {
+    /// Whether the record rests on better evidence than an unconfirmed conversation of it has.
+    pub fn is_better_verified_than(&self, summary: &ConversationSummary) -> bool {
         let evidence = summary.best_verification();
-        // A chat without a verified address belongs to the record by its visitor's token.
-        let is_strong =
-            evidence.map_or(!summary.is_read_only_by_email, Verification::allows_look_ups);
         let has_stronger = self.addresses.iter().any(|own| own.verification() > evidence);
-        is_strong || self.external_id.is_empty() && !has_stronger
+        summary.reader_history.is_unconfirmed && (has_stronger || !self.external_id.is_empty())
+    }
+
+    /// The access of an agent who serves only some of the customer's conversations. The agent can
+    /// cause an unconfirmed one, so that must show nothing that came from elsewhere.
+    pub fn decide_access(
+        &self,
+        conversations: &[ConversationSummary],
+        is_served: impl Fn(&ConversationSummary) -> bool,
+    ) -> RecordAccess {
+        if conversations.iter().any(|one| is_served(one) && !one.reader_history.is_unconfirmed) {
+            RecordAccess::Full
+        } else if conversations.iter().all(is_served)
+            && conversations.iter().any(|one| !self.is_better_verified_than(one))
+        {
+            RecordAccess::Provisional
+        } else {
+            RecordAccess::Hidden
+        }
     }
 
     pub fn find_address(&self, claim: &ClaimedAddress) -> Option<&CustomerAddress> {

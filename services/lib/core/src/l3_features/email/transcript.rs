@@ -1,11 +1,12 @@
 //! Requests to mail a transcript. The gateway records each as an activity, and the courier sends
 //! the mail.
 
-use crate::conversation::{Activity, CommandError, ConversationSummary, Event, EventBody};
+use crate::conversation::{
+    Activity, CommandError, ConversationSummary, Event, EventBody, TRANSCRIPT_ACTIVITY,
+};
 use crate::email_address::EmailAddress;
 use crate::principal::{ParticipantKind, UserRole};
 
-const ACTIVITY_KIND: &str = "transcript_requested";
 const RECIPIENT_KEY: &str = "email";
 /// For one conversation.
 const MAX_REQUESTS: usize = 5;
@@ -13,7 +14,7 @@ const MAX_REQUESTS: usize = 5;
 /// `None` unless the event is a request for a transcript.
 pub fn transcript_recipient(event: &Event) -> Option<&str> {
     let EventBody::Activity(activity) = &event.body else { return None };
-    (&*activity.kind == ACTIVITY_KIND).then(|| activity.value(RECIPIENT_KEY))
+    (&*activity.kind == TRANSCRIPT_ACTIVITY).then(|| activity.value(RECIPIENT_KEY))
 }
 
 /// A transcript contains the visitor's own words. It goes to an address that no JWT has named only
@@ -53,5 +54,5 @@ pub fn decide_transcript_request(
     let id = format!("transcript:{}", earlier_requests.len());
     let id = id.parse().expect("a word and a digit are a valid id");
     let text = format!("transcript requested for {to}");
-    Ok(Some(Activity::for_staff(id, ACTIVITY_KIND, &[(RECIPIENT_KEY, to)], &text)))
+    Ok(Some(Activity::for_staff(id, TRANSCRIPT_ACTIVITY, &[(RECIPIENT_KEY, to)], &text)))
 }

@@ -82,7 +82,7 @@ impl DeskDatabase {
     }
 
     /// Gives each visitor the name of their record. Only the staff may see the result. If a
-    /// reader may be limited to queues, the conversation must open the record.
+    /// reader may be limited to queues, an unconfirmed conversation keeps its own name.
     pub async fn apply_customer_names(
         &self,
         site: &SiteId,
@@ -94,7 +94,7 @@ impl DeskDatabase {
         for (summary, visitor) in summaries.iter_mut().zip(&ids) {
             if let Some(record) = records.get(visitor)
                 && !summary.erased
-                && (!is_reader_limited || record.is_opened_by(summary))
+                && !(is_reader_limited && summary.reader_history.is_unconfirmed)
             {
                 summary.visitor.name = record.display_name().into();
             }

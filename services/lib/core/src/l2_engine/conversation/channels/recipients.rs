@@ -2,7 +2,9 @@
 //! again after each incoming email. A forged email can therefore add no reader by its `Cc`.
 
 use crate::addresses::CustomerAddress;
-use crate::conversation::{CommandError, Conversation, ConversationSummary, Event, EventBody};
+use crate::conversation::{
+    CommandError, Conversation, ConversationSummary, Disclosure, Event, EventBody,
+};
 use crate::email_address::EmailAddress;
 use crate::visitor_ids::is_derived_uuid;
 use serde::{Deserialize, Serialize};
@@ -78,7 +80,11 @@ impl Conversation {
             None => self.corrected_address().is_some(),
         };
         if is_affected {
-            recipients.to.clone_from(&correction.replacement);
+            // The owner may have written since the desk has read the summary.
+            recipients.to = correction.replacement.clone().filter(|to| {
+                let disclosure = Disclosure::Correction { to: to.as_str(), is_chosen: true };
+                self.summary().may_disclose(disclosure)
+            });
         }
         self.events_for_recipients(recipients)
     }
@@ -105,6 +111,9 @@ impl Conversation {
         let Some(state) = &mut self.channel_state else { return };
         match &event.body {
             EventBody::Message { origin: Some(_), .. } => state.recipients.copies.clear(),
+            EventBody::CustomerIdentified(customer) if customer.can_receive_email() => {
+                state.recipients = ChosenRecipients::default();
+            }
             // A new phone number comes with the old address.
             EventBody::ContactProvided(contact)
                 if !contact.email.is_empty()

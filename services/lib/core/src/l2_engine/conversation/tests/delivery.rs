@@ -11,7 +11,9 @@ use DeliveryOutcome::{Failed, Overdue, Sent};
 /// The question comes at 100 s, and the reply at 200 s.
 fn answered_email() -> (ChatWithRules, Seq) {
     let start = Some(StartRequest { first_message: None, ..start_request() });
-    let first = Command::ReceiveMessage(ReceivedMessage { start, ..received_email("1") }.into());
+    let mut email = ReceivedMessage { start, ..received_email("1") };
+    email.origin.sender_check = SenderCheck::Relayed;
+    let first = Command::ReceiveMessage(email.into());
     let engine = RuleEngine::new(rules_with_questions(vec![]), BTreeMap::new());
     let mut chat = ChatWithRules::start_with_command(engine, &first);
     chat.now_secs = 200;

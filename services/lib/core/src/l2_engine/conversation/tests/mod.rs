@@ -25,6 +25,7 @@ mod proptests;
 mod pushes;
 mod questions;
 mod random_commands;
+mod reader_proptests;
 mod request_proptests;
 mod requests;
 mod rule_fixture;

@@ -1,0 +1,201 @@
+//! Decides which outsiders besides the visitor's own token may get a conversation's content. It
+//! remembers how the readers have changed, so several edits never achieve what one may not.
+
+use super::activity::TRANSCRIPT_ACTIVITY;
+use super::correspondents::verification_in_activity;
+use super::email_facts::CC;
+use super::{
+    Conversation, ConversationSummary, Event, EventBody, MessageOrigin, OPENING_MESSAGE_SEQ,
+    Recipients, is_messenger,
+};
+use crate::addresses::{CustomerAddress, SenderCheck, Verification};
+use crate::ids::Seq;
+use crate::principal::ParticipantKind;
+use crate::visitor_ids::is_derived_uuid;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// A way by which content reaches an outsider.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Disclosure<'a> {
+    /// A reply, a survey or a link. The link opens all messages, files and the transcript.
+    Email { to: &'a str },
+    /// A reader has requested it at this `seq`.
+    Transcript { to: &'a str, seq: Seq },
+    /// The staff makes this the conversation's address. `is_chosen`: a person has picked this very
+    /// conversation for it.
+    Correction { to: &'a str, is_chosen: bool },
+    /// A code with which any reader can join the customer's record.
+    JoinCode,
+    /// The shop's data about the signed-in customer, which any reader can ask for.
+    LookUp,
+}
+
+/// The past of a conversation's outside readers.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ReaderHistory {
+    /// Its owner has written or verified it, so the address was no typing mistake.
+    pub is_address_final: bool,
+    /// The staff has given the conversation another address at least once.
+    pub was_redirected: bool,
+    /// Anybody could have begun this conversation in the customer's name, and the customer has not
+    /// appeared in it since.
+    pub is_unconfirmed: bool,
+    /// The last address that the staff has taken away.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub removed_address: Option<Arc<str>>,
+    /// The last event that may have changed the readers, except for the visitor's own new address.
+    pub changed_seq: Seq,
+}
+
+impl ReaderHistory {
+    pub(super) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// After a redirection, the evidence may come from the owner of the other address.
+    fn confirm_customer(&mut self) {
+        self.is_unconfirmed &= self.was_redirected;
+    }
+}
+
+impl ConversationSummary {
+    /// `JoinCode` and `LookUp` need a summary with attributes.
+    pub fn may_disclose(&self, disclosure: Disclosure<'_>) -> bool {
+        let history = &self.reader_history;
+        let is_current = |to| is_same_address(self.email_address.as_deref(), to);
+        let was_removed = |to| is_same_address(history.removed_address.as_deref(), to);
+
+        match disclosure {
+            _ if self.erased => false,
+            Disclosure::Email { to } => is_current(to),
+            Disclosure::Transcript { to, seq } => {
+                is_current(to) || !was_removed(to) || seq >= history.changed_seq
+            }
+            Disclosure::Correction { to, is_chosen } => {
+                let is_undone = self.email_address.is_none() && was_removed(to);
+                let is_readers_own = self.addresses.iter().any(|own| {
+                    own.equals_email(to) && own.verification() > Some(Verification::Staff)
+                });
+                is_undone || is_readers_own || is_chosen && !history.is_address_final
+            }
+            Disclosure::JoinCode => {
+                (self.is_readable_in_widget() || self.best_verification().is_some())
+                    && !self.addresses.iter().any(is_weakly_verified_email)
+                    && self.email_copies.is_empty()
+                    && !history.was_redirected
+                    && !self.has_address_outside_account()
+            }
+            // Each sent email leaves an activity, so no link exists before the first one.
+            Disclosure::LookUp => !(self.has_activities && self.has_address_outside_account()),
+        }
+    }
+
+    /// Whether a signed-in customer's emails go to an address that may be a stranger's.
+    fn has_address_outside_account(&self) -> bool {
+        let both = self.customer.as_ref().zip(self.email_address.as_deref());
+        both.is_some_and(|(customer, to)| !customer.email.eq_ignore_ascii_case(to))
+            && self.verified_email().is_none()
+    }
+}
+
+fn is_same_address(known: Option<&str>, address: &str) -> bool {
+    known.is_some_and(|known| known.eq_ignore_ascii_case(address))
+}
+
+fn is_weakly_verified_email(address: &CustomerAddress) -> bool {
+    address.is_email() && address.verification().is_some_and(|how| !how.allows_look_ups())
+}
+
+impl Conversation {
+    /// Must be called before the event changes the address.
+    pub(super) fn update_reader_history(&mut self, event: &Event) {
+        let history = &mut self.reader_history;
+        if may_change_readers(event) {
+            history.changed_seq = event.seq;
+        }
+
+        let is_opening = event.seq == OPENING_MESSAGE_SEQ;
+        match &event.body {
+            EventBody::Message { origin: Some(origin), .. } if is_opening => {
+                // A form has no sender. Its caller has named the customer.
+                let Some(sender) = origin.sender_address() else { return };
+                history.is_address_final = sender.verification() > Some(Verification::Relay);
+                history.is_unconfirmed = origin.sender_check != SenderCheck::Verified;
+            }
+            EventBody::Message { delivery: Some(_), .. } if is_opening => {
+                history.is_unconfirmed = true;
+            }
+            EventBody::Message { origin: Some(origin), .. } => self.remember_sender(origin),
+            EventBody::Message { .. } | EventBody::Rated { .. }
+                if event.by.kind == ParticipantKind::Visitor =>
+            {
+                self.remember_writing_through_link(&event.body);
+            }
+            EventBody::CustomerIdentified(customer) => {
+                history.is_address_final |= customer.email_verification.is_some();
+                history.removed_address = None;
+            }
+            EventBody::Activity(activity) => {
+                let Some(verification) = verification_in_activity(activity) else { return };
+                history.is_address_final |= verification > Verification::Staff;
+                history.confirm_customer();
+            }
+            EventBody::RecipientsChanged(recipients) => self.remember_correction(recipients),
+            EventBody::Erased { .. } => *history = ReaderHistory::default(),
+            _ => {}
+        }
+    }
+
+    fn remember_sender(&mut self, origin: &MessageOrigin) {
+        let opening = self.correspondents.opening_email();
+        let is_customer = is_messenger(&origin.channel)
+            || opening.is_some_and(|own| own.equals_email(&origin.sender));
+
+        self.reader_history.is_address_final = true;
+        if is_customer && origin.sender_check == SenderCheck::Verified {
+            self.reader_history.confirm_customer();
+        }
+    }
+
+    /// In a conversation that a widget shows, the visitor's token may have written instead.
+    fn remember_writing_through_link(&mut self, body: &EventBody) {
+        let is_email = self.correspondents.opening_email().is_some();
+        let has_no_widget = self.correspondents.customer().is_none()
+            && (is_email || is_derived_uuid(self.visitor.id));
+
+        self.reader_history.is_address_final |= has_no_widget;
+        // A forged email can cause a rating too.
+        if is_email && matches!(body, EventBody::Message { .. }) {
+            self.reader_history.confirm_customer();
+        }
+    }
+
+    fn remember_correction(&mut self, recipients: &Recipients) {
+        let old = self.visitor_address().cloned();
+        let history = &mut self.reader_history;
+        if let Some(to) = &recipients.to {
+            let last = old.as_deref().or(history.removed_address.as_deref());
+            if is_same_address(last, to.as_str()) {
+                return;
+            }
+            history.was_redirected = true;
+        }
+
+        if old.is_some() {
+            history.removed_address = old;
+        }
+    }
+}
+
+fn may_change_readers(event: &Event) -> bool {
+    match &event.body {
+        // A removed email no longer tells who was in Cc.
+        EventBody::RecipientsChanged(_) | EventBody::MessageRemoved { .. } => true,
+        EventBody::CustomerIdentified(_) => event.seq > OPENING_MESSAGE_SEQ,
+        EventBody::Activity(activity) => &*activity.kind == TRANSCRIPT_ACTIVITY,
+        // "Reply to all" quotes our email to the others.
+        body => !body.origin_fact(CC).is_empty(),
+    }
+}

@@ -1,0 +1,53 @@
+//! Tests that an agent of one queue gains no customer by writing to their address, or in its name.
+
+use super::impostors::sign_in_agent_limited_to_sales;
+use super::over_http::EmailPoster;
+use super::{ADA, compose_email};
+use crate::outgoing_email::{ReadEmail, start_server_with_document};
+use crate::staff_accounts::call;
+use frontdesk_client::Transport;
+use frontdesk_tests::mail_server::MailServer;
+use frontdesk_tests::server::ServerOptions;
+use serde_json::json;
+
+const DOCUMENT: &str = "
+email: { sender_address: support@shop.test }
+webhooks: [{ name: orders, format: card, url: 'https://shop.test/card' }]
+";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn limited_agent_gains_a_customer_only_by_her_reply() {
+    let mail_server = MailServer::start().await;
+    let options = ServerOptions::default().with_setting("courier.smtp_url", mail_server.smtp_url());
+    let server = start_server_with_document(options, DOCUMENT).await;
+    let token = sign_in_agent_limited_to_sales(&server).await;
+    let alex = server.caller(&token);
+    let poster = EmailPoster::new(&server);
+    let ada = json!({ "customerId": format!("email={ADA}") });
+    let card = json!({ "customerId": ada["customerId"], "name": "orders" });
+    let first_message =
+        |kind: &str| json!({ "kind": kind, "customer": ada, "text": "Hello", "queue": "sales" });
+
+    let forged = poster.expect_outcome("started", &compose_email(ADA, "1@x", "", "Forged")).await;
+    let to_sales = json!({ "conversationId": forged, "queue": "sales" });
+    server.supervisor().await.call_json("UpdateConversation", to_sales).await;
+    assert_eq!(alex.call_json("GetCard", card.clone()).await["unverified"], true);
+
+    let email =
+        alex.call_json("CreateConversation", first_message("FIRST_MESSAGE_KIND_EMAIL")).await;
+    assert_eq!(alex.call_json("GetCard", card).await["unverified"], true);
+    let form = first_message("FIRST_MESSAGE_KIND_FORM");
+    assert_eq!(call(&server, &token, "CreateConversation", form).await.0, 403);
+
+    poster.expect_outcome("started", &compose_email(ADA, "2@x", "", "For another queue")).await;
+    assert_eq!(call(&server, &token, "GetCustomer", ada.clone()).await.0, 404);
+
+    let received = ReadEmail::parse(&mail_server.wait_for_emails("ada", 1).await[0]);
+    let link = json!({ "secret": received.word_after("/portal/#") });
+    let opened = server.stranger().call_json("OpenConversationLink", link).await;
+    let link_token = opened["token"]["token"].as_str().expect("the answer has no token");
+    let id = email["conversationId"].as_str().expect("the answer has no id");
+    let mut portal = server.connect_with_token(Transport::Grpc, link_token).await;
+    portal.send_message(id, "Tell me more").await;
+    assert_eq!(call(&server, &token, "GetCustomer", ada).await.0, 200);
+}
