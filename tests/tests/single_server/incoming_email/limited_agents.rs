@@ -8,18 +8,17 @@ use crate::staff_accounts::call;
 use frontdesk_client::Transport;
 use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::ServerOptions;
+use frontdesk_tests::webhook_receiver::add_webhook;
 use serde_json::json;
 
-const DOCUMENT: &str = "
-email: { sender_address: support@shop.test }
-webhooks: [{ name: orders, format: card, url: 'https://shop.test/card' }]
-";
+const DOCUMENT: &str = "email: { sender_address: support@shop.test }";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn limited_agent_gains_a_customer_only_by_her_reply() {
     let mail_server = MailServer::start().await;
     let options = ServerOptions::default().with_setting("courier.smtp_url", mail_server.smtp_url());
     let server = start_server_with_document(options, DOCUMENT).await;
+    add_webhook(&server, "orders", "url: 'http://127.0.0.1:1/', format: card");
     let token = sign_in_agent_limited_to_sales(&server).await;
     let alex = server.caller(&token);
     let poster = EmailPoster::new(&server);
