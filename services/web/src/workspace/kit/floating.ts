@@ -1,29 +1,30 @@
 // Shows menus and tooltips beside their buttons. They go to the browser's top layer, so no
-// scrolling box or dialog cuts them off. Floating UI keeps them on the screen.
+// scrolling box or dialog cuts them off.
 
-import { autoUpdate, computePosition, flip, offset, type Placement, shift } from "@floating-ui/dom";
+import type { Placement } from "@floating-ui/dom";
 
 const TOOLTIP_DELAY_MS = 450;
 
+let positioning: Promise<typeof import("./follow-anchor") | undefined> | undefined;
+
+/** After a failed download, panels open in the corner of the window. */
+function loadPositioning() {
+  positioning ??= import("./follow-anchor").catch(() => undefined);
+  return positioning;
+}
+
 /** Returns a function that stops following the anchor. */
 export function floatBeside(anchor: Element, panel: HTMLElement, placement: Placement): () => void {
-  const middleware = [offset(6), flip({ padding: 8 }), shift({ padding: 8, crossAxis: true })];
   panel.popover = "manual";
   // Safari 16 has no popovers. The panel is then an ordinary fixed box.
   panel.showPopover?.();
-  return autoUpdate(anchor, panel, async () => {
-    if (!anchor.isConnected) panel.hidden = true;
-    const { x, y } = await computePosition(anchor, panel, {
-      placement,
-      middleware,
-      strategy: "fixed",
-    });
-    Object.assign(panel.style, { left: `${Math.round(x)}px`, top: `${Math.round(y)}px` });
-  });
+  const following = loadPositioning().then((code) => code?.followAnchor(anchor, panel, placement));
+  return () => void following.then((stop) => stop?.());
 }
 
 /** Gives every element with `data-tooltip` its tooltip, so that a long list pays nothing for them. */
 export function installTooltips(): void {
+  void loadPositioning();
   let anchor: HTMLElement | null = null;
   let timer: ReturnType<typeof setTimeout> | undefined;
   let removeTooltip: (() => void) | undefined;
