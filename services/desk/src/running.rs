@@ -20,6 +20,9 @@ use frontdesk_rpc::{
 };
 use std::sync::Arc;
 
+const OVERFLOW_WORDS: &str =
+    "too many conversations are unresolved, so the workspace's lists lack some: resolve old ones";
+
 pub struct RunningDesk {
     pub service: Arc<DeskService>,
     pub statistics: Arc<StatisticsService>,
@@ -73,7 +76,11 @@ impl DeskApi for DeskApiService {
         site: &SiteId,
         cursor: ListCursor,
     ) -> Result<ListChanges, ApiError> {
-        Ok(self.deps.desk.store.read_list_changes(site, cursor).await.map_err(DeskError::from)?)
+        let store = &self.deps.desk.store;
+        if cursor.has_overflowed {
+            store.report_flood(site, "backlog", OVERFLOW_WORDS, self.deps.clock.now()).await;
+        }
+        Ok(store.read_list_changes(site, cursor).await.map_err(DeskError::from)?)
     }
 
     async fn load_list_entries(

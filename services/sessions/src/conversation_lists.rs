@@ -4,7 +4,7 @@
 use crate::journal_calls::with_journal_timeout;
 use crate::service::SessionsService;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
-use frontdesk_core::ids::SiteId;
+use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::principal::{Audience, Participant};
 use frontdesk_proto::convert::decode_event;
 use frontdesk_rpc::{
@@ -20,6 +20,9 @@ use std::sync::Arc;
 const MAX_CONCURRENT_REFRESHES: usize = 32;
 /// The maximum number of rows in a list or a page: 1 MiB at 1 KiB each.
 const MAX_LIST_ROWS: u32 = 1_000;
+/// The latest events of a chat show whose turn it is. A wait that began before them is inexact.
+const MAX_APPLIED_EVENTS: u32 = 32;
+const MAX_APPLIED_BYTES: usize = 32 * 1024;
 
 /// Converts a filter to a query of the journal.
 pub(crate) fn list_query_from_filter(
@@ -87,7 +90,7 @@ impl SessionsService {
         Ok(ConversationSummaryPage { summaries, next_page })
     }
 
-    /// Updates a row, whose sequence numbers may be out of date.
+    /// Updates a row, which may lack the plain messages of a live chat.
     async fn load_current_summary(
         &self,
         row: Arc<ConversationSummary>,
@@ -106,16 +109,28 @@ impl SessionsService {
             return Ok(summary);
         }
 
-        let query = RecordPageQuery::last_record(summary.id);
-        let page = with_journal_timeout(self.journal.read_record_page(query)).await?;
-        let Some(last) = page.records.last() else { return Ok(summary) };
-        summary.head_seq = last.seq;
-        summary.public_head_seq = match last.audience {
-            Audience::Internal => last.previous_public_seq,
-            Audience::Public => last.seq,
-        };
-        if let Ok(event) = decode_event(&last.payload, last.previous_public_seq) {
-            summary.last_event_at = summary.last_event_at.max(event.at);
+        let query = RecordPageQuery::forwards(
+            summary.id,
+            summary.head_seq,
+            MAX_APPLIED_EVENTS,
+            MAX_APPLIED_BYTES,
+        );
+        let latest = RecordPageQuery { exclusive_start: Seq::ZERO, backwards: true, ..query };
+        let mut page = with_journal_timeout(self.journal.read_record_page(query)).await?;
+        if page.has_more {
+            page = with_journal_timeout(self.journal.read_record_page(latest)).await?;
+        }
+
+        let stored_head = summary.head_seq;
+        for record in page.records.iter().filter(|record| record.seq > stored_head) {
+            summary.head_seq = record.seq;
+            summary.public_head_seq = match record.audience {
+                Audience::Internal => record.previous_public_seq,
+                Audience::Public => record.seq,
+            };
+            if let Ok(event) = decode_event(&record.payload, record.previous_public_seq) {
+                summary.apply_plain_event(&event);
+            }
         }
         Ok(summary)
     }

@@ -2,7 +2,8 @@
 
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{AgentStatus, ListPush, WatchInbox, server_frame::Frame};
-use frontdesk_tests::server::TestServer;
+use frontdesk_tests::deadline::wait_until;
+use frontdesk_tests::server::{ServerOptions, TestServer};
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -114,4 +115,26 @@ async fn new_shared_view_is_pushed_and_then_only_its_count() {
 
     let _chat = server.start_chat(Transport::Grpc, "Hello").await;
     assert_eq!(agent.wait_for_push("the new count", select_count(1)).await, 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn answered_chat_moves_behind_one_that_waits() {
+    let server =
+        ServerOptions::default().with_setting("courier.check_secs", 1).start_server().await;
+    let supervisor = server.supervisor().await;
+    let mut agent = server.connect_supervisor(Transport::Grpc).await;
+    agent.set_status(AgentStatus::Online).await;
+    let (mut visitor, first) = server.start_chat(Transport::Grpc, "Where is my parcel?").await;
+    agent.wait_for_offer_and_accept(&first).await;
+    agent.send_message(&first, "One moment, please.").await;
+    visitor.send_message(&first, "It is order 4711.").await;
+    let (_second_visitor, second) = server.start_chat(Transport::Grpc, "And mine?").await;
+
+    agent.send_message(&first, "It comes today.").await;
+
+    wait_until("the unanswered chat comes first", || async {
+        let list = supervisor.wait_for_list(json!({ "order": "LIST_ORDER_WAITING" }), 2).await;
+        (list.conversations[0].conversation_id == second).then_some(())
+    })
+    .await;
 }

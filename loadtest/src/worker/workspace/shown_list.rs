@@ -43,10 +43,6 @@ impl ShownList {
         Self { query: v1::ListConversationsRequest { page_size, ..query }, ..Self::default() }
     }
 
-    pub(super) fn total_size(&self) -> u32 {
-        self.total_size
-    }
-
     pub(super) fn has_all_rows(&self) -> bool {
         self.rows.len() >= self.total_size as usize
     }
@@ -54,11 +50,6 @@ impl ShownList {
     pub(super) fn has_conversation(&self, id: &str) -> bool {
         let id = parse_id(id);
         self.rows.iter().any(|(_, row)| row.id == id)
-    }
-
-    pub(super) fn has_live_chats(&self) -> bool {
-        use ConversationPhase::{Assigned, Offered, Waiting};
-        self.rows.iter().any(|(_, row)| matches!(row.phase, Waiting | Offered | Assigned))
     }
 
     /// Returns the times of the changes that the list now shows.

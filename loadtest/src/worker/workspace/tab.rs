@@ -11,16 +11,13 @@ use frontdesk_proto::v1::{self, ConversationPhase, ListOrder, ListedState};
 use std::time::Duration;
 
 const LIST_ROWS: u32 = 50;
-/// The page Live shows this many rows of each list.
-const LIVE_ROWS: u32 = 20;
 const BOARD_AGENTS: u32 = 30;
 /// Accepting a chat opens the view Mine, so only one of this many agents has another view.
 const AGENTS_PER_OTHER_VIEW: usize = 5;
 
 const VIEWING_INTERVAL: Duration = Duration::from_secs(10);
-const LIVE_INTERVAL: Duration = Duration::from_secs(5);
-const TICKS_PER_SLOW_REFRESH: u32 = 3;
-const TICKS_PER_HEALTH_CHECK: u32 = 12;
+const LIVE_INTERVAL: Duration = Duration::from_secs(15);
+const TICKS_PER_HEALTH_CHECK: u32 = 4;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::worker) enum OpenPage {
@@ -184,19 +181,7 @@ impl SimulatedTab {
         }
 
         self.tick_count += 1;
-        let is_slow_tick = self.tick_count.is_multiple_of(TICKS_PER_SLOW_REFRESH);
-        // No push follows a plain message in a live chat at once.
-        for (index, list) in self.lists.iter().enumerate() {
-            let is_due = is_slow_tick || list.total_size() <= LIVE_ROWS;
-            if self.is_pushed && is_due && list.query.page_size > 1 && list.has_live_chats() {
-                let query =
-                    v1::ListConversationsRequest { page_size: LIVE_ROWS, ..list.query.clone() };
-                self.output.calls.push(TabCall::ListConversations(index, Box::new(query)));
-            }
-        }
-        if is_slow_tick {
-            self.output.calls.push(TabCall::GetWaitingCount);
-        }
+        self.output.calls.push(TabCall::GetWaitingCount);
         if self.tick_count.is_multiple_of(TICKS_PER_HEALTH_CHECK) {
             self.output.calls.push(TabCall::GetHealth);
         }

@@ -9,11 +9,11 @@ use crate::follow::{
 use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
 use frontdesk_core::ids::{Seq, SiteId};
-use frontdesk_core::inbox::InboxRow;
+use frontdesk_core::inbox::{InboxRow, customer_waiting_since};
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::work_alerts::next_alert_at;
-use frontdesk_rpc::ApiError;
+use frontdesk_rpc::{ApiError, ConversationFilter};
 use frontdesk_store::desk::{ReportShare, inbox_row_statements, report_share_statements};
 use std::sync::Arc;
 
@@ -39,6 +39,8 @@ struct CountedRow {
     shares: Vec<ReportShare>,
     /// An earlier call may have stored the shares up to this event.
     cursor: Seq,
+    /// Plain messages have followed the stored summary.
+    has_outdated_wait: bool,
 }
 
 /// Belongs to one site.
@@ -59,7 +61,8 @@ impl InboxWriter {
         }
 
         let shares = counted.clone().unwrap_or_default();
-        let item = CountedRow { row, shares, cursor: batch.cursor };
+        let has_outdated_wait = row.head > batch.summary.head_seq;
+        let item = CountedRow { row, shares, cursor: batch.cursor, has_outdated_wait };
         let write_all = |items: Vec<CountedRow>| self.write_rows(&batch.site.id, items);
         if batch.cursor == Seq::ZERO || !batch.has_more {
             self.group.join(batch.summary.id, item, write_all).await?;
@@ -67,11 +70,32 @@ impl InboxWriter {
         counted.and(linked).and(crate::channels::fail_new_answers(&self.context, batch).await)
     }
 
-    async fn write_rows(&self, site: &SiteId, items: Vec<CountedRow>) -> Result<(), ApiError> {
+    /// A failure only leaves these chats at their old places in the order by waiting time.
+    async fn update_waits(&self, site: &SiteId, items: &mut [CountedRow]) {
+        let outdated = items.iter().filter(|item| item.has_outdated_wait);
+        let ids = Vec::from_iter(outdated.map(|item| item.row.conversation));
+        if ids.is_empty() {
+            return;
+        }
+
+        let limit = ids.len() as u32;
+        let filter = ConversationFilter::WithIds(ids);
+        let call = self.context.sessions.list_conversation_summaries(site.clone(), filter, limit);
+        for current in call.await.unwrap_or_default() {
+            if let Some(item) = items.iter_mut().find(|item| item.row.conversation == current.id) {
+                item.row.unanswered_since = current.request.unanswered_since();
+                item.row.waiting_since = customer_waiting_since(&current);
+            }
+        }
+    }
+
+    async fn write_rows(&self, site: &SiteId, mut items: Vec<CountedRow>) -> Result<(), ApiError> {
+        self.update_waits(site, &mut items).await;
+
         let mut rows = Vec::new();
         let mut changed = Vec::new();
         let mut maybe_stored = Vec::new();
-        for CountedRow { row, shares, cursor } in items {
+        for CountedRow { row, shares, cursor, .. } in items {
             rows.push(row);
             match shares.iter().any(|share| share.head <= cursor) {
                 true => maybe_stored.extend(shares),

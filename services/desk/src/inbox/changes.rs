@@ -20,7 +20,7 @@ const MAX_CACHED_ROWS: usize = 200_000;
 /// An index is dropped after one whole interval without a call.
 const CLEANUP_INTERVAL: Duration = Duration::from_secs(30);
 const COLUMNS: &str = "conversation, flags, terms, started_at, active_at, -waiting_since, -due_at,
-    -wakes_at, alerted_at, changed_at, alert IS NOT NULL, alert";
+    -wakes_at, alerted_at, head, changed_at, alert IS NOT NULL, alert";
 
 fn read_indexed_row(row: &mut Row) -> StoreResult<(ConversationId, IndexedRow)> {
     let id = row.read()?;
@@ -31,9 +31,10 @@ fn read_indexed_row(row: &mut Row) -> StoreResult<(ConversationId, IndexedRow)> 
         *value = row.read::<Option<i64>>()?.unwrap_or(LAST_SORT_VALUE);
     }
 
+    let head = row.read()?;
     let changed_at = row.read()?;
     let alert = row.read::<bool>()?.then(|| row.read_name()).transpose()?;
-    Ok((id, IndexedRow { flags, terms, sort_values, alert, changed_at }))
+    Ok((id, IndexedRow { flags, terms, sort_values, alert, head, changed_at }))
 }
 
 impl DeskStore {

@@ -156,7 +156,9 @@ async fn stop_answers_requests_and_saves_state() {
 #[tokio::test(start_paused = true)]
 async fn lists_show_current_state_after_eviction() {
     let (fixture, id, visitor) = SessionsFixture::with_chat().await;
-    fixture.send_message(id, &visitor, "m1").await;
+    for n in 0..40 {
+        fixture.send_message(id, &visitor, &format!("earlier{n}")).await;
+    }
     let last = fixture.send_message(id, &visitor, "m2").await;
     fixture.submit_command(id, &visitor, Command::MarkRead { seq: Seq::new(3) }).await.unwrap();
 
@@ -179,6 +181,7 @@ async fn lists_show_current_state_after_eviction() {
         (in_memory.head_seq, in_memory.public_head_seq)
     );
     assert_eq!(evicted.last_event_at, in_memory.last_event_at);
+    assert_eq!(evicted.last_customer_message, in_memory.last_customer_message);
     assert_eq!((evicted.visitor_read_seq, evicted.agent_read_seq), (Seq::new(3), Seq::ZERO));
     assert_eq!(fixture.journal.lock_state().load_count, 0, "a list must not load conversations");
 }

@@ -37,14 +37,18 @@ pub(super) async fn load_rows(
     for chunk in ids.chunks(ROWS_PER_CALL) {
         let call = deps.desk_api.load_list_entries(site, chunk.to_vec());
         for entry in with_deadline(CALL_DEADLINE, "desk", call).await? {
-            let content_hash = hash_bytes(&entry.state.encode_to_vec());
-            rows.insert(entry.id, LoadedRow { entry, content_hash, encoded: BTreeMap::new() });
+            rows.insert(entry.id, LoadedRow::new(entry));
         }
     }
     Ok(rows)
 }
 
 impl LoadedRow {
+    pub(super) fn new(entry: ListEntry) -> Self {
+        let content_hash = hash_bytes(&entry.state.encode_to_vec());
+        Self { entry, content_hash, encoded: BTreeMap::new() }
+    }
+
     pub(super) fn get_or_encode_row(&mut self, format: WireFormat, sort_value: i64) -> Bytes {
         let encoded = self.encoded.entry((format as u8, sort_value)).or_insert_with(|| {
             let conversation = Some(self.entry.state.clone());

@@ -9,6 +9,8 @@ mod reader_access;
 mod round;
 mod sent_rows;
 mod site_reader;
+#[cfg(test)]
+mod tests;
 mod watcher;
 
 use crate::live::LiveState;

@@ -5,7 +5,7 @@ use super::round::PushRound;
 use super::watcher::InboxWatcher;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
-use frontdesk_core::ids::{ConnectionId, SiteId};
+use frontdesk_core::ids::{ConnectionId, ConversationId, SiteId};
 use frontdesk_core::inbox::ListIndex;
 use frontdesk_core::stable_hash::hash_bytes;
 use frontdesk_proto::v1;
@@ -28,6 +28,10 @@ const UNWATCHED_LIFETIME: Duration = Duration::from_secs(10);
 /// About 250 MB.
 const MAX_INDEXED_ROWS: usize = 1_250_000;
 const MAX_READS_PER_ROUND: usize = 10;
+/// One query. If the lists show more live chats, these take turns.
+const MAX_HEADS_PER_ROUND: usize = 300;
+/// A slow journal must not hold up counts and alerts.
+const HEADS_DEADLINE: Duration = Duration::from_millis(200);
 /// New requests wait after a scan, so that clients can use at most about a fifth of a core with them.
 const PAUSE_PER_SCANNED_ROW: Duration = Duration::from_nanos(100);
 
@@ -40,6 +44,8 @@ pub(super) struct SiteListReader {
     revisions: v1::InboxPush,
     views_revision: u32,
     next_repair: Instant,
+    /// The next round compares the heads from this chat on.
+    next_compared_chat: Option<ConversationId>,
     is_failing: bool,
 }
 
@@ -56,6 +62,7 @@ impl SiteListReader {
             revisions: v1::InboxPush::default(),
             views_revision: 0,
             next_repair: Instant::now() + REPAIR_INTERVAL,
+            next_compared_chat: None,
             is_failing: false,
         }
     }
@@ -117,6 +124,9 @@ impl SiteListReader {
             self.read_revisions().await?;
         }
         let has_more_rows = self.update_index().await?;
+        if is_regular {
+            self.find_plain_messages().await;
+        }
         let site = self.live.deps.load_site(&self.site).await?;
         self.update_definitions_tag(&site);
 
@@ -182,6 +192,25 @@ impl SiteListReader {
             self.read_changes(is_repair_due).await?;
         }
         Ok(self.is_index_behind)
+    }
+
+    /// Plain messages write no row, so this compares the heads of the live chats on the screens. A
+    /// later round makes up for a failure.
+    async fn find_plain_messages(&mut self) {
+        let first = self.next_compared_chat;
+        let shown = self.index.list_shown_live_chats().into_iter();
+        let mut ids = Vec::from_iter(shown.filter(|id| Some(*id) >= first));
+        self.next_compared_chat = ids.get(MAX_HEADS_PER_ROUND).copied();
+        ids.truncate(MAX_HEADS_PER_ROUND);
+        if ids.is_empty() {
+            return;
+        }
+
+        let call = self.live.deps.sessions.read_stored_heads(ids.clone());
+        let heads = with_deadline(HEADS_DEADLINE, "sessions", call).await.unwrap_or_default();
+        for (id, head) in ids.into_iter().zip(heads) {
+            self.index.raise_head(id, head);
+        }
     }
 
     async fn read_changes(&mut self, wants_repair: bool) -> Result<(), ApiError> {

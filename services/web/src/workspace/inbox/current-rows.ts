@@ -1,4 +1,4 @@
-// The server's lists follow a change a second late, and a live chat's message up to a minute late.
+// The server's lists follow a change a second late, and a message in an own live chat much later.
 // These functions correct their rows with the newer facts that this tab has.
 
 import type { ConversationEvent, ConversationState } from "@frontdesk/client/staff";

@@ -2,7 +2,7 @@
 
 use super::automation::alarm_tracker::AlarmTracker;
 use super::customer::SignedCustomer;
-use super::event::Consent;
+use super::event::{Consent, Event};
 use super::guests::AttentionRequest;
 use super::inbox::MessagePreview;
 use super::readers::ReaderHistory;
@@ -195,6 +195,15 @@ impl Conversation {
 }
 
 impl ConversationSummary {
+    /// Adds an event of a live chat that has stored no summary.
+    pub fn apply_plain_event(&mut self, event: &Event) {
+        self.request.apply_event(event);
+        self.last_event_at = self.last_event_at.max(event.at);
+        if let Some(preview) = MessagePreview::of_customer_message(event) {
+            self.last_customer_message = Some(preview);
+        }
+    }
+
     /// False if no event so far can cause a mail. A request for a transcript is an activity.
     pub fn may_concern_email(&self) -> bool {
         self.email_address.is_some() || self.has_activities || self.erased

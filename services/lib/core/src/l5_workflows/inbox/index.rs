@@ -7,7 +7,7 @@
 use super::row_conditions::{IndexedRow, ListSorting, RankedRow, RowConditions};
 use super::shared_part::{SharedPart, keep_highest};
 use super::{AgentHash, AlertReader, InboxFilter, ListFact, ListTerm, ListedPhase};
-use crate::ids::{AgentId, ConversationId, QueueId};
+use crate::ids::{AgentId, ConversationId, QueueId, Seq};
 use crate::work_alerts::AlertKind;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,6 +24,8 @@ pub struct ListCursor {
     pub changed_after: Option<i64>,
     /// Also asks for a `RowSlice` after this id.
     pub slice_after: Option<ConversationId>,
+    /// The index lacks rows, which the desk reports to Health.
+    pub has_overflowed: bool,
 }
 
 /// Answers a `ListCursor`.
@@ -69,7 +71,8 @@ struct AgentRows {
 pub struct ListIndex {
     rows: RowsById,
     max_rows: usize,
-    has_overflowed: bool,
+    /// The passes of slices that must still end before the index has the rows that it has left out.
+    passes_until_complete: u8,
     agents: BTreeMap<AgentHash, AgentRows>,
     parts: BTreeMap<u64, SharedPart>,
     part_numbers: BTreeMap<RowConditions, u64>,
@@ -94,7 +97,7 @@ impl ListIndex {
     }
 
     pub fn has_overflowed(&self) -> bool {
-        self.has_overflowed
+        self.passes_until_complete > 0
     }
 
     /// The rows that lists have scanned since the last call.
@@ -104,7 +107,11 @@ impl ListIndex {
 
     pub fn next_cursor(&self, wants_repair: bool) -> ListCursor {
         let slice_after = (wants_repair || !self.is_loaded).then(|| self.slice_start());
-        ListCursor { changed_after: self.changed_until, slice_after }
+        ListCursor {
+            changed_after: self.changed_until,
+            slice_after,
+            has_overflowed: self.has_overflowed(),
+        }
     }
 
     fn slice_start(&self) -> ConversationId {
@@ -140,7 +147,10 @@ impl ListIndex {
         }
 
         self.sliced_until = slice.until;
-        self.is_loaded |= slice.until.is_none();
+        if slice.until.is_none() {
+            self.is_loaded = true;
+            self.passes_until_complete = self.passes_until_complete.saturating_sub(1);
+        }
     }
 
     fn note_resolved_change(&mut self, row: &IndexedRow) {
@@ -157,9 +167,26 @@ impl ListIndex {
     /// Makes a row count as changed. Read marks and customers' names change no stored row.
     pub fn touch_row(&mut self, id: ConversationId) {
         let Some(row) = self.rows.get(&id) else { return };
-        // A later time could be that of the next real change.
-        let touched = IndexedRow { changed_at: row.changed_at - 1, ..IndexedRow::clone(row) };
-        self.replace_row(id, Some(touched));
+        self.replace_with_touched(id, IndexedRow::clone(row));
+    }
+
+    /// Touches the row if the head is new. Plain messages of a live chat reach its stored row late.
+    pub fn raise_head(&mut self, id: ConversationId, head: Seq) {
+        let Some(row) = self.rows.get(&id).filter(|row| row.head < head) else { return };
+        self.replace_with_touched(id, IndexedRow { head, ..IndexedRow::clone(row) });
+    }
+
+    fn replace_with_touched(&mut self, id: ConversationId, row: IndexedRow) {
+        // A repair undoes a touch, so the next one must not repeat its value.
+        let changed_at = -self.version.cast_signed();
+        self.replace_row(id, Some(IndexedRow { changed_at, ..row }));
+    }
+
+    /// The live chats that shared lists show. An agent gets the events of their own chats anyway.
+    pub fn list_shown_live_chats(&self) -> BTreeSet<ConversationId> {
+        let lists = self.parts.values().filter(|part| part.test.sorting != ListSorting::Alert);
+        let shown = lists.flat_map(|part| part.shown_rows()).map(|row| row.conversation);
+        shown.filter(|id| self.rows.get(id).is_some_and(|row| row.is_live())).collect()
     }
 
     fn replace_row(&mut self, id: ConversationId, new: Option<IndexedRow>) {
@@ -169,7 +196,8 @@ impl ListIndex {
         self.version += 1;
         self.remove_row(id);
         match new {
-            Some(_) if self.rows.len() >= self.max_rows => self.has_overflowed = true,
+            // The current pass may be beyond this row already.
+            Some(_) if self.rows.len() >= self.max_rows => self.passes_until_complete = 2,
             Some(row) => self.insert_row(id, Arc::new(row)),
             None => {}
         }

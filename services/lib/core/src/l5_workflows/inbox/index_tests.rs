@@ -15,12 +15,13 @@ fn agent_id(n: u128) -> AgentId {
 /// Conversation `n` belongs to agent `n`. It is resolved if it has no sort value.
 fn change_row(index: &mut ListIndex, n: u128, sort_value: Option<i64>) {
     let terms = [ListFact::Assignee.with_value(agent_id(n))];
-    let phase = sort_value.map_or(ListedPhase::Resolved, |_| ListedPhase::Inbox);
+    let phase = sort_value.map_or(ListedPhase::Resolved, |_| ListedPhase::Assigned);
     let row = IndexedRow {
         flags: phase.flag() | flags_of_terms(&terms),
         terms: terms.into(),
         sort_values: [sort_value.unwrap_or(0); 6],
         alert: None,
+        head: Seq::new(1),
         changed_at: 0,
     };
     index
@@ -98,4 +99,36 @@ fn index_keeps_its_limit() {
     (1..=3).for_each(|n| change_row(&mut index, n, Some(1)));
 
     assert_eq!((index.count_rows(&mut list), index.has_overflowed()), (2, true));
+}
+
+#[test]
+fn overflow_ends_after_a_whole_pass_that_fits() {
+    let mut index = ListIndex::new(2);
+    (1..=3).for_each(|n| change_row(&mut index, n, Some(1)));
+
+    for has_overflowed in [true, false] {
+        let slice = Some(RowSlice { rows: Vec::new(), until: None });
+        index.apply_changes(ListChanges { slice, ..Default::default() });
+
+        assert_eq!(index.next_cursor(false).has_overflowed, has_overflowed);
+    }
+}
+
+#[test]
+fn new_head_changes_a_shown_chat_once_even_after_a_repair() {
+    let mut index = ListIndex::new(100);
+    (1..=3).for_each(|n| change_row(&mut index, n, Some(1)));
+    let list = open_all(&mut index, 0);
+    let show_with_head = |index: &mut ListIndex, head: u32| {
+        index.raise_head(conversation_id(3), Seq::new(head));
+        index.first_rows(&list, 1)
+    };
+
+    let [stored, touched, repeated] = [1, 2, 2].map(|head| show_with_head(&mut index, head));
+    change_row(&mut index, 3, Some(1));
+
+    assert_ne!(stored, touched);
+    assert_eq!(touched, repeated);
+    assert_ne!(touched, show_with_head(&mut index, 3));
+    assert_eq!(Vec::from_iter(index.list_shown_live_chats()), [conversation_id(3)]);
 }

@@ -2,7 +2,7 @@
 
 use super::{AgentHash, InboxFilter, ListFact, ListTerm, ListedPhase, TERM_HASHES};
 use crate::conversation::NO_TIMER;
-use crate::ids::ConversationId;
+use crate::ids::{ConversationId, Seq};
 use crate::time::Timestamp;
 use crate::work_alerts::AlertKind;
 use serde::{Deserialize, Serialize};
@@ -32,13 +32,19 @@ pub struct IndexedRow {
     /// One for each `ListSorting`.
     pub sort_values: [i64; 6],
     pub alert: Option<AlertKind>,
-    /// In microseconds.
+    pub head: Seq,
+    /// In microseconds. An index gives a negative number to a row that it has touched.
     pub changed_at: i64,
 }
 
 impl IndexedRow {
     pub(super) fn has_phase(&self, phase: ListedPhase) -> bool {
         self.flags & phase.flag() != 0
+    }
+
+    pub(super) fn is_live(&self) -> bool {
+        use ListedPhase::{Assigned, Offered, Waiting};
+        [Waiting, Offered, Assigned].into_iter().any(|phase| self.has_phase(phase))
     }
 
     /// The hashes of the agents who take part.

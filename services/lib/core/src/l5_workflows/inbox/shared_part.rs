@@ -65,6 +65,10 @@ impl SharedPart {
         self.first_rows = rows.into_iter().collect();
     }
 
+    pub(super) fn shown_rows(&self) -> impl Iterator<Item = RankedRow> {
+        self.first_rows().take(self.shown)
+    }
+
     pub(super) fn first_rows(&self) -> impl Iterator<Item = RankedRow> {
         self.first_rows.iter().rev().copied()
     }

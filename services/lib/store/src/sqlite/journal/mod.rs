@@ -263,6 +263,18 @@ fn task_error_to_journal_error(error: DatabaseTaskError) -> JournalError {
     }
 }
 
+fn read_page_blocking(
+    connection: &Connection,
+    tail: &SharedTailCache,
+    query: &RecordPageQuery,
+) -> rusqlite::Result<RecordPage> {
+    let matches = tail.read().matching_records(query);
+    match read_queries::complete_page_from_tail_cache(query, &matches) {
+        Some(page) => Ok(page),
+        None => read_queries::read_page_including_segments(connection, query, matches),
+    }
+}
+
 #[async_trait]
 impl Journal for SqliteJournal {
     async fn claim_shards(&self, claims: &[(ShardId, Epoch)]) -> Result<(), JournalError> {
@@ -343,6 +355,21 @@ impl Journal for SqliteJournal {
         self.read_record_page_on(&self.long_query_thread, query).await
     }
 
+    async fn scan_heads(&self, conversations: &[ConversationId]) -> Result<Vec<Seq>, JournalError> {
+        let tail = self.tail.clone();
+        let ids = conversations.to_vec();
+        let heads = self.long_query_thread.run_task(move |connection| {
+            let mut heads = Vec::with_capacity(ids.len());
+            for id in ids {
+                let page =
+                    read_page_blocking(connection, &tail, &RecordPageQuery::last_record(id))?;
+                heads.push(page.records.last().map_or(Seq::ZERO, |record| record.seq));
+            }
+            Ok(heads)
+        });
+        heads.await.map_err(task_error_to_journal_error)
+    }
+
     async fn scan_pages_with_summaries(
         &self,
         queries: Vec<RecordPageQuery>,
@@ -350,12 +377,7 @@ impl Journal for SqliteJournal {
         let tail = self.tail.clone();
         let pages = self.long_query_thread.run_task(move |connection| {
             let read = |query: &RecordPageQuery| {
-                let matches = tail.read().matching_records(query);
-                let page = match read_queries::complete_page_from_tail_cache(query, &matches) {
-                    Some(page) => page,
-                    None => read_queries::read_page_including_segments(connection, query, matches)
-                        .ok()?,
-                };
+                let page = read_page_blocking(connection, &tail, query).ok()?;
                 let summary =
                     read_queries::load_conversation_summary(connection, query.conversation);
                 Some((page, summary.ok()??))

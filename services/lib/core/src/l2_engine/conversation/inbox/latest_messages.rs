@@ -24,6 +24,17 @@ pub struct MessagePreview {
     pub text: Arc<str>,
 }
 
+impl MessagePreview {
+    /// A rating or a click must not hide the customer's question.
+    pub(crate) fn of_customer_message(event: &Event) -> Option<Self> {
+        let EventBody::Message { text, question, intent, .. } = &event.body else { return None };
+        let is_written = event.by.kind == ParticipantKind::Visitor
+            && *intent != MessageIntent::Rating
+            && !question.as_deref().is_some_and(QuestionPart::is_clicked_answer);
+        is_written.then(|| Self { seq: event.seq, at: event.at, text: truncate_preview(text) })
+    }
+}
+
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct LatestMessages {
     pub(crate) of_customer: Option<MessagePreview>,
@@ -52,14 +63,10 @@ impl LatestMessages {
                 return;
             }
             (_, ParticipantKind::System) => return,
-            (EventBody::Message { text, question, intent, .. }, ParticipantKind::Visitor)
-                if *intent != MessageIntent::Rating
-                    && !question.as_deref().is_some_and(QuestionPart::is_clicked_answer) =>
-            {
-                let text = truncate_preview(text);
-                self.of_customer = Some(MessagePreview { seq: event.seq, at: event.at, text });
-            }
             (EventBody::Message { .. } | EventBody::Note { .. } | EventBody::Whisper { .. }, _) => {
+                if let Some(preview) = MessagePreview::of_customer_message(event) {
+                    self.of_customer = Some(preview);
+                }
             }
             // The author of a reply must have seen its recipients.
             (EventBody::RecipientsChanged(_), _) => {}
