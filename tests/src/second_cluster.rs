@@ -26,6 +26,15 @@ impl SecondCluster {
     /// Starts the cluster with the keys and certificates of `other_cluster`, and waits until every
     /// process is ready.
     pub async fn start(other_cluster: &ClusterReadyMessage, database: &str) -> Self {
+        Self::start_with_settings(other_cluster, database, &[]).await
+    }
+
+    /// As `start`, with further settings for every process.
+    pub async fn start_with_settings(
+        other_cluster: &ClusterReadyMessage,
+        database: &str,
+        further_settings: &[(String, String)],
+    ) -> Self {
         let folder = tempfile::tempdir().expect("cannot create a temporary folder");
         let addresses = free_addresses(2 * (VOTER_COUNT + OTHER_ROLES.len()) + 2);
         let [redis_address, public_address, addresses @ ..] = &addresses[..] else {
@@ -59,7 +68,7 @@ impl SecondCluster {
                 &addresses[VOTER_COUNT + OTHER_ROLES.len() + health_addresses.len()];
             health_addresses.push((name.clone(), health_address.clone()));
             let mut command = Command::new(binary_paths::frontdesk_binary_path());
-            command.envs(settings_as_env_variables(&with_lifted_limits(&[])));
+            command.envs(settings_as_env_variables(&with_lifted_limits(further_settings)));
             command.arg(role).arg("--config").arg(&settings_path).args(["--name", &name]);
             command.arg("--data").arg(cluster.folder.path().join(&name));
             command.args(["--internal-listen", internal_address]);

@@ -7,9 +7,9 @@ use super::schema_migration::{migrate_schemas, to_unreachable_error};
 use super::settings::PostgresSettings;
 use crate::migrations::Schema;
 
-/// Marks the journal's database.
+/// Marks the journal's database. An operator who moves the desk creates the table earlier.
 const SEPARATE_DESK: Schema =
-    Schema::untranslated("separate_desk", "CREATE TABLE separate_desk ();");
+    Schema::untranslated("separate_desk", "CREATE TABLE IF NOT EXISTS separate_desk ();");
 
 /// Returns the settings that lead to the desk's tables.
 pub(super) async fn locate_desk_tables(
@@ -21,6 +21,11 @@ pub(super) async fn locate_desk_tables(
     match settings.separate_desk_settings() {
         Some(_) if has_desk => Err(PostgresOpenError::DeskBesideJournal),
         Some(desk) => {
+            let database = PostgresConnection::connect(&desk.connection_target()?, &desk).await?;
+            // In this order, because a site exists before its first conversation.
+            if has_rows(&journal, "conversations").await? && !has_rows(&database, "sites").await? {
+                return Err(PostgresOpenError::EmptyDesk);
+            }
             migrate_schemas(settings, &[SEPARATE_DESK]).await?;
             Ok(desk)
         }
@@ -32,7 +37,19 @@ pub(super) async fn locate_desk_tables(
 }
 
 async fn has_table(connection: &PostgresConnection, name: &str) -> Result<bool, PostgresOpenError> {
-    let query = format!("SELECT to_regclass('{name}') IS NOT NULL");
+    is_true(connection, &format!("to_regclass('{name}') IS NOT NULL")).await
+}
+
+async fn has_rows(connection: &PostgresConnection, table: &str) -> Result<bool, PostgresOpenError> {
+    Ok(has_table(connection, table).await?
+        && is_true(connection, &format!("EXISTS (SELECT FROM {table})")).await?)
+}
+
+async fn is_true(
+    connection: &PostgresConnection,
+    condition: &str,
+) -> Result<bool, PostgresOpenError> {
+    let query = format!("SELECT {condition}");
     Ok(connection.query_text_unprepared(&query).await.map_err(to_unreachable_error)? == "t")
 }
 
@@ -40,7 +57,7 @@ async fn has_table(connection: &PostgresConnection, name: &str) -> Result<bool, 
 mod tests {
     use super::*;
     use crate::desk::DeskDatabase;
-    use crate::postgres::test_database::create_empty_database;
+    use crate::postgres::test_database::{create_empty_database, execute_sql};
 
     #[tokio::test]
     async fn process_with_the_wrong_setting_starts_no_second_desk() {
@@ -56,5 +73,20 @@ mod tests {
         assert!(matches!(error, PostgresOpenError::MissingDeskUrl), "{error}");
         let error = locate_desk_tables(&swapped).await.unwrap_err();
         assert!(matches!(error, PostgresOpenError::DeskBesideJournal), "{error}");
+    }
+
+    #[tokio::test]
+    async fn empty_desk_does_not_start_beside_a_used_journal() {
+        let desk_url = Some(create_empty_database().await.url);
+        let settings = PostgresSettings { desk_url, ..create_empty_database().await };
+        locate_desk_tables(&settings).await.unwrap();
+        let insert =
+            "INSERT INTO conversations (shard, id, site, visitor, phase, updated_at, summary)
+            VALUES (0, gen_random_uuid(), 'shop', gen_random_uuid(), 0, 0, '')";
+        execute_sql(&settings, insert).await.unwrap();
+
+        let error = locate_desk_tables(&settings).await.unwrap_err();
+
+        assert!(matches!(error, PostgresOpenError::EmptyDesk), "{error}");
     }
 }

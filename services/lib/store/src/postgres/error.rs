@@ -45,7 +45,15 @@ pub enum PostgresOpenError {
          pool_mode = session in PgBouncer"
     )]
     SharedSessions,
-    #[error("the desk's tables are in the database of postgres.url: remove postgres.desk_url")]
+    #[error(
+        "postgres.desk_url names a database without sites, but the database of postgres.url has \
+         conversations: correct postgres.desk_url, or restore the desk's database"
+    )]
+    EmptyDesk,
+    #[error(
+        "the desk's tables are in the database of postgres.url: remove postgres.desk_url, or move \
+         them as the handbook's page operate/storage describes"
+    )]
     DeskBesideJournal,
     #[error("the desk of this cluster has a database of its own: set postgres.desk_url")]
     MissingDeskUrl,
