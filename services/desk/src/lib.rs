@@ -153,7 +153,12 @@ pub fn start_desk(deps: DeskDeps, supervisor: &Supervisor) -> RunningDesk {
     let context = DeskContext { desk, sessions, files, clock };
     let tables = [DESK_TABLES, courier_tables].concat();
     let erasure_log = service.erasure_log.clone();
-    let visitor_data = Arc::new(VisitorDataService::new(context.clone(), &tables, erasure_log));
+    let visitor_data = Arc::new(VisitorDataService::new(
+        context.clone(),
+        &tables,
+        erasure_log,
+        service.retention_interval,
+    ));
 
     let mut handlers = ApiHandlers::default();
     let starter = FeatureStarter { context: &context, supervisor, handlers: &mut handlers };

@@ -15,6 +15,7 @@ use derive_more::Deref;
 use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::erasure_log::ErasureLog;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The desk without the other roles and without jobs. Commands of operators need no more.
 #[derive(Deref)]
@@ -29,6 +30,7 @@ pub struct DeskService {
     pub(crate) articles: Arc<ArticleCache>,
     pub(crate) help: Arc<HelpLibraries>,
     pub(crate) relay: Arc<RelaySettings>,
+    pub(crate) retention_interval: Duration,
     pub(crate) erasure_log: Option<Arc<ErasureLog>>,
 }
 
@@ -73,6 +75,7 @@ impl DeskService {
             articles,
             help,
             relay,
+            retention_interval: Duration::from_secs(settings.retention_check_secs.clamp(1, 3_600)),
             erasure_log,
         })
     }

@@ -24,6 +24,8 @@ pub struct DeskSettings {
     /// Keeps the ids of erased data outside the database, so that erasures outlast a restore. The
     /// default is `erasures` in the target of the backups, or in a cluster's bucket for files.
     pub erasure_log: ErasureLogSettings,
+    /// Seconds between two searches for expired data, from 1 to 3,600.
+    pub retention_check_secs: u64,
 }
 
 impl Default for DeskSettings {
@@ -35,6 +37,7 @@ impl Default for DeskSettings {
             setup: SetupSettings::default(),
             relay: RelaySettings::default(),
             erasure_log: ErasureLogSettings::default(),
+            retention_check_secs: 3_600,
         }
     }
 }

@@ -32,6 +32,7 @@ use frontdesk_store::erasure_log::ErasureLog;
 use frontdesk_store::schema;
 use parking_lot::Mutex;
 use std::sync::Arc;
+use std::time::Duration;
 
 pub(crate) const FEATURE: Feature<VisitorDataService> = Feature {
     tables: FeatureTables { schema: Some(schema!("visitor_data")), personal_data: PERSONAL_DATA },
@@ -56,6 +57,7 @@ pub struct VisitorDataService {
     clock: Arc<dyn Clock>,
     erasure_log: Option<Arc<ErasureLog>>,
     next_log_comparison: Mutex<Timestamp>,
+    retention_interval: Duration,
 }
 
 impl VisitorDataService {
@@ -64,11 +66,21 @@ impl VisitorDataService {
         context: DeskContext,
         tables: &[FeatureTables],
         erasure_log: Option<Arc<ErasureLog>>,
+        retention_interval: Duration,
     ) -> Self {
         let DeskContext { desk, sessions, files, clock } = context;
         let catalog = PersonalDataCatalog::new((*desk.store).clone(), tables);
         let next_log_comparison = Mutex::new(Timestamp::ZERO);
-        Self { desk, sessions, files, catalog, clock, erasure_log, next_log_comparison }
+        Self {
+            desk,
+            sessions,
+            files,
+            catalog,
+            clock,
+            erasure_log,
+            next_log_comparison,
+            retention_interval,
+        }
     }
 
     async fn erase_in_features(

@@ -18,11 +18,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Time between two checks. A check that takes longer is behind, and the next one follows at once.
-const CHECK_INTERVAL: Duration = Duration::from_secs(60 * 60);
-/// Delay of the first check, in seconds. It is random, so that processes which start together
-/// check at different times.
-const FIRST_CHECK_DELAY_SECS: std::ops::Range<u64> = 300..900;
+/// A check that takes longer is behind, and the next one follows at once.
+const MAX_CHECK_TIME: Duration = Duration::from_secs(60 * 60);
 /// The sites take turns after each page.
 const CONVERSATIONS_PER_PAGE: u32 = 200;
 const BEHIND_WORDS: &str = "expired data is left after an hour of erasing, and the work goes on";
@@ -54,15 +51,17 @@ struct SiteCheck {
 }
 
 pub(super) fn retention_job(_: DeskContext, service: Arc<VisitorDataService>) -> Job {
-    let first_delay = Duration::from_secs(rand::rng().random_range(FIRST_CHECK_DELAY_SECS));
+    let interval = service.retention_interval;
+    // Processes that start together check at different times.
+    let first_delay = interval * rand::rng().random_range(300..900_u32) / 3_600;
     let check = move || service.clone().check_until_caught_up();
-    Job::every("desk.retention", CHECK_INTERVAL, check).starting_after(first_delay)
+    Job::every("desk.retention", interval, check).starting_after(first_delay)
 }
 
 impl VisitorDataService {
     async fn check_until_caught_up(self: Arc<Self>) {
         loop {
-            let deadline = Instant::now() + CHECK_INTERVAL;
+            let deadline = Instant::now() + MAX_CHECK_TIME;
             if let Err(error) = self.erase_expired_data(deadline).await {
                 tracing::warn!(
                     event = "desk.retention_failed",

@@ -64,7 +64,8 @@ impl VisitorDataFixture {
             files: files.clone(),
             clock: sessions.clock.clone(),
         };
-        let service = VisitorDataService::new(context, crate::DESK_TABLES, None);
+        let service =
+            VisitorDataService::new(context, crate::DESK_TABLES, None, Duration::from_secs(3_600));
         Self { _folder: folder, desk, sessions, files, service }
     }
 
