@@ -24,6 +24,7 @@ use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
 use frontdesk_core::identity::sign_in_settings::IdentitySecretRecord;
 use frontdesk_core::ids::{AgentId, ArticleId, AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::images::ImageKey;
+use frontdesk_core::limits::visitor_block::WriteAttempt;
 use frontdesk_core::models::{ModelAccess, ModelCaller, ModelJob};
 use frontdesk_core::push::{PushRecipients, PushSubscription};
 use frontdesk_core::time::Timestamp;
@@ -305,20 +306,10 @@ impl Desk for DeskService {
 
     async fn are_visitors_blocked(
         &self,
-        visitors: Vec<(SiteId, VisitorId)>,
+        attempts: Vec<WriteAttempt>,
         now: Timestamp,
     ) -> Result<Vec<bool>, ApiError> {
-        Ok(self.store.are_visitors_blocked(&visitors, now).await.map_err(DeskError::from)?)
-    }
-
-    async fn find_conversation_of_block(
-        &self,
-        site: &SiteId,
-        visitor: VisitorId,
-        now: Timestamp,
-    ) -> Result<Option<ConversationId>, ApiError> {
-        let block = self.store.find_visitor_block(site, visitor, now).await;
-        Ok(block.map_err(DeskError::from)?.map(|block| block.details.conversation))
+        Ok(self.store.are_visitors_blocked(&attempts, now).await.map_err(DeskError::from)?)
     }
 
     async fn list_token_revocations(

@@ -13,12 +13,12 @@ use http::header::RETRY_AFTER;
 use serde_json::Value;
 
 /// The smallest possible cluster.
-const SMALLEST_CLUSTER_ARGUMENTS: [&str; 10] =
+pub(crate) const SMALLEST_CLUSTER_ARGUMENTS: [&str; 10] =
     ["--presence", "1", "--sessions", "1", "--gateways", "1", "--queueing", "1", "--routing", "1"];
 const OBJECT_KEY_PREFIX: &str = "tests/cluster";
 
 /// Settings that make a cluster use this store.
-fn object_store_settings(object_store: &TestS3Server) -> Vec<(String, String)> {
+pub(crate) fn object_store_settings(object_store: &TestS3Server) -> Vec<(String, String)> {
     let s3 = object_store.settings(OBJECT_KEY_PREFIX);
     let required =
         |value: Option<String>| value.expect("the object store's settings are incomplete");

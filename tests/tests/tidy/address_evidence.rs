@@ -25,6 +25,7 @@ const ALLOWED_CALLERS: &[(&str, &[&str])] = &[
         &[
             "channels/incoming.rs",
             "conversation/correspondents.rs",
+            "desk/src/blocks/mod.rs",
             "desk/src/customers/api.rs",
             "l3_features/customers/",
             "visitor_data/selection.rs",

@@ -7,6 +7,7 @@ use frontdesk_core::conversation::{
     Activity, Command, CommandOutcome, ConversationSummary, DeliveryReport, EventBody, StartRequest,
 };
 use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq, SiteId, VisitorId};
+use frontdesk_core::limits::visitor_block::WriteAttempt;
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_core::site::AttachmentState::{Sending, Sent, Uploaded};
 use frontdesk_rpc::{
@@ -71,7 +72,14 @@ impl CourierContext {
     }
 
     pub(crate) async fn is_blocked(&self, site: &SiteId, id: VisitorId) -> Result<bool, ApiError> {
-        let call = self.desk.are_visitors_blocked(vec![(site.clone(), id)], self.clock.now());
+        self.is_any_blocked(vec![WriteAttempt::of_visitor(site, id, None)]).await
+    }
+
+    pub(crate) async fn is_any_blocked(
+        &self,
+        attempts: Vec<WriteAttempt>,
+    ) -> Result<bool, ApiError> {
+        let call = self.desk.are_visitors_blocked(attempts, self.clock.now());
         Ok(with_deadline(CALL_DEADLINE, "desk", call).await?.contains(&true))
     }
 

@@ -10,14 +10,15 @@ use crate::blocks::store::VisitorBlockRemoval;
 use crate::customers::find_queue_limit;
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::conversation::{Command, ConversationPhase, ConversationSummary};
-use frontdesk_core::ids::VisitorId;
+use frontdesk_core::conversation::{Command, ConversationPhase, ConversationSummary, EventBody};
+use frontdesk_core::customers::find_doubtful_sender;
+use frontdesk_core::ids::{Seq, VisitorId};
 use frontdesk_core::limits::visitor_block::{
-    BLOCK_DURATIONS, MAX_BLOCK_REASON_BYTES, VisitorBlockDetails, VisitorBlockRecord,
+    BLOCK_DURATIONS, BlockReach, MAX_BLOCK_REASON_BYTES, VisitorBlockDetails, VisitorBlockRecord,
 };
-use frontdesk_core::principal::{Origin, Principal};
+use frontdesk_core::principal::{Audience, Origin, ParticipantKind, Principal};
 use frontdesk_core::time::Millis;
-use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::convert::{event_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, CommandEnvelope, ConversationFilter, Sessions};
 use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData};
@@ -62,19 +63,27 @@ async fn block_visitor(
             "only the chat's agent or a supervisor may do this".into(),
         ));
     }
+
+    let (named_sender, reach) = choose_reach(&call, &summary, request.filter_new_emails).await?;
+    if request.dry_run {
+        return Ok(v1::VisitorBlock { reach: reach_to_proto(reach).into(), ..Default::default() });
+    }
+
     let (reason, duration) = check_reason_and_duration(&request)?;
     if summary.erased {
         return Err(ApiError::InvalidState("the conversation was erased".into()).into());
     }
-    reject_block_of_hidden_conversations(&call, &summary).await?;
+    reject_block_beyond_own_queues(&call, &summary, reach).await?;
 
     let block = VisitorBlockRecord {
         site: summary.site.clone(),
         visitor: VisitorId::from_uuid(summary.visitor.id),
+        named_sender,
         created_at: call.author.at,
         ends_at: call.author.at + duration,
         details: VisitorBlockDetails {
             conversation,
+            reach,
             visitor_name: summary.visitor.name.to_string(),
             reason: reason.to_owned(),
             blocked_by_name: call.author.name.to_string(),
@@ -83,8 +92,38 @@ async fn block_visitor(
 
     audit_block(&call, &block).await?;
     call.desk.store.put_visitor_block(block.clone()).await?;
-    resolve_open_conversations(&*call.sessions, &summary).await?;
+    resolve_open_conversations(&*call.sessions, &summary, reach).await?;
     Ok(block_to_proto(block))
+}
+
+/// Returns the reach after the id to which it applies.
+async fn choose_reach(
+    call: &Call,
+    summary: &ConversationSummary,
+    filters_new_emails: bool,
+) -> Result<(VisitorId, BlockReach), ApiError> {
+    let mut last_origin = None;
+    let mut next_page = Some(Seq::ZERO);
+    while let Some(after) = next_page {
+        let page = call.sessions.scan_event_page(summary.id, Audience::Public, after).await?;
+        for event in page.events.into_iter().flat_map(|e| event_from_proto(e, Seq::ZERO)) {
+            if event.by.kind == ParticipantKind::Visitor
+                && let EventBody::Message { origin, .. } = event.body
+            {
+                last_origin = origin;
+            }
+        }
+        next_page = page.next_page;
+    }
+
+    let visitor = VisitorId::from_uuid(summary.visitor.id);
+    Ok(match find_doubtful_sender(summary, last_origin.as_deref()) {
+        Some(sender) if filters_new_emails => {
+            (sender.claim().owner_id(&summary.site), BlockReach::Emails(sender.verification()))
+        }
+        Some(_) => (visitor, BlockReach::Conversation),
+        None => (visitor, BlockReach::Visitor),
+    })
 }
 
 async fn list_visitor_blocks(
@@ -118,25 +157,36 @@ async fn audit_block(call: &Call, block: &VisitorBlockRecord) -> Result<(), Desk
 }
 
 /// A limited agent can get a conversation with any address, by writing to it or in its name.
-async fn reject_block_of_hidden_conversations(
+async fn reject_block_beyond_own_queues(
     call: &Call,
     cause: &ConversationSummary,
+    reach: BlockReach,
 ) -> Result<(), DeskError> {
     let Some(queues) = find_queue_limit(call).await? else { return Ok(()) };
-    let affected = list_affected_conversations(&*call.sessions, cause).await?;
-    if affected.iter().all(|summary| queues.allow_assigning(&call.caller, summary)) {
+    let affected = list_affected_conversations(&*call.sessions, cause, reach).await?;
+    let rests_on_customer = match reach {
+        BlockReach::Conversation => true,
+        BlockReach::Emails(_) => false,
+        BlockReach::Visitor => {
+            cause.is_readable_in_widget() || cause.last_customer_message.is_some()
+        }
+    };
+    if rests_on_customer
+        && affected.iter().all(|summary| queues.allow_assigning(&call.caller, summary))
+    {
         return Ok(());
     }
 
-    let reason = "the block would resolve conversations outside your queues; ask a supervisor";
+    let reason = "the block would affect conversations outside your queues; ask a supervisor";
     Err(DeskError::Forbidden(reason.into()))
 }
 
 async fn resolve_open_conversations(
     sessions: &dyn Sessions,
     cause: &ConversationSummary,
+    reach: BlockReach,
 ) -> Result<(), ApiError> {
-    for summary in list_affected_conversations(sessions, cause).await? {
+    for summary in list_affected_conversations(sessions, cause, reach).await? {
         let conversation = summary.id;
         let origin = Origin::System;
         let command = Command::ResolveBlocked;
@@ -149,6 +199,7 @@ async fn resolve_open_conversations(
 async fn list_affected_conversations(
     sessions: &dyn Sessions,
     cause: &ConversationSummary,
+    reach: BlockReach,
 ) -> Result<Vec<ConversationSummary>, ApiError> {
     let site = cause.site.clone();
     let filter = ConversationFilter::OfVisitor(VisitorId::from_uuid(cause.visitor.id));
@@ -156,9 +207,7 @@ async fn list_affected_conversations(
         sessions.list_conversation_summaries(site, filter, MAX_SEARCHED_CONVERSATIONS).await?;
     summaries.retain(|summary| {
         let is_open = !matches!(summary.phase, ConversationPhase::Resolved { .. });
-        let is_spared =
-            summary.id != cause.id && cause.has_weaker_evidence_than(summary.best_verification());
-        is_open && !is_spared
+        is_open && (reach == BlockReach::Visitor || summary.id == cause.id)
     });
     Ok(summaries)
 }
@@ -190,8 +239,17 @@ fn check_reason_and_duration(
     Ok((reason, duration))
 }
 
+fn reach_to_proto(reach: BlockReach) -> v1::BlockReach {
+    match reach {
+        BlockReach::Conversation => v1::BlockReach::Conversation,
+        BlockReach::Emails(_) => v1::BlockReach::Emails,
+        BlockReach::Visitor => v1::BlockReach::Visitor,
+    }
+}
+
 fn block_to_proto(block: VisitorBlockRecord) -> v1::VisitorBlock {
-    let VisitorBlockDetails { conversation, visitor_name, reason, blocked_by_name } = block.details;
+    let VisitorBlockDetails { conversation, reach, visitor_name, reason, blocked_by_name } =
+        block.details;
     let kind = v1::ParticipantKind::Visitor.into();
     v1::VisitorBlock {
         visitor: Some(v1::Participant { kind, id: block.visitor.to_string(), name: visitor_name }),
@@ -200,5 +258,6 @@ fn block_to_proto(block: VisitorBlockRecord) -> v1::VisitorBlock {
         blocked_by_name,
         created_at: Some(timestamp_to_proto(block.created_at)),
         ends_at: Some(timestamp_to_proto(block.ends_at)),
+        reach: reach_to_proto(reach).into(),
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::store::DeskStore;
 use frontdesk_core::ids::{SiteId, VisitorId};
-use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
+use frontdesk_core::limits::visitor_block::{BlockReach, VisitorBlockRecord, WriteAttempt};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
@@ -11,9 +11,11 @@ use frontdesk_store::desk::{
 };
 use frontdesk_store::sql;
 use prost::Message as _;
+use uuid::Uuid;
 
-const SELECT_CURRENT: &str = "SELECT site, visitor, created_at, ends_at, details
-    FROM visitor_blocks WHERE site = $1 AND ends_at > $2";
+const SELECT_BLOCKS: &str =
+    "SELECT site, visitor, named_sender, created_at, ends_at, details FROM visitor_blocks";
+const CURRENT: &str = "site = $1 AND ends_at > $2";
 
 /// Selects blocks of a site.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,17 +29,26 @@ pub(crate) enum VisitorBlockRemoval {
 }
 
 impl DeskStore {
-    /// Replaces the visitor's previous block.
+    /// Replaces the visitor's previous block of the same scope.
     pub(crate) async fn put_visitor_block(&self, block: VisitorBlockRecord) -> StoreResult<()> {
+        let scope = match block.details.reach {
+            BlockReach::Visitor => Uuid::nil(),
+            BlockReach::Conversation | BlockReach::Emails(_) => {
+                block.details.conversation.as_uuid()
+            }
+        };
         let insert = sql!(
-            "INSERT INTO visitor_blocks (site, visitor, created_at, ends_at, details)
-            VALUES ($1, $2, $3, $4, $5)
-            ON CONFLICT (site, visitor) DO UPDATE SET created_at = $3, ends_at = $4, details = $5",
+            "INSERT INTO visitor_blocks
+                (site, visitor, created_at, ends_at, details, named_sender, scope)
+            VALUES ($1, $2, $3, $4, $5, $6, $7) ON CONFLICT (site, visitor, scope)
+            DO UPDATE SET created_at = $3, ends_at = $4, details = $5, named_sender = $6",
             block.site,
             block.visitor,
             block.created_at,
             block.ends_at,
             as_json(&block.details),
+            block.named_sender,
+            scope,
         );
         self.execute(insert).await
     }
@@ -48,22 +59,32 @@ impl DeskStore {
         visitor: VisitorId,
         now: Timestamp,
     ) -> StoreResult<Option<VisitorBlockRecord>> {
-        let select = sql!("{SELECT_CURRENT} AND visitor = $3", site, now, visitor);
+        let select = sql!(
+            "{SELECT_BLOCKS} WHERE {CURRENT} AND visitor = $3 ORDER BY scope LIMIT 1",
+            site,
+            now,
+            visitor
+        );
         self.fetch_optional(select, read_block).await
     }
 
     pub(crate) async fn are_visitors_blocked(
         &self,
-        visitors: &[(SiteId, VisitorId)],
+        attempts: &[WriteAttempt],
         now: Timestamp,
     ) -> StoreResult<Vec<bool>> {
-        const SELECT: &str = "SELECT site, visitor FROM visitor_blocks
-            WHERE site = ANY($1) AND visitor = ANY($2) AND ends_at > $3";
-        let (sites, ids): (Vec<_>, Vec<_>) = visitors.iter().cloned().unzip();
-        let select = sql!("{SELECT}", as_list(&sites), as_list(&ids), now);
-        let blocked: Vec<(SiteId, VisitorId)> =
-            self.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await?;
-        Ok(visitors.iter().map(|visitor| blocked.contains(visitor)).collect())
+        let (sites, ids): (Vec<_>, Vec<_>) =
+            attempts.iter().map(|attempt| (attempt.site.clone(), attempt.visitor)).unzip();
+        let select = sql!(
+            "{SELECT_BLOCKS} WHERE site = ANY($1) AND visitor = ANY($2) AND ends_at > $3 UNION ALL
+            {SELECT_BLOCKS} WHERE site = ANY($1) AND named_sender = ANY($2) AND ends_at > $3",
+            as_list(&sites),
+            as_list(&ids),
+            now,
+        );
+
+        let blocks = self.fetch_all(select, read_block).await?;
+        Ok(attempts.iter().map(|one| blocks.iter().any(|block| block.stops_attempt(one))).collect())
     }
 
     pub(crate) async fn list_visitor_blocks(
@@ -72,8 +93,12 @@ impl DeskStore {
         now: Timestamp,
         limit: u32,
     ) -> StoreResult<Vec<VisitorBlockRecord>> {
-        let select =
-            sql!("{SELECT_CURRENT} ORDER BY created_at DESC, visitor LIMIT $3", site, now, limit);
+        let select = sql!(
+            "{SELECT_BLOCKS} WHERE {CURRENT} ORDER BY created_at DESC, visitor, scope LIMIT $3",
+            site,
+            now,
+            limit
+        );
         self.fetch_all(select, read_block).await
     }
 
@@ -111,6 +136,7 @@ fn read_block(row: &mut Row) -> StoreResult<VisitorBlockRecord> {
     Ok(VisitorBlockRecord {
         site: row.read()?,
         visitor: row.read()?,
+        named_sender: row.read()?,
         created_at: row.read()?,
         ends_at: row.read()?,
         details: row.read_json()?,
@@ -126,8 +152,12 @@ pub(super) async fn export_blocks(
     }
 
     let visitors = as_list(customer.visitors);
-    let select =
-        sql!("{SELECT_CURRENT} AND visitor = ANY($3)", customer.site, Timestamp::ZERO, visitors);
+    let select = sql!(
+        "{SELECT_BLOCKS} WHERE {CURRENT} AND visitor = ANY($3)",
+        customer.site,
+        Timestamp::ZERO,
+        visitors
+    );
     let blocks = store.fetch_all(select, read_block).await?;
     let staff_comments = Vec::from_iter(blocks.into_iter().map(|block| v1::StaffComment {
         conversation_id: block.details.conversation.to_string(),

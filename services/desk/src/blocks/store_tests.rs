@@ -3,7 +3,9 @@
 use super::store::VisitorBlockRemoval;
 use crate::store::TestStore;
 use frontdesk_core::ids::{ConversationId, VisitorId};
-use frontdesk_core::limits::visitor_block::{VisitorBlockDetails, VisitorBlockRecord};
+use frontdesk_core::limits::visitor_block::{
+    BlockReach, VisitorBlockDetails, VisitorBlockRecord, WriteAttempt,
+};
 use frontdesk_core::time::Timestamp;
 use frontdesk_store::conformance::desk::{add_sites, site_id};
 use frontdesk_store::desk::DeskStoreError;
@@ -11,16 +13,20 @@ use uuid::Uuid;
 
 frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     visitor_blocks_end_and_are_removed,
+    narrow_block_replaces_no_wide_one,
 );
 
 pub(crate) fn sample_block(visitor: u128, created_at: u64, ends_at: u64) -> VisitorBlockRecord {
+    let visitor = VisitorId::from_uuid(Uuid::from_u128(visitor));
     VisitorBlockRecord {
         site: site_id("one"),
-        visitor: VisitorId::from_uuid(Uuid::from_u128(visitor)),
+        visitor,
+        named_sender: visitor,
         created_at: Timestamp::from_millis(created_at),
         ends_at: Timestamp::from_millis(ends_at),
         details: VisitorBlockDetails {
             conversation: ConversationId::from_uuid(Uuid::from_u128(7)),
+            reach: BlockReach::Visitor,
             visitor_name: "Zoë\0".into(),
             reason: "'\"\\ %s $1".into(),
             blocked_by_name: "Kim".into(),
@@ -50,7 +56,8 @@ async fn visitor_blocks_end_and_are_removed(desk: &mut TestStore) {
     );
     assert_eq!(desk.list_visitor_blocks(&one, at(0), 1).await, Ok(vec![long.clone()]));
     let asked = [("one", &short), ("one", &long), ("two", &long)];
-    let asked = asked.map(|(site, block)| (site_id(site), block.visitor));
+    let asked =
+        asked.map(|(site, block)| WriteAttempt::of_visitor(&site_id(site), block.visitor, None));
     assert_eq!(desk.are_visitors_blocked(&asked, at(100)).await, Ok(vec![false, true, false]));
 
     let of_visitor = VisitorBlockRemoval::OfVisitor(long.visitor);
@@ -64,5 +71,23 @@ async fn visitor_blocks_end_and_are_removed(desk: &mut TestStore) {
     for (removal, remaining) in steps {
         assert_eq!(desk.remove_visitor_blocks(&one, removal).await, Ok(()));
         assert_eq!(desk.list_visitor_blocks(&one, at(0), 9).await, Ok(remaining));
+    }
+}
+
+async fn narrow_block_replaces_no_wide_one(desk: &mut TestStore) {
+    add_sites(desk, &["one"]).await;
+    let wide = sample_block(1, 0, 10);
+    let mut narrow = sample_block(1, 0, 20);
+    narrow.details.reach = BlockReach::Conversation;
+    let attempts = [None, Some(narrow.details.conversation)]
+        .map(|conversation| WriteAttempt::of_visitor(&wide.site, wide.visitor, conversation));
+
+    for block in [wide, narrow] {
+        assert_eq!(desk.put_visitor_block(block).await, Ok(()));
+    }
+
+    for (now, expected) in [(9, vec![true, true]), (10, vec![false, true])] {
+        let found = desk.are_visitors_blocked(&attempts, Timestamp::from_millis(now)).await;
+        assert_eq!(found, Ok(expected));
     }
 }

@@ -196,8 +196,7 @@ async fn reject_partly_hidden_customer(
     Err(DeskError::Forbidden("the customer also has conversations outside your queues".into()))
 }
 
-/// All people who claim one address in the same way, such as through one form, share the visitor of
-/// such a conversation. Its record may therefore have the emails of the address's owner.
+/// The replies went to the claimed address, so the conversation may have the words of its owner.
 fn began_with_claimed_email(summary: &ConversationSummary) -> bool {
     summary.channel.as_deref() == Some(EMAIL_CHANNEL) && summary.best_verification().is_none()
 }

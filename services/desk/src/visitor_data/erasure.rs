@@ -51,6 +51,7 @@ impl VisitorDataService {
             customer_id: selection.named.iter().map(|record| record.id.to_string()).collect(),
             related_customers: selection.related.iter().map(customer_record_to_proto).collect(),
             leftovers: selection.leftovers.clone(),
+            unexported_references: selection.withheld_references(),
             ..Default::default()
         };
         for summary in selection.conversations.values() {

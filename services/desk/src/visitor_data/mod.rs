@@ -111,7 +111,8 @@ impl VisitorData for VisitorDataService {
     ) -> Result<(v1::ExportCustomerPage, Vec<ConversationId>), ApiError> {
         let v1::ExportCustomerRequest { customer_id, include_customer_ids, include_notes } =
             request;
-        let selection = self.select_customer(site, &customer_id, &include_customer_ids).await?;
+        let mut selection = self.select_customer(site, &customer_id, &include_customer_ids).await?;
+        selection.conversations.retain(|id, _| !selection.withheld.contains_key(id));
         let conversations = Vec::from_iter(selection.conversations.keys().copied());
         let customer = ExportedCustomer {
             site,
@@ -122,6 +123,8 @@ impl VisitorData for VisitorDataService {
         };
 
         let mut page = self.export_from_features(customer).await?;
+        let to_leftover = |name| v1::Leftover { place: "claimed_conversation".into(), name };
+        page.leftovers.extend(selection.withheld_references().into_iter().map(to_leftover));
         page.leftovers.extend(selection.leftovers);
         page.customer = selection.named.as_ref().map(customer_record_to_proto);
         page.included_customers = selection.included.iter().map(customer_record_to_proto).collect();

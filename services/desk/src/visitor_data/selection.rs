@@ -6,7 +6,7 @@ use crate::customers::{EMAIL_PREFIX, load_customer, parse_customer_id};
 use crate::error::DeskError;
 use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::conversation::{ConversationSummary, EventBody};
-use frontdesk_core::customers::CustomerRecord;
+use frontdesk_core::customers::{CustomerRecord, may_be_from_address_owner};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
@@ -34,6 +34,8 @@ pub(super) struct CustomerConversations {
     /// The visitors who began them. These include the anonymous ids from before a sign-in.
     pub(super) starters: BTreeSet<VisitorId>,
     linked: BTreeSet<ConversationId>,
+    /// The owner of a claimed address may have written in these.
+    shared: BTreeSet<ConversationId>,
 }
 
 /// The data that an export or an erasure covers, and the data that it leaves.
@@ -43,6 +45,8 @@ pub(super) struct CustomerSelection {
     pub(super) named: Option<CustomerRecord>,
     pub(super) included: Vec<CustomerRecord>,
     pub(super) conversations: Summaries,
+    /// Those of `conversations` that only the export for their address may contain.
+    pub(super) withheld: Summaries,
     /// Also claimed ones, and phone numbers.
     pub(super) addresses: BTreeSet<String>,
     pub(super) related: Vec<CustomerRecord>,
@@ -71,6 +75,18 @@ impl CustomerSelection {
         let summaries = self.conversations.values();
         let links = summaries.flat_map(|s| [s.id.to_string(), s.reference.to_string()]);
         links.chain(self.visitors().iter().map(ToString::to_string)).collect()
+    }
+
+    pub(super) fn withheld_references(&self) -> Vec<String> {
+        self.withheld.values().map(|summary| summary.reference.to_string()).collect()
+    }
+
+    /// Whether the request or a record's evidence names the address that gets the replies.
+    fn is_for_recipient_of(&self, summary: &ConversationSummary, named: Option<&str>) -> bool {
+        let Some(to) = summary.email_address.as_deref() else { return false };
+        let mut known = self.records().into_iter().flat_map(|record| &record.addresses);
+        named.is_some_and(|named| named.eq_ignore_ascii_case(to))
+            || known.any(|own| own.verified().is_some() && own.equals_email(to))
     }
 
     /// Compares visitors, because a record that is not stored has no lasting id.
@@ -128,6 +144,14 @@ impl VisitorDataService {
 
         let found = self.scan_conversations(own).await?;
         self.add_related_records(site, &mut selection, &found).await?;
+        for &id in &found.shared {
+            // Lists leave out the signed-in customer, who reads the conversation anyway.
+            let withheld = self.find_summary(id).await?.filter(|summary| {
+                let is_private = !(summary.erased || summary.is_readable_in_widget());
+                is_private && !selection.is_for_recipient_of(summary, address)
+            });
+            selection.withheld.extend(withheld.map(|summary| (id, summary)));
+        }
         selection.conversations = found.own;
         selection.leftovers = self.find_leftovers(site, &selection).await;
 
@@ -295,13 +319,15 @@ impl VisitorDataService {
         own: Summaries,
     ) -> Result<CustomerConversations, ApiError> {
         let mut found = CustomerConversations { own, ..Default::default() };
-        for &conversation in found.own.keys() {
+        for (&conversation, summary) in &found.own {
             let mut next_page = Some(Seq::ZERO);
             while let Some(after) = next_page {
                 let page = self.sessions.scan_event_page(conversation, Audience::Internal, after);
                 let Some(page) = ignore_damage(page.await)? else { break };
                 for event in page.events.into_iter().flat_map(|e| event_from_proto(e, Seq::ZERO)) {
-                    if let EventBody::Started { .. } = event.body {
+                    if may_be_from_address_owner(summary, &event) {
+                        found.shared.insert(conversation);
+                    } else if let EventBody::Started { .. } = event.body {
                         found.starters.insert(VisitorId::from_uuid(event.by.id));
                     } else if let EventBody::Activity(activity) = event.body {
                         found.linked.extend(activity.linked_conversation());

@@ -81,11 +81,14 @@ pub(super) async fn check_erased_visitor_is_nowhere(
 
 /// Files that contain the mark as text or in hexadecimal.
 fn files_with_mark(path: &Path) -> Vec<String> {
-    files_containing(path, &[ERASED_DATA_MARK, &ERASED_DATA_MARK.to_lowercase(), &mark_in_hex()])
+    files_containing(
+        path,
+        &[ERASED_DATA_MARK, &ERASED_DATA_MARK.to_lowercase(), &text_in_hex(ERASED_DATA_MARK)],
+    )
 }
 
-fn mark_in_hex() -> String {
-    ERASED_DATA_MARK.bytes().map(|byte| format!("{byte:02x}")).collect()
+pub(super) fn text_in_hex(text: &str) -> String {
+    text.bytes().map(|byte| format!("{byte:02x}")).collect()
 }
 
 fn files_containing(path: &Path, texts: &[&str]) -> Vec<String> {

@@ -5,6 +5,7 @@
 mod cluster_access;
 mod dumped_conversations;
 mod erased_data;
+mod repeated_erasure;
 
 use crate::EXTRA_AGENT_COUNT;
 use cluster_access::{connect_online_agent, download_transcript, open_session};

@@ -13,10 +13,10 @@ use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{new_message, new_uuid};
 use serde_json::json;
 
-const EVE: &str = "eve@evil.test";
-const FORM: &str = "form@shop.test";
+pub(super) const EVE: &str = "eve@evil.test";
+pub(super) const FORM: &str = "form@shop.test";
 
-async fn start_server_with_relay() -> TestServer {
+pub(super) async fn start_server_with_relay() -> TestServer {
     let options = ServerOptions::default()
         .with_setting("courier.trust_authentication_results", true)
         .with_setting("gateway.limits.person_email_starts_per_day", 2);
@@ -84,7 +84,7 @@ async fn block_and_budget_of_weak_evidence_spare_the_owner() {
         let id = poster.expect_outcome("started", &abuse()).await;
         poster.expect_outcome("429", &abuse()).await;
 
-        let block = json!({ "conversationId": id, "reason": "rude", "duration": "86400s" });
+        let block = json!({ "conversationId": id, "reason": "rude", "duration": "86400s", "filterNewEmails": true });
         supervisor.caller.call_json("BlockVisitor", block).await;
         poster.expect_outcome("422", &abuse()).await;
     }
@@ -188,7 +188,7 @@ async fn block_spares_the_owner_after_the_typed_address_is_removed() {
     let customer = format!("email={ADA}");
     let removal = json!({ "customerId": customer, "removeAddresses": [{ "address": ADA }] });
     caller.call_json("UpdateCustomer", removal).await;
-    let block = json!({ "conversationId": id, "reason": "rude", "duration": "86400s" });
+    let block = json!({ "conversationId": id, "reason": "rude", "duration": "86400s", "filterNewEmails": true });
     caller.call_json("BlockVisitor", block).await;
 
     poster.expect_outcome("started", &compose_email(ADA, "2@x", "", "Mine")).await;
@@ -281,11 +281,23 @@ async fn limited_agents_block_resolves_no_hidden_conversation() {
     let token = sign_in_agent_limited_to_sales(&server).await;
 
     let poster = EmailPoster::new(&server);
+    let passed = "Authentication-Results: mx; dmarc=pass\n";
     let own = poster.expect_outcome("started", &compose_email(ADA, "1@x", "", "Mine")).await;
-    let id = poster.expect_outcome("started", &compose_email(ADA, "2@x", "", "Forged")).await;
-    caller.call_json("UpdateConversation", json!({ "conversationId": id, "queue": "sales" })).await;
-    let pick = json!({ "conversationId": id });
-    assert_eq!(call(&server, &token, "PickConversation", pick).await.0, 200);
+    let id = poster.expect_outcome("started", &compose_email(ADA, "2@x", passed, "Rude")).await;
+    let forged = poster.expect_outcome("started", &compose_email(ADA, "3@x", "", "Forged")).await;
+    for id in [&id, &forged] {
+        caller
+            .call_json("UpdateConversation", json!({ "conversationId": id, "queue": "sales" }))
+            .await;
+        let pick = json!({ "conversationId": id });
+        assert_eq!(call(&server, &token, "PickConversation", pick).await.0, 200);
+    }
+
+    for (filters, status) in [(true, 403), (false, 200)] {
+        let mut block = json!({ "conversationId": forged, "reason": "rude", "duration": "86400s" });
+        block["filterNewEmails"] = filters.into();
+        assert_eq!(call(&server, &token, "BlockVisitor", block).await.0, status);
+    }
 
     let block = json!({ "conversationId": id, "reason": "rude", "duration": "86400s" });
     assert_eq!(call(&server, &token, "BlockVisitor", block.clone()).await.0, 403);

@@ -7,6 +7,7 @@ mod limited_agents;
 mod over_http;
 mod over_imap;
 mod sample_emails;
+mod shared_addresses;
 mod undelivered;
 
 use frontdesk_client::Transport;

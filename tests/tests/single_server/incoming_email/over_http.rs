@@ -106,7 +106,7 @@ async fn only_its_sender_continues_a_conversation() {
         ["Where is it?", "reopened", "Any news?", "By reference"]
     );
 
-    let block = json!({ "conversationId": id, "reason": "rude", "duration": "86400s" });
+    let block = json!({ "conversationId": id, "reason": "rude", "duration": "86400s", "filterNewEmails": true });
     server.run_ctl(&["call", "BlockVisitor", &block.to_string()]);
     poster.expect_outcome("422", &reply_to_first(ADA, "5@x", "", "Blocked")).await;
     poster.expect_outcome("422", &compose_email(ADA, "6@x", &failed, "Blocked")).await;

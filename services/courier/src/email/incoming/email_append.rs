@@ -8,6 +8,7 @@ use super::threads::has_unanswered_starts;
 use crate::channels::conversations::{Arrival, visitor_origin};
 use crate::channels::files::{FileIntake, FileNeed, NewFile, store_file};
 use crate::email::EMAIL_CHANNEL;
+use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::email_facts::{
     CC, COLLEAGUE, FOLDED, FOLDS_NEW_WORDS, ORIGINAL, RESTORED, SENT_AT, SENT_BY, SUBJECT, TO,
 };
@@ -33,6 +34,16 @@ impl EmailReceiver {
         &self,
         personal: &PersonalEmail<'_>,
     ) -> Result<Vec<ConversationSummary>, ApiError> {
+        if personal.sender.is_claimant() {
+            let ids =
+                self.context.store.list_claimed_starts(&personal.site.id, personal.sender.visitor);
+            let mut latest = Vec::new();
+            for id in ids.await.map_err(store_error_to_api_error)? {
+                latest.extend(self.context.find_summary(id).await?);
+            }
+            return Ok(latest);
+        }
+
         let call = self.context.sessions.list_conversation_summaries(
             personal.site.id.clone(),
             ConversationFilter::OfVisitor(personal.sender.visitor),
@@ -57,9 +68,9 @@ impl EmailReceiver {
         let may_be_robot = existing.is_none()
             && has_unanswered_starts(&self.list_latest_conversations(personal).await?, now);
         let PersonalEmail { site, email, file_need: need, .. } = *personal;
-        let visitor = personal.sender.visitor;
+        let visitor = personal.sender.visitor_as_starter_of(conversation);
         let budgets = self.choose_budgets(email);
-        let spender = personal.sender.budget_id();
+        let spender = personal.budget_id(existing.as_ref().map(|summary| summary.id));
         let intake = FileIntake { site, visitor: spender, conversation, budgets, need };
         let mut files = intake.store_files(&self.context, &email.files).await?;
         let is_reply = existing.is_some() || claimed.is_some();

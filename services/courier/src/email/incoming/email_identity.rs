@@ -39,7 +39,7 @@ impl ParsedEmail {
         }
     }
 
-    /// The visitor of the conversations that this sender starts.
+    /// See `EmailSender::visitor`.
     pub(super) fn sender_visitor_id(&self, site: &SiteId) -> VisitorId {
         match self.sender_address().verified() {
             Some(verified) => verified.visitor_id(site),

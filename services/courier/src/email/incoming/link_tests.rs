@@ -5,7 +5,8 @@ use super::email_identity::email_id_of_sender;
 use super::store::IncomingEmailRecord;
 use crate::{COURIER_SCHEMAS, CourierContext, CourierDeps, CourierSettings};
 use frontdesk_core::conversation::{Command, ErasedReason};
-use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::limits::visitor_block::WriteAttempt;
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::time::Timestamp;
 use frontdesk_fakes::*;
@@ -35,21 +36,12 @@ impl Desk for DeskWithoutBlocks {
         Ok(Some(Arc::new(TestSite::default().config)))
     }
 
-    async fn find_conversation_of_block(
-        &self,
-        _: &SiteId,
-        _: VisitorId,
-        _: Timestamp,
-    ) -> Result<Option<ConversationId>, ApiError> {
-        Ok(None)
-    }
-
     async fn are_visitors_blocked(
         &self,
-        visitors: Vec<(SiteId, VisitorId)>,
+        attempts: Vec<WriteAttempt>,
         _: Timestamp,
     ) -> Result<Vec<bool>, ApiError> {
-        Ok(vec![false; visitors.len()])
+        Ok(vec![false; attempts.len()])
     }
 }
 

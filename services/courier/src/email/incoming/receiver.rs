@@ -12,7 +12,7 @@ use super::thread_search::FoundThread;
 use super::threads::EmailSender;
 use crate::CourierContext;
 use crate::budgets::CourierBudgets;
-use crate::channels::conversations::hashed_message_id;
+use crate::channels::conversations::{hash_fields, hashed_message_id};
 use crate::channels::files::FileNeed;
 use crate::email::outgoing::EmailKey;
 use crate::email::record_activity;
@@ -21,6 +21,7 @@ use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::{ConversationSummary, SenderCheck};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_core::limits::visitor_block::{BlockReach, WriteAttempt};
 use frontdesk_core::limits::{LimitExceeded, LimitScope, Requester, Resource};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::visitor_ids::{derive_visitor_id, email_visitor_id};
@@ -53,6 +54,23 @@ pub(super) struct PersonalEmail<'a> {
     pub(super) from: &'a EmailAddress,
     pub(super) sender: EmailSender<'a>,
     pub(super) file_need: FileNeed,
+}
+
+impl PersonalEmail<'_> {
+    /// Each kind of evidence has budgets of its own, so that weak evidence uses up no others. All
+    /// users of a form look alike, so there each thread or new text counts alone. That allows no
+    /// larger flood than typing another address does.
+    pub(super) fn budget_id(&self, thread: Option<ConversationId>) -> VisitorId {
+        let EmailSender { visitor, check, .. } = self.sender;
+        let may_be_form = check == SenderCheck::Relayed
+            || check == SenderCheck::Claimed && self.email.author == EmailAuthor::Person;
+        let share = match thread {
+            _ if !may_be_form => String::new(),
+            Some(thread) => thread.to_string(),
+            None => hash_fields(&[self.email.whole_text.as_bytes()]),
+        };
+        derive_visitor_id(&format!("{visitor} {check:?} {share}"))
+    }
 }
 
 /// The mail is not handled yet.
@@ -306,6 +324,11 @@ impl EmailReceiver {
         if let Some(link) = new_link {
             self.complete_link(link, record.conversation).await?;
         }
+        if sender.is_claimant() && matches!(receipt, EmailReceipt::Started(_)) {
+            let marked = store.mark_as_claimed_start(&site.id, &email_id, sender.visitor).await;
+            marked.map_err(store_error_to_api_error)?;
+        }
+
         let appended = IncomingEmailRecord { is_appended: true, ..record };
         let stored = store.record_incoming_email(&site.id, &email_id, appended, now).await;
         stored.map_err(store_error_to_api_error)?;
@@ -318,24 +341,25 @@ impl EmailReceiver {
         thread: Option<&ConversationSummary>,
     ) -> Result<bool, ApiError> {
         let PersonalEmail { site, email, from, sender, .. } = *personal;
-        let writer = email.sent_by.as_ref().filter(|_| email.check != SenderCheck::Relayed);
-        let mut visitors = vec![email_visitor_id(&site.id, from.as_str()), sender.visitor];
-        visitors.extend(thread.map(|thread| VisitorId::from_uuid(thread.visitor.id)));
-        visitors.extend(writer.map(|address| email_visitor_id(&site.id, address)));
-        visitors.dedup();
+        // A stranger can make a form send in its own name. That block must not stop its other users.
+        let is_own_form = |address: &str| {
+            let domain = address.rsplit('@').next();
+            email.check == SenderCheck::Relayed
+                || site.email.addresses.iter().any(|own| Some(own.address.domain()) == domain)
+        };
+        let writer = email.sent_by.as_deref().filter(|address| !is_own_form(address));
+        let of_owner = |address: &str| {
+            WriteAttempt::of_visitor(&site.id, email_visitor_id(&site.id, address), None)
+        };
 
-        let now = self.context.clock.now();
-        for visitor in visitors {
-            let call = self.context.desk.find_conversation_of_block(&site.id, visitor, now);
-            let Some(cause) = with_deadline(CALL_DEADLINE, "desk", call).await? else { continue };
-            let summary = self.context.find_summary(cause).await?;
-            let is_spared =
-                summary.is_some_and(|it| it.has_weaker_evidence_than(email.check.verification()));
-            if !is_spared || thread.is_some_and(|thread| thread.id == cause) {
-                return Ok(true);
-            }
-        }
-        Ok(false)
+        let stopped_by = BlockReach::Emails(sender.check.verification());
+        let mut attempts = vec![WriteAttempt { stopped_by, ..of_owner(from.as_str()) }];
+        attempts.extend(writer.map(of_owner));
+        attempts.extend(thread.map(|thread| {
+            let visitor = VisitorId::from_uuid(thread.visitor.id);
+            WriteAttempt::of_visitor(&site.id, visitor, Some(thread.id))
+        }));
+        self.context.is_any_blocked(attempts).await
     }
 
     /// Checks blocks and limits. A limit is an error, so that the email waits.
@@ -348,8 +372,8 @@ impl EmailReceiver {
             return Ok(Some(rejection(BLOCKED)));
         }
 
-        let PersonalEmail { site, email, sender, .. } = *personal;
-        let spender = sender.budget_id();
+        let PersonalEmail { site, email, .. } = *personal;
+        let spender = personal.budget_id(thread.map(|thread| thread.summary.id));
         let requester = Requester::of_email(site.id.clone()).with_person(spender.as_uuid());
         let budgets = self.choose_budgets(email);
         let spent = match thread {

@@ -5,10 +5,14 @@ CREATE TABLE incoming_emails (
     conversation uuid NOT NULL,
     is_appended boolean NOT NULL,
     received_at bigint NOT NULL,
+    -- A hash of the sender, if the email has started a conversation with a claimed address.
+    claimant uuid,
     PRIMARY KEY (site, email)
 );
 
 CREATE INDEX incoming_emails_by_age ON incoming_emails (site, received_at);
+CREATE INDEX incoming_emails_by_claimant ON incoming_emails (site, claimant, received_at)
+    WHERE claimant IS NOT NULL;
 
 -- `mailbox` names the account and the folder, without a password.
 CREATE TABLE mailbox_cursors (

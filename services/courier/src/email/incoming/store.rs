@@ -1,11 +1,12 @@
 //! The tables that let the courier read each mail once. Repeating a change is harmless.
 //!
-//! A record has only a hash and a conversation's id, as the erased journal has. It outlasts an
+//! A record has only hashes and a conversation's id, as the erased journal has. It outlasts an
 //! erasure, because a mail that is read again would otherwise bring the erased words back.
 
 use crate::store::CourierStore;
+use frontdesk_core::conversation::MAX_UNANSWERED_MESSAGES;
 use frontdesk_core::email::incoming::{EMAIL_MEMORY, MailboxCursor};
-use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_store::desk::{
     CustomerExport, DataErasure, DeskDatabase, ErasureTarget, FeatureTables, PersonalData, Row,
@@ -92,6 +93,37 @@ impl CourierStore {
             email.as_str(),
         );
         self.fetch_optional(select, read_record).await
+    }
+
+    pub(super) async fn mark_as_claimed_start(
+        &self,
+        site: &SiteId,
+        email: &ClientMsgId,
+        claimant: VisitorId,
+    ) -> StoreResult<()> {
+        let update = sql!(
+            "UPDATE incoming_emails SET claimant = $3 WHERE site = $1 AND email = $2",
+            site,
+            email.as_str(),
+            claimant,
+        );
+        self.execute(update).await
+    }
+
+    /// Newest first, and enough to recognise a robot.
+    pub(super) async fn list_claimed_starts(
+        &self,
+        site: &SiteId,
+        claimant: VisitorId,
+    ) -> StoreResult<Vec<ConversationId>> {
+        let select = sql!(
+            "SELECT conversation FROM incoming_emails WHERE site = $1 AND claimant = $2
+            ORDER BY received_at DESC, email LIMIT $3",
+            site,
+            claimant,
+            u32::from(MAX_UNANSWERED_MESSAGES),
+        );
+        self.fetch_all(select, Row::read).await
     }
 
     pub(crate) async fn put_mailbox_cursor(

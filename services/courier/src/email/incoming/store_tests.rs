@@ -5,6 +5,7 @@ use crate::store::TestStore;
 use frontdesk_core::email::incoming::{EMAIL_MEMORY, MailboxCursor};
 use frontdesk_core::ids::ClientMsgId;
 use frontdesk_core::time::Timestamp;
+use frontdesk_core::visitor_ids::derive_visitor_id;
 use frontdesk_fakes::conversation_id;
 use frontdesk_store::conformance::desk::{add_sites, site_id};
 use frontdesk_store::desk::DeskStoreError;
@@ -37,6 +38,10 @@ async fn incoming_email_keeps_its_first_conversation(desk: &mut TestStore) {
     let unknown =
         desk.record_incoming_email(&site_id("x"), &email, email_record(1, true), now).await;
     assert_eq!(unknown, Err(DeskStoreError::Missing("site")));
+
+    let claimant = derive_visitor_id("claimant");
+    assert_eq!(desk.mark_as_claimed_start(&site, &email, claimant).await, Ok(()));
+    assert_eq!(desk.list_claimed_starts(&site, claimant).await, Ok(vec![conversation_id(1)]));
 
     let later = Timestamp::from_millis(1_001) + EMAIL_MEMORY;
     assert!(

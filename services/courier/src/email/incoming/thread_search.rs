@@ -31,6 +31,7 @@ impl FoundThread {
 
     pub(super) fn as_candidate(&self) -> ThreadCandidate<'_> {
         ThreadCandidate {
+            id: self.summary.id,
             evidence: self.evidence,
             visitor: VisitorId::from_uuid(self.summary.visitor.id),
             email_address: self.summary.email_address.as_deref(),

@@ -3,7 +3,7 @@
 
 use frontdesk_core::addresses::Verification;
 use frontdesk_core::conversation::{ConversationSummary, MAX_UNANSWERED_MESSAGES, SenderCheck};
-use frontdesk_core::ids::VisitorId;
+use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_core::visitor_ids::derive_visitor_id;
 
@@ -25,14 +25,14 @@ pub(super) enum ThreadEvidence {
 pub(super) struct EmailSender<'a> {
     pub(super) address: &'a str,
     pub(super) check: SenderCheck,
-    /// The visitor of the conversations that this sender starts. A claimant is
-    /// another visitor than the address's owner.
+    /// The address's owner, or a key that all share who claim the address in the same way.
     pub(super) visitor: VisitorId,
 }
 
 /// A conversation of the right site to which a mail refers.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct ThreadCandidate<'a> {
+    pub(super) id: ConversationId,
     pub(super) evidence: ThreadEvidence,
     pub(super) visitor: VisitorId,
     /// The address to which its mails go. An erased conversation has none.
@@ -42,9 +42,16 @@ pub(super) struct ThreadCandidate<'a> {
 }
 
 impl EmailSender<'_> {
-    /// Each kind of evidence has budgets of its own, so that weak evidence uses up no others.
-    pub(super) fn budget_id(&self) -> VisitorId {
-        derive_visitor_id(&format!("{} {:?}", self.visitor, self.check))
+    pub(super) fn is_claimant(&self) -> bool {
+        self.check.verification().is_none()
+    }
+
+    /// Two claims of one address may come from two people, so each thread has its own visitor.
+    pub(super) fn visitor_as_starter_of(&self, conversation: ConversationId) -> VisitorId {
+        match self.is_claimant() {
+            true => derive_visitor_id(&format!("claim/{}/{conversation}", self.visitor)),
+            false => self.visitor,
+        }
     }
 
     /// The check that the message shows. `None` if the mail may not continue the conversation.
@@ -59,7 +66,7 @@ impl EmailSender<'_> {
             return None;
         }
 
-        let has_started_it = candidate.visitor == self.visitor;
+        let has_started_it = candidate.visitor == self.visitor_as_starter_of(candidate.id);
         let is_signed = candidate.evidence == ThreadEvidence::Signed;
         let is_weaker = self.check.verification() < candidate.verification;
         match self.check {
@@ -107,6 +114,7 @@ mod tests {
     use super::*;
     use SenderCheck::{Claimed, Failed, Relayed, Unverified, Verified};
     use ThreadEvidence::{Signed, Unsigned};
+    use frontdesk_fakes::conversation_id;
     use uuid::Uuid;
 
     #[test]
@@ -118,7 +126,13 @@ mod tests {
             [Verification::Staff, Verification::Jwt, Verification::Channel].map(Some)
         {
             let continues = |evidence| {
-                let candidate = ThreadCandidate { evidence, visitor, email_address, verification };
+                let candidate = ThreadCandidate {
+                    id: conversation_id(1),
+                    evidence,
+                    visitor,
+                    email_address,
+                    verification,
+                };
                 sender.check_for_continuing(&candidate).is_some()
             };
             assert_eq!([Signed, Unsigned].map(continues), [true, false]);
@@ -143,9 +157,12 @@ mod tests {
             (Relayed, Signed, Some("ada@x"), 1, Some(Relayed)),
         ] {
             let sender = EmailSender { address: "ada@x", check, visitor: visitor(1) };
+            let starter = EmailSender { visitor: visitor(owner), ..sender };
+            let id = conversation_id(1);
             let candidate = ThreadCandidate {
+                id,
                 evidence,
-                visitor: visitor(owner),
+                visitor: starter.visitor_as_starter_of(id),
                 email_address,
                 verification: Some(Verification::Sender),
             };

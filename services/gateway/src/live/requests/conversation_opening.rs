@@ -16,7 +16,7 @@ pub(super) async fn submit_opening_command(
     envelope: CommandEnvelope,
 ) -> Result<(), ApiError> {
     // This wait is not measured, because a slow desk must not turn visitors away.
-    check_visitor_not_blocked(&client.shared, client.principal()).await?;
+    check_visitor_not_blocked(&client.shared, client.principal(), envelope.conversation).await?;
 
     let opening = Box::pin(submit_within_open_limit(client, envelope));
     client.shared.overload.measure_request(TimedRequest::Start, opening).await

@@ -38,7 +38,7 @@ async fn submit_transcript_request(
     let principal = client.principal();
     if principal.role == UserRole::Visitor {
         shared.limiter.spend(Resource::EmailRequests, &client.requester, 1)?;
-        check_visitor_not_blocked(shared, principal).await?;
+        check_visitor_not_blocked(shared, principal, id).await?;
     }
 
     // A caller who may not read the conversation gets the same answer as for every other request.

@@ -48,7 +48,7 @@ pub(super) fn send_answer(
     Ok(RequestExecution::ordered_start(async move {
         // A comment can reopen a resolved conversation.
         if !answer.comment.is_empty() {
-            check_visitor_not_blocked(&client.shared, client.principal()).await?;
+            check_visitor_not_blocked(&client.shared, client.principal(), id).await?;
         }
         if !may_change_address {
             check_answer_keeps_address(&client, id, &answer).await?;

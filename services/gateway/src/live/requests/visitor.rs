@@ -64,7 +64,7 @@ pub(super) fn rate_conversation(
     let id = request.conversation_id.parse()?;
     Ok(RequestExecution::ordered(async move {
         // A resolved conversation takes a rating, and its comment reaches the staff.
-        check_visitor_not_blocked(&client.shared, client.principal()).await?;
+        check_visitor_not_blocked(&client.shared, client.principal(), id).await?;
         submit_for_done(&client, id, rate).await
     }))
 }

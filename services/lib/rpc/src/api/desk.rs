@@ -16,6 +16,7 @@ use frontdesk_core::identity::password_link::LinkTokenHash;
 use frontdesk_core::identity::sign_in_settings::IdentitySecretRecord;
 use frontdesk_core::ids::{AgentId, ArticleId, AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::images::ImageKey;
+use frontdesk_core::limits::visitor_block::WriteAttempt;
 use frontdesk_core::models::{ModelAccess, ModelCaller, ModelJob};
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::push::{PushRecipients, PushSubscription};
@@ -229,12 +230,8 @@ role_calls! {
             => saving_route();
 
         /// Not cached. Gateways ask when a conversation is opened, never for a message.
-        async fn are_visitors_blocked(visitors: Vec<(SiteId, VisitorId)>, now: Timestamp)
+        async fn are_visitors_blocked(attempts: Vec<WriteAttempt>, now: Timestamp)
             -> Vec<bool> => any_desk_route();
-
-        /// The conversation in which the staff has blocked the visitor. `None` without a block.
-        async fn find_conversation_of_block(&site: SiteId, visitor: VisitorId, now: Timestamp)
-            -> Option<ConversationId> => any_desk_route();
 
         /// Repeating it is harmless.
         async fn add_kept_out_email(

@@ -1,9 +1,10 @@
 // The dialog with which the staff blocks the visitor of a chat.
 
 import { useState } from "preact/hooks";
-import { bindText, FormDialog } from "../kit";
+import { bindText, FormDialog, LoadFailure, Switch } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import type { ChatDialogProps } from "../store/chat-props";
+import { useQuery } from "../store/use-workspace";
 import { useSubmission } from "./account-calls";
 import { FieldWithHelp, FormProblem } from "./account-fields";
 import { t } from "./texts";
@@ -22,6 +23,9 @@ const MAX_REASON_LENGTH = 166;
 export function BlockDialog({ store, chat, close }: ChatDialogProps) {
   const [reason, setReason] = useState("");
   const [seconds, setSeconds] = useState(DAY_SECONDS);
+  const [filterNewEmails, setFilterNewEmails] = useState(false);
+  const trial = useQuery("BlockVisitor", { conversationId: chat.id, dryRun: true });
+  const isDoubtful = trial.data?.reach === "BLOCK_REACH_CONVERSATION";
   const { problem, run } = useSubmission();
   const name = chat.visitorName;
   const block = async () => {
@@ -29,19 +33,27 @@ export function BlockDialog({ store, chat, close }: ChatDialogProps) {
       conversationId: chat.id,
       reason,
       duration: `${seconds}s`,
+      filterNewEmails,
     });
-    store.showToast(t("blocked", { name }));
+    store.showToast(isDoubtful ? t("blockedConversation") : t("blocked", { name }));
   };
   return (
     <FormDialog
       title={t("blockVisitor")}
       submitLabel={t("block")}
-      canSubmit={reason.trim() !== ""}
+      canSubmit={Boolean(trial.data && reason.trim())}
       danger
       close={close}
       submit={() => run(block)}
     >
-      <p class="muted">{t("blockEffect", { name })}</p>
+      <LoadFailure {...trial} />
+      {trial.data && (
+        <p class="muted">{isDoubtful ? t("blockDoubt") : t("blockEffect", { name })}</p>
+      )}
+      {isDoubtful && (
+        <Switch label={t("blockEmails")} checked={filterNewEmails} onChange={setFilterNewEmails} />
+      )}
+      {filterNewEmails && <p class="muted">{t("blockEmailsHelp")}</p>}
       <FormProblem text={problem} />
       <FieldWithHelp label={t("blockReason")} help={t("blockReasonHelp")}>
         {(control) => (

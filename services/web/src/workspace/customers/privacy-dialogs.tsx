@@ -81,6 +81,7 @@ export function ExportDialog({ customer, close }: CustomerDialogProps) {
   const store = useStaffStore();
   const selection = useSelection(customer);
   const [includeNotes, setIncludeNotes] = useState(false);
+  const references = selection.trial.data?.unexportedReferences?.join(", ");
   return (
     <FormDialog
       title={t("export")}
@@ -90,6 +91,7 @@ export function ExportDialog({ customer, close }: CustomerDialogProps) {
       close={close}
     >
       <Switch label={t("includeNotes")} checked={includeNotes} onChange={setIncludeNotes} />
+      {references && <p>{t("unexportedHelp", { references })}</p>}
       <SelectionDetails {...selection} />
     </FormDialog>
   );

@@ -171,15 +171,18 @@ impl ConversationSummary {
         self.verified_email().map(VerifiedAddress::verification)
     }
 
-    /// Anybody can write through a relay or with an unchecked `From`. Such a conversation must
-    /// therefore not count against a sender with better evidence, such as in a block.
-    pub fn has_weaker_evidence_than(&self, evidence: Option<Verification>) -> bool {
-        // The visitor stays that of the first sender, also after the staff has changed the address.
+    /// The address whose owner is the visitor. It stays after the staff has changed the recipient.
+    pub(crate) fn email_of_visitor(&self) -> Option<&VerifiedAddress> {
         let emails = self.addresses.iter().filter(|address| address.is_email());
-        let own = emails
+        emails
             .filter_map(CustomerAddress::verified)
             .find(|address| address.visitor_id(&self.site).as_uuid() == self.visitor.id)
-            .map(VerifiedAddress::verification);
+    }
+
+    /// Anybody can write through a relay or with an unchecked `From`. Such a conversation must
+    /// therefore not count against a sender with better evidence.
+    pub fn has_weaker_evidence_than(&self, evidence: Option<Verification>) -> bool {
+        let own = self.email_of_visitor().map(VerifiedAddress::verification);
         own.is_some_and(|own| own <= Verification::Sender && Some(own) < evidence)
     }
 

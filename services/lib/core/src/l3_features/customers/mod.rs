@@ -1,9 +1,11 @@
 //! Customers as records. Each verified identity is a visitor id, and a record is a set of them, so a
 //! merge rewrites no conversation. A record must never give one visitor the rights of another.
 
+mod authorship;
 mod identity;
 mod learning;
 
+pub use authorship::{find_doubtful_sender, may_be_from_address_owner};
 pub use identity::VerifiedCustomer;
 pub use learning::CustomerFacts;
 

@@ -22,7 +22,11 @@ export default function BlockedPage() {
         {blocks.length > 0 && (
           <ul class="row-list">
             {blocks.map((block) => (
-              <BlockRow key={block.visitor?.id} block={block} reload={reload} />
+              <BlockRow
+                key={`${block.conversationId} ${block.reach}`}
+                block={block}
+                reload={reload}
+              />
             ))}
           </ul>
         )}
@@ -34,6 +38,7 @@ export default function BlockedPage() {
 function BlockRow({ block, reload }: { block: VisitorBlock; reload(): void }) {
   const settings = useSettings();
   const name = useCustomerName(block.visitor);
+  const reach = t.optional(`reach.${block.reach}`);
   const lift = async () => {
     if (await settings.tryCall("LiftVisitorBlock", { visitorId: block.visitor?.id }))
       settings.staff.showToast(t("lifted", { name }));
@@ -44,6 +49,7 @@ function BlockRow({ block, reload }: { block: VisitorBlock; reload(): void }) {
       <div class="row-text">
         <strong>{name}</strong>
         <span>{block.reason}</span>
+        {reach && <span class="muted">{reach}</span>}
         <span class="muted">
           {t("blockedByUntil", {
             name: block.blockedByName ?? "",
