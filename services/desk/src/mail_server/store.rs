@@ -122,6 +122,17 @@ impl DeskStore {
         self.erase_kept_out_emails(site, KeptOutSelection::WithId(id)).await
     }
 
+    /// Also by a claim, which belongs to no record. Only an erasure of its address reaches that.
+    pub(crate) async fn is_named_by_kept_out_email(
+        &self,
+        site: &SiteId,
+        owner: VisitorId,
+    ) -> StoreResult<bool> {
+        let select = sql!("{SELECT_EMAILS} AND named_sender = $2 LIMIT 1", site, owner);
+        let found: Option<KeptOutEmail> = self.fetch_optional(select, Row::read_json).await?;
+        Ok(found.is_some())
+    }
+
     pub(crate) async fn list_kept_out_emails_of(
         &self,
         site: &SiteId,

@@ -250,7 +250,7 @@ impl VisitorDataService {
             }
         }
 
-        if record.is_none() && !store.list_kept_out_emails_of(site, visitor).await?.is_empty() {
+        if record.is_none() && store.is_named_by_kept_out_email(site, visitor).await? {
             record = Some(empty_customer_record(visitor, self.clock.now()));
         }
         store.find_customer(site, visitor).await?.or(record).ok_or(DeskError::NotFound("customer"))

@@ -196,7 +196,8 @@ async fn blocked_sender_cannot_hide_behind_reply_to_unless_it_is_the_sites_form(
 async fn block_after_a_correction_spares_the_first_address() {
     let (_mail_server, server) = start_servers("").await;
     let supervisor = Supervisor::sign_in(&server).await;
-    let first = json!({ "kind": "FIRST_MESSAGE_KIND_EMAIL", "customer": { "email": ADA }, "text": "Hi" });
+    let first =
+        json!({ "kind": "FIRST_MESSAGE_KIND_EMAIL", "customer": { "email": ADA }, "text": "Hi" });
     let created = supervisor.caller.call_json("CreateConversation", first).await;
     let id = created["conversationId"].as_str().expect("the answer has no id");
     let correction = json!({
@@ -209,5 +210,23 @@ async fn block_after_a_correction_spares_the_first_address() {
 
     supervisor.block_in(id, json!({ "filterNewEmails": true })).await;
 
-    EmailPoster::new(&server).expect_outcome("started", &compose_email(ADA, "1@x", "", "Mine")).await;
+    EmailPoster::new(&server)
+        .expect_outcome("started", &compose_email(ADA, "1@x", "", "Mine"))
+        .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn erasure_of_an_address_drops_the_waiting_email_that_claims_it() {
+    let server = start_server_with_relay().await;
+    let poster = EmailPoster::new(&server);
+    let emails = ["started", "started", "429"]
+        .map(|outcome| (outcome, email_naming_ada(UNLISTED_FORM, "Hi")));
+    for (outcome, email) in &emails {
+        poster.expect_outcome(outcome, email).await;
+    }
+
+    server.run_ctl(&["customer", "erase", &format!("email={ADA}")]);
+
+    assert!(Supervisor::sign_in(&server).await.list_kept_out().await.is_empty());
+    poster.expect_outcome("duplicate", &emails[2].1).await;
 }

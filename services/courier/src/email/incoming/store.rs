@@ -239,7 +239,7 @@ async fn drop_waiting_emails(database: DeskDatabase, erasure: DataErasure<'_>) -
     let insert = sql!(
         "INSERT INTO incoming_emails (site, email, conversation, is_appended, received_at)
         SELECT site, id, $3::uuid, true, received_at FROM kept_out_emails
-        WHERE site = $1 AND visitor = $2
+        WHERE site = $1 AND named_sender = $2
         ON CONFLICT (site, email) DO UPDATE SET is_appended = true",
         erasure.site,
         visitor,
