@@ -254,3 +254,18 @@ async fn key_cannot_turn_a_corrected_conversation_back_to_its_first_address() {
 
     assert_eq!(recipient_of(&api, id), "");
 }
+
+#[tokio::test]
+async fn flood_of_forged_emails_opens_no_hidden_record() {
+    let api = start_api().await;
+    let alex = limit_agent_to_sales(&api).await;
+    api.chats.receive_email(ADA, SenderCheck::Unverified, "general");
+    for _ in 0..MAX_CHECKED_CONVERSATIONS {
+        api.chats.receive_email(ADA, SenderCheck::Unverified, "sales");
+    }
+
+    let read = v1::GetCustomerRequest { customer_id: format!("email={ADA}") };
+    let found = api.call_with(read, |call| call.caller = alex).await;
+
+    assert!(matches!(found, Err(ApiError::NotFound(_))), "{found:?}");
+}

@@ -164,7 +164,15 @@ pub(crate) async fn find_record_access(
 ) -> Result<RecordAccess, DeskError> {
     let Some(queues) = find_queue_limit(call).await? else { return Ok(RecordAccess::Full) };
     let summaries = list_conversations_of_record(call, record).await?;
-    Ok(record.decide_access(&summaries, |one| queues.allow_assigning(&call.caller, one)))
+    Ok(match record.decide_access(&summaries, |one| queues.allow_assigning(&call.caller, one)) {
+        RecordAccess::Provisional if may_omit_conversations(&summaries) => RecordAccess::Hidden,
+        access => access,
+    })
+}
+
+/// A flood of forged emails can push a hidden conversation out of the list.
+fn may_omit_conversations(summaries: &[ConversationSummary]) -> bool {
+    summaries.len() >= MAX_CHECKED_CONVERSATIONS as usize
 }
 
 async fn may_see_customer(call: &Call, record: &CustomerRecord) -> Result<bool, DeskError> {
@@ -190,7 +198,9 @@ async fn reject_partly_hidden_customer(
 ) -> Result<(), DeskError> {
     let Some(queues) = find_queue_limit(call).await? else { return Ok(()) };
     let summaries = list_conversations_of_record(call, record).await?;
-    if summaries.iter().all(|summary| queues.allow_assigning(&call.caller, summary)) {
+    if !may_omit_conversations(&summaries)
+        && summaries.iter().all(|summary| queues.allow_assigning(&call.caller, summary))
+    {
         return Ok(());
     }
     Err(DeskError::Forbidden("the customer also has conversations outside your queues".into()))

@@ -253,7 +253,9 @@ fn plan_emails_of_event(summary: &ConversationSummary, event: &Event) -> Vec<Pla
             let template = fired.email_template.clone().map(PlannedContent::Template);
             let template = template.map(|content| email(EmailKind::Rule, class, content));
             let to = summary.email_address.as_deref().unwrap_or_default();
-            let has_transcript = fired.sends_transcript() && may_email_transcript(summary, to);
+            let has_transcript = fired.sends_transcript()
+                && may_email_transcript(summary, to)
+                && (to.is_empty() || summary.may_disclose(Disclosure::Email { to }));
             template.into_iter().chain(has_transcript.then(|| transcript(None))).collect()
         }
         _ => Vec::from_iter(transcript_recipient(event).map(|to| PlannedEmail {

@@ -18,7 +18,7 @@ use std::sync::Arc;
 /// A way by which content reaches an outsider.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Disclosure<'a> {
-    /// A reply, a survey or a link. The link opens all messages, files and the transcript.
+    /// A reply, a survey, a rule's transcript or a link. The link opens all messages and files.
     Email { to: &'a str },
     /// A reader has requested it at this `seq`.
     Transcript { to: &'a str, seq: Seq },
@@ -69,9 +69,13 @@ impl ConversationSummary {
 
         match disclosure {
             _ if self.erased => false,
-            Disclosure::Email { to } => is_current(to),
+            Disclosure::Email { to } => {
+                is_current(to) && !self.has_address_from_forgeable_message()
+            }
             Disclosure::Transcript { to, seq } => {
-                is_current(to) || !was_removed(to) || seq >= history.changed_seq
+                // The history has only the last of several removed addresses.
+                let may_be_removed = was_removed(to) || history.was_redirected;
+                is_current(to) || !may_be_removed || seq >= history.changed_seq
             }
             Disclosure::Correction { to, is_chosen } => {
                 let is_undone = self.email_address.is_none() && was_removed(to);
@@ -82,7 +86,7 @@ impl ConversationSummary {
             }
             Disclosure::JoinCode => {
                 (self.is_readable_in_widget() || self.best_verification().is_some())
-                    && !self.addresses.iter().any(is_weakly_verified_email)
+                    && !self.addresses.iter().any(|own| own.is_email() && is_weakly_verified(own))
                     && self.email_copies.is_empty()
                     && !history.was_redirected
                     && !self.has_address_outside_account()
@@ -90,6 +94,12 @@ impl ConversationSummary {
             // Each sent email leaves an activity, so no link exists before the first one.
             Disclosure::LookUp => !(self.has_activities && self.has_address_outside_account()),
         }
+    }
+
+    /// A forged SMS can answer a question for an email address.
+    fn has_address_from_forgeable_message(&self) -> bool {
+        self.addresses.iter().any(|own| !own.is_email() && is_weakly_verified(own))
+            && self.verified_email().is_none()
     }
 
     /// Whether a signed-in customer's emails go to an address that may be a stranger's.
@@ -104,8 +114,8 @@ fn is_same_address(known: Option<&str>, address: &str) -> bool {
     known.is_some_and(|known| known.eq_ignore_ascii_case(address))
 }
 
-fn is_weakly_verified_email(address: &CustomerAddress) -> bool {
-    address.is_email() && address.verification().is_some_and(|how| !how.allows_look_ups())
+fn is_weakly_verified(address: &CustomerAddress) -> bool {
+    address.verification().is_some_and(|how| !how.allows_look_ups())
 }
 
 impl Conversation {

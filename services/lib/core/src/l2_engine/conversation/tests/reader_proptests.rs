@@ -258,3 +258,16 @@ fn link_to_an_address_outside_the_account_gets_no_look_up_and_no_code() {
         assert_eq!(ways.map(|way| chat.summary().may_disclose(way)), expected, "{step:?}");
     }
 }
+
+#[test]
+fn address_from_a_forgeable_sms_gets_no_link() {
+    for (check, expected) in [(SenderCheck::Unverified, None), (SenderCheck::Verified, Some(ADA))] {
+        let mut message = email_from("+15550100", check, "first");
+        message.origin.channel = "phone".into();
+        message.start = Some(start_request());
+
+        let started = try_start(&visitor_origin(), &Command::ReceiveMessage(message.into()), 100);
+
+        assert_eq!(find_email_reader(&started.unwrap().0.summary()), expected);
+    }
+}
