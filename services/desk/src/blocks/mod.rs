@@ -10,6 +10,7 @@ use crate::blocks::store::VisitorBlockRemoval;
 use crate::customers::find_queue_limit;
 use crate::error::DeskError;
 use crate::feature::Feature;
+use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::conversation::{Command, ConversationPhase, ConversationSummary, EventBody};
 use frontdesk_core::customers::find_doubtful_sender;
 use frontdesk_core::ids::{Seq, VisitorId};
@@ -64,9 +65,19 @@ async fn block_visitor(
         ));
     }
 
-    let (named_sender, reach) = choose_reach(&call, &summary, request.filter_new_emails).await?;
+    let visitor = VisitorId::from_uuid(summary.visitor.id);
+    let doubtful = load_doubtful_sender(&call, &summary).await?;
+    let (named_sender, reach) = match &doubtful {
+        Some(sender) if request.filter_new_emails => {
+            (sender.claim().owner_id(&summary.site), BlockReach::Emails(sender.verification()))
+        }
+        Some(_) => (visitor, BlockReach::Conversation),
+        None => (visitor, BlockReach::Visitor),
+    };
     if request.dry_run {
-        return Ok(v1::VisitorBlock { reach: reach_to_proto(reach).into(), ..Default::default() });
+        let sender_address = doubtful.iter().map(CustomerAddress::as_str).collect();
+        let reach = reach_to_proto(reach).into();
+        return Ok(v1::VisitorBlock { reach, sender_address, ..Default::default() });
     }
 
     let (reason, duration) = check_reason_and_duration(&request)?;
@@ -77,7 +88,7 @@ async fn block_visitor(
 
     let block = VisitorBlockRecord {
         site: summary.site.clone(),
-        visitor: VisitorId::from_uuid(summary.visitor.id),
+        visitor,
         named_sender,
         created_at: call.author.at,
         ends_at: call.author.at + duration,
@@ -96,12 +107,10 @@ async fn block_visitor(
     Ok(block_to_proto(block))
 }
 
-/// Returns the reach after the id to which it applies.
-async fn choose_reach(
+async fn load_doubtful_sender(
     call: &Call,
     summary: &ConversationSummary,
-    filters_new_emails: bool,
-) -> Result<(VisitorId, BlockReach), ApiError> {
+) -> Result<Option<CustomerAddress>, ApiError> {
     let mut last_origin = None;
     let mut next_page = Some(Seq::ZERO);
     while let Some(after) = next_page {
@@ -116,14 +125,7 @@ async fn choose_reach(
         next_page = page.next_page;
     }
 
-    let visitor = VisitorId::from_uuid(summary.visitor.id);
-    Ok(match find_doubtful_sender(summary, last_origin.as_deref()) {
-        Some(sender) if filters_new_emails => {
-            (sender.claim().owner_id(&summary.site), BlockReach::Emails(sender.verification()))
-        }
-        Some(_) => (visitor, BlockReach::Conversation),
-        None => (visitor, BlockReach::Visitor),
-    })
+    Ok(find_doubtful_sender(summary, last_origin.as_deref()))
 }
 
 async fn list_visitor_blocks(
@@ -259,5 +261,6 @@ fn block_to_proto(block: VisitorBlockRecord) -> v1::VisitorBlock {
         created_at: Some(timestamp_to_proto(block.created_at)),
         ends_at: Some(timestamp_to_proto(block.ends_at)),
         reach: reach_to_proto(reach).into(),
+        sender_address: String::new(),
     }
 }

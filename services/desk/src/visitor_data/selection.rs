@@ -6,7 +6,7 @@ use crate::customers::{EMAIL_PREFIX, load_customer, parse_customer_id};
 use crate::error::DeskError;
 use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::conversation::{ConversationSummary, EventBody};
-use frontdesk_core::customers::{CustomerRecord, may_be_from_address_owner};
+use frontdesk_core::customers::{CustomerRecord, may_belong_to_address_owner};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
@@ -34,7 +34,7 @@ pub(super) struct CustomerConversations {
     /// The visitors who began them. These include the anonymous ids from before a sign-in.
     pub(super) starters: BTreeSet<VisitorId>,
     linked: BTreeSet<ConversationId>,
-    /// The owner of a claimed address may have written in these.
+    /// These may have words from or for the owner of a claimed address.
     shared: BTreeSet<ConversationId>,
 }
 
@@ -325,7 +325,7 @@ impl VisitorDataService {
                 let page = self.sessions.scan_event_page(conversation, Audience::Internal, after);
                 let Some(page) = ignore_damage(page.await)? else { break };
                 for event in page.events.into_iter().flat_map(|e| event_from_proto(e, Seq::ZERO)) {
-                    if may_be_from_address_owner(summary, &event) {
+                    if may_belong_to_address_owner(summary, &event) {
                         found.shared.insert(conversation);
                     } else if let EventBody::Started { .. } = event.body {
                         found.starters.insert(VisitorId::from_uuid(event.by.id));

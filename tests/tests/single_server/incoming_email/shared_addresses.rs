@@ -162,8 +162,9 @@ async fn words_through_the_link_of_a_claim_are_exported_only_for_its_address() {
     for (id, mailbox) in [(by_email.as_str(), "ada"), (by_form, "bob")] {
         let record = supervisor.read_state(id).await["visitor"]["id"].take();
         let of_claimant = json!({ "customerId": record, "includeNotes": true });
-        supervisor.reply_in(id).await;
         assert!(export(&of_claimant).contains("I am "));
+        supervisor.reply_in(id).await;
+        assert!(!export(&of_claimant).contains("Yes?"));
 
         let ours = mail_server.wait_for_emails(mailbox, 1).await.remove(0);
         open_portal(&server, &ours).await.send_message(id, "My IBAN").await;

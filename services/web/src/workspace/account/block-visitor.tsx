@@ -25,7 +25,7 @@ export function BlockDialog({ store, chat, close }: ChatDialogProps) {
   const [seconds, setSeconds] = useState(DAY_SECONDS);
   const [filterNewEmails, setFilterNewEmails] = useState(false);
   const trial = useQuery("BlockVisitor", { conversationId: chat.id, dryRun: true });
-  const isDoubtful = trial.data?.reach === "BLOCK_REACH_CONVERSATION";
+  const address = trial.data?.senderAddress;
   const { problem, run } = useSubmission();
   const name = chat.visitorName;
   const block = async () => {
@@ -35,7 +35,7 @@ export function BlockDialog({ store, chat, close }: ChatDialogProps) {
       duration: `${seconds}s`,
       filterNewEmails,
     });
-    store.showToast(isDoubtful ? t("blockedConversation") : t("blocked", { name }));
+    store.showToast(address ? t("blockedConversation") : t("blocked", { name }));
   };
   return (
     <FormDialog
@@ -47,11 +47,13 @@ export function BlockDialog({ store, chat, close }: ChatDialogProps) {
       submit={() => run(block)}
     >
       <LoadFailure {...trial} />
-      {trial.data && (
-        <p class="muted">{isDoubtful ? t("blockDoubt") : t("blockEffect", { name })}</p>
-      )}
-      {isDoubtful && (
-        <Switch label={t("blockEmails")} checked={filterNewEmails} onChange={setFilterNewEmails} />
+      {trial.data && <p class="muted">{address ? t("blockDoubt") : t("blockEffect", { name })}</p>}
+      {address && (
+        <Switch
+          label={t("blockEmails", { address })}
+          checked={filterNewEmails}
+          onChange={setFilterNewEmails}
+        />
       )}
       {filterNewEmails && <p class="muted">{t("blockEmailsHelp")}</p>}
       <FormProblem text={problem} />

@@ -22,11 +22,14 @@ pub fn find_doubtful_sender(
         return last_sender;
     }
 
+    // The other address may have written, through its link.
+    if summary.reader_history.was_redirected {
+        let removed = summary.reader_history.removed_address.as_ref();
+        let to = summary.email_address.as_ref().or(removed);
+        return to.map(|to| CustomerAddress::claimed_email(to));
+    }
+
     let first_sender = match summary.email_of_visitor() {
-        // The other address may have written, through its link.
-        Some(own) if summary.reader_history.was_redirected => {
-            CustomerAddress::claimed_email(summary.email_address.as_deref().unwrap_or(own.as_str()))
-        }
         Some(own) => CustomerAddress::Verified(own.clone()),
         None if summary.is_read_only_by_email => summary.reply_addresses().next()?.clone(),
         None => return None,
@@ -37,14 +40,14 @@ pub fn find_doubtful_sender(
         .filter(|weakest| weakest.verification().is_none_or(|own| !own.allows_look_ups()))
 }
 
-/// Whether the event may have words that the owner of a claimed address has written in private.
+/// Whether the event may have private words from or for the owner of a claimed address.
 /// Only that address gets the replies and their links, while the record is the claimant's.
-pub fn may_be_from_address_owner(summary: &ConversationSummary, event: &Event) -> bool {
+pub fn may_belong_to_address_owner(summary: &ConversationSummary, event: &Event) -> bool {
     let is_claimed = match summary.email_address {
         Some(_) => summary.reply_addresses().all(|to| to.verified().is_none()),
         None => summary.best_verification().is_none(),
     };
-    let names_no_author = match &event.body {
+    let has_no_verified_sender = match &event.body {
         EventBody::Message { origin, .. } => {
             origin.as_ref().is_none_or(|origin| origin.sender_check.verification().is_none())
         }
@@ -52,6 +55,8 @@ pub fn may_be_from_address_owner(summary: &ConversationSummary, event: &Event) -
     };
 
     let opening_end = summary.ticket.import.as_ref().map_or(OPENING_MESSAGE_SEQ, |mark| mark.seq);
-    let is_follow_up = event.by.kind == ParticipantKind::Visitor && event.seq > opening_end;
-    is_claimed && names_no_author && is_follow_up && !summary.is_readable_in_widget()
+    let is_from_participant =
+        event.by.kind == ParticipantKind::Visitor || event.by.agent_id().is_some();
+    let is_follow_up = is_from_participant && event.seq > opening_end;
+    is_claimed && has_no_verified_sender && is_follow_up && !summary.is_readable_in_widget()
 }

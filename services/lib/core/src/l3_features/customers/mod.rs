@@ -5,7 +5,7 @@ mod authorship;
 mod identity;
 mod learning;
 
-pub use authorship::{find_doubtful_sender, may_be_from_address_owner};
+pub use authorship::{find_doubtful_sender, may_belong_to_address_owner};
 pub use identity::VerifiedCustomer;
 pub use learning::CustomerFacts;
 
