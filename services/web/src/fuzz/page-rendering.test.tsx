@@ -27,6 +27,7 @@ import {
   anyJsonText,
   anySchemaMessage,
   anyText,
+  type FakeWebSocket,
   FEWER_FUZZ_RUNS,
   forAll,
   forAllAsync,
@@ -40,14 +41,15 @@ const ELEMENTS = new Set(
   (
     "a article aside b button circle dd div dl dt em fieldset footer form h1 h2 h3 header i img input " +
     "kbd label legend li main nav option p path rect search section select small span strong svg table " +
-    "tbody td textarea th thead time tr ul line polyline details summary"
+    "tbody td textarea th thead time tr ul line polyline details summary bdi " +
+    "blockquote br code hr ol pre"
   ).split(" "),
 );
 const ATTRIBUTES = new Set(
   (
     "alt src autocapitalize autocomplete checked class cx cy d dateTime dir disabled fill focusable for height hidden href id " +
     "inputMode lang max maxLength multiple name noValidate part placeholder r rel required role rows rx scope step stroke stroke-linecap " +
-    "points popover ry x1 x2 y1 y2 enterkeyhint " +
+    "points popover ry x1 x2 y1 y2 enterkeyhint start " +
     "stroke-linejoin stroke-width tabIndex target title type value viewBox width x y xmlns"
   ).split(" "),
 );
@@ -169,9 +171,20 @@ const TICKET_SETTINGS: Welcome = {
   ],
 };
 
+/** The workspace opens only well-formed ids. */
+const OPEN_ID = "01900000-0000-7000-8000-0000000000c1";
+const OWN_VIEWS = { views: [{ viewId: "mine", query: { assignee: "me" } }] };
+
+async function acceptSubscription(socket: FakeWebSocket): Promise<void> {
+  await runPendingPromises();
+  socket.replyToFrame(socket.takeFrame("subscribe"), {
+    conversation: { conversationId: OPEN_ID, phase: "CONVERSATION_PHASE_INBOX" },
+  });
+}
+
 describe("the workspace", () => {
   it.each([
-    ["#/inbox/mine/c1", alex, "conversation-pane"],
+    [`#/inbox/mine/${OPEN_ID}`, alex, "conversation-pane"],
     ["#/live", sam, "page"],
   ])("renders any server messages at %s", async (hash, person, pageClass) => {
     vi.stubGlobal("reportError", vi.fn());
@@ -191,16 +204,22 @@ describe("the workspace", () => {
       location.hash = hash;
       const store = new StaffStore(createFakeSession(person), FEATURES);
       await connectAsParticipant(server, person, TICKET_SETTINGS);
-      store.views.applyPush({ views: [{ viewId: "mine", query: { assignee: "me" } }] });
+      store.views.applyPush(OWN_VIEWS);
       const container = new FakeElement("div");
       render(<Shell store={store} />, container as unknown as Element);
+      if (hash.includes(OPEN_ID)) await acceptSubscription(server.lastSocket);
       // The customer column follows the first paint.
       await vi.advanceTimersByTimeAsync(5);
       for (const text of texts) {
-        server.lastSocket.onmessage?.({ data: text } as never);
+        server.lastSocket.onmessage?.({ data: text.replaceAll('"c1"', `"${OPEN_ID}"`) } as never);
         await runPendingPromises();
         expectKnownMarkup(container);
       }
+
+      // A push may have removed the view that shows the conversation.
+      store.views.applyPush(OWN_VIEWS);
+      store.notifyChange();
+      await runPendingPromises();
       expect(reportError).not.toHaveBeenCalled();
       const classes = [...container.selfAndDescendants()].map((one) =>
         one.attributesAndProperties.get("class"),

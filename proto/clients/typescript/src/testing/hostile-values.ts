@@ -202,7 +202,7 @@ function setMember(holder: object, name: string, value: unknown): void {
 export function anyDamagedValue<T>(valid: fc.Arbitrary<T>): fc.Arbitrary<unknown> {
   return fc.tuple(valid, fc.array(anyChange, { maxLength: 4 })).map(([value, changes]) => {
     const copy: unknown = structuredClone(value);
-    // Runs share constants such as `{}`. Without a copy, two changes could put one into itself.
+    // Shrinking applies the same changes again. Without a copy, a value could get into itself.
     for (const change of changes) applyChange(copy, structuredClone(change));
     return copy;
   });
