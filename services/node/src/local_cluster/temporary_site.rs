@@ -57,6 +57,7 @@ pub(super) async fn remove_temporary_site(
                 SELECT 'WITH ' || string_agg(format('%I AS (DELETE FROM %I WHERE %I IN (%s))',
                     'from_' || name, name, key, CASE key WHEN 'site' THEN '$1'
                         ELSE format('SELECT id FROM %ss WHERE site = $1', key) END), ', ')
+                    || ', health AS (DELETE FROM health_entries WHERE scope = $1)'
                     || ' DELETE FROM sites WHERE id = $1'
                 FROM (
                     SELECT table_name::text AS name, max(column_name::text) AS key
