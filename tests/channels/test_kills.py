@@ -16,7 +16,6 @@ from harness import CLUSTER, Channel, Frontdesk, wait_until
 from platforms import list_platforms
 
 KILL_COUNT = 20
-# Only the courier fails, so one process of each other role is enough.
 
 
 def chat_until(is_done, customer):

@@ -11,7 +11,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 /// tell the chats apart.
 pub(crate) const ATTACKER_QUEUE: &str = "unattended";
 /// The last rule of the site sends chats of this channel to [`ATTACKER_QUEUE`].
-pub(crate) const ATTACKER_CHANNEL: &str = "attack";
+pub(crate) const ATTACKER_CHANNEL: &str = "app";
 /// Nobody but the assistant serves it.
 pub(crate) const ASSISTANT_QUEUE: &str = "assisted";
 const BYSTANDER_QUEUE: &str = "general";
