@@ -56,6 +56,10 @@ join_filters() { for name in "$@"; do printf '(%s) | ' "${filters[$name]}"; done
 filters[cluster]="binary(cluster) - ($(join_filters "${!filters[@]}"))"
 filters[server]="not ($(join_filters "${!filters[@]}"))"
 
+# Property tests get the same inputs in each run, so that a commit's result can be repeated.
+export FUZZ_SEED=${FUZZ_SEED:-1}
+export PROPTEST_RNG_SEED=$FUZZ_SEED
+
 # As in tests/build.sh, so that nothing is compiled again.
 export RUSTC_WORKSPACE_WRAPPER=clippy-driver
 
@@ -109,8 +113,9 @@ run_suite() {
         nextest "$report" --workspace -E 'package(frontdesk-rivals)'
       ;;
     seeds)
-      SIM_FIRST_SEED=2 SIM_SEED_COUNT=6 PROPTEST_CASES=256 FUZZ_SEED=2 FUZZ_ROUNDS=1500 nextest "$report" \
-        -E 'binary(sim) | binary(week) | package(frontdesk-core) | test(/^seeded_fuzzing::/)'
+      SIM_FIRST_SEED=2 SIM_SEED_COUNT=6 PROPTEST_CASES=256 PROPTEST_RNG_SEED=$RANDOM FUZZ_SEED=2 FUZZ_ROUNDS=1500 \
+        nextest "$report" \
+        -E 'binary(sim) | binary(week) | package(frontdesk-core) | test(/^seeded_fuzzing::|^tests::(proptests|crashes)::/)'
       ;;
     upgrade)
       tests/upgrade-builds.sh &&

@@ -17,7 +17,7 @@ for suite in "$@"; do
     # The handbook has an example in PHP.
     server) needs+=(faketime=faketime php=php-cli) ;;
     python) needs+=(faketime=faketime xz=xz-utils) ;;
-    channels) needs+=(faketime=faketime) ;;
+    channels) needs+=("$postgres" redis-server=redis-server faketime=faketime) ;;
     browser) needs+=("$chromium") ;;
     features) needs+=("$chromium" firefox-esr=firefox-esr pebble=pebble) ;;
     models) needs+=(curl=curl) ;;

@@ -145,8 +145,11 @@ test("loading earlier messages keeps the line that is being read", async (t) => 
   const chat = await fixture.startAcceptedChat(t, "Sofia", "A long story", {
     page: "https://shop.example/story",
   });
-  await Promise.all(Array.from({ length: 200 }, (_, line) => chat.send(`Line ${line}.`).stored));
-  await page.locator(".message-bubble", { hasText: "Line 199." }).waitFor();
+  // In steps, because a busy machine may need longer than one wait to draw them all.
+  for (const first of [0, 50, 100, 150]) {
+    await Promise.all(Array.from({ length: 50 }, (_, line) => chat.send(`Line ${first + line}.`).stored));
+    await page.locator(".message-bubble", { hasText: `Line ${first + 49}.` }).waitFor();
+  }
   const earlier = page.getByRole("button", { name: "Earlier messages" });
   assert.equal(await earlier.count(), 0);
   await page.getByRole("link", { name: "All open" }).click();

@@ -8,7 +8,7 @@ import { vi } from "vitest";
 
 /** Number of runs for each property; `FUZZ_RUNS=1000 npm test` tests more thoroughly. */
 export const FUZZ_RUNS = Number(env.FUZZ_RUNS) || 100;
-fc.configureGlobal({ numRuns: FUZZ_RUNS });
+fc.configureGlobal({ numRuns: FUZZ_RUNS, ...(env.FUZZ_SEED && { seed: Number(env.FUZZ_SEED) }) });
 
 // On a busy machine some tests take seconds for 100 runs. A test that takes minutes hangs.
 vi.setConfig({ testTimeout: Math.max(120_000, 1_200 * FUZZ_RUNS) });
