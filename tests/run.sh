@@ -6,7 +6,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.."
 
 usual_suites=(unit server simulation cluster pages python browser)
-ci_suites=("${usual_suites[@]}" chart channels harness features)
+ci_suites=("${usual_suites[@]}" chart channels addresses harness features)
 slow_suites=(seeds faults upgrade channel-kills mail-servers partitions full-disk attacks api on-call relay models recipes examples grpcurl packages kube benchmarks)
 case "$*" in
   "") suites=("${usual_suites[@]}") ;;
@@ -42,6 +42,7 @@ declare -A filters=(
   [faults]='binary(cluster) & test(/^(faults|rolling_restart|shift_change|courier_kills|task_panics|unreliable_surroundings)::/)'
   [upgrade]='binary(cluster) & test(/^upgrade::/)'
   [mail-servers]='binary(single_server) & test(/::(answers_by_email|over_imap|portal|to_staff|to_visitors)::/)'
+  [addresses]='binary(single_server) & test(/_email::(impostors|limited_agents|readers|shared_addresses|undelivered)::/)'
   [partitions]='binary(cluster) & test(/^network_partitions::/)'
   [grpcurl]='binary(cluster) & test(/^grpcurl::/)'
   [full-disk]='binary(bad_input) & test(/^full_disk::/)'

@@ -23,7 +23,7 @@ for suite in "$@"; do
     models) needs+=(curl=curl) ;;
     on-call) needs+=(firefox-esr=firefox-esr) ;;
     relay) needs+=("$chromium" turnserver=coturn) ;;
-    mail-servers) needs+=(/usr/lib/postfix/sbin/master=postfix /usr/lib/dovecot/imap=dovecot-imapd) ;;
+    addresses | mail-servers) needs+=(/usr/lib/postfix/sbin/master=postfix /usr/lib/dovecot/imap=dovecot-imapd) ;;
     examples) needs+=(go=golang-go javac=default-jdk-headless) ;;
     recipes)
       needs+=("$chromium" php=php-cli '/usr/lib/php/*/mysqli.so=php-mysql')

@@ -54,7 +54,7 @@ fn change_owner(owner: &str, folder: &Path) {
     let changed = Command::new("chown").arg("-R").arg(owner).arg(folder).status();
     assert!(
         changed.is_ok_and(|status| status.success()),
-        "the mail server needs root; run `make test SUITES=mail-servers` as root"
+        "the mail server needs root; its tests belong to the suite mail-servers or addresses"
     );
 }
 
