@@ -80,6 +80,10 @@ impl OperationRunner {
         self.running_operations.contains_key(&conversation)
     }
 
+    pub(crate) fn running_count(&self) -> usize {
+        self.running_operations.len()
+    }
+
     /// How many offers of the site can start now.
     pub(crate) fn max_new_offers(&self, site: &SiteId) -> usize {
         self.slots.free_slots(site, MAX_RUNNING_FOR_NEW_OFFERS)

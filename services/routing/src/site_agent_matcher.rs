@@ -97,9 +97,13 @@ impl SiteAgentMatcher {
         agent_views: &AgentViews,
         operations: &OperationRunner,
     ) -> Option<u32> {
+        // So many agents with a free slot reach the limit, however large the team is.
         let free_slots = agent_views
             .agents_of_site(site)
-            .fold(0_u32, |free_slots, view| free_slots.saturating_add(view.free_slots()));
+            .map(|view| view.free_slots())
+            .filter(|free_slots| *free_slots > 0)
+            .take(matching_input::MAX_READ_PER_QUEUE as usize)
+            .fold(0_u32, u32::saturating_add);
         if free_slots == 0 {
             return None;
         }
@@ -234,8 +238,8 @@ fn build_agent_candidates(
     conversations: &mut RoutedConversations,
     operations: &OperationRunner,
 ) -> Vec<AgentCandidate> {
-    let mut offered_by_agent: HashMap<AgentId, Vec<(ConversationId, HeldCapacity, &QueueId)>> =
-        HashMap::new();
+    let mut offered_by_agent: BTreeMap<AgentId, Vec<(ConversationId, HeldCapacity, &QueueId)>> =
+        BTreeMap::new();
     for (conversation, held, queue) in operations.capacity_being_offered() {
         offered_by_agent.entry(held.agent).or_default().push((conversation, held, queue));
     }

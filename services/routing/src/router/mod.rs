@@ -114,6 +114,8 @@ impl Router {
             self.end_waits_if_clock_was_set_back();
             let wake_time = self.next_wake_time();
             let needs_round = self.matcher.sites_needing_round(&self.operations).next().is_some();
+            // Many operations share slower Raft writes, for which new offers would wait anyway.
+            rounds.record_batch_size(self.operations.running_count());
             tokio::select! {
                 () = stop.cancelled() => break,
                 message = mailbox.recv() => match message {

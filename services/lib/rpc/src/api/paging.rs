@@ -8,8 +8,8 @@ use frontdesk_core::ids::ConversationId;
 use frontdesk_core::time::{Millis, Timestamp};
 use std::collections::HashSet;
 
-/// Conversations in a page: about 500 KiB, read and sent in about 20 ms.
-const CONVERSATIONS_PER_PAGE: u32 = 500;
+/// Conversations in a page: about 200 KiB. Messages wait while their process decodes and sends it.
+const CONVERSATIONS_PER_PAGE: u32 = 200;
 /// Paging ends after a million conversations, or it might never end on a busy system. A limit by
 /// time would hide conversations that were changed while the clock was ahead.
 const MAX_LISTED_CONVERSATIONS: usize = 1_000_000;

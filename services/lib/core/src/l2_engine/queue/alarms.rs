@@ -9,6 +9,9 @@ use crate::time::{Millis, Timestamp};
 
 /// Time between two checks whether the agent who transferred a conversation is available.
 const AGENT_RECHECK_DELAY: Millis = Millis::from_secs(15);
+/// Checks of connected visitors move back to a multiple of this time, so that they share their RPCs.
+/// It must be shorter than any `visitor_gone_after`.
+const VISITOR_CHECK_STEP_MS: u64 = 500;
 
 /// The settings of a queue that concern time.
 #[derive(Debug, Clone, Copy)]
@@ -147,7 +150,11 @@ impl AlarmAssessor<'_> {
         let checked_at = self.observed.connection_checked_at;
         let quiet_since = self.inputs.absent_and_quiet_since();
         let since = quiet_since.or(checked_at).unwrap_or(self.observed.first_seen_at);
-        let due_at = since + self.settings.visitor_gone_after;
+        let mut due_at = since + self.settings.visitor_gone_after;
+        if quiet_since.is_none() {
+            due_at = due_at - Millis::new(due_at.as_millis() % VISITOR_CHECK_STEP_MS);
+        }
+
         let action = match quiet_since.filter(|_| checked_at >= Some(due_at)) {
             Some(quiet_since) => DueAction::HandleAbsentVisitor { quiet_since },
             None => DueAction::AskOwner,
