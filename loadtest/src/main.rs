@@ -5,6 +5,9 @@ mod cli;
 use clap::Parser as _;
 use std::process::ExitCode;
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     let cli = match cli::LoadtestCli::try_parse() {
         Ok(cli) => cli,

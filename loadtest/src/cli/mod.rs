@@ -12,13 +12,13 @@ use frontdesk_loadtest::results::{
 };
 use frontdesk_loadtest::run_requirements::RunRequirements;
 use frontdesk_loadtest::scenario::Scenario;
+use frontdesk_loadtest::worker::build_worker_runtime;
 use std::error::Error;
 use std::fs;
 use std::io::{ErrorKind, Write as _};
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use tokio::runtime::Runtime;
 
 type CliError = Box<dyn Error>;
 
@@ -179,7 +179,7 @@ impl LoadtestCli {
                 print_to_stdout(&format!("{:#}\n", schemars::schema_for!(RunResult).as_value()))?;
             }
             LoadtestCommand::Worker { coordinator } => {
-                Runtime::new()?.block_on(coordinator::run_worker_process(coordinator))?;
+                build_worker_runtime()?.block_on(coordinator::run_worker_process(coordinator))?;
             }
         }
         Ok(ExitCode::SUCCESS)

@@ -34,8 +34,9 @@ use frontdesk_client::{
     ClientSessionError, ConnectError, GatewayAddress, GatewayAddressError, RequestError, TokenError,
 };
 use precise_timer::PreciseTimer;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock};
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 use user_group::VirtualUserGroup;
@@ -47,6 +48,21 @@ pub(crate) use workspace::LIST_AUDIT_TIMEOUT;
 const MAX_QUEUED_FOR_WATCHING: usize = 1_024;
 /// With more at once, the precise timer's CPU time disturbs more than an error of a millisecond.
 const MAX_PRECISELY_TIMED_CONVERSATIONS: usize = 2_000;
+/// Without the precise timer, an idle thread sleeps this long, so that one wake-up serves many
+/// sockets. A measured latency includes up to two such pauses.
+const IDLE_PAUSE: Duration = Duration::from_millis(2);
+
+static PAUSES_WHEN_IDLE: AtomicBool = AtomicBool::new(false);
+
+/// Builds the runtime of a process that is only a worker.
+pub fn build_worker_runtime() -> std::io::Result<tokio::runtime::Runtime> {
+    let pause = || {
+        if PAUSES_WHEN_IDLE.load(Relaxed) {
+            std::thread::sleep(IDLE_PAUSE);
+        }
+    };
+    tokio::runtime::Builder::new_multi_thread().on_thread_park(pause).enable_all().build()
+}
 
 #[derive(Debug, thiserror::Error)]
 pub enum WorkerError {
@@ -168,6 +184,7 @@ fn build_worker_context(
     let plan = LoadPlan::from_scenario(&scenario);
     let is_precise =
         plan.max_concurrent_conversations(&scenario) <= MAX_PRECISELY_TIMED_CONVERSATIONS;
+    PAUSES_WHEN_IDLE.store(!is_precise, Relaxed);
     Ok(WorkerContext {
         plan,
         scenario,

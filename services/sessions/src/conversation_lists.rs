@@ -11,7 +11,7 @@ use frontdesk_rpc::{
     ApiError, ConversationFilter, ConversationPageStart, ConversationSummaryPage,
     truncate_list_by_bytes,
 };
-use frontdesk_store::journal::{ConversationListQuery, RecordPageQuery};
+use frontdesk_store::journal::{ConversationListQuery, RecordPage, RecordPageQuery};
 use futures::stream::{StreamExt as _, TryStreamExt as _, iter};
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -23,6 +23,8 @@ const MAX_LIST_ROWS: u32 = 1_000;
 /// The latest events of a chat show whose turn it is. A wait that began before them is inexact.
 const MAX_APPLIED_EVENTS: u32 = 32;
 const MAX_APPLIED_BYTES: usize = 32 * 1024;
+/// Fewer chats read their events one by one, so that they do not wait with the long queries.
+const MIN_CHATS_FOR_SCAN: usize = 4;
 
 /// Converts a filter to a query of the journal.
 pub(crate) fn list_query_from_filter(
@@ -60,9 +62,7 @@ impl SessionsService {
         let rows =
             self.journal.list_conversation_summaries(query.clone(), limit.min(MAX_LIST_ROWS));
         let rows = with_journal_timeout(rows).await?;
-        let refreshed =
-            iter(rows).map(|row| self.load_current_summary(row)).buffered(MAX_CONCURRENT_REFRESHES);
-        let mut list: Vec<ConversationSummary> = refreshed.try_collect().await?;
+        let mut list = self.load_current_summaries(rows).await?;
         list.retain(|summary| still_matches_query(summary, &query));
         list.sort_by_key(|summary| Reverse(summary.last_activity_at()));
         list = list.into_iter().map(|row| row_to_list_entry(row, &query)).collect();
@@ -90,33 +90,62 @@ impl SessionsService {
         Ok(ConversationSummaryPage { summaries, next_page })
     }
 
-    /// Updates a row, which may lack the plain messages of a live chat.
-    async fn load_current_summary(
+    /// Updates rows, which may lack the plain messages of live chats. Keeps their order.
+    async fn load_current_summaries(
+        &self,
+        rows: Vec<Arc<ConversationSummary>>,
+    ) -> Result<Vec<ConversationSummary>, ApiError> {
+        let reads = iter(rows).map(|row| self.prefer_summary_in_memory(row));
+        let found: Vec<(ConversationSummary, Option<RecordPageQuery>)> =
+            reads.buffered(MAX_CONCURRENT_REFRESHES).try_collect().await?;
+
+        let queries: Vec<_> = found.iter().filter_map(|(_, query)| query.clone()).collect();
+        let mut scanned = Vec::new();
+        if queries.len() >= MIN_CHATS_FOR_SCAN {
+            scanned = with_journal_timeout(self.journal.scan_pages_with_summaries(queries)).await?;
+        }
+
+        let mut scanned = scanned.into_iter();
+        let mut updates = Vec::new();
+        for (summary, query) in found {
+            let page = if query.is_some() { scanned.next().flatten() } else { None };
+            updates.push(self.apply_later_events(summary, query, page.map(|(page, _)| page)));
+        }
+        iter(updates).buffered(MAX_CONCURRENT_REFRESHES).try_collect().await
+    }
+
+    /// Also returns the query for the events that the summary may lack.
+    async fn prefer_summary_in_memory(
         &self,
         row: Arc<ConversationSummary>,
-    ) -> Result<ConversationSummary, ApiError> {
+    ) -> Result<(ConversationSummary, Option<RecordPageQuery>), ApiError> {
         match self.read_summary(row.id, None, true).await {
-            Ok(summary_in_memory) => return Ok(summary_in_memory),
+            Ok(summary_in_memory) => return Ok((summary_in_memory, None)),
             Err(error @ ApiError::Unavailable { .. }) => return Err(error),
             // The conversation is not in memory, not on this node, or damaged. One damaged
             // conversation must not hide the others.
             Err(_) => {}
         }
 
-        let mut summary = Arc::unwrap_or_clone(row);
         // Only live conversations get events without a summary.
-        if !summary.phase.is_live() {
-            return Ok(summary);
-        }
+        let query = row.phase.is_live().then(|| {
+            RecordPageQuery::forwards(row.id, row.head_seq, MAX_APPLIED_EVENTS, MAX_APPLIED_BYTES)
+        });
+        Ok((Arc::unwrap_or_clone(row), query))
+    }
 
-        let query = RecordPageQuery::forwards(
-            summary.id,
-            summary.head_seq,
-            MAX_APPLIED_EVENTS,
-            MAX_APPLIED_BYTES,
-        );
+    async fn apply_later_events(
+        &self,
+        mut summary: ConversationSummary,
+        query: Option<RecordPageQuery>,
+        scanned: Option<RecordPage>,
+    ) -> Result<ConversationSummary, ApiError> {
+        let Some(query) = query else { return Ok(summary) };
         let latest = RecordPageQuery { exclusive_start: Seq::ZERO, backwards: true, ..query };
-        let mut page = with_journal_timeout(self.journal.read_record_page(query)).await?;
+        let mut page = match scanned {
+            Some(page) => page,
+            None => with_journal_timeout(self.journal.read_record_page(query)).await?,
+        };
         if page.has_more {
             page = with_journal_timeout(self.journal.read_record_page(latest)).await?;
         }

@@ -15,7 +15,8 @@ const BOARD_AGENTS: u32 = 30;
 /// Accepting a chat opens the view Mine, so only one of this many agents has another view.
 const AGENTS_PER_OTHER_VIEW: usize = 5;
 
-const VIEWING_INTERVAL: Duration = Duration::from_secs(10);
+/// No colleague looks at the same chat.
+const VIEWING_INTERVAL: Duration = Duration::from_secs(60);
 const LIVE_INTERVAL: Duration = Duration::from_secs(15);
 const TICKS_PER_HEALTH_CHECK: u32 = 4;
 

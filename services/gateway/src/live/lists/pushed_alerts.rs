@@ -21,6 +21,10 @@ impl PushedAlerts {
         self.sent_version = None;
     }
 
+    pub(super) fn are_outdated(&self, index: &ListIndex) -> bool {
+        self.list.as_ref().is_none_or(|list| self.sent_version != Some(index.rows_version(list)))
+    }
+
     /// The caller must send the result.
     pub(super) fn take_push(
         &mut self,

@@ -21,6 +21,8 @@ pub(super) struct RoundPace {
     pub(super) now: Instant,
     /// Between pushes that only others have caused, and that have no rows.
     pub(super) counts_pause: Duration,
+    /// Replaces `counts_pause` when the alerts have changed.
+    pub(super) alerts_pause: Duration,
     /// Between reads of unchanged rows, which find new read marks and names.
     reread_pause: Duration,
     /// Between two pushes with `reload_resolved`.
@@ -32,7 +34,8 @@ impl RoundPace {
         let at_rate = |count: u32, per_second: u32| Duration::from_secs(1) * count / per_second;
         Self {
             now: Instant::now(),
-            counts_pause: at_rate(watchers, 1_000).min(Duration::from_millis(1_900)),
+            counts_pause: at_rate(watchers, 200).min(Duration::from_millis(4_700)),
+            alerts_pause: at_rate(watchers, 1_000).min(Duration::from_millis(1_900)),
             reread_pause: at_rate(watchers, 2).max(Duration::from_secs(4)),
             reload_pause: at_rate(lists_with_resolved, 10).max(Duration::from_secs(1)),
         }

@@ -87,6 +87,8 @@ impl InboxWatcher {
             || pace.now >= self.counted_at + pace.counts_pause
             || self.counted_version != index.own_version(self.agent_hash)
             || self.views.as_ref().is_some_and(PushedViews::needs_snapshot)
+            || (pace.now >= self.counted_at + pace.alerts_pause
+                && self.alerts.as_ref().is_some_and(|alerts| alerts.are_outdated(index)))
     }
 
     pub(super) fn send_revisions(&mut self, current: &v1::InboxPush, now: Instant) {

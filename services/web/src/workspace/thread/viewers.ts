@@ -9,6 +9,8 @@ import type { StaffStore } from "../store/staff-store";
 /** An agent who moves through the list passes a conversation without a request. */
 const SETTLE_MS = 400;
 const REPEAT_MS = 10_000;
+/** A new colleague gets an answer at once, so a lone viewer only makes up for lost frames. */
+const REPEATS_PER_LONE_FRAME = 6;
 const EXPIRY_MS = 25_000;
 
 export function useViewers(store: StaffStore, chat: StaffChat): Participant[] {
@@ -33,8 +35,10 @@ function watchViewers(
     for (const [id, { seenAt }] of viewers) if (Date.now() - seenAt > EXPIRY_MS) viewers.delete(id);
     onChange([...viewers.values()].map(({ by }) => by));
   };
+  let repeats = 0;
   const repeat = () => {
-    announce();
+    const isDue = repeats++ % REPEATS_PER_LONE_FRAME === 0;
+    if (isDue || viewers.size > 0 || !isAnnounced || document.hidden) announce();
     report();
     timer = setTimeout(repeat, REPEAT_MS);
   };
