@@ -17,10 +17,13 @@ pub(crate) async fn measure_accuracy(
     wanted_percent: u8,
 ) -> Result<Accuracy, ApiError> {
     let desk = &matchers.desk;
-    let mut test = matchers.cached_site(&site).test.lock_owned().await;
-    let revision = Some(desk.load_matcher_examples(&site, test.revision).await?.revision);
+    let cached = matchers.cached_site(&site).test;
+    let known_revision = cached.lock().await.revision;
+    let revision = Some(desk.load_matcher_examples(&site, known_revision).await?.revision);
     let model = desk.find_site_config(&site).await?.and_then(|c| c.models.embeddings.clone());
     let model = model.map(|endpoint| (endpoint.url, endpoint.model));
+
+    let mut test = cached.lock_owned().await;
     if (revision, &model) == (test.revision, &test.model)
         && test.retry_at.is_none_or(|at| Instant::now() < at)
     {

@@ -150,6 +150,14 @@ impl SiteArticleMatchers {
         site: &SiteId,
         cached: &CachedSite,
     ) -> Result<Arc<Matcher>, ApiError> {
+        // Under the lock, each question would wait for the calls of all earlier ones.
+        let known = cached.matcher.lock().await.clone();
+        if let Some((revision, matcher)) = known
+            && self.desk.load_matcher_examples(site, Some(revision)).await?.revision == revision
+        {
+            return Ok(matcher);
+        }
+
         let mut fitted = cached.matcher.clone().lock_owned().await;
         let known_revision = fitted.as_ref().map(|(revision, _)| *revision);
         let loaded = self.desk.load_matcher_examples(site, known_revision).await?;

@@ -87,6 +87,10 @@ impl AssistantTurn<'_> {
             }
             None => self.match_question(&question.text).await?,
         };
+        if ids.is_empty() {
+            return Ok(AssistantReply::HandOver);
+        }
+
         let articles = context.desk.find_articles(&site.id, ids.clone()).await?;
         let language = articles
             .first()
@@ -117,6 +121,11 @@ impl AssistantTurn<'_> {
         let assistant = &self.context.assistant;
         let site = self.site;
         let matches = assistant.match_questions(&site.id, vec![text.into()]).await?.concat();
+        // No threshold changes this outcome.
+        if matches!(AssistantOutcome::of_matches(&matches, None), AssistantOutcome::HandOver) {
+            return Ok((AssistantOutcome::HandOver, Vec::new()));
+        }
+
         let accuracy = assistant.measure_accuracy(&site.id, site.rules.assistant.precision);
         let accuracy = with_deadline(THRESHOLD_DEADLINE, "assistant", accuracy).await;
         let threshold = accuracy.ok().and_then(|accuracy| accuracy.threshold);

@@ -26,8 +26,10 @@ const FIRST_DEEP_CHECK_DELAY: Duration = Duration::from_secs(5 * 60);
 /// Owners of conversations need up to 2 s to learn that a site wants all notices.
 const REQUESTED_CHECK_DELAY: Duration = Duration::from_secs(3);
 pub(super) const CONVERSATIONS_PER_PAGE: u32 = 200;
-/// Limits a check to 5,000 conversations a second.
-const PAUSE_BETWEEN_PAGES: Duration = Duration::from_millis(40);
+/// Limits a check to 2,000 conversations a second, so that it does not delay messages.
+const PAUSE_BETWEEN_PAGES: Duration = Duration::from_millis(100);
+/// A deep check has many more pages.
+const PAUSE_BETWEEN_DEEP_PAGES: Duration = Duration::from_millis(40);
 /// Lists and search take the new messages of 100 live chats a second, in small steps.
 const BACKGROUND_PAUSE_PER_CHAT: Duration = Duration::from_millis(10);
 const BACKGROUND_CHATS_PER_PAGE: u32 = 64;
@@ -70,7 +72,8 @@ async fn check_site(
     // The stored time is too late if the clock was set back since.
     let from = checked_at.min(now - Millis::from(since_last_check));
     let margin = if is_deep { DEEP_MARGIN } else { LATE_COMMIT_MARGIN };
-    let has_changes = raise_changed_heads(site, &lanes, from - margin).await?;
+    let pause = if is_deep { PAUSE_BETWEEN_DEEP_PAGES } else { PAUSE_BETWEEN_PAGES };
+    let has_changes = raise_changed_heads(site, &lanes, from - margin, pause).await?;
 
     // An idle site costs three reads and its report. Its next check lists the same empty period.
     let busy = store.list_busy_subscribers(&site.id).await.map_err(store_error_to_api_error)?;
@@ -97,6 +100,7 @@ async fn raise_changed_heads(
     site: &FollowedSite,
     lanes: &[Arc<LaneHandle>],
     changed_since: Timestamp,
+    pause: Duration,
 ) -> Result<bool, ApiError> {
     let mut from = ConversationPageStart { changed_since, after_id: None };
     loop {
@@ -110,7 +114,7 @@ async fn raise_changed_heads(
             return Ok(from.after_id.is_some() || !heads.is_empty());
         };
         from = next_page;
-        sleep(PAUSE_BETWEEN_PAGES).await;
+        sleep(pause).await;
     }
 }
 

@@ -18,9 +18,10 @@ use frontdesk_core::customers::{CustomerFacts, CustomerRecord, RecordAccess};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{AgentId, QueueId, SiteId, VisitorId};
 use frontdesk_core::site::queue_limit::ReadableQueues;
+use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::{customer_visitor_id, email_visitor_id};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, ConversationFilter, Sessions};
+use frontdesk_rpc::{ApiError, ConversationFilter, ConversationPageStart, Sessions};
 use frontdesk_store::desk::{DeskDatabase, FeatureTables, as_list, empty_customer_record};
 use frontdesk_store::sql;
 use std::sync::Arc;
@@ -37,6 +38,8 @@ const EXTERNAL_ID_PREFIX: &str = "external_id=";
 const NO_CUSTOMER: DeskError = DeskError::NotFound("customer");
 /// Rights and corrections cover this many of the latest conversations of each visitor.
 const MAX_CHECKED_CONVERSATIONS: u32 = 100;
+/// Most visitors have fewer conversations.
+const FEW_CONVERSATIONS: u32 = 4;
 
 /// The customer of a new conversation.
 pub(crate) struct ReferencedCustomer {
@@ -68,6 +71,22 @@ async fn list_latest_conversations(
     sessions.list_conversation_summaries(site.clone(), filter, limit).await
 }
 
+/// It may lack plain messages and read marks, because they would cost two more queries.
+async fn find_latest_conversation(
+    sessions: &dyn Sessions,
+    site: &SiteId,
+    visitor: VisitorId,
+) -> Result<Option<ConversationSummary>, ApiError> {
+    let from = ConversationPageStart { changed_since: Timestamp::ZERO, after_id: None };
+    let mut oldest = sessions
+        .list_visitor_conversation_summaries(site, visitor, from, FEW_CONVERSATIONS)
+        .await?;
+    if oldest.next_page.is_none() {
+        return Ok(oldest.summaries.pop());
+    }
+    Ok(list_latest_conversations(sessions, site, visitor, 1).await?.pop())
+}
+
 /// Does not wait for the courier. A visitor with conversations has at least an empty record.
 pub(crate) async fn load_customer(
     store: &DeskDatabase,
@@ -75,14 +94,35 @@ pub(crate) async fn load_customer(
     site: &SiteId,
     visitor: VisitorId,
 ) -> Result<Option<CustomerRecord>, DeskError> {
-    let latest = list_latest_conversations(sessions, site, visitor, 1).await?.pop();
-    if let Some(latest) = &latest {
-        // Lists leave the attributes out. A damaged conversation must not prevent an erasure.
-        let complete = sessions.read_conversation_summary(latest.id, None).await;
-        store.link_customer(complete.as_ref().unwrap_or(latest), &[]).await?;
+    match find_latest_conversation(sessions, site, visitor).await? {
+        Some(latest) => Ok(Some(load_customer_of_conversation(store, sessions, latest).await?)),
+        None => Ok(store.find_customer(site, visitor).await?),
     }
-    let empty = latest.map(|latest| empty_customer_record(visitor, latest.started_at));
-    Ok(store.find_customer(site, visitor).await?.or(empty))
+}
+
+async fn load_customer_of_conversation(
+    store: &DeskDatabase,
+    sessions: &dyn Sessions,
+    mut summary: ConversationSummary,
+) -> Result<CustomerRecord, DeskError> {
+    let visitor = VisitorId::from_uuid(summary.visitor.id);
+    let is_anonymous = visitor.as_uuid().get_version_num() == 7;
+    // Lists leave the signed-in customer out. A damaged conversation must not prevent an erasure.
+    if !is_anonymous
+        && let Ok(complete) = sessions.read_conversation_summary(summary.id, None).await
+    {
+        summary = complete;
+    }
+
+    if !CustomerFacts::of_conversation(&summary, &[]).is_empty()
+        && let Some(record) = store.link_customer(&summary, &[]).await?
+        && record.visitors.contains(&visitor)
+    {
+        return Ok(record);
+    }
+
+    let stored = store.find_customer(&summary.site, visitor).await?;
+    Ok(stored.unwrap_or_else(|| empty_customer_record(visitor, summary.started_at)))
 }
 
 pub(crate) async fn load_visible_customer(
@@ -93,13 +133,20 @@ pub(crate) async fn load_visible_customer(
     let store = &call.desk.store;
     let sessions = &*call.sessions;
     let site = call.site();
+
     // Erased conversations keep their visitor's id, but they make no customer.
-    if store.find_customer(site, visitor).await?.is_none()
+    let mut latest = find_latest_conversation(sessions, site, visitor).await?;
+    if latest.as_ref().is_some_and(|latest| latest.erased)
         && list_latest_conversations(sessions, site, visitor, 20).await?.iter().all(|c| c.erased)
     {
-        return Err(NO_CUSTOMER);
+        latest = None;
     }
-    match load_customer(store, sessions, site, visitor).await? {
+
+    let record = match latest {
+        Some(latest) => Some(load_customer_of_conversation(store, sessions, latest).await?),
+        None => store.find_customer(site, visitor).await?,
+    };
+    match record {
         Some(record) if may_see_customer(call, &record).await? => Ok(record),
         _ => Err(NO_CUSTOMER),
     }

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use tokio_postgres::Row;
 use uuid::Uuid;
 
-/// Entries that a search reads in order before it considers the GIN index. They take about 15 ms.
+/// The most entries that a search reads in order before it considers GIN. They take about 15 ms.
 const NEWEST_ENTRIES_TO_SCAN: i32 = 4_000;
 
 const SELECT_TERMS: &str = "SELECT wanted, terms FROM unnest($1::uuid[]) AS wanted,
@@ -25,7 +25,10 @@ const UPSERT_ENTRIES: &str = "INSERT INTO search_entries AS e (conversation, sit
     ON CONFLICT (conversation) DO UPDATE SET terms = excluded.terms
     WHERE e.terms <> excluded.terms";
 const DELETE_ENTRY: &str = "DELETE FROM search_entries WHERE conversation = $1 AND site = $2";
-const SELECT_MATCHES: &str = "SELECT * FROM find_search_matches($1, $2, $3, $4, $5, $6, $7, $8)";
+/// In a smaller table GIN finds fewer matches, so fewer entries are worth reading in order.
+const SELECT_MATCHES: &str = "SELECT * FROM find_search_matches($1, $2, $3, $4, $5, $6, $7,
+    least($8::integer, (SELECT greatest(reltuples / 250, 100)::integer FROM pg_class
+        WHERE oid = 'search_entries'::regclass)))";
 const SELECT_SITE: &str = "SELECT 1 FROM search_sites WHERE site = $1";
 const INSERT_SITE: &str = "INSERT INTO search_sites (site) VALUES ($1) ON CONFLICT DO NOTHING";
 
