@@ -71,9 +71,11 @@ impl DeskDatabase {
         site: &SiteId,
         visitors: &[VisitorId],
     ) -> StoreResult<BTreeMap<VisitorId, CustomerRecord>> {
+        // If PostgreSQL saw the length of the list, it would make a new plan for each call.
         let select = sql!(
             "SELECT visitor, (SELECT details FROM customers WHERE site = $1 AND id = customer)
-            FROM customer_visitors WHERE site = $1 AND visitor = ANY($2)",
+            FROM customer_visitors WHERE site = $1
+                AND visitor = ANY(/*sqlite $2*/ /*postgres (SELECT $2::uuid[])::uuid[]*/)",
             site,
             as_list(visitors),
         );

@@ -49,8 +49,8 @@ const SELECT_ROWS_BACKWARD: &str = "SELECT first_seq, records FROM events
 const SELECT_SNAPSHOT: &str = "SELECT seq, payload FROM snapshots s
     WHERE shard = $1 AND conversation = $2 AND s.seq <= (SELECT e.seq FROM events e
         WHERE e.shard = $1 AND e.conversation = $2 ORDER BY e.first_seq DESC LIMIT 1)";
-const SELECT_READ_CURSORS: &str =
-    "SELECT conversation, visitor, agent FROM read_cursors WHERE conversation = ANY($1)";
+const SELECT_READ_CURSORS: &str = "SELECT conversation, visitor, agent FROM read_cursors
+    WHERE conversation = ANY((SELECT $1::uuid[])::uuid[])";
 /// Reads backwards from the record of a late key, or else from the last early record `$4`.
 const SELECT_ROW_BY_KEY_HASH: &str = "SELECT first_seq, records FROM events
     WHERE shard = $1 AND conversation = $2 AND position($3::bytea IN key_hashes) > 0
@@ -62,15 +62,17 @@ const SELECT_HEADS: &str = "SELECT coalesce((SELECT e.seq FROM events e
     FROM unnest($1::smallint[], $2::uuid[]) WITH ORDINALITY AS c (shard, id, n) ORDER BY c.n";
 const SELECT_SUMMARY: &str = "SELECT summary FROM conversations WHERE shard = $1 AND id = $2";
 /// `site || ''` hides the index of the site. A plan that was made for a small table may otherwise
-/// read all conversations of the site.
+/// read all conversations of the site. `(SELECT …)` hides a value, so that one plan serves all calls.
 const SELECT_SUMMARIES_BY_VISITOR: &str = "SELECT summary FROM conversations
-    WHERE site || '' = $1 AND visitor = $2 ORDER BY updated_at DESC LIMIT $3";
+    WHERE site || '' = $1 AND visitor = (SELECT $2::uuid)
+    ORDER BY updated_at DESC LIMIT (SELECT $3::bigint)";
 /// `phase + 0` hides the index of all open conversations.
 const SELECT_SUMMARIES_OPEN_BY_VISITOR: &str = "SELECT summary FROM unresolved_conversations
     WHERE site || '' = $1 AND visitor = $2 AND phase + 0 < 3 LIMIT $3";
 const SELECT_SUMMARIES_BY_VISITOR_CHANGED_SINCE: &str = "SELECT summary FROM conversations
-    WHERE site || '' = $1 AND visitor = $2 AND (updated_at, id) > ($3, $4)
-    ORDER BY updated_at, id LIMIT $5";
+    WHERE site || '' = $1 AND visitor = (SELECT $2::uuid)
+        AND (updated_at, id) > ((SELECT $3::bigint), (SELECT $4::uuid))
+    ORDER BY updated_at, id LIMIT (SELECT $5::bigint)";
 /// Live conversations come first, so that a full inbox never hides one.
 const SELECT_SUMMARIES_BY_AGENT: &str = "SELECT summary FROM conversations
     WHERE site || '' = $1 AND agent = $2 ORDER BY phase = 4, updated_at DESC LIMIT $3";
@@ -80,8 +82,8 @@ const SELECT_SUMMARIES_BY_AGENT_WITH_RESOLVED: &str = "SELECT summary FROM (
         SELECT summary, updated_at FROM conversations
             WHERE site || '' = $1 AND last_agent = $2 AND phase = 3) AS theirs
     ORDER BY updated_at DESC LIMIT $3";
-const SELECT_SUMMARIES_WITH_IDS: &str =
-    "SELECT summary FROM conversations WHERE site || '' = $1 AND id = ANY($2) LIMIT $3";
+const SELECT_SUMMARIES_WITH_IDS: &str = "SELECT summary FROM conversations
+    WHERE site || '' = $1 AND id = ANY((SELECT $2::uuid[])::uuid[]) LIMIT (SELECT $3::bigint)";
 const SELECT_TIMERS: &str = "SELECT summary FROM conversations
     WHERE phase = 4 AND (timer_at, id) > ($1, $2) AND timer_at < $3 ORDER BY timer_at, id LIMIT $4";
 const SELECT_RETAINED: &str = "SELECT summary FROM resolved_conversations
