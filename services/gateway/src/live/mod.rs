@@ -23,6 +23,9 @@ use agents::team_cache::TeamCache;
 use delivery::dispatch::{
     dispatch_bus_deliveries, forward_presence_changes, reattach_moved_shards,
 };
+use delivery::loss_recovery::{
+    LossRecovery, check_heads_after_losses, resend_to_agents_after_losses,
+};
 use delivery::registry::ReaderRegistry;
 use derive_more::Deref;
 use frames::outbox::Outbox;
@@ -47,6 +50,7 @@ pub(crate) struct LiveState {
     pub(crate) identity: Arc<IdentityState>,
     pub(crate) connection_table: ConnectionTable,
     registry: ReaderRegistry,
+    loss_recovery: LossRecovery,
     inbox_watches: InboxWatches,
     supervisor_boards: BoardWatchers,
     pollers: PollerTable,
@@ -64,6 +68,7 @@ impl LiveState {
             identity,
             connection_table: ConnectionTable::default(),
             registry: ReaderRegistry::default(),
+            loss_recovery: LossRecovery::default(),
             inbox_watches: InboxWatches::default(),
             supervisor_boards: BoardWatchers::default(),
             pollers: PollerTable::default(),
@@ -78,6 +83,11 @@ impl LiveState {
         tasks.spawn_vital("gateway.dispatch", dispatch_bus_deliveries(live.clone(), deliveries));
         tasks.spawn_vital("gateway.reattach_shards", reattach_moved_shards(live.clone()));
 
+        tasks.spawn_restarting("gateway.check_heads", with_clone(&live, check_heads_after_losses));
+        tasks.spawn_restarting(
+            "gateway.resend_to_agents",
+            with_clone(&live, resend_to_agents_after_losses),
+        );
         tasks.spawn_restarting("gateway.presence", with_clone(&live, forward_presence_changes));
         tasks.spawn_restarting("gateway.profiles", with_clone(&live, sync_profiles_to_presence));
         tasks.spawn_restarting(

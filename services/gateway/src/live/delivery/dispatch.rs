@@ -4,20 +4,17 @@
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
 use crate::live::agents::agent_profiles::{MAX_CONCURRENT_UPDATES, register_agent_again};
-use crate::live::agents::open_requests;
 use crate::live::delivery::following;
 use crate::live::delivery::registry::{AgentConnection, DeliveryResult, LiveEvent};
 use crate::live::frames::codec;
 use bytes::Bytes;
 use frontdesk_bus::{Subscription, SubscriptionItem};
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::{
-    ReadAccessChange, agent_view_to_agent_state, build_offer_push, timestamp_from_proto,
-    trace_context_from_proto,
+    ReadAccessChange, agent_view_to_agent_state, timestamp_from_proto, trace_context_from_proto,
 };
 use frontdesk_proto::internal::{
     AgentNotice, Delivery, DeliveryBatch, EventDelivery, HeadBeacon, HintDelivery, JournalLoss,
@@ -61,7 +58,7 @@ pub(crate) async fn dispatch_bus_deliveries(
                         "lost deliveries from the bus, checking all conversations for missed events"
                     );
                 }
-                recover_lost_deliveries(&shared);
+                shared.loss_recovery.request_rounds();
             }
             None => {
                 tracing::warn!(
@@ -221,65 +218,6 @@ fn deliver_agent_notice(shared: &LiveState, notice: &AgentNotice) -> Option<Deli
 
 fn parse_uuid(bytes: &[u8]) -> Option<Uuid> {
     Uuid::from_slice(bytes).ok()
-}
-
-/// Makes all followers read missed events from history. Sends all agents their offers and
-/// assignments again, because those may be lost too.
-fn recover_lost_deliveries(shared: &Arc<LiveState>) {
-    shared.registry.mark_all_behind();
-    let state = shared.clone();
-    // The task ends when every agent here was handled. Each call has a time limit.
-    shared.tasks.spawn("gateway.resend_to_agents", async move {
-        for (site, agent) in state.registry.agent_connections.connected_agents() {
-            resend_offers_and_assignments(&state, &site, agent).await;
-            resend_invitations_and_mentions(&state, &site, agent).await;
-        }
-    });
-}
-
-async fn resend_offers_and_assignments(shared: &LiveState, site: &SiteId, agent: AgentId) {
-    match open_requests::list_open_conversations(shared, site, agent).await {
-        Ok(conversations) => {
-            conversations.iter().for_each(|s| resend_offer_or_assignment(shared, site, agent, s))
-        }
-        Err(error) => tracing::warn!(
-            event = "gateway.agent_conversations_failed",
-            %agent,
-            %error,
-            "failed to resend agent's offers and assignments, agent may miss one until reconnecting"
-        ),
-    }
-}
-
-async fn resend_invitations_and_mentions(shared: &LiveState, site: &SiteId, agent: AgentId) {
-    for frame in open_requests::load_invitation_and_mention_frames(shared, site, agent).await {
-        let frame = codec::build_push_frame(frame).encode_to_vec();
-        shared.registry.agent_connections.notify_local_agent_connections(site, agent, &frame, None);
-    }
-}
-
-fn resend_offer_or_assignment(
-    shared: &LiveState,
-    site: &SiteId,
-    agent: AgentId,
-    summary: &ConversationSummary,
-) {
-    let agents = &shared.registry.agent_connections;
-    match &summary.phase {
-        ConversationPhase::Offered(offer) if offer.agent.id == agent.as_uuid() => {
-            let frame = codec::build_push_frame(Frame::Offer(build_offer_push(summary, offer)));
-            agents.notify_local_agent_connections(site, agent, &frame.encode_to_vec(), None);
-        }
-        ConversationPhase::Inbox => {
-            let push = v1::AssignmentPush { conversation_id: summary.id.to_string() };
-            let frame = codec::build_push_frame(Frame::Assignment(push));
-            agents.notify_local_agent_connections(site, agent, &frame.encode_to_vec(), None);
-        }
-        ConversationPhase::Assigned { agent: assigned, .. } if assigned.id == agent.as_uuid() => {
-            agents.notify_local_agent_connections(site, agent, &[], Some(summary.id));
-        }
-        _ => {}
-    }
 }
 
 /// Attaches to the new owner when a shard moves, for all followed conversations of the shard.

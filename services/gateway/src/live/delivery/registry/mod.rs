@@ -269,19 +269,6 @@ impl ReaderRegistry {
         }
     }
 
-    /// Handles a loss on the bus: all readers read history from their cursor.
-    pub(crate) fn mark_all_behind(&self) {
-        for conversation_map in &self.conversation_maps {
-            let mut conversations = conversation_map.lock();
-            for (id, topic) in conversations.iter_mut() {
-                for s in &mut topic.followers {
-                    s.progress.mark_behind();
-                    s.reader.outbox.signal_connection_task(FollowSignal::CatchUp(*id));
-                }
-            }
-        }
-    }
-
     /// Conversations with at least one follower.
     pub(crate) fn followed_conversations(
         &self,
