@@ -153,8 +153,8 @@ fn pause_before_retry(id: ConversationId) -> BoxFuture<'static, CatchUpStepResul
     })
 }
 
-/// Follows a conversation from its beginning, because it was assigned to this agent. Does nothing
-/// when the connection follows it already.
+/// Follows a conversation because it was assigned to this agent. Does nothing when the connection
+/// follows it already. The notice may be a repeat, so the client may have named a cursor.
 pub(super) fn follow_assigned_conversation(
     client: &Arc<ConnectedClient>,
     id: ConversationId,
@@ -163,9 +163,8 @@ pub(super) fn follow_assigned_conversation(
     Box::pin(async move {
         let mut answer = Ok(None);
         while !client.shared.registry.is_following(id, &client.reader) {
-            match following::follow_conversation(&client.shared, &client.reader, id, Seq::ZERO)
-                .await
-            {
+            let cursor = client.reader.unresumed_cursor_or_start(id);
+            match following::follow_conversation(&client.shared, &client.reader, id, cursor).await {
                 Err(error) if error.is_retryable() => tokio::time::sleep(HISTORY_RETRY_PAUSE).await,
                 Err(error) => {
                     answer = Err(error);

@@ -1,6 +1,6 @@
 //! Tests of guests and supervisors over real sockets, with fakes of the other roles.
 
-use super::tests::{assign_to_agent, send_message_request};
+use super::tests::{assign_to_agent, cursor_at, send_message_request};
 use crate::testing::{Fault, GatewayFixture, TestClient, test_agent_id, test_supervisor_id};
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
@@ -51,6 +51,22 @@ async fn slow_accept_delays_only_its_own_conversation() {
     assert!(matches!(chat.agent.wait_for(is_answer).await, Frame::Sent(_)));
     let next = chat.agent.wait_for(is_answer);
     assert!(tokio::time::timeout(std::time::Duration::from_millis(100), next).await.is_err());
+}
+
+#[tokio::test]
+async fn repeated_assignment_after_a_failed_resume_repeats_no_event() {
+    let chat = StaffChatFixture::start().await;
+    let fixture = &chat.fixture;
+    fixture.calls.inject("attach_gateway", Fault::Unavailable);
+    let cursors = vec![cursor_at(&chat.conversation_id, 2)];
+    let (mut agent, welcome) = fixture.send_hello(false, fixture.agent_token(), cursors).await;
+    assert!(welcome.resumed_conversations.is_empty());
+
+    fixture.calls.heal();
+    fixture.gateway.shared.live.loss_recovery.request_rounds();
+
+    let (seq, _, _) = agent.next_event().await;
+    assert_eq!(seq, 3);
 }
 
 #[tokio::test]

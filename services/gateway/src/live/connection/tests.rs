@@ -20,7 +20,7 @@ pub(super) fn expect_error(frame: Frame) -> (ErrorCode, v1::Error) {
     }
 }
 
-fn cursor_at(id: &str, seq: u32) -> v1::Cursor {
+pub(super) fn cursor_at(id: &str, seq: u32) -> v1::Cursor {
     v1::Cursor { conversation_id: id.into(), seq, event_at: None }
 }
 

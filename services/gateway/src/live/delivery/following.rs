@@ -90,6 +90,11 @@ async fn attach_and_follow(
             if !was_following {
                 unfollow_conversation(shared, reader, id);
             }
+            if !error.is_retryable() {
+                reader.forget_unresumed_cursor(id);
+            } else if !was_following && watching_staff.is_some() {
+                reader.remember_unresumed_cursor(id, reader_cursor);
+            }
             Err(error)
         }
     }

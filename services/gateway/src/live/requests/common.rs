@@ -218,6 +218,7 @@ pub(super) fn unsubscribe_from_conversation(
 ) -> RequestResult {
     let id = id.parse()?;
     following::unfollow_conversation(&client.shared, &client.reader, id);
+    client.reader.forget_unresumed_cursor(id);
     client.shared.inbox_watches.touch_row(&client.reader, id);
     Ok(finished_with_frame(Some(Frame::Done(v1::Done {}))))
 }

@@ -11,6 +11,7 @@ pub(crate) use agent_connections::{AgentConnection, AgentConnections};
 pub(crate) use event_delivery::{DeliveryResult, LiveEvent};
 pub(crate) use read_progress::HistoryReadStep;
 
+use crate::live::delivery::reader_cursor::ReaderCursor;
 use crate::live::frames::codec::SharedEventEncoder;
 use crate::live::frames::outbox::{FollowSignal, FrameDurability, Outbox};
 use crate::live::open_connections::connection_inspector::ConversationReader;
@@ -19,7 +20,7 @@ use frontdesk_core::principal::{Audience, Principal, UserRole};
 use frontdesk_rpc::EventPage;
 use parking_lot::{Mutex, MutexGuard};
 use read_progress::{LiveEventAction, ReadProgress};
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 
@@ -35,6 +36,8 @@ pub(crate) struct ReaderConnection {
     pub(crate) principal: Principal,
     pub(crate) outbox: Arc<Outbox>,
     followed_conversations: Mutex<Vec<ConversationId>>,
+    /// The client has named these cursors, but the owners did not answer.
+    unresumed_cursors: Mutex<BTreeMap<ConversationId, ReaderCursor>>,
 }
 
 impl ReaderConnection {
@@ -43,7 +46,29 @@ impl ReaderConnection {
         principal: Principal,
         outbox: Arc<Outbox>,
     ) -> Self {
-        Self { connection_id, principal, outbox, followed_conversations: Mutex::default() }
+        Self {
+            connection_id,
+            principal,
+            outbox,
+            followed_conversations: Mutex::default(),
+            unresumed_cursors: Mutex::default(),
+        }
+    }
+
+    pub(super) fn remember_unresumed_cursor(&self, id: ConversationId, cursor: ReaderCursor) {
+        let mut cursors = self.unresumed_cursors.lock();
+        if cursors.len() < MAX_FOLLOWED_CONVERSATIONS {
+            cursors.insert(id, cursor);
+        }
+    }
+
+    pub(crate) fn forget_unresumed_cursor(&self, id: ConversationId) {
+        self.unresumed_cursors.lock().remove(&id);
+    }
+
+    /// The position from which the gateway follows a conversation without a request of the client.
+    pub(crate) fn unresumed_cursor_or_start(&self, id: ConversationId) -> ReaderCursor {
+        self.unresumed_cursors.lock().get(&id).copied().unwrap_or_else(|| Seq::ZERO.into())
     }
 
     pub(crate) fn is_visitor(&self) -> bool {
@@ -151,6 +176,7 @@ impl ReaderRegistry {
             s.progress.restart_after_cursor(cursor, head);
         };
         if self.run_on_follower(id, reader.connection_id, restart).is_some() {
+            reader.forget_unresumed_cursor(id);
             reader.outbox.signal_connection_task(FollowSignal::CatchUp(id));
         }
     }
