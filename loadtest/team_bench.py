@@ -122,6 +122,7 @@ def team_figures(report, phases, staff):
         "generator cores": mean_of("generator_cores_used"),
         "memory per workspace, KiB": memory_kib / staff,
         "memory of all roles, MiB": statistics.median(steady["samples"]) / 1024,
+        "the same with code and databases, MiB": mean_of("server_mib"),
     }
     figures |= {one["threshold"]: one["measured"] for one in report["thresholds"] if ".growth" in one["threshold"] and one["measured"] is not None}
     if "kill" in phases:

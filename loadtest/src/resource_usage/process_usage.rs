@@ -23,35 +23,45 @@ pub fn process_tree_cpu_time(pid: u32) -> io::Result<Duration> {
 
 /// Total CPU time of several processes and their descendants. Each process counts once.
 pub fn total_process_tree_cpu_time(pids: &[u32]) -> io::Result<Duration> {
-    let ticks = sum_over_process_tree(pids, |pid| Ok(read_process_stat(pid)?.cpu_ticks))?;
+    let stats = read_process_tree(pids, read_process_stat)?;
+    let ticks: u64 = stats.iter().map(|stat| stat.cpu_ticks).sum();
     Ok(Duration::from_millis(ticks * 1_000 / TICKS_PER_SECOND))
 }
 
-/// Resident memory of several processes and their descendants, in bytes. Each process counts once;
-/// shared memory counts for each process that uses it.
+/// Resident memory of several processes and their descendants, in bytes. Code and shared memory
+/// count once, by their largest user, because every PostgreSQL backend maps the same buffers.
 pub fn total_process_tree_resident_bytes(pids: &[u32]) -> io::Result<u64> {
-    sum_over_process_tree(pids, single_process_resident_bytes)
+    Ok(sum_resident_kib(&read_process_tree(pids, read_running_process_status)?) * 1_024)
 }
 
-fn sum_over_process_tree(pids: &[u32], read: fn(u32) -> io::Result<u64>) -> io::Result<u64> {
-    let mut sum = 0;
+fn sum_resident_kib(statuses: &[String]) -> u64 {
+    let values = |name: &'static str| {
+        statuses.iter().filter_map(move |status| parse_kib_value(status, name))
+    };
+    let largest = |name| values(name).max().unwrap_or(0);
+    values("RssAnon:").sum::<u64>() + largest("RssFile:") + largest("RssShmem:")
+}
+
+fn read_process_tree<T>(pids: &[u32], read: fn(u32) -> io::Result<T>) -> io::Result<Vec<T>> {
+    let mut values = Vec::new();
     for pid in process_tree_pids(pids)? {
         match read(pid) {
-            Ok(value) => sum += value,
+            Ok(value) => values.push(value),
             Err(error) if pids.contains(&pid) => return Err(error),
             // A child that has just ended has no memory, and its CPU time is in its parent's sum.
             Err(_) => {}
         }
     }
-    Ok(sum)
+    Ok(values)
 }
 
-fn single_process_resident_bytes(pid: u32) -> io::Result<u64> {
+fn read_running_process_status(pid: u32) -> io::Result<String> {
     let status = fs::read_to_string(format!("/proc/{pid}/status"))?;
-    let resident_kib = parse_kib_value(&status, "VmRSS:").ok_or_else(|| {
-        invalid_data_error(format!("no VmRSS in /proc/{pid}/status: the process may have ended"))
-    })?;
-    Ok(resident_kib * 1_024)
+    if !status.contains("RssAnon:") {
+        let problem = format!("no RssAnon in /proc/{pid}/status: the process may have ended");
+        return Err(invalid_data_error(problem));
+    }
+    Ok(status)
 }
 
 /// These processes and all their descendants.
@@ -135,6 +145,12 @@ mod tests {
         child.wait().unwrap();
         assert!(!process_tree_pids(&[own_pid]).unwrap().contains(&child.id()));
         assert!(process_tree_cpu_time(u32::MAX).is_err(), "there is no such process");
+    }
+
+    #[test]
+    fn shared_memory_counts_once() {
+        let status = "RssAnon:\t1 kB\nRssFile:\t10 kB\nRssShmem:\t100 kB\n";
+        assert_eq!(sum_resident_kib(&[status.to_owned(), status.to_owned()]), 112);
     }
 
     #[test]

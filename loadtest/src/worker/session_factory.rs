@@ -2,6 +2,7 @@
 
 use super::WorkerError;
 use super::worker_context::{RunStage, WorkerContext};
+use crate::random::ReproducibleRandom;
 use crate::results::CountedEvent;
 use crate::scenario::TransportMix;
 use crate::test_accounts::{StaffLogin, TargetSystem};
@@ -14,6 +15,9 @@ use std::time::Duration;
 use tokio::sync::watch;
 
 const PAUSE_AFTER_FAILED_SIGN_IN: Duration = Duration::from_secs(5);
+/// As the widget does, a visitor adds a random time to the server's pause. Its limit doubles.
+const FIRST_EXTRA_PAUSE_LIMIT: Duration = Duration::from_secs(1);
+const MAX_EXTRA_PAUSE_LIMIT: Duration = Duration::from_secs(30);
 
 /// Identifies a simulated user. It determines the gateway, the source address and the transport of
 /// the connection.
@@ -101,6 +105,9 @@ impl SessionFactory {
         let system_index = self.target_system_index(user_id);
         let tokens = &self.token_clients[system_index][self.gateway_index(user_id)];
         let site_key = &context.target_systems[system_index].accounts.site_key;
+        let mut random =
+            ReproducibleRandom::for_purpose(context.scenario.seed, "retry", user_id.user_number());
+        let mut extra_pause_limit = FIRST_EXTRA_PAUSE_LIMIT;
         loop {
             let error = match tokens.issue_visitor_token(site_key).await {
                 Ok(token) => return Ok(Some(token.token)),
@@ -112,7 +119,7 @@ impl SessionFactory {
                 if context.scenario.load.turned_away_visitors_leave {
                     return Ok(None);
                 }
-                pause
+                pause + extra_pause_limit.mul_f64(random.draw_uniform())
             } else {
                 context.count_event(user_id.user_number(), CountedEvent::SignInFailed);
                 context.add_note(format!("a visitor {error}"));
@@ -123,6 +130,7 @@ impl SessionFactory {
                 return Ok(None);
             }
             tokio::time::sleep(pause).await;
+            extra_pause_limit = MAX_EXTRA_PAUSE_LIMIT.min(extra_pause_limit * 2);
         }
     }
 
