@@ -23,6 +23,22 @@ async fn visitor_cannot_access_another_visitors_conversation() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn merge_gives_no_visitor_the_conversation_of_another() {
+    let server = TestServer::start().await;
+    let mut owner = server.connect_visitor(Transport::Grpc).await;
+    let mut stranger = server.connect_visitor(Transport::Grpc).await;
+    let private = owner.start_conversation("private").await;
+    let other = stranger.start_conversation("I am she").await;
+    let [kept, merged] =
+        [other.visitor, private.visitor].map(|visitor| visitor.expect("no visitor").id);
+
+    let merge = json!({ "customerId": kept, "otherCustomerId": merged });
+    server.supervisor().await.call_json("MergeCustomer", merge).await;
+
+    expect_rejections(&mut stranger, (Visitor, SameSite), NotFound, &private.conversation_id).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn conversation_is_hidden_from_other_sites_visitors() {
     let server = TestServer::start().await;
     let token_forge = TokenForge::from_server(&server).await;

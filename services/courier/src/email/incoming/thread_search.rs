@@ -120,7 +120,7 @@ impl EmailReceiver {
         let call = self.context.desk.list_site_configs();
         let sites = with_deadline(CALL_DEADLINE, "desk", call).await?;
         let sites_of_threads: Vec<_> = signed_threads.iter().map(|t| &t.summary.site).collect();
-        let site = choose_addressed_site(&sites, &email.recipients, &sites_of_threads);
+        let site = choose_addressed_site(&sites, &rank_recipients(email), &sites_of_threads);
         let mailbox = self.mailbox_address.as_ref();
         Ok(site.or_else(|| choose_mailbox_owner(&sites, &email.recipients, mailbox)).cloned())
     }
@@ -139,6 +139,15 @@ impl EmailReceiver {
         });
         Ok(sites.iter().map(|site| site.id.clone()).collect())
     }
+}
+
+/// Puts the named recipient first for which the mail server has delivered this copy. The others
+/// may be outsiders, whose addresses any site can list.
+fn rank_recipients(email: &ParsedEmail) -> Vec<EmailAddress> {
+    let (named, delivered) = email.recipients.split_at(email.named_recipients.len());
+    let mut ranked = email.recipients.clone();
+    ranked.sort_by_key(|to| !(named.contains(to) && delivered.contains(to)));
+    ranked
 }
 
 /// An email in a site's own mailbox is that site's, also with support in Bcc or to an unlisted alias.
@@ -172,9 +181,11 @@ fn choose_addressed_site<'s>(
 
 #[cfg(test)]
 mod tests {
+    use super::super::parsed_email::parse_email;
     use super::*;
     use frontdesk_core::email::{EmailSettings, IncomingAddress};
     use frontdesk_fakes::TestSite;
+    use frontdesk_rpc::RawEmail;
 
     fn site_with_addresses(id: &str, addresses: &[&str]) -> Arc<SiteConfig> {
         let to_incoming = |to: &&str| IncomingAddress { address: to.parse().unwrap(), queue: None };
@@ -199,6 +210,21 @@ mod tests {
         assert_eq!(choose(2, "alias@x.example", Some(&mailbox)), Some("two"));
         assert_eq!(choose(2, "alias@x.example", None), None);
         assert_eq!(choose(2, "both@x.example", Some(&mailbox)), None);
+    }
+
+    #[test]
+    fn site_gets_no_foreign_email_by_listing_another_recipient() {
+        let sites = [
+            site_with_addresses("greedy", &["bob@y.example", "box@x.example"]),
+            site_with_addresses("shop", &["shop@x.example"]),
+        ];
+        let source = b"Delivered-To: box@x.example\r\nX-Original-To: shop@x.example\r\n\
+            To: bob@y.example\r\nCc: shop@x.example\r\n\r\nHi";
+        let email = parse_email(&RawEmail::from_bytes(source.to_vec())).unwrap();
+
+        let site = choose_addressed_site(&sites, &rank_recipients(&email), &[]);
+
+        assert_eq!(site.map(|site| site.id.as_str()), Some("shop"));
     }
 
     #[test]

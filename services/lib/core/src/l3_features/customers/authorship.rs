@@ -13,10 +13,11 @@ pub fn find_doubtful_sender(
     summary: &ConversationSummary,
     last: Option<&MessageOrigin>,
 ) -> Option<CustomerAddress> {
-    let last_sender = last.and_then(MessageOrigin::sender_address);
+    let last_sender =
+        last.and_then(MessageOrigin::sender_address).filter(CustomerAddress::is_email);
     // Compares addresses, because a removed message no longer tells that its author was in Cc.
     let is_foreign = |sender: &CustomerAddress| {
-        sender.is_email() && summary.addresses.iter().all(|own| own.claim() != sender.claim())
+        summary.addresses.iter().all(|own| own.claim() != sender.claim())
     };
     if last_sender.as_ref().is_some_and(is_foreign) {
         return last_sender;
@@ -30,11 +31,10 @@ pub fn find_doubtful_sender(
     }
 
     let first_sender = match summary.email_of_visitor() {
-        Some(own) => CustomerAddress::Verified(own.clone()),
-        None if summary.is_read_only_by_email => summary.reply_addresses().next()?.clone(),
-        None => return None,
+        Some(own) => Some(CustomerAddress::Verified(own.clone())),
+        None => summary.reply_addresses().next().filter(|_| summary.is_read_only_by_email).cloned(),
     };
-    let senders = std::iter::once(first_sender).chain(last_sender);
+    let senders = first_sender.into_iter().chain(last_sender);
     senders
         .min_by_key(CustomerAddress::verification)
         .filter(|weakest| weakest.verification().is_none_or(|own| !own.allows_look_ups()))

@@ -4,6 +4,7 @@
 use super::channels::received_email;
 use super::*;
 use crate::addresses::{ClaimedAddress, CustomerAddress, Verification};
+use crate::customers::find_doubtful_sender;
 use crate::email::transcript::decide_transcript_request;
 use crate::ids::Seq;
 use proptest::prelude::*;
@@ -269,5 +270,17 @@ fn address_from_a_forgeable_sms_gets_no_link() {
         let started = try_start(&visitor_origin(), &Command::ReceiveMessage(message.into()), 100);
 
         assert_eq!(find_email_reader(&started.unwrap().0.summary()), expected);
+    }
+}
+
+#[test]
+fn unchecked_email_in_a_chat_cannot_get_its_customer_blocked() {
+    let mut chat = begin_with(FirstContact::Chat);
+    take_step(&mut chat, ReaderStep::SignIn(ADA)).unwrap();
+
+    for &check in CHECKS {
+        let last = email_from(ADA, check, "last").origin;
+        let doubtful = find_doubtful_sender(&chat.summary(), Some(&last));
+        assert_eq!(doubtful.is_none(), check == SenderCheck::Verified, "{check:?}");
     }
 }
