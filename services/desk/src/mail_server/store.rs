@@ -273,10 +273,14 @@ pub(super) async fn erase_emails(store: DeskStore, erasure: DataErasure<'_>) -> 
 mod tests {
     use super::*;
     use crate::store::TestStore;
-    use frontdesk_fakes::at_minute;
+    use frontdesk_fakes::{at_minute, conversation_id};
     use frontdesk_store::conformance::desk::{add_sites, site_id};
 
-    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; kept_out_emails_expire, agents_find_no_bounce);
+    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+        kept_out_emails_expire,
+        agents_find_no_bounce,
+        erasure_of_a_conversation_takes_its_bounce_but_no_foreign_reply,
+    );
 
     fn sources(writer: &str) -> KeptOutSources {
         let writer = email_visitor_id(&site_id("one"), writer);
@@ -299,6 +303,25 @@ mod tests {
 
         desk.remove_kept_out_email(&site, "blocked").await.unwrap();
         assert_eq!(desk.list_kept_out_emails(&site, true, 0, 9).await, Ok(vec![email("bounce")]));
+    }
+
+    async fn erasure_of_a_conversation_takes_its_bounce_but_no_foreign_reply(desk: &mut TestStore) {
+        add_sites(desk, &["one"]).await;
+        let site = site_id("one");
+        let email = |id: &str| KeptOutEmail {
+            id: id.into(),
+            reason: id.into(),
+            conversation_id: conversation_id(1).to_string(),
+            ..<_>::default()
+        };
+        for id in ["bounce", "blocked"] {
+            desk.add_kept_out_email(&site, &email(id), sources(id), at_minute(1)).await.unwrap();
+        }
+
+        let selection = KeptOutSelection::OfConversation(conversation_id(1));
+        desk.erase_kept_out_emails(&site, selection).await.unwrap();
+
+        assert_eq!(desk.list_kept_out_emails(&site, true, 0, 9).await, Ok(vec![email("blocked")]));
     }
 
     async fn kept_out_emails_expire(desk: &mut TestStore) {
