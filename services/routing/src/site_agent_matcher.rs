@@ -133,10 +133,15 @@ impl SiteAgentMatcher {
         let free_slots_of = |candidate: &AgentCandidate| {
             u64::from(candidate.agent.free_slots().saturating_sub(candidate.pending_slots))
         };
-        let free_slots: u64 = candidates.iter().map(free_slots_of).sum();
         let assigned_slots: u64 = outcome.assignments.iter().map(|a| u64::from(a.weight)).sum();
+        let mut free_slots = 0_u64;
+        let has_slots_left = candidates.iter().any(|candidate| {
+            free_slots += free_slots_of(candidate);
+            free_slots > assigned_slots
+        });
+
         let site = &input.config.id;
-        if outcome.has_more || assigned_slots >= free_slots {
+        if outcome.has_more || !has_slots_left {
             self.sites_to_read_fully.remove(site);
         } else if input.is_truncated {
             self.sites_to_read_fully.insert(site.clone());

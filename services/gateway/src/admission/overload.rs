@@ -4,7 +4,7 @@
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::start_throttle::{ArrivalStep, StartThrottle, TimedRequest};
 use frontdesk_proto::client_errors::OVERLOADED_REASON;
-use frontdesk_rpc::ApiError;
+use frontdesk_rpc::{ApiError, MAX_RESERVATION_BATCHING};
 use frontdesk_runtime::{FairTurns, TurnLimits};
 use frontdesk_telemetry::{LogLimit, metric_catalog};
 use parking_lot::Mutex;
@@ -75,6 +75,11 @@ impl OverloadGuard {
     }
 
     pub(crate) fn record_delay(&self, request: TimedRequest, delay: Duration) {
+        // Batching is no sign of overload.
+        let delay = match request {
+            TimedRequest::AcceptOffer => delay.saturating_sub(MAX_RESERVATION_BATCHING),
+            TimedRequest::Message | TimedRequest::Start => delay,
+        };
         self.throttle.lock().record_delay(request, delay, self.started_at.elapsed());
     }
 
@@ -97,6 +102,18 @@ impl OverloadGuard {
 mod tests {
     use super::*;
     use futures::future::join_all;
+
+    #[tokio::test(start_paused = true)]
+    async fn batching_of_an_accepted_offer_does_not_count_as_delay() {
+        for (delay_ms, is_slowed) in [(300, false), (500, true)] {
+            let guard = OverloadGuard::new(100);
+
+            guard.record_delay(TimedRequest::AcceptOffer, Duration::from_millis(delay_ms));
+
+            let interval = guard.throttle.lock().find_query_interval(Duration::from_secs(2));
+            assert_eq!(interval.is_some(), is_slowed, "{delay_ms} ms");
+        }
+    }
 
     #[tokio::test(start_paused = true)]
     async fn late_messages_slow_down_the_site_with_many_queries() {

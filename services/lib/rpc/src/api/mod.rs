@@ -74,7 +74,7 @@ pub use presence::{
     NewAgentConnection, Presence, PresenceChange, ReserveRequest, rejection_to_default_error,
 };
 pub use process::{ProcessCalls, ProcessInfo};
-pub use proposal_sender::ProposalSender;
+pub use proposal_sender::{MAX_RESERVATION_BATCHING, ProposalSender};
 pub use queueing::{
     QueueChange, QueueChangeSource, QueueKey, QueuePosition, QueueView, Queueing, WaitingEntry,
 };

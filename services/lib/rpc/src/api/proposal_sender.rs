@@ -11,6 +11,8 @@ use uuid::Uuid;
 
 /// A write to the log costs three voters about 3 ms of CPU, whatever its size.
 const BUSY_PROPOSAL_INTERVAL: Duration = Duration::from_millis(100);
+/// How long a change of a reservation may wait for its batch. A crowded batch takes two intervals.
+pub const MAX_RESERVATION_BATCHING: Duration = BUSY_PROPOSAL_INTERVAL.saturating_mul(2);
 /// Thousands of agents reconnect when a gateway dies, and each of them waits for the answer.
 const BUSY_CONNECTION_INTERVAL: Duration = Duration::from_millis(25);
 

@@ -4,8 +4,11 @@ use super::{AgentCandidate, MatchRequest, MatchingRules, SelectionPolicy};
 use crate::ids::{AgentId, QueueId};
 use crate::presence::{AgentStatus, AgentView, ReservationState};
 
+/// Copies the fields that a trace reads of every agent, because each view may cost a cache miss.
 pub(super) struct CandidateState<'a> {
     pub(super) agent: &'a AgentView,
+    pub(super) id: AgentId,
+    pub(super) has_own_queue_limits: bool,
     pending_queues: &'a [QueueId],
     pub(super) is_online: bool,
     /// Taken slots, including those of this round.
@@ -28,6 +31,8 @@ impl<'a> CandidateState<'a> {
             agent.reservations.iter().filter(|r| matches!(r.state, ReservationState::Reserved(_)));
         Self {
             agent,
+            id: agent.id,
+            has_own_queue_limits: !agent.profile.queue_limits.is_empty(),
             pending_queues: &candidate.pending_queues,
             is_online: agent.is_online(),
             taken_slots: u64::from(agent.used_slots) + u64::from(candidate.pending_slots),

@@ -50,7 +50,7 @@ impl<'a> CandidatesByQueue<'a> {
             }
         }
 
-        let agent_ids = candidates.iter().map(|candidate| candidate.agent.id).collect();
+        let agent_ids = candidates.iter().map(|candidate| candidate.id).collect();
         Self { agent_ids, index_by_agent: OnceCell::new(), index_by_queue, candidates_by_queue }
     }
 

@@ -59,7 +59,7 @@ impl<'a> MatchingRound<'a> {
         };
         let rank = |i: CandidateIndex| self.rank_if_available(constraints, i);
         let is_allowed = |i: CandidateIndex| {
-            !constraints.request.entry.excluded_agents.contains(&self.candidates[i].agent.id)
+            !constraints.request.entry.excluded_agents.contains(&self.candidates[i].id)
         };
         let found = class.best_allowed_candidate(rank, is_allowed);
         self.classes.insert(key, class);

@@ -27,7 +27,7 @@ impl<'a> MatchingRound<'a> {
 
         let indexed_candidates = self.candidates.iter().enumerate();
         let candidates: Vec<_> =
-            indexed_candidates.map(|(i, candidate)| (candidate.agent.id, verdict(i))).collect();
+            indexed_candidates.map(|(i, candidate)| (candidate.id, verdict(i))).collect();
         let chosen = |c: &&(AgentId, AgentVerdict)| c.1 == AgentVerdict::Chosen;
         debug_assert_eq!(
             candidates.iter().filter(chosen).count(),
@@ -55,15 +55,14 @@ impl<'a> MatchingRound<'a> {
         let candidate = &self.candidates[i];
         if let Some(target) = constraints.reserved_for {
             // A transfer may name an agent who does not serve the queue.
-            if target != candidate.agent.id {
+            if target != candidate.id {
                 return Some(AgentRejection::HeldForTarget);
             }
         } else {
             if mismatch.is_some() {
                 return mismatch;
             }
-            if constraints.held_for_previous.is_some_and(|previous| previous != candidate.agent.id)
-            {
+            if constraints.held_for_previous.is_some_and(|previous| previous != candidate.id) {
                 return Some(AgentRejection::HeldForPrevious);
             }
         }
@@ -71,7 +70,7 @@ impl<'a> MatchingRound<'a> {
             return Some(AgentRejection::QueueLimitReached);
         }
 
-        let is_excluded = constraints.request.entry.excluded_agents.contains(&candidate.agent.id);
+        let is_excluded = constraints.request.entry.excluded_agents.contains(&candidate.id);
         if candidate.is_online && constraints.reserved_for.is_none() && is_excluded {
             if choice.has_other_candidates {
                 return Some(AgentRejection::Excluded);
@@ -122,6 +121,10 @@ impl<'a> MatchingRound<'a> {
     ) -> bool {
         let RequestConstraints { request, queue, .. } = *constraints;
         let candidate = &self.candidates[i];
+        if !candidate.has_own_queue_limits && request.rules.max_per_agent.is_none() {
+            return false;
+        }
+
         let limit = candidate.agent.queue_limit(&request.queue, request.rules.max_per_agent);
         limit.is_some_and(|limit| {
             let assigned = self.assigned_by_candidate.get(&(i, queue)).copied().unwrap_or_default();

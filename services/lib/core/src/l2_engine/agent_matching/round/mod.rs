@@ -185,7 +185,7 @@ impl<'a> MatchingRound<'a> {
         self.outcome.assignments.push(ProposedAssignment {
             conversation: request.entry.conversation,
             queue: request.queue.clone(),
-            agent: self.candidates[i].agent.id,
+            agent: self.candidates[i].id,
             weight,
         });
     }
