@@ -413,11 +413,9 @@ impl Desk for DeskService {
         site: &SiteId,
         ids: Vec<ArticleId>,
     ) -> Result<Vec<Article>, ApiError> {
-        let mut articles = Vec::new();
-        for id in ids {
-            articles.extend(self.store.find_article(site, id).await.map_err(DeskError::from)?);
-        }
-        Ok(articles)
+        let loaded = self.articles.load_site_articles(site).await?;
+        let found = ids.iter().filter_map(|id| loaded.articles.iter().find(|one| one.id == *id));
+        Ok(found.map(|article| Article::clone(article)).collect())
     }
 
     async fn load_matcher_examples(

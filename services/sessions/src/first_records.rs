@@ -13,8 +13,9 @@ use tokio::time::Instant;
 /// Short, because only a read of the journal shows that it has lost events.
 pub(crate) const FIRST_RECORDS_LIFETIME: Duration = Duration::from_secs(3);
 /// These three limits allow 32 MiB.
-const MAX_CONVERSATIONS: usize = 2_048;
-const LAST_KEPT_SEQ: Seq = Seq::new(8);
+const MAX_CONVERSATIONS: usize = 1_024;
+/// After a turn of the assistant, the agent joins at about the tenth event.
+const LAST_KEPT_SEQ: Seq = Seq::new(16);
 const MAX_KEPT_PAYLOAD_BYTES: usize = 2_048;
 
 /// The start time and the records of each conversation, oldest first. The records have no gaps.

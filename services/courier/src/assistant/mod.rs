@@ -1,6 +1,7 @@
 //! Proposes a reply whenever a conversation asks the assistant for one. It must never decide whether
 //! the reply is sent: the conversation does, so a late or repeated proposal is harmless.
 
+mod matching;
 mod turn;
 
 use crate::CourierContext;
@@ -13,13 +14,13 @@ use frontdesk_core::conversation::{AssistantReply, Command, CommandEnvelope};
 use frontdesk_core::principal::Origin;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_rpc::with_deadline;
+use matching::SharedMatching;
 use std::sync::Arc;
 use std::time::Duration;
 use turn::AssistantTurn;
 
 const STEP_DEADLINE: Duration = Duration::from_secs(15);
 
-#[derive(Clone)]
 pub(crate) struct AssistantSubject {
     pub(crate) context: CourierContext,
     pub(crate) sender: Arc<WebhookSender>,
@@ -27,12 +28,25 @@ pub(crate) struct AssistantSubject {
 
 impl Subject for AssistantSubject {
     fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
-        if site.rules.assistant.enabled { vec![Arc::new(self.clone())] } else { Vec::new() }
+        if !site.rules.assistant.enabled {
+            return Vec::new();
+        }
+        vec![Arc::new(AssistantSubscriber {
+            context: self.context.clone(),
+            sender: self.sender.clone(),
+            matching: SharedMatching::new(self.context.assistant.clone()),
+        })]
     }
 }
 
+struct AssistantSubscriber {
+    context: CourierContext,
+    sender: Arc<WebhookSender>,
+    matching: SharedMatching,
+}
+
 #[async_trait]
-impl Subscriber for AssistantSubject {
+impl Subscriber for AssistantSubscriber {
     fn profile(&self) -> SubscriberProfile {
         SubscriberProfile {
             name: "assistant".into(),
@@ -54,8 +68,10 @@ impl Subscriber for AssistantSubject {
         let latest =
             with_deadline(STEP_DEADLINE, "desk", self.context.desk.find_site_config(&site.id));
         let site = &latest.await.ok().flatten().unwrap_or_else(|| site.clone());
-        let work = AssistantTurn { context: &self.context, sender: &self.sender, site, summary };
-        let reply = with_deadline(STEP_DEADLINE, "assistant", work.compose_reply(turn)).await;
+        let Self { context, sender, matching } = self;
+        let work = AssistantTurn { context, sender, matching, site, summary };
+        let reply = work.compose_reply(turn, &batch.events);
+        let reply = with_deadline(STEP_DEADLINE, "assistant", reply).await;
         let reply = reply.unwrap_or_else(|error| {
             tracing::warn!(
                 event = "courier.assistant_failed",

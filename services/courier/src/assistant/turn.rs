@@ -1,5 +1,6 @@
 //! Composes one reply from the matcher, the public articles, a look-up and the chat model.
 
+use super::matching::SharedMatching;
 use crate::CourierContext;
 use crate::customer_cards::shopify::ShopifyShop;
 use crate::event_pages::read_events;
@@ -21,13 +22,12 @@ use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::problem;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::webhooks::{WebhookFormat, parse_webhook_url};
-use frontdesk_rpc::{ApiError, EventPageQuery, with_deadline};
+use frontdesk_rpc::{ApiError, EventPageQuery};
 use serde_json::{Value, json};
 use std::time::Duration;
 use uuid::Uuid;
 
-/// After this time the assistant offers articles, as on a site without a threshold.
-const THRESHOLD_DEADLINE: Duration = Duration::from_secs(2);
+const MAX_READ_EVENTS: u32 = 100;
 const LOOK_UP_DEADLINE: Duration = Duration::from_secs(3);
 const MAX_LOOK_UP_BYTES: usize = 32 * 1024;
 
@@ -63,12 +63,17 @@ impl<'e> LatestQuestion<'e> {
 pub(super) struct AssistantTurn<'t> {
     pub(super) context: &'t CourierContext,
     pub(super) sender: &'t WebhookSender,
+    pub(super) matching: &'t SharedMatching,
     pub(super) site: &'t SiteConfig,
     pub(super) summary: &'t ConversationSummary,
 }
 
 impl AssistantTurn<'_> {
-    pub(super) async fn compose_reply(&self, turn: Seq) -> Result<AssistantReply, ApiError> {
+    pub(super) async fn compose_reply(
+        &self,
+        turn: Seq,
+        new_events: &[Event],
+    ) -> Result<AssistantReply, ApiError> {
         let Self { context, site, summary, .. } = *self;
         let can_email = site.email.sends_email() && summary.email_address.is_some();
         let is_in_messenger =
@@ -77,17 +82,16 @@ impl AssistantTurn<'_> {
             return Ok(AssistantReply::HandOver);
         }
 
-        let query = EventPageQuery::forwards(summary.id, None, turn, 100);
-        let (events, _) = read_events(context, EventPageQuery { backwards: true, ..query }).await?;
+        let events = self.read_events_of_turn(turn, new_events).await?;
         let question = LatestQuestion::from_events(&events, summary.request.first_seq());
         let (outcome, ids) = match question.chosen_article {
             Some(id) => (AssistantOutcome::Answer, vec![id]),
             None if question.text.is_empty() || is_only_hello(&question.text) => {
                 return Ok(AssistantReply::AskForQuestion);
             }
-            None => self.match_question(&question.text).await?,
+            None => self.matching.match_question(site, summary.id, &question.text).await?,
         };
-        if ids.is_empty() {
+        if matches!(outcome, AssistantOutcome::HandOver) {
             return Ok(AssistantReply::HandOver);
         }
 
@@ -98,7 +102,7 @@ impl AssistantTurn<'_> {
         let sources = articles.iter().filter_map(|a| Some((a, a.public_text(language)?)));
         let sources: Vec<_> = sources.collect();
         Ok(match (outcome, sources.first()) {
-            (AssistantOutcome::HandOver, _) | (_, None) => AssistantReply::HandOver,
+            (_, None) => AssistantReply::HandOver,
             (AssistantOutcome::Answer, Some((best, text))) if Some(&best.id) == ids.first() => {
                 let fitted = self.fit_answer(&question, best, text).await;
                 AssistantReply::Answer {
@@ -114,23 +118,19 @@ impl AssistantTurn<'_> {
         })
     }
 
-    async fn match_question(
+    /// The events before `turn`. The first turn usually has them all among its new events.
+    async fn read_events_of_turn(
         &self,
-        text: &str,
-    ) -> Result<(AssistantOutcome, Vec<ArticleId>), ApiError> {
-        let assistant = &self.context.assistant;
-        let site = self.site;
-        let matches = assistant.match_questions(&site.id, vec![text.into()]).await?.concat();
-        // No threshold changes this outcome.
-        if matches!(AssistantOutcome::of_matches(&matches, None), AssistantOutcome::HandOver) {
-            return Ok((AssistantOutcome::HandOver, Vec::new()));
+        turn: Seq,
+        new_events: &[Event],
+    ) -> Result<Vec<Event>, ApiError> {
+        let known = Vec::from_iter(new_events.iter().filter(|event| event.seq < turn).cloned());
+        if known.len() + 1 == turn.get() as usize {
+            return Ok(known);
         }
 
-        let accuracy = assistant.measure_accuracy(&site.id, site.rules.assistant.precision);
-        let accuracy = with_deadline(THRESHOLD_DEADLINE, "assistant", accuracy).await;
-        let threshold = accuracy.ok().and_then(|accuracy| accuracy.threshold);
-        let ids = matches.iter().map(|found| found.article).collect();
-        Ok((AssistantOutcome::of_matches(&matches, threshold), ids))
+        let query = EventPageQuery::forwards(self.summary.id, None, turn, MAX_READ_EVENTS);
+        Ok(read_events(self.context, EventPageQuery { backwards: true, ..query }).await?.0)
     }
 
     fn cite_article(&self, article: &Article, text: &ArticleText) -> CitedArticle {
