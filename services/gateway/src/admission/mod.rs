@@ -13,6 +13,7 @@ pub(crate) mod login_throttle;
 pub(crate) mod media_types;
 pub(crate) mod overload;
 pub(crate) mod peer_address;
+pub(crate) mod read_turns;
 pub(crate) mod response_headers;
 pub(crate) mod route_list;
 pub(crate) mod small_bodies;
@@ -26,6 +27,7 @@ use frontdesk_runtime::Supervisor;
 use limiter::Limiter;
 use login_throttle::NetworkLoginThrottle;
 use overload::OverloadGuard;
+use read_turns::ReadTurns;
 use route_list::RouteList;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -37,6 +39,7 @@ pub(crate) struct AdmissionState {
     pub(crate) deps: GatewayDeps,
     pub(crate) limiter: Limiter,
     pub(crate) overload: OverloadGuard,
+    pub(crate) read_turns: ReadTurns,
     pub(crate) login_throttle: NetworkLoginThrottle,
     /// Owns all tasks of the gateway.
     pub(crate) tasks: Supervisor,
@@ -52,6 +55,7 @@ impl AdmissionState {
         Arc::new(Self {
             limiter: Limiter::new(&settings),
             overload: OverloadGuard::new(settings.overload_delay_ms),
+            read_turns: ReadTurns::default(),
             login_throttle: NetworkLoginThrottle::default(),
             settings,
             deps,

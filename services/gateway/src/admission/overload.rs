@@ -55,10 +55,14 @@ impl OverloadGuard {
         Err(ApiError::Unavailable { reason: OVERLOADED_REASON.into(), retry_after })
     }
 
+    /// `None` while lists need not slow down.
+    pub(crate) fn find_query_interval(&self) -> Option<Duration> {
+        self.throttle.lock().find_query_interval(self.started_at.elapsed())
+    }
+
     /// Lets a list, a search or a report wait while messages are late. Sites take turns.
     pub(crate) async fn admit_query(&self, site: &SiteId) -> Result<(), ApiError> {
-        let interval = self.throttle.lock().find_query_interval(self.started_at.elapsed());
-        let Some(interval) = interval else { return Ok(()) };
+        let Some(interval) = self.find_query_interval() else { return Ok(()) };
 
         metric_catalog::GATEWAY_SLOWED_QUERIES.increment(1);
         let turn = timeout(MAX_WAIT_FOR_QUERY, self.query_turns.take_turn(Some(site))).await;

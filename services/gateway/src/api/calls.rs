@@ -25,6 +25,7 @@ use frontdesk_proto::api_methods::ApiMethod;
 use frontdesk_proto::v1::{ApiKeyScope, Budget, CallRules, Callers};
 use frontdesk_rpc::convert::scope_from_proto;
 use frontdesk_rpc::{ApiError, ForwardedCall, SAVING_DEADLINE, SiteConfig};
+use frontdesk_runtime::FairTurn;
 use frontdesk_runtime::changes::Spread;
 use prost_reflect::{DynamicMessage, SerializeOptions};
 use serde_json::{Value, json};
@@ -230,7 +231,18 @@ impl Call {
         self.audit(self.site().to_string(), Value::Object(details.collect())).await
     }
 
+    /// The other budgets limit their calls already.
+    async fn take_turn_if_read(&self) -> Result<Option<FairTurn>, ApiError> {
+        let method: &'static ApiMethod = self.method;
+        let is_unlimited = matches!(method.rules.budget(), Budget::Unspecified | Budget::Lists);
+        if method.verb != Method::GET || !is_unlimited {
+            return Ok(None);
+        }
+        self.read_turns.admit_read(method.grpc_path.as_str(), self.site()).await.map(Some)
+    }
+
     async fn forward_to_desk(&self, request: Vec<u8>) -> Result<Answer, ApiError> {
+        let _turn = self.take_turn_if_read().await?;
         let timeout = match self.method.rules.timeout_seconds {
             0 => SAVING_DEADLINE,
             seconds => Duration::from_secs(seconds.into()),

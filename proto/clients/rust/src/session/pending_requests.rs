@@ -9,6 +9,11 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 use tokio::time::Instant;
 
+/// The limit of the random pause after `retry_after`. It doubles with each rejection, up to 3.2 s, so
+/// that repeats cannot keep a server overloaded.
+const FIRST_JITTER: Duration = Duration::from_millis(50);
+const MAX_JITTER_DOUBLINGS: u32 = 6;
+
 /// The origin of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum RequestInitiator {
@@ -186,6 +191,8 @@ impl PendingRequests {
             return RequestErrorOutcome::Final(initiator);
         }
 
+        let max_jitter =
+            FIRST_JITTER * (1_u32 << pending.rejection_count.min(MAX_JITTER_DOUBLINGS));
         pending.rejection_count += 1;
         pending.was_repeated = true;
         if self.previous_unanswered_message_id(id).is_some() {
@@ -193,7 +200,7 @@ impl PendingRequests {
             return RequestErrorOutcome::WillRetry;
         }
 
-        let jitter = Duration::from_millis(50).mul_f64(random_fraction);
+        let jitter = max_jitter.mul_f64(random_fraction);
         self.scheduled_repeats
             .insert((now + duration_from_proto(error.retry_after.as_ref()) + jitter, id));
         RequestErrorOutcome::WillRetry
@@ -262,6 +269,23 @@ mod tests {
         assert_eq!(requests.take_due_repeat(now + Duration::from_secs(2)), Some(id));
         assert_eq!(requests.next_repeat_at(), None);
         assert!(requests.finish_request(id).is_some() && requests.finish_request(id).is_none());
+    }
+
+    #[test]
+    fn pauses_between_repeats_grow_up_to_a_limit() {
+        let now = Instant::now();
+        let mut requests = PendingRequests::new(10);
+        let id = add_sample_request(&mut requests);
+        let unavailable = sample_error(ErrorCode::Unavailable, true);
+
+        let seconds = [(); 9].map(|()| {
+            requests.handle_request_error(id, &unavailable, now, 1.0);
+            let due_at = requests.next_repeat_at().unwrap();
+            requests.take_due_repeat(due_at);
+            (due_at - now).as_secs()
+        });
+
+        assert_eq!(seconds, [2, 2, 2, 2, 2, 3, 5, 5, 5]);
     }
 
     #[test]

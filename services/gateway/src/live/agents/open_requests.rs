@@ -21,6 +21,7 @@ pub(crate) async fn list_open_conversations(
     site: &SiteId,
     agent: AgentId,
 ) -> Result<Vec<ConversationSummary>, ApiError> {
+    let _turn = shared.read_turns.wait_for_turn("open offers", site).await?;
     let filter = ConversationFilter::OfAgent { agent, include_resolved: false };
     let sessions = &shared.deps.sessions;
     let site = site.clone();

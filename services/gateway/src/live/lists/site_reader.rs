@@ -21,6 +21,8 @@ use tokio::time::{Instant, sleep, timeout_at};
 const ROUND_INTERVAL: Duration = Duration::from_millis(400);
 /// New requests share a round.
 const MIN_ROUND_PAUSE: Duration = Duration::from_millis(25);
+/// While messages are late, a round is followed by the pause of this many slowed queries.
+const QUERIES_PER_ROUND: u32 = 4;
 /// Between repairs of one slice of the index.
 const REPAIR_INTERVAL: Duration = Duration::from_secs(10);
 /// The index outlasts the reload of a page, and the pause between two polls.
@@ -96,11 +98,17 @@ impl SiteListReader {
                 next_admission = now + PAUSE_PER_SCANNED_ROW * scanned_rows;
             }
 
-            sleep(if self.is_failing { ROUND_INTERVAL } else { MIN_ROUND_PAUSE }).await;
+            sleep(self.pause_after_round()).await;
             if !has_work_left {
                 let _ = timeout_at(next_regular_round, has_new_watch.notified()).await;
             }
         }
+    }
+
+    fn pause_after_round(&self) -> Duration {
+        let usual = if self.is_failing { ROUND_INTERVAL } else { MIN_ROUND_PAUSE };
+        let query_interval = self.live.overload.find_query_interval().unwrap_or_default();
+        usual.max(query_interval * QUERIES_PER_ROUND)
     }
 
     fn apply_changed_watches(&mut self) {

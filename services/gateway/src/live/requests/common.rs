@@ -269,13 +269,20 @@ pub(super) fn list_conversations(
 
     let client = client.clone();
     Ok(RequestExecution::Concurrent(Box::pin(async move {
+        let site = &client.principal().site;
+        let turn = match client.principal().agent_id() {
+            Some(_) => Some(client.shared.read_turns.admit_read("own conversations", site).await?),
+            None => None,
+        };
+
         // Resolved conversations of a visitor are removed below, so more are requested here.
         let call = client.shared.deps.sessions.list_conversation_summaries(
-            client.principal().site.clone(),
+            site.clone(),
             filter,
             MAX_LISTED_CONVERSATIONS,
         );
         let mut summaries = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        drop(turn);
         guests::add_guest_conversations(&client, &mut summaries).await;
 
         let listed = summaries

@@ -13,7 +13,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, Semaphore};
 use tokio::time::{Instant, timeout};
 use tokio_postgres::tls::MakeTlsConnect;
 use tokio_postgres::types::ToSql;
@@ -31,6 +31,10 @@ const RECONNECT_BACKOFF: ExponentialBuilder = ExponentialBuilder::new()
 /// Longer than the time that the server allows a statement of a migration.
 const SQL_BATCH_TIMEOUT: Duration = Duration::from_secs(90);
 
+/// The server runs each statement that it was sent, also after its caller has left. More statements
+/// therefore wait in the pool, or repeated calls could keep the server busy for ever.
+const PIPELINED_STATEMENTS_PER_CONNECTION: usize = 64;
+
 pub(super) type QueryParams<'a> = &'a [&'a (dyn ToSql + Sync)];
 
 /// A few connections to one database.
@@ -44,6 +48,7 @@ struct PostgresPoolState {
     connection_target: ConnectionTarget,
     slots: Vec<Mutex<ConnectionSlot>>,
     next_slot: AtomicUsize,
+    pipeline_places: Semaphore,
 }
 
 /// Holds one connection, or the time of the next attempt to connect.
@@ -69,7 +74,8 @@ impl PostgresPool {
         settings: &PostgresSettings,
         connection_count: u8,
     ) -> Result<Self, PostgresOpenError> {
-        let slots = (0..connection_count.max(1)).map(|_| Mutex::default()).collect();
+        let slot_count = usize::from(connection_count.max(1));
+        let slots = (0..slot_count).map(|_| Mutex::default()).collect();
         let connection_target = settings.connection_target()?;
         let settings = settings.clone();
         // Reports unusable certificate files now rather than at the first connection.
@@ -79,6 +85,7 @@ impl PostgresPool {
             connection_target,
             slots,
             next_slot: AtomicUsize::new(0),
+            pipeline_places: Semaphore::new(slot_count * PIPELINED_STATEMENTS_PER_CONNECTION),
         };
         Ok(Self { state: Arc::new(state) })
     }
@@ -153,6 +160,11 @@ impl PostgresPool {
         sql: &'static str,
         params: QueryParams<'_>,
     ) -> Result<Vec<Row>, StatementError> {
+        // After a longer wait, the caller would leave before the answer.
+        let max_wait = self.state.settings.answer_timeout() / 2;
+        let Ok(Ok(_place)) = timeout(max_wait, self.state.pipeline_places.acquire()).await else {
+            return Err(StatementError::NotApplied("too many statements are waiting".into()));
+        };
         self.get_or_open_any_connection().await?.query_rows(sql, params).await
     }
 
@@ -295,4 +307,26 @@ where
         }
     });
     Ok((client, AbortOnDropHandle::new(connection_task)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::postgres::test_database::create_empty_database;
+    use futures::FutureExt as _;
+
+    #[tokio::test]
+    async fn statement_whose_caller_leaves_a_full_pipeline_never_runs() {
+        let pool = PostgresPool::new(&create_empty_database().await, 1).unwrap();
+        pool.query_rows("CREATE SEQUENCE runs", &[]).await.unwrap();
+        let count_run = || pool.query_rows("SELECT nextval('runs')", &[]);
+        count_run().await.unwrap();
+
+        let places = &pool.state.pipeline_places;
+        let taken: Vec<_> = std::iter::from_fn(|| places.try_acquire().ok()).collect();
+        assert!(count_run().now_or_never().is_none());
+        drop(taken);
+
+        assert_eq!(count_run().await.unwrap()[0].get::<_, i64>(0), 2);
+    }
 }
