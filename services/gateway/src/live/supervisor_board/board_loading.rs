@@ -9,10 +9,13 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 /// The interval between reads of today's counts.
 const DAY_COUNTS_INTERVAL: Duration = Duration::from_secs(15);
+/// A read sums up the latest conversations one by one, so a busy site's counts are read less often.
+const PAUSE_PER_READ_TIME: u32 = 100;
+const MAX_DAY_COUNTS_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The latest counts of today. Boards use them without waiting for new ones.
 pub(super) type DayCountsSender = watch::Sender<Arc<HashMap<QueueId, QueueDayCounts>>>;
@@ -24,11 +27,14 @@ pub(super) async fn refresh_day_counts_periodically(
     day_counts: &DayCountsSender,
 ) {
     loop {
+        let began_at = Instant::now();
         match shared.deps.statistics.read_today_queue_counts(site).await {
             Ok(days) => drop(day_counts.send_replace(Arc::new(days))),
             Err(error) => tracing::debug!(%site, %error, "failed to read today's counts, retrying"),
         }
-        sleep(DAY_COUNTS_INTERVAL).await;
+
+        let pause = began_at.elapsed() * PAUSE_PER_READ_TIME;
+        sleep(pause.clamp(DAY_COUNTS_INTERVAL, MAX_DAY_COUNTS_INTERVAL)).await;
     }
 }
 
