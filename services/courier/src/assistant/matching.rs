@@ -63,3 +63,42 @@ impl SharedMatching {
         Ok(Arc::new(MatchesOfGroup { matches, threshold }))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use frontdesk_core::ids::SiteId;
+    use frontdesk_fakes::conversation_id;
+
+    struct PairMatcher;
+
+    #[async_trait::async_trait]
+    impl Assistant for PairMatcher {
+        async fn match_questions(
+            &self,
+            _: &SiteId,
+            questions: Vec<String>,
+        ) -> Result<Vec<Vec<ArticleMatch>>, ApiError> {
+            assert_eq!(questions, ["unknown", "known"]);
+            let article = ArticleId::from_uuid(uuid::Uuid::nil());
+            Ok(vec![
+                vec![],
+                vec![ArticleMatch { article, confidence: 0.9, uses_embeddings: false }],
+            ])
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn concurrent_questions_share_a_call_and_get_their_own_matches() {
+        let matching = SharedMatching::new(Arc::new(PairMatcher));
+        let site = SiteConfig::default();
+
+        let (known, unknown) = tokio::join!(
+            matching.match_question(&site, conversation_id(2), "known"),
+            matching.match_question(&site, conversation_id(1), "unknown"),
+        );
+
+        assert_eq!(known.unwrap().0, AssistantOutcome::Offer);
+        assert_eq!(unknown.unwrap().0, AssistantOutcome::HandOver);
+    }
+}

@@ -92,14 +92,15 @@ impl Cursors {
         Ok(all.iter().any(|stored| stored.name == name && stored.catch_up.is_none()))
     }
 
-    /// Whether a cursor becomes due later, as those of search do in a rush.
-    pub(crate) async fn has_postponed_work(
+    /// Whether a cursor has failed or becomes due later, or more than `max_due` are due.
+    pub(crate) async fn has_backlog(
         &self,
         site: &SiteId,
         name: &str,
+        max_due: u32,
     ) -> Result<bool, ApiError> {
-        let next = self.store.find_next_due_time(site, name, self.clock.now()).await;
-        Ok(next.map_err(store_error_to_api_error)?.is_some())
+        let found = self.store.has_cursor_backlog(site, name, max_due, self.clock.now()).await;
+        found.map_err(store_error_to_api_error)
     }
 
     /// Creates the signal that fires after each change of the site's cursors.

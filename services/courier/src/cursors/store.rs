@@ -350,6 +350,29 @@ impl CourierStore {
         self.fetch_one(select.long_read(), read_counts).await
     }
 
+    /// Unlike a count, it costs no more when the backlog grows.
+    pub(super) async fn has_cursor_backlog(
+        &self,
+        site: &SiteId,
+        name: &str,
+        max_due: u32,
+        now: Timestamp,
+    ) -> StoreResult<bool> {
+        let select = sql!(
+            "SELECT coalesce((SELECT failing_since FROM {FAILED_CURSORS} WHERE {OF_SUBSCRIBER}
+                    AND failing_since IS NOT NULL ORDER BY failing_since LIMIT 1),
+                (SELECT due_at FROM {DUE_CURSORS} WHERE {OF_SUBSCRIBER} AND due_at > $3
+                    ORDER BY due_at LIMIT 1),
+                (SELECT due_at FROM {DUE_CURSORS} WHERE {OF_SUBSCRIBER} AND due_at <= $3
+                    ORDER BY due_at LIMIT 1 OFFSET $4)) IS NOT NULL",
+            site,
+            name,
+            now,
+            max_due,
+        );
+        self.fetch_one(select, Row::read).await
+    }
+
     /// Failing and stuck cursors.
     pub(crate) async fn list_failed_cursors(
         &self,

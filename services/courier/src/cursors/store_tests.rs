@@ -14,6 +14,7 @@ use frontdesk_store::desk::PersonalDataCatalog;
 frontdesk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
     subscriptions_keep_their_start_and_replays,
     new_heads_make_cursors_due,
+    late_failed_or_many_cursors_are_a_backlog,
     outdated_cursor_update_is_rejected,
     first_save_creates_the_cursor_once,
     failed_cursors_wait_until_they_are_resumed,
@@ -293,4 +294,18 @@ async fn stuck_cursor_delays_a_deletion(desk: &mut TestStore) {
 
     let left = table.desk.find_cursors(&table.site, NAME, &ids).await.unwrap();
     assert_eq!(Vec::from_iter(left.into_keys()), [ids[0]]);
+}
+
+async fn late_failed_or_many_cursors_are_a_backlog(desk: &mut TestStore) {
+    let table = CursorTable::create(desk).await;
+    let has_backlog =
+        |max_due, now| table.desk.has_cursor_backlog(&table.site, NAME, max_due, time(now));
+    table.raise(&[(1, 1), (2, 1)], 10).await;
+
+    assert_eq!(has_backlog(2, 10).await, Ok(false));
+    assert_eq!(has_backlog(1, 10).await, Ok(true));
+    assert_eq!(has_backlog(2, 9).await, Ok(true));
+
+    table.save(failed(&table.due(10).await[0], 10, None), 10).await;
+    assert_eq!(has_backlog(2, 10).await, Ok(true));
 }

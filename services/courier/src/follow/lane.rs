@@ -31,6 +31,8 @@ const CALLS_PER_ROUND: usize = 256;
 /// Pause after a round, so that the next one stores many cursors in one transaction.
 const PROMPT_PAUSE: Duration = Duration::from_millis(20);
 const LAZY_PAUSE: Duration = Duration::from_millis(150);
+/// Behind a backlog, each round also commits the new heads.
+const BACKLOG_PAUSE: Duration = Duration::from_millis(80);
 /// The pause of a lane that keeps up, although it yields to the chats.
 const YIELDING_PAUSE: Duration = Duration::from_millis(500);
 /// In a spike, lists and search work off a backlog at no more than 850 conversations a second.
@@ -171,10 +173,11 @@ impl Lane {
         let load = self.site.current_load();
         match self.handle.profile.pace {
             pace if !keeps_up && pace.is_background() && load.is_in_spike() => SPIKE_PAUSE,
+            _ if !keeps_up && load.has_many_notices() => BACKLOG_PAUSE,
             _ if !keeps_up => PROMPT_PAUSE,
             Pace::ForLists if load.is_in_spike() => YIELDING_PAUSE,
-            Pace::ForSearch if load.is_busy() => YIELDING_PAUSE,
-            Pace::Prompt if !load.is_busy() => PROMPT_PAUSE,
+            Pace::ForSearch if load.has_many_notices() => YIELDING_PAUSE,
+            Pace::Prompt if !load.has_many_notices() => PROMPT_PAUSE,
             _ => LAZY_PAUSE,
         }
     }

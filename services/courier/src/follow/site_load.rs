@@ -7,6 +7,8 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 const BUSY_CHANGES_PER_SECOND: u32 = 50;
+/// From this rate on, a lane would begin a round after each of its shortest pauses.
+const MANY_NOTICES_PER_SECOND: u32 = 50;
 const SPIKE_CHATS_PER_SECOND: u32 = 60;
 /// Beyond this rate, search leaves plain messages to the checks, because it would slow the chats.
 const MAX_SEARCHED_MESSAGES_PER_SECOND: u32 = 500;
@@ -46,6 +48,7 @@ impl RateThreshold {
 /// Only live chats count, so an import delays nothing.
 #[derive(Clone, Copy)]
 pub(super) struct SiteLoad {
+    notices: RateThreshold,
     changes: RateThreshold,
     new_chats: RateThreshold,
     plain_messages: RateThreshold,
@@ -54,6 +57,7 @@ pub(super) struct SiteLoad {
 impl SiteLoad {
     pub(super) fn new() -> Self {
         Self {
+            notices: RateThreshold::per_second(MANY_NOTICES_PER_SECOND),
             changes: RateThreshold::per_second(BUSY_CHANGES_PER_SECOND),
             new_chats: RateThreshold::per_second(SPIKE_CHATS_PER_SECOND),
             plain_messages: RateThreshold::per_second(MAX_SEARCHED_MESSAGES_PER_SECOND),
@@ -62,12 +66,17 @@ impl SiteLoad {
 
     pub(super) fn count_notices(&mut self, notices: &[HeadNotice]) {
         let live = || notices.iter().filter(|notice| notice.is_live);
+        self.notices.add_items(live().count());
         self.changes.add_items(live().filter(|notice| notice.changes_summary).count());
         self.new_chats.add_items(live().filter(|notice| notice.is_start).count());
         self.plain_messages.add_items(live().filter(|notice| !notice.changes_summary).count());
     }
 
-    pub(super) fn is_busy(&self) -> bool {
+    pub(super) fn has_many_notices(&self) -> bool {
+        self.notices.is_exceeded()
+    }
+
+    fn is_busy(&self) -> bool {
         self.changes.is_exceeded()
     }
 

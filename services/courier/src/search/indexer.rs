@@ -20,7 +20,7 @@ const SUBSCRIBER_NAME: &str = "search";
 /// They share one commit.
 const CONVERSATIONS_AT_ONCE: usize = 128;
 /// A busy site always has a few conversations that wait for their turn.
-const MAX_PENDING_WHILE_COMPLETE: u64 = 100;
+const MAX_PENDING_WHILE_COMPLETE: u32 = 100;
 
 pub(super) struct SearchIndexer {
     context: CourierContext,
@@ -48,13 +48,8 @@ impl SearchIndexer {
             result => result?,
         }
         let cursors = &self.context.cursors;
-        if !cursors.has_caught_up(site, SUBSCRIBER_NAME).await?
-            || cursors.has_postponed_work(site, SUBSCRIBER_NAME).await?
-        {
-            return Ok(true);
-        }
-        let counts = cursors.count(site, SUBSCRIBER_NAME).await?;
-        Ok(counts.failing + counts.stuck > 0 || counts.pending > MAX_PENDING_WHILE_COMPLETE)
+        Ok(!cursors.has_caught_up(site, SUBSCRIBER_NAME).await?
+            || cursors.has_backlog(site, SUBSCRIBER_NAME, MAX_PENDING_WHILE_COMPLETE).await?)
     }
 
     /// The cursors may outlive the index, for example in a restored backup.

@@ -75,9 +75,15 @@ impl DeskStore {
     ) -> StoreResult<Vec<bool>> {
         let (sites, ids): (Vec<_>, Vec<_>) =
             attempts.iter().map(|attempt| (attempt.site.clone(), attempt.visitor)).unzip();
+
+        // With `= ANY`, PostgreSQL would make a new plan for each call.
+        const OF_SITE: &str = "site = /*sqlite $1*/ /*postgres wanted.of_site*/ AND ends_at > $3";
+        const WRITER: &str = "/*sqlite $2*/ /*postgres wanted.id*/";
         let select = sql!(
-            "{SELECT_BLOCKS} WHERE site = ANY($1) AND visitor = ANY($2) AND ends_at > $3 UNION ALL
-            {SELECT_BLOCKS} WHERE site = ANY($1) AND named_sender = ANY($2) AND ends_at > $3",
+            "/*postgres SELECT b.* FROM unnest((SELECT $1::text[]), (SELECT $2::uuid[]))
+                AS wanted (of_site, id), LATERAL (*/
+            {SELECT_BLOCKS} WHERE {OF_SITE} AND visitor = {WRITER} UNION ALL
+            {SELECT_BLOCKS} WHERE {OF_SITE} AND named_sender = {WRITER} /*postgres OFFSET 0) AS b*/",
             as_list(&sites),
             as_list(&ids),
             now,

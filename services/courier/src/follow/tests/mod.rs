@@ -296,7 +296,7 @@ async fn spike_delays_only_lists_and_search_and_costs_no_email() {
     test.wait_until(async || lists.has_reached(long) && search.has_reached(end)).await;
     test.let_time_pass(SETTLING_TIME).await;
     assert_eq!([&email, &lists, &search].map(|one| one.batches.lock().len()), [0, 2, 1]);
-    assert!(test.context.cursors.has_postponed_work(&demo_site(), "ForSearch").await.unwrap());
+    assert!(test.context.cursors.has_backlog(&demo_site(), "ForSearch", 100).await.unwrap());
     test.wait_until(async || search.has_reached(long)).await;
 }
 

@@ -8,10 +8,14 @@ use crate::{ApiError, ApiKeyWithAccount, ClusterClient, Desk, SiteConfig};
 use bytes::Bytes;
 use frontdesk_core::ids::SiteId;
 use frontdesk_runtime::changes::ChangeTopic::{Accounts, Settings, SignIns};
-use frontdesk_runtime::changes::{ChangeCache, ChangeFeed, HasChangeFeed, Spread};
+use frontdesk_runtime::changes::{ChangeCache, ChangeFeed, FeedRevision, HasChangeFeed, Spread};
+use futures::FutureExt as _;
+use futures::future::{BoxFuture, Shared, WeakShared};
+use parking_lot::Mutex;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use std::any::Any;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -29,6 +33,31 @@ const MAX_CACHED: u64 = 50_000;
 type DeskCallKey = (&'static str, Bytes);
 type DecodedAnswer = Arc<dyn Any + Send + Sync>;
 type DeskAnswerCache = ChangeCache<DeskCallKey, DecodedAnswer>;
+type AnswerFetch = BoxFuture<'static, Result<DecodedAnswer, ApiError>>;
+
+/// Callers who miss the same answer share one RPC, unless a change has arrived since it began.
+#[derive(Default)]
+struct RunningFetches(Mutex<BTreeMap<(DeskCallKey, FeedRevision), WeakShared<AnswerFetch>>>);
+
+impl RunningFetches {
+    fn join_or_start(
+        &self,
+        feed: &ChangeFeed,
+        key: DeskCallKey,
+        fetch: AnswerFetch,
+    ) -> Shared<AnswerFetch> {
+        let key = (key, feed.last_change(None, &[Settings, Accounts, SignIns]));
+        let mut running = self.0.lock();
+        running.retain(|_, weak| weak.upgrade().is_some_and(|shared| shared.peek().is_none()));
+        if let Some(shared) = running.get(&key).and_then(WeakShared::upgrade) {
+            return shared;
+        }
+
+        let shared = fetch.shared();
+        running.extend(shared.downgrade().map(|weak| (key, weak)));
+        shared
+    }
+}
 
 /// A process has one. Its feed needs `LocalRoles::add_change_feed` and `poll_change_log`.
 pub struct RemoteDesk {
@@ -37,6 +66,7 @@ pub struct RemoteDesk {
     sites: DeskAnswerCache,
     accounts: DeskAnswerCache,
     api_keys: DeskAnswerCache,
+    fetches: RunningFetches,
 }
 
 impl HasChangeFeed for RemoteDesk {
@@ -52,7 +82,7 @@ impl RemoteDesk {
         let accounts = ChangeCache::new(&feed, &[Accounts, SignIns], MAX_CACHED);
         let api_keys =
             ChangeCache::with_max_age(&feed, &[Settings, Accounts], MAX_CACHED, MAX_API_KEY_AGE);
-        Self { cluster, feed, sites, accounts, api_keys }
+        Self { cluster, feed, sites, accounts, api_keys, fetches: RunningFetches::default() }
     }
 
     pub(crate) async fn send_call<T>(
@@ -64,14 +94,24 @@ impl RemoteDesk {
     where
         T: DeserializeOwned + Clone + Send + Sync + 'static,
     {
-        let call = std::pin::pin!(self.cluster.send_call(route, method, request.clone()));
         let cache = match method.name {
             name if SITE_CALLS.contains(&name) => &self.sites,
             name if ACCOUNT_CALLS.contains(&name) => &self.accounts,
             API_KEY_CALL => &self.api_keys,
-            _ => return call.await,
+            _ => return self.cluster.send_call(route, method, request).await,
         };
-        get_or_fetch_answer(cache, (method.name, request), call).await
+
+        let key = (method.name, request.clone());
+        let fetch = async move {
+            let key = (method.name, request.clone());
+            let cluster = self.cluster.clone();
+            let call = async move {
+                let answer: T = cluster.send_call(route, method, request).await?;
+                Ok::<_, ApiError>(Arc::new(answer) as DecodedAnswer)
+            };
+            self.fetches.join_or_start(&self.feed, key, call.boxed()).await
+        };
+        get_or_fetch_answer(cache, key, fetch).await
     }
 }
 
@@ -92,9 +132,8 @@ pub(crate) async fn answer_desk_call(
 async fn get_or_fetch_answer<T: Clone + Send + Sync + 'static>(
     cache: &DeskAnswerCache,
     key: DeskCallKey,
-    call: impl Future<Output = Result<T, ApiError>>,
+    fetch: impl Future<Output = Result<DecodedAnswer, ApiError>>,
 ) -> Result<T, ApiError> {
-    let fetch = async { Ok(Arc::new(call.await?) as DecodedAnswer) };
     let site_of = |answer: &DecodedAnswer| site_of_call(&key.1, &**answer);
     let answer = match cache.get_or_load(key.clone(), site_of, fetch).await {
         Ok(answer) => answer,
@@ -137,11 +176,32 @@ mod tests {
 
     async fn ask(cache: &DeskAnswerCache, answer: Result<u32, ApiError>) -> Result<u32, ApiError> {
         let key = ("find_site_config", Bytes::from_static(br#"{"site":"shop"}"#));
+        let answer = answer.map(|number| Arc::new(number) as DecodedAnswer);
         get_or_fetch_answer(cache, key, async { answer }).await
     }
 
     fn unavailable() -> Result<u32, ApiError> {
         Err(ApiError::unavailable("no desk answers"))
+    }
+
+    #[test]
+    fn callers_share_a_fetch_until_it_ends_or_a_change_arrives() {
+        let feed = ChangeFeed::default();
+        let fetches = RunningFetches::default();
+        let join = || {
+            let fetch: AnswerFetch = Box::pin(async { Err(ApiError::OwnedByOtherNode) });
+            fetches.join_or_start(&feed, (API_KEY_CALL, Bytes::new()), fetch)
+        };
+
+        let first = join();
+        assert!(join().ptr_eq(&first));
+
+        feed.mark_changed(&"shop".parse().unwrap(), SignIns);
+        let second = join();
+        assert!(!second.ptr_eq(&first));
+
+        assert!(join().now_or_never().is_some());
+        assert!(!join().ptr_eq(&second));
     }
 
     #[tokio::test(start_paused = true)]

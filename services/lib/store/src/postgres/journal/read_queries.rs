@@ -75,7 +75,8 @@ const SELECT_SUMMARIES_BY_VISITOR_CHANGED_SINCE: &str = "SELECT summary FROM con
     ORDER BY updated_at, id LIMIT (SELECT $5::bigint)";
 /// Live conversations come first, so that a full inbox never hides one.
 const SELECT_SUMMARIES_BY_AGENT: &str = "SELECT summary FROM conversations
-    WHERE site || '' = $1 AND agent = $2 ORDER BY phase = 4, updated_at DESC LIMIT $3";
+    WHERE site || '' = $1 AND agent = (SELECT $2::uuid)
+    ORDER BY phase = 4, updated_at DESC LIMIT (SELECT $3::bigint)";
 const SELECT_SUMMARIES_BY_AGENT_WITH_RESOLVED: &str = "SELECT summary FROM (
         SELECT summary, updated_at FROM conversations WHERE site || '' = $1 AND agent = $2
         UNION ALL
