@@ -33,7 +33,14 @@ impl<T, A: Clone> CallGroup<T, A> {
     ) -> Result<A, ApiError> {
         let (answer, mut answered) = oneshot::channel();
         self.waiting.lock().insert(conversation, (item, answer));
-        let _turn = self.turn.acquire().await;
+        let cancelled = || ApiError::unavailable("the shared call was cancelled");
+        // The calls of a group go on together, instead of passing the turn from one to the next.
+        let _turn = tokio::select! {
+            biased;
+            result = &mut answered => return result.map_err(|_| cancelled())?,
+            turn = self.turn.acquire() => turn,
+        };
+
         if answered.is_empty() {
             tokio::time::sleep(GROUP_DELAY).await;
             let mut group = std::mem::take(&mut *self.waiting.lock());
@@ -43,7 +50,7 @@ impl<T, A: Clone> CallGroup<T, A> {
             let result = run_all(items).await;
             answers.into_iter().for_each(|answer| drop(answer.send(result.clone())));
         }
-        answered.try_recv().map_err(|_| ApiError::unavailable("the shared call was cancelled"))?
+        answered.try_recv().map_err(|_| cancelled())?
     }
 }
 

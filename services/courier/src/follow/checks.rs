@@ -30,9 +30,10 @@ pub(super) const CONVERSATIONS_PER_PAGE: u32 = 200;
 const PAUSE_BETWEEN_PAGES: Duration = Duration::from_millis(100);
 /// A deep check has many more pages.
 const PAUSE_BETWEEN_DEEP_PAGES: Duration = Duration::from_millis(40);
-/// Lists and search take the new messages of 100 live chats a second, in small steps.
+/// Lists and search take the new messages of up to 100 live chats a second, in small steps.
 const BACKGROUND_PAUSE_PER_CHAT: Duration = Duration::from_millis(10);
 const BACKGROUND_CHATS_PER_PAGE: u32 = 64;
+const MAX_PAUSE_FOR_LATE_LANES: Duration = Duration::from_secs(5);
 
 /// Checks at once and then regularly. Never returns.
 pub(super) async fn run_checks(site: &FollowedSite) {
@@ -178,6 +179,17 @@ async fn raise_live_heads(
     site.store_heads(risen).await?;
     if next_page.is_some() {
         sleep(pause).await;
+        if group.is_background {
+            yield_to_late_lanes(site, &lanes).await;
+        }
     }
     Ok(next_page)
+}
+
+/// A lane works in order, so new changes would wait behind further plain messages.
+async fn yield_to_late_lanes(site: &FollowedSite, lanes: &[Arc<LaneHandle>]) {
+    if let Some(oldest) = lanes.iter().filter_map(|lane| lane.backlog().oldest_due).min() {
+        let lag = site.context.clock.now().as_millis().saturating_sub(oldest.as_millis());
+        sleep(MAX_PAUSE_FOR_LATE_LANES.min(Duration::from_millis(lag) * 2)).await;
+    }
 }

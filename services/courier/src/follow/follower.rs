@@ -26,7 +26,7 @@ use tokio::time::{sleep, timeout};
 
 const GAUGE_INTERVAL: Duration = Duration::from_secs(1);
 /// Pages of events that all sites read at once.
-const MAX_CONCURRENT_READS: usize = 128;
+const MAX_CONCURRENT_READS: usize = 256;
 
 pub(crate) struct Follower {
     context: CourierContext,

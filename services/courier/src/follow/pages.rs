@@ -13,7 +13,7 @@ use tokio::sync::{OnceCell, Semaphore};
 use tokio::time::Instant;
 
 /// Half of the reads of the process, so that one site cannot hold up the others.
-const MAX_CONCURRENT_READS_OF_SITE: usize = 64;
+const MAX_CONCURRENT_READS_OF_SITE: usize = 128;
 /// Half of a full page.
 pub(super) const SHORT_PAGE_EVENTS: u32 = 100;
 const MAX_SHARED_PAGES: usize = 512;

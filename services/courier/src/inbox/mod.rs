@@ -18,7 +18,7 @@ use frontdesk_store::desk::{ReportShare, inbox_row_statements, report_share_stat
 use std::sync::Arc;
 
 const SUBSCRIBER_NAME: &str = "inbox";
-const CONVERSATIONS_AT_ONCE: usize = 64;
+const CONVERSATIONS_AT_ONCE: usize = 128;
 
 pub(crate) struct InboxSubject(pub(crate) CourierContext);
 
