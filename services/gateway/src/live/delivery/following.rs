@@ -207,14 +207,14 @@ async fn reattach_conversation(
             conversation: id,
             principal: reader.principal.clone(),
             gateway: shared.deps.node_id.clone(),
-            // Each reader then reads missed events from history, after its own cursor.
+            // The readers' own cursors are compared with the heads in the answer.
             cursor: Seq::ZERO,
         };
 
         let call = shared.deps.sessions.attach_gateway(request);
         match with_deadline(COMMAND_DEADLINE, "sessions", call).await {
-            Ok(_) => {
-                shared.registry.mark_conversation_behind(id);
+            Ok(GatewayAttachReply { summary, .. }) => {
+                shared.registry.detect_missed_events(id, summary.head_seq, summary.public_head_seq);
                 return Ok(());
             }
             Err(error) if error.is_retryable() => return Err(error),
