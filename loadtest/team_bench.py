@@ -32,6 +32,8 @@ SETTINGS = CHEAP_PASSWORDS | {
     "FRONTDESK_COURIER__WEBHOOK_ALLOWED_NETWORKS": '["127.0.0.1/32"]',
 }
 SETTLE_SECONDS = 10
+# The courier first sets up the subscriptions of each new site.
+NEW_SITES_SECONDS = 50
 WORKSPACES_OPENED_PER_SECOND = 200
 # Longer than the aim for the return of all workspaces.
 SECONDS_AFTER_KILL = 35
@@ -174,6 +176,7 @@ def measure_idle_sites(options, build, _generator, count):
             settings = """replace(replace(settings, '"demo"', '"site-' || n || '"'), key, key || n)"""
             copy_rows(Postgres(server), "sites", count, {"id": "'site-' || n", "key": "key || n", "settings": settings})
         with running_server(build, RESTARTABLE_CLUSTER, extra_agents=0, folder=folder) as server:
+            time.sleep(NEW_SITES_SECONDS)
             all_sites = idle_percent(server, options.seconds)
     return {"the idle cluster, % of a core": one_site, "the sites add, % of a core": all_sites - one_site}
 
