@@ -6,8 +6,7 @@ pub(crate) mod tests;
 
 use crate::api::{Call, Handlers, parse_optional};
 use crate::customers::{
-    find_or_create_customer, find_queue_limit, reject_hidden_customer,
-    require_right_to_add_conversations,
+    find_or_create_customer, find_queue_limit, reject_hidden_customer, require_full_record_access,
 };
 use crate::error::DeskError;
 use crate::feature::Feature;
@@ -173,7 +172,7 @@ async fn choose_visitor(
         return choose_owner_of_address(call, to.as_str(), name).await;
     }
 
-    require_right_to_add_conversations(call, &found.record).await?;
+    require_full_record_access(call, &found.record).await?;
     let given = address.map(|address| Arc::<str>::from(address.as_str()));
     let name = found.record.name;
     let address = given.or(found.email.map(|e| e.as_str().into()));

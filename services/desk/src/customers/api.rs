@@ -1,12 +1,12 @@
 //! The calls that read and change customers. A change that loses a race reads the records again.
 
 use super::edits::{apply_edits, check_limits};
-use super::reply_addresses::correct_reply_addresses;
+use super::reply_addresses::{correct_reply_addresses, reject_replacing_owning_address};
 use super::{
     DEFAULT_PAGE_LIMIT, EXTERNAL_ID_PREFIX, MAX_PAGE_LIMIT, NO_CUSTOMER, began_with_claimed_email,
     find_queue_limit, list_conversations_of_record, list_latest_conversations,
     load_visible_customer, may_see_customer, parse_customer_id, reject_partly_hidden_customer,
-    require_right_to_add_conversations, require_right_to_vouch, retain_visible,
+    require_full_record_access, require_right_to_vouch, retain_visible,
 };
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
@@ -143,7 +143,7 @@ async fn merge_customer(
 
         for record in [&kept, &other] {
             reject_partly_hidden_customer(&call, record).await?;
-            require_right_to_add_conversations(&call, record).await?;
+            require_full_record_access(&call, record).await?;
         }
         if [&kept, &other].iter().all(|one| {
             !one.verified_visitors(call.site()).is_empty() || one.has_unconfirmed_owner()
@@ -178,7 +178,9 @@ async fn try_edits(
         require_right_to_vouch(call).await?;
     }
     check_new_identities(call, &old, &record).await?;
+    reject_replacing_owning_address(call, &record, request).await?;
     if record.verified_visitors(site) != old.verified_visitors(site) {
+        require_full_record_access(call, &old).await?;
         check_edit_from_conversation(call, &old, &record, &request.conversation_id).await?;
     }
     if !request.remove_addresses.is_empty() || record.external_id != old.external_id {

@@ -22,6 +22,15 @@ fn edit_of_ada(fields: Value) -> v1::UpdateCustomerRequest {
     v1::UpdateCustomerRequest { customer_id: format!("email={ADA}"), ..from_value(fields).unwrap() }
 }
 
+fn for_customer_of(
+    api: &TestApi,
+    id: ConversationId,
+    edit: v1::UpdateCustomerRequest,
+) -> v1::UpdateCustomerRequest {
+    let customer_id = api.chats.role.summary(id).visitor.id.to_string();
+    v1::UpdateCustomerRequest { customer_id, ..edit }
+}
+
 fn recipient_of(api: &TestApi, id: ConversationId) -> String {
     api.chats.role.summary(id).email_address.as_deref().unwrap_or_default().to_owned()
 }
@@ -29,8 +38,8 @@ fn recipient_of(api: &TestApi, id: ConversationId) -> String {
 #[tokio::test]
 async fn correction_redirects_only_the_chosen_conversation() {
     let api = start_api().await;
-    let [own, typed] =
-        [SenderCheck::Relayed; 2].map(|check| api.chats.receive_email(ADA, check, "general"));
+    let visitor = VisitorId::from_uuid(uuid::Uuid::now_v7());
+    let [own, typed] = [(); 2].map(|()| api.chats.start_conversation(visitor, ADA));
 
     for (field, address, expected) in [
         ("removeAddresses", ADA, ["", ""]),
@@ -38,7 +47,7 @@ async fn correction_redirects_only_the_chosen_conversation() {
         ("addAddresses", ADA, [ADA, EVE]),
     ] {
         let edit = json!({ field: [{ "address": address }], "conversationId": typed.to_string() });
-        api.call(edit_of_ada(edit)).await.unwrap();
+        api.call(for_customer_of(&api, typed, edit_of_ada(edit))).await.unwrap();
         assert_eq!([own, typed].map(|id| recipient_of(&api, id)), expected);
     }
 }
@@ -176,7 +185,8 @@ async fn no_correction_hands_over_the_owners_words_or_comes_from_a_key() {
         (SenderCheck::Verified, false, false),
         (SenderCheck::Relayed, true, false),
         (SenderCheck::Unverified, false, false),
-        (SenderCheck::Relayed, false, true),
+        (SenderCheck::Relayed, false, false),
+        (SenderCheck::Claimed, false, true),
     ] {
         let api = start_api().await;
         let id = api.chats.receive_email(ADA, check, "general");
@@ -185,7 +195,8 @@ async fn no_correction_hands_over_the_owners_words_or_comes_from_a_key() {
             api.chats.apply_visitor_command(id, owner, &frontdesk_fakes::new_message("My IBAN"));
         }
 
-        let result = api.call_with(correction_in(id), |call| call.caller.is_bot = is_bot).await;
+        let correction = for_customer_of(&api, id, correction_in(id));
+        let result = api.call_with(correction, |call| call.caller.is_bot = is_bot).await;
 
         assert_eq!(matches!(result, Err(ApiError::Forbidden(_))), !is_bot, "{result:?}");
         assert_ne!(recipient_of(&api, id), EVE, "{check:?}");
@@ -245,12 +256,13 @@ async fn staffs_word_covers_one_visitor_of_a_merged_record() {
 #[tokio::test]
 async fn key_cannot_turn_a_corrected_conversation_back_to_its_first_address() {
     let api = start_api().await;
-    let id = api.chats.receive_email(ADA, SenderCheck::Relayed, "general");
-    api.call(correction_in(id)).await.unwrap();
+    let id = api.chats.receive_email(ADA, SenderCheck::Claimed, "general");
+    api.call(for_customer_of(&api, id, correction_in(id))).await.unwrap();
     let back =
         json!({ "removeAddresses": [{ "address": EVE }], "addAddresses": [{ "address": ADA }] });
+    let back = for_customer_of(&api, id, edit_of_ada(back));
 
-    api.call_with(edit_of_ada(back), |call| call.caller.is_bot = true).await.unwrap();
+    api.call_with(back, |call| call.caller.is_bot = true).await.unwrap();
 
     assert_eq!(recipient_of(&api, id), "");
 }
@@ -268,4 +280,25 @@ async fn flood_of_forged_emails_opens_no_hidden_record() {
     let found = api.call_with(read, |call| call.caller = alex).await;
 
     assert!(matches!(found, Err(ApiError::NotFound(_))), "{found:?}");
+}
+
+#[tokio::test]
+async fn conversation_in_the_record_of_an_address_takes_no_other_in_any_order() {
+    let removal = ("removeAddresses", ADA);
+    let addition = ("addAddresses", EVE);
+    for steps in [[removal, addition], [addition, removal]] {
+        let api = start_api().await;
+        let id = api.chats.receive_email(ADA, SenderCheck::Relayed, "general");
+        let [first, second] = steps.map(|(field, address)| {
+            edit_of_ada(
+                json!({ field: [{ "address": address }], "conversationId": id.to_string() }),
+            )
+        });
+
+        api.call(first).await.unwrap();
+        let result = api.call(second).await;
+
+        assert_eq!(result.is_ok(), steps[1] == removal, "{result:?}");
+        assert_eq!(recipient_of(&api, id), "");
+    }
 }

@@ -265,8 +265,9 @@ pub(crate) async fn require_right_to_vouch(call: &Call) -> Result<(), DeskError>
     find_queue_limit(call).await?.map_or(Ok(()), |_| Err(DeskError::Forbidden(reason.into())))
 }
 
-/// A form or a chat would turn a limited agent's provisional access into a full one.
-pub(crate) async fn require_right_to_add_conversations(
+/// A limited agent's provisional access must not become a full one through a form or a chat, nor
+/// take a verified address from its owner.
+pub(crate) async fn require_full_record_access(
     call: &Call,
     record: &CustomerRecord,
 ) -> Result<(), DeskError> {

@@ -38,6 +38,14 @@ async fn limited_agent_gains_a_customer_only_by_her_reply() {
     let form = first_message("FIRST_MESSAGE_KIND_FORM");
     assert_eq!(call(&server, &token, "CreateConversation", form).await.0, 403);
 
+    let mut edit = ada.clone();
+    edit["conversationId"] = email["conversationId"].clone();
+    edit["removeAddresses"] = json!([{ "address": ADA }]);
+    assert_eq!(call(&server, &token, "UpdateCustomer", edit.clone()).await.0, 403);
+    edit["addAddresses"] = json!([{ "address": "alex@evil.test" }]);
+    let supervisor = server.supervisor().await;
+    assert_eq!(call(&server, &supervisor.token, "UpdateCustomer", edit).await.0, 403);
+
     poster.expect_outcome("started", &compose_email(ADA, "2@x", "", "For another queue")).await;
     assert_eq!(call(&server, &token, "GetCustomer", ada.clone()).await.0, 404);
 

@@ -198,7 +198,7 @@ async fn block_after_a_correction_spares_the_first_address() {
     let (_mail_server, server) = start_servers("").await;
     let supervisor = Supervisor::sign_in(&server).await;
     let first =
-        json!({ "kind": "FIRST_MESSAGE_KIND_EMAIL", "customer": { "email": ADA }, "text": "Hi" });
+        json!({ "kind": "FIRST_MESSAGE_KIND_FORM", "customer": { "email": ADA }, "text": "Hi" });
     let created = supervisor.caller.call_json("CreateConversation", first).await;
     let id = created["conversationId"].as_str().expect("the answer has no id");
     let correction = json!({
@@ -212,7 +212,7 @@ async fn block_after_a_correction_spares_the_first_address() {
     supervisor.block_in(id, json!({ "filterNewEmails": true })).await;
 
     EmailPoster::new(&server)
-        .expect_outcome("started", &compose_email(ADA, "1@x", "", "Mine"))
+        .expect_outcome("started", &email_naming_ada(UNLISTED_FORM, "Mine"))
         .await;
 }
 
