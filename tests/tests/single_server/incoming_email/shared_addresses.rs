@@ -6,7 +6,7 @@ use super::impostors::{EVE, FORM, start_server_with_relay};
 use super::over_http::EmailPoster;
 use super::over_imap::bracketed_value;
 use super::sample_emails::start_shop;
-use super::{ADA, Supervisor, compose_email};
+use super::{ADA, SUPPORT, Supervisor, compose_email};
 use crate::outgoing_email::ReadEmail;
 use crate::staff_accounts::call;
 use frontdesk_client::Transport;
@@ -98,7 +98,9 @@ async fn block_of_an_unchecked_sender_spares_the_owners_threads_and_links() {
     let (mail_server, server) = start_servers("").await;
     let poster = EmailPoster::new(&server);
     let supervisor = Supervisor::sign_in(&server).await;
-    let own = poster.expect_outcome("started", &compose_email(ADA, "1@x", "", "Mine")).await;
+    // Any other recipient than this shop's address would count as a person in Cc.
+    let own = compose_email(ADA, "1@x", "", "Mine").replace(SUPPORT, "support@example.com");
+    let own = poster.expect_outcome("started", &own).await;
     let forged = poster.expect_outcome("started", &compose_email(ADA, "2@x", "", "Abuse")).await;
     supervisor.reply_in(&own).await;
     let ours = mail_server.wait_for_emails("ada", 1).await.remove(0);
