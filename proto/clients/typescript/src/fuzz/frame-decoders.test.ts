@@ -14,10 +14,11 @@ import {
   FUZZ_RUNS,
   forAll,
 } from "../testing/hostile-values.js";
-import { anySchemaMessage } from "../testing/schema-values.js";
+import { anySchemaMessage, maxSchemaDepth } from "../testing/schema-values.js";
 import { decodeJson, decodeString, mapDecoder } from "../wire/decoder.js";
 
 const anyBatch = anySchemaMessage("ServerBatch");
+const maxBatchDepth = maxSchemaDepth("ServerBatch");
 const decodeBatchText = (text: string) => decodeJson(text, decodeServerBatch, MAX_BATCH_LENGTH);
 const corpusTexts = [...loadCorpus("recorded-frames"), ...loadCorpus("hostile-frames")].map((one) =>
   JSON.stringify(one),
@@ -101,7 +102,7 @@ const ENUM_MEMBERS = /^(phase|audience|outcome|status|kind|code)$/;
 
 function expectValidTypes(batch: { frames?: ServerFrame[] }): void {
   for (const [name, value, depth] of nestedValues(batch, 0)) {
-    expect(depth).toBeLessThan(12);
+    expect(depth).toBeLessThan(maxBatchDepth);
     if (typeof value === "number") expect(Number.isFinite(value)).toBe(true);
     if (/^(seq|headSeq|previousSeq|size|score|usedSlots)$/.test(name)) {
       expect(Number.isInteger(value) && (value as number) >= 0).toBe(true);

@@ -46,9 +46,26 @@ export function anySchemaMessage(
   type: string,
   alwaysPresent: readonly string[] = [],
 ): fc.Arbitrary<Record<string, unknown>> {
+  return messageValues(findMessageType(type), alwaysPresent, 0);
+}
+
+/** The most objects and arrays that the schema allows around a value of this message. */
+export function maxSchemaDepth(type: string): number {
+  return messageDepth(findMessageType(type));
+}
+
+function messageDepth({ typeName, fields }: DescMessage): number {
+  // Times and durations are strings in JSON.
+  if (typeName.startsWith("google.protobuf.")) return 0;
+  const fieldDepth = ({ fieldKind, message }: DescField): number =>
+    Number(fieldKind === "list" || fieldKind === "map") + (message ? messageDepth(message) : 0);
+  return 1 + Math.max(0, ...fields.map(fieldDepth));
+}
+
+function findMessageType(type: string): DescMessage {
   const messageType = registry.getMessage(`frontdesk.v1.${type}`);
   if (!messageType) throw new Error(`the schema has no message ${type}`);
-  return messageValues(messageType, alwaysPresent, 0);
+  return messageType;
 }
 
 function messageValues(
