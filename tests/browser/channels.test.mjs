@@ -125,8 +125,8 @@ test("she goes on by email and rates the answer, and Sam sees one customer", asy
   const [, address, code] = /(\S+@\S+) .* (\S+)$/.exec((await findRequest("this code")).text);
   const { apiKey } = await call("CreateApiKey", { bot: "postman", scopes: ["API_KEY_SCOPE_EMAIL"] });
   const email = `Authentication-Results: mx.demo.example; dmarc=pass header.from=customer.example
-From: ada@customer.example\nTo: ${address}\nSubject: Card
-Message-ID: <card@customer.example>\n\nHappy birthday, Bob\n${code}`;
+From: ada@customer.example\nTo: ${address}\nSubject: ${code}
+Message-ID: <card@customer.example>\n\nHappy birthday, Bob`;
   await post(`${frontdesk.listen}/v1/email`, { "Content-Type": "message/rfc822", Authorization: `Bearer ${apiKey}` }, email);
   await sam.page.locator(".customer-address", { hasText: "ada@customer.example" }).waitFor();
   await pickConversation(sam, "Happy birthday");

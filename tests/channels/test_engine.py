@@ -73,12 +73,15 @@ def test_code_joins_two_customers_once(connect, frontdesk):
     code = frontdesk.call("POST", f"{owner.path}/customerLink", {})["code"]
     assert frontdesk.send("POST", f"/v1/customerLinks/{code}", {}).status == 403
     assert owner.channel.post(Request(method="GET", query={"file": code})).status == 404
-    same.write(f"My code is {code}.")
+    quoted = {"type": "message", "sender": "kim", "id": "2", "text": f"Not mine: {code}"}
+    owner.channel.deliver(owner.platform.build_items(quoted))
+    owner.channel.find_customer("kim", "Not mine")
+    same.write(code)
     wait_until(lambda: find_record(same)["customerId"] == find_record(owner)["customerId"])
-    item = {"type": "message", "sender": "eve", "id": "1", "text": f"Stolen {code}"}
+    item = {"type": "message", "sender": "eve", "id": "1", "text": code}
     owner.channel.deliver(owner.platform.build_items(item))
     # A conversation is listed only after its code was tried.
-    owner.channel.find_customer("eve", "Stolen")
+    owner.channel.find_customer("eve", code)
     addresses = {address["address"] for address in find_record(owner)["addresses"]}
     assert addresses == {owner.sender, same.sender}
 

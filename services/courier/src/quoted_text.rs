@@ -87,14 +87,6 @@ pub(crate) fn split_quoted_history(text: &str, is_marker: fn(&str) -> bool) -> (
     }
 }
 
-/// The lines that the sender has written, and not quoted.
-pub(crate) fn unquoted_lines(text: &str) -> Vec<&str> {
-    let mut lines = Vec::from_iter(text.lines());
-    lines.truncate(find_unprefixed_history(&lines, |_| false).unwrap_or(lines.len()));
-    lines.retain(|line| !is_quoted(line));
-    lines
-}
-
 /// The lines of a folded text that a person may have typed: all but those with `>`, and those that
 /// an email client adds.
 pub(crate) fn typed_lines(folded: &str) -> Vec<&str> {

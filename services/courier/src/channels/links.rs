@@ -5,7 +5,6 @@ use super::conversations::hashed_message_id;
 use super::is_same_secret;
 use crate::CourierContext;
 use crate::follow::EventBatch;
-use crate::quoted_text::unquoted_lines;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::email_facts::{COLLEAGUE, SUBJECT};
 use frontdesk_core::conversation::{
@@ -153,14 +152,15 @@ async fn spend_code(
     Ok(matches!(outcome, CommandOutcome::Sent { duplicate: false, .. }))
 }
 
-/// A reply repeats the subject and the text of a mail, in which a stranger may have put their code.
+/// A code counts only as the whole subject or the whole text. Replies, forwards and quotations
+/// repeat a stranger's code among other words.
 fn find_own_code<'t>(subject: &'t str, text: &'t str) -> Option<&'t str> {
-    let subject = subject.starts_with(CODE_PREFIX).then_some(subject);
-    let mut lines = subject.into_iter().chain(unquoted_lines(text));
-    lines.find_map(|line| line[line.find(CODE_PREFIX)?..].get(..CODE_PREFIX.len() + CODE_LETTERS))
+    [subject.trim(), text.trim()].into_iter().find(|whole| {
+        whole.strip_prefix(CODE_PREFIX).is_some_and(|letters| letters.len() == CODE_LETTERS)
+    })
 }
 
-/// Uses the first code in each message whose sender is verified.
+/// Uses the code of each message whose sender is verified.
 pub(crate) async fn use_received_codes(
     context: &CourierContext,
     batch: &EventBatch,
@@ -191,7 +191,15 @@ mod tests {
     fn quoted_code_does_not_count() {
         let code = &format!("{CODE_PREFIX}{}", "a".repeat(CODE_LETTERS));
         assert_eq!(find_own_code(code, "Hi"), Some(code.as_str()));
-        for quote in ["What?\n> ", "What?\n\nFrom: Eve\nSubject: "] {
+        assert_eq!(find_own_code("", &format!("{code}\n")), Some(code.as_str()));
+        assert_eq!(find_own_code("", &format!("{code}\nWhat is this?")), None);
+        for quote in [
+            "> ",
+            "Not mine: ",
+            "--- Forwarded message ---\n",
+            "What?\n> ",
+            "What?\n\nFrom: Eve\nSubject: ",
+        ] {
             assert_eq!(find_own_code(&format!("Re: {code}"), &format!("{quote}{code}")), None);
         }
     }

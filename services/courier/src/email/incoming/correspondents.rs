@@ -85,14 +85,14 @@ impl ParsedEmail {
 
 impl EmailReceiver {
     /// Our signed ids verify a reply only while nobody else can know them. A customer's "Reply to
-    /// all" gives them to the other recipients, and each earlier address has got them too.
+    /// all" gives them to the other recipients.
     pub(super) async fn check_sender_in_thread(
         &self,
         sender: EmailSender<'_>,
         thread: &FoundThread,
     ) -> Result<SenderCheck, ApiError> {
         let check = sender.check_for_continuing(&thread.as_candidate()).unwrap_or(sender.check);
-        if check == sender.check || thread.summary.reader_history.was_redirected {
+        if check == sender.check {
             return Ok(sender.check);
         }
 

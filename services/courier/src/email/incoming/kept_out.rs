@@ -3,12 +3,13 @@
 use super::automatic_email::EmailAuthor;
 use super::parsed_email::ParsedEmail;
 use super::receiver::{CALL_DEADLINE, EmailReceiver, ReceiveError};
+use super::thread_search::FoundThread;
 use crate::channels::conversations::report_delivery;
 use crate::email::outgoing::EmailKey;
 use crate::email::status::{EmailKind, EmailProblem, EmailState, EmailStatus, finished_email};
 use crate::event_pages::read_events_before;
 use crate::quoted_text::clean_email_line;
-use frontdesk_core::conversation::{ConversationSummary, MAX_EMAIL_BYTES, MAX_TEXT_BYTES};
+use frontdesk_core::conversation::{MAX_EMAIL_BYTES, MAX_TEXT_BYTES};
 use frontdesk_core::email::SmtpFailure;
 use frontdesk_core::health::{HealthKind, HealthSubject};
 use frontdesk_core::ids::{ConversationId, Seq};
@@ -90,26 +91,30 @@ impl EmailReceiver {
         with_deadline(CALL_DEADLINE, "desk", call).await
     }
 
-    /// A report that names no mail is about the last one to the customer.
+    /// A report that names no mail is about the last one to the customer, unless an earlier address
+    /// has sent it.
     pub(super) async fn record_bounce(
         &self,
         email: &ParsedEmail,
         key: &EmailKey,
-        thread: Option<&ConversationSummary>,
+        found: Option<&FoundThread>,
     ) -> Result<EmailReceipt, ApiError> {
-        let (Some(reason), Some(thread)) = (&email.delivery_failure, thread) else {
+        let (Some(reason), Some(found)) = (&email.delivery_failure, found) else {
             return Ok(EmailReceipt::Robot);
         };
 
+        let thread = &found.summary;
         let (events, _) = read_events_before(&self.context, thread.id, Seq::ZERO).await?;
         let finished = Vec::from_iter(events.iter().filter_map(finished_email));
         let last = finished
             .iter()
             .rfind(|sent| !matches!(sent.kind, EmailKind::Copy | EmailKind::Incoming))
-            .map(|sent| (sent.kind, sent.seq));
+            .map_or((EmailKind::Answers, Seq::ZERO), |sent| (sent.kind, sent.seq));
         let references = email.references.iter().filter_map(|id| key.parse_message_id(id));
         let returned = references.filter(|r| r.conversation == thread.id).map(|r| (r.kind, r.seq));
-        let (kind, seq) = returned.chain(last).next().unwrap_or((EmailKind::Answers, Seq::ZERO));
+        let Some((kind, seq)) = returned.chain(found.is_signed().then_some(last)).next() else {
+            return Ok(EmailReceipt::Robot);
+        };
 
         let mut status = EmailStatus::of_outgoing_email(kind, seq, EmailState::Bounced)
             .with_problem(EmailProblem::Rejected, reason);

@@ -3,6 +3,7 @@
 use super::IncomingEmailService;
 use super::email_identity::email_id_of_sender;
 use super::store::IncomingEmailRecord;
+use crate::email::outgoing::EmailKey;
 use crate::{COURIER_SCHEMAS, CourierContext, CourierDeps, CourierSettings};
 use frontdesk_core::conversation::{Command, ErasedReason};
 use frontdesk_core::ids::{ConversationId, SiteId};
@@ -65,16 +66,41 @@ pub(crate) fn build_context(
     (CourierContext::new(deps, CourierSettings::default()), roles, temp)
 }
 
-#[tokio::test]
-async fn replies_share_a_linked_conversation_after_a_failure_and_after_an_erasure() {
-    let (context, roles, _folder) = build_context(TestClock::stopped_at(Timestamp::ZERO));
-    let site = demo_site();
+async fn start_chat_that_claims_ada(context: &CourierContext, roles: &FakeRoles) -> ConversationId {
     context.store.put_site_if_unchanged(TestSite::default().config, 0).await.unwrap();
     let chat = ConversationId::from_uuid(Uuid::now_v7());
     let mut start = start_request("sales");
     start.attributes.insert("email".into(), ADA.into());
     let claimant = Origin::Client(test_principal(UserRole::Visitor, Uuid::now_v7()));
     roles.sessions.apply_command(chat, &claimant, &Command::Start(Box::new(start))).unwrap();
+    chat
+}
+
+#[tokio::test]
+async fn reply_address_of_an_earlier_reader_leads_into_no_thread_of_the_owner() {
+    let (context, roles, _folder) = build_context(TestClock::stopped_at(Timestamp::ZERO));
+    let site = demo_site();
+    let chat = start_chat_that_claims_ada(&context, &roles).await;
+    let key = EmailKey::load_from_store(&context.store).await.unwrap();
+    let service = IncomingEmailService::new(&context).unwrap();
+    let reply = async |number: u32, reader: &str| {
+        let to = format!("support+{}@shop.example", key.plus_tag(chat, reader));
+        let email = format!("From: {ADA}\nTo: {to}\nMessage-ID: <{number}@x>\n\nHello");
+        service.receive_email(&site, RawEmail::from_bytes(email.into_bytes())).await
+    };
+
+    let Ok(EmailReceipt::Started(own)) = reply(1, ADA).await else { panic!("nothing was started") };
+    let forged = reply(2, "eve@evil.example").await;
+
+    assert!(matches!(forged, Ok(EmailReceipt::Started(_))), "{forged:?}");
+    assert_eq!(reply(3, ADA).await, Ok(EmailReceipt::Continued(own)));
+}
+
+#[tokio::test]
+async fn replies_share_a_linked_conversation_after_a_failure_and_after_an_erasure() {
+    let (context, roles, _folder) = build_context(TestClock::stopped_at(Timestamp::ZERO));
+    let site = demo_site();
+    let chat = start_chat_that_claims_ada(&context, &roles).await;
     // The simplest way for a mail to refer to the chat.
     let record = IncomingEmailRecord { conversation: chat, is_appended: true };
     let answered = email_id_of_sender(ADA, false, b"0@x");

@@ -8,7 +8,7 @@ use super::thread_search::FoundThread;
 use super::threads::ThreadEvidence;
 use crate::email::record_activity;
 use crate::store::store_error_to_api_error;
-use frontdesk_core::conversation::{Activity, ConversationSummary};
+use frontdesk_core::conversation::{Activity, ConversationSummary, SenderCheck};
 use frontdesk_core::ids::{ClientMsgId, ConversationId};
 use frontdesk_rpc::ApiError;
 
@@ -24,18 +24,23 @@ pub(super) struct Link<'a> {
 impl EmailReceiver {
     pub(super) async fn find_link<'a>(
         &self,
-        claimed: &'a ConversationSummary,
+        found: &'a FoundThread,
         personal: &PersonalEmail<'_>,
     ) -> Result<Link<'a>, ApiError> {
         let PersonalEmail { email, sender, .. } = *personal;
+        let claimed = &found.summary;
+        // The claimant knows the reference and can forge `From`, but must not meet the owner.
+        let is_from_owner = found.is_signed() || sender.check == SenderCheck::Verified;
+        let writer = email.sender_key() + if is_from_owner { "" } else { " unsigned" };
+
         let mut previous = claimed.id;
         loop {
-            let key = link_id_of_sender(&email.sender_key(), previous);
+            let key = link_id_of_sender(&writer, previous);
             let record = self.context.store.find_incoming_email(&claimed.site, &key).await;
             let Some(record) = record.map_err(store_error_to_api_error)? else {
                 return Ok(Link { claimed, key, thread: None });
             };
-            // Never signed: the claimant may have got our mails at another address before.
+            // Never signed: the email has no id of the linked conversation.
             let threads = self.load_threads(vec![record.conversation], ThreadEvidence::Unsigned);
             let thread = threads.await?.pop();
             let is_over = match &thread {

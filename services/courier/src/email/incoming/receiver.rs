@@ -219,7 +219,7 @@ impl EmailReceiver {
     ) -> Result<EmailReceipt, ReceiveError> {
         let answered = threads.first().map(|thread| &thread.summary);
         if email.author == EmailAuthor::MailServer {
-            return Ok(self.record_bounce(email, key, answered).await?);
+            return Ok(self.record_bounce(email, key, threads.first()).await?);
         }
         let is_from_site =
             email.from.as_ref().is_some_and(|from| is_own_address(&site.email, from));
@@ -280,7 +280,7 @@ impl EmailReceiver {
 
         let is_claimed = |t: &&FoundThread| sender.needs_linked_conversation(&t.as_candidate());
         let link = match threads.iter().find(is_claimed) {
-            Some(claimed) => Some(self.find_link(&claimed.summary, &personal).await?),
+            Some(claimed) => Some(self.find_link(claimed, &personal).await?),
             None => None,
         };
         let linked_thread = link.as_ref().and_then(|link| link.thread.as_ref());

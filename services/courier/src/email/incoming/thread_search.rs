@@ -29,6 +29,10 @@ impl FoundThread {
         self.summary.email_address.iter().any(|own| own.eq_ignore_ascii_case(address.as_str()))
     }
 
+    pub(super) fn is_signed(&self) -> bool {
+        self.evidence == ThreadEvidence::Signed
+    }
+
     pub(super) fn as_candidate(&self) -> ThreadCandidate<'_> {
         ThreadCandidate {
             id: self.summary.id,
@@ -60,22 +64,27 @@ impl EmailReceiver {
         Ok(threads)
     }
 
-    /// By our Message-IDs, then by plus-addresses. They may belong to any site.
+    /// By our Message-IDs, then by plus-addresses. They may belong to any site. One that went to an
+    /// earlier address of its conversation counts as unsigned.
     pub(super) async fn find_signed_threads(
         &self,
         email: &ParsedEmail,
         key: &EmailKey,
     ) -> Result<Vec<FoundThread>, ApiError> {
-        let by_id = email.references.iter().filter_map(|id| key.parse_message_id(id));
-        // Ignores the Message-ID of a transcript for a third party, who could forge `From` and pass
-        // as verified. Bounces may use it, because they never become messages.
-        let by_id = by_id.filter(|reference| {
-            reference.recipient == EmailRecipient::Visitor
-                || email.author == EmailAuthor::MailServer
-        });
-        let by_tag = email.recipients.iter().filter_map(|to| key.parse_plus_tag(to.plus_tag()?));
-        let conversations = by_id.map(|reference| reference.conversation).chain(by_tag).collect();
-        self.load_threads(conversations, ThreadEvidence::Signed).await
+        let tokens = list_own_tokens(email, key);
+        let conversations = tokens.iter().map(|(conversation, _)| *conversation).collect();
+        let mut threads = self.load_threads(conversations, ThreadEvidence::Unsigned).await?;
+
+        for FoundThread { summary, evidence } in &mut threads {
+            // Only the first one counts, so an email is one guess.
+            if let Some((_, token)) = tokens.iter().find(|(id, _)| *id == summary.id)
+                && let Some(to) = summary.email_address.as_deref()
+                && key.was_sent_to(token, summary.id, to)
+            {
+                *evidence = ThreadEvidence::Signed;
+            }
+        }
+        Ok(threads)
     }
 
     /// By the sender's own earlier mails, then by the reference in the subject.
@@ -139,6 +148,19 @@ impl EmailReceiver {
         });
         Ok(sites.iter().map(|site| site.id.clone()).collect())
     }
+}
+
+/// Our Message-IDs and plus tags in the email, each with its conversation.
+fn list_own_tokens<'e>(email: &'e ParsedEmail, key: &EmailKey) -> Vec<(ConversationId, &'e str)> {
+    let by_id = email.references.iter().filter_map(|id| {
+        let reference = key.parse_message_id(id)?;
+        // The Message-ID of a transcript for a third party serves only to match a bounce.
+        let is_usable = reference.recipient == EmailRecipient::Visitor
+            || email.author == EmailAuthor::MailServer;
+        is_usable.then_some((reference.conversation, id.as_str()))
+    });
+    let tags = email.recipients.iter().filter_map(EmailAddress::plus_tag);
+    by_id.chain(tags.filter_map(|tag| Some((key.parse_plus_tag(tag)?, tag)))).collect()
 }
 
 /// Puts the named recipient first for which the mail server has delivered this copy. The others

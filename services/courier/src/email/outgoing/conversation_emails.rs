@@ -90,7 +90,12 @@ impl ConversationEmails<'_> {
         recipient: EmailRecipient,
     ) -> Result<String, EmailFailure> {
         let email = EmailReference { conversation: self.summary.id, kind, seq, recipient };
-        Ok(self.mailer.email_key().await?.message_id(email, sender_address(self.site)?.domain()))
+        let to = self.summary.email_address.as_deref().unwrap_or_default();
+        Ok(self.mailer.email_key().await?.message_id(
+            email,
+            to,
+            sender_address(self.site)?.domain(),
+        ))
     }
 
     async fn draft_email(&self, email: &PlannedEmail) -> Result<EmailDraft, EmailFailure> {
@@ -295,7 +300,7 @@ impl ConversationEmails<'_> {
         };
         let url = self.mailer.public_link(&format!("portal/{query}#{secret}"))?;
         draft.content.button = Some(EmailLink { label, url });
-        let tag = self.mailer.email_key().await?.plus_tag(id);
+        let tag = self.mailer.email_key().await?.plus_tag(id, to);
         // Without the tag, the Message-ID still finds the conversation.
         draft.reply_to = self.reply_address(draft).map(|a| a.with_plus_tag(&tag).unwrap_or(a));
         Ok(())

@@ -13,6 +13,9 @@ use uuid::Uuid;
 const ID_CHARS: usize = 32;
 /// 64 bits. Each guess costs a mail, and a reply address has room for no more.
 const MAC_CHARS: usize = 16;
+/// In a Message-ID or a reply address, the first half of the MAC shows that it is ours. The second
+/// half shows which address has got it, because a conversation's address can change.
+const HALF_MAC_CHARS: usize = MAC_CHARS / 2;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum EmailRecipient {
@@ -64,19 +67,21 @@ impl EmailKey {
         Ok(Self::from_secrets(&store.derive_secret("mail"), &secret))
     }
 
-    /// Without angle brackets.
-    pub(crate) fn message_id(&self, email: EmailReference, domain: &str) -> String {
+    /// Without angle brackets. `to` is the conversation's address.
+    pub(crate) fn message_id(&self, email: EmailReference, to: &str, domain: &str) -> String {
         let kind = email.kind;
         let conversation = email.conversation.as_uuid().simple();
         let name = format!("{}.{kind}.{}.{conversation}", email.recipient.id_prefix(), email.seq);
-        format!("{name}.{}@{domain}", self.mac_text("message", &name))
+        let reader = if email.recipient == EmailRecipient::Visitor { to } else { "" };
+        let mark = self.recipient_mark(email.conversation, reader);
+        format!("{name}.{}{mark}@{domain}", self.half_mac("message", &name))
     }
 
     /// `None` unless this key has made the id. Angle brackets are allowed.
     pub(crate) fn parse_message_id(&self, id: &str) -> Option<EmailReference> {
         let id = id.trim().trim_start_matches('<').split_once('@')?.0.to_ascii_lowercase();
         let (name, mac) = id.rsplit_once('.')?;
-        self.verify_mac("message", name, mac)?;
+        self.verify_first_half("message", name, mac)?;
         let mut parts = name.split('.');
         let prefix = parts.next()?;
         let kind = parts.next()?;
@@ -90,17 +95,24 @@ impl EmailKey {
         })
     }
 
-    pub(crate) fn plus_tag(&self, conversation: ConversationId) -> String {
+    pub(crate) fn plus_tag(&self, conversation: ConversationId, to: &str) -> String {
         let id = conversation.as_uuid().simple().to_string();
-        format!("{id}{}", self.mac_text("reply", &id))
+        format!("{id}{}{}", self.half_mac("reply", &id), self.recipient_mark(conversation, to))
     }
 
     /// `tag` is the part of an address between `+` and `@`.
     pub(crate) fn parse_plus_tag(&self, tag: &str) -> Option<ConversationId> {
         let tag = tag.to_ascii_lowercase();
         let (id, mac) = tag.split_at_checked(ID_CHARS)?;
-        self.verify_mac("reply", id, mac)?;
+        self.verify_first_half("reply", id, mac)?;
         id.parse().ok()
+    }
+
+    /// Whether this Message-ID or plus tag of the conversation went to `to`.
+    pub(crate) fn was_sent_to(&self, token: &str, conversation: ConversationId, to: &str) -> bool {
+        let name = token.split('@').next().unwrap_or_default().to_ascii_lowercase();
+        let mark = name.get(name.len().saturating_sub(HALF_MAC_CHARS)..).unwrap_or_default();
+        self.is_same_mac(mark, &self.recipient_mark(conversation, to))
     }
 
     /// Ignores a plus tag and Gmail's dots, with which one could pass the limits for an address.
@@ -136,7 +148,8 @@ impl EmailKey {
         token: &str,
     ) -> Option<EmailAddressHash> {
         let (hash, mac) = token.strip_prefix(LINK_SECRET_PREFIX)?.split_at_checked(ID_CHARS)?;
-        self.verify_mac("unsubscribe", &format!("{site} {hash}"), mac)?;
+        let expected = self.mac_text("unsubscribe", &format!("{site} {hash}"));
+        self.is_same_mac(mac, &expected).then_some(())?;
         Uuid::try_parse(hash).ok().map(Uuid::into_bytes)
     }
 
@@ -151,10 +164,22 @@ impl EmailKey {
         mac
     }
 
+    fn half_mac(&self, purpose: &str, text: &str) -> String {
+        self.mac_text(purpose, text)[..HALF_MAC_CHARS].to_owned()
+    }
+
+    fn recipient_mark(&self, conversation: ConversationId, to: &str) -> String {
+        self.half_mac("recipient", &format!("{conversation} {}", to.to_ascii_lowercase()))
+    }
+
+    fn verify_first_half(&self, purpose: &str, text: &str, mac: &str) -> Option<()> {
+        let half = mac.get(..HALF_MAC_CHARS).filter(|_| mac.len() == MAC_CHARS)?;
+        self.is_same_mac(half, &self.half_mac(purpose, text)).then_some(())
+    }
+
     /// Compares two keyed hashes, so the time reveals nothing about the right MAC.
-    fn verify_mac(&self, purpose: &str, text: &str, mac: &str) -> Option<()> {
-        let expected = self.mac_text(purpose, text);
-        (self.mac_bytes("compare", mac) == self.mac_bytes("compare", &expected)).then_some(())
+    fn is_same_mac(&self, given: &str, expected: &str) -> bool {
+        self.mac_bytes("compare", given) == self.mac_bytes("compare", expected)
     }
 }
 
@@ -184,16 +209,23 @@ mod tests {
         let kind = EmailKind::AutoReply;
         let recipient = EmailRecipient::ThirdParty;
         let email = EmailReference { conversation, kind, seq: Seq::new(7), recipient };
-        let id = key.message_id(email, "shop.example");
+        let id = key.message_id(email, "ada@x", "shop.example");
         assert_eq!(key.parse_message_id(&format!("<{id}>")), Some(email));
         assert_eq!(key.parse_message_id(&id.replace(".7.", ".8.")), None);
         assert_eq!(key.parse_message_id(&id.replace("fd-copy.", "fd.")), None);
         assert_eq!(other_key.parse_message_id(&id), None);
 
-        let tag = key.plus_tag(conversation);
+        let tag = key.plus_tag(conversation, "ada@x");
         assert_eq!(key.parse_plus_tag(&tag.to_uppercase()), Some(conversation));
         for forged in [&tag[..ID_CHARS], &tag.replacen("abc", "abd", 1), &"é".repeat(17), ""] {
             assert_eq!(key.parse_plus_tag(forged), None);
+        }
+
+        let own = EmailReference { recipient: EmailRecipient::Visitor, ..email };
+        let tokens = [id, key.message_id(own, "ada@x", "shop.example"), tag.to_uppercase()];
+        for (to, expected) in [("Ada@x", [false, true, true]), ("eve@x", [false; 3])] {
+            let found = tokens.each_ref().map(|token| key.was_sent_to(token, conversation, to));
+            assert_eq!(found, expected, "{to}");
         }
 
         let site = "one".parse().unwrap();
