@@ -24,6 +24,7 @@ const ALLOWED_CALLERS: &[(&str, &[&str])] = &[
         ".owner_id(",
         &[
             "channels/incoming.rs",
+            "channels/links.rs",
             "conversation/correspondents.rs",
             "desk/src/blocks/mod.rs",
             "desk/src/customers/api.rs",

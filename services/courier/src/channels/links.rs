@@ -6,6 +6,7 @@ use super::is_same_secret;
 use crate::CourierContext;
 use crate::follow::EventBatch;
 use crate::store::store_error_to_api_error;
+use frontdesk_core::addresses::ClaimedAddress;
 use frontdesk_core::conversation::email_facts::{COLLEAGUE, SUBJECT};
 use frontdesk_core::conversation::{
     Activity, Command, CommandOutcome, ConversationSummary, Disclosure, EventBody, SenderCheck,
@@ -77,7 +78,14 @@ pub(super) fn open_file_link(
 
 /// The signature covers the conversation's readers, so a change of them ends the code.
 fn customer_code_purpose(summary: &ConversationSummary) -> String {
-    format!("customer {}", summary.reader_history.changed_seq.get())
+    let claimed = find_claim_of_chat(summary).unwrap_or_default();
+    format!("customer {} {claimed}", summary.reader_history.changed_seq.get())
+}
+
+/// Our emails carry a chat's code to this address, whose owner may never have chatted.
+fn find_claim_of_chat(summary: &ConversationSummary) -> Option<&str> {
+    let is_claimed = summary.is_readable_in_widget() && summary.verified_email().is_none();
+    summary.email_address.as_deref().filter(|_| is_claimed)
 }
 
 async fn load_joinable_summary(
@@ -108,6 +116,8 @@ pub(super) async fn use_customer_code(
     let summary = load_joinable_summary(context, id).await?;
     CodeSigner(context, site, &customer_code_purpose(&summary)).verify_code(code)?;
 
+    let claimed_owner =
+        find_claim_of_chat(&summary).map(|to| ClaimedAddress::email(to).owner_id(site));
     let both = [VisitorId::from_uuid(summary.visitor.id), visitor];
     let now = context.clock.now();
     let mut attempts = ChangeAttempts::default();
@@ -119,6 +129,9 @@ pub(super) async fn use_customer_code(
         let [mut merged, other] = old.clone();
         if merged.visitors.contains(&visitor) {
             return Ok(());
+        }
+        if claimed_owner.is_some_and(|owner| other.visitors.contains(&owner)) {
+            return Err(no_link());
         }
         merged.merge_with(site, other);
 

@@ -1,12 +1,13 @@
-//! Tests the engine's rules that need days to pass.
+//! Tests the engine's codes, and its rules that need days to pass.
 
 use super::conversations::visitor_origin;
 use super::{ChannelEngine, ChannelItem, IncomingMessage, links};
-use crate::email::incoming::link_tests::build_context;
+use crate::email::incoming::link_tests::{build_context, start_chat_that_claims_ada};
 use frontdesk_core::channels::ChannelConfig;
 use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::AttachmentId;
 use frontdesk_core::principal::Origin;
+use frontdesk_core::visitor_ids::email_visitor_id;
 use frontdesk_fakes::{TestClock, TestSite, at_second, demo_site};
 
 const DAY: u64 = 86_400;
@@ -62,5 +63,19 @@ async fn codes_expire_and_a_week_ends_a_conversation_but_not_the_check_for_repea
         let used = links::use_customer_code(&context, &site, &code, old.visitor).await;
         assert_eq!(used.is_ok(), age < DAY);
         assert_eq!(links::open_file_link(&context, &site, &file).is_ok(), age < 30 * DAY);
+    }
+}
+
+#[tokio::test]
+async fn code_of_a_chat_does_not_join_the_owner_of_its_typed_address() {
+    let (context, roles, _folder) = build_context(TestClock::stopped_at(at_second(0)));
+    let site = demo_site();
+    let chat = start_chat_that_claims_ada(&context, &roles).await;
+    let code = links::create_customer_code(&context, &site, chat).await.unwrap();
+
+    for (address, joins) in [("ada@customer.test", false), ("kim@customer.test", true)] {
+        let user = email_visitor_id(&site, address);
+        let used = links::use_customer_code(&context, &site, &code, user).await;
+        assert_eq!(used.is_ok(), joins, "{used:?}");
     }
 }

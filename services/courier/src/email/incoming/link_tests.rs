@@ -66,7 +66,10 @@ pub(crate) fn build_context(
     (CourierContext::new(deps, CourierSettings::default()), roles, temp)
 }
 
-async fn start_chat_that_claims_ada(context: &CourierContext, roles: &FakeRoles) -> ConversationId {
+pub(crate) async fn start_chat_that_claims_ada(
+    context: &CourierContext,
+    roles: &FakeRoles,
+) -> ConversationId {
     context.store.put_site_if_unchanged(TestSite::default().config, 0).await.unwrap();
     let chat = ConversationId::from_uuid(Uuid::now_v7());
     let mut start = start_request("sales");

@@ -150,8 +150,10 @@ impl Mailer {
             return Err(EmailFailure::Impossible(EmailProblem::Unsubscribed));
         }
 
-        if let Some(group) = conversation.and_then(|summary| weak_evidence_group(summary, &to)) {
-            address = key.hash_for_group(address, group);
+        if let Some(group) =
+            conversation.and_then(|summary| weak_evidence_group(summary, &to, class))
+        {
+            address = key.hash_for_group(address, &group);
         }
         let conversation = conversation.map(|summary| summary.id);
         let at = self.context.clock.now();
@@ -275,11 +277,18 @@ impl Mailer {
 }
 
 /// `None` if no stranger can have chosen this recipient.
-fn weak_evidence_group(summary: &ConversationSummary, to: &EmailAddress) -> Option<&'static str> {
+fn weak_evidence_group(
+    summary: &ConversationSummary,
+    to: &EmailAddress,
+    class: EmailClass,
+) -> Option<String> {
     let own = summary.verified_email().filter(|own| own.as_str() == to.as_str());
     match own.map(|own| own.verification()) {
-        None | Some(Verification::Relay) => Some("typed"),
-        Some(Verification::Sender) => Some("unchecked"),
+        None | Some(Verification::Relay) => Some("typed".into()),
+        // The limit on a sender's new conversations bounds the sum of these groups.
+        Some(Verification::Sender) if class == EmailClass::Answer => Some(summary.id.to_string()),
+        Some(Verification::Sender) => Some("unchecked".into()),
+        Some(_) if summary.reader_history.is_unconfirmed => Some("written_first".into()),
         Some(_) => None,
     }
 }
@@ -294,4 +303,47 @@ pub(super) fn sender_address(site: &SiteConfig) -> Result<&EmailAddress, EmailFa
 
 pub(super) fn count_email(kind: &'static str, state: &'static str) {
     metric_catalog::COURIER_EMAILS.with_labels([kind, state]).increment(1);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress};
+    use frontdesk_core::conversation::Command;
+    use frontdesk_core::principal::{Origin, UserRole};
+    use frontdesk_fakes::{
+        FakeRoles, TestClock, at_second, conversation_id, start_request, test_principal,
+    };
+
+    #[tokio::test]
+    async fn replies_to_a_forger_and_first_emails_use_up_no_replies_to_the_owner() {
+        let to: EmailAddress = "ada@customer.test".parse().unwrap();
+        let roles = FakeRoles::new(TestClock::stopped_at(at_second(0)));
+        let visitor = Origin::Client(test_principal(UserRole::Visitor, uuid::Uuid::now_v7()));
+        let start = Command::Start(Box::new(start_request("sales")));
+        roles.sessions.apply_command(conversation_id(1), &visitor, &start).unwrap();
+        let group = |number, evidence: Verification, class| {
+            let claim = ClaimedAddress::email(to.as_str());
+            let mut summary = roles.sessions.summary(conversation_id(1));
+            summary.id = conversation_id(number);
+            summary.email_address = Some(to.as_str().into());
+            summary.addresses =
+                vec![CustomerAddress::from_stored_verification(claim, Some(evidence))];
+            summary.reader_history.is_unconfirmed = evidence != Verification::Channel;
+            weak_evidence_group(&summary, &to, class)
+        };
+
+        for (other, own, class, is_shared) in [
+            (Verification::Staff, Verification::Channel, EmailClass::Answer, false),
+            (Verification::Sender, Verification::Sender, EmailClass::Answer, false),
+            (Verification::Staff, Verification::Staff, EmailClass::Answer, true),
+            (Verification::Sender, Verification::Sender, EmailClass::AutoReply, true),
+        ] {
+            assert_eq!(
+                group(1, other, class) == group(2, own, class),
+                is_shared,
+                "{own:?} {class:?}"
+            );
+        }
+    }
 }
