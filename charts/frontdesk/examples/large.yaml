@@ -6,8 +6,10 @@ presence: &medium
   resources: { requests: { cpu: 250m, memory: 256Mi } }
 queueing: *medium
 routing: *medium
-sessions:
+desk: *medium
+sessions: &large
   resources: { requests: { cpu: 500m, memory: 512Mi } }
+courier: *large
 gateway:
   # One site may use four fifths of these. Six gateways must hold all chats when the seventh fails.
   connectionsPerPod: 25000
