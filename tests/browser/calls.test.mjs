@@ -59,6 +59,10 @@ test("a link opens only its running call, which export and erasure cover", async
     assert.deepEqual(await call("SyncCall", side), { endReason: "declined" });
 
   const [next, customerId] = [await call("OfferCall", offer), visitor.id];
+  // The export has the replies to a form only once its address is verified.
+  const trial = await callAsColleague("EraseCustomer", { customerId, dryRun: true });
+  assert.equal(trial.unexportedReferences.length, 1);
+  await call("UpdateCustomer", { customerId, addAddresses: [{ address: form.customer.email, verified: true }] });
   assert.match(JSON.stringify(await callAsColleague("ExportCustomer", { customerId })), /call ended: declined/);
   await callAsColleague("EraseCustomer", { customerId });
   await assert.rejects(call("SyncCall", next), { status: 404 });
