@@ -39,7 +39,8 @@ async fn erasure_in_a_bucket_is_repeated_after_pg_restore() {
     run(&find_documented_command(BACKUP_PAGE, "pg_restore "));
     assert!(is_stored(ERASED));
 
-    let restored = SecondCluster::start_with_settings(cluster.ready_message(), &new_url, &settings).await;
+    let restored =
+        SecondCluster::start_with_settings(cluster.ready_message(), &new_url, &settings).await;
 
     wait_until("the erasure is repeated", || async {
         let is_done = run("psql -Atc 'SELECT is_done FROM logged_erasures' \"$NEW_URL\"");
