@@ -9,6 +9,7 @@ use super::enums::{WireEnum as _, required_enum};
 use super::fast_encoding::encode_event_into;
 use super::intent::{intent_from_proto, intent_to_proto};
 use super::rules;
+use super::scheduled_reply::{scheduled_reply_from_proto, scheduled_reply_to_proto};
 use super::skills_and_invitations::{skills_from_proto, skills_to_proto};
 use super::tickets;
 use super::{
@@ -185,6 +186,10 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
         EventBody::DueTimesChanged { due_times, paused_for } => {
             ProtoEventBody::DueTimesChanged(tickets::due_times_to_proto(due_times, *paused_for))
         }
+        EventBody::ReplyScheduled(reply) => scheduled_reply_to_proto(reply),
+        EventBody::ReplyStopped { seq, is_held } => {
+            ProtoEventBody::ReplyStopped(v1::ReplyStopped { seq: seq.get(), held: *is_held })
+        }
         EventBody::DeliveryReported(result) => {
             ProtoEventBody::DeliveryReported(channels::result_to_proto(*result))
         }
@@ -355,6 +360,10 @@ fn event_body_from_proto(
             let (due_times, paused_for) = tickets::due_times_from_proto(b)?;
             EventBody::DueTimesChanged { due_times, paused_for }
         }
+        ProtoEventBody::ReplyScheduled(b) => scheduled_reply_from_proto(b)?,
+        ProtoEventBody::ReplyStopped(b) => {
+            EventBody::ReplyStopped { seq: Seq::new(b.seq), is_held: b.held }
+        }
         ProtoEventBody::DeliveryReported(b) => {
             EventBody::DeliveryReported(channels::result_from_proto(b)?)
         }
@@ -420,7 +429,7 @@ fn contact_from_proto(c: v1::ContactProvided) -> ContactDetails {
     ContactDetails { email: c.email.into(), phone: c.phone.into(), text: c.text.into() }
 }
 
-fn attachment_to_proto(a: &Attachment) -> v1::Attachment {
+pub(super) fn attachment_to_proto(a: &Attachment) -> v1::Attachment {
     v1::Attachment {
         id: a.id.to_string(),
         name: a.name.to_string(),
@@ -429,7 +438,7 @@ fn attachment_to_proto(a: &Attachment) -> v1::Attachment {
     }
 }
 
-fn attachment_from_proto(a: v1::Attachment) -> Result<Attachment, ConvertError> {
+pub(super) fn attachment_from_proto(a: v1::Attachment) -> Result<Attachment, ConvertError> {
     Ok(Attachment {
         id: parse_field(&a.id, "attachment.id")?,
         name: a.name.into(),

@@ -4,8 +4,8 @@
 use super::*;
 use frontdesk_core::conversation::{
     Activity, Consent, DeliveryOutcome, DeliveryResult, ErasedReason, MessageDelivery,
-    OfferOutcome, Outcome, QueuedReason, RaisedAlarm, Recipients, ReleasedReason, UnservedReason,
-    WakesOn,
+    OfferOutcome, Outcome, QueuedReason, RaisedAlarm, Recipients, ReleasedReason, ReplyContent,
+    ScheduledReply, UnservedReason, WakesOn,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, VisitorId};
 use frontdesk_core::principal::Audience;
@@ -136,6 +136,8 @@ fn staff_event_bodies() -> Vec<EventBody> {
         EventBody::AssigneeChanged { assignee: None },
         EventBody::QueueChanged { queue: queue() },
         EventBody::RecipientsChanged(recipients().into()),
+        EventBody::ReplyScheduled(scheduled_reply(at).into()),
+        EventBody::ReplyStopped { seq: Seq::new(3), is_held: true },
         EventBody::DeliveryReported(DeliveryResult {
             first_seq: Seq::new(3),
             seq: Seq::new(4),
@@ -153,6 +155,17 @@ fn staff_event_bodies() -> Vec<EventBody> {
         EventBody::GuestLeft { agent, dismissed: false },
         EventBody::PriorityChanged { extra_priority_minutes: -15 },
     ]
+}
+
+fn scheduled_reply(send_at: Timestamp) -> ScheduledReply {
+    let content = ReplyContent {
+        client_msg_id: "r-1".parse().unwrap(),
+        text: "Tomorrow".into(),
+        attachments: vec![],
+        blind_copies: recipients().copies,
+        resolves: true,
+    };
+    ScheduledReply { content, send_at, delivery: Some(MessageDelivery::on_channel("email")) }
 }
 
 fn recipients() -> Recipients {

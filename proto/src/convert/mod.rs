@@ -20,6 +20,7 @@ mod intent;
 #[cfg(feature = "next-format")]
 pub mod next_format;
 mod rules;
+mod scheduled_reply;
 mod skills_and_invitations;
 mod tickets;
 mod trace;

@@ -119,6 +119,9 @@ impl VisitorDataService {
         let mut bodies = page.events.into_iter().filter_map(|event| event.body);
         let (audience, message) = match bodies.next() {
             Some(Body::Message(message)) => (Audience::Public, message),
+            Some(Body::ReplyScheduled(v1::ReplyScheduled { attachments, .. })) => {
+                (Audience::Internal, v1::Message { attachments, ..Default::default() })
+            }
             Some(Body::Rated(_) | Body::ContactProvided(_)) => (Audience::Public, <_>::default()),
             Some(Body::Note(_) | Body::Whisper(_)) => (Audience::Internal, <_>::default()),
             _ => return Err(DeskError::NotFound("message")),
@@ -190,6 +193,18 @@ impl VisitorDataService {
         self.sessions.erase_removed_message(conversation, seq).await
     }
 
+    /// A reply that was scheduled has its text in an earlier event too. Its marker keeps the id.
+    async fn erase_scheduled_original(&self, id: ConversationId, seq: Seq) -> Result<(), ApiError> {
+        let after = Seq::new(seq.get().saturating_sub(1));
+        let page = self.sessions.scan_event_page(id, Audience::Internal, after).await?;
+        let event =
+            page.events.into_iter().next().and_then(|e| event_from_proto(e, Seq::ZERO).ok());
+        match event.and_then(|event| event.scheduled_seq()) {
+            Some(original) => self.erase_event(id, original, Audience::Internal).await,
+            None => Ok(()),
+        }
+    }
+
     /// These are the note with the original of a translated reply, and the message's activities.
     async fn erase_later_copies(&self, id: ConversationId, seq: Seq) -> Result<(), ApiError> {
         let prefix = format!("original:{}:", seq.get());
@@ -216,6 +231,7 @@ impl VisitorDataService {
         for seq in [removal.seq].into_iter().chain(removal.copy_seq) {
             self.erase_event(conversation, seq, audience).await?;
         }
+        self.erase_scheduled_original(conversation, removal.seq).await?;
         self.erase_later_copies(conversation, removal.seq).await?;
 
         let message =

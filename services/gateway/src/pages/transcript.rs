@@ -332,6 +332,9 @@ fn describe_event(body: &EventBody, author: &str) -> String {
             fields.sort();
             format!("{author} set the fields {}", fields.join(", "))
         }
+        EventBody::ReplyScheduled(_) => format!("{author} scheduled a reply"),
+        EventBody::ReplyStopped(b) if b.held => "a scheduled reply was held".to_owned(),
+        EventBody::ReplyStopped(_) => format!("{author} cancelled a scheduled reply"),
         EventBody::DeliveryReported(b) if b.outcome() == v1::DeliveryOutcome::Sent => {
             "the reply was sent".to_owned()
         }

@@ -116,6 +116,9 @@ pub(crate) fn format_event(event: &Event, own_id: &str) -> String {
             }
             None => "nothing is due".to_owned(),
         },
+        Body::ReplyScheduled(r) => format!("{author} scheduled a reply: {}", r.text),
+        Body::ReplyStopped(r) if r.held => format!("reply {} is held", r.seq),
+        Body::ReplyStopped(r) => format!("{author} cancelled reply {}", r.seq),
         Body::DeliveryReported(d) => {
             format!("reply {}: {}", d.seq, enum_value_label(d.outcome().as_str_name()))
         }

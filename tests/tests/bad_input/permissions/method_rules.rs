@@ -9,7 +9,8 @@ use prost_reflect::MessageDescriptor;
 
 const READ_CONVERSATIONS: &str =
     "GetConversation ListEvents ListConversations ListViews ListAlerts ListReviews";
-const WRITE_CONVERSATIONS: &str = "CreateConversation CreateMessage ResendMessage CreateNote UpdateConversation \
+const WRITE_CONVERSATIONS: &str = "CreateConversation CreateMessage ResendMessage \
+    ScheduleReply SendScheduledReply CancelScheduledReply CreateNote UpdateConversation \
     PickConversation AssignConversation UnassignConversation SnoozeConversation \
     ResolveConversation ReopenConversation BatchUpdateConversations CreateView UpdateView DeleteView";
 const WRITE_ARTICLES: &str = "ListArticles GetArticle CreateArticle UpdateArticle \

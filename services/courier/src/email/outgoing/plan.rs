@@ -6,8 +6,8 @@ use crate::backoff::Backoff;
 use crate::email::EMAIL_CHANNEL;
 use crate::email::status::{EmailKind, EmailState, EmailStatus, finished_email};
 use frontdesk_core::conversation::{
-    ContactStatus, ConversationSummary, Disclosure, Event, EventBody, OPENING_MESSAGE_SEQ,
-    Recipients, is_messenger,
+    ContactStatus, ConversationSummary, Disclosure, Event, EventBody, MAX_COPIES,
+    OPENING_MESSAGE_SEQ, Recipients, is_messenger,
 };
 use frontdesk_core::email::copies::was_removed_from_copy;
 use frontdesk_core::email::transcript::{may_email_transcript, transcript_recipient};
@@ -46,8 +46,10 @@ pub(super) struct PlannedEmail {
     pub(super) seq: Seq,
     pub(super) due_at: Timestamp,
     pub(super) content: PlannedContent,
-    /// Each recipient in Cc has an email of its own.
+    /// Each recipient in Cc or Bcc has an email of its own.
     pub(super) copy_to: Option<EmailAddress>,
+    /// Tells the copies of one reply apart in the id of a status, which must name no address.
+    copy_number: usize,
     /// Its recipient was removed after it was written.
     pub(super) is_cancelled: bool,
 }
@@ -96,11 +98,14 @@ impl PlannedEmail {
         self.messages().iter().find_map(stored_recipients)
     }
 
+    fn into_copy(self, address: &EmailAddress, copy_number: usize) -> Self {
+        Self { kind: EmailKind::Copy, copy_to: Some(address.clone()), copy_number, ..self }
+    }
+
     pub(super) fn status_with_state(&self, state: EmailState) -> EmailStatus {
         let mut status = EmailStatus::of_outgoing_email(self.kind, self.seq, state);
-        let mut copies = self.recipients().into_iter().flat_map(|all| &all.copies);
-        if let Some(place) = copies.position(|copy| Some(copy) == self.copy_to.as_ref()) {
-            status = status.with_mark(&place.to_string());
+        if self.copy_to.is_some() {
+            status = status.with_mark(&self.copy_number.to_string());
         }
         EmailStatus { first_seq: self.first_seq, copy_to: self.copy_to.clone(), ..status }
     }
@@ -152,7 +157,7 @@ fn plan_answers(
     emails
 }
 
-/// Only the replies of people go to the recipients in Cc.
+/// Only the replies of people go to the recipients in Cc and Bcc.
 fn plan_copies(
     summary: &ConversationSummary,
     events: &[Event],
@@ -166,14 +171,24 @@ fn plan_copies(
 
     let mut emails = Vec::new();
     for group in replies.chunk_by(|one, next| have_same_recipients(one, next)) {
-        for address in stored_recipients(group[0]).into_iter().flat_map(|all| &all.copies) {
+        let copies = stored_recipients(group[0]).into_iter().flat_map(|all| &all.copies);
+        for (number, address) in copies.enumerate() {
             let mut unsent = group.to_vec();
             unsent.retain(|reply| !is_finished(reply, Some(address), finished));
             for email in collect_messages(&unsent, REPLY_DELAY) {
                 let later = events.iter().filter(|event| event.seq > email.seq);
                 let is_cancelled = was_removed_from_copy(later, address);
-                let copy_to = Some(address.clone());
-                emails.push(PlannedEmail { kind: EmailKind::Copy, copy_to, is_cancelled, ..email });
+                emails.push(PlannedEmail { is_cancelled, ..email.into_copy(address, number) });
+            }
+        }
+    }
+
+    for (seq, addresses) in events.iter().filter_map(|event| event.body.blind_copies_of_reply()) {
+        let Some(&reply) = replies.iter().find(|reply| reply.seq == seq) else { continue };
+        for (number, address) in (MAX_COPIES..).zip(&addresses) {
+            if !is_finished(reply, Some(address), finished) {
+                let email = collect_messages(&[reply], REPLY_DELAY).pop();
+                emails.extend(email.map(|email| email.into_copy(address, number)));
             }
         }
     }
@@ -232,6 +247,7 @@ fn plan_emails_of_event(summary: &ConversationSummary, event: &Event) -> Vec<Pla
         due_at,
         content,
         copy_to: None,
+        copy_number: 0,
         is_cancelled: false,
     };
     let is_by_agent = is_person_of_staff(&event.by);
@@ -344,6 +360,7 @@ fn collect_messages(mut messages: &[&Event], unread_after: Millis) -> Vec<Planne
             due_at,
             content,
             copy_to: None,
+            copy_number: 0,
             is_cancelled: false,
         });
         messages = later;

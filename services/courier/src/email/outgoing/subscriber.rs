@@ -165,7 +165,10 @@ impl EmailSubscriber {
             // The newest events, because a status is always appended at the end.
             let (newest, _) = read_events_before(context, conversation, Seq::ZERO).await?;
             events.extend(newest.into_iter().filter(|event| {
-                event.seq > batch.last_seq() && email_status_activity(event).is_some()
+                // A batch may end between a reply and its addresses in Bcc.
+                let is_needed = email_status_activity(event).is_some()
+                    || event.body.blind_copies_of_reply().is_some();
+                event.seq > batch.last_seq() && is_needed
             }));
         }
         Ok((summary, events))

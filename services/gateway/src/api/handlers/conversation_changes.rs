@@ -13,7 +13,7 @@ use crate::live::requests::message_files::MessageFiles;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::channels::TEMPLATE_PREFIX;
 use frontdesk_core::conversation::{
-    Command, CommandError, CommandOutcome, MAX_COPIES, MAX_TEXT_BYTES, RESEND_MARK,
+    Attachment, Command, CommandError, CommandOutcome, MAX_COPIES, MAX_TEXT_BYTES, RESEND_MARK,
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
@@ -184,20 +184,31 @@ pub(super) async fn create_message(
     }
     admit_change(call, id).await?;
 
+    let text = request.text.into();
+    let seen_seq = (request.seen_seq != 0).then_some(Seq::new(request.seen_seq));
+    let command = move |attachments| Command::Send {
+        client_msg_id,
+        text,
+        attachments,
+        previous_message: None,
+        seen_seq,
+    };
+    submit_with_files(call, id, &request.attachment_ids, command).await
+}
+
+pub(super) async fn submit_with_files(
+    call: &Call,
+    id: ConversationId,
+    attachment_ids: &[String],
+    command: impl FnOnce(Vec<Attachment>) -> Command,
+) -> Result<v1::Sent, ApiError> {
     let mut files = MessageFiles::default();
-    let marked = files.mark_as_sending(&call.deps, call.site(), id, &request.attachment_ids).await;
+    let marked = files.mark_as_sending(&call.deps, call.site(), id, attachment_ids).await;
     if marked.is_err() {
         files.mark_as_unsent(&call.deps).await;
     }
 
-    let command = Command::Send {
-        client_msg_id,
-        text: request.text.into(),
-        attachments: marked?,
-        previous_message: None,
-        seen_seq: (request.seen_seq != 0).then_some(Seq::new(request.seen_seq)),
-    };
-    let sent = submit_for_sent(call, id, command).await;
+    let sent = submit_for_sent(call, id, command(marked?)).await;
     files.mark_by_answer(&call.deps, sent.as_ref().err()).await;
     sent
 }
@@ -248,20 +259,24 @@ async fn set_email_copies(
     let id = request.conversation_id.parse()?;
     let details = json!({ "copies": request.addresses.len() });
     call.as_editor().admit_change(id, AuditAction::SET_EMAIL_COPIES, details).await?;
-    let parsed: Option<Vec<EmailAddress>> =
-        request.addresses.iter().map(|text| text.trim().parse().ok()).collect();
-    let Some(addresses) = parsed.filter(|all| all.len() <= MAX_COPIES) else {
-        return Err(ApiError::invalid_field("addresses", "must be at most 20 e-mail addresses"));
-    };
+    let addresses = parse_copies("addresses", &request.addresses)?;
 
     submit_command(&call, id, Command::SetEmailCopies { addresses }).await?;
     let summary = load_readable_summary(&call.deps, call.caller(), id).await?;
     Ok(state_with_customer_name(&call, summary).await)
 }
 
+pub(super) fn parse_copies(field: &str, texts: &[String]) -> Result<Vec<EmailAddress>, ApiError> {
+    let parsed: Option<Vec<EmailAddress>> =
+        texts.iter().map(|text| text.trim().parse().ok()).collect();
+    parsed
+        .filter(|all| all.len() <= MAX_COPIES)
+        .ok_or_else(|| ApiError::invalid_field(field, "must be at most 20 email addresses"))
+}
+
 /// Rejects a known request id whose message or note has other content. A removed one has none left
 /// to compare, and passes.
-async fn check_repetition(
+pub(super) async fn check_repetition(
     call: &Call,
     sent: &v1::Sent,
     audience: Audience,
@@ -281,6 +296,9 @@ async fn check_repetition(
         Some(v1::event::Body::Message(first)) if audience == Audience::Public => {
             (first.text, first.attachments)
         }
+        Some(v1::event::Body::ReplyScheduled(first)) if audience == Audience::Public => {
+            (first.text, first.attachments)
+        }
         Some(v1::event::Body::Note(first)) if audience == Audience::Internal => {
             (first.text, Vec::new())
         }
@@ -295,7 +313,7 @@ async fn check_repetition(
     if is_same || is_removed { Ok(()) } else { Err(conflict()) }
 }
 
-fn message_id(request_id: &str) -> Result<ClientMsgId, ApiError> {
+pub(super) fn message_id(request_id: &str) -> Result<ClientMsgId, ApiError> {
     let id = if request_id.is_empty() { Uuid::now_v7().to_string() } else { request_id.into() };
     parse_reply_id("request_id", &id)
 }
@@ -311,9 +329,12 @@ pub(super) async fn submit_command(
     command: Command,
 ) -> Result<CommandOutcome, ApiError> {
     // The owner looks for card numbers first, and megabytes of digits would hold up its whole shard.
-    if let Command::Send { text, .. } | Command::Note { text, .. } = &command
-        && text.len() > MAX_TEXT_BYTES
-    {
+    let text_bytes = match &command {
+        Command::Send { text, .. } | Command::Note { text, .. } => text.len(),
+        Command::ScheduleReply { content, .. } => content.text.len(),
+        _ => 0,
+    };
+    if text_bytes > MAX_TEXT_BYTES {
         return Err(CommandError::Invalid("the text is longer than 32 KiB").into());
     }
     let origin = Origin::Client(call.caller().clone());

@@ -13,6 +13,7 @@ mod passwords;
 mod reply_readers;
 mod routing;
 mod rule_counts;
+mod scheduled_replies;
 mod setup;
 mod visitor_export;
 pub(super) mod widget;
@@ -55,6 +56,7 @@ impl Handlers {
         reply_readers::add_handlers(&mut handlers);
         routing::add_handlers(&mut handlers);
         rule_counts::add_handlers(&mut handlers);
+        scheduled_replies::add_handlers(&mut handlers);
         setup::add_handlers(&mut handlers);
         visitor_export::add_handlers(&mut handlers);
         widget::add_handlers(&mut handlers);

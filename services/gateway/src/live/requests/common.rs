@@ -12,7 +12,7 @@ use crate::live::requests::audit;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
-    Attachment, Command, CommandOutcome, ConversationPhase, ECHO_PREFIX,
+    Attachment, Command, CommandOutcome, ConversationPhase, ECHO_PREFIX, SCHEDULED_PREFIX,
 };
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::Origin;
@@ -80,10 +80,11 @@ pub(crate) fn submit_message(
     Ok(PendingMessage::submit_message_command(client, conversation, client_msg_id, command, trace))
 }
 
-/// A messenger never gets a reply whose id marks it as an echo.
+/// Only the server may mark a reply as an echo, which a messenger never gets, or as a scheduled one.
 pub(crate) fn parse_reply_id(field: &str, id: &str) -> Result<ClientMsgId, ApiError> {
-    if id.starts_with(ECHO_PREFIX) {
-        return Err(ApiError::invalid_field(field, format!("must not begin with {ECHO_PREFIX}")));
+    if let Some(prefix) = [ECHO_PREFIX, SCHEDULED_PREFIX].into_iter().find(|it| id.starts_with(*it))
+    {
+        return Err(ApiError::invalid_field(field, format!("must not begin with {prefix}")));
     }
     id.parse::<ClientMsgId>().map_err(|error| ApiError::invalid_field(field, error))
 }

@@ -127,6 +127,7 @@ impl Command {
             | Self::Transfer { note: text, .. }
             | Self::Invite { note: text, .. } => mask_card_numbers(text),
             Self::Typing { text: Some(text), .. } => mask_unfinished_card_numbers(text),
+            Self::ScheduleReply { content, .. } => mask_card_numbers(&mut content.text),
             Self::Start(start) => mask_start_request(start),
             Self::WriteFirst(opening) => mask_start_request(&mut opening.start),
             Self::ProvideContact(contact) => mask_card_numbers(&mut contact.text),

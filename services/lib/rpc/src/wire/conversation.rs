@@ -118,7 +118,14 @@ wire_oneof!(AutomationStep in automation_step {
     Settled,
 });
 wire_oneof!(VisitorConnection in visitor_connection { Connected, Disconnected { since } });
-wire_struct!(TicketState { import, has_met_targets, fields, removals, page_activities });
+wire_struct!(TicketState {
+    import,
+    has_met_targets,
+    next_reply_at,
+    fields,
+    removals,
+    page_activities
+});
 wire_struct!(ImportMark { seq, fingerprint, history_ended_at });
 wire_struct!(MessageRemovals { removed, preview, contact });
 wire_tuple!((Participant, Timestamp) = ParticipantHold { agent, until });

@@ -28,7 +28,8 @@ impl ConversationSummary {
 
     /// When the request ends, because its visitor has not returned and cannot be reached.
     pub(super) fn kept_until(&self) -> Option<Timestamp> {
-        self.alarm_tracker.left_at.filter(|_| !self.has_contact_details())?;
+        let is_kept = self.has_contact_details() || self.ticket.next_reply_at.is_some();
+        self.alarm_tracker.left_at.filter(|_| !is_kept)?;
         // Otherwise every answered chat whose visitor closes the tab would return to its agent.
         if let (Some(snooze), Turn::Customer) = (self.phase.snooze(), self.request.turn()) {
             return snooze.until.filter(|_| snooze.wakes_on == WakesOn::Reply);

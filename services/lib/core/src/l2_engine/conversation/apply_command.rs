@@ -111,6 +111,24 @@ impl Conversation {
         rules: Option<&RuleEngine>,
         now: Timestamp,
     ) -> Result<AppliedCommand, CommandError> {
+        if self.ticket.next_reply_at.is_none() && !matches!(command, Command::ScheduleReply { .. })
+        {
+            return self.apply_single_command(origin, command, rules, now);
+        }
+
+        let mut changed = self.clone();
+        let applied = changed.apply_with_scheduled_replies(origin, command, rules, now)?;
+        *self = changed;
+        Ok(applied)
+    }
+
+    pub(super) fn apply_single_command(
+        &mut self,
+        origin: &Origin,
+        command: &Command,
+        rules: Option<&RuleEngine>,
+        now: Timestamp,
+    ) -> Result<AppliedCommand, CommandError> {
         let decision = self.decide_command(origin, command, rules, now)?;
         let clocks = self.target_clocks(rules);
         let was_before_question = self.request.is_before_first_question();

@@ -3,7 +3,7 @@
 use super::AssistantReply;
 use super::activity::Activity;
 use super::channels::write_first::StaffOpening;
-use super::channels::{AddressCorrection, DeliveryReport, ReceivedMessage};
+use super::channels::{AddressCorrection, DeliveryReport, ReceivedMessage, ReplyContent, SendTime};
 use super::customer::{CustomerSignIn, SignedCustomer};
 use super::event::{Attachment, ContactDetails, ErasedReason, OfferOutcome, UnservedReason};
 use super::import::ConversationHistory;
@@ -120,6 +120,12 @@ pub enum Command {
         /// a reply of the staff back.
         seen_seq: Option<Seq>,
     },
+    /// Staff only, and never in a live chat. `seen_seq` is as in `Send`.
+    ScheduleReply { content: Box<ReplyContent>, time: SendTime, seen_seq: Option<Seq> },
+    /// Staff only. Sends the reply of the event `seq` now, also if it is held.
+    SendScheduledReply { seq: Seq },
+    /// Staff only.
+    CancelScheduledReply { seq: Seq },
     /// From the courier, in the visitor's name. Starts or reopens the conversation if necessary.
     ReceiveMessage(Box<ReceivedMessage>),
     /// From the desk, in the visitor's name. No frame of a client leads here.
@@ -332,6 +338,7 @@ impl Command {
     pub(super) fn seen_seq(&self) -> Option<Seq> {
         match self {
             Self::Send { seen_seq, .. }
+            | Self::ScheduleReply { seen_seq, .. }
             | Self::RunMacro { seen_seq, .. }
             | Self::Resolve { seen_seq } => *seen_seq,
             Self::Snooze(request) => request.seen_seq,
@@ -361,6 +368,7 @@ impl Command {
             | Self::RunMacro { client_msg_id, .. }
             | Self::Note { client_msg_id, .. }
             | Self::Whisper { client_msg_id, .. } => Some(client_msg_id),
+            Self::ScheduleReply { content, .. } => Some(&content.client_msg_id),
             Self::ReceiveMessage(received) => Some(&received.client_msg_id),
             Self::RecordActivity(activity) => Some(&activity.id),
             Self::RecordDelivery(report) => Some(&report.activity.id),

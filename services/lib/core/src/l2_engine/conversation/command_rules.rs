@@ -87,6 +87,7 @@ impl Conversation {
             Origin::System => match command {
                 // Routing sends this command, but the staff acts.
                 Command::Assign { request, .. } => request.by.to_participant(),
+                Command::SendScheduledReply { seq } => self.author_of_scheduled_reply(*seq),
                 Command::IdentifyCustomer(sign_in) => self.visitor_after_sign_in(sign_in),
                 _ => Participant::system_participant(),
             },
@@ -149,6 +150,12 @@ impl Conversation {
                 self.latest_messages.check_all_seen(by, *seen_seq)?;
                 self.events_for_message(by, client_msg_id, text, attachments)?
             }
+            Command::ScheduleReply { content, time, seen_seq } => {
+                self.latest_messages.check_all_seen(by, *seen_seq)?;
+                self.events_for_scheduling(by, content, *time, now)?
+            }
+            Command::SendScheduledReply { seq } => self.events_for_scheduled_send(*seq)?,
+            Command::CancelScheduledReply { seq } => self.events_for_cancelled_reply(*seq)?,
             Command::ReceiveMessage(received) => self.events_for_received_message(received, now)?,
             Command::Answer { client_msg_id, answer, previous_message } => {
                 self.check_message_order(by, previous_message.as_ref())?;

@@ -149,6 +149,7 @@ impl Event {
             EventBody::Transferred { note, .. } | EventBody::AgentInvited { note, .. } => {
                 *note = empty_text()
             }
+            EventBody::ReplyScheduled(reply) => reply.erase_reply_content(),
             EventBody::CustomerIdentified(customer) => *customer = Arc::default(),
             EventBody::Activity(activity) => {
                 activity.data.clear();
@@ -179,6 +180,7 @@ impl Event {
             | EventBody::GuestLeft { .. }
             | EventBody::PriorityChanged { .. }
             | EventBody::AlarmScheduled { .. }
+            | EventBody::ReplyStopped { .. }
             | EventBody::AlarmRaised(_)
             | EventBody::RuleFired(_)
             | EventBody::MessageRemoved { .. }

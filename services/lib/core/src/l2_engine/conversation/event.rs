@@ -4,7 +4,7 @@ use super::activity::Activity;
 use super::automation::alarm::RaisedAlarm;
 use super::automation::questions::QuestionPart;
 use super::automation::rule_state::FiredRule;
-use super::channels::{DeliveryResult, MessageDelivery, MessageOrigin, Recipients};
+use super::channels::{DeliveryResult, MessageDelivery, MessageOrigin, Recipients, ScheduledReply};
 use super::customer::SignedCustomer;
 use super::intent::MessageIntent;
 use super::request::Outcome;
@@ -141,6 +141,13 @@ pub enum EventBody {
         /// `None`: the visitor reads it in the chat.
         delivery: Option<MessageDelivery>,
         intent: MessageIntent,
+    },
+    /// A reply that becomes a `Message` at its time.
+    ReplyScheduled(Box<ScheduledReply>),
+    /// The scheduled reply `seq` is cancelled, or held until a person decides.
+    ReplyStopped {
+        seq: Seq,
+        is_held: bool,
     },
     /// A note that only staff can see.
     Note {
@@ -365,6 +372,8 @@ impl EventBody {
             | Self::AgentInvited { .. }
             | Self::PriorityChanged { .. }
             | Self::AlarmScheduled { .. }
+            | Self::ReplyScheduled(_)
+            | Self::ReplyStopped { .. }
             | Self::AlarmRaised(_)
             | Self::RuleFired(_)
             | Self::TransferReturned { .. } => Audience::Internal,
@@ -393,6 +402,7 @@ impl EventBody {
             Self::Message { client_msg_id, .. }
             | Self::Note { client_msg_id, .. }
             | Self::Whisper { client_msg_id, .. } => Some(client_msg_id),
+            Self::ReplyScheduled(reply) => Some(&reply.content.client_msg_id),
             Self::RuleFired(fired) => fired.client_msg_id.as_ref(),
             Self::Activity(activity) => Some(&activity.id),
             _ => None,

@@ -64,7 +64,7 @@ pub use channels::write_first::{SUBJECT_ATTRIBUTE, StaffOpening};
 pub use channels::{
     AddressCorrection, DeliveryOutcome, DeliveryReport, DeliveryResult, MAX_COPIES,
     MessageDelivery, MessageOrigin, OPENING_MESSAGE_SEQ, RESEND_MARK, ReceivedMessage, Recipients,
-    SENDING_PATIENCE,
+    ReplyContent, SCHEDULED_PREFIX, SENDING_PATIENCE, ScheduledReply, SendTime,
 };
 pub use command::{
     AcceptedInvitation, Command, CommandEnvelope, CommandError, CommandOutcome, StartRequest,

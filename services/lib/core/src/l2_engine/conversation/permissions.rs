@@ -109,6 +109,9 @@ impl Conversation {
             }
             Command::Snooze(_)
             | Command::Wake
+            | Command::ScheduleReply { .. }
+            | Command::SendScheduledReply { .. }
+            | Command::CancelScheduledReply { .. }
             | Command::SetPriority { .. }
             | Command::MoveToQueue { .. } => forbid_unless(may_manage, ONLY_IN_CHARGE),
             Command::Transfer { target, note, warm } => {

@@ -204,6 +204,7 @@ fn may_change_readers(event: &Event) -> bool {
         // A removed email no longer tells who was in Cc.
         EventBody::RecipientsChanged(_) | EventBody::MessageRemoved { .. } => true,
         EventBody::CustomerIdentified(_) => event.seq > OPENING_MESSAGE_SEQ,
+        body if body.blind_copies_of_reply().is_some() => true,
         EventBody::Activity(activity) => &*activity.kind == TRANSCRIPT_ACTIVITY,
         // "Reply to all" quotes our email to the others.
         body => !body.origin_fact(CC).is_empty(),

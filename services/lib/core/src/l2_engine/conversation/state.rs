@@ -218,6 +218,7 @@ impl Conversation {
         self.correspondents.apply_event(event);
         self.update_contact_status(event);
         self.update_channel_state(event);
+        self.update_unsent_replies(event);
         self.update_involved_staff(event);
         self.update_alarm_tracker(event);
         self.update_rule_state(event);
@@ -251,6 +252,8 @@ impl Conversation {
             | EventBody::ContactProvided(_)
             | EventBody::MessageRemoved { .. }
             | EventBody::AlarmScheduled { .. }
+            | EventBody::ReplyScheduled(_)
+            | EventBody::ReplyStopped { .. }
             | EventBody::AlarmRaised(_) => {}
             EventBody::Activity(activity) => self.count_activity(activity),
             // An activity will report the fate of a reply to a removed address.

@@ -51,7 +51,7 @@ pub fn may_belong_to_address_owner(summary: &ConversationSummary, event: &Event)
         EventBody::Message { origin, .. } => {
             origin.as_ref().is_none_or(|origin| origin.sender_check.verification().is_none())
         }
-        body => matches!(body, EventBody::Rated { .. }),
+        body => matches!(body, EventBody::Rated { .. } | EventBody::ReplyScheduled(_)),
     };
 
     let opening_end = summary.ticket.import.as_ref().map_or(OPENING_MESSAGE_SEQ, |mark| mark.seq);

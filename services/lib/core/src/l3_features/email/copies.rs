@@ -8,18 +8,15 @@ pub fn join_addresses<'a>(addresses: impl IntoIterator<Item = &'a EmailAddress>)
     Vec::from_iter(addresses.into_iter().map(EmailAddress::as_str)).join(" ")
 }
 
-/// Whether the staff has taken this address out of Cc in the `later` events of a reply. An incoming
-/// email begins a new choice, which says nothing about earlier replies.
+/// Whether the staff has taken this address out of Cc in the `later` events of a reply.
 pub fn was_removed_from_copy<'e>(
     later: impl Iterator<Item = &'e Event>,
     address: &EmailAddress,
 ) -> bool {
     let mut is_removed = false;
     for event in later {
-        match &event.body {
-            EventBody::RecipientsChanged(chosen) => is_removed = !chosen.copies.contains(address),
-            EventBody::Message { origin: Some(_), .. } => break,
-            _ => {}
+        if let EventBody::RecipientsChanged(chosen) = &event.body {
+            is_removed = !chosen.copies.contains(address);
         }
     }
     is_removed

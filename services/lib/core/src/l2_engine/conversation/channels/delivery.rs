@@ -20,7 +20,7 @@ pub const RESEND_MARK: &str = "again:";
 const PROMPT_DELIVERY: Millis = Millis::from_mins(1);
 
 /// Where a message must go, as its author saw it. Later events say whether it has arrived.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessageDelivery {
     pub channel: Arc<str>,
     /// Empty in a messenger, where only the sender of the conversation can be reached.

@@ -4,12 +4,14 @@
 mod answers;
 mod delivery;
 mod recipients;
+mod scheduled;
 pub(super) mod write_first;
 
 pub use delivery::{
     DeliveryOutcome, DeliveryReport, DeliveryResult, MessageDelivery, RESEND_MARK, SENDING_PATIENCE,
 };
 pub use recipients::{AddressCorrection, MAX_COPIES, Recipients};
+pub use scheduled::{ReplyContent, SCHEDULED_PREFIX, ScheduledReply, SendTime};
 
 use super::command::{CommandError, StartRequest};
 use super::event::{Attachment, ContactDetails, Event, EventBody, QueuedReason};
@@ -80,7 +82,7 @@ pub struct ReceivedMessage {
     pub contact: Option<ContactDetails>,
 }
 
-/// Only a conversation that has received a message, or has chosen recipients, has this state.
+/// Only a conversation with a received message, chosen recipients or a scheduled reply has this state.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct ChannelState {
     /// The channel of the visitor's last message. `None` after a message in the chat.
@@ -92,6 +94,8 @@ pub(super) struct ChannelState {
     window_closes_at: Option<Timestamp>,
     #[serde(default)]
     recipients: recipients::ChosenRecipients,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    unsent_replies: Vec<scheduled::UnsentReply>,
 }
 
 impl ReceivedMessage {

@@ -1,18 +1,21 @@
-//! The addresses to which a reply goes by email. As in an email client, the staff chooses the copies
-//! again after each incoming email. A forged email can therefore add no reader by its `Cc`.
+//! The addresses to which a reply goes by email. Only the staff chooses the copies, so a forged
+//! email can add no reader by its `Cc`. The customer must never learn of an address in Bcc.
 
 use crate::addresses::CustomerAddress;
 use crate::conversation::{
-    CommandError, Conversation, ConversationSummary, Disclosure, Event, EventBody,
+    Activity, CommandError, Conversation, ConversationSummary, Disclosure, Event, EventBody,
 };
 use crate::email_address::EmailAddress;
+use crate::ids::Seq;
+use crate::principal::{Participant, ParticipantKind};
 use crate::visitor_ids::is_derived_uuid;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 pub const MAX_COPIES: usize = 20;
+const BLIND_COPIES_ACTIVITY: &str = "blind_copies";
 
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recipients {
     /// The customer's address, if there is one.
     pub to: Option<EmailAddress>,
@@ -32,6 +35,42 @@ pub(super) struct ChosenRecipients {
     /// Overrules the customer's own address. Empty if the staff has removed that.
     address: Option<Arc<str>>,
     copies: Vec<EmailAddress>,
+}
+
+fn distinct_copies(addresses: &[EmailAddress]) -> Result<Vec<EmailAddress>, CommandError> {
+    if addresses.len() > MAX_COPIES {
+        return Err(CommandError::Invalid("more than 20 addresses are in Cc or in Bcc"));
+    }
+
+    let mut copies = Vec::new();
+    for address in addresses {
+        if !copies.contains(address) {
+            copies.push(address.clone());
+        }
+    }
+    Ok(copies)
+}
+
+impl Activity {
+    /// Follows a reply that has addresses in Bcc, because the customer can read the reply's event.
+    pub(super) fn for_blind_copies(reply: Seq, addresses: &[EmailAddress]) -> Option<Self> {
+        let id = format!("of:{}:bcc", reply.get()).parse().expect("it has at most 17 bytes");
+        let list = Vec::from_iter(addresses.iter().map(EmailAddress::as_str)).join(" ");
+        let data = [("addresses", list.as_str())];
+        let text = format!("Bcc: {list}");
+        (!list.is_empty()).then(|| Self::for_staff(id, BLIND_COPIES_ACTIVITY, &data, &text))
+    }
+}
+
+impl EventBody {
+    /// The reply whose addresses in Bcc this event names, and these addresses.
+    pub fn blind_copies_of_reply(&self) -> Option<(Seq, Vec<EmailAddress>)> {
+        let Self::Activity(activity) = self else { return None };
+        let reply =
+            activity.source_message().filter(|_| &*activity.kind == BLIND_COPIES_ACTIVITY)?;
+        let addresses = activity.value("addresses").split(' ').filter_map(|one| one.parse().ok());
+        Some((reply, addresses.collect()))
+    }
 }
 
 impl Conversation {
@@ -56,17 +95,24 @@ impl Conversation {
         &self,
         addresses: &[EmailAddress],
     ) -> Result<Vec<EventBody>, CommandError> {
-        if addresses.len() > MAX_COPIES {
-            return Err(CommandError::Invalid("more than 20 addresses are in Cc"));
+        let copies = distinct_copies(addresses)?;
+        Ok(self.events_for_recipients(Recipients { copies, ..self.current_recipients() }))
+    }
+
+    /// Leaves out the addresses that get the reply anyway.
+    pub(super) fn choose_blind_copies(
+        &self,
+        author: &Participant,
+        addresses: &[EmailAddress],
+    ) -> Result<Vec<EmailAddress>, CommandError> {
+        let open = self.delivery_for_answer().map(|way| way.recipients).unwrap_or_default();
+        if !addresses.is_empty() && (open.to.is_none() || author.kind == ParticipantKind::Bot) {
+            return Err(CommandError::InvalidState("only a person's reply by email can have Bcc"));
         }
 
-        let mut copies = Vec::new();
-        for address in addresses {
-            if !copies.contains(address) {
-                copies.push(address.clone());
-            }
-        }
-        Ok(self.events_for_recipients(Recipients { copies, ..self.current_recipients() }))
+        let mut blind = distinct_copies(addresses)?;
+        blind.retain(|one| open.to.as_ref() != Some(one) && !open.copies.contains(one));
+        Ok(blind)
     }
 
     /// A conversation that never had an address gets none, because its visitor may be anybody.
@@ -110,7 +156,6 @@ impl Conversation {
 
         let Some(state) = &mut self.channel_state else { return };
         match &event.body {
-            EventBody::Message { origin: Some(_), .. } => state.recipients.copies.clear(),
             EventBody::CustomerIdentified(customer) if customer.can_receive_email() => {
                 state.recipients = ChosenRecipients::default();
             }

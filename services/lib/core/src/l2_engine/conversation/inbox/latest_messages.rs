@@ -68,8 +68,8 @@ impl LatestMessages {
                     self.of_customer = Some(preview);
                 }
             }
-            // The author of a reply must have seen its recipients.
-            (EventBody::RecipientsChanged(_), _) => {}
+            // The author of a reply must have seen its recipients, and the replies that are on their way.
+            (EventBody::RecipientsChanged(_) | EventBody::ReplyScheduled(_), _) => {}
             _ => return,
         }
 

@@ -68,6 +68,7 @@ impl ConversationSummary {
         let is_done = self.phase == ConversationPhase::Inbox
             && self.assignee.as_ref()?.kind == ParticipantKind::Bot
             && self.request.last_reply_at().is_some()
+            && self.ticket.next_reply_at.is_none()
             && self.request.unanswered_since().is_none();
         is_done.then(|| self.last_event_at + BOT_FOLLOW_UP_TIME)
     }
@@ -216,6 +217,7 @@ impl Conversation {
                 false
             }
             EventBody::Message { origin, .. } => origin.is_none(),
+            EventBody::ReplyScheduled(_) => false,
             EventBody::RuleFired(run) if run.actions.contains(&RuleActionKind::Message) => false,
             _ => return None,
         };

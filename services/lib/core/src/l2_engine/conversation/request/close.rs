@@ -69,6 +69,7 @@ impl Conversation {
         closer: Closer,
     ) -> Vec<EventBody> {
         match self.request.outcome_for(closer) {
+            _ if closer == Closer::Rule && self.ticket.next_reply_at.is_some() => vec![],
             Some(outcome) => self.withdraw_offer_before(EventBody::Resolved { outcome }),
             None => vec![],
         }

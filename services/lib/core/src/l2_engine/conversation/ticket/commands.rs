@@ -70,6 +70,7 @@ impl Conversation {
         let settings = || engine.map(|engine| &engine.ticket_policy().settings).into_iter();
         let resolves = match command {
             Command::Resolve { .. } => true,
+            Command::ScheduleReply { content, .. } => content.resolves,
             Command::RunMacro { name, .. } => find_macro(engine, name)
                 .is_some_and(|rule| rule.actions.contains(&RuleAction::Resolve)),
             Command::SetPriority { extra_priority_minutes: minutes } => {

@@ -23,6 +23,9 @@ pub struct TicketState {
     /// No value is empty.
     #[serde(skip_serializing_if = "FieldValues::is_empty")]
     pub fields: FieldValues,
+    /// When the first scheduled reply that is not held leaves.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next_reply_at: Option<Timestamp>,
     pub removals: MessageRemovals,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub page_activities: Option<u8>,
@@ -35,6 +38,7 @@ impl ConversationSummary {
         let due_times = self.request.clocks().unmissed_due_times().map(|due| due.at);
         let deadlines = [
             wake_time,
+            self.ticket.next_reply_at,
             self.request.automation_deadline(),
             self.request.sending_deadline(),
             self.bot_done_at(),

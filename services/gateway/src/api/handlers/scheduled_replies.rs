@@ -1,0 +1,80 @@
+//! Schedules, sends and cancels the replies that wait for an Undo or for a later time.
+
+use super::Handlers;
+use super::conversation_changes::{
+    admit_change, check_repetition, message_id, parse_copies, submit_command, submit_with_files,
+};
+use super::conversations::state_with_customer_name;
+use crate::api::calls::Call;
+use crate::identity::queue_limit::load_readable_summary;
+use frontdesk_core::audit::AuditAction;
+use frontdesk_core::conversation::{Command, ReplyContent, SendTime};
+use frontdesk_core::ids::Seq;
+use frontdesk_core::principal::Audience;
+use frontdesk_core::time::Millis;
+use frontdesk_proto::convert::timestamp_from_proto;
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
+use serde_json::json;
+
+pub(super) fn add_handlers(Handlers { signed_in, .. }: &mut Handlers) {
+    signed_in.add(schedule_reply);
+    signed_in.add(|call, request: v1::SendScheduledReplyRequest| {
+        let command = Command::SendScheduledReply { seq: Seq::new(request.seq) };
+        change_scheduled_reply(call, request.conversation_id, command)
+    });
+    signed_in.add(|call, request: v1::CancelScheduledReplyRequest| {
+        let command = Command::CancelScheduledReply { seq: Seq::new(request.seq) };
+        change_scheduled_reply(call, request.conversation_id, command)
+    });
+}
+
+async fn schedule_reply(
+    call: Call,
+    request: v1::ScheduleReplyRequest,
+) -> Result<v1::Sent, ApiError> {
+    let id = request.conversation_id.parse()?;
+    let client_msg_id = message_id(&request.request_id)?;
+    let time = parse_send_time(&request)?;
+    let blind_copies = parse_copies("blind_copies", &request.blind_copies)?;
+
+    admit_change(&call, id).await?;
+    if !blind_copies.is_empty() {
+        let details = json!({ "blind_copies": blind_copies.len() });
+        call.as_editor().admit_change(id, AuditAction::SET_EMAIL_COPIES, details).await?;
+    }
+
+    let text = request.text.as_str().into();
+    let resolves = request.resolve;
+    let seen_seq = (request.seen_seq != 0).then_some(Seq::new(request.seen_seq));
+    let command = move |attachments| {
+        let content = ReplyContent { client_msg_id, text, attachments, blind_copies, resolves };
+        Command::ScheduleReply { content: Box::new(content), time, seen_seq }
+    };
+    let sent = submit_with_files(&call, id, &request.attachment_ids, command).await?;
+    check_repetition(&call, &sent, Audience::Public, &request.text, &request.attachment_ids)
+        .await
+        .map(|()| sent)
+}
+
+fn parse_send_time(request: &v1::ScheduleReplyRequest) -> Result<SendTime, ApiError> {
+    let Some(send_at) = &request.send_at else {
+        return Ok(SendTime::After(Millis::from_secs(request.delay_seconds.into())));
+    };
+    let time = timestamp_from_proto(send_at).filter(|_| request.delay_seconds == 0);
+    time.map(SendTime::At)
+        .ok_or_else(|| ApiError::invalid_field("send_at", "must be a time, without delay_seconds"))
+}
+
+async fn change_scheduled_reply(
+    call: Call,
+    id: String,
+    command: Command,
+) -> Result<v1::ConversationState, ApiError> {
+    let id = id.parse()?;
+    admit_change(&call, id).await?;
+    submit_command(&call, id, command).await?;
+
+    let summary = load_readable_summary(&call.deps, call.caller(), id).await?;
+    Ok(state_with_customer_name(&call, summary).await)
+}
