@@ -116,7 +116,7 @@ def flags_and_terms(phase, queue, agent, mentioned, channel, tags, minutes, rati
     facts = [(1, queue), (2, agent or ""), (8, rating)] + [(6, tag) for tag in tags]
     facts += [fact for fact in [(3, mentioned), (4, mentioned), (5, channel), (7, minutes), (9, met)] if fact[1]]
     terms = sorted(term(*fact) for fact in facts)
-    bits = {15 + one // 48**n % 48 for one in terms for n in range(3)} | {PHASE_BITS[phase], 7 + rating}
+    bits = {15 + one // 47**n % 47 for one in terms for n in range(3)} | {PHASE_BITS[phase], 7 + rating}
     flags = sum(1 << bit for bit in bits) | bool(minutes) << 13 | bool(met and phase == "inbox") << 14
     return flags, json.dumps(terms, separators=(",", ":"))
 

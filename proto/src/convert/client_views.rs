@@ -7,7 +7,7 @@ use super::tickets;
 use super::{participant_to_proto, string_map_to_proto, timestamp_to_proto};
 use crate::v1;
 use frontdesk_core::conversation::{
-    ConversationPhase, ConversationSummary, Offer, Turn, VisitorConnection,
+    ConversationPhase, ConversationSummary, LinkedConversation, Offer, Turn, VisitorConnection,
 };
 use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::principal::{Audience, Participant};
@@ -33,6 +33,10 @@ fn turn_to_proto(turn: Turn) -> v1::Turn {
         Turn::Customer => v1::Turn::Customer,
         Turn::Closed { .. } => v1::Turn::Closed,
     }
+}
+
+fn link_to_proto(link: &LinkedConversation) -> v1::LinkEntry {
+    v1::LinkEntry { conversation_id: link.id.to_string(), kind: link.kind.to_proto().into() }
 }
 
 /// The staff knows a visitor without a name by their address.
@@ -130,6 +134,7 @@ pub fn summary_to_conversation_state(
         has_more_messages: false,
         turn: request.map_or(0, |request| turn_to_proto(request.turn()).into()),
         outcome: outcome.map_or(0, |outcome| outcome.to_proto().into()),
+        links: summary.links().iter().filter(|_| is_staff).map(link_to_proto).collect(),
         with_assistant: summary.request.is_with_assistant(),
         in_quick_replies: summary.is_in_quick_replies(),
         flagged_by_rule: summary

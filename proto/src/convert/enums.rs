@@ -5,7 +5,7 @@ use super::ConvertError;
 use crate::v1;
 use frontdesk_core::addresses::Verification;
 use frontdesk_core::conversation::{
-    CustomerState, DeliveryOutcome, ErasedReason, OfferOutcome, Outcome, QueuedReason,
+    CustomerState, DeliveryOutcome, ErasedReason, LinkKind, OfferOutcome, Outcome, QueuedReason,
     ReleasedReason, SenderCheck, UnservedReason, WakeReason, WakesOn,
 };
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
@@ -63,6 +63,10 @@ wire_enum!(AlarmKind: AnswerOverdue, LongWait, Unanswered);
 wire_enum!(ApiKeyScope: Read, Send, Configure, Email, ConversationsRead, ConversationsWrite,
     CustomersRead, CustomersWrite, Reports, Agents, Privacy, Import, Articles, Audit
 );
+wire_enum!(
+    LinkKind: MergedWith, UnmergedFrom, ContinuedIn, ContinuedFrom, SplitInto, SplitFrom,
+    ForwardedIn, ForwardedFrom, MovedTo, MovedFrom
+);
 wire_enum!(Audience: Public, Internal);
 wire_enum!(CustomerState: InProgress, YourTurn, Resolved);
 wire_enum!(DeliveryOutcome: Sent, Overdue, Failed);
@@ -78,7 +82,7 @@ wire_enum!(UnservedReason: OutOfHours, QueueFull, WaitedTooLong);
 wire_enum!(Verification: Relay, Sender, Staff, Jwt, Link, Channel);
 wire_enum!(WakesOn: Time, Reply);
 wire_enum!(Outcome: Answered, ClosedWithoutReply, Confirmed, Withdrawn, Expired, Unconfirmed,
-    Missed, ByRule, Discarded, Blocked, Erased, Imported
+    Missed, ByRule, Discarded, Blocked, Erased, Imported, Moved
 );
 wire_enum!(QueuedReason: Started, Reopened, Transferred, AgentLost, ContactProvided, Released,
     TransferReturned, Rule, QuickReplies, VisitorLeft, Moved;

@@ -19,6 +19,7 @@ mod configuration;
 mod conversation_links;
 mod conversations;
 mod copilot;
+mod corrections;
 mod customer_cards;
 mod customers;
 mod error;
@@ -106,6 +107,7 @@ features! {
     conversation_links,
     conversations,
     copilot,
+    corrections,
     customer_cards,
     customers,
     health,

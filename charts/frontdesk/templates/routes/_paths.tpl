@@ -36,6 +36,7 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.ConversationLinkService
 - frontdesk.v1.ConversationService
 - frontdesk.v1.CopilotService
+- frontdesk.v1.CorrectionService
 - frontdesk.v1.CustomerCardService
 - frontdesk.v1.CustomerService
 - frontdesk.v1.HealthService

@@ -1,6 +1,8 @@
 //! The subscriber that keeps the lists, the customers and the sums of reports current. They share one
 //! cursor, and many conversations share one commit.
 
+mod linked_rows;
+
 use crate::CourierContext;
 use crate::follow::{
     BatchOutcome, CallGroup, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
@@ -15,6 +17,7 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_core::work_alerts::next_alert_at;
 use frontdesk_rpc::{ApiError, ConversationFilter};
 use frontdesk_store::desk::{ReportShare, inbox_row_statements, report_share_statements};
+use linked_rows::{bring_linked_in_step, write_linked_rows};
 use std::sync::Arc;
 
 const SUBSCRIBER_NAME: &str = "inbox";
@@ -51,10 +54,15 @@ struct InboxWriter {
 
 impl InboxWriter {
     async fn write_batch(&self, batch: &EventBatch) -> Result<(), ApiError> {
-        // A conversation must be listed even while these two fail.
+        // A conversation must be listed even while these three fail.
         let linked = crate::customers::link_conversation(&self.context, batch).await;
         let counted = crate::reports::count_conversation(&self.context, batch).await;
+        let group = Box::pin(bring_linked_in_step(&self.context, &batch.summary)).await;
+
         let mut row = InboxRow::of_summary(&batch.summary, batch.now);
+        if let Ok(group) = &group {
+            row = row.among_linked(group);
+        }
         // Plain messages of a live chat store no summary.
         if let Some(last) = batch.events.last().filter(|last| last.seq > row.head) {
             (row.head, row.active_at) = (last.seq, last.at);
@@ -67,6 +75,7 @@ impl InboxWriter {
         if batch.cursor == Seq::ZERO || !batch.has_more {
             self.group.join(batch.summary.id, item, write_all).await?;
         }
+        Box::pin(write_linked_rows(&self.context, &batch.summary, group?)).await?;
         counted.and(linked).and(crate::channels::fail_new_answers(&self.context, batch).await)
     }
 

@@ -29,7 +29,10 @@ pub(crate) async fn count_conversation(
     let is_long_chat = batch.summary.phase.is_live() && batch.cursor > Seq::new(LONG_CHAT_EVENTS);
     // The first batch of a rebuild must replace all shares, because later batches keep the stored ones.
     let is_middle_batch = batch.has_more && batch.cursor > Seq::ZERO;
-    if is_middle_batch || (is_long_chat && batch.events.iter().all(is_message)) {
+    if is_middle_batch
+        || batch.summary.is_side_conversation()
+        || (is_long_chat && batch.events.iter().all(is_message))
+    {
         return Ok(Vec::new());
     }
 

@@ -40,8 +40,8 @@ fn add_handlers(handlers: &mut Handlers) {
 }
 
 /// The customer, as the new conversation knows them.
-struct NewVisitor {
-    id: VisitorId,
+pub(crate) struct NewVisitor {
+    pub(crate) id: VisitorId,
     name: String,
     address: Option<Arc<str>>,
     signed_in: Option<Arc<SignedCustomer>>,
@@ -82,7 +82,7 @@ async fn create_conversation(
 }
 
 /// The same for each repetition of the call. No visitor can take it first, because it is no UUIDv7.
-fn derive_id(call: &Call, purpose: &str) -> Uuid {
+pub(crate) fn derive_id(call: &Call, purpose: &str) -> Uuid {
     let hash = Sha256::digest([purpose.as_bytes(), call.random_bytes.as_slice()].concat());
     uuid::Builder::from_custom_bytes(std::array::from_fn(|index| hash[index])).into_uuid()
 }
@@ -95,12 +95,7 @@ async fn start_conversation(
     let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
     let mut start = build_start_request(&site, request)?;
     if request.kind() == FirstMessageKind::Email {
-        if !site.email.sends_email() {
-            return Err(cannot_reach("the site sends no mail; set email.sender_address"));
-        }
-        if !call.courier.outgoing_email.has_email_transport().await? {
-            return Err(cannot_reach("there is no mail server; set courier.smtp_url"));
-        }
+        check_site_sends_email(call, &site).await?;
     }
 
     call.audit(conversation, json!({ "channel": start.channel.as_deref() })).await?;
@@ -188,7 +183,7 @@ async fn choose_visitor(
 }
 
 /// An email that the staff writes first belongs to its address, and never to somebody who typed it.
-async fn choose_owner_of_address(
+pub(crate) async fn choose_owner_of_address(
     call: &Call,
     address: &str,
     name: String,
@@ -196,6 +191,26 @@ async fn choose_owner_of_address(
     let id = ClaimedAddress::email(address).verify_by_staff().visitor_id(call.site());
     reject_hidden_customer(call, id).await?;
     Ok(NewVisitor { id, name, address: Some(address.into()), signed_in: None })
+}
+
+pub(crate) async fn check_site_sends_email(
+    call: &Call,
+    site: &SiteConfig,
+) -> Result<(), DeskError> {
+    if !site.email.sends_email() {
+        return Err(cannot_reach("the site sends no mail; set email.sender_address"));
+    }
+    if !call.courier.outgoing_email.has_email_transport().await? {
+        return Err(cannot_reach("there is no mail server; set courier.smtp_url"));
+    }
+    Ok(())
+}
+
+pub(crate) fn check_subject(subject: &str) -> Result<(), ApiError> {
+    if subject.len() > MAX_SUBJECT_BYTES || subject.contains(char::is_control) {
+        return Err(ApiError::invalid_field("subject", "must be one line of at most 200 bytes"));
+    }
+    Ok(())
 }
 
 fn cannot_reach(reason: &str) -> DeskError {
@@ -217,9 +232,7 @@ fn build_start_request(
     if text.trim().is_empty() || text.len() > MAX_TEXT_BYTES {
         return Err(ApiError::invalid_field("text", "must have 1 byte to 32 KiB"));
     }
-    if subject.len() > MAX_SUBJECT_BYTES || subject.contains(char::is_control) {
-        return Err(ApiError::invalid_field("subject", "must be one line of at most 200 bytes"));
-    }
+    check_subject(subject)?;
     if request.attributes.values().map(String::len).sum::<usize>() > MAX_BYTES_OF_ATTRIBUTES {
         return Err(ApiError::invalid_field("attributes", "are too long"));
     }

@@ -4,6 +4,7 @@
 mod deletion;
 mod erasure;
 mod leftovers;
+mod linked_copies;
 mod logged_erasures;
 mod pending_erasures;
 mod removal;

@@ -159,9 +159,13 @@ impl VisitorDataService {
         // The files come after the command, because nothing can be uploaded from then on. They are
         // also deleted if the events cannot be erased.
         let erased_events = self.erase_remaining_events(erasure).await;
-        let reference = self.find_summary(conversation).await?.map(|summary| summary.reference);
+        let summary = self.find_summary(conversation).await?;
+        let reference = summary.as_ref().map(|summary| summary.reference);
         let target = ErasureTarget::Conversation(conversation, reference);
-        self.erase_in_features(site, target).await.and(erased_events)
+        self.erase_in_features(site, target).await.and(erased_events)?;
+
+        let Some(summary) = summary else { return Ok(()) };
+        self.erase_linked_copies(summary, erasure.reason).await
     }
 
     async fn erase_remaining_events(&self, erasure: &PendingErasure) -> Result<(), ApiError> {

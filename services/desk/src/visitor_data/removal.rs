@@ -237,7 +237,8 @@ impl VisitorDataService {
         let message =
             ErasureTarget::Message { conversation, seq: removal.seq, attachments: &removal.files };
         let erased = self.erase_in_features(&removal.site, message).await;
-        self.sessions.finish_erasures(Vec::new()).await.and(erased).map(drop)
+        self.sessions.finish_erasures(Vec::new()).await.and(erased)?;
+        self.remove_linked_copies(conversation, Some(removal.seq)).await
     }
 }
 

@@ -5,7 +5,7 @@ use super::VisitorDataService;
 use crate::customers::{EMAIL_PREFIX, load_customer, parse_customer_id};
 use crate::error::DeskError;
 use frontdesk_core::addresses::CustomerAddress;
-use frontdesk_core::conversation::{ConversationSummary, EventBody};
+use frontdesk_core::conversation::{ConversationSummary, EventBody, LinkKind};
 use frontdesk_core::customers::{CustomerRecord, may_belong_to_address_owner};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::Audience;
@@ -320,6 +320,12 @@ impl VisitorDataService {
     ) -> Result<CustomerConversations, ApiError> {
         let mut found = CustomerConversations { own, ..Default::default() };
         for (&conversation, summary) in &found.own {
+            // The recipient of a forward is never the customer.
+            let links = summary.links().iter().filter(|link| {
+                !matches!(link.kind, LinkKind::ForwardedIn | LinkKind::ForwardedFrom)
+            });
+            found.linked.extend(links.map(|link| link.id));
+
             let mut next_page = Some(Seq::ZERO);
             while let Some(after) = next_page {
                 let page = self.sessions.scan_event_page(conversation, Audience::Internal, after);
@@ -329,8 +335,6 @@ impl VisitorDataService {
                         found.shared.insert(conversation);
                     } else if let EventBody::Started { .. } = event.body {
                         found.starters.insert(VisitorId::from_uuid(event.by.id));
-                    } else if let EventBody::Activity(activity) = event.body {
-                        found.linked.extend(activity.linked_conversation());
                     }
                 }
                 next_page = page.next_page;

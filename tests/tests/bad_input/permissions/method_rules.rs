@@ -12,6 +12,7 @@ const READ_CONVERSATIONS: &str =
 const WRITE_CONVERSATIONS: &str = "CreateConversation CreateMessage ResendMessage \
     ScheduleReply SendScheduledReply CancelScheduledReply CreateNote UpdateConversation \
     PickConversation AssignConversation UnassignConversation SnoozeConversation \
+    MergeConversations UnmergeConversations SplitConversation ForwardConversation ChangeCustomer \
     ResolveConversation ReopenConversation BatchUpdateConversations CreateView UpdateView DeleteView";
 const WRITE_ARTICLES: &str = "ListArticles GetArticle CreateArticle UpdateArticle \
     SearchArticles ListArticleVersions PreviewArticle UploadImage";

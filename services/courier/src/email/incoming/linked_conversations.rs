@@ -8,6 +8,7 @@ use super::thread_search::FoundThread;
 use super::threads::ThreadEvidence;
 use crate::email::record_activity;
 use crate::store::store_error_to_api_error;
+use frontdesk_core::conversation::LinkKind::{ContinuedFrom, ContinuedIn};
 use frontdesk_core::conversation::{Activity, ConversationSummary, SenderCheck};
 use frontdesk_core::ids::{ClientMsgId, ConversationId};
 use frontdesk_rpc::ApiError;
@@ -79,19 +80,10 @@ impl EmailReceiver {
         let Some(linked) = self.context.find_summary(conversation).await? else { return Ok(()) };
         let context = &self.context;
         let claimed = link.claimed;
-        record_activity(context, claimed.id, link_activity("continued_in", &linked)).await?;
-        record_activity(context, linked.id, link_activity("continued_from", claimed)).await?;
+        record_activity(context, claimed.id, Activity::for_link(ContinuedIn, &linked, 1)).await?;
+        record_activity(context, linked.id, Activity::for_link(ContinuedFrom, claimed, 1)).await?;
         self.record_link(link, IncomingEmailRecord { conversation, is_appended: true })
             .await
             .map(drop)
     }
-}
-
-fn link_activity(kind: &str, other: &ConversationSummary) -> Activity {
-    let other_id = other.id.to_string();
-    let reference = other.reference.to_string();
-    let id = format!("link:{other_id}").parse().expect("a word and a UUID are a valid id");
-    let text = format!("{} the conversation {reference}", kind.replace('_', " "));
-    let data = [("conversation_id", &*other_id), ("reference", &*reference)];
-    Activity::for_staff(id, kind, &data, &text)
 }

@@ -204,7 +204,8 @@ async fn record_selects_conversations_without_the_courier_and_stays_erased() {
     let [claimed, _] = [eve, ben].map(|id| sessions.start_conversation(id, ADA));
     let reply = sessions.receive_email(ADA, SenderCheck::Unverified, "general");
     for (from, to) in [(claimed, reply), (reply, claimed)] {
-        let link = Activity::for_staff(format!("link:{to}").parse().unwrap(), "link", &[], "link");
+        let id = format!("link:{to}:1").parse().unwrap();
+        let link = Activity::for_staff(id, "merged_with", &[], "link");
         let link = Command::RecordActivity(Box::new(link));
         sessions.role.apply_command(from, &Origin::System, &link).unwrap();
     }

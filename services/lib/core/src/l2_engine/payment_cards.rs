@@ -130,6 +130,10 @@ impl Command {
             Self::ScheduleReply { content, .. } => mask_card_numbers(&mut content.text),
             Self::Start(start) => mask_start_request(start),
             Self::WriteFirst(opening) => mask_start_request(&mut opening.start),
+            Self::StartLinked(opening) => {
+                mask_start_request(&mut opening.start);
+                opening.messages.iter_mut().for_each(|each| mask_card_numbers(&mut each.text));
+            }
             Self::ProvideContact(contact) => mask_card_numbers(&mut contact.text),
             Self::Import(history) => {
                 mask_start_request(&mut history.start);

@@ -77,10 +77,26 @@ pub fn parse_list_filter(
         ratings: request.ratings.clone(),
         has_no_priority: minutes == Some(0),
         has_due_time: request.sla() == SlaState::Running,
+        folds_groups: asks_only_for_shared_facts(request),
         visitors: None,
         started_from: started_from.unwrap_or_default(),
         started_before: request.started_before.as_ref().and_then(timestamp_from_proto),
     })
+}
+
+/// With any other condition, the row that stands for a group might not match. A list without a
+/// state is complete, because clients copy conversations with it.
+fn asks_only_for_shared_facts(request: &ListConversationsRequest) -> bool {
+    let shared = ListConversationsRequest {
+        state: request.state,
+        assignee: request.assignee.clone(),
+        queue: request.queue.clone(),
+        order: request.order,
+        page_size: request.page_size,
+        page_token: request.page_token.clone(),
+        ..Default::default()
+    };
+    request.state() != ListedState::Unspecified && *request == shared
 }
 
 fn find_excluded_phases(request: &ListConversationsRequest) -> Result<Vec<ListedPhase>, ApiError> {

@@ -3,9 +3,10 @@
 use super::{wire_enum, wire_oneof, wire_struct, wire_tuple};
 use frontdesk_core::conversation::{
     AlarmTracker, AttentionRequest, AttentionRequestKind, AutomationHold, AutomationStep,
-    ContactStatus, ConversationPhase, ConversationSummary, Exchange, ImportMark, MessagePreview,
-    MessageRemovals, Offer, PendingTransfer, QueueArrival, ReaderHistory, RequestClocks,
-    RequestParts, SignedCustomer, Snooze, TicketState, VisitorConnection,
+    ContactStatus, ConversationPhase, ConversationSummary, Exchange, ImportMark, LinkHistory,
+    LinkedConversation, MessagePreview, MessageRemovals, Offer, PendingTransfer, QueueArrival,
+    ReaderHistory, RequestClocks, RequestParts, SignedCustomer, Snooze, TicketState,
+    VisitorConnection,
 };
 use frontdesk_core::principal::Participant;
 use frontdesk_core::time::Timestamp;
@@ -120,6 +121,7 @@ wire_oneof!(AutomationStep in automation_step {
 wire_oneof!(VisitorConnection in visitor_connection { Connected, Disconnected { since } });
 wire_struct!(TicketState {
     import,
+    link_history,
     has_met_targets,
     next_reply_at,
     fields,
@@ -128,6 +130,8 @@ wire_struct!(TicketState {
 });
 wire_struct!(ImportMark { seq, fingerprint, history_ended_at });
 wire_struct!(MessageRemovals { removed, preview, contact });
+wire_struct!(LinkHistory { links, grouped_at, assigned_at });
+wire_struct!(LinkedConversation { id, kind, version });
 wire_tuple!((Participant, Timestamp) = ParticipantHold { agent, until });
 wire_struct!(AttentionRequest { agent, kind, seq });
 wire_enum!(AttentionRequestKind { Invitation, Mention });

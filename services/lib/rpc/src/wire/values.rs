@@ -6,7 +6,7 @@ use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, Verification};
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
-    Consent, ErasedReason, Outcome, QueuedReason, RaisedAlarm, Request, RequestParts,
+    Consent, ErasedReason, LinkKind, Outcome, QueuedReason, RaisedAlarm, Request, RequestParts,
     UnservedReason, WakesOn,
 };
 use frontdesk_core::format::DataFormat;
@@ -74,7 +74,7 @@ wire_values! {
         |levels| BTreeMap::<SkillId, SkillLevel>::from_wire(levels).ok().map(Self::from_iter);
 
     AgentStatus, Audience, ErasedReason, ParticipantKind, QueuedReason, Target, UnservedReason,
-    Outcome, Verification, WakesOn as i32:
+    LinkKind, Outcome, Verification, WakesOn as i32:
         |value| value.to_proto().into(),
         |number| number.try_into().ok().and_then(Self::from_proto);
     Timestamp as ProtoTimestamp:

@@ -3,7 +3,7 @@
 
 use super::automation::assistant_reply::ASSISTANT_ACTIVITIES;
 use super::state::Conversation;
-use crate::ids::{AttachmentId, ClientMsgId, ConversationId, Seq};
+use crate::ids::{AttachmentId, ClientMsgId, Seq};
 use crate::principal::Audience;
 use crate::text::cut_to_bytes;
 use serde::{Deserialize, Serialize};
@@ -43,12 +43,6 @@ impl Activity {
         let data = data.iter().filter(|(_, value)| !value.is_empty());
         let data = data.map(|&(key, value)| (key.into(), value.into())).collect();
         Self { id, kind: kind.into(), audience: Audience::Internal, data, text: text.into() }
-    }
-
-    /// The other conversation, if a mail continues one whose address is only claimed. It comes from
-    /// the id, which outlasts an erasure.
-    pub fn linked_conversation(&self) -> Option<ConversationId> {
-        self.id.as_str().strip_prefix("link:")?.parse().ok()
     }
 
     /// The words in a recording of this message. They are empty if the speech model gave none.

@@ -47,6 +47,9 @@ impl Conversation {
             Command::WriteFirst(first) => {
                 return first.open_conversation(id, reference, origin, rules, now);
             }
+            Command::StartLinked(linked) => {
+                return linked.open_conversation(id, reference, origin, rules, now);
+            }
             Command::Start(start) => (&**start, None),
             Command::ReceiveMessage(received) => {
                 (received.start.as_ref().ok_or(CommandError::NotFound)?, Some(&**received))
@@ -64,17 +67,8 @@ impl Conversation {
         }
 
         let mut event_bodies = event_bodies.into_iter().peekable();
-        let first = Event {
-            conversation: id,
-            seq: Seq::ZERO.next(),
-            previous_public_seq: Seq::ZERO,
-            at: now,
-            by: by.clone(),
-            body: event_bodies.next().ok_or(CommandError::NotFound)?,
-        };
-
-        let mut state = Self::from_started_event(&first).ok_or(CommandError::NotFound)?;
-        let mut events = vec![first];
+        let started = event_bodies.next().ok_or(CommandError::NotFound)?;
+        let (mut state, mut events) = Self::begin_journal(id, &by, started, now)?;
         let sign_in = event_bodies.next_if(|body| matches!(body, EventBody::CustomerIdentified(_)));
         events.extend(sign_in.map(|body| state.create_and_apply_event(by.clone(), body, now)));
         if let Some(accepted) = &start.invitation {
@@ -91,6 +85,20 @@ impl Conversation {
         state.queue = start.queue.clone();
         state.begin_request(QueuedReason::Started, &mut events, rules, now);
         Ok((state, AppliedCommand { events, outcome: CommandOutcome::Done }))
+    }
+
+    /// The state after `Started`, and a list with that event.
+    pub(super) fn begin_journal(
+        conversation: ConversationId,
+        visitor: &Participant,
+        body: EventBody,
+        at: Timestamp,
+    ) -> Result<(Self, Vec<Event>), CommandError> {
+        let seq = Seq::ZERO.next();
+        let by = visitor.clone();
+        let first = Event { conversation, seq, previous_public_seq: Seq::ZERO, at, by, body };
+        let state = Self::from_started_event(&first).ok_or(CommandError::NotFound)?;
+        Ok((state, vec![first]))
     }
 
     /// `apply_with_rules` for a site without rules.
@@ -129,6 +137,7 @@ impl Conversation {
         rules: Option<&RuleEngine>,
         now: Timestamp,
     ) -> Result<AppliedCommand, CommandError> {
+        let rules = rules.filter(|_| !self.is_side_conversation());
         let decision = self.decide_command(origin, command, rules, now)?;
         let clocks = self.target_clocks(rules);
         let was_before_question = self.request.is_before_first_question();

@@ -8,6 +8,7 @@ use super::customer::{CustomerSignIn, SignedCustomer};
 use super::event::{Attachment, ContactDetails, ErasedReason, OfferOutcome, UnservedReason};
 use super::import::ConversationHistory;
 use super::inbox::AssignRequest;
+use super::links::{GroupStep, LinkedOpening};
 use super::snooze::SnoozeRequest;
 use crate::addresses::CustomerAddress;
 use crate::email_address::EmailAddress;
@@ -130,6 +131,10 @@ pub enum Command {
     ReceiveMessage(Box<ReceivedMessage>),
     /// From the desk, in the visitor's name. No frame of a client leads here.
     WriteFirst(Box<StaffOpening>),
+    /// From the desk, in the visitor's name. Starts the conversation with copies of messages.
+    StartLinked(Box<LinkedOpening>),
+    /// From the courier. Applies only while `head` is the last event.
+    FollowGroup { head: Seq, step: GroupStep },
     /// Visitors only. Answers the open question, also after the conversation has ended.
     Answer {
         client_msg_id: ClientMsgId,
@@ -352,6 +357,7 @@ impl Command {
             self,
             Self::Start(_)
                 | Self::WriteFirst(_)
+                | Self::StartLinked(_)
                 | Self::ReceiveMessage(_)
                 | Self::Reopen
                 | Self::CheckTimers

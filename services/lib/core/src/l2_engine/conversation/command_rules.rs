@@ -144,7 +144,8 @@ impl Conversation {
     ) -> Result<Vec<EventBody>, CommandError> {
         Ok(match command {
             // A retried start: the conversation exists and belongs to the caller.
-            Command::Start(_) | Command::WriteFirst(_) => vec![],
+            Command::Start(_) | Command::WriteFirst(_) | Command::StartLinked(_) => vec![],
+            Command::FollowGroup { head, step } => self.events_for_group_step(*head, step, now),
             Command::Send { client_msg_id, text, attachments, previous_message, seen_seq } => {
                 self.check_message_order(by, previous_message.as_ref())?;
                 self.latest_messages.check_all_seen(by, *seen_seq)?;
@@ -245,7 +246,7 @@ impl Conversation {
             }
             Command::RecordActivity(activity) if self.has_removed_source_of(activity) => vec![],
             Command::RecordActivity(activity) if self.ignores_pages_in(activity) => vec![],
-            Command::RecordActivity(activity) => vec![EventBody::Activity(activity.clone())],
+            Command::RecordActivity(activity) => self.events_for_activity(activity)?,
             Command::RecordDelivery(report) => self.events_for_delivery_report(report),
             Command::SetEmailCopies { addresses } => self.events_for_copies(addresses)?,
             Command::SetVerification(address) => self.events_for_verification(address),

@@ -25,6 +25,7 @@ mod inbox;
 mod input_checks;
 mod intent;
 mod labels;
+mod links;
 mod messenger_facts;
 mod openings;
 mod permissions;
@@ -82,6 +83,10 @@ pub use import::*;
 pub use inbox::{AssignRequest, MessagePreview, UNSEEN_MESSAGE};
 pub use input_checks::is_valid_channel_name;
 pub use intent::MessageIntent;
+pub use links::{
+    CopiedMessage, GroupStep, LinkHistory, LinkKind, LinkedConversation, LinkedOpening,
+    LinkedSummaries, copy_message_id,
+};
 pub use messenger_facts::{
     BUTTON_KEY, ECHO_PREFIX, FILES_OF_KEY, WINDOW_KEY, WRITTEN_AT_KEY, is_messenger,
 };

@@ -56,6 +56,7 @@ impl Conversation {
             Command::Start(_)
             | Command::ReceiveMessage(_)
             | Command::WriteFirst(_)
+            | Command::StartLinked(_)
             | Command::Rate { .. }
             | Command::Answer { .. }
             | Command::Import(_)
@@ -148,6 +149,7 @@ impl Conversation {
             | Command::Accept { .. }
             | Command::Assign { .. }
             | Command::AssignInTurn { .. }
+            | Command::FollowGroup { .. }
             | Command::EndOffer { .. }
             | Command::HandleUnserved { .. }
             | Command::FireResolveRules

@@ -220,6 +220,7 @@ impl Conversation {
         self.update_channel_state(event);
         self.update_unsent_replies(event);
         self.update_involved_staff(event);
+        self.update_link_history(event);
         self.update_alarm_tracker(event);
         self.update_rule_state(event);
         self.update_held_resolve_rules(event);

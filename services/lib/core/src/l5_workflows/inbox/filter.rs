@@ -1,8 +1,8 @@
 //! The conditions of a list, and their form for SQL.
 
 use super::{
-    AgentHash, FIRST_RATING_BIT, HAS_DUE_TIME, HAS_PRIORITY, ListFact, ListTerm, ListedPhase,
-    flags_of_terms,
+    AgentHash, FIRST_RATING_BIT, HAS_DUE_TIME, HAS_PRIORITY, IS_COVERED, ListFact, ListTerm,
+    ListedPhase, flags_of_terms,
 };
 use crate::conversation::{ConversationPhase, ConversationSummary};
 use crate::ids::{AgentId, QueueId, VisitorId};
@@ -77,6 +77,8 @@ pub struct InboxFilter {
     pub ratings: Vec<u32>,
     pub has_no_priority: bool,
     pub has_due_time: bool,
+    /// A group of linked conversations has only one row.
+    pub folds_groups: bool,
     /// Those of one customer.
     pub visitors: Option<Vec<VisitorId>>,
     pub started_from: Timestamp,
@@ -97,6 +99,7 @@ impl InboxFilter {
         let ratings = (0..=5).filter(|rating| !self.allows_rating(*rating));
         let ratings = ratings.map(|rating| 1 << (FIRST_RATING_BIT + rating));
         let flags = phases.chain(ratings).chain(self.has_no_priority.then_some(HAS_PRIORITY));
+        let flags = flags.chain(self.folds_groups.then_some(IS_COVERED));
         flags.fold(ListedPhase::Erased.flag(), |all, flag| all | flag)
     }
 

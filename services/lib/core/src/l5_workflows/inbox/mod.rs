@@ -14,7 +14,7 @@ pub use filter::{AlertReader, InboxFilter, InboxReader, ListAudience};
 pub use index::{ListChanges, ListCursor, ListIndex, OpenList, RowSlice};
 pub use row_conditions::{IndexedRow, LAST_SORT_VALUE, ListPosition, ListSorting, RankedRow};
 
-use crate::conversation::{ConversationPhase, ConversationSummary, Outcome};
+use crate::conversation::{ConversationPhase, ConversationSummary, LinkedSummaries, Outcome};
 use crate::ids::{AgentId, ConversationId, QueueId, Seq, VisitorId};
 use crate::stable_hash::hash_bytes;
 use crate::time::Timestamp;
@@ -30,9 +30,11 @@ pub const MAX_COUNTED_ALERTS: u32 = 1_000;
 const FIRST_RATING_BIT: u8 = 7;
 const HAS_PRIORITY: u64 = 1 << 13;
 const HAS_DUE_TIME: u64 = 1 << 14;
-/// Bits 15–62 are a Bloom filter of the terms, which rejects most rows without reading the terms.
+/// The row of a linked conversation stands for this one.
+const IS_COVERED: u64 = 1 << 62;
+/// Bits 15–61 are a Bloom filter of the terms, which rejects most rows without reading the terms.
 const FIRST_TERM_BIT: u64 = 15;
-const TERM_BITS: u64 = 48;
+const TERM_BITS: u64 = 47;
 const TERM_HASHES: u64 = 10_000_000_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -135,6 +137,14 @@ pub struct InboxRow {
 }
 
 impl InboxRow {
+    #[must_use]
+    pub fn among_linked(mut self, linked: &LinkedSummaries) -> Self {
+        if linked.is_covered(self.conversation) {
+            self.flags |= IS_COVERED;
+        }
+        self
+    }
+
     pub fn of_summary(summary: &ConversationSummary, now: Timestamp) -> Self {
         let phase = match summary.phase {
             _ if summary.erased => ListedPhase::Erased,

@@ -61,6 +61,7 @@ pub enum CountStatistic {
     OutcomeBlocked,
     OutcomeErased,
     OutcomeImported,
+    OutcomeMoved,
 }
 
 impl CountStatistic {
@@ -78,6 +79,7 @@ impl CountStatistic {
             Outcome::Blocked => Self::OutcomeBlocked,
             Outcome::Erased => Self::OutcomeErased,
             Outcome::Imported => Self::OutcomeImported,
+            Outcome::Moved => Self::OutcomeMoved,
         }
     }
 

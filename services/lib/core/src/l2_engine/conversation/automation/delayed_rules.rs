@@ -35,7 +35,8 @@ impl Conversation {
         chat_count: u32,
         now: Timestamp,
     ) -> Result<Vec<EventBody>, CommandError> {
-        let Some((resolved_at, side)) = self.end_by_person() else { return Ok(vec![]) };
+        let end = self.end_by_person().filter(|_| !self.is_side_conversation());
+        let Some((resolved_at, side)) = end else { return Ok(vec![]) };
         let Some((engine, rule)) = engine.zip(find_delayed_rule(engine, name)) else {
             return Err(CommandError::InvalidState("the site has no such delayed rule"));
         };

@@ -107,7 +107,10 @@ impl Conversation {
         Some(CommandOutcome::Sent { seq, at, duplicate: true })
     }
 
-    pub(super) fn delivery_on_channel(&self, channel: Arc<str>) -> MessageDelivery {
+    pub(in crate::l2_engine::conversation) fn delivery_on_channel(
+        &self,
+        channel: Arc<str>,
+    ) -> MessageDelivery {
         if is_messenger(&channel) {
             return MessageDelivery::on_channel(channel);
         }

@@ -33,6 +33,8 @@ pub(crate) enum Closer {
     Neglect,
     Block,
     Erasure,
+    /// The staff has changed the customer.
+    Move,
 }
 
 impl Request {
@@ -58,6 +60,7 @@ impl Request {
             Closer::Discard => Outcome::Discarded,
             Closer::Block => Outcome::Blocked,
             Closer::Erasure => Outcome::Erased,
+            Closer::Move => Outcome::Moved,
         })
     }
 }

@@ -6,6 +6,7 @@ use super::{
 };
 use crate::conversation::automation::assistant_reply::NEEDS_NO_ACTION;
 use crate::conversation::import::IMPORT_ACTIVITY;
+use crate::conversation::links::{ANSWERED_ELSEWHERE, FORWARD_ANSWERED, WAITS_SINCE};
 use crate::conversation::{
     ASSISTANT_ASKED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, Activity, AskedQuestion,
     DeliveryOutcome, DeliveryResult, Event, EventBody, MessageIntent, OPENING_MESSAGE_SEQ,
@@ -216,8 +217,22 @@ impl Request {
             }
             // No SLA target counts the time in the other system.
             IMPORT_ACTIVITY => self.0.clocks.started_at = event.at,
-            _ => {}
+            FORWARD_ANSWERED => self.open_question_at(event),
+            ANSWERED_ELSEWHERE => {
+                self.0.first_reply_at.get_or_insert(event.at);
+                self.0.clocks.missed_targets.retain(|target| *target != Target::Reply);
+                self.0.exchange = Exchange::Replied { since: event.at, seq: event.seq };
+            }
+            _ => self.inherit_wait(activity, event),
         }
+    }
+
+    /// Copied messages have waited in another conversation.
+    fn inherit_wait(&mut self, link: &Activity, event: &Event) {
+        let Ok(millis) = link.value(WAITS_SINCE).parse() else { return };
+        let since = Timestamp::from_millis(millis).min(event.at);
+        self.0.exchange = Exchange::Asked { since, seq: OPENING_MESSAGE_SEQ };
+        self.0.clocks.started_at = since;
     }
 
     /// The staff gets the request back as it was. A customer who returns waits from now on, unless

@@ -57,7 +57,7 @@ impl QuestionLedger {
     fn explains(&self, outcome: Outcome, command: &Command, events: &[Event]) -> bool {
         let by = &events[events.len() - 1].by;
         match outcome {
-            Outcome::ClosedWithoutReply => by.agent_id().is_some(),
+            Outcome::ClosedWithoutReply | Outcome::Moved => by.agent_id().is_some(),
             Outcome::Withdrawn => by.kind == ParticipantKind::Visitor,
             Outcome::Confirmed => events[0].by.kind == ParticipantKind::Visitor,
             Outcome::Unconfirmed => self.has_complete_answer,

@@ -6,6 +6,7 @@ mod due_times;
 use super::erase::MessageRemovals;
 use super::event::{Event, EventBody};
 use super::import::ImportMark;
+use super::links::LinkHistory;
 use super::state::Conversation;
 use super::summary::ConversationSummary;
 use crate::tickets::FieldValues;
@@ -17,6 +18,8 @@ use serde::{Deserialize, Serialize};
 pub struct TicketState {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub import: Option<Box<ImportMark>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub link_history: Option<Box<LinkHistory>>,
     /// `None` until a target is met or missed, and `false` for ever once one is missed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub has_met_targets: Option<bool>,

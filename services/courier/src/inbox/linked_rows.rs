@@ -1,0 +1,84 @@
+//! Completes links, keeps linked conversations in step, and writes their rows. A conversation
+//! without links must cost nothing here.
+
+use crate::CourierContext;
+use crate::store::store_error_to_api_error;
+use frontdesk_core::conversation::{ConversationSummary, LinkedSummaries};
+use frontdesk_core::inbox::InboxRow;
+use frontdesk_core::principal::Origin;
+use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::inbox_row_statements;
+
+/// Enough to link, assign, answer and resolve. Each change also causes another call.
+const MAX_ROUNDS: usize = 5;
+
+async fn load_linked(
+    context: &CourierContext,
+    summary: &ConversationSummary,
+) -> Result<LinkedSummaries, ApiError> {
+    let mut linked = LinkedSummaries::default();
+    let mut next = (!summary.links().is_empty()).then_some(summary.id);
+    while let Some(id) = next {
+        linked.add_summary(id, context.find_summary(id).await?);
+        next = linked.next_to_load();
+    }
+    Ok(linked)
+}
+
+/// Returns the summaries after the changes.
+pub(super) async fn bring_linked_in_step(
+    context: &CourierContext,
+    summary: &ConversationSummary,
+) -> Result<LinkedSummaries, ApiError> {
+    let mut linked = load_linked(context, summary).await?;
+    for _ in 0..MAX_ROUNDS {
+        let plans = Vec::from_iter(linked.summaries().map(|one| linked.plan_commands(one)));
+        let mut has_changed = false;
+        for plan in plans {
+            for (id, command) in plan {
+                match context.submit_command(id, Origin::System, command).await {
+                    Ok(_) => has_changed = true,
+                    Err(error) if error.is_retryable() => return Err(error),
+                    // An erased or full conversation takes no link, so each keeps its own row.
+                    Err(_) => break,
+                }
+            }
+        }
+
+        if !has_changed {
+            break;
+        }
+        linked = load_linked(context, summary).await?;
+    }
+    Ok(linked)
+}
+
+/// The calls for two members may overlap. So each writer checks its rows afterwards, or an outdated
+/// write could hide a question for good.
+pub(super) async fn write_linked_rows(
+    context: &CourierContext,
+    summary: &ConversationSummary,
+    mut linked: LinkedSummaries,
+) -> Result<(), ApiError> {
+    for _ in 0..MAX_ROUNDS {
+        let rows = build_rows(context, &linked);
+        if rows.is_empty() {
+            return Ok(());
+        }
+        let statements = inbox_row_statements(&summary.site, &rows, context.clock.now());
+        context.store.transaction(statements).await.map_err(store_error_to_api_error)?;
+        context.list_signals.signal_written_rows(&summary.site);
+
+        let current = load_linked(context, summary).await?;
+        if current.has_same_rows_as(&linked) {
+            return Ok(());
+        }
+        linked = current;
+    }
+    Err(ApiError::unavailable("the linked conversations keep changing"))
+}
+
+fn build_rows(context: &CourierContext, linked: &LinkedSummaries) -> Vec<InboxRow> {
+    let listed = linked.summaries().filter(|one| !(one.erased || one.phase.is_live()));
+    listed.map(|one| InboxRow::of_summary(one, context.clock.now()).among_linked(linked)).collect()
+}

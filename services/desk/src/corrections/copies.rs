@@ -1,0 +1,149 @@
+//! Copies messages and files into a new conversation. Each conversation owns its files, so its
+//! reader needs no access to the originals.
+
+use crate::api::Call;
+use crate::conversations::derive_id;
+use crate::error::DeskError;
+use frontdesk_core::conversation::{
+    Attachment, Command, ConversationSummary, Event, LinkKind, LinkedOpening,
+};
+use frontdesk_core::ids::{AttachmentId, ConversationId, Seq};
+use frontdesk_core::principal::{Audience, Origin, Participant, Principal, UserRole};
+use frontdesk_core::site::AttachmentState::{Pending, Sending, Sent, Uploaded};
+use frontdesk_proto::convert::event_from_proto;
+use frontdesk_rpc::{ApiError, AttachmentRecord, AttachmentState, CommandEnvelope};
+use frontdesk_store::attachments::{IncomingFile, measure_file_operation};
+use serde_json::json;
+use std::collections::BTreeSet;
+use uuid::Uuid;
+
+const MAX_COPIED_MESSAGES: usize = 20;
+const MAX_COPIED_FILES: usize = 20;
+
+/// The chosen events, the oldest first.
+pub(super) async fn read_originals(
+    call: &Call,
+    source: &ConversationSummary,
+    seqs: &[u32],
+) -> Result<Vec<Event>, ApiError> {
+    let invalid = || ApiError::invalid_field("seqs", "must be at most 20 existing messages");
+    if seqs.len() > MAX_COPIED_MESSAGES || seqs.iter().any(|seq| *seq > source.head_seq.get()) {
+        return Err(invalid());
+    }
+
+    let mut originals = Vec::new();
+    for seq in BTreeSet::from_iter(seqs.to_vec()) {
+        let before = Seq::new(seq.saturating_sub(1));
+        let page = call.sessions.scan_event_page(source.id, Audience::Internal, before).await?;
+        let found = page.events.into_iter().find(|event| event.seq == seq);
+        let found = found.and_then(|event| event_from_proto(event, Seq::ZERO).ok());
+        originals
+            .push(found.filter(|one| !source.is_message_removed(one.seq)).ok_or_else(invalid)?);
+    }
+    Ok(originals)
+}
+
+/// A repetition of the call finds the conversation that it has started.
+pub(super) async fn start_linked_conversation(
+    call: &Call,
+    source: &ConversationSummary,
+    reader: Participant,
+    mut opening: LinkedOpening,
+) -> Result<ConversationSummary, DeskError> {
+    let conversation = ConversationId::from_uuid(derive_id(call, "conversation"));
+    match call.sessions.read_conversation_summary(conversation, None).await {
+        Err(ApiError::NotFound(_)) => {}
+        repeated => return Ok(repeated?),
+    }
+    if call.desk.store.is_conversation_deleted(conversation).await? {
+        return Err(DeskError::NotFound("conversation"));
+    }
+    // An erasure finds the copies only by the link, which needs the same room for every kind.
+    source.next_link_version(LinkKind::SplitInto, conversation).map_err(ApiError::from)?;
+
+    call.audit(source.id, json!({ "other": conversation })).await?;
+    let files = copy_files(call, conversation, &mut opening).await?;
+    change_file_states(call, &files, Uploaded, Sending).await?;
+
+    let Participant { id, name, .. } = reader;
+    let site = source.site.clone();
+    let origin =
+        Origin::Client(Principal { site, role: UserRole::Visitor, id, name, is_bot: false });
+    let command = Command::StartLinked(Box::new(opening));
+    let started =
+        call.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await;
+
+    // After a temporary error, the conversation may exist too.
+    let is_rejected = started.as_ref().is_err_and(|error| !error.is_retryable());
+    change_file_states(call, &files, Sending, if is_rejected { Uploaded } else { Sent }).await?;
+    started?;
+    Ok(call.sessions.read_conversation_summary(conversation, None).await?)
+}
+
+/// The sweep removes the copies if the call ends here.
+async fn copy_files(
+    call: &Call,
+    conversation: ConversationId,
+    opening: &mut LinkedOpening,
+) -> Result<Vec<AttachmentRecord>, DeskError> {
+    let count: usize = opening.messages.iter().map(|copy| copy.attachments.len()).sum();
+    if count > MAX_COPIED_FILES {
+        return Err(ApiError::invalid_field("seqs", "must have at most 20 files").into());
+    }
+
+    let mut records = Vec::new();
+    for message in &mut opening.messages {
+        for file in std::mem::take(&mut message.attachments) {
+            let Some(record) = copy_file(call, conversation, &file).await? else { continue };
+            message.attachments.push(Attachment { id: record.id, ..file });
+            records.push(record);
+        }
+    }
+    Ok(records)
+}
+
+/// `None` if the retention of the original has ended.
+async fn copy_file(
+    call: &Call,
+    conversation: ConversationId,
+    file: &Attachment,
+) -> Result<Option<AttachmentRecord>, DeskError> {
+    let site = call.site();
+    let store = &call.desk.store;
+    let away = || ApiError::unavailable("the attachment store is unavailable");
+    let Some(body) = call.files.open_file(site, file.id).await.map_err(|_| away())? else {
+        return Ok(None);
+    };
+
+    let id = AttachmentId::from_uuid(Uuid::now_v7());
+    let pending = AttachmentRecord {
+        id,
+        site: site.clone(),
+        conversation,
+        file_name: file.name.to_string(),
+        media_type: file.media_type.to_string(),
+        size_bytes: file.size,
+        created_at: call.clock.now(),
+        state: Pending,
+    };
+    store.add_attachment_record(pending.clone()).await?;
+    let storing = call.files.store_file(site, id, IncomingFile::from_chunks(body.chunks));
+    measure_file_operation("put", id, storing).await.map_err(|_| away())?;
+
+    let uploaded = AttachmentRecord { state: Uploaded, ..pending };
+    store.advance_attachment_record(uploaded.clone(), Pending).await?;
+    Ok(Some(uploaded))
+}
+
+async fn change_file_states(
+    call: &Call,
+    files: &[AttachmentRecord],
+    from: AttachmentState,
+    state: AttachmentState,
+) -> Result<(), DeskError> {
+    for file in files {
+        let changed = AttachmentRecord { state, ..file.clone() };
+        call.desk.store.advance_attachment_record(changed, from).await?;
+    }
+    Ok(())
+}

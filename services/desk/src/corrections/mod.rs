@@ -1,0 +1,182 @@
+//! Merges, splits and forwards conversations, and changes their customer. One append decides each
+//! call. The courier completes the other side of the link if the desk fails after it.
+
+mod copies;
+
+use crate::api::{Call, Handlers};
+use crate::conversations::{
+    check_site_sends_email, check_subject, choose_owner_of_address, derive_id,
+};
+use crate::customers::find_queue_limit;
+use crate::error::DeskError;
+use crate::feature::Feature;
+use copies::{read_originals, start_linked_conversation};
+use frontdesk_core::conversation::{
+    Activity, Command, CommandError, ConversationSummary, LinkKind, LinkedOpening,
+};
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, VisitorId};
+use frontdesk_core::principal::{Audience, Origin, Participant};
+use frontdesk_proto::convert::summary_to_conversation_state;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, CommandEnvelope};
+use frontdesk_store::desk::FeatureTables;
+use serde_json::json;
+
+pub(crate) const FEATURE: Feature =
+    Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
+
+type StateAnswer = Result<v1::ConversationState, DeskError>;
+
+fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(merge_conversations);
+    handlers.add(unmerge_conversations);
+    handlers.add_idempotent(split_conversation);
+    handlers.add_idempotent(forward_conversation);
+    handlers.add_idempotent(change_customer);
+}
+
+async fn merge_conversations(call: Call, request: v1::MergeConversationsRequest) -> StateAnswer {
+    let own = load_changeable(&call, &request.conversation_id).await?;
+    let other = load_changeable(&call, &request.other_conversation_id).await?;
+    if own.id == other.id {
+        return Err(ApiError::invalid_field("other_conversation_id", "must be another one").into());
+    }
+
+    link_both(&call, LinkKind::MergedWith, &own, &other).await?;
+    submit_as_caller(&call, other.id, Command::MoveToQueue { queue: own.queue.clone() }).await?;
+    describe_conversation(&call, own.id).await
+}
+
+async fn unmerge_conversations(
+    call: Call,
+    request: v1::UnmergeConversationsRequest,
+) -> StateAnswer {
+    let own = load_changeable(&call, &request.conversation_id).await?;
+    let other = load_changeable(&call, &request.other_conversation_id).await?;
+
+    link_both(&call, LinkKind::UnmergedFrom, &own, &other).await?;
+    describe_conversation(&call, own.id).await
+}
+
+async fn link_both(
+    call: &Call,
+    kind: LinkKind,
+    own: &ConversationSummary,
+    other: &ConversationSummary,
+) -> Result<(), ApiError> {
+    call.audit(own.id, json!({ "other": other.id })).await?;
+    if [own.is_grouped_with(other.id), other.is_grouped_with(own.id)] == [kind.is_grouping(); 2] {
+        return Ok(());
+    }
+
+    let version =
+        own.next_link_version(kind, other.id)?.max(other.next_link_version(kind, own.id)?);
+    record_link(call, own.id, Activity::for_link(kind, other, version)).await?;
+    record_link(call, other.id, Activity::for_link(kind, own, version)).await
+}
+
+async fn split_conversation(call: Call, request: v1::SplitConversationRequest) -> StateAnswer {
+    let source = load_changeable(&call, &request.conversation_id).await?;
+    let originals = read_originals(&call, &source, &request.seqs).await?;
+    let opening = LinkedOpening::for_split(&source, &originals, call.caller.to_participant());
+    let opening = opening.map_err(ApiError::from)?;
+
+    let new = start_linked_conversation(&call, &source, source.visitor.clone(), opening).await?;
+    record_link(&call, source.id, Activity::for_link(LinkKind::SplitInto, &new, 1)).await?;
+    describe_conversation(&call, new.id).await
+}
+
+async fn forward_conversation(call: Call, request: v1::ForwardConversationRequest) -> StateAnswer {
+    let source = load_changeable(&call, &request.conversation_id).await?;
+    let to = parse_recipient(&call, "to", &request.to).await?;
+    check_subject(&request.subject)?;
+    if request.subject.trim().is_empty() {
+        return Err(ApiError::invalid_field("subject", "is missing").into());
+    }
+
+    let files: Result<Vec<AttachmentId>, _> =
+        request.attachment_ids.iter().map(|id| id.parse::<AttachmentId>()).collect();
+    let originals = read_originals(&call, &source, &request.seqs).await?;
+    let author = call.caller.to_participant();
+    let opening = LinkedOpening::for_forward(&source, &originals, author, &request.text, &files?);
+    let opening = opening.map_err(ApiError::from)?.addressed_to(&to, &request.subject);
+
+    let owner = choose_owner_of_address(&call, to.as_str(), String::new()).await?;
+    let reader = Participant::visitor_participant(owner.id, "");
+    let side = start_linked_conversation(&call, &source, reader, opening).await?;
+    record_link(&call, source.id, Activity::for_link(LinkKind::ForwardedIn, &side, 1)).await?;
+    describe_conversation(&call, side.id).await
+}
+
+async fn change_customer(call: Call, request: v1::ChangeCustomerRequest) -> StateAnswer {
+    let source = load_changeable(&call, &request.conversation_id).await?;
+    let address = parse_recipient(&call, "email", &request.email).await?;
+    let originals = read_originals(&call, &source, &request.seqs).await?;
+    let author = call.caller.to_participant();
+    let opening = LinkedOpening::for_other_customer(&source, &originals, author, &address);
+    let opening = opening.map_err(ApiError::from)?;
+
+    let claimant = VisitorId::from_uuid(derive_id(&call, "visitor"));
+    let reader = Participant::visitor_participant(claimant, request.name.trim());
+    let new = start_linked_conversation(&call, &source, reader, opening).await?;
+
+    let seen = match request.seen_seq {
+        0 => source.head_seq,
+        seq => Seq::new(seq).min(source.head_seq),
+    };
+    let link = Activity::for_link(LinkKind::MovedTo, &new, 1).with_seen_seq(seen);
+    record_link(&call, source.id, link).await?;
+    describe_conversation(&call, new.id).await
+}
+
+async fn parse_recipient(call: &Call, field: &str, text: &str) -> Result<EmailAddress, DeskError> {
+    let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
+    let address = text.trim().parse::<EmailAddress>().ok();
+    let address = address.filter(|to| site.email.find_incoming_address(to).is_none());
+    let reason = "must be an email address other than the site's own";
+    let address = address.ok_or_else(|| ApiError::invalid_field(field, reason))?;
+
+    check_site_sends_email(call, &site).await?;
+    Ok(address)
+}
+
+async fn load_readable(call: &Call, id: ConversationId) -> Result<ConversationSummary, DeskError> {
+    let summary = call.sessions.read_conversation_summary(id, Some(call.caller.clone())).await?;
+    let queues = find_queue_limit(call).await?.unwrap_or_default();
+    match queues.allow_reading(&call.caller, &summary) {
+        true => Ok(summary),
+        false => Err(ApiError::from(CommandError::NotFound).into()),
+    }
+}
+
+async fn load_changeable(call: &Call, id: &str) -> Result<ConversationSummary, DeskError> {
+    let summary = load_readable(call, id.parse()?).await?;
+    let caller = &call.caller;
+    let is_in_charge = caller.role.may_supervise() || summary.assignee_id() == caller.agent_id();
+    if (summary.phase.is_live() || caller.is_bot) && !is_in_charge {
+        return Err(DeskError::Forbidden("only the assignee or a supervisor may do this".into()));
+    }
+    if summary.erased || summary.is_side_conversation() {
+        let reason = "an erased conversation or a side conversation takes no link";
+        return Err(ApiError::InvalidState(reason.into()).into());
+    }
+    Ok(summary)
+}
+
+async fn describe_conversation(call: &Call, id: ConversationId) -> StateAnswer {
+    Ok(summary_to_conversation_state(&load_readable(call, id).await?, Audience::Internal))
+}
+
+async fn record_link(call: &Call, id: ConversationId, link: Activity) -> Result<(), ApiError> {
+    submit_as_caller(call, id, Command::RecordActivity(Box::new(link))).await
+}
+
+async fn submit_as_caller(
+    call: &Call,
+    conversation: ConversationId,
+    command: Command,
+) -> Result<(), ApiError> {
+    let origin = Origin::Client(call.caller.clone());
+    call.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await.map(drop)
+}

@@ -1,0 +1,254 @@
+//! Keeps linked conversations in step, and chooses the row that stands for a group in lists. It
+//! decides from the summaries alone, so every step may be repeated. It must never end or hide a
+//! question that the staff has not seen.
+
+use super::{ANSWERED_ELSEWHERE, FORWARD_ANSWERED, LinkKind, LinkedConversation, is_new_link};
+use crate::conversation::request::Closer;
+use crate::conversation::{
+    Activity, Command, Conversation, ConversationPhase, ConversationSummary, EventBody, Exchange,
+    NO_TIMER, Outcome, WakesOn,
+};
+use crate::ids::{ConversationId, Seq};
+use crate::principal::{Participant, ParticipantKind};
+use crate::time::Timestamp;
+use serde::{Deserialize, Serialize};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+/// Beyond this, each conversation has its own row and follows no other.
+const MAX_LINKED_SUMMARIES: usize = 100;
+
+/// A change by which a conversation follows a linked one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum GroupStep {
+    Assign(Option<Participant>),
+    MarkAnswered,
+    Snooze { wakes_on: WakesOn, until: Option<Timestamp> },
+    Resolve,
+}
+
+/// All conversations that links connect with one. `None` stands for a deleted one.
+#[derive(Debug, Default)]
+pub struct LinkedSummaries(BTreeMap<ConversationId, Option<ConversationSummary>>);
+
+impl LinkedSummaries {
+    pub fn add_summary(&mut self, id: ConversationId, summary: Option<ConversationSummary>) {
+        self.0.insert(id, summary);
+    }
+
+    pub fn next_to_load(&self) -> Option<ConversationId> {
+        let mut linked = self.summaries().flat_map(ConversationSummary::links).map(|link| link.id);
+        linked.find(|id| !self.0.contains_key(id)).filter(|_| !self.is_too_large())
+    }
+
+    pub fn summaries(&self) -> impl Iterator<Item = &ConversationSummary> {
+        self.0.values().flatten()
+    }
+
+    /// A live chat neither hides a row nor is hidden, so its events do not count.
+    pub fn has_same_rows_as(&self, other: &Self) -> bool {
+        let to_head =
+            |one: &ConversationSummary| (one.id, (!one.phase.is_live()).then_some(one.head_seq));
+        self.summaries().map(to_head).eq(other.summaries().map(to_head))
+    }
+
+    /// Whether lists leave the conversation out. Its group's most urgent member stands for it, and
+    /// is in every list by state, queue and assignee that it would be in while it waits.
+    pub fn is_covered(&self, id: ConversationId) -> bool {
+        let Some(own) = self.find_summary(id).filter(|own| !own.phase.is_live()) else {
+            return false;
+        };
+        if own.is_side_conversation() {
+            return !own.request.has_open_question();
+        }
+
+        self.list_group(own).into_iter().any(|other| {
+            !other.phase.is_live()
+                && (other.assignee_id() == own.assignee_id() || own.request.outcome().is_some())
+                && rank_by_urgency(other) < rank_by_urgency(own)
+        })
+    }
+
+    /// The commands must be sent in this order, and none after one that has failed.
+    pub fn plan_commands(&self, own: &ConversationSummary) -> Vec<(ConversationId, Command)> {
+        let mut commands = Vec::new();
+        if own.erased {
+            return commands;
+        }
+
+        let mut step = None;
+        for link in own.links() {
+            let Some(other) = self.find_summary(link.id) else { continue };
+            let record = |activity: Activity| (other.id, Command::RecordActivity(activity.into()));
+            let back = LinkedConversation { id: own.id, kind: link.kind.opposite(), ..*link };
+            if is_new_link(other.links(), back) {
+                commands.push(record(Activity::for_link(back.kind, own, back.version)));
+            }
+            if link.kind == LinkKind::ForwardedFrom {
+                commands.extend(describe_answer_to_forward(own).map(record));
+                step = plan_step_of_side(own, other);
+            }
+        }
+
+        if own.phase.is_open_and_not_live()
+            && !own.request.is_with_automation()
+            && let Some(step) = step.or_else(|| plan_step_in_group(own, &self.list_group(own)))
+        {
+            commands.push((own.id, Command::FollowGroup { head: own.head_seq, step }));
+        }
+        commands
+    }
+
+    fn is_too_large(&self) -> bool {
+        self.0.len() >= MAX_LINKED_SUMMARIES
+    }
+
+    fn find_summary(&self, id: ConversationId) -> Option<&ConversationSummary> {
+        self.0.get(&id)?.as_ref().filter(|summary| !summary.erased)
+    }
+
+    /// `own` comes first. A group ends at the border of a queue, as an agent's access may.
+    fn list_group<'s>(&'s self, own: &'s ConversationSummary) -> Vec<&'s ConversationSummary> {
+        let mut group = vec![own];
+        let mut next = 0;
+        while let Some(&member) = group.get(next).filter(|_| !self.is_too_large()) {
+            next += 1;
+            for other in member.links().iter().filter_map(|link| self.find_summary(link.id)) {
+                if member.is_grouped_with(other.id)
+                    && other.is_grouped_with(member.id)
+                    && other.queue == own.queue
+                    && group.iter().all(|known| known.id != other.id)
+                {
+                    group.push(other);
+                }
+            }
+        }
+        group
+    }
+}
+
+/// The lowest is the most urgent.
+fn rank_by_urgency(summary: &ConversationSummary) -> (u8, Timestamp, Timestamp, ConversationId) {
+    let (phase, time) = match &summary.phase {
+        ConversationPhase::Resolved { .. } => (2, None),
+        ConversationPhase::Snoozed(snooze) => (1, snooze.until),
+        _ => (0, summary.request.unanswered_since()),
+    };
+    (phase, time.unwrap_or(NO_TIMER), summary.started_at, summary.id)
+}
+
+/// The customer's last message, if it is the reason for the wait. A failed reply is another one.
+fn find_waiting_message(summary: &ConversationSummary) -> Option<(Seq, Timestamp)> {
+    summary.request.unanswered_since()?;
+    let last = summary.last_customer_message.as_ref()?;
+    match summary.request.as_parts().exchange {
+        Exchange::Asked { seq, .. } if seq > last.seq => None,
+        _ => Some((last.seq, last.at)),
+    }
+}
+
+fn has_reply(summary: &ConversationSummary) -> bool {
+    let exchange = summary.request.as_parts().exchange;
+    matches!(exchange, Exchange::Sending { .. } | Exchange::Replied { .. })
+}
+
+fn describe_answer_to_forward(side: &ConversationSummary) -> Option<Activity> {
+    let (seq, _) = find_waiting_message(side)?;
+    let side_id = side.id.to_string();
+    let id = format!("side:{side_id}:{}", seq.get()).parse().ok()?;
+    let data = [("conversation_id", side_id.as_str())];
+    Some(Activity::for_staff(id, FORWARD_ANSWERED, &data, "the recipient of a forward has replied"))
+}
+
+fn plan_step_of_side(own: &ConversationSummary, parent: &ConversationSummary) -> Option<GroupStep> {
+    if find_waiting_message(own).is_some() {
+        return Some(GroupStep::MarkAnswered);
+    }
+
+    let ConversationPhase::Resolved { at } = parent.phase else { return None };
+    let is_idle = own.phase.snooze().is_some() || own.arrival.at <= at;
+    (is_idle && has_reply(own)).then_some(GroupStep::Resolve)
+}
+
+fn plan_step_in_group(
+    own: &ConversationSummary,
+    group: &[&ConversationSummary],
+) -> Option<GroupStep> {
+    let open = group.iter().filter(|member| member.request.outcome().is_none());
+    let leader = open.max_by_key(|member| {
+        let assigned_at = member.ticket.link_history.as_ref().and_then(|own| own.assigned_at);
+        (assigned_at, member.assignee.is_some(), Reverse((member.started_at, member.id)))
+    })?;
+    let is_with_bot = leader.assignee.as_ref().is_some_and(|one| one.kind == ParticipantKind::Bot);
+    if leader.assignee_id() != own.assignee_id() && !is_with_bot && !leader.phase.is_live() {
+        return Some(GroupStep::Assign(leader.assignee.clone()));
+    }
+
+    group.iter().skip(1).find_map(|other| plan_step_after(own, other))
+}
+
+/// Follows a reply, a snooze or a resolve in `other`.
+fn plan_step_after(own: &ConversationSummary, other: &ConversationSummary) -> Option<GroupStep> {
+    let grouped_at = |one: &ConversationSummary| one.ticket.link_history.as_ref()?.grouped_at;
+    let wrote_at = |one: &ConversationSummary| Some(one.last_customer_message.as_ref()?.at);
+    let merged_at = grouped_at(own).max(grouped_at(other))?;
+    // The thread has shown everything up to the merge, and up to the other's last message.
+    let was_seen_by = |acted_at: Timestamp| {
+        let seen_until = wrote_at(other).filter(|at| *at <= acted_at).max(Some(merged_at));
+        merged_at <= acted_at
+            && find_waiting_message(own).is_some_and(|(_, at)| Some(at) <= seen_until)
+    };
+
+    if own.visitor.id == other.visitor.id
+        && has_reply(other)
+        && other.request.last_reply_at().is_some_and(was_seen_by)
+    {
+        return Some(GroupStep::MarkAnswered);
+    }
+
+    let replied_at = own.request.last_reply_at().unwrap_or(Timestamp::ZERO);
+    let changed_at = merged_at.max(own.arrival.at).max(replied_at);
+    match &other.phase {
+        ConversationPhase::Resolved { at } if *at > changed_at && has_reply(own) => {
+            other.request.outcome().is_some_and(Outcome::is_by_staff).then_some(GroupStep::Resolve)
+        }
+        ConversationPhase::Snoozed(snooze) if snooze.since > changed_at => {
+            let may_wait =
+                has_reply(own) || snooze.wakes_on == WakesOn::Time && was_seen_by(snooze.since);
+            let step = GroupStep::Snooze { wakes_on: snooze.wakes_on, until: snooze.until };
+            (may_wait && own.phase == ConversationPhase::Inbox).then_some(step)
+        }
+        _ => None,
+    }
+}
+
+impl Conversation {
+    /// Empty if the conversation has changed since the step was planned.
+    pub(in crate::l2_engine::conversation) fn events_for_group_step(
+        &self,
+        head: Seq,
+        step: &GroupStep,
+        now: Timestamp,
+    ) -> Vec<EventBody> {
+        match step {
+            _ if head != self.head_seq => vec![],
+            GroupStep::Assign(assignee) => self.events_for_assignee(assignee.as_ref()),
+            GroupStep::MarkAnswered => {
+                let id = format!("elsewhere:{}", head.get()).parse().expect("a message id");
+                let text = "handled in a linked conversation";
+                let activity = Activity::for_staff(id, ANSWERED_ELSEWHERE, &[], text);
+                let mut bodies = vec![EventBody::Activity(activity.into())];
+                bodies.extend(self.is_side_conversation().then(|| self.event_for_idle_side()));
+                bodies
+            }
+            GroupStep::Snooze { wakes_on, until } => self.events_for_snooze(*wakes_on, *until, now),
+            GroupStep::Resolve => self.events_for_close(Closer::Staff),
+        }
+    }
+
+    pub(super) fn event_for_idle_side(&self) -> EventBody {
+        let assignee = self.assignee().cloned();
+        EventBody::Snoozed { assignee, until: None, wakes_on: WakesOn::Reply }
+    }
+}
