@@ -82,7 +82,7 @@ wire_enum!(UnservedReason: OutOfHours, QueueFull, WaitedTooLong);
 wire_enum!(Verification: Relay, Sender, Staff, Jwt, Link, Channel);
 wire_enum!(WakesOn: Time, Reply);
 wire_enum!(Outcome: Answered, ClosedWithoutReply, Confirmed, Withdrawn, Expired, Unconfirmed,
-    Missed, ByRule, Discarded, Blocked, Erased, Imported, Moved
+    Missed, ByRule, Discarded, Blocked, Erased, Imported, Spam, Moved
 );
 wire_enum!(QueuedReason: Started, Reopened, Transferred, AgentLost, ContactProvided, Released,
     TransferReturned, Rule, QuickReplies, VisitorLeft, Moved;

@@ -32,17 +32,19 @@ pub fn encode_event(event: &Event) -> Bytes {
     bytes.freeze()
 }
 
-/// The visitor's copy of an encoded event, if it differs. A discard looks like any resolve by a
-/// rule, so that a spammer cannot probe the rules.
-pub fn disguise_discard(encoded_event: &[u8]) -> Option<Bytes> {
+/// The visitor's copy of an encoded event, if it differs. Discards and spam look like other
+/// resolves, so that a spammer cannot probe the rules.
+pub fn disguise_outcome(encoded_event: &[u8]) -> Option<Bytes> {
     // The outcome is the last byte of its event, so other events need no decoding.
-    if encoded_event.last() != Some(&(v1::Outcome::Discarded as u8)) {
-        return None;
-    }
+    let shown = match v1::Outcome::try_from(i32::from(*encoded_event.last()?)) {
+        Ok(v1::Outcome::Discarded) => v1::Outcome::ByRule,
+        Ok(v1::Outcome::Spam) => v1::Outcome::ClosedWithoutReply,
+        _ => return None,
+    };
 
     let mut event = v1::Event::decode(encoded_event).ok()?;
     let Some(ProtoEventBody::Resolved(resolved)) = &mut event.body else { return None };
-    resolved.set_outcome(v1::Outcome::ByRule);
+    resolved.set_outcome(shown);
     Some(event.encode_to_vec().into())
 }
 
@@ -119,11 +121,14 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
             intent: intent_to_proto(*intent).into(),
             ..rules::question_part_to_proto(question.as_deref())
         }),
-        EventBody::Note { client_msg_id, text, mentions } => ProtoEventBody::Note(v1::Note {
-            client_msg_id: client_msg_id.as_str().to_owned(),
-            text: text.to_string(),
-            mentions: mentions.iter().map(participant_to_proto).collect(),
-        }),
+        EventBody::Note { client_msg_id, text, mentions, attachments } => {
+            ProtoEventBody::Note(v1::Note {
+                client_msg_id: client_msg_id.as_str().to_owned(),
+                text: text.to_string(),
+                mentions: mentions.iter().map(participant_to_proto).collect(),
+                attachments: attachments.iter().map(attachment_to_proto).collect(),
+            })
+        }
         EventBody::Queued { queue, reason } => ProtoEventBody::Queued(v1::Queued {
             queue: queue.to_string(),
             reason: reason.to_proto().into(),
@@ -291,14 +296,11 @@ fn event_body_from_proto(
             delivery: b.delivery.map(|d| channels::delivery_from_proto(*d)),
             client_msg_id: parse_field(&b.client_msg_id, "message.client_msg_id")?,
             text: b.text.into(),
-            attachments: b
-                .attachments
-                .into_iter()
-                .map(attachment_from_proto)
-                .collect::<Result<_, _>>()?,
+            attachments: attachments_from_proto(b.attachments)?,
         },
         ProtoEventBody::Note(b) => EventBody::Note {
             client_msg_id: parse_field(&b.client_msg_id, "note.client_msg_id")?,
+            attachments: attachments_from_proto(b.attachments)?,
             text: b.text.into(),
             mentions: b
                 .mentions

@@ -54,7 +54,12 @@ fn common_event_bodies() -> Vec<EventBody> {
         },
         EventBody::Activity(Box::new(activity.clone())),
         EventBody::Activity(Box::new(Activity { audience: Audience::Public, ..activity })),
-        EventBody::Note { client_msg_id: id, text: text.clone(), mentions: vec![] },
+        EventBody::Note {
+            client_msg_id: id,
+            text: text.clone(),
+            mentions: vec![],
+            attachments: vec![],
+        },
         EventBody::Queued { queue: "sales".parse().unwrap(), reason: QueuedReason::AgentLost },
         EventBody::Offered {
             offer,
@@ -109,6 +114,7 @@ fn staff_event_bodies() -> Vec<EventBody> {
             client_msg_id: id.clone(),
             text: std::sync::Arc::clone(&text),
             mentions: vec![agent.clone(), agent.clone()],
+            attachments: vec![],
         },
         EventBody::Whisper { client_msg_id: id, text: text.clone() },
         EventBody::Transferred {

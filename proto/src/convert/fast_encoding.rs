@@ -44,7 +44,9 @@ pub fn encode_event_into(event: &Event, out: &mut BytesMut) {
             delivery: None,
             intent: MessageIntent::Question,
         } if attachments.is_empty() => Some((MESSAGE_BODY_TAG, client_msg_id, text)),
-        EventBody::Note { client_msg_id, text, mentions } if mentions.is_empty() => {
+        EventBody::Note { client_msg_id, text, mentions, attachments }
+            if mentions.is_empty() && attachments.is_empty() =>
+        {
             Some((NOTE_BODY_TAG, client_msg_id, text))
         }
         _ => None,
@@ -344,7 +346,7 @@ mod tests {
                 let note = |mentions| {
                     let client_msg_id = client_msg_id.clone();
                     let text = text.clone();
-                    EventBody::Note { client_msg_id, text, mentions }
+                    EventBody::Note { client_msg_id, text, mentions, attachments: vec![] }
                 };
                 [
                     message,

@@ -43,7 +43,7 @@ pub use enums::{WireEnum, scope_from_proto, scope_to_proto};
 pub use envelope::{
     decode_command_envelope, encode_command_envelope, principal_from_proto, principal_to_proto,
 };
-pub use event::{decode_event, disguise_discard, encode_event, event_from_proto, event_to_proto};
+pub use event::{decode_event, disguise_outcome, encode_event, event_from_proto, event_to_proto};
 pub use failure::{
     error_from_failure, error_from_rpc_status, error_to_failure, error_to_rpc_status,
 };

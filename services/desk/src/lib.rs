@@ -13,6 +13,7 @@ mod articles;
 mod attachments;
 mod audit;
 mod blocks;
+mod canned_replies;
 mod channels;
 mod config_history;
 mod configuration;
@@ -101,6 +102,7 @@ features! {
     attachments,
     audit,
     blocks,
+    canned_replies,
     channels,
     config_history,
     configuration: &service.documents,

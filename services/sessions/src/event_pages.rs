@@ -8,7 +8,7 @@ use crate::shard::reader_audience;
 use crate::shard_requests::ShardRequest;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
-use frontdesk_proto::convert::disguise_discard;
+use frontdesk_proto::convert::disguise_outcome;
 use frontdesk_rpc::{
     ApiError, EventPage, EventPageEntry, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
 };
@@ -89,7 +89,7 @@ impl SessionsService {
 
 fn record_to_page_event(record: Record, audience: Audience) -> EventPageEntry {
     let (previous_seq, disguised) = match audience {
-        Audience::Public => (record.previous_public_seq, disguise_discard(&record.payload)),
+        Audience::Public => (record.previous_public_seq, disguise_outcome(&record.payload)),
         Audience::Internal => (Seq::new(record.seq.get() - 1), None),
     };
     EventPageEntry {

@@ -160,6 +160,7 @@ async fn mentioned_colleague_is_notified_and_may_read() {
         client_msg_id: new_uuid(),
         text: "@Bea is this deductible?".into(),
         mention_agent_ids: vec![fixture.colleague_id.clone()],
+        attachment_ids: vec![],
     };
     let reply = fixture.agent.request_or_panic(note.clone()).await;
     assert!(fixture.agent.request_or_panic(note.clone()).await.duplicate);

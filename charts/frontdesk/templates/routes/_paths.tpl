@@ -30,6 +30,7 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.AuditService
 - frontdesk.v1.AuthService
 - frontdesk.v1.BlockService
+- frontdesk.v1.CannedReplyService
 - frontdesk.v1.ChannelService
 - frontdesk.v1.ChatService
 - frontdesk.v1.ConfigurationService

@@ -313,8 +313,9 @@ impl Channel {
                 None => (client_msg_id.clone(), text.clone()),
             });
             let start = StartRequest { first_message, ..self.build_start_request(&echo) };
-            let opening =
-                Command::WriteFirst(StaffOpening { author: app.to_participant(), start }.into());
+            let opening = Command::WriteFirst(
+                StaffOpening { author: app.to_participant(), start, attachments: vec![] }.into(),
+            );
             let customer = visitor_origin(&self.site.id, thread.visitor, "");
             self.context.submit_command(thread.conversation, customer, opening).await?;
             self.record_address(thread, &echo.sender).await?;

@@ -7,7 +7,8 @@ use frontdesk_core::conversation::email_facts::{FOLDED, SUBJECT};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::search::{
-    ExcerptFinder, ExcerptPart, IndexPosition, IndexQuery, searchable_text,
+    ExcerptFinder, ExcerptPart, IndexPosition, IndexQuery, SearchFilter, name_matches_query,
+    searchable_text,
 };
 use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_proto::convert::{
@@ -17,11 +18,14 @@ use frontdesk_proto::convert::{
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, SearchPageRequest};
 use futures::future::try_join_all;
+use std::cmp::Reverse;
 
 /// More would fill the journal's queue for long queries.
 const READS_AT_ONCE: usize = 8;
 /// An excerpt comes from the first 400 events.
 const MAX_EXCERPT_PAGES: usize = 2;
+/// The index finds most customers with a common name by itself.
+const MAX_NAMED_VISITORS: u32 = 50;
 
 pub(super) struct FoundPage {
     pub(super) summaries: Vec<ConversationSummary>,
@@ -65,15 +69,48 @@ impl<'r> HitReader<'r> {
         naming.await.map_err(store_error_to_api_error)
     }
 
+    /// The index has the names that conversations brought. This query finds them by the name in the
+    /// customer's record, which the staff may have corrected. It must not reveal a hidden record.
+    pub(super) async fn build_query_by_record_name(
+        &self,
+        filter: &SearchFilter,
+    ) -> Result<Option<IndexQuery>, ApiError> {
+        let mut rest = filter.clone();
+        let name =
+            std::mem::take(if filter.name.is_empty() { &mut rest.text } else { &mut rest.name });
+        if name.trim().is_empty() || filter.customer.is_some() || !self.queues.0.is_empty() {
+            return Ok(None);
+        }
+
+        let site = &self.reader.site;
+        let records =
+            self.context.store.list_customers(site, &name, None, MAX_NAMED_VISITORS).await;
+        let mut records = records.map_err(store_error_to_api_error)?;
+        records.retain(|record| name_matches_query(&record.name, &name));
+        let visitors = records.into_iter().flat_map(|record| record.visitors);
+        let visitors = Vec::from_iter(visitors.take(MAX_NAMED_VISITORS as usize));
+
+        let no_addresses: [&str; 0] = [];
+        let query = IndexQuery::from_filter(site, &rest).of_person(&visitors, &no_addresses);
+        Ok((!visitors.is_empty()).then_some(query))
+    }
+
+    /// A hit matches at least one of the queries.
     pub(super) async fn find_page(
         &self,
-        query: IndexQuery,
+        queries: Vec<IndexQuery>,
         page: SearchPageRequest,
     ) -> Result<FoundPage, ApiError> {
-        let query = query.after_page(page.after).readable_by(self.reader, &self.queues);
-        let found =
-            self.context.store.search_index().find_index_matches(&query, page.limit + 1).await;
-        let mut matches = found.map_err(store_error_to_api_error)?;
+        let mut matches = Vec::new();
+        for query in queries {
+            let query = query.after_page(page.after).readable_by(self.reader, &self.queues);
+            let found =
+                self.context.store.search_index().find_index_matches(&query, page.limit + 1).await;
+            matches.extend(found.map_err(store_error_to_api_error)?);
+        }
+        matches.sort_by_key(|found| Reverse((found.position, found.conversation)));
+        matches.dedup_by_key(|found| found.conversation);
+
         let has_more = matches.len() > page.limit as usize;
         matches.truncate(page.limit as usize);
         let mut summaries = Vec::new();
@@ -143,7 +180,7 @@ impl<'r> HitReader<'r> {
             let sessions = &self.context.sessions;
             let page = sessions.scan_event_page(conversation, Audience::Internal, after).await?;
             for event in page.events.into_iter().flat_map(|e| event_from_proto(e, Seq::ZERO)) {
-                if let Some(text) = searchable_text(&event.body)
+                if let Some(text) = searchable_text(&event)
                     && !finder.has_best_excerpt()
                 {
                     finder.consider_text(text);

@@ -55,7 +55,9 @@ impl Search for SearchService {
             query = query.of_person(visitors, addresses);
         }
 
-        let mut found = hit_reader.find_page(query, page).await?;
+        let mut queries = vec![query];
+        queries.extend(hit_reader.build_query_by_record_name(&filter).await?);
+        let mut found = hit_reader.find_page(queries, page).await?;
         hit_reader.apply_visible_names(&mut found.summaries).await?;
         let mut hits = hit_reader.build_hits(&found.summaries, &filter.text).await?;
         if let Some((visitors, _)) = &filter.customer {

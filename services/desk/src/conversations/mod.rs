@@ -1,6 +1,7 @@
 //! Creates a conversation for a customer: from a form, or with a first message of the staff. An
 //! address alone must never lead a form into the record of the address's owner.
 
+mod first_files;
 #[cfg(test)]
 pub(crate) mod tests;
 
@@ -10,6 +11,7 @@ use crate::customers::{
 };
 use crate::error::DeskError;
 use crate::feature::Feature;
+use first_files::{return_draft_files, take_draft_files};
 use frontdesk_core::addresses::ClaimedAddress;
 use frontdesk_core::conversation::{
     Command, ContactDetails, EMAIL_ATTRIBUTE, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
@@ -103,13 +105,14 @@ async fn start_conversation(
     let client_msg_id = "first-message".parse()?;
     let text = request.text.as_str().into();
     start.customer = signed_in;
+    let attachments = take_draft_files(call, conversation, &request.attachment_ids).await?;
 
     let command = if request.kind() == FirstMessageKind::Form {
         let to_contact = |email| ContactDetails { email, phone: "".into(), text: "".into() };
         Command::ReceiveMessage(Box::new(ReceivedMessage {
             client_msg_id,
             text,
-            attachments: Vec::new(),
+            attachments,
             origin: MessageOrigin {
                 channel: "form".into(),
                 external_id: "".into(),
@@ -124,15 +127,23 @@ async fn start_conversation(
     } else {
         start.first_message = Some((client_msg_id, text));
         start.attributes.extend(address.map(|address| (EMAIL_ATTRIBUTE.into(), address)));
-        Command::WriteFirst(Box::new(StaffOpening { author: call.caller.to_participant(), start }))
+        Command::WriteFirst(Box::new(StaffOpening {
+            author: call.caller.to_participant(),
+            start,
+            attachments,
+        }))
     };
 
     let site = site.id.clone();
     let role = UserRole::Visitor;
     let id = id.as_uuid();
     let origin = Origin::Client(Principal { site, role, id, name: name.into(), is_bot: false });
-    call.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await?;
-    Ok(())
+    let started =
+        call.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await;
+    if started.as_ref().is_err_and(|error| !error.is_retryable()) {
+        return_draft_files(call, conversation).await?;
+    }
+    Ok(started.map(drop)?)
 }
 
 async fn choose_visitor(

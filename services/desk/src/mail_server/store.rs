@@ -20,7 +20,7 @@ const KEPT_EMAILS: u32 = 1_000;
 const MAX_SOURCE_BYTES_OF_SITE: u64 = 256 << 20;
 /// They fit into one page of an export.
 const MAX_EXPORTED_EMAILS: usize = 200;
-const ROBOT_REASONS: [&str; 3] = ["bounce", "own_email", "automatic_reply"];
+const ROBOT_REASONS: [&str; 4] = ["bounce", "own_email", "automatic_reply", "spam"];
 const SELECT_EMAILS: &str = "SELECT email FROM kept_out_emails WHERE site = $1 AND received_at > 0";
 const NEWEST_FIRST: &str = "ORDER BY received_at DESC, id";
 

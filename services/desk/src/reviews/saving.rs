@@ -32,8 +32,9 @@ struct ReviewableParts {
 
 fn has_content(event: &Event) -> bool {
     match &event.body {
-        EventBody::Message { text, attachments, .. } => !text.is_empty() || !attachments.is_empty(),
-        EventBody::Note { text, .. } | EventBody::Whisper { text, .. } => !text.is_empty(),
+        EventBody::Message { text, attachments, .. }
+        | EventBody::Note { text, attachments, .. } => !text.is_empty() || !attachments.is_empty(),
+        EventBody::Whisper { text, .. } => !text.is_empty(),
         _ => false,
     }
 }

@@ -123,7 +123,10 @@ impl VisitorDataService {
                 (Audience::Internal, v1::Message { attachments, ..Default::default() })
             }
             Some(Body::Rated(_) | Body::ContactProvided(_)) => (Audience::Public, <_>::default()),
-            Some(Body::Note(_) | Body::Whisper(_)) => (Audience::Internal, <_>::default()),
+            Some(Body::Note(v1::Note { attachments, .. })) => {
+                (Audience::Internal, v1::Message { attachments, ..Default::default() })
+            }
+            Some(Body::Whisper(_)) => (Audience::Internal, <_>::default()),
             _ => return Err(DeskError::NotFound("message")),
         };
         let has_copy = message.answer.is_some() && matches!(bodies.next(), Some(Body::Rated(_)));

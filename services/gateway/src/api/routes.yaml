@@ -71,6 +71,7 @@ paths:
   /v1/conversations/{id}/attachments:
     post:
       summary: Uploads a file to an open conversation
+      description: With the id `new`, the staff uploads a file for CreateConversation.
       security: &bearer [{bearer: []}]
       parameters:
         - name: X-File-Name

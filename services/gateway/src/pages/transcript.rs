@@ -17,6 +17,7 @@ use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use frontdesk_core::audit::AuditAction;
+use frontdesk_core::conversation::NOTE_EDITED_ACTIVITY;
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Requester;
@@ -254,18 +255,27 @@ fn write_event_as_text(
     match &event.body {
         Some(EventBody::Message(m)) => {
             write!(out, "{author}: {}", message_text(m, event.by.as_ref()))?;
-            for file in &m.attachments {
-                write!(out, " [{}, {} bytes]", file.name, file.size)?;
-            }
-            writeln!(out)
+            writeln!(out, "{}", describe_files(&m.attachments))
         }
-        Some(EventBody::Note(n)) => writeln!(out, "{author} (note): {}", markdown_to_text(&n.text)),
+        Some(EventBody::Note(n)) => {
+            write!(out, "{author} (note): {}", markdown_to_text(&n.text))?;
+            writeln!(out, "{}", describe_files(&n.attachments))
+        }
+        Some(EventBody::Activity(edit)) if edit.kind == NOTE_EDITED_ACTIVITY => {
+            let text = edit.data.get("words").map_or("", String::as_str);
+            writeln!(out, "{author} (edited note): {}", markdown_to_text(text))
+        }
         Some(EventBody::Whisper(w)) => {
             writeln!(out, "{author} (whisper): {}", markdown_to_text(&w.text))
         }
         Some(body) => writeln!(out, "* {}", describe_event(body, author)),
         None => writeln!(out, "*"),
     }
+}
+
+fn describe_files(files: &[v1::Attachment]) -> String {
+    Vec::from_iter(files.iter().map(|file| format!(" [{}, {} bytes]", file.name, file.size)))
+        .concat()
 }
 
 /// The text of a message. An empty message can only be an erased one.

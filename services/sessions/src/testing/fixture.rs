@@ -203,7 +203,12 @@ pub(crate) fn message_command(key: &str) -> Command {
 }
 
 pub(crate) fn note_command(key: &str) -> Command {
-    Command::Note { client_msg_id: key.parse().unwrap(), text: "psst".into(), mentions: vec![] }
+    Command::Note {
+        client_msg_id: key.parse().unwrap(),
+        text: "psst".into(),
+        mentions: vec![],
+        attachments: vec![],
+    }
 }
 
 pub(crate) fn history_query(

@@ -11,6 +11,7 @@ const READ_CONVERSATIONS: &str =
     "GetConversation ListEvents ListConversations ListViews ListAlerts ListReviews";
 const WRITE_CONVERSATIONS: &str = "CreateConversation CreateMessage ResendMessage \
     ScheduleReply SendScheduledReply CancelScheduledReply CreateNote UpdateConversation \
+    MarkSpam MarkUnread UpdateNote \
     PickConversation AssignConversation UnassignConversation SnoozeConversation \
     MergeConversations UnmergeConversations SplitConversation ForwardConversation ChangeCustomer \
     ResolveConversation ReopenConversation BatchUpdateConversations CreateView UpdateView DeleteView";
@@ -52,7 +53,7 @@ fn few_methods_are_open_to_agents_and_their_bots() {
     assert_only(sending, |method| method.rules.scope() == ApiKeyScope::Send);
     let own = "ChangeOwnProfile ChangeOwnPassword ListOwnSignIns EndOwnSignIn GetOwnTwoFactor \
                SetUpOwnTwoFactor RemoveOwnTwoFactor EnsurePushKey SetOwnPushSubscription \
-               SendTestPush \
+               SendTestPush ListOwnCannedReplies SetOwnCannedReply DeleteOwnCannedReply \
                DeleteOwnPushSubscription SetOnCall GetOwnEmailSignature SetOwnEmailSignature \
                SetEmailCopies OfferCall GetCallRelay";
     let all = format!(
@@ -79,7 +80,7 @@ fn site_wide_scopes_open_only_their_own_methods() {
         (ApiKeyScope::ConversationsRead, &*format!("{READ_CONVERSATIONS} {supervising}")),
         (
             ApiKeyScope::ConversationsWrite,
-            &*format!("{WRITE_CONVERSATIONS} SortQuestion SetReview"),
+            &*format!("{WRITE_CONVERSATIONS} SortQuestion SetReview RenameTag"),
         ),
         (ApiKeyScope::CustomersRead, READ_CUSTOMERS),
         (ApiKeyScope::CustomersWrite, WRITE_CUSTOMERS),

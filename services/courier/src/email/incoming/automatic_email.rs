@@ -1,4 +1,4 @@
-//! Recognises the mails of robots (RFC 3834) and reports about deliveries (RFC 3464).
+//! Recognises emails of robots (RFC 3834), reports about deliveries (RFC 3464), and flagged spam.
 
 use super::email_headers::EmailHeaders;
 
@@ -15,6 +15,8 @@ const REPLY_SUBJECTS: [&str; 6] = [
 ];
 const REPORT_SUBJECTS: [&str; 8] =
     ["deliver", "returned", "failure", "unzustellbar", "non remis", "entregar", "退信", "未送达"];
+const SPAM_FIELDS: [&str; 3] = ["x-spam-flag", "x-spam-status", "x-spam"];
+const MIN_EXCHANGE_SPAM_LEVEL: u8 = 5;
 const DELAY_PHRASES: [&str; 6] = [
     "delayed",
     "warning only",
@@ -84,6 +86,15 @@ pub(super) fn classify_email_author(
     }
 }
 
+/// The verdict of SpamAssassin, Rspamd or Exchange. Any "yes" counts, because a sender can add a "no".
+pub(super) fn is_flagged_as_spam(headers: &EmailHeaders) -> bool {
+    let says_yes =
+        |value: &str| matches!(first_word(value).split([',', ' ']).next(), Some("yes" | "true"));
+    let mut levels = headers.values_of("x-ms-exchange-organization-scl");
+    SPAM_FIELDS.into_iter().any(|name| headers.values_of(name).any(says_yes))
+        || levels.any(|level| level.parse().is_ok_and(|level: u8| level >= MIN_EXCHANGE_SPAM_LEVEL))
+}
+
 /// The rest of a subject may repeat ours.
 fn subject_prefix(subject: &str) -> String {
     subject.split([':', '：']).next().unwrap_or_default().to_lowercase()
@@ -114,6 +125,20 @@ pub(super) fn find_permanent_failure(report: &str, subject: &str, text: &str) ->
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn spam_is_recognised_by_the_servers_verdict() {
+        for (fields, expected) in [
+            ("X-Spam-Flag: NO\nX-Spam-Flag: YES", true),
+            ("X-Spam-Status: Yes, score=9.1", true),
+            ("X-Spam-Status: No, tests=BAYES_00", false),
+            ("X-MS-Exchange-Organization-SCL: 5", true),
+            ("X-MS-Exchange-Organization-SCL: -1", false),
+        ] {
+            let headers = fields.lines().filter_map(|line| line.split_once(':')).collect();
+            assert_eq!(is_flagged_as_spam(&headers), expected, "{fields}");
+        }
+    }
 
     #[test]
     fn robots_are_recognised_by_their_headers() {

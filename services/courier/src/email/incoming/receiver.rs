@@ -3,9 +3,9 @@
 //!
 //! After an error, the same mail may be received again. A refusal is a receipt and is final.
 
-use super::automatic_email::EmailAuthor;
+use super::automatic_email::{EmailAuthor, is_flagged_as_spam};
 use super::correspondents::is_own_address;
-use super::kept_out::{BLOCKED, NO_SENDER};
+use super::kept_out::{BLOCKED, NO_SENDER, SPAM};
 use super::parsed_email::{ParsedEmail, parse_email};
 use super::store::IncomingEmailRecord;
 use super::thread_search::FoundThread;
@@ -231,6 +231,10 @@ impl EmailReceiver {
         if email.author == EmailAuthor::AutomaticReply {
             self.record_rejection(email, answered, EmailProblem::AutomaticReply).await?;
             return Ok(EmailReceipt::Robot);
+        }
+        // A reply to our own email is wanted, whatever the filter has guessed.
+        if answered.is_none() && is_flagged_as_spam(&email.headers) {
+            return Ok(rejection(SPAM));
         }
         self.receive_from_sender(site, email, threads, file_need).await
     }

@@ -91,7 +91,11 @@ fn unread_answers_of_ten_minutes_become_one_email_without_notes() {
     let first = chat.write_at(Agent, 200);
     let client_msg_id = "n".parse().unwrap();
     let text = "psst".into();
-    chat.append_event(Agent, EventBody::Note { client_msg_id, text, mentions: vec![] }, 210);
+    chat.append_event(
+        Agent,
+        EventBody::Note { client_msg_id, text, mentions: vec![], attachments: vec![] },
+        210,
+    );
     let second = chat.write_at(Agent, 800);
     let late = chat.write_at(Agent, 801);
     let expected = [(first, second, at_second(800)), (late, late, at_second(1_401))];

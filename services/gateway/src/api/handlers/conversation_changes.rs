@@ -51,6 +51,8 @@ pub(super) fn add_handlers(Handlers { signed_in, .. }: &mut Handlers) {
         Unassign(UnassignConversationRequest),
         Snooze(SnoozeConversationRequest),
         Resolve(ResolveConversationRequest),
+        MarkSpam(MarkSpamRequest),
+        MarkUnread(MarkUnreadRequest),
         Reopen(ReopenConversationRequest)
     );
 
@@ -63,6 +65,7 @@ pub(super) fn add_handlers(Handlers { signed_in, .. }: &mut Handlers) {
     });
     signed_in.add(resend_message);
     signed_in.add(create_note);
+    signed_in.add(update_note);
     signed_in.add(set_email_copies);
 }
 
@@ -113,6 +116,7 @@ async fn change_several(
 fn with_seen_seq(mut change: Change, seen_seq: Option<u32>) -> Change {
     match (&mut change, seen_seq) {
         (Change::Resolve(resolve), Some(seq)) => resolve.seen_seq = seq,
+        (Change::MarkSpam(spam), Some(seq)) => spam.seen_seq = seq,
         (Change::Snooze(snooze), Some(seq)) => snooze.seen_seq = seq,
         _ => {}
     }
@@ -140,6 +144,8 @@ async fn apply_change(call: &Call, id: &str, change: Change) -> Result<(), ApiEr
             ConversationChange::snooze(snooze)
         }
         Change::Resolve(resolve) => ConversationChange::resolve(resolve.seen_seq),
+        Change::MarkSpam(spam) => ConversationChange::mark_spam(spam.seen_seq),
+        Change::MarkUnread(_) => ConversationChange::mark_unread(),
         Change::Reopen(_) => ConversationChange::reopen(),
     };
 
@@ -245,11 +251,46 @@ async fn create_note(call: Call, request: v1::CreateNoteRequest) -> Result<v1::S
     let client_msg_id = message_id(&request.request_id)?;
     let mentions = call.as_editor().admit_note(id, &request.mention_agent_ids).await?;
     let text = request.text.as_str().into();
-    let note = Command::Note { client_msg_id, text, mentions: mentions.clone() };
-    let sent = submit_for_sent(&call, id, note).await?;
-    check_repetition(&call, &sent, Audience::Internal, &request.text, &[]).await?;
+
+    let (files, attachments) =
+        MessageFiles::mark_all_or_none(&call.deps, call.site(), id, &request.attachment_ids)
+            .await?;
+    let note = Command::Note { client_msg_id, text, mentions: mentions.clone(), attachments };
+    let sent = submit_for_sent(&call, id, note).await;
+    files.mark_by_answer(&call.deps, sent.as_ref().err()).await;
+
+    let sent = sent?;
+    check_repetition(&call, &sent, Audience::Internal, &request.text, &request.attachment_ids)
+        .await?;
     notify_mentioned_agents(&call, call.caller(), &mentions, &sent, &request.text);
     Ok(sent)
+}
+
+async fn update_note(
+    call: Call,
+    request: v1::UpdateNoteRequest,
+) -> Result<v1::UpdateNoteResponse, ApiError> {
+    let v1::UpdateNoteRequest { conversation_id, seq, text } = request;
+    let id = conversation_id.parse()?;
+    admit_change(&call, id).await?;
+    if text.trim().is_empty() || text.len() > MAX_TEXT_BYTES {
+        return Err(ApiError::invalid_field("text", "must have 1 byte to 32 KiB"));
+    }
+
+    let own_id = call.caller().id.to_string();
+    let page = read_events(&call, id, seq.saturating_sub(1), 1).await?;
+    let is_own_note = page.into_iter().filter_map(|push| push.event).any(|event| {
+        event.seq == seq
+            && matches!(event.body, Some(v1::event::Body::Note(_)))
+            && event.by.is_some_and(|by| by.id == own_id)
+    });
+    if !is_own_note {
+        return Err(ApiError::NotFound("note".into()));
+    }
+
+    let edit = Activity::for_note_edit(Seq::new(seq), Uuid::now_v7(), &text);
+    submit_command(&call, id, Command::RecordActivity(Box::new(edit))).await?;
+    Ok(v1::UpdateNoteResponse {})
 }
 
 async fn set_email_copies(
@@ -300,7 +341,7 @@ pub(super) async fn check_repetition(
             (first.text, first.attachments)
         }
         Some(v1::event::Body::Note(first)) if audience == Audience::Internal => {
-            (first.text, Vec::new())
+            (first.text, first.attachments)
         }
         _ => return Err(conflict()),
     };

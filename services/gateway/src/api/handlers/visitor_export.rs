@@ -90,10 +90,16 @@ async fn send_conversation_pages(
     }
     send(pages, ExportCustomerPage { conversation: Some(state), ..Default::default() }).await?;
 
+    let mut files_of_notes = Vec::new();
     let mut next_page = Some(Seq::ZERO);
     while let Some(after) = next_page {
         let call = shared.deps.sessions.scan_event_page(summary.id, Audience::Internal, after);
         let mut page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        for event in &page.events {
+            if let Some(v1::event::Body::Note(note)) = &event.body {
+                files_of_notes.extend(note.attachments.iter().map(|file| file.id.clone()));
+            }
+        }
         page.events.retain(|event| with_notes || is_customers_data(event));
         for events in page.events.chunks(EVENTS_PER_PAGE) {
             send(pages, ExportCustomerPage { events: events.to_vec(), ..Default::default() })
@@ -105,7 +111,8 @@ async fn send_conversation_pages(
     let filter = AttachmentFilter::InConversation(summary.id);
     let files = shared.deps.desk.list_attachment_records(&summary.site, filter);
     for file in with_deadline(CALL_DEADLINE, "desk", files).await? {
-        if file.state.is_available() {
+        let is_withheld = !with_notes && files_of_notes.contains(&file.id.to_string());
+        if file.state.is_available() && !is_withheld {
             send_file_pages(shared, file, pages).await?;
         }
     }

@@ -35,6 +35,15 @@ impl ConversationChange {
         Self::new(Command::Resolve { seen_seq }, AuditAction::RESOLVE)
     }
 
+    pub(crate) fn mark_spam(seen_seq: u32) -> Self {
+        let seen_seq = (seen_seq != 0).then_some(Seq::new(seen_seq));
+        Self::new(Command::MarkSpam { seen_seq }, AuditAction::MARK_SPAM)
+    }
+
+    pub(crate) fn mark_unread() -> Self {
+        Self::new(Command::MarkUnread, AuditAction::MARK_UNREAD)
+    }
+
     pub(crate) fn snooze(request: SnoozeRequest) -> Self {
         Self::new(Command::Snooze(request), AuditAction::SNOOZE)
     }

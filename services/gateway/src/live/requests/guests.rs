@@ -2,6 +2,7 @@
 //! invitations, mentions, joining and leaving.
 
 use super::conversation_editor::ConversationEditor;
+use super::message_files::MessageFiles;
 use super::{
     RequestAnswer, RequestExecution, RequestResult, agent_lookup, common, submit_and_answer_done,
     submit_command, submit_for_sent, supervisor,
@@ -137,8 +138,14 @@ pub(super) fn add_private_note(client: &Arc<ConnectedClient>, r: v1::AddNote) ->
     let id: ConversationId = r.conversation_id.parse()?;
     let client_msg_id: ClientMsgId = r.client_msg_id.parse()?;
     let text: Arc<str> = r.text.into();
-    if r.mention_agent_ids.is_empty() && client.require_supervisor().is_err() {
-        let note = Command::Note { client_msg_id: client_msg_id.clone(), text, mentions: vec![] };
+    let is_plain = r.mention_agent_ids.is_empty() && r.attachment_ids.is_empty();
+    if is_plain && client.require_supervisor().is_err() {
+        let note = Command::Note {
+            client_msg_id: client_msg_id.clone(),
+            text,
+            mentions: vec![],
+            attachments: vec![],
+        };
         return Ok(RequestExecution::Concurrent(submit_for_sent(client, id, client_msg_id, note)));
     }
 
@@ -147,18 +154,26 @@ pub(super) fn add_private_note(client: &Arc<ConnectedClient>, r: v1::AddNote) ->
     Ok(RequestExecution::ordered_start(async move {
         let editor = ConversationEditor::of_client(&client);
         let mentions = editor.admit_note(id, &r.mention_agent_ids).await?;
+        let site = &client.principal().site;
+        let (files, attachments) =
+            MessageFiles::mark_all_or_none(&client.shared.deps, site, id, &r.attachment_ids)
+                .await?;
+
         let note = Command::Note {
             client_msg_id: client_msg_id.clone(),
             text: text.clone(),
             mentions: mentions.clone(),
+            attachments,
         };
         let answer = submit_for_sent(&client, id, client_msg_id, note);
-        let notify = move |answer: &RequestAnswer| {
-            if let Ok(Some(Frame::Sent(sent))) = answer {
+        let finish = move |answer: RequestAnswer| async move {
+            files.mark_by_answer(&client.shared.deps, answer.as_ref().err()).await;
+            if let Ok(Some(Frame::Sent(sent))) = &answer {
                 notify_mentioned_agents(&client.shared, client.principal(), &mentions, sent, &text);
             }
+            answer
         };
-        Ok(answer.inspect(notify).boxed())
+        Ok(answer.then(finish).boxed())
     }))
 }
 

@@ -13,6 +13,21 @@ use frontdesk_rpc::{ApiError, AttachmentRecord, AttachmentState};
 pub(crate) struct MessageFiles(Vec<AttachmentRecord>);
 
 impl MessageFiles {
+    /// Like `mark_as_sending`, but a failure leaves no file marked.
+    pub(crate) async fn mark_all_or_none(
+        deps: &GatewayDeps,
+        site: &SiteId,
+        conversation: ConversationId,
+        attachment_ids: &[String],
+    ) -> Result<(Self, Vec<Attachment>), ApiError> {
+        let mut files = Self::default();
+        let marked = files.mark_as_sending(deps, site, conversation, attachment_ids).await;
+        if marked.is_err() {
+            files.mark_as_unsent(deps).await;
+        }
+        Ok((files, marked?))
+    }
+
     /// Returns the files, which must have been uploaded to the same conversation.
     pub(crate) async fn mark_as_sending(
         &mut self,
@@ -45,13 +60,7 @@ impl MessageFiles {
             self.0.push(record);
         }
 
-        let to_attachment = |record: &AttachmentRecord| Attachment {
-            id: record.id,
-            name: record.file_name.as_str().into(),
-            media_type: record.media_type.as_str().into(),
-            size: record.size_bytes,
-        };
-        Ok(self.0.iter().map(to_attachment).collect())
+        Ok(self.0.iter().map(AttachmentRecord::to_attachment).collect())
     }
 
     /// Call this when a submitted message has its answer.

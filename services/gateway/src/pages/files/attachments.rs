@@ -16,6 +16,7 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use frontdesk_core::audit::AuditAction;
+use frontdesk_core::files::draft_conversation_id;
 use frontdesk_core::files::file_name::clean_file_name;
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId};
@@ -36,7 +37,8 @@ pub(crate) async fn serve_attachment_upload(
 ) -> Result<Response, HttpError> {
     let (principal, scope) =
         authenticate_participant(&shared, peer, &headers, ApiKeyScope::Send).await?;
-    let conversation: ConversationId = id.parse()?;
+    let conversation: ConversationId =
+        if id == "new" { draft_conversation_id(&principal) } else { id.parse()? };
     scope.check_conversation(conversation)?;
     check_conversation_open(&shared, &principal, conversation).await?;
     let name = parse_file_name(&headers)?;

@@ -12,8 +12,9 @@ use crate::pages::PagesState;
 use crate::pages::files::upload_body::{UploadBody, unfinished_upload_error};
 use axum::http::StatusCode;
 use frontdesk_core::conversation::ConversationPhase;
+use frontdesk_core::files::draft_conversation_id;
 use frontdesk_core::ids::{AttachmentId, ConversationId};
-use frontdesk_core::principal::Principal;
+use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::site::UNSENT_ATTACHMENT_LIFETIME;
 use frontdesk_rpc::{ApiError, AttachmentRecord, AttachmentState};
 use frontdesk_telemetry::traces;
@@ -179,12 +180,17 @@ fn warn_if_not_removed(record: &AttachmentRecord, removal: Result<(), ApiError>)
     }
 }
 
-/// Only participants may add files, and only while the conversation is open.
+/// Only participants may add files, and only while the conversation is open. The staff may also
+/// upload files for a new one.
 pub(crate) async fn check_conversation_open(
     shared: &PagesState,
     principal: &Principal,
     id: ConversationId,
 ) -> Result<(), ApiError> {
+    if principal.role != UserRole::Visitor && id == draft_conversation_id(principal) {
+        return Ok(());
+    }
+
     let summary = load_readable_summary(&shared.deps, principal, id).await?;
     match summary.phase {
         ConversationPhase::Resolved { .. } => {

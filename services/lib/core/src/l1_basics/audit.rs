@@ -66,6 +66,8 @@ impl AuditAction {
     pub const REJECTED_SIGN_IN: Self = Self::new("rejected_sign_in");
     pub const RESOLVE: Self = Self::new("resolve");
     pub const ADD_NOTE: Self = Self::new("add_note");
+    pub const MARK_SPAM: Self = Self::new("mark_spam");
+    pub const MARK_UNREAD: Self = Self::new("mark_unread");
     pub const SNOOZE: Self = Self::new("snooze");
     pub const REOPEN: Self = Self::new("reopen");
     pub const INVITE: Self = Self::new("invite");

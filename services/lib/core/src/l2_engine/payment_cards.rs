@@ -143,7 +143,7 @@ impl Command {
             Self::Answer { answer, .. } => {
                 [&mut answer.value, &mut answer.comment].into_iter().for_each(mask_card_numbers);
             }
-            Self::RecordActivity(activity) if activity.spoken_words().is_some() => {
+            Self::RecordActivity(activity) if activity.personal_words().is_some() => {
                 mask_card_numbers(&mut activity.text);
                 activity.data.get_mut("words").into_iter().for_each(mask_card_numbers);
             }

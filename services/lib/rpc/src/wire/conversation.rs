@@ -120,6 +120,7 @@ wire_oneof!(AutomationStep in automation_step {
 });
 wire_oneof!(VisitorConnection in visitor_connection { Connected, Disconnected { since } });
 wire_struct!(TicketState {
+    unread_mark,
     import,
     link_history,
     has_met_targets,

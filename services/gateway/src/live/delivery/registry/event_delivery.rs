@@ -7,7 +7,7 @@ use crate::live::frames::outbox::{FollowSignal, FrameDurability, PushOutcome};
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Principal, UserRole};
-use frontdesk_proto::convert::{ReadAccessChange, disguise_discard};
+use frontdesk_proto::convert::{ReadAccessChange, disguise_outcome};
 use frontdesk_telemetry::traces::{self, Span};
 use std::cell::RefCell;
 
@@ -50,7 +50,7 @@ impl ReaderRegistry {
             return result;
         };
 
-        let disguised = disguise_discard(live_event.encoded_event);
+        let disguised = disguise_outcome(live_event.encoded_event);
         EVENT_ENCODE_BUFFER.with_borrow_mut(|scratch| {
             let mut shared = SharedEventEncoder::new(live_event.encoded_event, scratch);
             topic.followers.retain_mut(|s| {

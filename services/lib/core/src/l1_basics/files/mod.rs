@@ -2,3 +2,13 @@
 
 pub mod file_name;
 pub mod file_type;
+
+use crate::ids::ConversationId;
+use crate::principal::Principal;
+use crate::visitor_ids::derive_uuid;
+
+/// Holds the files for a conversation that this person has yet to create. No visitor can start a
+/// conversation with this id, because it is no UUIDv7.
+pub fn draft_conversation_id(uploader: &Principal) -> ConversationId {
+    ConversationId::from_uuid(derive_uuid(&format!("draft files/{}", uploader.id)))
+}

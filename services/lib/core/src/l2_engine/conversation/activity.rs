@@ -2,6 +2,7 @@
 //! its kind, so a new kind needs no code here.
 
 use super::automation::assistant_reply::ASSISTANT_ACTIVITIES;
+use super::event::EventBody;
 use super::state::Conversation;
 use crate::ids::{AttachmentId, ClientMsgId, Seq};
 use crate::principal::Audience;
@@ -9,6 +10,7 @@ use crate::text::cut_to_bytes;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use uuid::Uuid;
 
 pub const VISITED_PAGES_ACTIVITY: &str = "visited_pages";
 /// For one conversation.
@@ -16,6 +18,9 @@ const MAX_PAGE_ACTIVITIES: u8 = 100;
 
 pub const DELIVERY_ACTIVITY: &str = "delivery";
 pub(crate) const TRANSCRIPT_ACTIVITY: &str = "transcript_requested";
+
+const MARKED_UNREAD: &str = "marked_unread";
+pub const NOTE_EDITED_ACTIVITY: &str = "note_edited";
 
 const TRANSCRIPTION: &str = "transcription";
 /// About eight minutes of speech.
@@ -58,6 +63,22 @@ impl Activity {
         (&*self.kind == TRANSCRIPTION).then(|| self.value("words"))
     }
 
+    pub fn for_note_edit(note: Seq, edit: Uuid, text: &str) -> Self {
+        let seq = note.get().to_string();
+        let id = format!("of:{seq}:{edit}").parse().expect("it has at most 50 bytes");
+        let data = [("seq", seq.as_str()), ("words", text)];
+        Self::for_staff(id, NOTE_EDITED_ACTIVITY, &data, "A note was edited")
+    }
+
+    /// The words of a person: those in a recording, or the new text of a note.
+    pub fn personal_words(&self) -> Option<&str> {
+        matches!(&*self.kind, TRANSCRIPTION | NOTE_EDITED_ACTIVITY).then(|| self.value("words"))
+    }
+
+    pub(super) fn marks_unread(&self) -> bool {
+        &*self.kind == MARKED_UNREAD
+    }
+
     /// An activity with the id `of:SEQ:…` has content of that message, and is removed with it.
     pub fn source_message(&self) -> Option<Seq> {
         self.id.as_str().strip_prefix("of:")?.split_once(':')?.0.parse().ok().map(Seq::new)
@@ -70,6 +91,17 @@ impl Activity {
 }
 
 impl Conversation {
+    /// A read cursor never moves back, so the mark is an event beyond it.
+    pub(super) fn events_for_unread_mark(&self) -> Vec<EventBody> {
+        if self.ticket.unread_mark > Some(self.agent_read_seq) {
+            return vec![];
+        }
+
+        let id = self.next_rule_message_id();
+        let mark = Activity::for_staff(id, MARKED_UNREAD, &[], "Marked as unread");
+        vec![EventBody::Activity(Box::new(mark))]
+    }
+
     /// A conversation in the inbox may stay open for weeks, and must not follow its visitor so long.
     pub(super) fn ignores_pages_in(&self, activity: &Activity) -> bool {
         activity.lists_visited_pages()

@@ -163,6 +163,8 @@ pub enum Command {
         text: Arc<str>,
         /// Mentioned agents. The gateway has checked that they exist.
         mentions: Vec<Participant>,
+        /// As in `Send`.
+        attachments: Vec<Attachment>,
     },
     /// Supervisors only.
     Whisper {
@@ -189,6 +191,13 @@ pub enum Command {
     },
     /// From the gateway, after the staff has blocked the visitor.
     ResolveBlocked,
+    /// Staff only. Resolves this conversation, and affects no other.
+    MarkSpam {
+        /// As in `Resolve`.
+        seen_seq: Option<Seq>,
+    },
+    /// Staff only. Lasts until the next `MarkRead` of the staff.
+    MarkUnread,
     /// The visitor makes the conversation live. The staff moves it to the inbox.
     Reopen,
     /// Visitors only.
@@ -345,6 +354,7 @@ impl Command {
             Self::Send { seen_seq, .. }
             | Self::ScheduleReply { seen_seq, .. }
             | Self::RunMacro { seen_seq, .. }
+            | Self::MarkSpam { seen_seq }
             | Self::Resolve { seen_seq } => *seen_seq,
             Self::Snooze(request) => request.seen_seq,
             _ => None,

@@ -132,7 +132,7 @@ impl Conversation {
     fn length_limit_forbids_command(&self, origin: &Origin, command: &Command) -> bool {
         self.head_seq.get() >= MAX_CONVERSATION_EVENTS
             && matches!(origin, Origin::Client(_))
-            && !matches!(command, Command::Resolve { .. })
+            && !matches!(command, Command::Resolve { .. } | Command::MarkSpam { .. })
     }
 
     fn events_for_command(
@@ -172,13 +172,15 @@ impl Conversation {
             Command::ReplyAsAssistant { turn, reply } => {
                 self.events_for_assistant_reply(*turn, reply, now)
             }
-            Command::Note { client_msg_id, text, mentions } => {
-                self.events_for_note(client_msg_id, text, mentions)?
+            Command::Note { client_msg_id, text, mentions, attachments } => {
+                self.events_for_note(client_msg_id, text, mentions, attachments)?
             }
             Command::Whisper { client_msg_id, text } => {
                 self.events_for_whisper(client_msg_id, text)?
             }
             Command::MarkRead { seq } => self.check_read_seq(by, *seq)?,
+            Command::MarkUnread => self.events_for_unread_mark(),
+            Command::MarkSpam { .. } => self.events_for_spam()?,
             Command::Typing { .. } => vec![],
             Command::Resolve { .. } if by.id == self.visitor.id => {
                 self.events_for_close(Closer::Customer)

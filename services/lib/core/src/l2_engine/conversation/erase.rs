@@ -144,7 +144,11 @@ impl Event {
                     part.erase_texts();
                 }
             }
-            EventBody::Note { text, .. } | EventBody::Whisper { text, .. } => *text = empty_text(),
+            EventBody::Note { text, attachments, .. } => {
+                *text = empty_text();
+                attachments.clear();
+            }
+            EventBody::Whisper { text, .. } => *text = empty_text(),
             EventBody::OfferEnded { reason, .. } => *reason = empty_text(),
             EventBody::Transferred { note, .. } | EventBody::AgentInvited { note, .. } => {
                 *note = empty_text()

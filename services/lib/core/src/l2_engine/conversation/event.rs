@@ -152,8 +152,9 @@ pub enum EventBody {
     /// A note that only staff can see.
     Note {
         client_msg_id: ClientMsgId,
-        /// Not empty.
+        /// May be empty only with attachments.
         text: Arc<str>,
+        attachments: Vec<Attachment>,
         /// Mentioned agents. They may read the conversation from now on.
         mentions: Vec<Participant>,
     },

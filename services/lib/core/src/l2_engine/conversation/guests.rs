@@ -2,7 +2,7 @@
 //! guests. A guest uses no slot of its capacity and is never the assigned agent.
 
 use super::command::CommandError;
-use super::event::{Event, EventBody};
+use super::event::{Attachment, Event, EventBody};
 use super::input_checks::check_message_content;
 use super::state::{Conversation, ConversationPhase};
 use crate::ids::{AgentId, ClientMsgId, Seq};
@@ -276,8 +276,9 @@ impl Conversation {
         id: &ClientMsgId,
         text: &Arc<str>,
         mentions: &[Participant],
+        attachments: &[Attachment],
     ) -> Result<Vec<EventBody>, CommandError> {
-        check_message_content(text, &[])?;
+        check_message_content(text, attachments)?;
         if mentions.len() > MAX_MENTIONS {
             return Err(CommandError::Invalid("more than 16 mentions"));
         }
@@ -287,7 +288,12 @@ impl Conversation {
         let mut mentions = mentions.to_vec();
         mentions.sort_by_key(|mentioned| mentioned.id);
         mentions.dedup_by_key(|mentioned| mentioned.id);
-        Ok(vec![EventBody::Note { client_msg_id: id.clone(), text: text.clone(), mentions }])
+        Ok(vec![EventBody::Note {
+            client_msg_id: id.clone(),
+            text: text.clone(),
+            mentions,
+            attachments: attachments.to_vec(),
+        }])
     }
 
     pub(super) fn events_for_whisper(

@@ -46,7 +46,7 @@ mod unserved;
 pub use crate::addresses::SenderCheck;
 pub use crate::protocol_limits::*;
 pub(crate) use activity::TRANSCRIPT_ACTIVITY;
-pub use activity::{Activity, DELIVERY_ACTIVITY, VISITED_PAGES_ACTIVITY};
+pub use activity::{Activity, DELIVERY_ACTIVITY, NOTE_EDITED_ACTIVITY, VISITED_PAGES_ACTIVITY};
 pub use apply_command::AppliedCommand;
 pub use automation::alarm::RaisedAlarm;
 pub use automation::alarm_tracker::{

@@ -110,6 +110,8 @@ impl Conversation {
             }
             Command::Snooze(_)
             | Command::Wake
+            | Command::MarkSpam { .. }
+            | Command::MarkUnread
             | Command::ScheduleReply { .. }
             | Command::SendScheduledReply { .. }
             | Command::CancelScheduledReply { .. }

@@ -229,8 +229,12 @@ impl ConversationSummary {
         }
     }
 
-    /// Whether the staff has neither read nor answered the customer's last message.
+    /// Whether the staff has neither read nor answered the customer's last message, or has marked the
+    /// conversation as unread.
     pub fn is_unread(&self) -> bool {
+        if self.ticket.unread_mark > Some(self.agent_read_seq) {
+            return true;
+        }
         self.request.unanswered_since().is_some()
             && self
                 .last_customer_message

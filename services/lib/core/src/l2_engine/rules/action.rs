@@ -23,7 +23,7 @@ pub enum RuleAction {
     MoveToQueue(QueueId),
     /// Marks the conversation on the supervisor board.
     Notify,
-    /// Sends the visitor a text, by language. `{name}` stands for the visitor's name.
+    /// Sends the visitor a text, by language. `{name}` and `{first_name}` stand for the visitor's name.
     Message(LocalizedText),
     /// Ends the conversation. Only a macro ends one that has an unanswered question.
     Resolve,

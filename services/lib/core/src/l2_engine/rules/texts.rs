@@ -4,6 +4,7 @@ use crate::queue_routes::matches_language;
 use std::sync::Arc;
 
 const NAME_PLACEHOLDER: &str = "{name}";
+const FIRST_NAME_PLACEHOLDER: &str = "{first_name}";
 
 /// By language, English first.
 pub(crate) type BuiltInText = [(&'static str, &'static str); 5];
@@ -28,16 +29,33 @@ pub(crate) fn built_in_text(texts: &BuiltInText, language: &str) -> Arc<str> {
     texts.iter().find(|(tag, _)| matches_language(tag, language)).unwrap_or(&texts[0]).1.into()
 }
 
-/// Replaces `{name}`. Without a name, the comma and space that set it apart are removed too.
+/// Replaces `{name}` and `{first_name}`.
 pub fn fill_in_name(text: &Arc<str>, name: &str) -> Arc<str> {
-    let Some((first_part, rest)) = text.split_once(NAME_PLACEHOLDER) else { return text.clone() };
+    let text = fill_placeholder(text, FIRST_NAME_PLACEHOLDER, first_name_of(name));
+    fill_placeholder(&text, NAME_PLACEHOLDER, name)
+}
+
+/// Reads "Lovelace, Ada" too, and skips titles. Empty for an address or a number.
+fn first_name_of(name: &str) -> &str {
+    let given = match name.split_once(',') {
+        Some((surname, given)) if !surname.trim().contains(' ') => given,
+        _ => name,
+    };
+    let word = given.split([' ', ',']).find(|word| !word.is_empty() && !word.ends_with('.'));
+    word.filter(|word| !word.contains(|c: char| c.is_numeric() || matches!(c, '@' | '{')))
+        .unwrap_or_default()
+}
+
+/// Without a name, the comma and space that set it apart are removed too.
+fn fill_placeholder(text: &Arc<str>, placeholder: &str, name: &str) -> Arc<str> {
+    let Some((first_part, rest)) = text.split_once(placeholder) else { return text.clone() };
     if !name.trim().is_empty() {
-        return text.replace(NAME_PLACEHOLDER, name.trim()).into();
+        return text.replace(placeholder, name.trim()).into();
     }
 
     let is_separator = |c: char| matches!(c, ' ' | ',' | '，');
     let mut filled = first_part.to_owned();
-    for part in rest.split(NAME_PLACEHOLDER) {
+    for part in rest.split(placeholder) {
         filled.truncate(filled.trim_end_matches(is_separator).len());
         if filled.is_empty() {
             let mut letters = part.trim_start_matches(is_separator).chars();
@@ -54,6 +72,18 @@ pub fn fill_in_name(text: &Arc<str>, name: &str) -> Arc<str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn first_name_is_no_title_and_no_address() {
+        let greet = |name| fill_in_name(&"Hi {first_name}!".into(), name);
+
+        for name in ["Ada", "Ada Lovelace", "Dr. Ada King", "Lovelace, Ada", "Ada King, Acme"] {
+            assert_eq!(&*greet(name), "Hi Ada!", "{name}");
+        }
+        for name in ["", "ada@example.com", "+49 30 123"] {
+            assert_eq!(&*greet(name), "Hi!", "{name}");
+        }
+    }
 
     #[test]
     fn text_reads_well_with_and_without_a_name() {

@@ -17,6 +17,7 @@ pub use help_centre::HelpCentreSettings;
 pub use queue::QueueConfig;
 
 use crate::channels::ChannelConfig;
+use crate::conversation::Attachment;
 use crate::email::EmailSettings;
 use crate::format::DataFormat;
 use crate::health::{HealthKind, HealthSubject};
@@ -300,6 +301,17 @@ pub struct AttachmentRecord {
     /// The start of the upload while it is pending, and then its end.
     pub created_at: Timestamp,
     pub state: AttachmentState,
+}
+
+impl AttachmentRecord {
+    pub fn to_attachment(&self) -> Attachment {
+        Attachment {
+            id: self.id,
+            name: self.file_name.as_str().into(),
+            media_type: self.media_type.as_str().into(),
+            size: self.size_bytes,
+        }
+    }
 }
 
 /// A file that no message names is removed after this time.

@@ -2,7 +2,7 @@
 
 use super::query::word_terms;
 use super::term::{Term, TermKind};
-use super::tokenizer::{MinPrefixChars, for_each_indexed_word};
+use super::tokenizer::{MinPrefixChars, for_each_indexed_word, searched_words};
 use crate::addresses::CustomerAddress;
 use crate::customers::CustomerRecord;
 use crate::ids::SiteId;
@@ -26,4 +26,13 @@ pub fn terms_of_customer(site: &SiteId, record: &CustomerRecord) -> BTreeSet<Ter
 
 pub fn terms_of_customer_query(site: &SiteId, query: &str) -> Vec<Term> {
     word_terms(site, TermKind::Name, query)
+}
+
+/// Whether the name alone has all words of the query.
+pub fn name_matches_query(name: &str, query: &str) -> bool {
+    let mut missing = searched_words(query);
+    for_each_indexed_word(name, MinPrefixChars::OF_NAMES, |word, _| {
+        missing.retain(|searched| searched != word);
+    });
+    missing.is_empty()
 }

@@ -45,9 +45,11 @@ pub struct IndexEntry {
 }
 
 /// The text that a person or a bot has written in this event. A question does not count, because
-/// its choices would match every conversation that was asked it.
-pub fn searchable_text(body: &EventBody) -> Option<&str> {
-    match body {
+/// its choices would match every conversation that was asked it. Neither do the articles that the
+/// assistant offers or quotes.
+pub fn searchable_text(event: &Event) -> Option<&str> {
+    match &event.body {
+        _ if event.by.is_assistant() => None,
         EventBody::Message { question: Some(part), .. }
             if matches!(**part, QuestionPart::Ask(_)) =>
         {
@@ -59,7 +61,7 @@ pub fn searchable_text(body: &EventBody) -> Option<&str> {
         | EventBody::Transferred { note: text, .. }
         | EventBody::Rated { comment: text, .. } => Some(text),
         EventBody::ContactProvided(contact) => Some(&contact.text),
-        EventBody::Activity(activity) => activity.spoken_words(),
+        EventBody::Activity(activity) => activity.personal_words(),
         _ => None,
     }
 }
@@ -109,7 +111,7 @@ impl<'s> EntryTerms<'s> {
 
     pub fn add_event(&mut self, event: &Event) {
         match &event.body {
-            EventBody::Message { attachments, .. } => {
+            EventBody::Message { attachments, .. } | EventBody::Note { attachments, .. } => {
                 attachments.iter().for_each(|file| self.add_text(&file.name));
             }
             EventBody::ContactProvided(contact) => {
@@ -127,7 +129,7 @@ impl<'s> EntryTerms<'s> {
             _ => {}
         }
 
-        self.add_text(searchable_text(&event.body).unwrap_or_default());
+        self.add_text(searchable_text(event).unwrap_or_default());
         for fact in [SUBJECT, COLLEAGUE, CC, FOLDED] {
             self.add_text(event.body.origin_fact(fact));
         }

@@ -11,7 +11,7 @@ mod term;
 mod tests;
 mod tokenizer;
 
-pub use customers::{terms_of_customer, terms_of_customer_query};
+pub use customers::{name_matches_query, terms_of_customer, terms_of_customer_query};
 pub use entry::searchable_text;
 pub use entry::{EntryTerms, IndexEntry, IndexPosition, MAX_WORD_TERMS};
 pub use excerpt::{Excerpt, ExcerptFinder, ExcerptPart};

@@ -54,6 +54,13 @@ fn searches_find_other_spellings_and_parts() {
         ("A-1234-5678", "order #A-1234-5678,"),
         ("a12345678", "order #A-1234-5678,"),
         ("12345", "ORD12345"),
+        ("Rückerstattung", "Ihre Rückerstattungsbestätigung"),
+        ("Mueller", "Frau Müller"),
+        ("rueckerstattung", "Rückerstattungen"),
+        ("4211", "Bestellung 004211"),
+        ("01711234567", "Call 0171 123 45 67, please"),
+        ("+49301234567", "+49 (0)30 1234 567"),
+        ("0301234567", "+49 30 1234-567"),
     ] {
         assert!(finds_text(search, text), "{search} in {text}");
     }
@@ -69,6 +76,7 @@ fn searches_do_not_find_other_words() {
         ("退款", "款退"),
         ("ada@example.com", "ada and bob@example.com"),
         ("???", "why???"),
+        ("???", "000"),
         ("a OR b", "a"),
     ] {
         assert!(!finds_text(search, text), "{search} in {text}");

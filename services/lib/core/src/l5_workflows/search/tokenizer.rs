@@ -3,15 +3,16 @@
 
 use crate::email_address::is_address_text;
 use crate::text::fold_char;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use unicode_normalization::char::is_combining_mark;
 
 /// Only the beginning of a longer word counts.
 const MAX_WORD_CHARS: usize = 64;
 /// The longest beginning by which a word is found.
-const MAX_PREFIX_CHARS: usize = 12;
+const MAX_PREFIX_CHARS: usize = 24;
 /// A shorter run of letters or digits inside `ord12345` is not found by itself.
 const MIN_CODE_PART_CHARS: usize = 3;
+const PHONE_DIGITS: RangeInclusive<usize> = 7..=17;
 
 /// A folded character and its bytes in the original text.
 struct FoldedChar {
@@ -39,7 +40,9 @@ pub(super) fn for_each_indexed_word(
     let mut emit = |word: &mut dyn Iterator<Item = char>, source: &[FoldedChar]| {
         buffer.clear();
         buffer.extend(word);
-        if let (Some(first), Some(last)) = (source.first(), source.last()) {
+        if let (Some(first), Some(last)) = (source.first(), source.last())
+            && !buffer.is_empty()
+        {
             found(&buffer, first.bytes.start..last.bytes.end);
         }
     };
@@ -61,12 +64,61 @@ pub(super) fn for_each_indexed_word(
                 let parts = run.chunk_by(|a, b| a.value.is_numeric() == b.value.is_numeric());
                 for part in parts.filter(|part| part.len() >= MIN_CODE_PART_CHARS) {
                     emit(&mut values(part).take(MAX_WORD_CHARS), part);
+                    if part[0].value == '0' {
+                        emit(
+                            &mut values(part).skip_while(|c| *c == '0').take(MAX_WORD_CHARS),
+                            part,
+                        );
+                    }
                 }
             } else {
                 for length in min_prefix.0..run.len().min(MAX_PREFIX_CHARS + 1) {
                     emit(&mut values(run).take(length), run);
                 }
+                if let Some(spelled) = spell_out_umlauts(text, run) {
+                    let prefixes = min_prefix.0..spelled.len().min(MAX_PREFIX_CHARS + 1);
+                    for length in prefixes.chain([MAX_WORD_CHARS]) {
+                        emit(&mut spelled.iter().copied().take(length), run);
+                    }
+                }
             }
+        }
+    }
+    for_each_phone_number(text, found);
+}
+
+/// `Müller` is also written `Mueller`. `None` if the run has no umlaut.
+fn spell_out_umlauts(text: &str, run: &[FoldedChar]) -> Option<Vec<char>> {
+    let is_umlaut = |c: &FoldedChar| {
+        c.bytes.len() > 1 && matches!(&text[c.bytes.clone()], "ä" | "ö" | "ü" | "Ä" | "Ö" | "Ü")
+    };
+    let spell = |c: &FoldedChar| std::iter::once(c.value).chain(is_umlaut(c).then_some('e'));
+    run.iter().any(is_umlaut).then(|| run.iter().flat_map(spell).collect())
+}
+
+/// `+49 (0)30 1234 567` is found as `49301234567` and as `0301234567`.
+fn for_each_phone_number(text: &str, mut found: impl FnMut(&str, Range<usize>)) {
+    let is_digit = |c: char| c.is_ascii_digit();
+    let ends_number =
+        |c: char| !is_digit(c) && !matches!(c, ' ' | '\u{a0}' | '-' | '/' | '(' | ')');
+    let mut end = 0;
+    while let Some(offset) = text[end..].find(is_digit) {
+        let start = end + offset;
+        let written = text[start..].split(ends_number).next().unwrap_or_default();
+        let written = written.trim_end_matches(|c: char| !is_digit(c));
+        end = start + written.len();
+        if !PHONE_DIGITS.contains(&written.matches(is_digit).count()) {
+            continue;
+        }
+
+        let digits: String = written.replace("(0)", "").matches(is_digit).collect();
+        found(&digits, start..end);
+        if text[..start].ends_with('+')
+            && let Some(country_digits @ 1..=3) = written.find(|c: char| !is_digit(c))
+        {
+            let national = &digits[country_digits..];
+            found(national, start..end);
+            found(&format!("0{national}"), start..end);
         }
     }
 }

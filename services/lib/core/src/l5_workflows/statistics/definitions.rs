@@ -61,6 +61,7 @@ pub enum CountStatistic {
     OutcomeBlocked,
     OutcomeErased,
     OutcomeImported,
+    OutcomeSpam,
     OutcomeMoved,
 }
 
@@ -76,6 +77,7 @@ impl CountStatistic {
             Outcome::Missed => Self::OutcomeMissed,
             Outcome::ByRule => Self::OutcomeByRule,
             Outcome::Discarded => Self::OutcomeDiscarded,
+            Outcome::Spam => Self::OutcomeSpam,
             Outcome::Blocked => Self::OutcomeBlocked,
             Outcome::Erased => Self::OutcomeErased,
             Outcome::Imported => Self::OutcomeImported,

@@ -59,6 +59,8 @@ impl Conversation {
         let ConversationPhase::Resolved { at } = self.phase else { return vec![] };
         let continues = match self.request.outcome() {
             Some(Outcome::Missed) => true,
+            // The real owner of a forged address gets a request of their own.
+            Some(Outcome::Spam) => false,
             Some(Outcome::Expired) if self.request.is_before_first_question() => false,
             _ => now.since(at) < CONTINUATION_TIME,
         };

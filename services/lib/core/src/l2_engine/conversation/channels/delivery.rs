@@ -145,8 +145,10 @@ impl Conversation {
 
     fn events_for_delivery_result(&self, result: DeliveryResult) -> Vec<EventBody> {
         let mut bodies = vec![EventBody::DeliveryReported(result)];
-        let is_unwanted =
-            matches!(self.request.outcome(), Some(Outcome::Blocked | Outcome::Discarded));
+        let is_unwanted = matches!(
+            self.request.outcome(),
+            Some(Outcome::Blocked | Outcome::Discarded | Outcome::Spam)
+        );
         if result.outcome != DeliveryOutcome::Sent && !is_unwanted {
             bodies.extend(self.events_for_reopen_in_inbox());
         }

@@ -5,8 +5,8 @@ use super::OPENING_MESSAGE_SEQ;
 use crate::conversation::command_rules::events_for_start;
 use crate::conversation::email_facts::subject_with_text;
 use crate::conversation::{
-    AppliedCommand, CommandError, CommandOutcome, Conversation, Event, EventBody, QueuedReason,
-    StartRequest, WakesOn,
+    AppliedCommand, Attachment, CommandError, CommandOutcome, Conversation, Event, EventBody,
+    QueuedReason, StartRequest, WakesOn,
 };
 use crate::ids::{ConversationId, Seq};
 use crate::principal::{Origin, Participant, ParticipantKind};
@@ -24,6 +24,8 @@ pub struct StaffOpening {
     pub author: Participant,
     /// With `customer` the message goes into the widget, otherwise to `channel`.
     pub start: StartRequest,
+    /// The files of the first message. They are already stored.
+    pub attachments: Vec<Attachment>,
 }
 
 impl StaffOpening {
@@ -35,7 +37,7 @@ impl StaffOpening {
         rules: Option<&RuleEngine>,
         now: Timestamp,
     ) -> Result<(Conversation, AppliedCommand), CommandError> {
-        let Self { author, start } = self;
+        let Self { author, start, .. } = self;
         let (visitor, mut bodies) = events_for_start(origin, start, reference, now)?;
         let seq = Seq::ZERO.next();
         let by = visitor.clone();
@@ -57,6 +59,9 @@ impl StaffOpening {
         }
         bodies.push(EventBody::Snoozed { assignee, until: None, wakes_on: WakesOn::Reply });
         for mut body in bodies {
+            if let EventBody::Message { attachments, .. } = &mut body {
+                attachments.clone_from(&self.attachments);
+            }
             if let (EventBody::Message { delivery, .. }, None) = (&mut body, &start.customer) {
                 *delivery = start.channel.clone().map(|channel| state.delivery_on_channel(channel));
             }

@@ -216,7 +216,12 @@ impl HistoricMessage {
         let text = self.text.clone();
         if self.is_note {
             self.agent.as_ref().ok_or(CommandError::Invalid("a note needs an agent"))?;
-            return Ok(EventBody::Note { client_msg_id, text, mentions: Vec::new() });
+            return Ok(EventBody::Note {
+                client_msg_id,
+                text,
+                mentions: Vec::new(),
+                attachments: vec![],
+            });
         }
         Ok(EventBody::text_message(client_msg_id, text, None))
     }

@@ -31,6 +31,7 @@ pub(crate) enum Closer {
     Silence,
     /// The question of an anonymous visitor can be kept no longer.
     Neglect,
+    Spam,
     Block,
     Erasure,
     /// The staff has changed the customer.
@@ -58,6 +59,7 @@ impl Request {
             Closer::Neglect if self.has_open_question() => Outcome::Missed,
             Closer::Silence | Closer::Neglect => Outcome::Expired,
             Closer::Discard => Outcome::Discarded,
+            Closer::Spam => Outcome::Spam,
             Closer::Block => Outcome::Blocked,
             Closer::Erasure => Outcome::Erased,
             Closer::Move => Outcome::Moved,
@@ -76,6 +78,16 @@ impl Conversation {
             Some(outcome) => self.withdraw_offer_before(EventBody::Resolved { outcome }),
             None => vec![],
         }
+    }
+
+    /// An earlier outcome stays, because reports have counted it.
+    pub(in crate::l2_engine::conversation) fn events_for_spam(
+        &self,
+    ) -> Result<Vec<EventBody>, CommandError> {
+        if self.request.outcome() != Some(Outcome::Spam) {
+            self.check_not_resolved()?;
+        }
+        Ok(self.events_for_close(Closer::Spam))
     }
 
     /// Empty if the conversation cannot be snoozed, or is already snoozed like this.
@@ -152,7 +164,7 @@ impl Conversation {
                     "a bot must reply or transfer before it resolves",
                 ));
             }
-            Command::Resolve { .. } | Command::Snooze(_) => {}
+            Command::MarkSpam { .. } | Command::Resolve { .. } | Command::Snooze(_) => {}
             Command::RunMacro { name, .. }
                 if find_macro(rules, name).is_some_and(|rule| rule.actions.iter().any(hides)) => {}
             _ => return Ok(()),

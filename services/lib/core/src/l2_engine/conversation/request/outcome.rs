@@ -43,6 +43,8 @@ pub enum Outcome {
     Erased,
     /// It had ended in another system.
     Imported,
+    /// The staff marked it as spam. That says nothing about its sender, who may be forged.
+    Spam,
     /// The staff has changed the customer, and a linked conversation has the question.
     Moved,
 }

@@ -64,6 +64,7 @@ fn conversation_with_marker() -> (Conversation, Vec<Event>) {
                 client_msg_id: "n1".parse().unwrap(),
                 text: text.clone(),
                 mentions: vec![agent_participant(BOB)],
+                attachments: vec![],
             },
         ),
         (supervisor_origin(), whisper_command("w1")),
@@ -159,7 +160,7 @@ fn clients_may_neither_erase_nor_send_a_takeover() {
 #[test]
 fn removed_messages_leave_no_copy_in_the_state() {
     let (mut conversation, events) = conversation_with_marker();
-    for event in events.iter().filter(|e| crate::search::searchable_text(&e.body).is_some()) {
+    for event in events.iter().filter(|e| crate::search::searchable_text(e).is_some()) {
         let remove = Command::RemoveMessage { seq: event.seq, audience: event.body.audience() };
         assert!(conversation.try_command(&visitor_origin(), &remove, 50).is_err());
         for expected in [vec![event.body.audience()], vec![]] {

@@ -107,6 +107,7 @@ fn mentioned_agents_may_read_and_join() {
         client_msg_id: "n3".parse().unwrap(),
         text: Arc::from("look"),
         mentions: vec![Participant::visitor_participant(visitor_id(), "me")],
+        attachments: vec![],
     };
     assert_rejected!(conversation.try_command(&agent_origin(ANN), &visitor_mention, 123), Invalid);
 

@@ -99,12 +99,22 @@ fn send_command(id: &str, text: &str) -> Command {
 }
 
 fn note_command(id: &str) -> Command {
-    Command::Note { client_msg_id: id.parse().unwrap(), text: Arc::from("psst"), mentions: vec![] }
+    Command::Note {
+        client_msg_id: id.parse().unwrap(),
+        text: Arc::from("psst"),
+        mentions: vec![],
+        attachments: vec![],
+    }
 }
 
 fn mention_command(id: &str, agents: &[u128]) -> Command {
     let mentions = agents.iter().map(|id| agent_participant(*id)).collect();
-    Command::Note { client_msg_id: id.parse().unwrap(), text: Arc::from("look"), mentions }
+    Command::Note {
+        client_msg_id: id.parse().unwrap(),
+        text: Arc::from("look"),
+        mentions,
+        attachments: vec![],
+    }
 }
 
 fn whisper_command(id: &str) -> Command {

@@ -90,7 +90,7 @@ fn typed_question_joins_the_queue_at_once() {
 fn only_the_chosen_button_is_searchable() {
     let mut chat = chat_in_quick_replies();
     chat.send_as_visitor("HOÙRS");
-    let texts = chat.events.iter().filter_map(|event| crate::search::searchable_text(&event.body));
+    let texts = chat.events.iter().filter_map(crate::search::searchable_text);
     assert_eq!(texts.collect::<Vec<_>>(), ["hours", "9 to 5"]);
 }
 

@@ -88,7 +88,9 @@ fn begin_with(contact: FirstContact) -> Conversation {
         FirstContact::StaffEmail => {
             start.channel = Some("email".into());
             start.first_message = Some(("first".parse().unwrap(), "Hello".into()));
-            Command::WriteFirst(StaffOpening { author: agent_participant(ANN), start }.into())
+            Command::WriteFirst(
+                StaffOpening { author: agent_participant(ANN), start, attachments: vec![] }.into(),
+            )
         }
     };
     let owner = ClaimedAddress::email(ADA).owner_id(&SITE.parse().unwrap());

@@ -65,6 +65,7 @@ impl QuestionLedger {
             Outcome::Discarded => events.iter().any(|event| {
                 matches!(&event.body, EventBody::RuleFired(fired) if fired.actions.contains(&RuleActionKind::Discard))
             }),
+            Outcome::Spam => matches!(command, Command::MarkSpam { .. }),
             Outcome::Blocked => *command == Command::ResolveBlocked,
             Outcome::Erased => matches!(command, Command::Erase { .. }),
             Outcome::Answered | Outcome::Expired | Outcome::ByRule | Outcome::Imported => false,

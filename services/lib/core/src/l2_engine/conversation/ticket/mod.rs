@@ -9,6 +9,7 @@ use super::import::ImportMark;
 use super::links::LinkHistory;
 use super::state::Conversation;
 use super::summary::ConversationSummary;
+use crate::ids::Seq;
 use crate::tickets::FieldValues;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -16,6 +17,9 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TicketState {
+    /// The last event by which the staff has marked the conversation as unread.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unread_mark: Option<Seq>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub import: Option<Box<ImportMark>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -63,6 +67,9 @@ impl Conversation {
         }
 
         match &event.body {
+            EventBody::Activity(mark) if mark.marks_unread() => {
+                ticket.unread_mark = Some(event.seq)
+            }
             EventBody::FieldsChanged { values } => {
                 ticket.fields.extend(values.clone());
                 ticket.fields.retain(|_, value| !value.is_empty());

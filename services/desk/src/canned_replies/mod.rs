@@ -1,0 +1,111 @@
+//! The canned replies that agents save for themselves. No colleague reads or changes them.
+
+use crate::api::{Call, Handlers, parse_optional};
+use crate::customers::find_queue_limit;
+use crate::error::DeskError;
+use crate::feature::Feature;
+use crate::validate::normalize_name;
+use frontdesk_core::ids::{ClientMsgId, ConversationId};
+use frontdesk_core::messages::escape_markdown;
+use frontdesk_core::problem;
+use frontdesk_core::rules::fill_in_name;
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::{FeatureTables, PersonalData, Row, StoreResult};
+use frontdesk_store::{schema, searched_texts, sql};
+
+pub(crate) const FEATURE: Feature = Feature {
+    tables: FeatureTables { schema: Some(schema!("canned_replies")), personal_data: PERSONAL_DATA },
+    handlers: &[add_handlers],
+    jobs: &[],
+};
+
+const PERSONAL_DATA: &[PersonalData] = &[searched_texts!(
+    "canned_reply",
+    "SELECT r.name || ' (' || a.email || ')', r.name || ' ' || r.markdown, NULL::uuid, '[]'
+    FROM canned_replies r JOIN accounts a ON a.id = r.account WHERE r.site = $1"
+)];
+
+const MAX_OWN_REPLIES: u32 = 100;
+const MAX_REPLY_BYTES: usize = 8 * 1024;
+const OWN_REPLIES: &str = "canned_replies WHERE site = $1 AND account = $2";
+
+fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(list_own_replies);
+    handlers.add(set_own_reply);
+    handlers.add(delete_own_reply);
+}
+
+async fn list_own_replies(
+    call: Call,
+    request: v1::ListOwnCannedRepliesRequest,
+) -> Result<v1::ListOwnCannedRepliesResponse, DeskError> {
+    let select = sql!(
+        "SELECT id, name, markdown FROM {OWN_REPLIES} ORDER BY name, id",
+        call.site(),
+        call.caller.id
+    );
+    let mut replies = call.desk.store.fetch_all(select, read_reply).await?;
+
+    if let Some(id) = parse_optional("conversation_id", &request.conversation_id)? {
+        let name = load_escaped_customer_name(&call, id).await?;
+        for reply in &mut replies {
+            reply.text = fill_in_name(&reply.text.as_str().into(), &name).to_string();
+        }
+    }
+    Ok(v1::ListOwnCannedRepliesResponse { replies })
+}
+
+async fn load_escaped_customer_name(call: &Call, id: ConversationId) -> Result<String, DeskError> {
+    let summary = call.sessions.read_conversation_summary(id, Some(call.caller.clone())).await?;
+    let limit = find_queue_limit(call).await?;
+    if limit.is_some_and(|queues| !queues.allow_reading(&call.caller, &summary)) {
+        return Err(DeskError::NotFound("conversation"));
+    }
+    Ok(escape_markdown(&summary.visitor.name))
+}
+
+async fn set_own_reply(
+    call: Call,
+    request: v1::SetOwnCannedReplyRequest,
+) -> Result<v1::SetOwnCannedReplyResponse, DeskError> {
+    let id: ClientMsgId = request.reply_id.parse()?;
+    let text = request.text.trim();
+    if !(1..=MAX_REPLY_BYTES).contains(&text.len()) {
+        return Err(ApiError::invalid_field("text", "must have 1 byte to 8 KiB").into());
+    }
+
+    let insert = sql!(
+        "INSERT INTO canned_replies (site, account, id, name, markdown)
+        SELECT $1::text, $2::uuid, $3::text, $4::text, $5::text
+        WHERE {MAX_OWN_REPLIES} > (SELECT count(*) FROM {OWN_REPLIES} AND id <> $3)
+        ON CONFLICT (site, account, id) DO UPDATE SET name = $4, markdown = $5 RETURNING id",
+        call.site(),
+        call.caller.id,
+        id.as_str(),
+        normalize_name(&request.name)?,
+        text,
+    );
+    if call.desk.store.transaction(vec![insert]).await?.is_empty() {
+        return Err(DeskError::InvalidValue(problem::too_many_canned_replies(MAX_OWN_REPLIES)));
+    }
+    Ok(v1::SetOwnCannedReplyResponse {})
+}
+
+async fn delete_own_reply(
+    call: Call,
+    request: v1::DeleteOwnCannedReplyRequest,
+) -> Result<v1::DeleteOwnCannedReplyResponse, DeskError> {
+    let delete = sql!(
+        "DELETE FROM {OWN_REPLIES} AND id = $3",
+        call.site(),
+        call.caller.id,
+        request.reply_id
+    );
+    call.desk.store.execute(delete).await?;
+    Ok(v1::DeleteOwnCannedReplyResponse {})
+}
+
+fn read_reply(row: &mut Row) -> StoreResult<v1::CannedReply> {
+    Ok(v1::CannedReply { reply_id: row.read()?, name: row.read()?, text: row.read()? })
+}

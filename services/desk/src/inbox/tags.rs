@@ -1,0 +1,96 @@
+//! Renames and merges tags. A tag exists only in its conversations, so each of them gets an event.
+
+use super::{MAX_PAGE_SIZE, load_summaries, open_list, raise_views_revision};
+use crate::api::Call;
+use crate::error::DeskError;
+use frontdesk_core::conversation::{Command, MAX_TAG_BYTES};
+use frontdesk_core::ids::ConversationId;
+use frontdesk_core::principal::Origin;
+use frontdesk_proto::v1::{self, ListConversationsRequest};
+use frontdesk_rpc::{ApiError, CommandEnvelope, format_list_token, parse_list_token};
+use frontdesk_store::desk::{Row, as_json};
+use frontdesk_store::sql;
+use futures::future::try_join_all;
+use uuid::Uuid;
+
+const CHANGES_AT_ONCE: usize = 16;
+
+pub(super) async fn rename_tag(
+    call: Call,
+    request: v1::RenameTagRequest,
+) -> Result<v1::RenameTagResponse, DeskError> {
+    let v1::RenameTagRequest { tag, new_tag, page_token } = request;
+    for (field, value) in [("tag", &tag), ("new_tag", &new_tag)] {
+        if value.trim().is_empty() || value.len() > MAX_TAG_BYTES {
+            return Err(ApiError::invalid_field(field, "is empty or too long").into());
+        }
+    }
+
+    let query =
+        ListConversationsRequest { tags: vec![tag.clone()], page_token, ..Default::default() };
+    let list = open_list(&call, &query).await?;
+    let page = list.find_page(parse_list_token(&query)?, MAX_PAGE_SIZE, None).await?;
+    let ids = page.rows.iter().map(|(_, id)| *id).collect();
+    let mut tagged = load_summaries(&call, call.site(), ids).await?;
+    // A row has only a hash of the tag, and may be outdated.
+    tagged.retain(|summary| summary.tags.iter().any(|own| **own == *tag));
+
+    let mut changed_count = 0;
+    for some in tagged.chunks(CHANGES_AT_ONCE) {
+        let changes = some.iter().map(|summary| replace_tag(&call, summary.id, &tag, &new_tag));
+        changed_count += try_join_all(changes).await?.into_iter().map(u32::from).sum::<u32>();
+    }
+
+    if page.next_page.is_none() {
+        rename_tag_in_views(&call, &tag, &new_tag).await?;
+    }
+    let next_page_token = page.next_page.map(|last| format_list_token(&query, last));
+    Ok(v1::RenameTagResponse {
+        changed_count,
+        next_page_token: next_page_token.unwrap_or_default(),
+    })
+}
+
+/// False if the conversation takes no more events.
+async fn replace_tag(
+    call: &Call,
+    conversation: ConversationId,
+    old: &str,
+    new: &str,
+) -> Result<bool, ApiError> {
+    let origin = Origin::Client(call.caller.clone());
+    let command = Command::ChangeTags { add: vec![new.into()], remove: vec![old.into()] };
+    match call.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await {
+        Err(ApiError::NotFound(_) | ApiError::InvalidState(_)) => Ok(false),
+        result => result.map(|_| true),
+    }
+}
+
+async fn rename_tag_in_views(call: &Call, old: &str, new: &str) -> Result<(), DeskError> {
+    let site = call.site();
+    let select =
+        sql!("SELECT id, query FROM saved_views WHERE site = $1 AND query LIKE '%tags%'", site);
+    let read = |row: &mut Row| Ok((row.read()?, row.read_json()?));
+    let views: Vec<(Uuid, ListConversationsRequest)> =
+        call.desk.store.fetch_all(select, read).await?;
+
+    let mut updates = Vec::new();
+    for (id, mut query) in views {
+        if query.tags.iter().any(|tag| tag == old) {
+            query.tags.retain(|tag| tag != old && tag != new);
+            query.tags.push(new.to_owned());
+            updates.push(sql!(
+                "UPDATE saved_views SET query = $3 WHERE site = $1 AND id = $2",
+                site,
+                id,
+                as_json(&query)
+            ));
+        }
+    }
+
+    if !updates.is_empty() {
+        updates.push(raise_views_revision(site));
+        call.desk.store.transaction(updates).await?;
+    }
+    Ok(())
+}
