@@ -46,6 +46,11 @@ fn monday_shows_every_question_of_the_weekend() {
 }
 
 #[test]
+fn corrections_survive_crashes() {
+    assert_seeds_pass(1, |seed| simulate_week(WeekPlan::day_of_corrections(seed)));
+}
+
+#[test]
 fn impostor_gets_nothing_at_any_entrance() {
     assert_seeds_pass(1, |seed| simulate_week(WeekPlan::day_of_the_impostor(seed)));
 }

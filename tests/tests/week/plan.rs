@@ -5,7 +5,7 @@ use crate::known_bugs::DeskBug;
 use crate::ledger::Channel;
 use crate::outside::Outage;
 use crate::role_restarts::RESTARTABLE_ROLES;
-use crate::scenes::{ATTACKS, Attack, Scene};
+use crate::scenes::{ATTACKS, Attack, CORRECTIONS, Scene};
 use crate::shop::ShopSettings;
 use rand::rngs::SmallRng;
 use rand::seq::SliceRandom as _;
@@ -90,6 +90,21 @@ impl WeekPlan {
         }
 
         steps.extend(last_day(FIRST_DAY + 4 * DAY));
+        Self { seed, settings: ShopSettings::choose(|| true), steps, bug: None }
+    }
+
+    /// The server crashes, or a role restarts, directly after each correction.
+    pub(crate) fn day_of_corrections(seed: u64) -> Self {
+        let mut rng = SmallRng::seed_from_u64(seed);
+        let mut steps = vec![Step::SkipTo(FIRST_DAY + 10 * HOUR)];
+        for kind in CORRECTIONS {
+            let fault = choose(&mut rng, &[Step::Crash, Step::Crash, Step::Restart("courier")]);
+            let follow_up = Step::Play(Scene::FollowUp(kind));
+            steps.extend([Step::Play(Scene::Correct(kind)), fault, Step::Leave, follow_up]);
+        }
+
+        steps.push(Step::Leave);
+        steps.extend(last_day(FIRST_DAY + DAY));
         Self { seed, settings: ShopSettings::choose(|| true), steps, bug: None }
     }
 

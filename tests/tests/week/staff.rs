@@ -89,8 +89,9 @@ impl Week {
 
     pub(crate) fn show_thread(&self, agent: &str, thread: &Thread) -> Option<Screen> {
         let questions = self.ledger.questions.iter();
-        let questions =
-            Vec::from_iter(questions.filter(|question| thread.count(&question.mark) > 0));
+        let questions = Vec::from_iter(
+            questions.filter(|question| self.count_with_merged(thread, &question.mark) > 0),
+        );
         Some(Screen {
             agent: agent.into(),
             id: thread.id().into(),

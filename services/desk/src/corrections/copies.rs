@@ -13,7 +13,6 @@ use frontdesk_core::site::AttachmentState::{Pending, Sending, Sent, Uploaded};
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::{ApiError, AttachmentRecord, AttachmentState, CommandEnvelope};
 use frontdesk_store::attachments::{IncomingFile, measure_file_operation};
-use serde_json::json;
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
@@ -61,7 +60,6 @@ pub(super) async fn start_linked_conversation(
     // An erasure finds the copies only by the link, which needs the same room for every kind.
     source.next_link_version(LinkKind::SplitInto, conversation).map_err(ApiError::from)?;
 
-    call.audit(source.id, json!({ "other": conversation })).await?;
     let files = copy_files(call, conversation, &mut opening).await?;
     change_file_states(call, &files, Uploaded, Sending).await?;
 

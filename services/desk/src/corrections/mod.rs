@@ -2,6 +2,8 @@
 //! call. The courier completes the other side of the link if the desk fails after it.
 
 mod copies;
+#[cfg(test)]
+mod tests;
 
 use crate::api::{Call, Handlers};
 use crate::conversations::{
@@ -37,8 +39,8 @@ fn add_handlers(handlers: &mut Handlers) {
 }
 
 async fn merge_conversations(call: Call, request: v1::MergeConversationsRequest) -> StateAnswer {
-    let own = load_changeable(&call, &request.conversation_id).await?;
-    let other = load_changeable(&call, &request.other_conversation_id).await?;
+    let own = load_and_audit(&call, &request.conversation_id).await?;
+    let other = load_and_audit(&call, &request.other_conversation_id).await?;
     if own.id == other.id {
         return Err(ApiError::invalid_field("other_conversation_id", "must be another one").into());
     }
@@ -52,8 +54,8 @@ async fn unmerge_conversations(
     call: Call,
     request: v1::UnmergeConversationsRequest,
 ) -> StateAnswer {
-    let own = load_changeable(&call, &request.conversation_id).await?;
-    let other = load_changeable(&call, &request.other_conversation_id).await?;
+    let own = load_and_audit(&call, &request.conversation_id).await?;
+    let other = load_and_audit(&call, &request.other_conversation_id).await?;
 
     link_both(&call, LinkKind::UnmergedFrom, &own, &other).await?;
     describe_conversation(&call, own.id).await
@@ -65,7 +67,6 @@ async fn link_both(
     own: &ConversationSummary,
     other: &ConversationSummary,
 ) -> Result<(), ApiError> {
-    call.audit(own.id, json!({ "other": other.id })).await?;
     if [own.is_grouped_with(other.id), other.is_grouped_with(own.id)] == [kind.is_grouping(); 2] {
         return Ok(());
     }
@@ -77,7 +78,7 @@ async fn link_both(
 }
 
 async fn split_conversation(call: Call, request: v1::SplitConversationRequest) -> StateAnswer {
-    let source = load_changeable(&call, &request.conversation_id).await?;
+    let source = load_and_audit(&call, &request.conversation_id).await?;
     let originals = read_originals(&call, &source, &request.seqs).await?;
     let opening = LinkedOpening::for_split(&source, &originals, call.caller.to_participant());
     let opening = opening.map_err(ApiError::from)?;
@@ -88,7 +89,7 @@ async fn split_conversation(call: Call, request: v1::SplitConversationRequest) -
 }
 
 async fn forward_conversation(call: Call, request: v1::ForwardConversationRequest) -> StateAnswer {
-    let source = load_changeable(&call, &request.conversation_id).await?;
+    let source = load_and_audit(&call, &request.conversation_id).await?;
     let to = parse_recipient(&call, "to", &request.to).await?;
     check_subject(&request.subject)?;
     if request.subject.trim().is_empty() {
@@ -110,7 +111,7 @@ async fn forward_conversation(call: Call, request: v1::ForwardConversationReques
 }
 
 async fn change_customer(call: Call, request: v1::ChangeCustomerRequest) -> StateAnswer {
-    let source = load_changeable(&call, &request.conversation_id).await?;
+    let source = load_and_audit(&call, &request.conversation_id).await?;
     let address = parse_recipient(&call, "email", &request.email).await?;
     let originals = read_originals(&call, &source, &request.seqs).await?;
     let author = call.caller.to_participant();
@@ -150,7 +151,8 @@ async fn load_readable(call: &Call, id: ConversationId) -> Result<ConversationSu
     }
 }
 
-async fn load_changeable(call: &Call, id: &str) -> Result<ConversationSummary, DeskError> {
+/// Fails unless the caller may change the conversation.
+async fn load_and_audit(call: &Call, id: &str) -> Result<ConversationSummary, DeskError> {
     let summary = load_readable(call, id.parse()?).await?;
     let caller = &call.caller;
     let is_in_charge = caller.role.may_supervise() || summary.assignee_id() == caller.agent_id();
@@ -161,6 +163,8 @@ async fn load_changeable(call: &Call, id: &str) -> Result<ConversationSummary, D
         let reason = "an erased conversation or a side conversation takes no link";
         return Err(ApiError::InvalidState(reason.into()).into());
     }
+
+    call.audit(summary.id, json!({})).await?;
     Ok(summary)
 }
 

@@ -170,7 +170,7 @@ impl Week {
             let Some(thread) = self.find_thread(question) else { continue };
             let is_served =
                 thread.is_resolved() && !question.is_dismissed && self.is_answered(question);
-            if is_served && thread.count(SURVEY) == 0 {
+            if is_served && self.count_with_merged(thread, SURVEY) == 0 {
                 self.fail_question(question, "P12: a served customer got no survey");
             }
         }

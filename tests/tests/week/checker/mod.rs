@@ -126,7 +126,7 @@ impl Week {
     }
 
     /// The ids in Unassigned and in Mine. The list of an agent on holiday counts for two days.
-    async fn read_team_lists(&self) -> BTreeSet<String> {
+    pub(crate) async fn read_team_lists(&self) -> BTreeSet<String> {
         let agents = &self.shop.agents;
         let mut views = vec![(&agents[0], "none"), (&agents[0], "me")];
         if self.holiday_since.is_none_or(|since| now() < since + 2 * DAY) {
@@ -161,7 +161,9 @@ impl Week {
             if thread.state["withAssistant"] == true || thread.state["inQuickReplies"] == true {
                 self.fail_question(question, "P10: automation keeps a question from the team");
             }
-            if listed.contains(thread.id()) || wakes_soon || is_missed {
+            let group =
+                [vec![thread.id()], thread.linked_ids("MERGED"), thread.linked_ids("CONTINUED")];
+            if group.concat().iter().any(|id| listed.contains(*id)) || wakes_soon || is_missed {
                 continue;
             }
 

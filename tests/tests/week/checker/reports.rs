@@ -58,10 +58,12 @@ impl Week {
     fn compare_with_ledger(&self, day: Seconds, counts: &Value) {
         let date = &to_rfc3339(day)[..10];
         let period = day..day + DAY;
-        let starts = self.threads.values().map(|thread| text_of(&thread.state["startedAt"]));
+        let counted =
+            self.threads.values().filter(|one| one.linked_ids("FORWARDED_FROM").is_empty());
+        let starts = counted.clone().map(|thread| text_of(&thread.state["startedAt"]));
         let replies =
             self.ledger.replies.iter().map(|reply| &reply.at).chain(&self.ledger.impostor_replies);
-        let resolves = self.threads.values().flat_map(list_lasting_resolves);
+        let resolves = counted.flat_map(list_lasting_resolves);
 
         for (figure, by_hand) in [
             ("conversations", starts.filter(|start| start.starts_with(date)).count()),

@@ -34,6 +34,13 @@ impl Thread {
         self.state["phase"] == "CONVERSATION_PHASE_RESOLVED"
     }
 
+    /// The ids of the linked conversations whose kind of link contains this word.
+    pub(crate) fn linked_ids(&self, kind: &str) -> Vec<&str> {
+        let links = items_of(&self.state["links"]).iter();
+        let links = links.filter(|link| text_of(&link["kind"]).contains(&format!("_{kind}")));
+        links.map(|link| text_of(&link["conversationId"])).collect()
+    }
+
     pub(super) fn has_tag(&self, tag: &str) -> bool {
         items_of(&self.state["tags"]).iter().any(|given| given == tag)
     }
@@ -119,7 +126,17 @@ impl Week {
         &self,
         question: &AskedQuestion,
     ) -> impl Iterator<Item = &Thread> + use<'_> {
-        let ids = self.checked.question_threads.get(&question.mark).into_iter().flatten();
-        ids.map(|id| &self.threads[id])
+        let ids = self.checked.question_threads.get(&question.mark);
+        // A copy takes the place of its original.
+        ids.into_iter().flatten().map(|id| &self.threads[id]).filter(move |thread| {
+            let successors = [thread.linked_ids("SPLIT_INTO"), thread.linked_ids("MOVED_TO")];
+            !successors.concat().iter().any(|id| ids.is_some_and(|ids| ids.contains(*id)))
+        })
+    }
+
+    /// Counts in the conversation, and in those that are merged with it.
+    pub(crate) fn count_with_merged(&self, thread: &Thread, words: &str) -> usize {
+        let merged = thread.linked_ids("MERGED").into_iter().filter_map(|id| self.threads.get(id));
+        merged.map(|other| other.count(words)).sum::<usize>() + thread.count(words)
     }
 }

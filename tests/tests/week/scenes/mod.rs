@@ -1,10 +1,12 @@
 //! The scenes of the week. A new one needs a variant here, and a place in `plan.rs`.
 
+mod corrections;
 mod failures;
 mod impostor;
 mod returns;
 mod tricks;
 
+pub(crate) use corrections::{CORRECTIONS, Correction};
 pub(crate) use impostor::{Attempt, impostor_domain};
 pub(crate) use tricks::{ATTACKS, Attack, Trick};
 
@@ -56,6 +58,10 @@ pub(crate) enum Scene {
     CommentWithWish,
     /// Any customer writes again, whatever has become of their conversation.
     Insist,
+    /// It ends with the agent's call, so that a crash can interrupt the rest.
+    Correct(Correction),
+    /// The agent goes on with the result of the last correction.
+    FollowUp(Correction),
     MistypeAddress,
     FailCopy,
     /// The customer's address stops working before the reply.
@@ -111,6 +117,8 @@ impl Week {
                 let customer = (0..self.ledger.customers.len()).choose(&mut rand::rng())?;
                 self.ask(customer, "Is there any news?", false).await;
             }
+            Scene::Correct(kind) => self.correct(kind).await.expect("the correction has failed"),
+            Scene::FollowUp(kind) => self.follow_up(kind).await.expect("the link is missing"),
             Scene::MistypeAddress => self.mistype_address().await?,
             Scene::FailCopy => self.fail_copy().await?,
             Scene::Vanish(channel) => self.vanish(channel).await?,

@@ -93,6 +93,7 @@ impl LinkedSummaries {
 
         if own.phase.is_open_and_not_live()
             && !own.request.is_with_automation()
+            && own.ticket.next_reply_at.is_none()
             && let Some(step) = step.or_else(|| plan_step_in_group(own, &self.list_group(own)))
         {
             commands.push((own.id, Command::FollowGroup { head: own.head_seq, step }));

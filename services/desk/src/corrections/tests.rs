@@ -1,0 +1,122 @@
+//! Tests the calls together with the steps that the courier would take.
+
+use super::*;
+use crate::conversations::tests::limit_agent_to_sales;
+use crate::test_api::TestApi;
+use frontdesk_core::conversation::{LinkedSummaries, OPENING_MESSAGE_SEQ, SenderCheck};
+use frontdesk_core::principal::UserRole;
+use frontdesk_fakes::{new_message, test_principal};
+use uuid::Uuid;
+
+const ADA: &str = "ada@x.example";
+
+fn receive_email(api: &TestApi, from: &str) -> ConversationId {
+    api.chats.receive_email(from, SenderCheck::Unverified, "general")
+}
+
+fn merge_request(id: ConversationId, other: ConversationId) -> v1::MergeConversationsRequest {
+    let other_conversation_id = other.to_string();
+    v1::MergeConversationsRequest { conversation_id: id.to_string(), other_conversation_id }
+}
+
+async fn split_first_message(api: &TestApi, id: ConversationId) -> ConversationId {
+    let conversation_id = id.to_string();
+    let seqs = vec![OPENING_MESSAGE_SEQ.get()];
+    let request = v1::SplitConversationRequest { conversation_id, seqs, ..Default::default() };
+    api.call(request).await.unwrap().conversation_id.parse().unwrap()
+}
+
+fn bring_in_step(api: &TestApi) -> LinkedSummaries {
+    for _ in 0..10 {
+        let mut linked = LinkedSummaries::default();
+        for summary in api.chats.role.summaries() {
+            linked.add_summary(summary.id, Some(summary));
+        }
+
+        let commands = Vec::from_iter(linked.summaries().flat_map(|one| linked.plan_commands(one)));
+        if commands.is_empty() {
+            return linked;
+        }
+        for (id, command) in commands {
+            api.chats.role.apply_command(id, &Origin::System, &command).unwrap();
+        }
+    }
+    panic!("the steps never end");
+}
+
+#[tokio::test]
+async fn reply_answers_only_the_merged_questions_of_its_recipient() {
+    let api = TestApi::start().await;
+    let ids = [ADA, ADA, "ben@x.example"].map(|from| receive_email(&api, from));
+    api.call(merge_request(ids[0], ids[1])).await.unwrap();
+    api.call(merge_request(ids[1], ids[2])).await.unwrap();
+    let agent = Origin::Client(test_principal(UserRole::Agent, Uuid::now_v7()));
+
+    api.chats.role.apply_command(ids[0], &agent, &new_message("Tomorrow")).unwrap();
+    let linked = bring_in_step(&api);
+
+    let summaries = ids.map(|id| api.chats.role.summary(id));
+    assert!(summaries.iter().all(|one| one.assignee.is_some()));
+    assert_eq!(summaries.map(|one| one.request.has_open_question()), [false, false, true]);
+    assert_eq!(ids.map(|id| linked.is_covered(id)), [true, true, false]);
+}
+
+#[tokio::test]
+async fn link_of_one_side_reaches_the_other_and_a_late_merge_loses_to_its_undo() {
+    let api = TestApi::start().await;
+    let [own, other] = [ADA, ADA].map(|from| receive_email(&api, from));
+
+    for (kind, version, covered) in
+        [(LinkKind::MergedWith, 1, 1), (LinkKind::UnmergedFrom, 2, 0), (LinkKind::MergedWith, 1, 0)]
+    {
+        let link = Activity::for_link(kind, &api.chats.role.summary(other), version);
+        let command = Command::RecordActivity(link.into());
+        api.chats.role.apply_command(own, &Origin::System, &command).unwrap();
+
+        let linked = bring_in_step(&api);
+        assert_eq!([own, other].into_iter().filter(|id| linked.is_covered(*id)).count(), covered);
+    }
+}
+
+#[tokio::test]
+async fn limited_agent_cannot_merge_a_conversation_of_another_queue() {
+    let api = TestApi::start().await;
+    let alex = limit_agent_to_sales(&api).await;
+    let own = api.chats.receive_email(ADA, SenderCheck::Unverified, "sales");
+    let request = merge_request(own, receive_email(&api, ADA));
+
+    let answer = api.call_with(request, |call| call.caller = alex).await;
+
+    assert!(matches!(answer, Err(ApiError::NotFound(_))), "{answer:?}");
+}
+
+#[tokio::test]
+async fn split_keeps_the_customer_the_evidence_and_the_waiting_time() {
+    let api = TestApi::start().await;
+    let id = receive_email(&api, ADA);
+
+    let new_id = split_first_message(&api, id).await;
+
+    let [old, new] = [id, new_id].map(|id| api.chats.role.summary(id));
+    assert_eq!((new.visitor.id, new.addresses), (old.visitor.id, old.addresses));
+    assert_eq!(new.request.unanswered_since(), old.request.unanswered_since());
+}
+
+#[tokio::test]
+async fn removal_and_erasure_reach_copies_of_copies() {
+    let api = TestApi::start().await;
+    for is_erasure in [false, true] {
+        let id = receive_email(&api, ADA);
+        let copy = split_first_message(&api, split_first_message(&api, id).await).await;
+        let conversation_id = id.to_string();
+
+        if is_erasure {
+            api.call(v1::RemoveConversationRequest { conversation_id }).await.unwrap();
+        } else {
+            let seq = OPENING_MESSAGE_SEQ.get();
+            api.call(v1::RemoveMessageRequest { conversation_id, seq }).await.unwrap();
+        }
+
+        assert!(api.chats.role.summary(copy).is_message_removed(OPENING_MESSAGE_SEQ));
+    }
+}
