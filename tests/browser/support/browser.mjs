@@ -34,11 +34,20 @@ export function launchBrowser() {
   });
 }
 
+/** Stores nothing, because some tests expect an empty storage. */
+function turnUndoSendOff() {
+  const { getItem } = Storage.prototype;
+  Storage.prototype.getItem = function getItemOrDefault(key) {
+    return getItem.call(this, key) ?? (key === "frontdesk:workspace:undo-send" ? "0" : null);
+  };
+}
+
 /**
  * Opens a page in its own context. `problems` collects console errors, exceptions and violations of
  * the content security policy. Network errors are only added while `recordsNetworkErrors` is true.
+ * A reply by email waits for an Undo only with `undoSend`.
  */
-export async function openPage(browser, options = {}) {
+export async function openPage(browser, { undoSend = false, ...options } = {}) {
   const context = await browser.newContext({ locale: "en-GB", ...options });
   context.setDefaultTimeout(WAIT_MS);
   const user = { context, page: undefined, problems: [], recordsNetworkErrors: true };
@@ -47,6 +56,7 @@ export async function openPage(browser, options = {}) {
       console.error(`CSP: ${event.violatedDirective} ${event.blockedURI}`);
     });
   });
+  if (!undoSend) await context.addInitScript(turnUndoSendOff);
   user.page = await context.newPage();
   user.page.on("pageerror", (error) => user.problems.push(String(error)));
   user.page.on("console", (message) => {

@@ -22,7 +22,7 @@ export function dropRemovedContent(events: ConversationEvent[], event: Conversat
   for (const [index, old] of events.entries()) {
     if (!event.erased && old.seq !== event.messageRemoved?.seq) continue;
     const marker = { ...old };
-    for (const kind of ["message", "note", "whisper"] as const)
+    for (const kind of ["message", "note", "replyScheduled", "whisper"] as const)
       if (old[kind]) marker[kind] = { clientMsgId: old[kind].clientMsgId ?? "" };
     if (old.activity) marker.activity = { ...old.activity, data: {}, text: "" };
     if (old.rated) marker.rated = { ...old.rated, comment: "" };

@@ -66,7 +66,7 @@ function UploadListItem({ upload, uploads, texts, showsPictures }: UploadListIte
   const { file, state, error, progress } = upload;
   return (
     <li class="upload-item" data-state={state}>
-      {showsPictures && upload.attachment?.mediaType?.startsWith("image/") ? (
+      {showsPictures && file.size > 0 && upload.attachment?.mediaType?.startsWith("image/") ? (
         <PicturePreview file={file} />
       ) : (
         <FileIcon />

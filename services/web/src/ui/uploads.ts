@@ -57,18 +57,33 @@ export class UploadList {
   addFiles(files: Iterable<File>): void {
     for (const file of files) {
       if (this.uploads.length >= MAX_UPLOADS) return;
-      this.#lastId += 1;
-      const cancellation = new AbortController();
-      const upload: Upload = {
-        id: this.#lastId,
-        file,
-        state: "uploading",
-        progress: 0,
-        cancellation,
-      };
-      this.uploads = [...this.uploads, upload];
-      void this.startUpload(upload);
+      void this.startUpload(this.#listFile(file));
     }
+  }
+
+  /** Lists the files of a reply that was taken back. Only the server has their content. */
+  restoreAttachments(attachments: readonly Attachment[]): void {
+    for (const attachment of attachments) {
+      if (this.uploadedAttachments.some(({ id }) => id === attachment.id)) continue;
+      Object.assign(this.#listFile(new File([], attachment.name ?? "")), {
+        state: "done",
+        attachment,
+      });
+    }
+  }
+
+  #listFile(file: File): Upload {
+    this.#lastId += 1;
+    const cancellation = new AbortController();
+    const upload: Upload = {
+      id: this.#lastId,
+      file,
+      state: "uploading",
+      progress: 0,
+      cancellation,
+    };
+    this.uploads = [...this.uploads, upload];
+    return upload;
   }
 
   removeUpload(upload: Upload): void {

@@ -59,6 +59,10 @@ export function ReplyReaderList({ store, chat, readers }: ChatProps & ReadersPro
           {copies.map((address) => (
             <li key={address}>{t("copyReader", { address })}</li>
           ))}
+          {chat.wroteByEmail &&
+            chat.blindCopies.map((address) => (
+              <li key={address}>{t("blindReader", { address })}</li>
+            ))}
           {reached.some(({ channel }) => channel === "email") && <li>{t("linkReader")}</li>}
         </ul>
       </div>

@@ -13,8 +13,10 @@ import { Button } from "../kit";
 import { keysLabel, useCommands } from "../navigation/commands";
 import { lazyComponent } from "../navigation/lazy";
 import type { ChatProps } from "../store/chat-props";
+import { mustGoOnline } from "../store/conversation-updates";
 import { changeDraft, chooseMode, sendDraft } from "../store/drafting";
-import type { ComposerMode, StaffChat } from "../store/staff-chat";
+import { listUnsentReplies, type SendOptions } from "../store/scheduled-replies";
+import type { ComposerMode } from "../store/staff-chat";
 import { type CompletedField, ComposerField, type FieldControls } from "./composer-field";
 import { ComposerTools } from "./composer-tools";
 import { ExcessNotice } from "./excess-notice";
@@ -25,7 +27,9 @@ import { SuggestionList } from "./suggestion-list";
 import { t } from "./texts";
 import "./composer.css";
 
-const EmailCopies = lazyComponent(() => import("../email/email-copies"));
+const EmailRecipients = lazyComponent(() => import("../email/email-recipients"));
+const SendMenu = lazyComponent(() => import("../sending/send-menu"));
+const UnsentReplies = lazyComponent(() => import("../sending/unsent-replies"));
 const MODES = {
   reply: { Icon: ReplyIcon, key: "r" },
   note: { Icon: LockIcon, key: "n" },
@@ -33,7 +37,7 @@ const MODES = {
 };
 const HAS_TOUCH_KEYBOARD = globalThis.matchMedia?.("(pointer: coarse)").matches;
 
-export function StaffComposer(props: ChatProps & ReadersProps) {
+export function StaffComposer(props: ChatProps & ReadersProps & { sendAndResolve(): unknown }) {
   const { store, chat } = props;
   const mode = chat.activeMode;
   const controls = useRef<FieldControls>(null);
@@ -53,15 +57,16 @@ export function StaffComposer(props: ChatProps & ReadersProps) {
     !controls.current?.formats?.isInBlock() &&
     !HAS_TOUCH_KEYBOARD &&
     !(mode === "reply" && chat.wroteByEmail);
-  const send = () => {
+  const send = (options: SendOptions = {}) => {
     field.closeLists();
     controls.current?.focus();
-    if (!copilot.reviewsDraft()) void sendDraft(props);
+    if (copilot.reviewsDraft()) return;
+    void (options.resolve ? props.sendAndResolve() : sendDraft(props, options));
   };
   const onKeyDown = (event: KeyboardEvent) => {
     const sends = event.ctrlKey || event.metaKey || (sendsOnEnter && !event.shiftKey);
     if (suggestions.onKeyDown(event)) return true;
-    if (event.key === "Enter" && sends) send();
+    if (event.key === "Enter" && sends) send({ resolve: event.shiftKey && mode === "reply" });
     else if (event.key === "Escape")
       document.querySelector<HTMLElement>(".message-scroller")?.focus();
     else return false;
@@ -70,6 +75,7 @@ export function StaffComposer(props: ChatProps & ReadersProps) {
   return (
     <>
       {copilot.panels}
+      {listUnsentReplies(props).length > 0 && <UnsentReplies store={store} chat={chat} />}
       <div class="composer" data-mode={mode} {...createFileHandlers(props)}>
         <ComposerModes {...props} focus={() => controls.current?.focus()}>
           <ReplyDestination
@@ -79,7 +85,7 @@ export function StaffComposer(props: ChatProps & ReadersProps) {
         </ComposerModes>
         {mode === "reply" && <ReplyReaderList {...props} />}
         {mode === "reply" && chat.wroteByEmail && store.welcome?.sendsEmail && (
-          <EmailCopies {...props} />
+          <EmailRecipients {...props} />
         )}
         <SuggestionList
           label={t("colleagues")}
@@ -118,7 +124,7 @@ export function StaffComposer(props: ChatProps & ReadersProps) {
         <div class="composer-buttons">
           <ComposerTools chat={chat} controls={controls} />
           {copilot.menu}
-          <SendButton chat={chat} keys={sendsOnEnter ? "↵" : "mod+↵"} send={send} />{" "}
+          <SendButtons {...props} keys={sendsOnEnter ? "↵" : "mod+↵"} send={send} />
         </div>
         {macros.macroToConfirm && (
           <MacroDialog {...props} macro={macros.macroToConfirm} close={macros.closeDialog} />
@@ -128,13 +134,24 @@ export function StaffComposer(props: ChatProps & ReadersProps) {
   );
 }
 
-function SendButton({ chat, keys, send }: { chat: StaffChat; keys: string; send(): void }) {
-  const reopens = chat.isResolved && chat.canReply && chat.activeMode === "reply";
+function sendLabel(props: ChatProps): string {
+  const { chat } = props;
+  const isReply = chat.canReply && chat.activeMode === "reply";
+  if (isReply && chat.isResolved) return t("reopenAndSend");
+  if (isReply && chat.needsPickToReply && mustGoOnline(props)) return t("goOnlineAndSend");
+  return t(`send.${chat.activeMode}`);
+}
+
+function SendButtons(props: ChatProps & { keys: string; send(options?: SendOptions): void }) {
+  const { chat, keys, send } = props;
   return (
-    <Button class="secondary send-button" disabled={!chat.canSendDraft} onClick={send}>
-      {t(reopens ? "reopenAndSend" : `send.${chat.activeMode}`)}
-      <span aria-hidden="true" data-key={keysLabel(keys)} />
-    </Button>
+    <div class="send-buttons">
+      <Button class="secondary send-button" disabled={!chat.canSendDraft} onClick={() => send()}>
+        {sendLabel(props)}
+        <span aria-hidden="true" data-key={keysLabel(keys)} />
+      </Button>
+      {chat.activeMode === "reply" && <SendMenu {...props} />}
+    </div>
   );
 }
 

@@ -64,7 +64,7 @@ export function ReviewDialog(props: CopilotProps) {
   const [text = answer.text, setText] = useState<string>();
   const send = (translation?: string) => {
     close();
-    void sendDraft(props, translation ? { text: translation, language } : undefined);
+    void sendDraft(props, translation ? { translation: { text: translation, language } } : {});
   };
   return (
     <Dialog title={t("checkTranslation")} close={close}>

@@ -25,6 +25,7 @@ const decodeDrafts = listDecoder(
       mode: (value: unknown) => MODES.find((mode) => mode === value),
       mentioned: listDecoder(messageDecoder({ id: decodeId, name: decodeString }, "id", "name")),
       startSeq: decodeDouble,
+      blindCopies: listDecoder(decodeString),
       savedAtMs: decodeDouble,
     },
     "conversationId",
@@ -46,6 +47,7 @@ export class StoredDrafts {
     if (!draft) return;
     chat.draft = draft.text;
     chat.draftStartSeq = draft.startSeq ?? 0;
+    chat.blindCopies = draft.blindCopies ?? [];
     chat.chosenMode = draft.mode;
     chat.mentionedColleagues = draft.mentioned ?? [];
   }
@@ -61,6 +63,7 @@ export class StoredDrafts {
         mode: chat.chosenMode,
         mentioned: chat.mentionedColleagues,
         startSeq: chat.draftStartSeq,
+        blindCopies: chat.blindCopies,
         savedAtMs: Date.now(),
       });
     }

@@ -16,7 +16,7 @@ async function change(
   { store, chat }: ChatProps,
   method: ChangeMethod,
   fields?: { queue?: string; agentId?: string },
-) {
+): Promise<boolean> {
   try {
     const state = await store.call(method, { conversationId: chat.id, ...fields });
     // The answer has only the id if the agent may no longer read the conversation.
@@ -25,7 +25,10 @@ async function change(
     return true;
   } catch (error) {
     const isConflict = error instanceof Rejected && error.code === "ERROR_CODE_FAILED_PRECONDITION";
-    store.showToast((isConflict && CONFLICT_TEXTS[method]) || requestErrorText(error));
+    if (isConflict && method === "PickConversation" && mustGoOnline({ store, chat })) {
+      const run = () => goOnlineAndPick({ store, chat });
+      store.showToast(t("pickNeedsOnline"), { label: t("goOnlineAndPick"), run });
+    } else store.showToast((isConflict && CONFLICT_TEXTS[method]) || requestErrorText(error));
     return false;
   }
 }
@@ -36,6 +39,16 @@ export function reopenConversation(props: ChatProps): Promise<boolean> {
 
 export function moveToQueue(props: ChatProps, queue: string): Promise<boolean> {
   return change(props, "UpdateConversation", { queue });
+}
+
+/** Only an agent who is online can take a live chat. */
+export function mustGoOnline({ store, chat }: ChatProps): boolean {
+  return chat.isLive && store.agentState.status !== "AGENT_STATUS_ONLINE";
+}
+
+export async function goOnlineAndPick(props: ChatProps): Promise<boolean> {
+  if (mustGoOnline(props)) await props.store.setStatus("AGENT_STATUS_ONLINE");
+  return assignConversation(props, props.store.me.id);
 }
 
 /** Without an agent it removes the assignee. */

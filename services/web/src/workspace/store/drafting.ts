@@ -1,10 +1,11 @@
-// Changes and sends the draft of a conversation. A text leaves the draft only for the outbox, and
-// can come back from there.
+// Changes and sends the draft of a conversation. A text leaves the draft only for the outbox or for a
+// scheduled reply, and can come back from there.
 
 import { createRandomId, type OutboxEntry } from "@frontdesk/client/staff";
 import { takeDraft } from "./chat-drafts";
 import type { ChatProps } from "./chat-props";
-import { assignConversation, reopenConversation } from "./conversation-updates";
+import { goOnlineAndPick, reopenConversation } from "./conversation-updates";
+import { getUndoSeconds, type SendOptions, scheduleDraft } from "./scheduled-replies";
 import type { ComposerMode } from "./staff-chat";
 
 function saveDraft({ store, chat }: ChatProps): void {
@@ -23,21 +24,39 @@ export function chooseMode(props: ChatProps, mode: ComposerMode): void {
   saveDraft(props);
 }
 
-/** The server takes no reply to a resolved conversation, or to a live one without an agent. */
-function prepareReply(props: ChatProps): Promise<boolean> | undefined {
-  if (props.chat.isResolved) return reopenConversation(props);
-  return props.chat.needsPickToReply ? assignConversation(props, props.store.me.id) : undefined;
+export function chooseBlindCopies(props: ChatProps, addresses: string[]): void {
+  props.chat.blindCopies = addresses;
+  saveDraft(props);
 }
 
+/** The server takes no reply to a resolved conversation, or to a live one without an agent. */
+export function prepareReply(props: ChatProps): Promise<boolean> | undefined {
+  if (props.chat.isResolved) return reopenConversation(props);
+  return props.chat.needsPickToReply ? goOnlineAndPick(props) : undefined;
+}
+
+/** Says where the draft went. Only the server's scheduled reply follows `options.resolve`. */
 export async function sendDraft(
   props: ChatProps,
-  translation?: { text: string; language: string },
-): Promise<void> {
+  options: SendOptions = {},
+): Promise<"outbox" | "scheduled" | "nowhere"> {
   const { store, chat } = props;
-  if (!chat.canSendDraft) return;
+  const { translation, sendAt } = options;
+  if (!chat.canSendDraft) return "nowhere";
   const prepared = chat.activeMode === "reply" && prepareReply(props);
   // A second Enter may have sent the draft meanwhile.
-  if (prepared && !((await prepared) && chat.canSendDraft)) return;
+  if (prepared && !((await prepared) && chat.canSendDraft)) return "nowhere";
+
+  if (!chat.wroteByEmail) chat.blindCopies = [];
+  // The agent has just checked a translation, and the note with its original must follow it.
+  const undoSeconds = chat.wroteByEmail && !chat.isLive && !translation ? getUndoSeconds() : 0;
+  if (chat.activeMode === "reply" && (sendAt || undoSeconds > 0 || chat.blindCopies.length > 0)) {
+    chat.scheduling = scheduleDraft(props, undoSeconds, options);
+    const isScheduled = await chat.scheduling;
+    chat.scheduling = undefined;
+    return isScheduled ? "scheduled" : "nowhere";
+  }
+
   const { id, request } = takeDraft(chat);
   if (translation && "send" in request) {
     const { text = "" } = request.send;
@@ -46,6 +65,7 @@ export async function sendDraft(
   }
   void store.originals.sendWithOriginal(id, chat.id, request);
   saveDraft(props);
+  return "outbox";
 }
 
 /** The draft stays as it is. */

@@ -94,6 +94,10 @@ export class StaffChat {
   draft = "";
   /** The last event when the reader began the draft; 0 if unknown. */
   draftStartSeq = 0;
+  /** The addresses in Bcc of the unsent reply. */
+  blindCopies: string[] = [];
+  /** The running call that schedules a reply. A resolve must not overtake it. */
+  scheduling: Promise<boolean> | undefined;
   chosenMode: ComposerMode = "reply";
   /** The customer's language, if the reader has turned translation on. Empty: turned off. */
   chosenLanguage: string | undefined;

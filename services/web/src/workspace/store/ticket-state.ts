@@ -9,7 +9,7 @@ import type {
 } from "@frontdesk/client/staff";
 
 /** The server mails only to addresses in ASCII. */
-const MAILABLE_ADDRESS = /^[!-?A-~]+@[\w-]+(\.[\w-]+)+$/;
+export const MAILABLE_ADDRESS = /^[!-?A-~]+@[\w-]+(\.[\w-]+)+$/;
 
 export class TicketState {
   reference = "";

@@ -13,7 +13,7 @@ import { lazyComponent } from "../navigation/lazy";
 import { useCustomerName } from "../store/customer-name";
 import type { StaffChat } from "../store/staff-chat";
 import { useChat, useStaffStore } from "../store/use-workspace";
-import { listConversationActions } from "./actions/conversation-actions";
+import { listConversationActions, sendAndResolve } from "./actions/conversation-actions";
 import type { DialogName } from "./actions/conversation-dialog";
 import { ActionButton, ConversationHeader } from "./conversation-header";
 import { ConversationStatus } from "./conversation-status";
@@ -79,7 +79,12 @@ function ChatPane({
       <div class="conversation-foot">
         {!isHidden && <ConversationStatus {...parts} />}
         {(chat.allowedModes.length > 0 || chat.draft !== "") && (
-          <StaffComposer store={store} chat={chat} readers={readers} />
+          <StaffComposer
+            sendAndResolve={() => sendAndResolve({ store, chat, openDialog, onDone })}
+            store={store}
+            chat={chat}
+            readers={readers}
+          />
         )}
       </div>
       {dialog && (

@@ -17,6 +17,7 @@ export function isShownAsNotice(event: ConversationEvent, previous?: Conversatio
     event.activity?.kind === "visited_pages" ||
     // The composer and the reply show these.
     event.recipientsChanged ||
+    event.replyScheduled ||
     event.deliveryReported ||
     (event.activity?.data?.content === "copy" && event.activity.data.state === "sent") ||
     ((rated || contactProvided) && previous?.message?.answer && previous.at === event.at) ||
@@ -46,12 +47,18 @@ export function staffNoticeText(
 ): string {
   return (
     lifecycleEventText(event) ??
+    stoppedReplyText(event) ??
     assignmentEventText(event, queueTitle) ??
     collaborationEventText(event) ??
     tagsOrContactEventText(event) ??
     ruleEventText(event) ??
     t("unknownEvent")
   );
+}
+
+function stoppedReplyText({ replyStopped, by }: ConversationEvent): string | undefined {
+  if (replyStopped?.held) return t("replyHeld");
+  return replyStopped && t("replyCancelled", { name: by?.name || t("anAgent") });
 }
 
 function withNote(text: string, note: string | undefined): string {

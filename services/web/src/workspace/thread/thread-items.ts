@@ -59,6 +59,7 @@ export function standsOut(event: ConversationEvent): boolean {
     Boolean(rated ?? contactProvided?.text ?? (transferred ?? agentInvited)?.note) ||
     event.activity?.kind === "channel_flood" ||
     event.activity?.kind === "call_ended" ||
+    event.activity?.kind === "blind_copies" ||
     getEmailOutcome(event) === "failed"
   );
 }

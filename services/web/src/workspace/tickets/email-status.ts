@@ -36,6 +36,11 @@ export function getEmailOutcome(event: ConversationEvent): EmailOutcome | undefi
   return isSkipped ? undefined : OUTCOMES.get(status?.state);
 }
 
+function isInBcc(events: readonly ConversationEvent[], replySeq: number, address: string) {
+  const next = events.find(({ seq }) => seq === replySeq + 1)?.activity;
+  return next?.kind === "blind_copies" && next.data?.addresses?.split(" ").includes(address);
+}
+
 /** Each in its latest state. The newest comes last. */
 export function listAnswerEmails(events: readonly ConversationEvent[]): AnswerEmail[] {
   const emails = new Map<number, AnswerEmail>();
@@ -52,7 +57,9 @@ export function listAnswerEmails(events: readonly ConversationEvent[]): AnswerEm
       firstSeq,
       seq,
       outcome: getEmailOutcome(event),
-      copies: sentCopies.flatMap((copy) => (Number(copy?.seq) === seq && copy?.cc) || []),
+      copies: sentCopies
+        .flatMap((copy) => (Number(copy?.seq) === seq && copy?.cc) || [])
+        .filter((address) => !isInBcc(events, seq, address)),
     });
   }
   return [...emails.values()];

@@ -28,6 +28,7 @@ import type { UngroupedCommand } from "../../navigation/commands";
 import { navigate, routeHref } from "../../navigation/router";
 import type { ChatProps } from "../../store/chat-props";
 import { assignConversation, reopenConversation } from "../../store/conversation-updates";
+import { sendDraft } from "../../store/drafting";
 import { findOpenCall } from "../../voice-calls/open-call";
 import { t } from "../texts";
 import { resolveConversation } from "./conversation-changes";
@@ -119,6 +120,15 @@ async function runAction(context: ActionContext, name: ActionName): Promise<unkn
     default:
       return openDialog(name);
   }
+}
+
+/** A dialog asks for empty required fields after the reply is on its way. */
+export async function sendAndResolve(context: ActionContext): Promise<void> {
+  const { store, chat } = context;
+  const resolve = findMissingFields(store.welcome?.fields, chat.ticket.fields).length === 0;
+  const destination = await sendDraft(context, { resolve });
+  if (destination === "scheduled" && resolve) context.onDone();
+  else if (destination !== "nowhere") await runAction(context, "resolve");
 }
 
 export function listConversationActions(context: ActionContext): UngroupedCommand[] {

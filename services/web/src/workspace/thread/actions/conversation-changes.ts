@@ -4,6 +4,7 @@ import { ConnectionLostError, isMessageRequest } from "@frontdesk/client/staff";
 import { isAboutUnseenMessage, requestErrorText } from "../../problems/request-error-texts";
 import type { ChatProps } from "../../store/chat-props";
 import { reopenConversation } from "../../store/conversation-updates";
+import { listUnsentReplies } from "../../store/scheduled-replies";
 import { snoozedText } from "../../tickets/ticket-texts";
 import { t } from "../texts";
 
@@ -13,6 +14,7 @@ import { t } from "../texts";
  */
 async function waitForOwnMessages({ store, chat }: ChatProps): Promise<boolean> {
   const { welcome } = store;
+  if ((await chat.scheduling) === false) return false;
   const { outbox } = store.client;
   const messages = outbox
     .getConversationEntries(chat.id)
@@ -25,7 +27,8 @@ async function waitForOwnMessages({ store, chat }: ChatProps): Promise<boolean> 
     store.showToast(requestErrorText(new ConnectionLostError()));
     return false;
   }
-  const hasFailed = messages.some(({ status }) => status === "failed");
+  const isHeld = listUnsentReplies({ store, chat }).some(({ state }) => state === "held");
+  const hasFailed = isHeld || messages.some(({ status }) => status === "failed");
   if (hasFailed) store.showToast(t("hasUnsentMessage"));
   return !hasFailed;
 }
@@ -43,6 +46,10 @@ export async function resolveConversation(
 ): Promise<boolean> {
   const { store, chat } = props;
   if (!(await waitForOwnMessages(props))) return false;
+  if (listUnsentReplies(props).some(({ state }) => state === "later")) {
+    store.showToast(t("hasUnsentMessage"));
+    return false;
+  }
   void store.client.sendRequest({ resolve: { conversationId: chat.id, seenSeq } }).then(
     () => offerUndo(props, t("resolvedWith", { name: chat.visitorName })),
     (error) => {

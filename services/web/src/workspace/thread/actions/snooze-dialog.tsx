@@ -4,12 +4,9 @@ import { AlarmClockIcon, CalendarIcon, ReplyIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { bindText, Dialog, FormDialog, Labeled, OptionList } from "../../kit";
 import { useStaffStore } from "../../store/use-workspace";
+import { listSnoozeTimes, MAX_SNOOZE_MS, toLocalDateTime } from "../../tickets/snooze-times";
 import { formatMoment } from "../../tickets/ticket-texts";
 import { t } from "../texts";
-import { listSnoozeTimes, toLocalDateTime } from "./snooze-times";
-
-/** The server's limit. */
-const MAX_SNOOZE_MS = 365 * 86_400_000;
 
 /** `onSnooze` gets no time for "until the customer answers". */
 export function SnoozeDialog({

@@ -1,0 +1,153 @@
+// Shows and changes To, Cc and Bcc of the next reply. An incoming email only suggests recipients.
+
+import { ForwardIcon, PencilIcon, PlusIcon, ReplyAllIcon, XIcon } from "lucide-preact";
+import { useRef, useState } from "preact/hooks";
+import type { ReadersProps } from "../addresses/reply-readers";
+import { Button, Picker } from "../kit";
+import { useCommands } from "../navigation/commands";
+import { lazyComponent } from "../navigation/lazy";
+import type { ChatProps } from "../store/chat-props";
+import { chooseBlindCopies } from "../store/drafting";
+import type { StaffChat } from "../store/staff-chat";
+import { MAILABLE_ADDRESS } from "../store/ticket-state";
+import { type ForwardedSender, findForwardedSender } from "./forwarded-sender";
+import { t } from "./texts";
+import "./email.css";
+
+const ChangeCustomerDialog = lazyComponent(async () => ({
+  default: (await import("../links/copy-dialogs")).ChangeCustomerDialog,
+}));
+
+const splitAddresses = (list = "") => list.split(/[\s,;]/).filter(Boolean);
+/** For a button that disappears when it is pressed. */
+const focusComposer = () => document.querySelector<HTMLElement>(".composer-field")?.focus();
+
+/** The event comes before the server's next answer, but an old one may not be loaded. */
+function findCopies({ chat, readers }: ChatProps & ReadersProps): string[] {
+  const last = chat.events.findLast((one) => one.recipientsChanged ?? one.customerIdentified);
+  return (last?.recipientsChanged ?? readers.data)?.copies ?? [];
+}
+
+/** The people whom the last email names, and who would not get the reply. */
+function findSuggestions({ events, ticket, blindCopies }: StaffChat, copies: string[]) {
+  const { origin, text } = events.findLast(({ message }) => message?.origin)?.message ?? {};
+  const { colleague, cc, to, subject = "", folded = "" } = origin?.data ?? {};
+  const reached = [to, ticket.emailAddress.toLowerCase(), ...copies, ...blindCopies];
+  const named = new Set([...splitAddresses(colleague && origin?.sender), ...splitAddresses(cc)]);
+  const sender = findForwardedSender(subject, `${text}\n${folded}`);
+  return {
+    missing: [...named].filter((address) => !reached.includes(address)),
+    originalSender: sender && !reached.includes(sender.email) ? sender : undefined,
+  };
+}
+
+export default function EmailRecipients(props: ChatProps & ReadersProps) {
+  const { store, chat } = props;
+  const [customer, proposeCustomer] = useState<Partial<ForwardedSender>>();
+  const address = chat.ticket.emailAddress;
+  const copies = findCopies(props);
+  const { missing, originalSender } = findSuggestions(chat, copies);
+  // An imported conversation has no email to reply to.
+  if (!chat.events.some(({ message }) => message?.origin ?? message?.delivery)) return null;
+
+  const chooseCopies = (addresses: string[]) => {
+    focusComposer();
+    return store.attempt(() =>
+      store.call("SetEmailCopies", { conversationId: chat.id, addresses }),
+    );
+  };
+  const chooseBlind = (addresses: string[]) => {
+    focusComposer();
+    chooseBlindCopies(props, addresses);
+  };
+  const line = { store, missing };
+  return (
+    <div class="email-recipients">
+      <Button class="ghost small" data-tooltip={t("changeTo")} onClick={() => proposeCustomer({})}>
+        <span class="truncated">{t("to", { address })}</span> <PencilIcon />
+      </Button>
+      <AddressLine {...line} field={t("cc")} chosen={copies} choose={chooseCopies} />
+      <AddressLine {...line} field={t("bcc")} chosen={chat.blindCopies} choose={chooseBlind} />
+      {missing.length > 0 && (
+        <ReplyToAll missing={missing} add={() => chooseCopies([...copies, ...missing])} />
+      )}
+      {originalSender && (
+        <p class="recipient-suggestion">
+          {t("wasForwarded")}
+          <Button class="secondary small" onClick={() => proposeCustomer(originalSender)}>
+            <ForwardIcon />
+            <span class="truncated">{t("makeCustomer", { address: originalSender.email })}</span>
+          </Button>
+        </p>
+      )}
+      {customer && (
+        <ChangeCustomerDialog
+          store={store}
+          chat={chat}
+          {...customer}
+          onClose={() => proposeCustomer(undefined)}
+        />
+      )}
+    </div>
+  );
+}
+
+function ReplyToAll({ missing, add }: { missing: string[]; add(): unknown }) {
+  const title = t("replyToAll", { addresses: missing.join(", ") });
+  useCommands(t("recipients"), [{ id: "replyToAll", title, Icon: ReplyAllIcon, run: add }]);
+  return (
+    <p class="recipient-suggestion">
+      {t("othersLeftOut")}
+      <Button class="secondary small" onClick={add}>
+        <ReplyAllIcon /> <span class="truncated">{title}</span>
+      </Button>
+    </p>
+  );
+}
+
+interface AddressLineProps extends Pick<ChatProps, "store"> {
+  field: string;
+  chosen: string[];
+  missing: string[];
+  choose(addresses: string[]): unknown;
+}
+
+function AddressLine({ store, field, chosen, missing, choose }: AddressLineProps) {
+  const button = useRef<HTMLButtonElement>(null);
+  const title = t("addCopy", { field });
+  useCommands(t("recipients"), [
+    { id: field, title, Icon: PlusIcon, run: () => button.current?.click() },
+  ]);
+
+  const add = (text: string) => {
+    const added = splitAddresses(text.toLowerCase());
+    const address = added.find((one) => !MAILABLE_ADDRESS.test(one));
+    if (address) store.showToast(t("invalidAddress", { address }));
+    else choose([...new Set([...chosen, ...added])]);
+  };
+  return (
+    <span class="address-line">
+      <Picker
+        class="ghost small"
+        buttonRef={button}
+        label={title}
+        placeholder={t("address")}
+        options={missing.map((value) => ({ value, label: value }))}
+        onPick={add}
+        create={add}
+      >
+        <PlusIcon /> {field}
+      </Picker>
+      {chosen.map((address) => (
+        <Button
+          key={address}
+          class="secondary small"
+          aria-label={t("removeCopy", { address, field })}
+          onClick={() => choose(chosen.filter((other) => other !== address))}
+        >
+          <span class="truncated">{address}</span> <XIcon />
+        </Button>
+      ))}
+    </span>
+  );
+}
