@@ -159,8 +159,9 @@ test("the agent unfolds a quotation, gets the original, and replies to all", asy
   await post("answers-inside-outlook-quote");
   await click(agent, "Quoted text");
   await page.getByRole("log").getByText("A new lamp.").waitFor();
-  assert.equal(await copy.count(), 0);
+  assert.equal(await copy.count(), 1);
   await post("reply-from-cc");
+  await copy.click();
   await page.getByRole("button", { name: "Reply to all: ivo.brandt@example.com" }).waitFor();
   await expectAccessible(agent);
 });

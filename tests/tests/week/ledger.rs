@@ -5,6 +5,9 @@ use crate::calendar::{Seconds, describe_time, now};
 use crate::outside::mark_order_of;
 use std::collections::BTreeMap;
 
+/// The text of each reply that was undone or held.
+pub(crate) const UNSENT_MARK: &str = "(UNSENT)";
+
 /// A position in `Ledger::customers`.
 pub(crate) type CustomerNumber = usize;
 

@@ -73,7 +73,10 @@ impl WeekPlan {
             steps.push(Step::Leave);
         }
 
-        steps.extend(last_day(FIRST_DAY + 7 * DAY));
+        let [morning, work, evening @ ..] = last_day(FIRST_DAY + 7 * DAY);
+        steps.extend([morning, work]);
+        steps.extend(schedule_replies_and_crash(&mut rng));
+        steps.extend(evening);
         Self { seed, settings, steps, bug: None }
     }
 
@@ -132,6 +135,12 @@ fn choose_hours(rng: &mut SmallRng) -> Vec<u64> {
     hours.truncate(BUSY_HOURS);
     hours.sort_unstable();
     hours
+}
+
+/// Must end a shift, because other scenes would hold these replies.
+fn schedule_replies_and_crash(rng: &mut SmallRng) -> [Step; 4] {
+    let overtake = Scene::OvertakeReply(choose(rng, &INBOX_CHANNELS));
+    [Step::Play(overtake), Step::Play(Scene::SendLater), Step::Play(Scene::UndoSend), Step::Crash]
 }
 
 fn choose_fault(rng: &mut SmallRng) -> Option<Step> {

@@ -130,6 +130,22 @@ impl Week {
         Ok(())
     }
 
+    /// The reply also resolves. The next check expects it, so the customer must not write before.
+    pub(crate) async fn schedule_reply(
+        &mut self,
+        screen: &Screen,
+        delay: Seconds,
+        bcc: Vec<String>,
+    ) {
+        let text = format!("We have taken care of it. {}", self.ledger.next_reply_mark());
+        let request =
+            json!({ "text": text, "delaySeconds": delay, "blindCopies": bcc, "resolve": true });
+        self.act(screen, ":scheduleReply", request).await.expect("cannot schedule");
+
+        self.ledger.add_reply(screen.customer, screen.questions.clone());
+        self.ledger.replies.last_mut().expect("it was just added").recipients.extend(bcc);
+    }
+
     pub(crate) async fn resolve(&mut self, screen: &Screen) -> bool {
         let answer = self.act(screen, ":resolve", json!({ "seenSeq": screen.seen_seq })).await;
         if answer.is_ok() {

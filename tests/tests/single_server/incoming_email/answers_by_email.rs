@@ -53,10 +53,10 @@ async fn reply_to_all_has_signature_and_file_and_gives_the_colleague_no_secret()
     let headers = format!("In-Reply-To: <{copy_id}>\nCc: mara.quill@example.com\n");
     poster.expect_outcome("continued", &compose_email(ivo, "1@x", &headers, "When?")).await;
 
-    caller.call_json("SetEmailCopies", json!({ "conversationId": id, "addresses": [ivo] })).await;
     caller.call_json("CreateMessage", json!({ "conversationId": id, "text": "Monday" })).await;
     assert!(email.wait_for_emails("ivo.brandt", 2).await[1].contains("Monday"));
     poster.post_sample("continued", "reply-from-cc").await;
+    caller.call_json("SetEmailCopies", json!({ "conversationId": id })).await;
     caller.call_json("CreateMessage", json!({ "conversationId": id, "text": "Private" })).await;
     assert!(!email.wait_for_emails("mara.quill", 3).await[2].contains(ivo));
 
@@ -115,6 +115,33 @@ async fn reply_to_relays_no_subject_starts_no_loop_and_locks_nobody_out() {
     let robot = compose_email("desk@example.com", "loop@x", &headers, "Received");
     let id = poster.expect_outcome("started", &robot).await;
     assert_eq!(supervisor.read_messages(&id).await.len(), 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn scheduled_reply_hides_its_bcc_and_can_be_removed() {
+    let (email, server) = start_servers("").await;
+    let supervisor = Supervisor::sign_in(&server).await;
+    let caller = &supervisor.caller;
+    let id = EmailPoster::new(&server).post_sample("started", "first-mail").await;
+    let bcc = ["boss@example.com", "archive@example.com"];
+    let reply =
+        json!({ "conversationId": id, "text": "Voucher", "delaySeconds": 1, "blindCopies": bcc });
+
+    caller.call_json("ScheduleReply", reply).await;
+
+    let own = email.wait_for_emails("mara.quill", 1).await.remove(0);
+    assert!(own.contains("Voucher") && !own.contains("boss@"), "{own}");
+    for (mailbox, other) in [("boss", "archive@"), ("archive", "boss@")] {
+        let copy = email.wait_for_emails(mailbox, 1).await.remove(0);
+        assert!(copy.contains("Voucher") && !copy.contains(other) && !copy.contains("/portal/"));
+    }
+
+    let page = caller.call_json("ListEvents", json!({ "conversationId": id })).await;
+    let mut events = page["events"].as_array().into_iter().flatten();
+    let sent = events.find(|event| event["message"]["text"] == "Voucher").expect("no reply");
+    caller.call_json("RemoveMessage", json!({ "conversationId": id, "seq": sent["seq"] })).await;
+    let page = caller.call_json("ListEvents", json!({ "conversationId": id })).await;
+    assert!(!page.to_string().contains("Voucher"), "{page}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

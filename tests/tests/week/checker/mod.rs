@@ -15,7 +15,7 @@ pub(crate) use threads::{Thread, Threads};
 use crate::api::text_of;
 use crate::articles::{STORE_ANSWER, STORE_QUESTION};
 use crate::calendar::{DAY, MINUTE, now, to_rfc3339};
-use crate::ledger::{AskedQuestion, Channel, WrittenReply};
+use crate::ledger::{AskedQuestion, Channel, UNSENT_MARK, WrittenReply};
 use crate::outside::{Arrival, Outage};
 use crate::week::Week;
 use serde_json::Value;
@@ -177,6 +177,10 @@ impl Week {
 
     fn check_deliveries(&self) {
         let outside = self.outside.lock();
+        if let Some(got) = outside.arrivals.iter().find(|got| got.text.contains(UNSENT_MARK)) {
+            self.ledger.fail("P11: an undone or held reply has left", &got.address);
+        }
+
         for (number, reply) in self.ledger.replies.iter().enumerate() {
             let has_reply = |got: &Arrival| got.text.contains(&reply.mark);
             for got in &outside.arrivals[self.checked.arrivals..] {

@@ -4,6 +4,7 @@ mod corrections;
 mod failures;
 mod impostor;
 mod returns;
+mod scheduled_replies;
 mod tricks;
 
 pub(crate) use corrections::{CORRECTIONS, Correction};
@@ -69,6 +70,10 @@ pub(crate) enum Scene {
     /// A message arrives between an agent's reply and resolve.
     CrossResolve(Channel),
     Undo(Channel),
+    UndoSend,
+    SendLater,
+    /// The customer writes while a reply is scheduled.
+    OvertakeReply(Channel),
     /// An agent leaves for the rest of the week.
     Holiday,
     Break(Outage),
@@ -124,6 +129,9 @@ impl Week {
             Scene::Vanish(channel) => self.vanish(channel).await?,
             Scene::CrossResolve(channel) => self.cross_resolve(channel).await?,
             Scene::Undo(channel) => self.undo_resolve(channel).await?,
+            Scene::UndoSend => self.undo_send().await?,
+            Scene::SendLater => self.send_later().await?,
+            Scene::OvertakeReply(channel) => self.overtake_reply(channel).await?,
             Scene::Holiday => self.holiday_since = Some(now()),
             Scene::Break(outage) => self.work_during(outage).await?,
             Scene::Bounce => self.bounce().await?,

@@ -19,7 +19,10 @@ export function applyChangeOfOtherTab(store: StaffStore, change: StorageEvent): 
   } else if (change.key?.includes(":drafts:")) {
     for (const chat of store.chats.all) {
       // A draft that the storage had no room for stays, and so does that of an erased chat.
-      if (change.oldValue?.includes(chat.id) && !chat.isErased) chat.draft = "";
+      if (change.oldValue?.includes(chat.id) && !chat.isErased) {
+        chat.draft = "";
+        chat.blindCopies = [];
+      }
       store.drafts.restoreDraft(chat);
     }
   } else store.staffRequestList.removeDismissedRequests();

@@ -114,14 +114,14 @@ fn only_a_removed_address_is_replaced() {
 }
 
 #[test]
-fn copies_last_until_the_next_email_and_are_erased() {
+fn copies_last_through_the_thread_and_are_erased() {
     let (mut chat, _) = answered_email();
     let addresses = ["ivo", "ada", "ivo"].map(address).into();
 
     chat.run_command(&supervisor_origin(), &Command::SetEmailCopies { addresses });
     assert_eq!(recipients_of(reply(&mut chat)).copies, [address("ivo")]);
     chat.run_command(&visitor_origin(), &email_command("2"));
-    assert!(recipients_of(reply(&mut chat)).copies.is_empty());
+    assert_eq!(recipients_of(reply(&mut chat)).copies, [address("ivo")]);
 
     let erased = Vec::from_iter(chat.events.into_iter().map(Event::with_content_erased));
     assert!(!format!("{erased:?}").contains('@'));

@@ -2,6 +2,7 @@
 
 mod absent_visitors;
 mod begin;
+mod scheduled_replies;
 mod start;
 mod targets;
 mod turns;
