@@ -1,7 +1,7 @@
 //! A scheduled reply leaves once and as its author saw it, or it stays with the team.
 
-use super::super::channels::{email_command, received_email};
-use super::super::rule_fixture::*;
+use super::channels::{email_command, received_email};
+use super::rule_fixture::*;
 use super::*;
 use crate::ids::Seq;
 use crate::principal::Audience;
