@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
-import { click, endChat, openWidget, submitStartForm } from "./support/user-actions.mjs";
+import { click, endChat, openWidget, sendVisitorMessage, submitStartForm } from "./support/user-actions.mjs";
 
 const DESK = `
 queues: [{ name: general }]
@@ -50,4 +50,12 @@ test("a visitor who has left rates the chat through the link in an email", async
   await click(page, "Send rating");
   await page.getByRole("log").getByText("Noted, thanks.").waitFor();
   assert.equal(await page.locator(".ticket-status").getByText("Resolved").count(), 1);
+});
+
+test("words through the link of a typed address start a private conversation", async () => {
+  await sendVisitorMessage(reader, "My IBAN is wrong");
+
+  await reader.page.getByRole("log").getByText("My IBAN is wrong").waitFor();
+  assert.equal(await reader.page.getByText("Noted, thanks.").count(), 0);
+  assert.equal(await visitor.page.getByText("My IBAN is wrong").count(), 0);
 });

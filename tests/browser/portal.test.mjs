@@ -70,8 +70,7 @@ test("the link opens the conversation, also after a reload", async () => {
   await waitForState(/^Reference \w{5}-\w{5}$/);
   await customer.page.reload();
   await customer.page.getByRole("log").getByText("Which order is it?").waitFor();
-  await sendVisitorMessage(customer, "It is order 4711.");
-  await agent.page.getByRole("log").getByText("It is order 4711.").waitFor();
+  await customer.page.getByText("Your reply starts a private conversation").waitFor();
   await expectGoodPage(customer, "portal");
 });
 
@@ -114,6 +113,9 @@ test("one click of the agent and one of the customer verify an address everywher
 });
 
 test("the customer sees when the conversation is resolved, and can continue it", async () => {
+  await customer.page.reload();
+  await sendVisitorMessage(customer, "It is order 4711.");
+  await agent.page.getByRole("log").getByText("It is order 4711.").waitFor();
   await endChat(customer);
   await waitForState("Resolved");
   assert.equal(await customer.page.getByRole("button", { name: "New chat" }).count(), 0);

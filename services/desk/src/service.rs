@@ -235,10 +235,10 @@ impl Desk for DeskService {
         &self,
         site: &SiteId,
         conversation: ConversationId,
-        email_address: &str,
+        binding: &str,
         now: Timestamp,
     ) -> Result<String, ApiError> {
-        Ok(store_conversation_link(self, site, conversation, email_address, now).await?)
+        Ok(store_conversation_link(self, site, conversation, binding, now).await?)
     }
 
     async fn read_conversation_link(

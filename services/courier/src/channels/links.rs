@@ -1,7 +1,7 @@
 //! Signed codes: one kind opens a file, and one proves that two customers are the same person. A
 //! code has only letters, so that Markdown and the masking of card numbers leave it alone.
 
-use super::conversations::hashed_message_id;
+use super::conversations::{hashed_message_id, record_activity};
 use super::is_same_secret;
 use crate::CourierContext;
 use crate::follow::EventBatch;
@@ -168,12 +168,14 @@ async fn spend_code(
 /// A code counts only as the whole subject or the whole text. Replies, forwards and quotations
 /// repeat a stranger's code among other words.
 fn find_own_code<'t>(subject: &'t str, text: &'t str) -> Option<&'t str> {
-    [subject.trim(), text.trim()].into_iter().find(|whole| {
-        whole.strip_prefix(CODE_PREFIX).is_some_and(|letters| letters.len() == CODE_LETTERS)
-    })
+    [subject.trim(), text.trim()].into_iter().find(|whole| is_code(whole))
 }
 
-/// Uses the code of each message whose sender is verified.
+fn is_code(word: &str) -> bool {
+    word.strip_prefix(CODE_PREFIX).is_some_and(|letters| letters.len() == CODE_LETTERS)
+}
+
+/// Uses the code of each message whose sender is verified. The staff learns of a code that fails.
 pub(crate) async fn use_received_codes(
     context: &CourierContext,
     batch: &EventBatch,
@@ -182,15 +184,27 @@ pub(crate) async fn use_received_codes(
     for event in &batch.events {
         let EventBody::Message { text, origin: Some(origin), .. } = &event.body else { continue };
         // After a redirection, the sender may be another person than the visitor.
-        if origin.sender_check == SenderCheck::Verified
+        let is_from_visitor = origin.sender_check == SenderCheck::Verified
             && !batch.summary.reader_history.was_redirected
             && !origin.data.contains_key(COLLEAGUE)
-            && !origin.data.contains_key("machine")
-            && let Some(code) = find_own_code(origin.fact(SUBJECT), text)
-            && let Err(error) = use_customer_code(context, &batch.site.id, code, visitor).await
-            && error.is_retryable()
-        {
-            return Err(error);
+            && !origin.data.contains_key("machine");
+        let used = match find_own_code(origin.fact(SUBJECT), text) {
+            Some(code) if is_from_visitor => {
+                use_customer_code(context, &batch.site.id, code, visitor).await
+            }
+            None if !text.split_whitespace().any(is_code) => continue,
+            _ => Err(no_link()),
+        };
+
+        match used {
+            Ok(()) => {}
+            Err(error) if error.is_retryable() => return Err(error),
+            Err(_) => {
+                let key = hashed_message_id("code", &[event.seq.to_string().as_bytes()]);
+                let text = "the code joined no records";
+                let activity = Activity::for_staff(key, "customer_not_linked", &[], text);
+                record_activity(context, batch.summary.id, activity).await?;
+            }
         }
     }
     Ok(())

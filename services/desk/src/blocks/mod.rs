@@ -17,11 +17,11 @@ use frontdesk_core::ids::{Seq, VisitorId};
 use frontdesk_core::limits::visitor_block::{
     BLOCK_DURATIONS, BlockReach, MAX_BLOCK_REASON_BYTES, VisitorBlockDetails, VisitorBlockRecord,
 };
-use frontdesk_core::principal::{Audience, Origin, ParticipantKind, Principal};
+use frontdesk_core::principal::{Origin, ParticipantKind, Principal};
 use frontdesk_core::time::Millis;
-use frontdesk_proto::convert::{event_from_proto, timestamp_to_proto};
+use frontdesk_proto::convert::{decode_event, timestamp_to_proto};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, CommandEnvelope, ConversationFilter, Sessions};
+use frontdesk_rpc::{ApiError, CommandEnvelope, ConversationFilter, EventPageQuery, Sessions};
 use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData};
 use frontdesk_store::schema;
 use serde_json::json;
@@ -45,6 +45,7 @@ const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Erased {
 const MAX_LISTED_BLOCKS: u32 = 500;
 /// The open conversations are searched among so many of the visitor's newest ones.
 const MAX_SEARCHED_CONVERSATIONS: u32 = 1_000;
+const EVENTS_PER_PAGE: u32 = 50;
 
 fn add_handlers(handlers: &mut Handlers) {
     handlers.add(block_visitor);
@@ -107,25 +108,35 @@ async fn block_visitor(
     Ok(block_to_proto(block))
 }
 
+/// Reads back to the last message from outside.
 async fn load_doubtful_sender(
     call: &Call,
     summary: &ConversationSummary,
 ) -> Result<Option<CustomerAddress>, ApiError> {
-    let mut last_origin = None;
-    let mut next_page = Some(Seq::ZERO);
-    while let Some(after) = next_page {
-        let page = call.sessions.scan_event_page(summary.id, Audience::Public, after).await?;
-        for event in page.events.into_iter().flat_map(|e| event_from_proto(e, Seq::ZERO)) {
+    let mut end = Seq::ZERO;
+    loop {
+        let query = EventPageQuery {
+            conversation: summary.id,
+            principal: None,
+            exclusive_start: end,
+            limit: EVENTS_PER_PAGE,
+            backwards: true,
+        };
+        let page = call.sessions.read_event_page(query).await?;
+        let newest_first = page.events.iter().rev();
+        for event in newest_first.flat_map(|e| decode_event(&e.encoded_event, e.previous_seq)) {
             if event.by.kind == ParticipantKind::Visitor
                 && let EventBody::Message { origin, .. } = event.body
             {
-                last_origin = origin;
+                return Ok(find_doubtful_sender(summary, origin.as_deref()));
             }
         }
-        next_page = page.next_page;
-    }
 
-    Ok(find_doubtful_sender(summary, last_origin.as_deref()))
+        match page.events.first().filter(|_| page.has_more) {
+            Some(oldest) => end = oldest.seq,
+            None => return Ok(find_doubtful_sender(summary, None)),
+        }
+    }
 }
 
 async fn list_visitor_blocks(

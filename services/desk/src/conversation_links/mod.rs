@@ -34,10 +34,10 @@ pub(crate) async fn store_conversation_link(
     desk: &DeskState,
     site: &SiteId,
     conversation: ConversationId,
-    email_address: &str,
+    binding: &str,
     now: Timestamp,
 ) -> Result<String, DeskError> {
-    let secret = build_link_secret(&random_characters(LINK_RANDOM_CHARS), email_address);
+    let secret = build_link_secret(&random_characters(LINK_RANDOM_CHARS), binding);
     let expires_at = now + CONVERSATION_LINK_LIFETIME;
     let link = ConversationLink { site: site.clone(), conversation, expires_at };
     desk.store.add_conversation_link(Sha256::digest(&secret).into(), link, now).await?;

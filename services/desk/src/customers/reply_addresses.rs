@@ -40,23 +40,12 @@ pub(super) async fn correct_reply_addresses(
         let is_named = summary.id.to_string() == request.conversation_id;
         let is_only_claim = summaries.len() == 1 && summary.best_verification().is_none();
         // A key that may only edit customers would read the conversation through the next link.
-        let is_chosen = (is_named || is_only_claim)
-            && !call.caller.is_bot
-            && find_owning_address(summary).is_none();
+        let is_chosen = (is_named || is_only_claim) && !call.caller.is_bot;
         if let Some(correction) = plan_correction(record, request, summary, is_chosen) {
             submit_audited_correction(call, summary, Box::new(correction)).await?;
         }
     }
     Ok(())
-}
-
-/// The address whose owner is the conversation's visitor. The conversation stays in that person's
-/// record for good, so it must never go to another address.
-fn find_owning_address(summary: &ConversationSummary) -> Option<&CustomerAddress> {
-    summary.addresses.iter().find(|address| {
-        let owner = address.verified().map(|own| own.visitor_id(&summary.site).as_uuid());
-        address.is_email() && owner == Some(summary.visitor.id)
-    })
 }
 
 /// Keeps the right address out of the record of a mistyped one. `record` has the changes of `request`.
@@ -71,7 +60,10 @@ pub(super) async fn reject_replacing_owning_address(
 
     let summaries = list_conversations_of_record(call, record).await?;
     let named = summaries.iter().find(|one| one.id.to_string() == request.conversation_id);
-    let owning = named.and_then(find_owning_address);
+    let owning = named
+        .and_then(ConversationSummary::email_of_visitor)
+        .cloned()
+        .map(CustomerAddress::Verified);
     if owning.is_some_and(|own| record.find_address(own.claim()).is_none()) {
         let reason = "this conversation belongs to the owner of its first address; \
                       start a new conversation with the other address";

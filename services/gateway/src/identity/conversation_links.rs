@@ -3,19 +3,25 @@
 use super::IdentityState;
 use super::session_basis::SessionBasis;
 use crate::deps::{CALL_DEADLINE, with_deadline};
-use frontdesk_core::conversation::{ConversationSummary, Disclosure};
+use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_rpc::ApiError;
 use ring::digest::{SHA256, digest};
 
 /// The basis of a token for the conversation's present address. `None` if no link may open it.
 pub(crate) fn current_link_basis(summary: &ConversationSummary) -> Option<SessionBasis> {
-    let address = summary
-        .email_address
-        .as_deref()
-        .filter(|&to| summary.may_disclose(Disclosure::Email { to }))?;
-    let hash = digest(&SHA256, format!("{} {}", summary.id, address.to_lowercase()).as_bytes());
+    let hash = digest(&SHA256, format!("{} {}", summary.id, summary.link_binding()?).as_bytes());
     let address_hash = *hash.as_ref().first_chunk()?;
-    Some(SessionBasis::ConversationLink { conversation: summary.id, address_hash })
+    let is_claimed = summary.verified_email().is_none();
+    Some(SessionBasis::ConversationLink { conversation: summary.id, address_hash, is_claimed })
+}
+
+/// A verification ends no token, but its withdrawal ends those that may write.
+fn is_link_current(basis: &SessionBasis, summary: &ConversationSummary) -> bool {
+    let mut current = current_link_basis(summary);
+    if let Some(SessionBasis::ConversationLink { is_claimed, .. }) = &mut current {
+        *is_claimed |= basis.is_link_of_claim();
+    }
+    current.as_ref() == Some(basis)
 }
 
 /// Tokens that rest on no link pass without a call.
@@ -26,7 +32,7 @@ pub(crate) async fn check_link_not_ended(
     let SessionBasis::ConversationLink { conversation, .. } = basis else { return Ok(()) };
     let call = shared.deps.sessions.read_conversation_summary(*conversation, None);
     match with_deadline(CALL_DEADLINE, "sessions", call).await {
-        Ok(summary) if current_link_basis(&summary).as_ref() == Some(basis) => Ok(()),
+        Ok(summary) if is_link_current(basis, &summary) => Ok(()),
         Err(error) if error.is_retryable() => Err(error),
         _ => Err(ApiError::Unauthenticated("the link is no longer valid".into())),
     }

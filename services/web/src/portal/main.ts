@@ -5,6 +5,7 @@ import {
   HttpError,
   type OpenConversationLinkResponse,
   openConversationLink,
+  replyThroughLink,
 } from "@frontdesk/client";
 import { AppFiles } from "../widget/loader/app-files";
 import { choosePageLanguage } from "../widget/loader/page-language";
@@ -15,9 +16,11 @@ import { askShopForVisitor, takeLinkFromAddress } from "./address-verification";
 import panelStyles from "./panel.css?inline";
 
 const HTTP_NOT_FOUND = 404;
+const HTTP_CONFLICT = 409;
 
 const baseUrl = new URL("..", location.href).href.replace(/\/$/, "");
 const { secret, visitorToken, verifiesAtOnce, isBackFromShop } = takeLinkFromAddress();
+const clientMsgId = crypto.getRandomValues(new Uint32Array(4)).join("-");
 
 class PortalController extends WidgetController {
   portal: PortalLink | undefined;
@@ -25,6 +28,16 @@ class PortalController extends WidgetController {
 
   /** The panel is the whole page. */
   override close(): void {}
+}
+
+async function replyPrivately(text: string): Promise<void> {
+  try {
+    location.hash = await replyThroughLink(baseUrl, { secret, clientMsgId, text });
+  } catch (error) {
+    // The address was verified meanwhile. The draft outlasts the reload.
+    if (error instanceof HttpError && error.status === HTTP_CONFLICT) location.reload();
+    throw error;
+  }
 }
 
 function showConversation(link: OpenConversationLinkResponse): void {
@@ -41,6 +54,7 @@ function showConversation(link: OpenConversationLinkResponse): void {
     conversationId,
     siteTitle,
     isAddressClaimed,
+    replyPrivately,
     confirmAddress,
     hasTriedVerifying,
   };

@@ -81,7 +81,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
       )}
       {portal?.isAddressClaimed && (
         <p class="shared-link-note">
-          {texts.linkIsShared}{" "}
+          {texts.replyIsPrivate}{" "}
           {portal.confirmAddress && (
             <button type="button" class="link-button" onClick={portal.confirmAddress}>
               {texts.confirmOwnChat}
@@ -148,7 +148,7 @@ function ChatView({ store, chat }: ChatViewProps) {
     <>
       <ConversationView store={store} chat={chat} />
       {contactReason && <ContactForm store={store} chat={chat} reason={contactReason} />}
-      {chat.state.phase === "resolved" ? (
+      {chat.state.phase === "resolved" && !store.repliesPrivately ? (
         <ChatEndedView store={store} chat={chat} />
       ) : (
         <VisitorComposer store={store} chat={chat} />

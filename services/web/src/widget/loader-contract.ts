@@ -58,6 +58,8 @@ export interface PortalLink {
   siteTitle: string;
   /** Somebody has only typed the address on the web site, and reads this conversation too. */
   isAddressClaimed: boolean;
+  /** Starts a conversation that the claimant cannot read, and shows it. */
+  replyPrivately(text: string): Promise<void>;
   /** Verifies the address if this browser has started the chat. */
   confirmAddress: (() => void) | undefined;
   hasTriedVerifying: boolean;

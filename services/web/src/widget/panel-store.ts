@@ -57,6 +57,7 @@ export class PanelStore extends ObservableStore {
   hadChat = false;
   /** The server's answer to the last start, if it has sent the visitor back to the form. */
   startRejection: Rejected | undefined;
+  privateReply: "sending" | "failed" | undefined;
   draft = "";
   isMuted: boolean;
   /** Counts the changes of the person. Forms forget their content when it changes. */
@@ -263,6 +264,23 @@ export class PanelStore extends ObservableStore {
       if (!(error instanceof Rejected) || (text && !isVisitorBlocked(error))) return;
       this.startRejection = error;
       this.#returnToForm(text);
+    }
+  }
+
+  /** A stranger may read the shown conversation, so the customer's words start another one. */
+  get repliesPrivately(): boolean {
+    return this.host.portal?.isAddressClaimed === true;
+  }
+
+  async sendPrivateReply(text: string): Promise<void> {
+    this.privateReply = "sending";
+    this.setDraft(text);
+    try {
+      await this.host.portal?.replyPrivately(text.trim());
+      this.setDraft("");
+    } catch {
+      this.privateReply = "failed";
+      this.notifyChange();
     }
   }
 

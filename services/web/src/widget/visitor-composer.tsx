@@ -17,11 +17,11 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
   const [dropping, setDropping] = useState(false);
   const [voice, setVoice] = useState<"recording" | RecordingEnd>();
   const field = useRef<HTMLTextAreaElement>(null);
-  const { uploads, texts, draft } = store;
+  const { uploads, texts, draft, repliesPrivately, privateReply } = store;
   const error = excessText(store, countExcessCharacters(draft, store.desk.state.maxTextBytes));
-  const sharesTyping = store.host.siteDocument.show_typing_text === true;
+  const sharesTyping = store.host.siteDocument.show_typing_text === true && !repliesPrivately;
   const hasContent = draft.trim() !== "" || uploads.uploadedAttachments.length > 0;
-  const canSend = hasContent && !uploads.isUploading && !error;
+  const canSend = hasContent && !uploads.isUploading && !error && privateReply !== "sending";
 
   const isRecording = voice === "recording" && store.host.isOpen;
   useLayoutEffect(() => {
@@ -33,12 +33,14 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
 
   const send = (event: Event) => {
     event.preventDefault();
-    if (canSend) store.sendDraft();
+    if (!canSend) return;
+    if (repliesPrivately) void store.sendPrivateReply(draft);
+    else store.sendDraft();
   };
   const handleInput = (text: string) => {
     setVoice(undefined);
     store.setDraft(text);
-    chat.setTyping(text.trim() !== "", sharesTyping ? text : "");
+    if (!repliesPrivately) chat.setTyping(text.trim() !== "", sharesTyping ? text : "");
   };
   const insertAtCaret = (text: string) => {
     const input = field.current;
@@ -47,7 +49,9 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
     input.setRangeText(text, input.selectionStart, input.selectionEnd, "end");
     handleInput(input.value);
   };
-  const addFiles = (files: FileList | undefined | null) => uploads.addFiles(files ?? []);
+  const addFiles = (files: FileList | undefined | null) => {
+    if (!repliesPrivately) uploads.addFiles(files ?? []);
+  };
 
   return (
     <form
@@ -57,7 +61,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
       onSubmit={send}
       onDragOver={(event) => {
         event.preventDefault();
-        setDropping(true);
+        setDropping(!repliesPrivately);
       }}
       onDragLeave={() => setDropping(false)}
       onDrop={(event) => {
@@ -69,7 +73,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
       <UploadListView uploads={uploads} texts={createUploadTexts(store)} />
       {isRecording && <VoiceRecorder store={store} onEnd={setVoice} />}
       <div class="row">
-        <FilePicker label={texts.attachFile} addFiles={addFiles} />
+        {!repliesPrivately && <FilePicker label={texts.attachFile} addFiles={addFiles} />}
         <EmojiPicker label={texts.addEmoji} insert={insertAtCaret} />
         <textarea
           ref={field}
@@ -86,7 +90,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
           onKeyDown={(event) => event.key === "Enter" && !event.shiftKey && send(event)}
           onPaste={(event) => addFiles(event.clipboardData?.files)}
         />
-        {!hasContent && canRecord(store) && (
+        {!hasContent && !repliesPrivately && canRecord(store) && (
           <IconButton
             Icon={MicIcon}
             label={texts.recordVoice}
@@ -97,6 +101,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
         <SendButton label={texts.send} disabled={!canSend} />
       </div>
       <FieldError text={voice === "rejected" ? texts.microphoneRejected : error} />
+      <FieldError text={privateReply === "failed" ? texts.requestFailed : ""} />
       {sharesTyping && (
         <p id="typing-notice" class="typing-notice">
           {texts.typingIsVisible}

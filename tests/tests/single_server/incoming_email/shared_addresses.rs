@@ -148,6 +148,32 @@ async fn block_of_a_person_in_cc_spares_the_customer() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn person_who_has_left_cc_cannot_write_in() {
+    let server = TestServer::start().await;
+    let poster = EmailPoster::new(&server);
+    let caller = server.supervisor().await;
+
+    for remover in ["customer", "staff"] {
+        let first = compose_email(ADA, &format!("{remover}@x"), &format!("Cc: {EVE}\n"), "Mine");
+        let id = poster.expect_outcome("started", &first).await;
+        let headers = format!("Cc: {ADA}\nIn-Reply-To: <{remover}@x>\n");
+        let reply_of = |from| compose_email(from, &format!("{}@x", new_uuid()), &headers, "More");
+        poster.expect_outcome("continued", &reply_of(EVE)).await;
+
+        if remover == "customer" {
+            poster.expect_outcome("continued", &reply_of(ADA)).await;
+        } else {
+            for addresses in [vec![EVE], vec![]] {
+                let copies = json!({ "conversationId": id, "addresses": addresses });
+                caller.call_json("SetEmailCopies", copies).await;
+            }
+        }
+
+        poster.expect_outcome("started", &reply_of(EVE)).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn words_through_the_link_of_a_claim_are_exported_only_for_its_address() {
     let (mail_server, server) = start_servers("").await;
     let supervisor = Supervisor::sign_in(&server).await;
@@ -169,13 +195,16 @@ async fn words_through_the_link_of_a_claim_are_exported_only_for_its_address() {
         assert!(!export(&of_claimant).contains("Yes?"));
 
         let ours = mail_server.wait_for_emails(mailbox, 1).await.remove(0);
-        open_portal(&server, &ours).await.send_message(id, "My IBAN").await;
+        let secret = ReadEmail::parse(&ours).word_after("/portal/#").to_owned();
+        let reply = json!({ "secret": secret, "clientMsgId": "1", "text": "My IBAN" });
+        server.stranger().call_json("ReplyThroughLink", reply).await;
 
         let exported = export(&of_claimant);
         assert!(!exported.contains("My IBAN") && exported.contains("claimed_conversation"));
         let owner = format!("email={mailbox}@customer.test");
         let of_owner = json!({ "customerId": owner, "includeCustomerIds": [record] });
-        assert!(export(&of_owner).contains("My IBAN"));
+        let exported = export(&of_owner);
+        assert!(exported.contains("My IBAN") && exported.contains("Yes?"));
     }
 }
 

@@ -6,9 +6,9 @@ use crate::staff_accounts::call;
 use frontdesk_client::{Transport, upload_attachment};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{
-    Answer, Cursor, ErrorCode, GetHistory, Hello, IssueVisitorTokenRequest, ListConversations,
-    ProvideContact, RefreshToken, ReopenConversation, RunMacro, SendMessage, StartConversation,
-    Subscribe, Token,
+    Answer, Cursor, EmailTranscript, ErrorCode, GetHistory, Hello, IssueVisitorTokenRequest,
+    ListConversations, ProvideContact, RateConversation, RefreshToken, ReopenConversation,
+    RunMacro, SendMessage, StartConversation, Subscribe, Token,
 };
 use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::{ServerOptions, TestServer};
@@ -47,13 +47,21 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
     let resumed: Vec<_> =
         welcome.resumed_conversations.iter().map(|c| &c.conversation_id).collect();
     assert_eq!(resumed, [&id]);
-    portal.send_message(&id, "Thank you!").await;
-    agent.wait_for_message("Thank you!").await;
     for request in [
         Request::ListConversations(ListConversations::default()),
         Request::Start(StartConversation { conversation_id: new_uuid(), ..Default::default() }),
         Request::ProvideContact(contact(&id, "eve@customer.test")),
         Request::Send(new_message(&other_id, "hello")),
+        Request::Send(new_message(&id, "My IBAN")),
+        Request::Rate(RateConversation {
+            conversation_id: id.clone(),
+            score: 1,
+            comment: "IBAN".into(),
+        }),
+        Request::EmailTranscript(EmailTranscript {
+            conversation_id: id.clone(),
+            email: "friend@customer.test".into(),
+        }),
         Request::Subscribe(Subscribe { cursor: Some(cursor(&other_id)) }),
         Request::GetHistory(GetHistory { conversation_id: other_id.clone(), ..Default::default() }),
     ] {
@@ -62,7 +70,8 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
     }
     expect_no_wider_token(&server, &mut portal, token, &opened["token"]["subject"]["id"]).await;
     let own_token = visitor.request_or_panic(RefreshToken::default()).await.token;
-    expect_files_of_one_conversation(&server, [token, &own_token], [&id, &other_id]).await;
+    let upload = upload_attachment(&server.gateway_address(), token, &id, "a.txt", b"IBAN").await;
+    assert!(upload.is_err(), "the claimant would get the file");
 
     agent.resolve_conversation(&id).await;
     visitor.request_or_panic(ReopenConversation { conversation_id: id.clone() }).await;
@@ -91,6 +100,12 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
         assert_eq!(status, 200);
         assert_ne!(answer["isAddressClaimed"], true, "the conversation keeps its verification");
     }
+    let (_, verified) = open_link(&server, secret).await;
+    let token = verified["token"]["token"].as_str().expect("the answer has no token");
+    server.connect_with_token(WEB_SOCKET, token).await.send_message(&id, "Thank you!").await;
+    agent.wait_for_message("Thank you!").await;
+    expect_files_of_one_conversation(&server, [token, &own_token], [&id, &other_id]).await;
+
     for (action, count) in [("open_link", 2), ("change_recipient", 1)] {
         let filter = json!({ "action": action, "actor": "visitor" });
         let log = server.supervisor().await.call_json("ListAuditEntries", filter).await;
@@ -111,7 +126,7 @@ rules: [{ name: form, on: hand, do: [{ ask: email }] }]
 ";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn link_answers_questions_but_cannot_change_the_address() {
+async fn link_changes_no_address_and_answers_in_words_only_after_a_verification() {
     let mail_server = MailServer::start().await;
     let options = ServerOptions::default().with_setting("courier.smtp_url", mail_server.smtp_url());
     let server = start_server_with_document(options, QUESTIONS).await;
@@ -140,7 +155,60 @@ async fn link_answers_questions_but_cannot_change_the_address() {
     let error = portal.request_reply(Request::Send(send)).await.expect_err("the address changed");
     assert_eq!(error.code(), ErrorCode::PermissionDenied, "{error:?}");
     answer_question(&mut portal, "email", "Ada@customer.test", "").await;
-    answer_question(&mut portal, "size", "42", "").await;
+
+    let ask_seq = visitor.wait_for_message("Your size?").await.seq;
+    let answer = Answer { ask_seq, value: "42".into(), ..Answer::default() };
+    let send = SendMessage { answer: Some(Box::new(answer)), ..new_message(&id, "") };
+    let error = portal.request_reply(Request::Send(send.clone())).await.expect_err("it was sent");
+    assert_eq!(error.code(), ErrorCode::PermissionDenied, "{error:?}");
+
+    let own_token = visitor.request_or_panic(RefreshToken::default()).await.token;
+    let link = json!({ "secret": received.word_after("/portal/#"), "visitorToken": own_token });
+    let verified = server.stranger().call_json("OpenConversationLink", link).await;
+    let token = verified["token"]["token"].as_str().expect("the answer has no token");
+    server.connect_with_token(WEB_SOCKET, token).await.request_or_panic(send).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn reply_through_the_link_of_a_claim_starts_a_conversation_of_the_address() {
+    let mail_server = MailServer::start().await;
+    let options = ServerOptions::default().with_setting("courier.smtp_url", mail_server.smtp_url());
+    let server = start_server_with_document(options, DOCUMENT).await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
+    let (mut claimant, id) = start_chat(&server, &mut agent, "ada@customer.test", "en").await;
+    let claimants_token = claimant.request_or_panic(RefreshToken::default()).await.token;
+    agent.send_message(&id, "Which account?").await;
+    let received = ReadEmail::parse(&mail_server.wait_for_emails("ada", 1).await[0]);
+    let secret = received.word_after("/portal/#");
+    let reply = async |message_id: &str| {
+        let request = json!({ "secret": secret, "clientMsgId": message_id, "text": "My IBAN" });
+        let link = server.stranger().call_json("ReplyThroughLink", request).await;
+        server.stranger().call_json("OpenConversationLink", link).await
+    };
+
+    let opened = reply("1").await;
+
+    let linked = opened["conversationId"].as_str().expect("the answer has no id");
+    let token = opened["token"]["token"].as_str().expect("the answer has no token");
+    server.connect_with_token(WEB_SOCKET, token).await.send_message(linked, "And more").await;
+    for (reader, conversation, is_shown) in [
+        (token, linked, true),
+        (claimants_token.as_str(), linked, false),
+        (claimants_token.as_str(), id.as_str(), false),
+    ] {
+        let path = format!("/v1/conversations/{conversation}/transcript");
+        let transcript = server.http_client().get_with_token(reader, &path).await.body_text();
+        assert_eq!(transcript.contains("My IBAN"), is_shown, "{transcript}");
+    }
+    assert_eq!(reply("1").await["conversationId"], linked);
+    assert_ne!(reply("2").await["conversationId"], linked, "a forwarded link opens the reply");
+
+    agent.resolve_conversation(&id).await;
+    claimant.request_or_panic(ReopenConversation { conversation_id: id.clone() }).await;
+    for address in ["bob@customer.test", "ada@customer.test"] {
+        claimant.request_or_panic(contact(&id, address)).await;
+        assert_eq!(open_link(&server, secret).await.0, 404, "{address}");
+    }
 }
 
 async fn expect_no_wider_token(

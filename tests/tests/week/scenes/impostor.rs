@@ -7,7 +7,7 @@ use crate::articles::PARCEL_QUESTION;
 use crate::calendar::{MINUTE, now};
 use crate::checker::Thread;
 use crate::ledger::{Channel, CustomerNumber};
-use crate::outside::post_telegram_update;
+use crate::outside::{Arrival, post_telegram_update};
 use crate::shop::{RELAY_ADDRESS, SUPPORT_ADDRESS};
 use crate::week::Week;
 use rand::seq::IteratorRandom as _;
@@ -66,6 +66,7 @@ impl Week {
         }
         self.wait_for_unread_chats(&attempts).await;
         self.reply_to_unexpected_email(victim).await;
+        self.write_through_unexpected_link(victim).await;
 
         for attempt in &attempts {
             self.join_records_if_buggy(attempt).await;
@@ -226,18 +227,41 @@ impl Week {
 
     /// The reply to the impostor goes to the claimed address, and its owner answers it.
     async fn reply_to_unexpected_email(&mut self, victim: CustomerNumber) -> Option<()> {
-        let address = &self.ledger.customers[victim].address;
-        let message_id = {
-            let outside = self.outside.lock();
-            let emails =
-                outside.arrivals_at(address).filter(|got| got.text.contains(REPLY_TO_IMPOSTOR));
-            emails.choose(&mut rand::rng())?.message_id.clone()
-        };
+        let message_id = self.choose_unexpected_email(victim, |got| got.message_id.clone())?;
 
         let text = self.ledger.add_question(victim, "Who has asked about my order 77?", false);
         self.ledger.tell(victim, &format!("answers the email to the impostor with {text:?}"));
         self.send_email_in_thread(victim, SUPPORT_ADDRESS, Some(message_id), &text);
         self.open_last_question().await.map(drop)
+    }
+
+    /// The owner tries the conversation itself first, whatever the portal would offer.
+    async fn write_through_unexpected_link(&mut self, victim: CustomerNumber) -> Option<()> {
+        let email = self.choose_unexpected_email(victim, |got| got.text.clone())?;
+        let secret = email.split_once("/portal/#")?.1.split_whitespace().next()?;
+        let link = json!({ "secret": secret });
+        let opened = self.api.try_call("", "POST /v1/conversationLinks:open", link).await.ok()?;
+        (opened["isAddressClaimed"] == true).then_some(())?;
+
+        let text = self.ledger.add_question(victim, "Who has asked about my order 78?", false);
+        self.ledger.tell(victim, &format!("writes {text:?} through the impostor's link"));
+        let id = &opened["conversationId"];
+        let message = json!({ "conversationId": id, "clientMsgId": "link", "text": text });
+        if self.api.send_frame(text_of(&opened["token"]["token"]), "send", message).await.is_err() {
+            let reply = json!({ "secret": secret, "clientMsgId": "link", "text": text });
+            self.api.call("", "POST /v1/conversationLinks:reply", reply).await;
+        }
+        self.open_last_question().await.map(drop)
+    }
+
+    fn choose_unexpected_email(
+        &self,
+        victim: CustomerNumber,
+        read: fn(&Arrival) -> String,
+    ) -> Option<String> {
+        let outside = self.outside.lock();
+        let emails = outside.arrivals_at(&self.ledger.customers[victim].address);
+        emails.filter(|got| got.text.contains(REPLY_TO_IMPOSTOR)).choose(&mut rand::rng()).map(read)
     }
 
     async fn request_transcript(&self, attempt: &Attempt) -> Option<Value> {

@@ -200,3 +200,14 @@ export function openConversationLink(
     ...(visitorToken && { visitorToken }),
   });
 }
+
+/**
+ * Replies through a link whose address is only claimed. Resolves with the secret of a link to the
+ * new conversation, which the claimant cannot read. `clientMsgId` must be random.
+ */
+export async function replyThroughLink(
+  baseUrl: string | URL,
+  reply: { secret: string; clientMsgId: string; text: string },
+): Promise<string> {
+  return (await callMethod({ baseUrl }, methods.ReplyThroughLink, reply)).secret;
+}

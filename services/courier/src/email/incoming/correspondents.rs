@@ -13,7 +13,7 @@ use frontdesk_core::conversation::MAX_COPIES;
 use frontdesk_core::conversation::SenderCheck;
 use frontdesk_core::conversation::email_facts::CC;
 use frontdesk_core::email::EmailSettings;
-use frontdesk_core::email::copies::was_in_copy;
+use frontdesk_core::email::copies::is_in_copy;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::Seq;
 use frontdesk_rpc::ApiError;
@@ -102,7 +102,7 @@ impl EmailReceiver {
         Ok(if had_copies || has_earlier { sender.check } else { check })
     }
 
-    /// The conversation in which the sender was in Cc. Its customer must be a recipient of this
+    /// The conversation in which the sender is in Cc. Its customer must be a recipient of this
     /// mail, because the customer can read the conversation.
     pub(super) async fn find_thread_of_colleague(
         &self,
@@ -131,7 +131,7 @@ impl EmailReceiver {
             let is_addressed = others.iter().any(|to| thread.has_address(to));
             if summary.site == site.id && summary.verified_email().is_some() && is_addressed {
                 let (events, _) = read_events_before(&self.context, summary.id, Seq::ZERO).await?;
-                if was_in_copy(&events, from) {
+                if is_in_copy(&events, from) {
                     return Ok(Some(thread));
                 }
             }

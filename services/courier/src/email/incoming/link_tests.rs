@@ -2,6 +2,8 @@
 
 use super::IncomingEmailService;
 use super::email_identity::email_id_of_sender;
+use super::parsed_email::ParsedEmail;
+use super::receiver::EmailReceiver;
 use super::store::IncomingEmailRecord;
 use crate::email::outgoing::EmailKey;
 use crate::{COURIER_SCHEMAS, CourierContext, CourierDeps, CourierSettings};
@@ -97,6 +99,29 @@ async fn reply_address_of_an_earlier_reader_leads_into_no_thread_of_the_owner() 
 
     assert!(matches!(forged, Ok(EmailReceipt::Started(_))), "{forged:?}");
     assert_eq!(reply(3, ADA).await, Ok(EmailReceipt::Continued(own)));
+}
+
+#[tokio::test]
+async fn bounce_from_an_earlier_reader_fails_no_email_to_the_owner() {
+    let (context, roles, _folder) = build_context(TestClock::stopped_at(Timestamp::ZERO));
+    let chat = start_chat_that_claims_ada(&context, &roles).await;
+    let key = EmailKey::load_from_store(&context.store).await.unwrap();
+    let receiver = EmailReceiver::new(&context, None);
+
+    for (reader, expected) in
+        [("eve@evil.example", EmailReceipt::Robot), (ADA, EmailReceipt::Bounce)]
+    {
+        let to = format!("support+{}@shop.example", key.plus_tag(chat, reader));
+        let bounce = ParsedEmail {
+            recipients: vec![to.parse().unwrap()],
+            delivery_failure: Some("550 no such user".into()),
+            ..ParsedEmail::default()
+        };
+
+        let threads = receiver.find_signed_threads(&bounce, &key).await.unwrap();
+
+        assert_eq!(receiver.record_bounce(&bounce, &key, threads.first()).await, Ok(expected));
+    }
 }
 
 #[tokio::test]

@@ -2,16 +2,20 @@
 //! read. An activity in each of the two shows the link to the staff.
 
 use super::email_identity::link_id_of_sender;
-use super::receiver::{EmailReceiver, PersonalEmail};
+use super::parsed_email::ParsedEmail;
+use super::receiver::{CALL_DEADLINE, EmailReceiver, PersonalEmail};
 use super::store::IncomingEmailRecord;
 use super::thread_search::FoundThread;
 use super::threads::ThreadEvidence;
+use crate::channels::files::FileNeed;
 use crate::email::record_activity;
+use crate::quoted_text::clean_email_text;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::LinkKind::{ContinuedFrom, ContinuedIn};
-use frontdesk_core::conversation::{Activity, ConversationSummary, SenderCheck};
-use frontdesk_core::ids::{ClientMsgId, ConversationId};
-use frontdesk_rpc::ApiError;
+use frontdesk_core::conversation::{Activity, ConversationSummary, MAX_NAME_CHARS, SenderCheck};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
+use frontdesk_rpc::{ApiError, EmailReceipt, LinkReply, with_deadline};
+use sha2::{Digest as _, Sha256};
 
 /// The way from a claimed conversation to the one in which a sender continues it.
 pub(super) struct Link<'a> {
@@ -23,6 +27,27 @@ pub(super) struct Link<'a> {
 }
 
 impl EmailReceiver {
+    pub(super) async fn receive_reply_through_link(
+        &self,
+        site: &SiteId,
+        reply: LinkReply,
+    ) -> Result<ConversationId, ApiError> {
+        let site = with_deadline(CALL_DEADLINE, "desk", self.context.desk.find_site_config(site));
+        let site = site.await?.ok_or_else(|| ApiError::NotFound("site".into()))?;
+        let threads = self.load_threads(vec![reply.claimed], ThreadEvidence::Unsigned).await?;
+        let email = email_of_link_reply(reply);
+
+        let receipt = self.receive_from_sender(&site, &email, threads, FileNeed::Required).await?;
+        if let EmailReceipt::Rejected(reason) = receipt {
+            return Err(ApiError::Forbidden(reason));
+        }
+
+        // The receipt of a duplicate names no conversation.
+        let record = self.context.store.find_incoming_email(&site.id, &email.email_id()).await;
+        let record = record.map_err(store_error_to_api_error)?;
+        record.map(|record| record.conversation).ok_or_else(|| ApiError::NotFound("link".into()))
+    }
+
     pub(super) async fn find_link<'a>(
         &self,
         found: &'a FoundThread,
@@ -32,7 +57,11 @@ impl EmailReceiver {
         let claimed = &found.summary;
         // The claimant knows the reference and can forge `From`, but must not meet the owner.
         let is_from_owner = found.is_signed() || sender.check == SenderCheck::Verified;
-        let writer = email.sender_key() + if is_from_owner { "" } else { " unsigned" };
+        let writer = match email.is_through_link {
+            // Its writer gets the link, so a forwarded link must lead to no earlier reply.
+            true => email.email_id().as_str().to_owned(),
+            false => email.sender_key() + if is_from_owner { "" } else { " unsigned" },
+        };
 
         let mut previous = claimed.id;
         loop {
@@ -85,5 +114,21 @@ impl EmailReceiver {
         self.record_link(link, IncomingEmailRecord { conversation, is_appended: true })
             .await
             .map(drop)
+    }
+}
+
+/// Links get forwarded, so the sender counts as unchecked and gets no look-ups.
+fn email_of_link_reply(reply: LinkReply) -> ParsedEmail {
+    let identity = format!("{} {} {}", reply.claimed, reply.client_msg_id.as_str(), reply.text);
+    let text = clean_email_text(&reply.text);
+    ParsedEmail {
+        sender_name: reply.from.as_str().chars().take(MAX_NAME_CHARS).collect(),
+        from: Some(reply.from),
+        check: SenderCheck::Unverified,
+        content_hash: Sha256::digest(identity).into(),
+        whole_text: text.clone(),
+        reply_text: text,
+        is_through_link: true,
+        ..ParsedEmail::default()
     }
 }

@@ -37,11 +37,11 @@ use crate::follow::Subject;
 use crate::store::store_error_to_api_error;
 use crate::{CourierContext, CourierSettings, CourierStartError};
 use async_trait::async_trait;
-use frontdesk_core::ids::SiteId;
+use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::{KeptOutEmail, MailboxStatus};
-use frontdesk_rpc::{ApiError, EmailReceipt, IncomingEmail, RawEmail};
+use frontdesk_rpc::{ApiError, EmailReceipt, IncomingEmail, LinkReply, RawEmail};
 use imap_account::ImapAccount;
 use imap_connection::ImapConnection;
 use mailbox_reader::{MailboxReader, mailbox_subject, report_mailbox_away_time};
@@ -96,6 +96,14 @@ impl IncomingEmail for IncomingEmailService {
         email: RawEmail,
     ) -> Result<EmailReceipt, ApiError> {
         Ok(self.receiver.receive_raw_email(Some(site), email, FileNeed::Required).await?)
+    }
+
+    async fn receive_link_reply(
+        &self,
+        site: &SiteId,
+        reply: LinkReply,
+    ) -> Result<ConversationId, ApiError> {
+        self.receiver.receive_reply_through_link(site, reply).await
     }
 
     async fn restore_email(

@@ -163,12 +163,14 @@ fn list_own_tokens<'e>(email: &'e ParsedEmail, key: &EmailKey) -> Vec<(Conversat
     by_id.chain(tags.filter_map(|tag| Some((key.parse_plus_tag(tag)?, tag)))).collect()
 }
 
-/// Puts the named recipient first for which the mail server has delivered this copy. The others
-/// may be outsiders, whose addresses any site can list.
+/// Puts the recipient first for which the mail server has delivered this copy, also one in Bcc. The
+/// others may be outsiders, whose addresses any site can list.
 fn rank_recipients(email: &ParsedEmail) -> Vec<EmailAddress> {
     let (named, delivered) = email.recipients.split_at(email.named_recipients.len());
     let mut ranked = email.recipients.clone();
-    ranked.sort_by_key(|to| !(named.contains(to) && delivered.contains(to)));
+    // The first field names the mailbox itself, which gets the emails of all sites.
+    let is_alias = |to: &EmailAddress| delivered.contains(to) && delivered.first() != Some(to);
+    ranked.sort_by_key(|to| (!(named.contains(to) && delivered.contains(to)), !is_alias(to)));
     ranked
 }
 
@@ -240,13 +242,17 @@ mod tests {
             site_with_addresses("greedy", &["bob@y.example", "box@x.example"]),
             site_with_addresses("shop", &["shop@x.example"]),
         ];
-        let source = b"Delivered-To: box@x.example\r\nX-Original-To: shop@x.example\r\n\
-            To: bob@y.example\r\nCc: shop@x.example\r\n\r\nHi";
-        let email = parse_email(&RawEmail::from_bytes(source.to_vec())).unwrap();
+        for field in ["Cc", "Bcc"] {
+            let source = format!(
+                "Delivered-To: box@x.example\r\nX-Original-To: shop@x.example\r\n\
+                 To: bob@y.example\r\n{field}: shop@x.example\r\n\r\nHi"
+            );
+            let email = parse_email(&RawEmail::from_bytes(source.into_bytes())).unwrap();
 
-        let site = choose_addressed_site(&sites, &rank_recipients(&email), &[]);
+            let site = choose_addressed_site(&sites, &rank_recipients(&email), &[]);
 
-        assert_eq!(site.map(|site| site.id.as_str()), Some("shop"));
+            assert_eq!(site.map(|site| site.id.as_str()), Some("shop"), "{field}");
+        }
     }
 
     #[test]

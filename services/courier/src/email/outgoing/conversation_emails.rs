@@ -291,8 +291,9 @@ impl ConversationEmails<'_> {
         let context = &self.mailer.context;
         let id = self.summary.id;
         let to = self.summary.email_address.as_deref().unwrap_or_default();
+        let binding = self.summary.link_binding().unwrap_or_default();
         let call =
-            context.desk.create_conversation_link(&self.site.id, id, to, context.clock.now());
+            context.desk.create_conversation_link(&self.site.id, id, &binding, context.clock.now());
         let secret = with_deadline(CALL_DEADLINE, "desk", call).await?;
         let (label, query) = match kind {
             EmailKind::Verification => (self.texts().verify_address, "?verify"),

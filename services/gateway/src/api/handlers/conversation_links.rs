@@ -15,7 +15,7 @@ use crate::identity::session_basis::ConversationScope;
 use crate::identity::tokens::TokenContent;
 use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress};
 use frontdesk_core::audit::AuditAction;
-use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary};
+use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary, MAX_TEXT_BYTES};
 use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::identity::page_origins::PageOrigin;
 use frontdesk_core::ids::{ConversationId, Seq};
@@ -23,7 +23,9 @@ use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_core::time::Millis;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, SiteConfig, encode_hex, is_link_for_address};
+use frontdesk_rpc::{
+    ApiError, LinkReply, RECEIVE_EMAIL_DEADLINE, SiteConfig, encode_hex, is_link_for_address,
+};
 use ring::digest::{SHA256, digest};
 
 /// An open page loses its access at most this long after its link has expired.
@@ -31,32 +33,60 @@ const LINK_TOKEN_LIFETIME: Millis = Millis::from_mins(60);
 
 pub(super) fn add_handlers(handlers: &mut Handlers) {
     handlers.public.add(open_conversation_link);
+    handlers.public.add(reply_through_link);
+}
+
+fn no_link() -> ApiError {
+    ApiError::NotFound("link".into())
+}
+
+async fn load_summary(
+    call: &PublicCall,
+    id: ConversationId,
+) -> Result<ConversationSummary, ApiError> {
+    let asked = call.deps.sessions.read_conversation_summary(id, None);
+    with_deadline(CALL_DEADLINE, "sessions", asked).await
+}
+
+async fn load_summary_of_link(
+    call: &PublicCall,
+    secret: &str,
+) -> Result<ConversationSummary, ApiError> {
+    call.limiter.spend(Resource::VisitorTokens, &call.peer.anonymous_requester(), 1)?;
+    let asked = call.deps.desk.read_conversation_link(secret, call.now());
+    let link = with_deadline(CALL_DEADLINE, "desk", asked).await?;
+    load_summary_for_secret(call, link.conversation, secret).await
+}
+
+async fn load_summary_for_secret(
+    call: &PublicCall,
+    id: ConversationId,
+    secret: &str,
+) -> Result<ConversationSummary, ApiError> {
+    let summary = load_summary(call, id).await?;
+    let is_valid = summary.link_binding().is_some_and(|bound| is_link_for_address(secret, &bound));
+    is_valid.then_some(summary).ok_or_else(no_link)
 }
 
 async fn open_conversation_link(
     call: PublicCall,
     request: v1::OpenConversationLinkRequest,
 ) -> Result<v1::OpenConversationLinkResponse, ApiError> {
-    call.limiter.spend(Resource::VisitorTokens, &call.peer.anonymous_requester(), 1)?;
-    let desk = &call.deps.desk;
-    let now = call.now();
     let secret = &request.secret;
-    let link =
-        with_deadline(CALL_DEADLINE, "desk", desk.read_conversation_link(secret, now)).await?;
-    let site = call.deps.find_site(&link.site).await?;
-    let asked = call.deps.sessions.read_conversation_summary(link.conversation, None);
-    let summary = with_deadline(CALL_DEADLINE, "sessions", asked).await?;
-    let basis = current_link_basis(&summary);
-    let is_valid = summary.email_address.as_ref().is_some_and(|to| is_link_for_address(secret, to));
-    let found = site.zip(basis).filter(|_| is_valid);
-    let (site, basis) = found.ok_or_else(|| ApiError::NotFound("link".into()))?;
+    let mut summary = load_summary_of_link(&call, secret).await?;
+    let site = call.deps.find_site(&summary.site).await?.ok_or_else(no_link)?;
 
-    let principal = visitor_principal(&link.site, summary.visitor.id, summary.visitor.name.clone());
+    let principal = visitor_principal(&site.id, summary.visitor.id, summary.visitor.name.clone());
     record_conversation_access(&call, &principal, call.peer, access_by_link(summary.id, secret))
         .await?;
+    if !summary.is_private_to_address()
+        && try_verifying_address(&call, &summary, &request.visitor_token).await?
+    {
+        summary = load_summary_for_secret(&call, summary.id, secret).await?;
+    }
 
-    let is_address_claimed = !summary.is_private_to_address()
-        && !try_verifying_address(&call, &summary, &request.visitor_token).await?;
+    let basis = current_link_basis(&summary).ok_or_else(no_link)?;
+    let is_address_claimed = basis.is_link_of_claim();
     let widget_page = match is_address_claimed {
         true => find_widget_page(&call, &site, summary.id).await?,
         false => None,
@@ -64,14 +94,45 @@ async fn open_conversation_link(
 
     let content = TokenContent { principal: &principal, basis: &basis, generation: 0 };
     Ok(v1::OpenConversationLinkResponse {
-        token: Some(issue_token_with_lifetime(&call, content, now, LINK_TOKEN_LIFETIME)?),
-        conversation_id: link.conversation.to_string(),
+        token: Some(issue_token_with_lifetime(&call, content, call.now(), LINK_TOKEN_LIFETIME)?),
+        conversation_id: summary.id.to_string(),
         site_key: site.widget_key.clone(),
         site_title: site.title.clone(),
         language: summary.language.to_string(),
         is_address_claimed,
         widget_page: widget_page.unwrap_or_default(),
     })
+}
+
+async fn reply_through_link(
+    call: PublicCall,
+    request: v1::ReplyThroughLinkRequest,
+) -> Result<v1::ReplyThroughLinkResponse, ApiError> {
+    let claimed = load_summary_of_link(&call, &request.secret).await?;
+    if claimed.verified_email().is_some() {
+        return Err(ApiError::InvalidState("the address is verified; open the link again".into()));
+    }
+    if request.text.trim().is_empty() || request.text.len() > MAX_TEXT_BYTES {
+        let problem = format!("text must have 1 to {MAX_TEXT_BYTES} bytes");
+        return Err(ApiError::InvalidArgument(problem));
+    }
+    call.limiter.spend(Resource::HourlyChatStarts, &call.peer.anonymous_requester(), 1)?;
+
+    let from = claimed.email_address.as_deref().and_then(|address| address.parse().ok());
+    let reply = LinkReply {
+        claimed: claimed.id,
+        from: from.ok_or_else(no_link)?,
+        client_msg_id: request.client_msg_id.parse()?,
+        text: request.text,
+    };
+    let asked = call.deps.courier.incoming_email.receive_link_reply(&claimed.site, reply);
+    let id = with_deadline(RECEIVE_EMAIL_DEADLINE, "courier", asked).await?;
+
+    let linked = load_summary(&call, id).await?;
+    let binding = linked.link_binding().filter(|_| linked.reader_history.address_changes == 0);
+    let binding = binding.ok_or_else(no_link)?;
+    let asked = call.deps.desk.create_conversation_link(&linked.site, id, &binding, call.now());
+    Ok(v1::ReplyThroughLinkResponse { secret: with_deadline(CALL_DEADLINE, "desk", asked).await? })
 }
 
 /// Each link gets one entry, so the limits on emails bound them. The hash only tells links apart.

@@ -1,7 +1,9 @@
 //! Checks requests against the scopes of an API key and the conversation of a link.
 
 use super::request_conversation_id;
-use crate::identity::session_basis::{ConversationScope, SessionBasis, outside_link_error};
+use crate::identity::session_basis::{
+    ConversationScope, SessionBasis, link_of_claim_error, outside_link_error,
+};
 use crate::live::lists::asks_for_lists;
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_proto::v1::client_frame::Request;
@@ -10,6 +12,10 @@ use frontdesk_rpc::ApiError;
 /// A new kind of request needs the scope `send` until it is listed here.
 pub(crate) fn check_request_scope(basis: &SessionBasis, request: &Request) -> Result<(), ApiError> {
     check_link_allows(basis.conversation_scope(), request)?;
+    if basis.is_link_of_claim() && !is_without_words(request) {
+        return Err(link_of_claim_error());
+    }
+
     basis.check_scope(match request {
         Request::WatchInbox(r) if asks_for_lists(r) => ApiKeyScope::ConversationsRead,
         Request::Hello(_)
@@ -37,6 +43,24 @@ fn check_link_allows(scope: ConversationScope, request: &Request) -> Result<(), 
             let id = request_conversation_id(request).and_then(|id| id.parse().ok());
             scope.check_conversation(id.ok_or_else(outside_link_error)?)
         }
+    }
+}
+
+/// A new kind of request counts as words until it is listed here. The handlers check the kind of an
+/// answered question, and a transcript's recipient.
+fn is_without_words(request: &Request) -> bool {
+    match request {
+        Request::Rate(rating) => rating.comment.is_empty(),
+        Request::Send(send) => send.answer.as_ref().is_some_and(|answer| answer.comment.is_empty()),
+        Request::RefreshToken(_)
+        | Request::Pong(_)
+        | Request::Subscribe(_)
+        | Request::Unsubscribe(_)
+        | Request::GetHistory(_)
+        | Request::MarkRead(_)
+        | Request::EmailTranscript(_)
+        | Request::Resolve(_) => true,
+        _ => false,
     }
 }
 

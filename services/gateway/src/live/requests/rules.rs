@@ -3,7 +3,7 @@
 use super::common::{history_event_to_push, parse_reply_id};
 use super::request_scopes::address_change_by_link_error;
 use super::{RequestExecution, RequestResult, agent_lookup, submit_for_sent};
-use crate::identity::session_basis::ConversationScope;
+use crate::identity::session_basis::{ConversationScope, link_of_claim_error};
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::connection::ConnectedClient;
 use crate::live::delivery::history_budget::read_page_within_budget;
@@ -51,21 +51,25 @@ pub(super) fn send_answer(
             check_visitor_not_blocked(&client.shared, client.principal(), id).await?;
         }
         if !may_change_address {
-            check_answer_keeps_address(&client, id, &answer).await?;
+            check_answer_through_link(&client, id, &answer).await?;
         }
         Ok(submit_for_sent(&client, id, client_msg_id, command))
     }))
 }
 
-/// The answer to an e-mail question becomes the conversation's address.
-async fn check_answer_keeps_address(
+/// A claimant reads each answer, and the one to an email question becomes the address.
+async fn check_answer_through_link(
     client: &ConnectedClient,
     id: ConversationId,
     answer: &AnswerInput,
 ) -> Result<(), ApiError> {
-    if load_question_kind(client, id, answer.ask_seq).await? != v1::QuestionKind::Email {
-        return Ok(());
+    match load_question_kind(client, id, answer.ask_seq).await? {
+        v1::QuestionKind::Email => {}
+        v1::QuestionKind::Stars | v1::QuestionKind::Score => return Ok(()),
+        _ if client.basis.is_link_of_claim() => return Err(link_of_claim_error()),
+        _ => return Ok(()),
     }
+
     let summary = client.load_conversation_summary(id).await?;
     match &summary.email_address {
         Some(address) if address.eq_ignore_ascii_case(answer.value.trim()) => Ok(()),

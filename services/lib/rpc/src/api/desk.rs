@@ -197,11 +197,11 @@ role_calls! {
         async fn list_accounts_with_email(&email: str) -> Vec<AgentAccount> => any_desk_route();
 
         /// Returns the secret of a new link to the conversation. The portal's address is
-        /// `/portal/#SECRET`.
+        /// `/portal/#SECRET`. `binding` is the conversation's `link_binding`.
         async fn create_conversation_link(
             &site: SiteId,
             conversation: ConversationId,
-            &email_address: str,
+            &binding: str,
             now: Timestamp,
         ) -> String => any_desk_route();
 

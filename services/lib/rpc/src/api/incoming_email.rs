@@ -5,7 +5,8 @@ use crate::calls::role_calls;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use frontdesk_core::email::incoming::{EMAIL_BEGINNING_BYTES, MAX_INCOMING_EMAIL_BYTES};
-use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId, VisitorId};
 use frontdesk_proto::v1;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::time::Duration;
@@ -59,6 +60,17 @@ pub struct KeptOutSources {
     pub without_files: RawEmail,
 }
 
+/// Words from the holder of a link to a conversation whose address is only claimed.
+#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[debug("LinkReply {{ claimed: {claimed}, .. }}")]
+pub struct LinkReply {
+    pub claimed: ConversationId,
+    /// The address that got the link. The claimant may have typed another one since.
+    pub from: EmailAddress,
+    pub client_msg_id: ClientMsgId,
+    pub text: String,
+}
+
 /// The final result of receiving a mail. Its names appear in metrics and in the HTTP API.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
@@ -81,6 +93,10 @@ role_calls! {
     pub trait IncomingEmail {
         /// Gives a mail to a site, whatever its recipients are. Repeating it is harmless.
         async fn receive_email(&site: SiteId, email: RawEmail) -> EmailReceipt
+            => courier_owner_route(site).with_deadline(RECEIVE_EMAIL_DEADLINE);
+
+        /// Returns the linked conversation that the reply starts. Repeating it is harmless.
+        async fn receive_link_reply(&site: SiteId, reply: LinkReply) -> ConversationId
             => courier_owner_route(site).with_deadline(RECEIVE_EMAIL_DEADLINE);
 
         /// Receives a filtered email without filters and limits. Repeating it is harmless.

@@ -1,8 +1,8 @@
 //! The secrets in the links of emails. All have one shape, by which the courier finds them in an
 //! email that comes back.
 //!
-//! The secret of a conversation's link ends with a check value of the address that it was mailed
-//! to. A link to a mistyped address therefore ends when the visitor corrects the address. The
+//! The secret of a conversation's link ends with a check value of the conversation's
+//! `link_binding`. A link to a mistyped address therefore ends with the correction. The
 //! database holds the hash of the whole secret, so nobody can replace the check value.
 
 use super::encode_hex;
@@ -20,19 +20,18 @@ pub fn build_password_token(random_bytes: &[u8; 32]) -> String {
     format!("{LINK_SECRET_PREFIX}{}", encode_hex(&random_bytes[..LINK_SECRET_CHARS / 2]))
 }
 
-pub fn build_link_secret(random_part: &str, email_address: &str) -> String {
-    let hash =
-        digest(&SHA256, format!("{random_part} {}", email_address.to_lowercase()).as_bytes());
+pub fn build_link_secret(random_part: &str, binding: &str) -> String {
+    let hash = digest(&SHA256, format!("{random_part} {}", binding.to_lowercase()).as_bytes());
     format!(
         "{LINK_SECRET_PREFIX}{random_part}{}",
         encode_hex(&hash.as_ref()[..CHECK_VALUE_CHARS / 2])
     )
 }
 
-pub fn is_link_for_address(secret: &str, email_address: &str) -> bool {
+pub fn is_link_for_address(secret: &str, binding: &str) -> bool {
     let random_part =
         secret.get(LINK_SECRET_PREFIX.len()..secret.len().saturating_sub(CHECK_VALUE_CHARS));
-    random_part.is_some_and(|part| build_link_secret(part, email_address) == secret)
+    random_part.is_some_and(|part| build_link_secret(part, binding) == secret)
 }
 
 #[cfg(test)]

@@ -51,7 +51,7 @@ pub use frontdesk_core::site::{
     AgentAccount, AttachmentRecord, AttachmentState, QueueConfig, SiteConfig,
 };
 pub use incoming_email::{
-    EmailReceipt, IncomingEmail, KeptOutSources, RECEIVE_EMAIL_DEADLINE, RawEmail,
+    EmailReceipt, IncomingEmail, KeptOutSources, LinkReply, RECEIVE_EMAIL_DEADLINE, RawEmail,
 };
 pub use link_secret::{
     LINK_RANDOM_CHARS, LINK_SECRET_CHARS, LINK_SECRET_PREFIX, build_link_secret,

@@ -73,7 +73,8 @@ wire_struct!(ReaderHistory {
     was_redirected,
     is_unconfirmed,
     removed_address,
-    changed_seq
+    changed_seq,
+    address_changes
 });
 wire_struct!(Offer { id, agent, expires_at });
 wire_struct!(Snooze { since, until, wakes_on });

@@ -30,12 +30,16 @@ function AnswerableQuestion({ store, chat }: ChatViewProps) {
       // A button of the home screen is on its way as a plain message.
       (answer?.askSeq === question.seq || (chat.state.inQuickReplies && !seq)),
   );
-  const send = (value: string, comment?: string) => {
+  const send = (value: string, words?: string) => {
+    const comment = store.repliesPrivately ? undefined : words;
     // The controls disappear. From the thread, Tab leads to the next question, and no keyboard opens.
     element.current?.closest<HTMLElement>(".message-scroller")?.focus();
     const sent: Delivery = question ? chat.answer(value, comment) : chat.rate(+value, comment);
     // The form comes back with its content, so the thread need not keep the refused answer.
-    sent.stored.catch(() => chat.discard(sent.id));
+    sent.stored.then(
+      () => (words && !comment ? store.sendPrivateReply(words) : undefined),
+      () => chat.discard(sent.id),
+    );
     watchDelivery(sent);
   };
   return (

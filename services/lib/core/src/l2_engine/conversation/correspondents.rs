@@ -172,7 +172,7 @@ impl ConversationSummary {
     }
 
     /// The address whose owner is the visitor. It stays after the staff has changed the recipient.
-    pub(crate) fn email_of_visitor(&self) -> Option<&VerifiedAddress> {
+    pub fn email_of_visitor(&self) -> Option<&VerifiedAddress> {
         let emails = self.addresses.iter().filter(|address| address.is_email());
         emails
             .filter_map(CustomerAddress::verified)

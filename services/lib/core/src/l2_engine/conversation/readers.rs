@@ -47,6 +47,8 @@ pub struct ReaderHistory {
     pub removed_address: Option<Arc<str>>,
     /// The last event that may have changed the readers, except for the visitor's own new address.
     pub changed_seq: Seq,
+    /// How often an address was replaced or removed. Each time ends all links for good.
+    pub address_changes: u32,
 }
 
 impl ReaderHistory {
@@ -82,7 +84,9 @@ impl ConversationSummary {
                 let is_readers_own = self.addresses.iter().any(|own| {
                     own.equals_email(to) && own.verification() > Some(Verification::Staff)
                 });
-                is_undone || is_readers_own || is_chosen && !history.is_address_final
+                // The conversation of an address's owner stays in that person's record.
+                let may_be_typo = !history.is_address_final && self.email_of_visitor().is_none();
+                is_undone || is_readers_own || is_chosen && may_be_typo
             }
             Disclosure::JoinCode => {
                 (self.is_readable_in_widget() || self.best_verification().is_some())
@@ -94,6 +98,13 @@ impl ConversationSummary {
             // Each sent email leaves an activity, so no link exists before the first one.
             Disclosure::LookUp => !(self.has_activities && self.has_address_outside_account()),
         }
+    }
+
+    /// The text to which a link is bound. `None` if no link may open the conversation.
+    pub fn link_binding(&self) -> Option<String> {
+        let to = self.email_address.as_deref()?;
+        self.may_disclose(Disclosure::Email { to })
+            .then(|| format!("{} {}", to.to_lowercase(), self.reader_history.address_changes))
     }
 
     /// A forged SMS can answer a question for an email address.
@@ -119,8 +130,28 @@ fn is_weakly_verified(address: &CustomerAddress) -> bool {
 }
 
 impl Conversation {
+    /// Applies the event to the correspondents, the recipients and their history.
+    pub(super) fn update_readers(&mut self, event: &Event) {
+        let old_address = match event.body {
+            EventBody::ContactProvided(_)
+            | EventBody::CustomerIdentified(_)
+            | EventBody::RecipientsChanged(_) => self.visitor_address().cloned(),
+            _ => None,
+        };
+
+        self.update_reader_history(event);
+        self.update_recipients(event);
+        self.correspondents.apply_event(event);
+
+        if let Some(old) = old_address
+            && self.visitor_address().is_none_or(|new| !new.eq_ignore_ascii_case(&old))
+        {
+            self.reader_history.address_changes += 1;
+        }
+    }
+
     /// Must be called before the event changes the address.
-    pub(super) fn update_reader_history(&mut self, event: &Event) {
+    fn update_reader_history(&mut self, event: &Event) {
         let history = &mut self.reader_history;
         if may_change_readers(event) {
             history.changed_seq = event.seq;

@@ -213,9 +213,7 @@ impl Conversation {
         }
 
         self.latest_messages.remember_if_message(event);
-        self.update_reader_history(event);
-        self.update_recipients(event);
-        self.correspondents.apply_event(event);
+        self.update_readers(event);
         self.update_contact_status(event);
         self.update_channel_state(event);
         self.update_unsent_replies(event);

@@ -1,6 +1,6 @@
 //! Lists of addresses in Cc, as the events of a conversation have them.
 
-use crate::conversation::email_facts::CC;
+use crate::conversation::email_facts::{CC, COLLEAGUE};
 use crate::conversation::{Event, EventBody};
 use crate::email_address::EmailAddress;
 
@@ -22,11 +22,27 @@ pub fn was_removed_from_copy<'e>(
     is_removed
 }
 
-/// Whether an incoming mail or the staff has put this address in Cc.
-pub fn was_in_copy(events: &[Event], address: &EmailAddress) -> bool {
-    events.iter().any(|event| match &event.body {
-        EventBody::RecipientsChanged(chosen) => chosen.copies.contains(address),
-        EventBody::Message { delivery: Some(way), .. } => way.recipients.copies.contains(address),
-        body => body.origin_fact(CC).split(' ').any(|listed| listed == address.as_str()),
-    })
+/// Whether the staff has this address in Cc, or an email has named it since the customer last left
+/// it out. A removal by the staff ends both.
+pub fn is_in_copy(events: &[Event], address: &EmailAddress) -> bool {
+    let mut is_chosen = false;
+    let mut is_named = false;
+    for Event { body, .. } in events {
+        match body {
+            EventBody::RecipientsChanged(chosen) => {
+                let is_kept = chosen.copies.contains(address);
+                is_named &= is_kept || !is_chosen;
+                is_chosen = is_kept;
+            }
+            EventBody::Message { delivery: Some(way), .. } => {
+                is_chosen |= way.recipients.copies.contains(address);
+            }
+            EventBody::Message { origin: Some(origin), .. } => {
+                is_named &= origin.data.contains_key(COLLEAGUE);
+                is_named |= origin.fact(CC).split(' ').any(|listed| listed == address.as_str());
+            }
+            _ => {}
+        }
+    }
+    is_chosen || is_named
 }

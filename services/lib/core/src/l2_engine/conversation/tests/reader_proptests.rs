@@ -107,7 +107,7 @@ fn take_step(conversation: &mut Conversation, step: ReaderStep) -> Option<()> {
 
     let command = match step {
         TypeAddress(_) | VerifyByLink | SignIn(_) if !in_widget => return None,
-        // The portal warns that the widget's visitor reads along.
+        // Such words start a linked conversation.
         WriteInPortal | RateInPortal if in_widget || address.is_none() => return None,
         Correct(to) => Command::CorrectAddress(Box::new(AddressCorrection {
             removed: Vec::from_iter(address.map(|address| address.parse().unwrap())),
@@ -202,6 +202,9 @@ proptest! {
     ) {
         let mut conversation = begin_with(contact);
         let mut ledger = ReaderLedger::new(contact);
+        let is_in_owners_record =
+            matches!(contact, FirstContact::StaffEmail | FirstContact::Email(SenderCheck::Relayed));
+        let mut used_bindings = BTreeSet::from_iter(conversation.summary().link_binding());
         for step in steps {
             let before = conversation.summary();
             let Some(()) = take_step(&mut conversation, step) else { continue };
@@ -214,11 +217,17 @@ proptest! {
             for &to in ADDRESSES {
                 let may_correct =
                     |is_chosen| after.may_disclose(Disclosure::Correction { to, is_chosen });
-                prop_assert!(may_correct(true) || !ledger.owners.is_empty(), "a typo stays");
+                let is_final = is_in_owners_record || !ledger.owners.is_empty();
+                prop_assert!(may_correct(true) || is_final, "a typo stays");
+                prop_assert!(!(is_in_owners_record && may_correct(true)) || to == ADA);
                 prop_assert!(!may_correct(true) || ledger.allows_reader(to));
                 prop_assert!(!may_correct(false) || ledger.past_readers.contains(to));
             }
 
+            if let Some(binding) = after.link_binding() {
+                let is_new_reader = reader != find_email_reader(&before);
+                prop_assert_eq!(used_bindings.insert(binding), is_new_reader);
+            }
             if contact != FirstContact::Chat && after.may_disclose(Disclosure::JoinCode) {
                 prop_assert!(ledger.past_readers.len() == 1 && after.email_copies.is_empty());
             }
