@@ -57,7 +57,7 @@ export function listMessages(sources: MessageSources): Message[] {
       own,
       kind: message ? "message" : note ? "note" : "whisper",
       text: body.text ?? "",
-      attachments: message?.attachments ?? [],
+      attachments: (message ?? note)?.attachments ?? [],
       ask: message?.ask,
       answer: message?.answer,
       status: own && seq <= peerReadSeq ? "read" : "stored",

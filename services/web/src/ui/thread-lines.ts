@@ -95,6 +95,7 @@ function createEventLine(event: ConversationEvent, content: ThreadContent): Thre
   if (!body)
     return content.isShownAsNotice(event) ? { kind: "notice", key, timeMs, event } : undefined;
   const by = event.by ?? {};
+  const attachments = (event.message ?? event.note)?.attachments ?? [];
   const isOwn = by.kind === content.me.kind && by.id === content.me.id;
   return {
     kind: "message",
@@ -105,11 +106,11 @@ function createEventLine(event: ConversationEvent, content: ThreadContent): Thre
     ours: by.kind !== "PARTICIPANT_KIND_VISITOR",
     messageKind: event.note ? "note" : event.whisper ? "whisper" : "message",
     text: body.text ?? "",
-    attachments: event.message?.attachments ?? [],
+    attachments,
     ask: event.message?.ask,
     answer: event.message?.answer,
     event,
-    erased: !body.text && !event.message?.attachments?.length,
+    erased: !body.text && attachments.length === 0,
     deliveryStatus: isOwn ? (event.seq <= content.peerReadSeq ? "read" : "sent") : undefined,
     firstInGroup: true,
     lastInGroup: true,
@@ -124,8 +125,10 @@ function createOutboxLine(entry: OutboxEntry, me: Participant): MessageLine | un
   if ("send" in request) {
     text = request.send.text ?? "";
     files = request.send.attachmentIds?.length ?? 0;
-  } else if ("addNote" in request) text = request.addNote.text;
-  else if ("whisper" in request) text = request.whisper.text;
+  } else if ("addNote" in request) {
+    text = request.addNote.text ?? "";
+    files = request.addNote.attachmentIds?.length ?? 0;
+  } else if ("whisper" in request) text = request.whisper.text;
   if (text === undefined) return undefined;
   return {
     kind: "message",

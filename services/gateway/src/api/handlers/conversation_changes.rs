@@ -13,7 +13,8 @@ use crate::live::requests::message_files::MessageFiles;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::channels::TEMPLATE_PREFIX;
 use frontdesk_core::conversation::{
-    Attachment, Command, CommandError, CommandOutcome, MAX_COPIES, MAX_TEXT_BYTES, RESEND_MARK,
+    Activity, Attachment, Command, CommandError, CommandOutcome, MAX_COPIES, MAX_TEXT_BYTES,
+    RESEND_MARK,
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
@@ -208,13 +209,9 @@ pub(super) async fn submit_with_files(
     attachment_ids: &[String],
     command: impl FnOnce(Vec<Attachment>) -> Command,
 ) -> Result<v1::Sent, ApiError> {
-    let mut files = MessageFiles::default();
-    let marked = files.mark_as_sending(&call.deps, call.site(), id, attachment_ids).await;
-    if marked.is_err() {
-        files.mark_as_unsent(&call.deps).await;
-    }
-
-    let sent = submit_for_sent(call, id, command(marked?)).await;
+    let (files, marked) =
+        MessageFiles::mark_all_or_none(&call.deps, call.site(), id, attachment_ids).await?;
+    let sent = submit_for_sent(call, id, command(marked)).await;
     files.mark_by_answer(&call.deps, sent.as_ref().err()).await;
     sent
 }
@@ -252,14 +249,13 @@ async fn create_note(call: Call, request: v1::CreateNoteRequest) -> Result<v1::S
     let mentions = call.as_editor().admit_note(id, &request.mention_agent_ids).await?;
     let text = request.text.as_str().into();
 
-    let (files, attachments) =
-        MessageFiles::mark_all_or_none(&call.deps, call.site(), id, &request.attachment_ids)
-            .await?;
-    let note = Command::Note { client_msg_id, text, mentions: mentions.clone(), attachments };
-    let sent = submit_for_sent(&call, id, note).await;
-    files.mark_by_answer(&call.deps, sent.as_ref().err()).await;
-
-    let sent = sent?;
+    let note = |attachments| Command::Note {
+        client_msg_id,
+        text,
+        mentions: mentions.clone(),
+        attachments,
+    };
+    let sent = submit_with_files(&call, id, &request.attachment_ids, note).await?;
     check_repetition(&call, &sent, Audience::Internal, &request.text, &request.attachment_ids)
         .await?;
     notify_mentioned_agents(&call, call.caller(), &mentions, &sent, &request.text);

@@ -2,6 +2,7 @@
 
 import {
   BoldIcon,
+  BookmarkPlusIcon,
   CodeIcon,
   ItalicIcon,
   LinkIcon,
@@ -13,7 +14,7 @@ import {
 import { useState } from "preact/hooks";
 import { FilePicker } from "../../ui/file-upload";
 import { FormDialog, IconButton, Labeled, ProblemText } from "../kit";
-import { keysLabel } from "../navigation/commands";
+import { keysLabel, useCommands } from "../navigation/commands";
 import { lazyComponent } from "../navigation/lazy";
 import type { StaffChat } from "../store/staff-chat";
 import type { FieldProps, TextFormat } from "./composer-field";
@@ -24,6 +25,8 @@ const EmojiPicker = lazyComponent(
   async () => ({ default: (await import("../../ui/emoji-picker")).EmojiPicker }),
   <span class="icon-button" />,
 );
+
+const OwnRepliesDialog = lazyComponent(() => import("./own-replies-dialog"));
 
 const FORMATS = [
   ["strong", BoldIcon, "mod+b"],
@@ -59,7 +62,7 @@ export function ComposerTools({ chat, controls }: ToolProps & { chat: StaffChat 
           onClick={() => toggle(format)}
         />
       ))}
-      {isReply && (
+      {chat.activeMode !== "whisper" && (
         <FilePicker
           label={t("attachFile")}
           addFiles={(files) => chat.uploads.addFiles(files ?? [])}
@@ -74,8 +77,22 @@ export function ComposerTools({ chat, controls }: ToolProps & { chat: StaffChat 
           onClick={() => controls.current?.insert("/", { beginsWord: true })}
         />
       )}
+      {isReply && <OwnRepliesButton chat={chat} />}
       {asksForLink && <LinkDialog controls={controls} close={() => setAsksForLink(false)} />}
     </div>
+  );
+}
+
+function OwnRepliesButton({ chat }: { chat: StaffChat }) {
+  const [isOpen, setOpen] = useState(false);
+  const title = t("ownReplies");
+  const run = () => setOpen(true);
+  useCommands(t("writing"), [{ id: "own-replies", title, Icon: BookmarkPlusIcon, run }]);
+  return (
+    <>
+      <IconButton Icon={BookmarkPlusIcon} label={title} onClick={run} />
+      {isOpen && <OwnRepliesDialog draft={chat.draft} close={() => setOpen(false)} />}
+    </>
   );
 }
 

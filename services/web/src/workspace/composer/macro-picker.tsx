@@ -1,6 +1,7 @@
 // Suggests canned replies and macros after a slash. A canned reply goes into the text field. A macro
 // changes the chat, so the agent confirms it first.
 
+import type { CannedReply } from "@frontdesk/client/api";
 import { createRandomId, type Macro } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
 import { MessageText } from "../../ui/markdown-text";
@@ -13,8 +14,17 @@ import { findMacroQuery, isCannedReply, searchMacros } from "./macros";
 import { SuggestionList, type Suggestions, useSuggestions } from "./suggestion-list";
 import { t } from "./texts";
 
-/** The counts only sort the list, so it does not wait longer for them. */
-const USES_TIMEOUT_MS = 5_000;
+/** The team's canned replies must work while the desk is away. */
+const DESK_TIMEOUT_MS = 5_000;
+
+function answerInTime<Answer>(call: Promise<Answer>): Promise<Answer | undefined> {
+  const timeout = new Promise<undefined>((resolve) => setTimeout(resolve, DESK_TIMEOUT_MS));
+  return Promise.race([call.catch(() => undefined), timeout]);
+}
+
+function toMacro(reply: CannedReply): Macro {
+  return { ...reply, name: reply.name ?? "", actions: ["message"] };
+}
 
 export interface MacroPicker extends Suggestions<Macro> {
   /** The agent asks for the list, but the site has no canned replies. */
@@ -63,13 +73,13 @@ function useMacros({ store, chat }: ChatProps, isOpen: boolean) {
     if (!isOpen) return;
     void Promise.all([
       store.actions.sendOrShowError({ listMacros: { conversationId: chat.id } }),
-      Promise.race([
-        store.call("GetCannedReplyUses", {}).catch(() => undefined),
-        new Promise<undefined>((resolve) => setTimeout(resolve, USES_TIMEOUT_MS)),
-      ]),
-    ]).then(([reply, counts]) =>
+      answerInTime(store.call("GetCannedReplyUses", {})),
+      answerInTime(store.call("ListOwnCannedReplies", { conversationId: chat.id })),
+    ]).then(([reply, counts, own]) =>
       setLoaded((previous) => ({
-        macros: reply ? (reply.macroList?.macros ?? []) : (previous?.macros ?? []),
+        macros: reply
+          ? [...(own?.replies ?? []).map(toMacro), ...(reply.macroList?.macros ?? [])]
+          : (previous?.macros ?? []),
         // The order stays while the chat is shown, so that no entry moves under the agent's hand.
         uses: previous?.uses ?? counts?.uses ?? {},
       })),
@@ -78,8 +88,10 @@ function useMacros({ store, chat }: ChatProps, isOpen: boolean) {
   return loaded;
 }
 
-function countUse(store: StaffStore, { name }: Macro): void {
-  void store.call("CountCannedReplyUse", { rule: name }).catch(() => undefined);
+function countUse(store: StaffStore, macro: Macro): void {
+  // An agent's own reply is no rule of the site.
+  if ("replyId" in macro) return;
+  void store.call("CountCannedReplyUse", { rule: macro.name }).catch(() => undefined);
 }
 
 export function MacroList({ picker }: { picker: MacroPicker }) {

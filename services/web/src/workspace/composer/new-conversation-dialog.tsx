@@ -1,19 +1,20 @@
 // Writes to a customer first: by mail, or into the widget of a customer who signs in.
 
-import "./composer.css";
-import "./new-conversation.css";
 import { type Customer, HttpError } from "@frontdesk/client/api";
 import { decodeString, listDecoder, messageDecoder } from "@frontdesk/client/decode";
 import { createRandomId } from "@frontdesk/client/staff";
 import { MailIcon, MessageCircleIcon } from "lucide-preact";
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { readStoredJson, writeStoredJson } from "../../ui/browser-storage";
+import { FilePicker } from "../../ui/file-upload";
+import { UploadList } from "../../ui/uploads";
 import { Button, Dialog, FormDialog, Labeled, LoadFailure, Notice, OptionList } from "../kit";
 import { requestErrorText } from "../problems/request-error-texts";
 import { getRecordName } from "../store/customer-name";
 import { usePagedAnswer } from "../store/paged-answer";
-import { useStaffStore } from "../store/use-workspace";
-import { ComposerField, type FieldControls } from "./composer-field";
+import { useStaffStore, useWorkspace } from "../store/use-workspace";
+import { DialogEditor } from "./dialog-editor";
+import { DraftFiles } from "./draft-files";
 import { t } from "./texts";
 
 /** `openedFor` is the customer on whose page the draft began. Without `email` it goes to the widget. */
@@ -33,10 +34,23 @@ const decodeDrafts = listDecoder(
 
 type Draft = Partial<Record<(typeof DRAFT_FIELDS)[number], string>>;
 type Recipient = Required<Pick<Draft, "customerId" | "name" | "email" | "way">>;
-type StepProps = ReturnType<typeof useDraft> & { customer?: Customer; close(): void };
+type StepProps = ReturnType<typeof useDraft> & {
+  customer?: Customer;
+  uploads: UploadList;
+  close(): void;
+};
 
 export default function NewConversationDialog(props: { customer?: Customer; close(): void }) {
-  const step = { ...props, ...useDraft(props.customer) };
+  const store = useWorkspace();
+  const [uploads] = useState(
+    () =>
+      new UploadList(
+        (file, options) => store.fileTransfer.upload("new", file, options),
+        () => store.notifyChange(),
+        () => store.welcome,
+      ),
+  );
+  const step = { ...props, ...useDraft(props.customer), uploads };
   return step.draft.name ? <MessageStep {...step} /> : <RecipientStep {...step} />;
 }
 
@@ -105,15 +119,16 @@ function RecipientStep({ customer, change, close }: StepProps) {
   );
 }
 
-function useSending({ draft, change }: ReturnType<typeof useDraft>) {
+function useSending({ draft, change, uploads }: Omit<StepProps, "close">) {
   const store = useStaffStore();
   const { customerId, email, subject, text, requestId } = draft;
   const [problem, setProblem] = useState("");
   const submit = async () => {
     const kind = email ? "FIRST_MESSAGE_KIND_EMAIL" : "FIRST_MESSAGE_KIND_WIDGET";
     const message = { customer: { customerId, email }, subject: email && subject, text, requestId };
+    const attachmentIds = uploads.uploadedAttachments.map((file) => file.id);
     try {
-      const state = await store.call("CreateConversation", { kind, ...message });
+      const state = await store.call("CreateConversation", { kind, ...message, attachmentIds });
       change({ text: "" });
       store.chats.follow(state);
       store.openConversation(state.conversationId);
@@ -127,16 +142,16 @@ function useSending({ draft, change }: ReturnType<typeof useDraft>) {
   return { submit, problem };
 }
 
-function MessageStep({ draft, change, close }: StepProps) {
+function MessageStep({ draft, change, uploads, close }: StepProps) {
   const { name, email, subject = "", text = "" } = draft;
-  const { submit, problem } = useSending({ draft, change });
+  const { submit, problem } = useSending({ draft, change, uploads });
   const lacksEmail = !useStaffStore().welcome?.sendsEmail && !!email;
   return (
     <FormDialog
       title={t("newConversation")}
       layout="wide"
       submitLabel={t("send")}
-      canSubmit={text.trim() !== ""}
+      canSubmit={text.trim() !== "" && !uploads.isUploading}
       submit={submit}
       close={close}
     >
@@ -161,38 +176,16 @@ function MessageStep({ draft, change, close }: StepProps) {
           />
         </Labeled>
       )}
-      <MessageField text={text} takesFocus={!email} onInput={(text) => change({ text })} />
+      <DialogEditor text={text} takesFocus={!email} onInput={(text) => change({ text })}>
+        <DraftFiles uploads={uploads} />
+        <div class="cluster">
+          <FilePicker label={t("attachFile")} addFiles={(files) => uploads.addFiles(files ?? [])} />
+          <p class="field-help grow">{t("firstMessageHint")}</p>
+        </div>
+      </DialogEditor>
       {(problem || lacksEmail) && (
         <Notice tone={problem ? "bad" : "warning"}>{problem || t("emailRejected.409")}</Notice>
       )}
     </FormDialog>
-  );
-}
-
-function MessageField(props: { text: string; takesFocus: boolean; onInput(text: string): void }) {
-  const controls = useRef<FieldControls>(null);
-  // The dialog opens after this effect.
-  useLayoutEffect(() => queueMicrotask(() => props.takesFocus && controls.current?.focus()), []);
-  const onKeyDown = ({ key, ctrlKey, metaKey, target }: KeyboardEvent) => {
-    const sends = key === "Enter" && (ctrlKey || metaKey);
-    if (sends) (target as Element).closest("form")?.requestSubmit();
-    // The editor hides Esc from the browser.
-    if (key === "Escape") (target as Element).closest("dialog")?.close();
-    return sends;
-  };
-  return (
-    <div class="first-message">
-      <span class="field-label">{t("message")}</span>
-      <ComposerField
-        controls={controls}
-        markdown={props.text}
-        placeholder=""
-        attributes={{ class: "composer-field", dir: "auto", "aria-label": t("message") }}
-        onInput={props.onInput}
-        onCaret={() => {}}
-        onKeyDown={onKeyDown}
-      />
-      <p class="field-help">{t("firstMessageHint")}</p>
-    </div>
   );
 }

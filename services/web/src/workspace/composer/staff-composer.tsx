@@ -4,8 +4,6 @@
 import { EarIcon, LockIcon, ReplyIcon } from "lucide-preact";
 import type { RenderableProps } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { UploadListView, type UploadTexts } from "../../ui/file-upload";
-import type { UploadList } from "../../ui/uploads";
 import { type ReadersProps, ReplyReaderList } from "../addresses/reply-readers";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { useCopilot } from "../copilot/use-copilot";
@@ -19,6 +17,7 @@ import { listUnsentReplies, type SendOptions } from "../store/scheduled-replies"
 import type { ComposerMode } from "../store/staff-chat";
 import { type CompletedField, ComposerField, type FieldControls } from "./composer-field";
 import { ComposerTools } from "./composer-tools";
+import { DraftFiles } from "./draft-files";
 import { ExcessNotice } from "./excess-notice";
 import { MacroDialog, MacroList, useMacroPicker } from "./macro-picker";
 import { useMentionPicker } from "./mention-picker";
@@ -113,13 +112,7 @@ export function StaffComposer(props: ChatProps & ReadersProps & { sendAndResolve
           onCaret={(typedText) => setCaret({ typedText })}
           onKeyDown={onKeyDown}
         />
-        {mode === "reply" && (
-          <UploadListView
-            uploads={chat.uploads}
-            texts={createUploadTexts(chat.uploads)}
-            showsPictures
-          />
-        )}
+        {mode !== "whisper" && <DraftFiles uploads={chat.uploads} showsPictures />}
         <ExcessNotice excess={chat.draftExcess} />
         <div class="composer-buttons">
           <ComposerTools chat={chat} controls={controls} />
@@ -168,7 +161,7 @@ function ComposerModes({
   const otherMode = chat.activeMode === "note" ? "reply" : "note";
   // R is pressed out of habit, so it continues a private draft and never makes a reply of it.
   const modeOfKey = (mode: ComposerMode) =>
-    mode === "reply" && chat.draft ? chat.activeMode : mode;
+    mode === "reply" && chat.hasDraft ? chat.activeMode : mode;
   const keysOf = (mode: ComposerMode) =>
     chat.allowedModes.filter((one) => modeOfKey(one) === mode).map((one) => MODES[one].key);
   useCommands(
@@ -214,8 +207,8 @@ function createFileHandlers({ store, chat }: ChatProps) {
     if (!data?.files.length) return;
     event.preventDefault();
     event.stopPropagation();
-    if (chat.activeMode === "reply") chat.uploads.addFiles(data.files);
-    else store.showToast(t("filesOnlyInReplies"));
+    if (chat.activeMode !== "whisper") chat.uploads.addFiles(data.files);
+    else store.showToast(t("noFilesInWhispers"));
   };
   return {
     onDragOver: (event: DragEvent) => event.preventDefault(),
@@ -226,20 +219,6 @@ function createFileHandlers({ store, chat }: ChatProps) {
         event.clipboardData?.getData(type),
       );
       if (!isText) takeFiles(event, event.clipboardData);
-    },
-  };
-}
-
-function createUploadTexts({ acceptedExtensions }: UploadList): UploadTexts {
-  const accepted = acceptedExtensions.join(", ").toUpperCase();
-  return {
-    uploadingText: t("uploading"),
-    retryText: t("tryAgain"),
-    removeLabel: (name) => t("removeFile", { name }),
-    errorTexts: {
-      "too-large": t("tooLarge"),
-      "type-rejected": accepted ? t("acceptedTypes", { types: accepted }) : t("typeRejected"),
-      failed: t("uploadFailed"),
     },
   };
 }

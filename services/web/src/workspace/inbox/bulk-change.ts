@@ -40,6 +40,7 @@ export async function changeRows(
   const undo = { label: t("undo"), run: () => changeRows(store, list, changed, { reopen: {} }) };
   if (reason) store.showToast(t("notChanged", { count: rejected.length, reason }));
   else if (change.resolve) store.showToast(t("resolvedRows", { count: ids.length }), undo);
+  else if (change.markSpam) store.showToast(t("spamRows", { count: ids.length }), undo);
   else store.showToast(t("changedRows", { count: ids.length }));
 
   dropPredictions(rejected);
@@ -84,7 +85,8 @@ function rejectionText({ resolve, assign }: BulkChange, code = ""): string {
 
 function predictResult(store: StaffStore, change: BulkChange): Partial<ConversationState> {
   const { resolve, snooze, reopen, update, assign } = change;
-  if (resolve) return { phase: "CONVERSATION_PHASE_RESOLVED" };
+  if (change.markUnread) return { unread: true };
+  if (resolve || change.markSpam) return { phase: "CONVERSATION_PHASE_RESOLVED" };
   if (snooze) return { phase: "CONVERSATION_PHASE_SNOOZED", snoozed: snooze };
   if (reopen) return { phase: "CONVERSATION_PHASE_INBOX", snoozed: undefined };
   if (update) return update.queue ? { queue: update.queue } : {};

@@ -6,6 +6,8 @@ import {
   ArrowRightLeftIcon,
   CheckIcon,
   FlagIcon,
+  MessageSquareDotIcon,
+  OctagonAlertIcon,
   RotateCcwIcon,
   TagIcon,
   UserRoundCheckIcon,
@@ -36,6 +38,8 @@ const ACTIONS = [
   { name: "tag", key: "l", Icon: TagIcon },
   { name: "priority", key: "p", Icon: FlagIcon },
   { name: "queue", key: "q", Icon: ArrowRightLeftIcon },
+  { name: "unread", key: "shift+u", Icon: MessageSquareDotIcon },
+  { name: "spam", key: "!", Icon: OctagonAlertIcon },
 ] as const;
 
 type Choice = "assign" | "tag" | "priority" | "queue";
@@ -117,13 +121,18 @@ function useBulkActions({ list, selection, closeConversation }: BulkPanelProps) 
     (row) => getListedState(row) !== "LISTED_STATE_RESOLVED",
   );
   const notOpen = selection.rows.filter((row) => getListedState(row) !== "LISTED_STATE_OPEN");
+  const inInbox = selection.rows.filter((row) => row.phase === "CONVERSATION_PHASE_INBOX");
   const runAction = (name: (typeof ACTIONS)[number]["name"]) => {
     if (name === "resolve") return apply({ resolve: {} }, unresolved);
+    if (name === "spam") return apply({ markSpam: {} }, unresolved);
+    if (name === "unread") return apply({ markUnread: {} }, inInbox);
     if (name === "reopen") return apply({ reopen: {} }, notOpen);
     return name === "take" ? apply({ assign: { agentId: store.me.id } }) : setAsked(name);
   };
   const isOffered: Record<string, boolean> = {
     resolve: unresolved.length > 0,
+    spam: unresolved.length > 0,
+    unread: inInbox.length > 0,
     reopen: notOpen.length > 0,
     priority: !!store.welcome?.priorities?.length,
     queue: store.team?.queues?.length !== 1,

@@ -41,10 +41,12 @@ function describeEvents(row: ConversationState, chat: StaffChat): Partial<Conver
     file?.name;
   const { waitingSince } = chat;
   const readSeq = Math.max(chat.ownReadSeq, row.agentReadSeq ?? 0);
+  const mark = chat.events.findLast((event) => event.activity?.kind === "marked_unread");
   const isUnchanged = chat.events.at(-1)?.seq === row.headSeq;
   return {
     lastCustomerMessage: written ? words?.slice(0, MAX_PREVIEW_LENGTH) : row.lastCustomerMessage,
-    unread: waitingSince !== undefined && (last?.seq ?? 0) > readSeq,
+    unread:
+      (mark?.seq ?? 0) > readSeq || (waitingSince !== undefined && (last?.seq ?? 0) > readSeq),
     ...(!isUnchanged && {
       outcome: chat.events.findLast((event) => event.resolved)?.resolved?.outcome,
       lastEventAt: new Date(chat.lastEventAt).toJSON(),

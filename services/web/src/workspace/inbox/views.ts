@@ -1,4 +1,4 @@
-// The views of the inbox, with their titles. The server has all but the three that have no count.
+// The views of the inbox, with their titles. The server has those that have a count.
 
 import type { View } from "@frontdesk/client/api";
 import {
@@ -10,6 +10,7 @@ import {
   CircleUserRoundIcon,
   LayersIcon,
   MessageCircleOffIcon,
+  OctagonAlertIcon,
   UsersRoundIcon,
 } from "lucide-preact";
 import { readStoredText, writeStoredText } from "../../ui/browser-storage";
@@ -32,6 +33,7 @@ const BUILT_IN_VIEWS = [
   { id: "all", Icon: LayersIcon, keys: "g a" },
   { id: "resolved", Icon: CircleCheckIcon, keys: "g e", query: { state: "LISTED_STATE_RESOLVED" } },
   { id: "missed", Icon: MessageCircleOffIcon, query: { outcome: "OUTCOME_MISSED" } },
+  { id: "spam", Icon: OctagonAlertIcon, query: { outcome: "OUTCOME_SPAM" } },
   // Links from other pages add their own conditions to this one.
   { id: "any", Icon: LayersIcon, query: {}, isUnlisted: true },
 ] as const;

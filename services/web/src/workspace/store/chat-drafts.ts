@@ -86,17 +86,20 @@ export function takeDraft(chat: StaffChat): { id: string; request: OutboxRequest
   const text = chat.draft.trim();
   const message = { conversationId: chat.id, clientMsgId: createRandomId(), text };
   const attachmentIds = uploads.uploadedAttachments.map((file) => file.id);
+  const files = attachmentIds.length > 0 && { attachmentIds };
   const mentionAgentIds = findMentionedColleagueIds(text, chat.mentionedColleagues);
   const seenSeq = text ? chat.draftStartSeq : chat.events.at(-1)?.seq;
   // In a live chat, messages cross all the time.
   const seen = chat.phase !== "CONVERSATION_PHASE_ASSIGNED" && { seenSeq };
   chat.draft = "";
   chat.mentionedColleagues = [];
-  if (activeMode === "reply") uploads.removeAllUploads();
+  if (activeMode !== "whisper") uploads.removeAllUploads();
   chat.typingSender.stopTyping();
   const requests: Record<ComposerMode, OutboxRequest> = {
-    reply: { send: { ...message, ...seen, ...(attachmentIds.length > 0 && { attachmentIds }) } },
-    note: { addNote: { ...message, ...(mentionAgentIds.length > 0 && { mentionAgentIds }) } },
+    reply: { send: { ...message, ...seen, ...files } },
+    note: {
+      addNote: { ...message, ...files, ...(mentionAgentIds.length > 0 && { mentionAgentIds }) },
+    },
     whisper: { whisper: message },
   };
   return { id: message.clientMsgId, request: requests[activeMode] };

@@ -58,7 +58,7 @@ export function assignConversation(
 ): Promise<boolean> {
   const { store, chat } = props;
   if (!agentId) return change(props, "UnassignConversation");
-  if (agentId === store.me.id && !chat.draft) chat.chosenMode = "reply";
+  if (agentId === store.me.id && !chat.hasDraft) chat.chosenMode = "reply";
   // Unlike an assignment, a pick fails if a colleague was first.
   if (agentId === store.me.id && !chat.ticket.assignee) return change(props, "PickConversation");
   return change(props, "AssignConversation", { agentId });

@@ -124,8 +124,12 @@ export class StaffChat {
     return countExcessCharacters(this.draft, MAX_TEXT_BYTES.message);
   }
 
+  get hasDraft(): boolean {
+    return this.draft !== "" || this.uploads.uploads.length > 0;
+  }
+
   get canSendDraft(): boolean {
-    const hasFiles = this.activeMode === "reply" && this.uploads.uploadedAttachments.length > 0;
+    const hasFiles = this.activeMode !== "whisper" && this.uploads.uploadedAttachments.length > 0;
     const hasContent = hasFiles || this.draft.trim() !== "";
     const isAllowed = this.allowedModes.length > 0;
     return isAllowed && hasContent && !this.uploads.isUploading && this.draftExcess === 0;

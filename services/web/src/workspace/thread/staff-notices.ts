@@ -15,6 +15,7 @@ export function isShownAsNotice(event: ConversationEvent, previous?: Conversatio
   const { offered, released, queued, alarmRaised, rated, contactProvided } = event;
   return !(
     event.activity?.kind === "visited_pages" ||
+    event.activity?.kind === "marked_unread" ||
     // The composer and the reply show these.
     event.recipientsChanged ||
     event.replyScheduled ||
@@ -31,6 +32,7 @@ export function isShownAsNotice(event: ConversationEvent, previous?: Conversatio
     offered ||
     // The message itself shows it.
     event.activity?.kind === "transcription" ||
+    event.activity?.kind === "note_edited" ||
     readDelivery(event) ||
     (event.activity?.data?.content === "answers" && event.activity.data.state === "sent") ||
     event.dueTimesChanged ||
@@ -71,6 +73,7 @@ function lifecycleEventText(event: ConversationEvent): string | undefined {
     const name = event.by?.name || t("anAgent");
     const { outcome } = event.resolved;
     if (outcome === "OUTCOME_CLOSED_WITHOUT_REPLY") return t("endedWithoutReply", { name });
+    if (outcome === "OUTCOME_SPAM") return t("markedSpamBy", { name });
     return t.optional(`resolved.${outcome}`) ?? t("endedChat", { name });
   }
   // `by` may still have a name that the visitor has typed.

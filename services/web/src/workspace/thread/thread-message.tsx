@@ -22,6 +22,7 @@ import type { ChatProps } from "../store/chat-props";
 import { editAgain, sendAgain } from "../store/drafting";
 import { IncomingEmailHeading, OriginWarnings, OutgoingEmailLabel } from "../tickets/email-labels";
 import { type AnswerEmail, findEmailOfMessage } from "../tickets/email-status";
+import { findEditedText } from "./actions/note-edits";
 import { RemoveMessageButton } from "./remove-message";
 import { StaffAttachment } from "./staff-attachment";
 import { t } from "./texts";
@@ -30,6 +31,7 @@ const TranslatedMessage = lazyComponent(async () => ({
   default: (await import("../copilot/translation")).TranslatedMessage,
 }));
 const EmailDetails = lazyComponent(() => import("../email/email-details"));
+const EditNoteButton = lazyComponent(() => import("./actions/edit-note"));
 const DELIVERY_ICONS = { waiting: ClockIcon, sent: CheckIcon, read: CheckCheckIcon };
 
 /** Lets a page show something of its own below each message. */
@@ -44,7 +46,9 @@ interface ThreadMessageProps extends ChatProps {
 }
 
 export function ThreadMessage(props: ThreadMessageProps) {
-  const { line } = props;
+  const editedText = findEditedText(props.chat.events, props.line.event);
+  const line = { ...props.line, text: editedText ?? props.line.text };
+  const isOwnNote = !!line.event?.note && !line.erased && line.by.id === props.store.me.id;
   const origin = line.event?.message?.origin;
   const content = line.erased ? <em>{t("erased")}</em> : <MessageContent line={line} />;
   return (
@@ -75,8 +79,10 @@ export function ThreadMessage(props: ThreadMessageProps) {
             <StaffAttachment key={attachment.id} {...props} attachment={attachment} />
           ))}
           {origin?.channel === "email" && <EmailDetails origin={origin} />}
+          {!!editedText && <p class="caption">{t("noteEdited")}</p>}
           {origin?.sender && <OriginWarnings origin={origin} />}
         </div>
+        {isOwnNote && <EditNoteButton line={line} />}
         <MakeArticleLink {...props} />
         {line.event && !line.erased && <RemoveMessageButton event={line.event} />}
       </div>

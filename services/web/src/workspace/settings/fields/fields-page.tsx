@@ -1,6 +1,7 @@
 // The priorities and the typed fields of conversations.
 
 import { FlagIcon, TextCursorInputIcon } from "lucide-preact";
+import { runCommand } from "../../navigation/commands";
 import type { DocumentField, DocumentPriority } from "../document/site-document";
 import {
   AddNamedButton,
@@ -34,6 +35,12 @@ export default function FieldsPage() {
     <Page title={common("page.fields")} description={t("intro")}>
       <PrioritiesCard />
       <FieldsCard />
+      <Card
+        title={t("tags")}
+        actions={<Button onClick={() => runCommand("rename-tag")}>{t("renameTag")}</Button>}
+      >
+        <p class="muted">{t("tagsHelp")}</p>
+      </Card>
     </Page>
   );
 }

@@ -133,7 +133,13 @@ export function VisitorTextField(props: VisitorTextFieldProps) {
   return (
     <LocalizedTextField
       {...{ label, path, multiline }}
-      help={canUseName && t.parts("nameHelp", { placeholder: <code>{"{name}"}</code> })}
+      help={
+        canUseName &&
+        t.parts("nameHelp", {
+          placeholder: <code>{"{name}"}</code>,
+          first: <code>{"{first_name}"}</code>,
+        })
+      }
       problem={isRejectedAsEmpty ? t("textMissing") : ""}
       value={text}
       onChange={(changed) => document.set(textPath, changed ?? {})}

@@ -24,7 +24,7 @@ export function VisitorPreview({ invitation, message, email }: VisitorPreviewPro
   const language = languages.includes(chosen) ? chosen : (languages[0] ?? chosen);
   const show = (text: LocalizedText | undefined) => pickText(text, language) || "…";
   const showWithName = (text: LocalizedText | undefined) =>
-    show(text).replaceAll("{name}", SAMPLE_VISITOR_NAME);
+    show(text).replaceAll(/\{(first_)?name\}/g, SAMPLE_VISITOR_NAME);
   const choices = message?.choices?.map(({ label }) => show(label));
   const question = message && {
     text: showWithName(message.text),

@@ -15,6 +15,8 @@ import {
   LogInIcon,
   LogOutIcon,
   MailIcon,
+  MessageSquareDotIcon,
+  OctagonAlertIcon,
   PhoneIcon,
   RotateCcwIcon,
   Trash2Icon,
@@ -31,7 +33,7 @@ import { assignConversation, reopenConversation } from "../../store/conversation
 import { sendDraft } from "../../store/drafting";
 import { findOpenCall } from "../../voice-calls/open-call";
 import { t } from "../texts";
-import { resolveConversation } from "./conversation-changes";
+import { markAsSpam, markAsUnread, resolveConversation } from "./conversation-changes";
 import type { DialogName } from "./conversation-dialog";
 
 const LOOKS = {
@@ -48,10 +50,12 @@ const LOOKS = {
   release: { Icon: Undo2Icon },
   move: { Icon: FolderInputIcon },
   priority: { Icon: ChevronsUpIcon },
+  unread: { Icon: MessageSquareDotIcon, keys: ["shift+u"] },
   review: { Icon: ClipboardCheckIcon },
   copyLink: { Icon: LinkIcon },
   download: { Icon: DownloadIcon },
   email: { Icon: MailIcon },
+  spam: { Icon: OctagonAlertIcon, keys: ["!"] },
   block: { Icon: BanIcon },
   remove: { Icon: Trash2Icon },
 };
@@ -87,6 +91,8 @@ function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionNa
     copyLink: navigator.clipboard !== undefined,
     download: true,
     email: store.welcome?.sendsEmail,
+    unread: chat.isInInbox,
+    spam: canManage && !isResolved,
     block: isAssignee || store.isSupervisor,
     remove: store.isAdministrator,
   };
@@ -104,6 +110,10 @@ async function runAction(context: ActionContext, name: ActionName): Promise<unkn
       return (await resolveConversation(context)) && onDone();
     case "reopen":
       return reopenConversation(context);
+    case "spam":
+      return (await markAsSpam(context)) && onDone();
+    case "unread":
+      return markAsUnread(context);
     case "pick":
       return assignConversation(context, store.me.id);
     case "join":
@@ -134,11 +144,13 @@ export async function sendAndResolve(context: ActionContext): Promise<void> {
 export function listConversationActions(context: ActionContext): UngroupedCommand[] {
   const { store, chat } = context;
   const allowed = findAllowedActions(context);
+  const lastEnd = chat.events.findLast((event) => event.resolved)?.resolved;
+  const isSpam = chat.isResolved && lastEnd?.outcome === "OUTCOME_SPAM";
   const actions = (Object.keys(LOOKS) as ActionName[])
     .filter((id) => allowed[id])
     .map((id) => ({
       id,
-      title: t(`command.${id}`),
+      title: id === "reopen" && isSpam ? t("notSpam") : t(`command.${id}`),
       ...LOOKS[id],
       run: () => runAction(context, id),
     }));

@@ -1,6 +1,7 @@
-// Resolves and snoozes a conversation. Each returns false after it has said why it could not.
+// Resolves, snoozes and marks a conversation. Each says why it could not.
 
 import { ConnectionLostError, isMessageRequest } from "@frontdesk/client/staff";
+import { runCommand } from "../../navigation/commands";
 import { isAboutUnseenMessage, requestErrorText } from "../../problems/request-error-texts";
 import type { ChatProps } from "../../store/chat-props";
 import { reopenConversation } from "../../store/conversation-updates";
@@ -58,6 +59,21 @@ export async function resolveConversation(
     },
   );
   return true;
+}
+
+export async function markAsSpam(props: ChatProps): Promise<boolean> {
+  const { store, chat } = props;
+  const request = { conversationId: chat.id, seenSeq: chat.seenSeq };
+  const isMarked = !!(await store.attempt(() => store.call("MarkSpam", request)));
+  if (isMarked) offerUndo(props, t("markedSpam"));
+  return isMarked;
+}
+
+/** Leaves the conversation first, because the selected one is read at once. */
+export async function markAsUnread({ store, chat }: ChatProps): Promise<void> {
+  store.chats.selected = undefined;
+  runCommand("back-to-list");
+  await store.attempt(() => store.call("MarkUnread", { conversationId: chat.id }));
 }
 
 /** Without a time it is the customer's turn. A message after `seenSeq` prevents the snooze. */

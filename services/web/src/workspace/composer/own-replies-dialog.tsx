@@ -1,0 +1,107 @@
+// An agent's own canned replies: their list, and the form of one. A draft opens as a new reply.
+
+import type { CannedReply } from "@frontdesk/client/api";
+import { createRandomId } from "@frontdesk/client/staff";
+import { PencilIcon, SquareSlashIcon, Trash2Icon } from "lucide-preact";
+import { useState } from "preact/hooks";
+import {
+  Button,
+  ConfirmButton,
+  Dialog,
+  EmptyState,
+  FormDialog,
+  IconButton,
+  Labeled,
+  LoadFailure,
+} from "../kit";
+import { describeFailure } from "../problems/problem-texts";
+import { useQuery, useStaffStore } from "../store/use-workspace";
+import { DialogEditor } from "./dialog-editor";
+import { t } from "./texts";
+
+interface ReplyStepProps {
+  edit(reply: CannedReply): void;
+  close(): void;
+}
+
+const createReply = (text: string): CannedReply => ({ replyId: createRandomId(), text });
+
+export default function OwnRepliesDialog({ draft, close }: { draft: string; close(): void }) {
+  const [reply, setReply] = useState(draft ? createReply(draft) : undefined);
+  if (!reply) return <OwnReplyList edit={setReply} close={close} />;
+  return (
+    <OwnReplyForm reply={reply} edit={setReply} close={draft ? close : () => setReply(undefined)} />
+  );
+}
+
+function OwnReplyList({ edit, close }: ReplyStepProps) {
+  const store = useStaffStore();
+  const { data, error, reload } = useQuery("ListOwnCannedReplies", {});
+  const remove = ({ replyId }: CannedReply) =>
+    store.call("DeleteOwnCannedReply", { replyId }).then(reload);
+  return (
+    <Dialog title={t("ownReplies")} layout="wide" close={close}>
+      <LoadFailure error={error} reload={reload} />
+      {data && !data.replies?.length && (
+        <EmptyState Icon={SquareSlashIcon} title={t("noOwnReplies")} />
+      )}
+      <ul class="row-list">
+        {data?.replies?.map((reply) => (
+          <li key={reply.replyId}>
+            <div class="row-text">
+              <strong>/{reply.name}</strong>
+              <span class="muted truncated" dir="auto">
+                {reply.text}
+              </span>
+            </div>
+            <IconButton
+              Icon={PencilIcon}
+              label={t("editOwnReply", { name: reply.name ?? "" })}
+              onClick={() => edit(reply)}
+            />
+            <ConfirmButton
+              danger
+              class="icon-button"
+              Icon={Trash2Icon}
+              label={t("deleteOwnReply", { name: reply.name ?? "" })}
+              submit={() => remove(reply)}
+              describeError={describeFailure}
+            />
+          </li>
+        ))}
+      </ul>
+      <div class="actions">
+        <Button class="primary" onClick={() => edit(createReply(""))}>
+          {t("addOwnReply")}
+        </Button>
+      </div>
+    </Dialog>
+  );
+}
+
+function OwnReplyForm({ reply, edit, close }: ReplyStepProps & { reply: CannedReply }) {
+  const store = useStaffStore();
+  const { name = "", text = "" } = reply;
+  return (
+    <FormDialog
+      title={t("saveOwnReply")}
+      layout="wide"
+      canSubmit={name.trim() !== "" && text.trim() !== ""}
+      submit={() => store.call("SetOwnCannedReply", reply)}
+      describeError={describeFailure}
+      close={close}
+    >
+      <Labeled label={t("ownReplyName")}>
+        <input
+          autofocus
+          maxLength={40}
+          value={name}
+          onInput={(event) => edit({ ...reply, name: event.currentTarget.value })}
+        />
+      </Labeled>
+      <DialogEditor text={text} onInput={(text) => edit({ ...reply, text })}>
+        <p class="field-help">{t("ownReplyHelp", { first: "{first_name}", whole: "{name}" })}</p>
+      </DialogEditor>
+    </FormDialog>
+  );
+}

@@ -1,0 +1,54 @@
+// Renames a tag in all conversations, or merges it into another one.
+
+import type { RenameTagResponse } from "@frontdesk/client/api";
+import { useState } from "preact/hooks";
+import { FormDialog, Labeled } from "../kit";
+import { describeFailure } from "../problems/problem-texts";
+import { useQuery, useStaffStore } from "../store/use-workspace";
+import { t } from "./texts";
+
+export default function RenameTagDialog({ close }: { close(): void }) {
+  const store = useStaffStore();
+  const newest = useQuery("ListConversations", { pageSize: 100 }).data?.conversations ?? [];
+  const knownTags = [...new Set(newest.flatMap((row) => row.tags ?? []))].sort();
+  const [tag, setTag] = useState("");
+  const [newTag, setNewTag] = useState("");
+  const [progress, setProgress] = useState("");
+
+  const submit = async () => {
+    let count = 0;
+    let pageToken: string | undefined;
+    do {
+      const page: RenameTagResponse = await store.call("RenameTag", { tag, newTag, pageToken });
+      count += page.changedCount ?? 0;
+      pageToken = page.nextPageToken;
+      setProgress(t("changed", { count }));
+    } while (pageToken);
+    store.showToast(t("changed", { count }));
+  };
+
+  return (
+    <FormDialog
+      title={t("rename")}
+      canSubmit={tag !== "" && newTag !== "" && tag !== newTag}
+      submit={submit}
+      describeError={describeFailure}
+      close={close}
+    >
+      <Labeled label={t("tag")}>
+        <input list="known-tags" onInput={(event) => setTag(event.currentTarget.value)} />
+      </Labeled>
+      <Labeled label={t("newName")}>
+        <input list="known-tags" onInput={(event) => setNewTag(event.currentTarget.value.trim())} />
+      </Labeled>
+      <datalist id="known-tags">
+        {knownTags.map((known) => (
+          <option key={known} value={known} />
+        ))}
+      </datalist>
+      <p class="muted" role="status">
+        {progress || t("help")}
+      </p>
+    </FormDialog>
+  );
+}
