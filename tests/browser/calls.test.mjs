@@ -18,7 +18,7 @@ test("the agent sees the screen of the one device that takes the call", async (t
   await agent.page.getByText("No relay is set").waitFor();
   await expectGoodPage(agent, "call-dialog");
   const [page] = await Promise.all([agent.context.waitForEvent("page"), click(agent, "Send the link")]);
-  const link = await visitor.page.getByRole("log").getByRole("link", { name: "/call/#" }).getAttribute("href");
+  const link = await visitor.page.getByRole("log").getByRole("link", { name: "Join the call" }).getAttribute("href");
   await page.getByRole("button", { name: "Mute", exact: true }).waitFor();
   await agent.page.reload();
   await agent.page.getByRole("button", { name: "Open the call" }).waitFor();

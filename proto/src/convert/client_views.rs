@@ -9,6 +9,7 @@ use crate::v1;
 use frontdesk_core::conversation::{
     ConversationPhase, ConversationSummary, LinkedConversation, Offer, Turn, VisitorConnection,
 };
+use frontdesk_core::messages::markdown_to_text;
 use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::principal::{Audience, Participant};
 
@@ -87,6 +88,12 @@ pub fn summary_to_conversation_state(
         rating: summary.rating.filter(|_| is_staff).map_or(0, u32::from),
         last_customer_message: last_message.map(|last| last.text.to_string()).unwrap_or_default(),
         last_customer_message_at: last_message.map(|last| timestamp_to_proto(last.at)),
+        last_reply: summary
+            .newest_reply()
+            .filter(|_| is_staff)
+            .map(markdown_to_text)
+            .unwrap_or_default(),
+        follower_ids: ticket.iter().flat_map(|t| &t.followers).map(ToString::to_string).collect(),
         reply_window_closes_at: summary
             .reply_window_closes_at
             .filter(|_| is_staff)

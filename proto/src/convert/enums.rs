@@ -6,9 +6,10 @@ use crate::v1;
 use frontdesk_core::addresses::Verification;
 use frontdesk_core::conversation::{
     CustomerState, DeliveryOutcome, ErasedReason, LinkKind, OfferOutcome, Outcome, QueuedReason,
-    ReleasedReason, SenderCheck, UnservedReason, WakeReason, WakesOn,
+    ReleasedReason, SenderCheck, UnassignedReason, UnservedReason, WakeReason, WakesOn,
 };
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_core::notifications::NotificationKind;
 use frontdesk_core::presence::AgentStatus;
 use frontdesk_core::principal::{Audience, ParticipantKind};
 use frontdesk_core::rules::{AlarmKind, QuestionKind};
@@ -72,10 +73,12 @@ wire_enum!(CustomerState: InProgress, YourTurn, Resolved);
 wire_enum!(DeliveryOutcome: Sent, Overdue, Failed);
 wire_enum!(ErasedReason: Request, Retention);
 wire_enum!(FieldKind: Text, Number, Date, Choice);
+wire_enum!(NotificationKind: Assigned, Mentioned, Late, Followed);
 wire_enum!(OfferOutcome: Declined, Expired, Withdrawn);
 wire_enum!(ParticipantKind: Visitor, Agent, Supervisor, System, Bot);
 wire_enum!(QuestionKind: Choice, Text, Email, Phone, Stars, Score, Code);
 wire_enum!(ReleasedReason: Transferred, AgentLost, TakenOver, Forced);
+wire_enum!(UnassignedReason: Away, AccountDisabled, NewRequest, Rule);
 wire_enum!(SenderCheck: Verified, Unverified, Failed, Claimed, Relayed);
 wire_enum!(Target: Answer, Reply, Resolve);
 wire_enum!(UnservedReason: OutOfHours, QueueFull, WaitedTooLong);

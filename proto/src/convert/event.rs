@@ -137,9 +137,10 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
             queue: queue.to_string(),
             reason: reason.to_proto().into(),
         }),
-        EventBody::AssigneeChanged { assignee } => {
+        EventBody::AssigneeChanged { assignee, reason } => {
+            let reason = reason.map_or(0, |reason| reason.to_proto().into());
             let assignee = assignee.as_ref().map(participant_to_proto);
-            ProtoEventBody::AssigneeChanged(v1::AssigneeChanged { assignee })
+            ProtoEventBody::AssigneeChanged(v1::AssigneeChanged { assignee, reason })
         }
         EventBody::QueueChanged { queue } => {
             ProtoEventBody::QueueChanged(v1::QueueChanged { queue: queue.to_string() })
@@ -317,6 +318,7 @@ fn event_body_from_proto(
             queue: parse_field(&b.queue, "moved_to_inbox.queue")?,
         },
         ProtoEventBody::AssigneeChanged(b) => EventBody::AssigneeChanged {
+            reason: required_enum(b.reason(), "reason").ok(),
             assignee: b.assignee.map(participant_from_proto).transpose()?,
         },
         ProtoEventBody::QueueChanged(b) => {

@@ -35,6 +35,7 @@ mod mail_server;
 mod matcher_examples;
 mod metrics;
 mod models;
+mod notifications;
 mod passwords;
 mod push;
 mod questions;
@@ -119,6 +120,7 @@ features! {
     inbox,
     mail_server,
     models,
+    notifications,
     questions: &service.articles,
     request_ids,
     reviews,

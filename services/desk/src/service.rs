@@ -22,10 +22,13 @@ use frontdesk_core::identity::conversation_link::ConversationLink;
 use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
 use frontdesk_core::identity::sign_in_settings::IdentitySecretRecord;
-use frontdesk_core::ids::{AgentId, ArticleId, AttachmentId, ConversationId, SiteId, VisitorId};
+use frontdesk_core::ids::{
+    AgentId, ArticleId, AttachmentId, ConversationId, Seq, SiteId, VisitorId,
+};
 use frontdesk_core::images::ImageKey;
 use frontdesk_core::limits::visitor_block::WriteAttempt;
 use frontdesk_core::models::{ModelAccess, ModelCaller, ModelJob};
+use frontdesk_core::notifications::NotificationState;
 use frontdesk_core::push::{PushRecipients, PushSubscription};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;
@@ -302,6 +305,26 @@ impl Desk for DeskService {
         agent: AgentId,
     ) -> Result<String, ApiError> {
         Ok(self.store.read_email_signature(site, agent).await.map_err(DeskError::from)?)
+    }
+
+    async fn read_notification_state(
+        &self,
+        site: &SiteId,
+        agent: AgentId,
+        id: ConversationId,
+    ) -> Result<NotificationState, ApiError> {
+        Ok(self.store.read_notification_state(site, agent, id).await?)
+    }
+
+    async fn dismiss_notifications(
+        &self,
+        site: &SiteId,
+        agent: AgentId,
+        id: ConversationId,
+        seq: Seq,
+        now: Timestamp,
+    ) -> Result<(), ApiError> {
+        Ok(self.store.dismiss_notifications(site, agent, id, seq, now).await?)
     }
 
     async fn are_visitors_blocked(

@@ -3,7 +3,7 @@ rules:
   - { name: late, "on": late, after: 2m, do: [{ ask: email }, notify] }
   - { name: stars, "on": resolved, when: { served: true }, do: [{ ask: rating }] }
   - { name: score, "on": answered, when: { question: [rating] }, do: [{ ask: nps }] }
-  - { name: offers, "on": answered, when: { question: [nps] }, do: [{ ask: offers }] }
+  - { name: offers, "on": answered, when: { question: [nps], score: "7.." }, do: [{ ask: offers }] }
   - { name: unanswered, "on": unanswered, after: 3m, do: [{ message: { en: One moment. } }, notify] }
   - { name: bad rating, "on": rated, when: { rating: "..2" }, do: [{ message: { en: We are sorry. } }, { tag: bad }] }
   - name: rate tomorrow

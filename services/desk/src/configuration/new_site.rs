@@ -8,6 +8,7 @@ use crate::error::DeskError;
 use crate::passwords::random_characters;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::UserRole;
+use frontdesk_core::tickets::TicketSettings;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{AgentAccount, QueueConfig, SiteConfig};
 
@@ -33,7 +34,8 @@ pub(crate) fn plan_new_site(
     administrator: AgentAccount,
     now: Timestamp,
 ) -> Result<(SiteConfig, AgentAccount, Vec<AgentAccount>), DeskError> {
-    let site = &new_site_config(administrator.site.clone())?;
+    let tickets = TicketSettings::with_usual_priorities().into();
+    let site = &SiteConfig { tickets, ..new_site_config(administrator.site.clone())? };
     let accounts = std::slice::from_ref(&administrator);
     let exported = export::export_json(site, accounts)?;
     let taken_addresses = &TakenEmailAddresses::default();

@@ -75,7 +75,7 @@ pub(crate) async fn serve_demo_card(
     let request: Value = serde_json::from_slice(&body).unwrap_or_default();
     let cards: Value = serde_json::from_str(include_str!("demo_cards.json")).unwrap_or_default();
     let own = request["customer"]["email"].as_str().and_then(|email| cards.get(email));
-    Ok(json_response(StatusCode::OK, own.unwrap_or(&cards["others"])))
+    Ok(json_response(StatusCode::OK, own.unwrap_or(&json!({ "sections": [] }))))
 }
 
 fn page_not_found() -> Response {

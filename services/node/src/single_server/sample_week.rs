@@ -27,6 +27,7 @@ pub(super) async fn import_sample_week(
 ) -> Result<(), SingleServerError> {
     let document = "
 queues: [{ name: general, title: Support }, { name: sales, title: Sales }]
+priorities: [{ name: urgent, minutes: 240 }, { name: high, minutes: 60 }, { name: low, minutes: -60 }]
 widget: { goals: [purchase], show_visited_pages: true }
 scorecards:
   - { name: Support, categories: [{ name: Solution, weight: 2, critical: true }, { name: Tone }] }

@@ -21,6 +21,7 @@ export function takeLinkFromAddress() {
   return {
     secret,
     isBackFromShop,
+    clickedRating: new URLSearchParams(search).get("rating"),
     visitorToken: isBackFromShop ? takeVisitorToken(hash) : undefined,
     verifiesAtOnce: !isBackFromShop && new URLSearchParams(search).has("verify"),
   };

@@ -19,8 +19,9 @@ const HTTP_NOT_FOUND = 404;
 const HTTP_CONFLICT = 409;
 
 const baseUrl = new URL("..", location.href).href.replace(/\/$/, "");
-const { secret, visitorToken, verifiesAtOnce, isBackFromShop } = takeLinkFromAddress();
 const clientMsgId = crypto.getRandomValues(new Uint32Array(4)).join("-");
+const { secret, visitorToken, verifiesAtOnce, isBackFromShop, clickedRating } =
+  takeLinkFromAddress();
 
 class PortalController extends WidgetController {
   portal: PortalLink | undefined;
@@ -57,6 +58,7 @@ function showConversation(link: OpenConversationLinkResponse): void {
     replyPrivately,
     confirmAddress,
     hasTriedVerifying,
+    clickedRating,
   };
   widget.set({ launcher: false });
   widget.addStyles(panelStyles);

@@ -63,6 +63,8 @@ export interface PortalLink {
   /** Verifies the address if this browser has started the chat. */
   confirmAddress: (() => void) | undefined;
   hasTriedVerifying: boolean;
+  /** The rating that the customer has clicked in an email. It serves one survey. */
+  clickedRating?: string | null;
 }
 
 /** The loader, as the app sees it. The app reads the values again in `WidgetApp.update`. */

@@ -25,7 +25,7 @@ export function PanelHeader({ store, showDialog }: MenuProps) {
   return (
     <div class="panel-header" part="header">
       {portal && <h1 class="visually-hidden">{portal.siteTitle || texts.chatTitle}</h1>}
-      {chat && !portal && !store.isChatLive && !store.shownArticle && (
+      {chat && !portal && phase !== "starting" && !store.shownArticle && (
         <IconButton
           class="icon-button back-button"
           Icon={ChevronLeftIcon}

@@ -131,7 +131,7 @@ export class PanelStore extends ObservableStore {
     return { queue, attributes, page, language: this.language };
   }
 
-  /** An agent expects the visitor in such a chat, so it has no way to the home screen. */
+  /** An agent expects the visitor in such a chat, so the home screen leads to no other one. */
   get isChatLive(): boolean {
     return ["starting", "waiting", "assigned"].includes(this.chat?.state.phase ?? "");
   }
@@ -186,6 +186,7 @@ export class PanelStore extends ObservableStore {
     if (this.chat && this.chat.state.phase !== "resolved") this.#leftChatId = this.chat.id;
     this.#isAtHome = false;
     void this.desk.openChat(id);
+    this.notifyChange();
   }
 
   /** A minimised widget follows one conversation, which must be the one that can get an answer. */
@@ -228,6 +229,11 @@ export class PanelStore extends ObservableStore {
   /** Starts a chat with the draft or a quick reply. The visitor has agreed to any consent text. */
   async startChat(name: string, quickReply?: string): Promise<void> {
     if (this.host.preview) return;
+    if (this.#isAtHome && this.isChatLive) {
+      this.#isAtHome = false;
+      return this.sendDraft();
+    }
+
     const { invitation } = this.host;
     const text = quickReply ? "" : this.draft.trim();
     this.startRejection = undefined;
@@ -374,7 +380,7 @@ export class PanelStore extends ObservableStore {
     if (chat !== this.chat) {
       this.#unsubscribeFromChat?.();
       this.#unsubscribeFromChat = chat?.subscribe(() => {
-        if (chat.state.unread > 0 || this.isChatLive) this.#isAtHome = false;
+        if (chat.state.unread > 0) this.#isAtHome = false;
         this.notifyChange();
       });
       this.#isAtHome = false;

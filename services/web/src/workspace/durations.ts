@@ -27,6 +27,12 @@ export function formatElapsedTime(ms: number): string {
   return hours < 24 ? formatHours(hours) : formatDays(Math.floor(hours / 24));
 }
 
+/** A target of four hours must not start as "3h". */
+export function roundToShownUnit(ms: number): number {
+  const unitMs = [86_400_000, 3_600_000, 60_000].find((unit) => ms >= unit) ?? 1;
+  return Math.round(ms / unitMs) * unitMs;
+}
+
 /** "<1m", "4m", "2h". */
 export function shortWaitText(ms: number): string {
   return ms < 60_000 ? `<${formatMinutes(1)}` : formatElapsedTime(ms);

@@ -55,6 +55,7 @@ fn few_methods_are_open_to_agents_and_their_bots() {
     let own = "ChangeOwnProfile ChangeOwnPassword ListOwnSignIns EndOwnSignIn GetOwnTwoFactor \
                SetUpOwnTwoFactor RemoveOwnTwoFactor EnsurePushKey SetOwnPushSubscription \
                SendTestPush ListOwnCannedReplies SetOwnCannedReply DeleteOwnCannedReply \
+               GetOwnNotifications SetOwnNotifications DismissNotifications \
                DeleteOwnPushSubscription SetOnCall GetOwnEmailSignature SetOwnEmailSignature \
                SetEmailCopies OfferCall GetCallRelay";
     let all = format!(
@@ -114,7 +115,8 @@ fn changes_and_reads_of_messages_are_audited() {
     };
 
     let all = format!(
-        "{without_effect} {harmless} {searches} {COPILOT} {USE_ROOMS} TestModel SendTestPush"
+        "{without_effect} {harmless} {searches} {COPILOT} {USE_ROOMS} TestModel SendTestPush \
+         DismissNotifications"
     );
     assert_only(&all, |method| {
         let needs_entry = method.verb != Method::GET || shows_messages(method);

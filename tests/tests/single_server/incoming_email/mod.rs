@@ -4,6 +4,7 @@ mod answers_by_email;
 mod filtered;
 mod impostors;
 mod limited_agents;
+mod notifications;
 mod over_http;
 mod over_imap;
 mod sample_emails;

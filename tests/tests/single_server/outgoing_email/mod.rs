@@ -90,7 +90,7 @@ impl ReadEmail {
     }
 
     /// Empty if the mail has no such header.
-    fn header(&self, name: &'static str) -> String {
+    pub(crate) fn header(&self, name: &'static str) -> String {
         let email = MessageParser::default().parse(self.raw.as_bytes()).expect("this is no mail");
         email.header_raw(name).unwrap_or_default().trim().to_owned()
     }

@@ -223,6 +223,10 @@ impl EmailReceiver {
         if email.author == EmailAuthor::MailServer {
             return Ok(self.record_bounce(email, key, threads.first()).await?);
         }
+        // An agent's reply to a notification is meant for the team, and is no customer's question.
+        if email.references.iter().any(|id| key.is_notification_id(id)) {
+            return Ok(EmailReceipt::Robot);
+        }
         let is_from_site =
             email.from.as_ref().is_some_and(|from| is_own_address(&site.email, from));
         if key.parse_message_id(&email.message_id).is_some()

@@ -7,6 +7,7 @@ use super::layout::{EmailLink, ShownMessage};
 use super::mailer::{EmailDraft, EmailFailure, Mailer, sender_address};
 use super::mime::{EmailAuthor, reply_subject};
 use super::plan::{PlannedContent, PlannedEmail, is_reply_to_email};
+use super::survey::{SurveyScale, asked_scale};
 use super::texts::{EmailTexts, fill_in_site, texts_for_language};
 use crate::channels::files::read_file;
 use crate::email::EMAIL_CHANNEL;
@@ -14,7 +15,7 @@ use crate::email::status::{EmailKind, EmailProblem};
 use crate::event_pages::read_events_before;
 use frontdesk_core::conversation::email_facts::{COLLEAGUE, SENT_BY, SUBJECT, TO};
 use frontdesk_core::conversation::{
-    Attachment, ConversationSummary, Disclosure, Event, EventBody, QuestionPart, SUBJECT_ATTRIBUTE,
+    Attachment, ConversationSummary, Disclosure, Event, EventBody, SUBJECT_ATTRIBUTE,
 };
 use frontdesk_core::email::EmailClass;
 use frontdesk_core::email_address::EmailAddress;
@@ -22,7 +23,7 @@ use frontdesk_core::ids::Seq;
 use frontdesk_core::messages::escape_markdown;
 use frontdesk_core::opening_hours::NamedTimeZone;
 use frontdesk_core::principal::ParticipantKind;
-use frontdesk_core::rules::{QuestionKind, fill_in_name};
+use frontdesk_core::rules::fill_in_name;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_rpc::{ApiError, with_deadline};
 
@@ -35,15 +36,6 @@ pub(super) struct ConversationEmails<'a> {
     pub(super) mailer: &'a Mailer,
     pub(super) site: &'a SiteConfig,
     pub(super) summary: &'a ConversationSummary,
-}
-
-pub(super) fn asked_scale(event: &Event) -> Option<[&'static str; 2]> {
-    let EventBody::Message { question: Some(part), .. } = &event.body else { return None };
-    match &**part {
-        QuestionPart::Ask(ask) if ask.kind == QuestionKind::Stars => Some(["1", "5"]),
-        QuestionPart::Ask(ask) if ask.kind == QuestionKind::Score => Some(["0", "10"]),
-        _ => None,
-    }
 }
 
 impl ConversationEmails<'_> {
@@ -151,11 +143,11 @@ impl ConversationEmails<'_> {
         draft.content.heading =
             if is_first { draft.subject.clone() } else { texts.answers_heading.into() };
 
+        draft.content.survey = events.iter().find_map(asked_scale);
         // A reply from a claimed address starts a linked conversation, and rates nothing.
-        let scale =
-            events.iter().find_map(asked_scale).filter(|_| self.summary.verified_email().is_some());
-        if let Some([min, max]) = scale {
-            draft.content.reply_hint = texts.scale_hint.replace("{min}", min).replace("{max}", max);
+        let scale = draft.content.survey.filter(|_| self.summary.verified_email().is_some());
+        if let Some(scale) = scale {
+            draft.content.reply_hint = scale.reply_hint(texts);
             if draft.content.messages.len() == 1 {
                 draft.content.heading = texts.survey_heading.into();
             }
@@ -271,6 +263,7 @@ impl ConversationEmails<'_> {
         });
         let mut draft = EmailDraft::automatic(self.texts(), subject);
         draft.content.introduction = text;
+        draft.content.survey = SurveyScale::of_template(&self.site.rules, name);
         Ok(draft)
     }
 

@@ -10,6 +10,7 @@ use frontdesk_rpc::{ApiError, LINK_SECRET_PREFIX};
 use ring::hmac;
 use uuid::Uuid;
 
+const NOTIFICATION_PREFIX: &str = "fd-staff.";
 const ID_CHARS: usize = 32;
 /// 64 bits. Each guess costs a mail, and a reply address has room for no more.
 const MAC_CHARS: usize = 16;
@@ -93,6 +94,21 @@ impl EmailKey {
             seq: Seq::new(seq.parse().ok()?),
             recipient: EmailRecipient::ALL.into_iter().find(|known| known.id_prefix() == prefix)?,
         })
+    }
+
+    /// The Message-ID of an email to an agent. It leads to no conversation.
+    pub(super) fn notification_id(&self, cause: &str, domain: &str) -> String {
+        let name = self.mac_text("notification cause", cause);
+        format!("{NOTIFICATION_PREFIX}{name}.{}@{domain}", self.mac_text("notification", &name))
+    }
+
+    pub(crate) fn is_notification_id(&self, id: &str) -> bool {
+        let id = id.trim().trim_start_matches('<').to_ascii_lowercase();
+        let signed = id
+            .strip_prefix(NOTIFICATION_PREFIX)
+            .and_then(|rest| rest.split_once('@')?.0.split_once('.'));
+        signed
+            .is_some_and(|(name, mac)| self.is_same_mac(mac, &self.mac_text("notification", name)))
     }
 
     pub(crate) fn plus_tag(&self, conversation: ConversationId, to: &str) -> String {

@@ -1,6 +1,7 @@
 //! Writes the content of a mail as plain text and as HTML. The HTML loads nothing, and a
 //! customer's text never becomes markup or a link.
 
+use super::survey::SurveyScale;
 use super::texts::EmailTexts;
 use crate::email::reply_marker_line;
 use frontdesk_core::messages::{markdown_to_html, markdown_to_text};
@@ -23,6 +24,8 @@ pub(super) struct EmailContent {
     pub(super) introduction: String,
     pub(super) messages: Vec<ShownMessage>,
     pub(super) button: Option<EmailLink>,
+    /// Its ratings lead to the page of `button`.
+    pub(super) survey: Option<SurveyScale>,
     pub(super) reply_hint: String,
     pub(super) footer_lines: Vec<String>,
     /// Markdown. A mail with a signature looks like a letter: it has no heading and no frame.
@@ -60,7 +63,17 @@ impl EmailContent {
         let button = None;
         let reply_hint = texts.reply_hint.into();
         let signature = None;
-        Self { texts, heading, introduction, messages, button, reply_hint, footer_lines, signature }
+        Self {
+            texts,
+            heading,
+            introduction,
+            messages,
+            button,
+            survey: None,
+            reply_hint,
+            footer_lines,
+            signature,
+        }
     }
 }
 
@@ -150,6 +163,7 @@ impl EmailLayout<'_> {
                         div dir="auto" { (PreEscaped(markdown_to_html(&message.text))) }
                         @for name in &message.file_names { p { (texts.file) ": " b { (name) } } }
                     }
+                    (self.survey_to_html())
                     div dir="auto" { (PreEscaped(markdown_to_html(signature))) }
                     p style={ (SMALL_STYLE) ";padding-top:12px;border-top:1px solid #e0e1e6" } {
                         (content.footer_lines.join(" · "))
@@ -160,6 +174,11 @@ impl EmailLayout<'_> {
                 }
             }
         }
+    }
+
+    fn survey_to_html(&self) -> Markup {
+        let survey = self.content.survey.zip(self.content.button.as_ref());
+        html! { @if let Some((scale, link)) = survey { (scale.links_to_html(&link.url)) } }
     }
 
     fn card_to_html(&self) -> Markup {
@@ -184,6 +203,7 @@ impl EmailLayout<'_> {
                     p style="margin:0 0 16px" { (lines_to_html(&content.introduction)) }
                 }
                 @for message in &content.messages { (message_to_html(message, texts)) }
+                (self.survey_to_html())
                 @if let Some(link) = &content.button {
                     p style="margin:24px 0 0" {
                         a href=(link.url) target="_blank" style=(button_style) { (link.label) }

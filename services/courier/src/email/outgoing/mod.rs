@@ -8,6 +8,8 @@ mod layout;
 mod limiter;
 mod mailer;
 mod mime;
+mod notification_texts;
+mod notifications;
 mod plan;
 #[cfg(test)]
 mod plan_tests;
@@ -19,6 +21,7 @@ pub(crate) mod store;
 #[cfg(test)]
 mod store_tests;
 mod subscriber;
+mod survey;
 mod texts;
 
 pub use smtp::check_smtp_server;

@@ -1,7 +1,7 @@
 //! Decides which mails the new events of a conversation cause, and when. The same events always
 //! give the same mails, so a repeated mail has the same Message-ID.
 
-use super::conversation_emails::asked_scale;
+use super::survey::asked_scale;
 use crate::backoff::Backoff;
 use crate::email::EMAIL_CHANNEL;
 use crate::email::status::{EmailKind, EmailState, EmailStatus, finished_email};
@@ -336,7 +336,11 @@ fn collect_messages(mut messages: &[&Event], unread_after: Millis) -> Vec<Planne
         let first = messages[start];
         let rest = &messages[start..];
         let due_at = rest.iter().copied().map(due_time).fold(due_time(first), Timestamp::min);
-        let count = rest.iter().take_while(|event| event.at <= due_at).count().max(1);
+        // A letter has no room for a survey, which therefore gets an email of its own.
+        let is_letter = is_person_of_staff(&first.by) && first.body.needs_delivery();
+        let fits =
+            |event: &Event| event.at <= due_at && !(is_letter && asked_scale(event).is_some());
+        let count = rest.iter().take_while(|event| fits(event)).count().max(1);
         let (collected, later) = rest.split_at(count);
         let (kind, class) = if collected.iter().any(|event| is_person_of_staff(&event.by)) {
             (EmailKind::Answers, EmailClass::Answer)

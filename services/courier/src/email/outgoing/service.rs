@@ -3,6 +3,7 @@
 use super::CALL_DEADLINE;
 use super::dev_mailbox::DevMailbox;
 use super::mailer::{EmailFailure, EmailTransport, Mailer};
+use super::notifications::NotificationSubscriber;
 use super::smtp::SmtpServer;
 use super::staff_emails::PasswordResetRequest;
 use super::subscriber::EmailSubscriber;
@@ -135,8 +136,13 @@ fn failure_to_api_error(failure: EmailFailure) -> ApiError {
 #[async_trait]
 impl Subject for OutgoingEmailService {
     /// Also without a sender address, because a reply that cannot leave must come back.
-    fn subscribers_of_site(&self, _: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
-        vec![Arc::new(EmailSubscriber(self.mailer.clone()))]
+    fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
+        let mut all: Vec<Arc<dyn Subscriber>> =
+            vec![Arc::new(EmailSubscriber(self.mailer.clone()))];
+        if site.email.sends_email() {
+            all.push(Arc::new(NotificationSubscriber(self.mailer.clone())));
+        }
+        all
     }
 
     async fn run_singleton(&self, stop: CancellationToken) {

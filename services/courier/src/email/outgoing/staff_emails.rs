@@ -164,7 +164,7 @@ impl Mailer {
         self.admit_email(site, to, class, message_id, None).await
     }
 
-    async fn send_staff_email(
+    pub(super) async fn send_staff_email(
         &self,
         site: &SiteConfig,
         email: AdmittedEmail,

@@ -1,5 +1,6 @@
 //! The words that Frontdesk adds to mails. `{site}` stands for the site's title.
 
+use super::survey::SurveyScale;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::language::Language;
 use frontdesk_core::site::SiteConfig;
@@ -57,8 +58,9 @@ pub(super) fn fill_in_site(text: &str, site_title: &str) -> String {
 pub(crate) fn framing_words(site: &SiteConfig, summary: &ConversationSummary) -> String {
     let texts = texts_for_language(&summary.language);
     let reference = summary.reference.to_string();
-    let stars_hint = texts.scale_hint.replace("{min}", "1").replace("{max}", "5");
-    let score_hint = texts.scale_hint.replace("{min}", "0").replace("{max}", "10");
+    let stars_hint = SurveyScale::Stars.reply_hint(texts);
+    let score_hint = SurveyScale::Score.reply_hint(texts);
+    let ratings = Vec::from_iter(SurveyScale::Score.ratings().map(|one| one.to_string())).join(" ");
 
     let parts = [
         texts.answers_heading,
@@ -67,6 +69,7 @@ pub(crate) fn framing_words(site: &SiteConfig, summary: &ConversationSummary) ->
         texts.reply_hint,
         &stars_hint,
         &score_hint,
+        &ratings,
         &site.title,
         texts.reference,
         &reference,

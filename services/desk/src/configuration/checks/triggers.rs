@@ -27,7 +27,7 @@ pub(super) fn check_trigger(problems: &mut Problems, rule: &Rule, site: &SiteCon
     if rule.every.is_some() && !matches!(rule.trigger, RuleTrigger::Visit | RuleTrigger::Event) {
         problems.reject("every", problem::every_not_for_trigger());
     }
-    if rule.trigger == RuleTrigger::Due && !can_become_due(rule, &site.queues) {
+    if rule.trigger == RuleTrigger::Due && !can_become_due(rule, site) {
         problems.reject("on", problem::due_without_target());
     }
     if !rule.variants.is_empty() {
@@ -51,11 +51,13 @@ pub(super) fn check_trigger(problems: &mut Problems, rule: &Rule, site: &SiteCon
     });
 }
 
-fn can_become_due(rule: &Rule, queues: &[QueueConfig]) -> bool {
+fn can_become_due(rule: &Rule, site: &SiteConfig) -> bool {
     let when = &rule.conditions;
     let wanted = if when.target.is_empty() { &Target::ALL[..] } else { &when.target[..] };
-    let queues = queues.iter().filter(|queue| when.allows_queue(&queue.id));
-    let mut targets = queues.filter_map(QueueTargets::of_queue);
+    let queues = site.queues.iter().filter(|queue| when.allows_queue(&queue.id));
+    let of_priorities =
+        site.tickets.priorities.iter().map(|one| one.replace_targets(&QueueTargets::default()));
+    let mut targets = queues.filter_map(QueueTargets::of_queue).chain(of_priorities);
     targets.any(|targets| wanted.iter().any(|target| targets.allowed_time(*target).is_some()))
 }
 

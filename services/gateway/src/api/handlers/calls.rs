@@ -35,9 +35,7 @@ async fn offer_call(
     }
 
     if new_agent.is_some() {
-        // Without the angle brackets, a mail shows the address as plain text.
-        let (words, page) = text.split_at(text.rfind([' ', '\n']).map_or(0, |space| space + 1));
-        let text = format!("{words}<{page}#{}>", state.customer.secret);
+        let text = append_secret(&text, &state.customer.secret);
         let request_id = state.event_id("call_link").as_str().into();
         let message =
             v1::CreateMessageRequest { conversation_id, text, request_id, ..Default::default() };
@@ -50,6 +48,17 @@ async fn offer_call(
         submit_command(&call, id, Command::RecordActivity(offer.into())).await?;
     }
     Ok(v1::OfferCallResponse { secret: state.agent.secret })
+}
+
+/// The text ends with a link or with a bare address.
+fn append_secret(text: &str, secret: &str) -> String {
+    if let Some(start) = text.strip_suffix(')') {
+        return format!("{start}#{secret})");
+    }
+
+    // Without the angle brackets, an email shows the address as plain text.
+    let (words, page) = text.split_at(text.rfind([' ', '\n']).map_or(0, |space| space + 1));
+    format!("{words}<{page}#{secret}>")
 }
 
 async fn sync_call(

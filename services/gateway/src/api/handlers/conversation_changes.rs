@@ -166,6 +166,7 @@ async fn commands_of_update(
     let values = field_values_from_proto(update.fields);
     let values = values.map_err(|error| ApiError::invalid_field("fields", error))?;
     let mut commands = vec![Command::ChangeTags { add, remove }, Command::SetFields { values }];
+    commands.extend(update.following.map(|is_following| Command::Follow { is_following }));
     if let Some(extra_priority_minutes) = update.extra_priority_minutes {
         commands.push(Command::SetPriority { extra_priority_minutes });
     }

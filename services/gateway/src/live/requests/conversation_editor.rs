@@ -68,6 +68,7 @@ impl ConversationChange {
             Command::ChangeTags { add, remove } if add.is_empty() && remove.is_empty() => None,
             Command::ChangeTags { .. } | Command::SetTags { .. } => Some(("tags", json!(true))),
             Command::SetFields { values } if !values.is_empty() => Some(("fields", json!(true))),
+            Command::Follow { is_following } => Some(("following", json!(is_following))),
             Command::SetPriority { extra_priority_minutes } => {
                 Some(("extra_priority_minutes", json!(extra_priority_minutes)))
             }

@@ -5,7 +5,9 @@
 use crate::agent_matching::requirements::{
     ConversationRequirements, CurrentRequirements, current_requirements,
 };
-use crate::conversation::{AlarmInputs, Command, ConversationPhase, ConversationSummary};
+use crate::conversation::{
+    AlarmInputs, Command, ConversationPhase, ConversationSummary, UnassignedReason,
+};
 use crate::ids::{AgentId, ConversationId, QueueId};
 use crate::limits::{LimitSettings, Resource};
 use crate::presence::{AgentStatus, AgentView};
@@ -155,7 +157,11 @@ impl InboxAssigner {
             entry.wait.priority_minutes = queue.priority_minutes;
             match entry.assignee {
                 Some(agent) if team.is_assignee_gone(agent, entry, queue, self.started_at) => {
-                    commands.push((id, Command::Unassign { agent: Some(agent) }));
+                    let reason = match team.enabled_accounts.contains(&agent) {
+                        true => UnassignedReason::Away,
+                        false => UnassignedReason::AccountDisabled,
+                    };
+                    commands.push((id, Command::UnassignAbsent { agent, reason }));
                 }
                 _ if entry.is_snoozed => {}
                 Some(agent) => *loads.entry(agent).or_default() += 1,

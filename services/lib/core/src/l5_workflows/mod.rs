@@ -3,6 +3,7 @@
 pub mod help;
 pub mod inbox;
 pub mod inbox_assignment;
+pub mod notifications;
 pub mod page_input;
 pub mod planning;
 pub mod push_plan;

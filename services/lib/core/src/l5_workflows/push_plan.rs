@@ -133,7 +133,7 @@ impl PushPlanner<'_> {
             }
             // A new mail gets its assignee after its message.
             EventBody::Assigned { agent }
-            | EventBody::AssigneeChanged { assignee: Some(agent) }
+            | EventBody::AssigneeChanged { assignee: Some(agent), .. }
                 if agent.id != event.by.id =>
             {
                 Vec::from_iter(self.message_push(event))
@@ -219,7 +219,7 @@ fn may_raise_alert(event: &Event, kind: AlertKind) -> bool {
         EventBody::TargetMissed { .. }
         | EventBody::ContactProvided(_)
         | EventBody::MovedToInbox { .. }
-        | EventBody::AssigneeChanged { assignee: None } => true,
+        | EventBody::AssigneeChanged { assignee: None, .. } => true,
         EventBody::DeliveryReported(result) => result.outcome != DeliveryOutcome::Sent,
         _ => false,
     }

@@ -14,10 +14,13 @@ use frontdesk_core::identity::conversation_link::ConversationLink;
 use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::password_link::LinkTokenHash;
 use frontdesk_core::identity::sign_in_settings::IdentitySecretRecord;
-use frontdesk_core::ids::{AgentId, ArticleId, AttachmentId, ConversationId, SiteId, VisitorId};
+use frontdesk_core::ids::{
+    AgentId, ArticleId, AttachmentId, ConversationId, Seq, SiteId, VisitorId,
+};
 use frontdesk_core::images::ImageKey;
 use frontdesk_core::limits::visitor_block::WriteAttempt;
 use frontdesk_core::models::{ModelAccess, ModelCaller, ModelJob};
+use frontdesk_core::notifications::NotificationState;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::push::{PushRecipients, PushSubscription};
 use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
@@ -246,6 +249,13 @@ role_calls! {
 
         /// Empty if the agent has none.
         async fn read_email_signature(&site: SiteId, agent: AgentId) -> String => any_desk_route();
+
+        async fn read_notification_state(&site: SiteId, agent: AgentId, id: ConversationId)
+            -> NotificationState => any_desk_route();
+
+        async fn dismiss_notifications(
+            &site: SiteId, agent: AgentId, id: ConversationId, seq: Seq, now: Timestamp
+        ) -> () => any_desk_route();
 
         /// Only for accounts of which a token has ended.
         async fn list_token_revocations(&site: SiteId) -> Arc<BTreeMap<AgentId, TokenRevocations>>

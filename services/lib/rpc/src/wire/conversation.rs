@@ -125,6 +125,8 @@ wire_struct!(TicketState {
     import,
     link_history,
     has_met_targets,
+    followers,
+    last_reply,
     next_reply_at,
     fields,
     removals,

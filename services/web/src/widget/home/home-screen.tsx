@@ -25,7 +25,9 @@ const STATE_TEXT_KEYS = {
 export function HomeScreen({ store }: { store: PanelStore }) {
   const { texts, customerName: name, host } = store;
   const home = useWidgetHome(store);
-  const chats = useEarlierChats(store);
+  const chats = useEarlierChats(store).filter(
+    ({ conversationId }) => !store.isChatLive || conversationId === store.chat?.id,
+  );
   const showCards = (chooseQuickReply: (label: string) => void) => (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: people without a mouse scroll it by keys.
     <div class="home-cards" tabIndex={0}>
@@ -37,7 +39,7 @@ export function HomeScreen({ store }: { store: PanelStore }) {
       {host.invitation && <SiteMessage text={host.invitation.text} />}
       {chats[0] && <EarlierChatsCard store={store} chats={chats} />}
       {home?.hasArticles && <HelpCard store={store} />}
-      {home?.quickReplies?.[0] && (
+      {home?.quickReplies?.[0] && !store.isChatLive && (
         <div class="home-card" part="card">
           <h4>{texts.commonQuestions}</h4>
           {home.quickReplies.map((label) => (

@@ -1,6 +1,6 @@
 // The question at the end of the thread. A site without a survey of its own gets five stars.
 
-import type { Delivery } from "@frontdesk/client";
+import type { Chat, Delivery } from "@frontdesk/client";
 import { useRef } from "preact/hooks";
 import type { ChatViewProps } from "../conversation-view";
 import type { PanelStore } from "../panel-store";
@@ -11,10 +11,21 @@ import { QuestionForm } from "./question-form";
 
 export function OpenQuestion({ store, chat }: ChatViewProps) {
   const { question, loaded } = chat.state;
-  const isAsked = loaded && (question !== undefined || needsDefaultSurvey(chat.state));
+  const isAsked = loaded && (question ? !isStale(chat.state) : needsDefaultSurvey(chat.state));
   // The element is always there: the thread only watches the height of children that it began with.
   return (
     <div>{isAsked && <AnswerableQuestion key={question?.seq} store={store} chat={chat} />}</div>
+  );
+}
+
+/** A rule asks for an address while the visitor waits. An agent's reply ends that wait. */
+function isStale({ question, events }: Chat["state"]): boolean {
+  if (question?.kind !== "QUESTION_KIND_EMAIL") return false;
+  const [ask, ...later] = events.filter(({ seq }) => seq >= question.seq);
+  const isByRule = ask?.by?.kind === "PARTICIPANT_KIND_SYSTEM";
+  return later.some(
+    ({ contactProvided, message, by }) =>
+      contactProvided?.email || (isByRule && message && /AGENT|SUPERVISOR/.test(by?.kind ?? "")),
   );
 }
 

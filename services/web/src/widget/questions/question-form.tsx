@@ -100,18 +100,21 @@ function TextAnswerForm({ store, field, onAnswer }: QuestionFormProps & { field:
 /** Stars from 1 to 5, or a score from 0 to 10. Both may have a comment. */
 function ScaleForm({ store, question, onAnswer }: QuestionFormProps) {
   const { texts, language } = store;
-  const [score, setScore] = useState(-1);
-  const [comment, setComment] = useState("");
+  const { portal } = store.host;
   const hasStars = question.kind === "QUESTION_KIND_STARS";
+  const scale = hasStars ? STARS : SCORES;
+  const [score, setScore] = useState(scale.find((one) => `${one}` === portal?.clickedRating) ?? -1);
+  const [comment, setComment] = useState("");
   const error = excessText(store, countExcessCharacters(comment, MAX_TEXT_BYTES.ratingComment));
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
+    if (portal) portal.clickedRating = null;
     if (score >= 0 && !error) onAnswer(`${score}`, comment.trim());
   };
   return (
     <form onSubmit={submit}>
       <div class={hasStars ? "stars" : "scores"}>
-        {(hasStars ? STARS : SCORES).map((value) => (
+        {scale.map((value) => (
           <label key={value} data-filled={hasStars ? value <= score : value === score}>
             <input
               type="radio"

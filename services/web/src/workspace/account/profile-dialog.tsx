@@ -9,6 +9,7 @@ import type { StaffStore } from "../store/staff-store";
 import { useQuery } from "../store/use-workspace";
 import { useSubmission } from "./account-calls";
 import { CurrentPasswordField, FormProblem, NameField, NewPasswordField } from "./account-fields";
+import { type MutedNotifications, NotificationSwitches } from "./notification-switches";
 import { SecurityDialog } from "./security-dialog";
 import { t } from "./texts";
 
@@ -34,6 +35,7 @@ export default function ProfileDialog({ store, close }: ProfileDialogProps) {
     store.welcome?.sendsEmail ? {} : undefined,
   );
   const [signature, setSignature] = useState<string>();
+  const [muted, setMuted] = useState<MutedNotifications>();
   const fileInput = useRef<HTMLInputElement>(null);
   const { problem, setProblem, run } = useSubmission();
   const changePicture = (next: string) => {
@@ -46,6 +48,7 @@ export default function ProfileDialog({ store, close }: ProfileDialogProps) {
       name,
       picture: hasNewPicture ? (picture.split(",")[1] ?? "") : undefined,
     };
+    if (muted) await store.call("SetOwnNotifications", { muted });
     if (signature !== undefined) await store.call("SetOwnEmailSignature", { text: signature });
     await store.changeOwnAccount(() => session.call("ChangeOwnProfile", request));
     if (hasNewPicture) {
@@ -97,6 +100,7 @@ export default function ProfileDialog({ store, close }: ProfileDialogProps) {
             />
           </Labeled>
         )}
+        {store.welcome?.sendsEmail && <NotificationSwitches value={muted} onChange={setMuted} />}
         <div class="account-links">
           <Button class="menu-item" onClick={() => setChangingPassword(true)}>
             <LockIcon /> {t("changePassword")}

@@ -99,6 +99,8 @@ function RowContent(props: ConversationRowProps) {
         {children ??
           (isTyping ? (
             <em>{t("isTyping")}</em>
+          ) : row.lastReply && !row.waitingSince ? (
+            t("repliedWith", { text: row.lastReply })
           ) : (
             row.lastCustomerMessage || row.preview || <em>{t("noWords")}</em>
           ))}

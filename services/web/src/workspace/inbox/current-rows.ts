@@ -2,6 +2,7 @@
 // These functions correct their rows with the newer facts that this tab has.
 
 import type { ConversationEvent, ConversationState } from "@frontdesk/client/staff";
+import { firstLineText } from "../../widget/visitor-notices";
 import { findTranscription } from "../copilot/chat-facts";
 import { isVisitorMessage, type StaffChat } from "../store/staff-chat";
 import type { ListQuery } from "./list-query";
@@ -47,12 +48,20 @@ function describeEvents(row: ConversationState, chat: StaffChat): Partial<Conver
     lastCustomerMessage: written ? words?.slice(0, MAX_PREVIEW_LENGTH) : row.lastCustomerMessage,
     unread:
       (mark?.seq ?? 0) > readSeq || (waitingSince !== undefined && (last?.seq ?? 0) > readSeq),
+    ...(chat.isLive && { lastReply: findLiveReply(chat) }),
     ...(!isUnchanged && {
       outcome: chat.events.findLast((event) => event.resolved)?.resolved?.outcome,
       lastEventAt: new Date(chat.lastEventAt).toJSON(),
       waitingSince: waitingSince ? new Date(waitingSince).toJSON() : undefined,
     }),
   };
+}
+
+/** The server's rows have only the replies outside live chats. */
+function findLiveReply({ events }: StaffChat): string | undefined {
+  const last = events.findLast(({ message }) => message);
+  const isByStaff = /AGENT|SUPERVISOR/.test(last?.by?.kind ?? "");
+  return isByStaff ? firstLineText(last?.message?.text ?? "") : undefined;
 }
 
 export function getListedState({ phase }: ConversationState) {

@@ -15,7 +15,7 @@ const CONFLICT_TEXTS: Partial<Record<ChangeMethod, string>> = {
 async function change(
   { store, chat }: ChatProps,
   method: ChangeMethod,
-  fields?: { queue?: string; agentId?: string },
+  fields?: { queue?: string; agentId?: string; following?: boolean },
 ): Promise<boolean> {
   try {
     const state = await store.call(method, { conversationId: chat.id, ...fields });
@@ -49,6 +49,10 @@ export function mustGoOnline({ store, chat }: ChatProps): boolean {
 export async function goOnlineAndPick(props: ChatProps): Promise<boolean> {
   if (mustGoOnline(props)) await props.store.setStatus("AGENT_STATUS_ONLINE");
   return assignConversation(props, props.store.me.id);
+}
+
+export function setFollowing(props: ChatProps, following: boolean): Promise<boolean> {
+  return change(props, "UpdateConversation", { following });
 }
 
 /** Without an agent it removes the assignee. */

@@ -26,6 +26,7 @@ export class FollowedChats {
   readonly #heldChats: StaffChat[] = [];
   /** Own conversations that are not followed yet. */
   #backlog: Pick<ConversationState, "conversationId" | "headSeq">[] = [];
+  readonly #dismissedSeqs = new WeakMap<StaffChat, number>();
   #awaitsPaint = false;
   selected: StaffChat | undefined;
 
@@ -88,8 +89,25 @@ export class FollowedChats {
     };
   }
 
+  /** Only the assignee's reading is stored in the conversation, so others cancel their emails here. */
+  #dismissNotifications(chat: StaffChat): void {
+    const { me, welcome } = this.#store;
+    if (!welcome?.sendsEmail || chat.isAssignee || document.hidden) return;
+    const isFollowing = chat.ticket.followerIds.has(me.id);
+    const { seq = 0 } =
+      chat.events.findLast(({ message, note }) =>
+        isFollowing ? message || note : note?.mentions?.some(({ id }) => id === me.id),
+      ) ?? {};
+    if (seq <= (this.#dismissedSeqs.get(chat) ?? 0)) return;
+
+    this.#dismissedSeqs.set(chat, seq);
+    // A failure costs one needless email.
+    this.#store.call("DismissNotifications", { conversationId: chat.id, seq }).catch(() => {});
+  }
+
   markSelectedRead(): void {
     const chat = this.selected;
+    if (chat) this.#dismissNotifications(chat);
     if (!chat?.countsAsRead || document.hidden || lastSeq(chat) <= chat.ownReadSeq) return;
     chat.ownReadSeq = lastSeq(chat);
     this.#store.client.markRead(chat.id, chat.ownReadSeq);

@@ -14,6 +14,7 @@ export const MAILABLE_ADDRESS = /^[!-?A-~]+@[\w-]+(\.[\w-]+)+$/;
 export class TicketState {
   reference = "";
   assignee: Participant | undefined;
+  followerIds = new Set<string | undefined>();
   /** Present while the conversation is snoozed. */
   snooze: SnoozedEvent | undefined;
   /** The earliest comes first. */
@@ -31,6 +32,7 @@ export class TicketState {
     this.reference = state.reference ?? this.reference;
     this.snooze = state.snoozed;
     this.assignee = state.assignee;
+    this.followerIds = new Set(state.followerIds);
     this.dueTimes = state.dueTimes ?? [];
     this.emailAddress = state.emailAddress ?? "";
     this.fields = state.fields ?? {};
@@ -45,6 +47,8 @@ export class TicketState {
     if (event.assigneeChanged) this.assignee = event.assigneeChanged.assignee;
     if (event.released && event.released.reason !== "RELEASED_REASON_AGENT_LOST")
       this.assignee = undefined;
+    if (event.activity?.kind === "followed") this.followerIds.add(event.by?.id);
+    if (event.activity?.kind === "unfollowed") this.followerIds.delete(event.by?.id);
     if (event.dueTimesChanged) this.dueTimes = event.dueTimesChanged.dueTimes ?? [];
     if (event.resolved) this.dueTimes = [];
     if (event.fieldsChanged) this.#changeFields(event.fieldsChanged.values ?? {});

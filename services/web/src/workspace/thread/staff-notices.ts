@@ -97,8 +97,12 @@ function assignmentEventText(
   queueTitle: QueueTitles,
 ): string | undefined {
   if (event.assigneeChanged) {
-    const { assignee } = event.assigneeChanged;
-    return assignee ? t("assignedTo", { name: assignee.name || t("anAgent") }) : t("unassigned");
+    const { assignee, reason } = event.assigneeChanged;
+    if (assignee) return t("assignedTo", { name: assignee.name || t("anAgent") });
+    const name = event.by?.name;
+    return (
+      t.optional(`unassigned.${reason}`) ?? (name ? t("unassignedBy", { name }) : t("unassigned"))
+    );
   }
   const queued: ConversationEvent["queued"] =
     event.queued ?? event.movedToInbox ?? event.queueChanged;

@@ -35,7 +35,7 @@ const dueIn = (minutes: number): DueTime => ({
 
 it("names a priority by its title, its name or its minutes", () => {
   const texts = [240, -60, 0, 7, 250].map((minutes) => priorityText(SETTINGS, minutes));
-  expect(texts).toEqual(["Urgent", "low", "Normal", "+7 min", "Urgent (+250 min)"]);
+  expect(texts).toEqual(["Urgent", "Low", "Normal", "+7 min", "Urgent (+250 min)"]);
 });
 
 it("due times are overdue, soon or later", () => {
@@ -43,6 +43,7 @@ it("due times are overdue, soon or later", () => {
   expect(tones).toEqual(["bad", "warning", undefined]);
   expect(remainingTimeText(dueIn(-5), NOW)).toBe("5m overdue");
   expect(remainingTimeText(dueIn(130), NOW)).toBe("in 2h");
+  expect(remainingTimeText(dueIn(239), NOW)).toBe("in 4h");
 });
 
 describe("the lines of a conversation", () => {

@@ -5,12 +5,11 @@ import {
   type DueTime,
   type FieldDefinition,
   findPriority,
-  type NamedPriority,
   parseTimestampMs,
   type SnoozedEvent,
   type Welcome,
 } from "@frontdesk/client/staff";
-import { shortWaitText } from "../durations";
+import { roundToShownUnit, shortWaitText } from "../durations";
 import { PAGE_LANGUAGE } from "../page-language";
 import { t } from "./texts";
 
@@ -32,8 +31,8 @@ export function formatMoment(timeMs: number, now: number): string {
   return (isNear ? formatWeekdayAndTime : formatDateAndTime)(timeMs);
 }
 
-export function titleOf({ title, name }: NamedPriority | FieldDefinition): string {
-  return title || name;
+export function titleOf({ title, name }: { title?: string; name: string }): string {
+  return title || (t.optional(`usualTitle.${name}`) ?? name);
 }
 
 /** The priority's name. Rules can add minutes that have no name, and these are shown. */
@@ -75,7 +74,7 @@ export function getDueTone(dueTime: DueTime, now: number): "bad" | "warning" | u
 /** "in 12m" or "5m overdue". */
 export function remainingTimeText(dueTime: DueTime, now: number): string {
   const remainingMs = parseTimestampMs(dueTime.at, now) - now;
-  const time = shortWaitText(Math.abs(remainingMs));
+  const time = shortWaitText(remainingMs > 0 ? roundToShownUnit(remainingMs) : -remainingMs);
   return t(remainingMs > 0 ? "dueIn" : "overdueBy", { time });
 }
 
@@ -94,6 +93,8 @@ export function ticketNoticeText(
   } = event;
   if (snoozed) return snoozedText(snoozed, now);
   if (targetMissed) return t("targetMissed", { target: targetName(targetMissed.target) });
+  const kind = event.activity?.kind;
+  if (kind === "followed" || kind === "unfollowed") return t(kind, { name: event.by?.name ?? "" });
   if (priorityChanged) {
     const priority = priorityText(settings, priorityChanged.extraPriorityMinutes ?? 0);
     return t("namedValue", { name: t("priority"), value: priority });

@@ -14,7 +14,10 @@ import type { findOpenCall } from "./open-call";
 import { t } from "./texts";
 
 /** Without a message, it opens the running call. */
-async function openCallTab({ store, chat }: ChatProps, message?: string): Promise<boolean> {
+async function openCallTab(
+  { store, chat }: ChatProps,
+  message?: typeof messages.en,
+): Promise<boolean> {
   // A browser opens a tab only during the click.
   const tab = window.open();
   if (!tab) {
@@ -22,7 +25,8 @@ async function openCallTab({ store, chat }: ChatProps, message?: string): Promis
     return false;
   }
   const page = `${store.session.baseUrl}/call/`;
-  const request = { conversationId: chat.id, text: message && `${message}\n\n${page}` };
+  const text = message && `${message.text}\n\n[${message.link}](${page})`;
+  const request = { conversationId: chat.id, text };
   const offer = await store.attempt(() => store.call("OfferCall", request));
   markOwnCall(offer?.secret ?? "");
   if (offer) tab.location.replace(`${page}#${offer.secret}`);
@@ -33,7 +37,7 @@ async function openCallTab({ store, chat }: ChatProps, message?: string): Promis
 export default function CallDialog(props: ChatDialogProps) {
   const wanted = props.chat.chosenLanguage || props.chat.language || TEXTS_LANGUAGE;
   const language = chooseLanguage([wanted], Object.keys(messages)) as keyof typeof messages;
-  const [message, setMessage] = useState(messages[language]);
+  const [message, setMessage] = useState(messages[language].text);
   const relay = useQuery("GetCallRelay", {}).data;
   const frame = { title: t("offerCall"), close: props.close };
   if (!window.isSecureContext) return <Dialog {...frame}>{t("needsHttps")}</Dialog>;
@@ -43,7 +47,7 @@ export default function CallDialog(props: ChatDialogProps) {
       submitLabel={t("sendLink")}
       focusesSubmit
       canSubmit={message.trim() !== ""}
-      submit={() => openCallTab(props, message.trim())}
+      submit={() => openCallTab(props, { ...messages[language], text: message.trim() })}
     >
       <Labeled label={t("message")} help={t("messageHelp")}>
         <textarea rows={3} {...bindText(message, setMessage)} />

@@ -78,14 +78,14 @@ impl AssignmentState {
                 }
             }
             EventBody::Assigned { agent }
-            | EventBody::AssigneeChanged { assignee: Some(agent) } => {
+            | EventBody::AssigneeChanged { assignee: Some(agent), .. } => {
                 self.last_agent = Some(agent.clone());
                 self.is_last_agent_assignee = true;
                 self.forget_wishes();
             }
             EventBody::Released { reason: ReleasedReason::AgentLost, .. }
             | EventBody::OfferEnded { outcome: OfferOutcome::Withdrawn, .. } => {}
-            EventBody::Released { .. } | EventBody::AssigneeChanged { assignee: None } => {
+            EventBody::Released { .. } | EventBody::AssigneeChanged { assignee: None, .. } => {
                 // Otherwise the conversation would return to this agent at once.
                 self.exclude_agent(self.assignee().and_then(Participant::agent_id));
                 self.is_last_agent_assignee = false;

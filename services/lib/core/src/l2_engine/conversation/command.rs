@@ -7,7 +7,7 @@ use super::channels::{AddressCorrection, DeliveryReport, ReceivedMessage, ReplyC
 use super::customer::{CustomerSignIn, SignedCustomer};
 use super::event::{Attachment, ContactDetails, ErasedReason, OfferOutcome, UnservedReason};
 use super::import::ConversationHistory;
-use super::inbox::AssignRequest;
+use super::inbox::{AssignRequest, UnassignedReason};
 use super::links::{GroupStep, LinkedOpening};
 use super::snooze::SnoozeRequest;
 use crate::addresses::CustomerAddress;
@@ -315,6 +315,10 @@ pub enum Command {
     },
     /// From the courier, when a site has too many conversations of visitors who have left.
     ResolveAsMissed,
+    /// From the courier, when the assignee of a conversation that is not live is gone.
+    UnassignAbsent { agent: AgentId, reason: UnassignedReason },
+    /// From a person of the staff, for themselves.
+    Follow { is_following: bool },
     /// From queueing, when no agent took a transfer in time.
     ReturnTransfer {
         /// Identifies the transfer. Nothing happens if there was another one since.

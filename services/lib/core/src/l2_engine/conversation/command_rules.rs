@@ -203,6 +203,10 @@ impl Conversation {
             Command::Join => self.events_for_join(by)?,
             Command::Leave { agent } => self.events_for_leave(by, *agent),
             Command::Unassign { agent } => self.events_for_unassignment(by, *agent),
+            Command::UnassignAbsent { agent, reason } => {
+                self.events_for_absent_assignee(*agent, *reason)
+            }
+            Command::Follow { is_following } => self.events_for_following(by, *is_following)?,
             Command::MoveToQueue { queue } => self.events_for_queue_change(queue.clone()),
             Command::SetPriority { extra_priority_minutes } => {
                 self.events_for_priority(*extra_priority_minutes)?

@@ -6,6 +6,7 @@ use super::automation::questions::QuestionPart;
 use super::automation::rule_state::FiredRule;
 use super::channels::{DeliveryResult, MessageDelivery, MessageOrigin, Recipients, ScheduledReply};
 use super::customer::SignedCustomer;
+use super::inbox::UnassignedReason;
 use super::intent::MessageIntent;
 use super::request::Outcome;
 use super::snooze::{WakeReason, WakesOn};
@@ -171,6 +172,8 @@ pub enum EventBody {
     /// Leaves the phase as it is. A live conversation gets its assignee by `Assigned`.
     AssigneeChanged {
         assignee: Option<Participant>,
+        /// Set if no person has chosen to remove the assignee.
+        reason: Option<UnassignedReason>,
     },
     /// Leaves the phase and the assignee as they are.
     QueueChanged {

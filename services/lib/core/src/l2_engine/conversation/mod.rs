@@ -80,7 +80,7 @@ pub use event::{
 };
 pub use guests::{AttentionRequest, AttentionRequestKind};
 pub use import::*;
-pub use inbox::{AssignRequest, MessagePreview, UNSEEN_MESSAGE};
+pub use inbox::{AssignRequest, MessagePreview, UNSEEN_MESSAGE, UnassignedReason};
 pub use input_checks::is_valid_channel_name;
 pub use intent::MessageIntent;
 pub use links::{

@@ -103,6 +103,7 @@ impl Conversation {
             }
             Command::SetTags { .. }
             | Command::ChangeTags { .. }
+            | Command::Follow { .. }
             | Command::SetFields { .. }
             | Command::SetEmailCopies { .. }
             | Command::RecordActivity(_) => {
@@ -157,6 +158,7 @@ impl Conversation {
             | Command::FireResolveRules
             | Command::FireDelayedRule { .. }
             | Command::ResolveAsMissed
+            | Command::UnassignAbsent { .. }
             | Command::CheckTimers
             | Command::HandleAbsentVisitor { .. }
             | Command::ReturnTransfer { .. }

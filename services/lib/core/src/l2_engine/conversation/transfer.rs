@@ -54,7 +54,7 @@ impl Conversation {
             return Ok(vec![
                 EventBody::Transferred { to_queue, to_agent, note, to_skills, warm },
                 EventBody::MovedToInbox { queue, reason: QueuedReason::Transferred },
-                EventBody::AssigneeChanged { assignee },
+                EventBody::AssigneeChanged { assignee, reason: None },
             ]);
         }
 

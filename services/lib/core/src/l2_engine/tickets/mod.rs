@@ -11,7 +11,8 @@ pub use targets::{DueTime, QueueTargets, Target};
 
 use crate::ids::{CalendarId, FieldId, PriorityId, QueueId};
 use crate::protocol_limits::MAX_EXTRA_PRIORITY_MINUTES;
-use crate::setting_schema::Format;
+use crate::setting_schema::{Format, OptionalDuration};
+use crate::time::Millis;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -29,6 +30,43 @@ pub struct NamedPriority {
     /// The head start in the queue. No two priorities have the same.
     #[schemars(range(min = -MAX_EXTRA_PRIORITY_MINUTES, max = MAX_EXTRA_PRIORITY_MINUTES))]
     pub minutes: i32,
+    /// Replaces the queue's SLA target for the first answer.
+    #[serde(default, with = "OptionalDuration")]
+    #[schemars(extend("x-range" = ["1s", "7days"]))]
+    pub answer_within: Option<Millis>,
+    /// Replaces the queue's SLA target for each further answer.
+    #[serde(default, with = "OptionalDuration")]
+    #[schemars(extend("x-range" = ["1s", "90days"]))]
+    pub reply_within: Option<Millis>,
+    /// Replaces the queue's SLA target for the end of a conversation.
+    #[serde(default, with = "OptionalDuration")]
+    #[schemars(extend("x-range" = ["1s", "90days"]))]
+    pub resolve_within: Option<Millis>,
+}
+
+impl NamedPriority {
+    pub fn without_targets(name: PriorityId, minutes: i32) -> Self {
+        Self {
+            name,
+            title: None,
+            minutes,
+            answer_within: None,
+            reply_within: None,
+            resolve_within: None,
+        }
+    }
+
+    pub fn replace_targets(&self, of_queue: &QueueTargets) -> QueueTargets {
+        QueueTargets {
+            answer_within: self.answer_within.or(of_queue.answer_within),
+            reply_within: self.reply_within.or(of_queue.reply_within),
+            resolve_within: self.resolve_within.or(of_queue.resolve_within),
+        }
+    }
+
+    fn has_targets(&self) -> bool {
+        self.answer_within.or(self.reply_within).or(self.resolve_within).is_some()
+    }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -43,6 +81,21 @@ pub struct TicketSettings {
 }
 
 impl TicketSettings {
+    /// Normal is the absence of a priority. The workspace translates these names.
+    pub fn with_usual_priorities() -> Self {
+        let usual = [("urgent", 240), ("high", 60), ("low", -60)].map(|(name, minutes)| {
+            NamedPriority::without_targets(name.parse().expect("the name is valid"), minutes)
+        });
+        Self { priorities: usual.into(), ..Self::default() }
+    }
+
+    /// Rules can add minutes that have no name. They count as the last priority that they reach.
+    fn find_reached_priority(&self, minutes: i32) -> Option<&NamedPriority> {
+        let reached = minutes.min(0)..=minutes.max(0);
+        let all = self.priorities.iter().filter(|priority| reached.contains(&priority.minutes));
+        all.max_by_key(|priority| priority.minutes.abs())
+    }
+
     pub fn find_priority(&self, name: &PriorityId) -> Option<&NamedPriority> {
         self.priorities.iter().find(|priority| priority.name == *name)
     }
@@ -64,6 +117,25 @@ pub struct TicketPolicy {
 }
 
 impl TicketPolicy {
+    pub(crate) fn has_targets(&self) -> bool {
+        !self.targets.is_empty() || self.settings.priorities.iter().any(NamedPriority::has_targets)
+    }
+
+    /// `None` if such a conversation has no target.
+    pub(crate) fn find_targets(
+        &self,
+        queue: &QueueId,
+        priority_minutes: i32,
+    ) -> Option<QueueTargets> {
+        let of_queue = self.targets.get(queue).cloned();
+        match self.settings.find_reached_priority(priority_minutes) {
+            Some(priority) if priority.has_targets() => {
+                Some(priority.replace_targets(&of_queue.unwrap_or_default()))
+            }
+            _ => of_queue,
+        }
+    }
+
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }

@@ -28,6 +28,8 @@ pub enum EmailClass {
     Unrequested,
     /// Invitations and test mails, which a supervisor sends.
     Staff,
+    /// Tells an agent of a conversation.
+    Notification,
     /// Anybody can ask for this mail on the sign-in page.
     PasswordReset,
 }
@@ -61,7 +63,7 @@ impl EmailClass {
 
     /// Whether the mail has a link to unsubscribe, and is not sent after that was used.
     pub const fn allows_unsubscribing(self) -> bool {
-        !matches!(self, Self::Answer | Self::Staff | Self::PasswordReset)
+        !matches!(self, Self::Answer | Self::Staff | Self::Notification | Self::PasswordReset)
     }
 
     /// For the address, the conversation and the site, in this order.
@@ -74,6 +76,7 @@ impl EmailClass {
             Self::ByAgent => (10, DAY, 20, 2_000),
             Self::Unrequested => (1, SENT_EMAIL_RETENTION, 2, 2_000),
             Self::Staff => (10, HOUR, u32::MAX, 200),
+            Self::Notification => (20, HOUR, u32::MAX, 1_000),
             Self::PasswordReset => (3, HOUR, u32::MAX, 200),
         };
         [

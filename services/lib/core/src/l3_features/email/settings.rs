@@ -26,6 +26,11 @@ pub struct EmailSettings {
     #[serde(with = "DurationText")]
     #[schemars(extend("x-range" = ["1s", "1day"]))]
     pub unread_after: Millis,
+    /// An agent gets an email if they have not looked at a conversation this long after it called
+    /// for them.
+    #[serde(with = "DurationText")]
+    #[schemars(extend("x-range" = ["1s", "1day"]))]
+    pub notify_agents_after: Millis,
     /// The addresses at which the site receives mail.
     #[schemars(length(max = 32))]
     pub addresses: Vec<IncomingAddress>,
@@ -65,6 +70,7 @@ impl Default for EmailSettings {
             sender_name: None,
             only_sender_address: false,
             unread_after: Millis::from_mins(10),
+            notify_agents_after: Millis::from_mins(10),
             addresses: Vec::new(),
             trusted_relays: Vec::new(),
             templates: BTreeMap::new(),

@@ -16,14 +16,17 @@ impl ReadableQueues {
         Self(if is_limited { account.profile.queues.clone() } else { Vec::new() })
     }
 
+    pub fn include(&self, queue: &QueueId) -> bool {
+        self.0.is_empty() || self.0.contains(queue)
+    }
+
     pub fn allow_reading(&self, reader: &Principal, summary: &ConversationSummary) -> bool {
         summary.phase.is_live() || self.allow_assigning(reader, summary)
     }
 
     /// Unlike reading, this limit also covers live conversations, which any agent may pick.
     pub fn allow_assigning(&self, caller: &Principal, summary: &ConversationSummary) -> bool {
-        self.0.is_empty()
-            || self.0.contains(&summary.queue)
+        self.include(&summary.queue)
             || caller.role != UserRole::Agent
             || summary.involved_agents().any(|agent| agent.as_uuid() == caller.id)
     }

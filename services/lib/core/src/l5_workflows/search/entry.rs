@@ -123,7 +123,7 @@ impl<'s> EntryTerms<'s> {
                 values.values().for_each(|value| self.add_text(value));
             }
             EventBody::Assigned { agent }
-            | EventBody::AssigneeChanged { assignee: Some(agent) } => {
+            | EventBody::AssigneeChanged { assignee: Some(agent), .. } => {
                 self.add_agent(AgentId::from_uuid(agent.id))
             }
             _ => {}

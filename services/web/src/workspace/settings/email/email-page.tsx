@@ -30,6 +30,7 @@ export default function EmailPage() {
           <Setting path={["email", "sender_name"]} placeholder={document.draft.title} />
         </FieldRow>
         <Setting path={["email", "unread_after"]} />
+        <Setting path={["email", "notify_agents_after"]} />
         <Setting path={["email", "only_sender_address"]} />
       </Card>
       <AddressesCard />

@@ -2,6 +2,7 @@
 
 import { FlagIcon, TextCursorInputIcon } from "lucide-preact";
 import { runCommand } from "../../navigation/commands";
+import { titleOf } from "../../tickets/ticket-texts";
 import type { DocumentField, DocumentPriority } from "../document/site-document";
 import {
   AddNamedButton,
@@ -13,6 +14,7 @@ import {
   Page,
   SelectField,
   Setting,
+  SettingRow,
   useSetting,
 } from "../kit";
 import { useDocument } from "../settings-store";
@@ -27,8 +29,6 @@ import {
   withFieldKind,
 } from "./field-document";
 import { t } from "./texts";
-
-const titleOf = ({ title, name }: DocumentPriority | DocumentField) => title ?? name;
 
 export default function FieldsPage() {
   return (
@@ -56,9 +56,9 @@ function PrioritiesCard() {
   const add = (title: string) => setPriorities([...priorities, createPriority(title, priorities)]);
   const addUsual = () =>
     setPriorities([
-      { name: "urgent", title: t("urgent"), minutes: 240 },
-      { name: "high", title: t("high"), minutes: 60 },
-      { name: "low", title: t("low"), minutes: -60 },
+      { name: "urgent", minutes: 240 },
+      { name: "high", minutes: 60 },
+      { name: "low", minutes: -60 },
     ]);
   const usualButton = (
     <Button class="primary" onClick={addUsual}>
@@ -79,10 +79,19 @@ function PrioritiesCard() {
           onChange={setPriorities}
           itemLabel={titleOf}
           renderItem={({ name }, index) => (
-            <FieldRow key={name}>
-              <Setting path={["priorities", index, "title"]} placeholder={name} />
-              <Setting path={["priorities", index, "minutes"]} />
-            </FieldRow>
+            <div key={name} class="stack">
+              <FieldRow>
+                <Setting path={["priorities", index, "title"]} placeholder={titleOf({ name })} />
+                <Setting path={["priorities", index, "minutes"]} />
+              </FieldRow>
+              <details class="more-settings">
+                <summary>{t("ownTargets")}</summary>
+                <SettingRow
+                  path={["priorities", index]}
+                  members={["answer_within", "reply_within", "resolve_within"]}
+                />
+              </details>
+            </div>
           )}
         />
       )}

@@ -44,13 +44,11 @@ export function QueuePage(props: QueueProps) {
   const { calendars = [] } = useDocument().draft;
   const hours = calendars.map(({ name }) => ({ value: name, label: calendarTitle(name) }));
   const back = { href: settingsHref("queues"), label: common("page.queues") };
-  const row = (...members: (keyof DocumentQueue)[]) => <SettingRow {...{ path, members }} />;
   return (
     <Page title={queueTitle(queue)} back={back} actions={<RemoveButton {...props} />}>
       <Card>
         <div class="setting-row">
           <Setting path={[...path, "title"]} placeholder={queue.name} />
-          <CopyField label={common("field.queues.name")} value={queue.name} />
           <SelectField
             {...useSetting<string>([...path, "hours"])}
             options={[{ value: "", label: t("alwaysOpen") }, ...hours]}
@@ -65,6 +63,19 @@ export function QueuePage(props: QueueProps) {
           <Setting path={[...path, "resolve_within"]} units={["h", "d"]} />
         </FieldRow>
       </Card>
+      <details class="more-settings">
+        <summary>{common("advanced")}</summary>
+        <AdvancedCards {...props} />
+      </details>
+    </Page>
+  );
+}
+
+function AdvancedCards(props: QueueProps) {
+  const { queue, path } = props;
+  const row = (...members: (keyof DocumentQueue)[]) => <SettingRow {...{ path, members }} />;
+  return (
+    <div class="stack">
       <Card title={t("waiting")}>
         {row("ask_for_contact_after", "visitor_gone_after", "priority")}
         <div class="setting-row">
@@ -90,7 +101,10 @@ export function QueuePage(props: QueueProps) {
         {row("round_robin_limit", "unassign_after_away")}
       </Card>
       <RequirementsCard {...props} />
-    </Page>
+      <Card>
+        <CopyField label={common("field.queues.name")} value={queue.name} />
+      </Card>
+    </div>
   );
 }
 

@@ -2,6 +2,7 @@
 
 import { describeDuration, parseDuration } from "../../document-durations";
 import { languageName, PAGE_LANGUAGE, TEXTS_LANGUAGE } from "../../page-language";
+import { titleOf } from "../../tickets/ticket-texts";
 import type { DocumentRoute } from "../document/site-document";
 import { calendarTitle } from "../queues/calendar-title";
 import {
@@ -56,7 +57,7 @@ export function emailTitle(name: unknown, { email }: RuleContext): string {
 }
 
 export function priorityTitle(name: unknown, { priorities }: RuleContext): string {
-  return priorities?.find((other) => other.name === name)?.title ?? String(name);
+  return titleOf(priorities?.find((other) => other.name === name) ?? { name: String(name) });
 }
 
 export function targetTitle(name: string): string {

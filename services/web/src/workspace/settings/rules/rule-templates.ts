@@ -84,6 +84,9 @@ function createFollowUpTemplate(
   };
 }
 
+/** An unhappy customer is not asked about offers. */
+const HAPPY_SCORES: Record<string, string> = { stars: "4..", score: "7.." };
+
 /** The question `offers`, and a rule that asks it after the chat. `next` follows a yes. */
 function createOffersConsent(site: RuleSections, next?: Question): RuleSections {
   const choices = [
@@ -91,8 +94,13 @@ function createOffersConsent(site: RuleSections, next?: Question): RuleSections 
     { name: "no", label: SAMPLES.no },
   ];
   const offers: Question = { name: "offers", kind: "choice", text: SAMPLES.offers, choices };
+  const rule = createSurveyRule("offers", site.rules);
+  const previous = site.questions.find(({ name }) => name === [rule.when?.question].flat()[0]);
+  const score = HAPPY_SCORES[previous?.kind ?? ""];
   return {
-    rules: [{ name: t("askAboutOffers"), ...createSurveyRule("offers", site.rules) }],
+    rules: [
+      { name: t("askAboutOffers"), ...rule, when: { ...rule.when, ...(score && { score }) } },
+    ],
     questions: next ? [offers, next] : [offers],
   };
 }

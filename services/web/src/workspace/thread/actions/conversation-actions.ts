@@ -5,6 +5,8 @@ import { findMissingFields } from "@frontdesk/client/staff";
 import {
   AlarmClockIcon,
   BanIcon,
+  BellIcon,
+  BellOffIcon,
   CheckIcon,
   ChevronsUpIcon,
   ClipboardCheckIcon,
@@ -29,8 +31,12 @@ import {
 import type { UngroupedCommand } from "../../navigation/commands";
 import { navigate, routeHref } from "../../navigation/router";
 import type { ChatProps } from "../../store/chat-props";
-import { assignConversation, reopenConversation } from "../../store/conversation-updates";
 import { sendDraft } from "../../store/drafting";
+import {
+  assignConversation,
+  reopenConversation,
+  setFollowing,
+} from "../../store/conversation-updates";
 import { findOpenCall } from "../../voice-calls/open-call";
 import { t } from "../texts";
 import { markAsSpam, markAsUnread, resolveConversation } from "./conversation-changes";
@@ -51,6 +57,8 @@ const LOOKS = {
   move: { Icon: FolderInputIcon },
   priority: { Icon: ChevronsUpIcon },
   unread: { Icon: MessageSquareDotIcon, keys: ["shift+u"] },
+  follow: { Icon: BellIcon },
+  unfollow: { Icon: BellOffIcon },
   review: { Icon: ClipboardCheckIcon },
   copyLink: { Icon: LinkIcon },
   download: { Icon: DownloadIcon },
@@ -72,6 +80,7 @@ function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionNa
   if (!chat.phase || chat.isErased) return {};
   if (chat.isInaccessible) return { pick: chat.needsPickToReply && chat.events.length === 0 };
   const { canManage, isAssignee, isResolved, role } = chat;
+  const isFollowing = chat.ticket.followerIds.has(store.me.id);
   const isServed = chat.phase === "CONVERSATION_PHASE_ASSIGNED";
   return {
     resolve: canManage && !isResolved,
@@ -87,6 +96,8 @@ function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionNa
     release: isServed && store.isSupervisor,
     move: canManage,
     priority: store.isSupervisor && !isResolved,
+    follow: store.welcome?.sendsEmail && !isFollowing,
+    unfollow: isFollowing,
     review: store.isSupervisor && store.views.unreadReviews !== undefined,
     copyLink: navigator.clipboard !== undefined,
     download: true,
@@ -116,6 +127,9 @@ async function runAction(context: ActionContext, name: ActionName): Promise<unkn
       return markAsUnread(context);
     case "pick":
       return assignConversation(context, store.me.id);
+    case "follow":
+    case "unfollow":
+      return setFollowing(context, name === "follow");
     case "join":
       return store.joinChat(chat.id);
     case "leave":

@@ -213,7 +213,7 @@ impl Conversation {
                 tracker.was_served |= !self.phase.is_live();
                 tracker.raised_alarms.retain(|raised| raised.kind != AlarmKind::Unanswered);
             }
-            EventBody::Assigned { .. } | EventBody::AssigneeChanged { assignee: Some(_) } => {
+            EventBody::Assigned { .. } | EventBody::AssigneeChanged { assignee: Some(_), .. } => {
                 tracker.was_served = true;
                 tracker.pending_transfer = None;
             }

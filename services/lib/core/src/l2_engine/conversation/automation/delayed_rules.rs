@@ -54,6 +54,7 @@ impl Conversation {
         let is_present_tag = |action: &RuleAction| matches!(action, RuleAction::Tag(t) if self.labels.tags().contains(t));
         if self.has_fired_delayed_rule(&rule.name)
             || has_visitor_returned
+            || rule.actions.iter().any(|action| self.repeats_sent_survey(action))
             || rule.actions.iter().all(is_present_tag)
         {
             return Ok(vec![]);

@@ -1,6 +1,8 @@
 //! Messages that ask a question, and messages that answer one. At most one question is open. Both
 //! kinds of messages have a text that a client without questions can show.
 
+use super::rule_actions::ActionSource;
+use super::rule_reaction::RuleReaction;
 use crate::conversation::command::CommandError;
 use crate::conversation::event::{ContactDetails, EventBody};
 use crate::conversation::input_checks::check_contact_details;
@@ -8,7 +10,7 @@ use crate::conversation::state::{Conversation, ConversationPhase};
 use crate::ids::{ClientMsgId, QuestionId};
 use crate::protocol_limits::{MAX_ANSWER_BYTES, MAX_CODE_BYTES, MAX_RATING_COMMENT_BYTES};
 use crate::rules::{
-    AnswerInput, GivenAnswer, PERSON_CHOICE, Question, QuestionKind, TALK_TO_A_PERSON,
+    AnswerInput, GivenAnswer, PERSON_CHOICE, Question, QuestionKind, RuleAction, TALK_TO_A_PERSON,
     built_in_text,
 };
 use crate::text::fold_words;
@@ -115,7 +117,36 @@ impl AskedQuestion {
     }
 }
 
+impl RuleReaction<'_> {
+    /// A question is still asked if an agent wants it, or if an action or a rule needs its answer.
+    pub(super) fn is_answer_known(&self, question: &Question, source: ActionSource<'_>) -> bool {
+        let conversation = &*self.conversation;
+        let is_known = match question.kind {
+            QuestionKind::Email => conversation.visitor_address().is_some(),
+            QuestionKind::Phone => {
+                conversation.correspondents.contact().is_some_and(|given| !given.phone.is_empty())
+            }
+            _ => false,
+        };
+
+        let mut rules =
+            self.engine.into_iter().flat_map(|engine| engine.site_rules().enabled_rules());
+        is_known
+            && !matches!(source, ActionSource::Macro(_))
+            && question.actions.is_empty()
+            && !rules.any(|rule| rule.conditions.question.contains(&question.name))
+    }
+}
+
 impl Conversation {
+    /// Whether the action would ask a survey that still waits in the customer's email or messenger.
+    pub(super) fn repeats_sent_survey(&self, action: &RuleAction) -> bool {
+        self.delivery_for_answer().is_some()
+            && self.open_question().is_some_and(|(_, ask)| {
+                ask.kind.is_survey() && action.asked_question() == Some(&ask.question)
+            })
+    }
+
     fn has_no_agent_yet(&self) -> bool {
         matches!(self.phase, ConversationPhase::Waiting | ConversationPhase::Offered(_))
             || self.phase == ConversationPhase::Inbox && self.assignee().is_none()

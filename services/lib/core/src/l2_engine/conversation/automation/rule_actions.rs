@@ -2,6 +2,7 @@
 
 use crate::conversation::command::TransferTarget;
 use crate::conversation::event::{EventBody, QueuedReason};
+use crate::conversation::inbox::UnassignedReason;
 use crate::conversation::snooze::WakesOn;
 use crate::conversation::state::{Conversation, ConversationPhase};
 use crate::ids::QueueId;
@@ -94,7 +95,7 @@ impl Conversation {
             (
                 ConversationPhase::Inbox | ConversationPhase::Snoozed(_),
                 ActionSource::Macro(_) | ActionSource::Rule(RuleTrigger::Due | RuleTrigger::Late),
-            ) => [vec![in_inbox], self.events_for_assignee(None)].concat(),
+            ) => [vec![in_inbox], self.events_for_lost_assignee(UnassignedReason::Rule)].concat(),
             (ConversationPhase::Inbox, _) if self.assignee().is_none() => vec![in_inbox],
             (ConversationPhase::Waiting, _) => vec![queued(QueuedReason::Rule)],
             (ConversationPhase::Offered(_), ActionSource::Rule(_) | ActionSource::Answer) => {

@@ -381,6 +381,7 @@ impl<'a> RuleReaction<'a> {
                 let question = self.engine.and_then(|e| e.site_rules().find_question(name));
                 question
                     .filter(|_| !self.has_asked())
+                    .filter(|q| !self.is_answer_known(q, source))
                     .map(|q| conversation.event_for_ask(q, source))
             }
             RuleAction::Tag(tag) => conversation.event_for_added_tag(tag),

@@ -8,6 +8,7 @@ pub(super) use routes::EntryPoint;
 
 use super::automation::rule_reaction::RuleReaction;
 use super::email_facts::{SUBJECT, subject_with_text};
+use super::inbox::UnassignedReason;
 use super::{
     Conversation, ConversationPhase, Event, EventBody, OPENING_MESSAGE_SEQ, Outcome, QueuedReason,
     SUBJECT_ATTRIBUTE,
@@ -68,7 +69,8 @@ impl Conversation {
         let reopened = EventBody::Reopened { continues };
         match continues {
             true => vec![reopened, arrival],
-            false => self.events_for_assignee(None).into_iter().chain([reopened]).collect(),
+            false => [self.events_for_lost_assignee(UnassignedReason::NewRequest), vec![reopened]]
+                .concat(),
         }
     }
 

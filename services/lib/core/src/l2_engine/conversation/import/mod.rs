@@ -160,7 +160,10 @@ impl ConversationHistory {
         let answer = self.messages.iter().find(|one| one.agent.is_some() && !one.is_note);
         timeline.extend(self.assignee.clone().map(|agent| {
             if !self.was_live {
-                return by_system(start, EventBody::AssigneeChanged { assignee: Some(agent) });
+                return by_system(
+                    start,
+                    EventBody::AssigneeChanged { assignee: Some(agent), reason: None },
+                );
             }
             let latest = answer.map_or(end, |answer| answer.at);
             by_system(self.accepted_at.unwrap_or(latest).min(latest), EventBody::Assigned { agent })

@@ -23,6 +23,16 @@ use serde::{Deserialize, Serialize};
 /// How long a bot may add to its answer, or transfer the conversation.
 const BOT_FOLLOW_UP_TIME: Millis = Millis::from_mins(5);
 
+/// Why Frontdesk has taken a conversation from its assignee.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum UnassignedReason {
+    Away,
+    AccountDisabled,
+    NewRequest,
+    Rule,
+}
+
 /// A request of the staff to make an agent responsible for a conversation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AssignRequest {
@@ -109,7 +119,24 @@ impl Conversation {
     pub(super) fn events_for_assignee(&self, assignee: Option<&Participant>) -> Vec<EventBody> {
         match self.assignee().map(|agent| agent.id) == assignee.map(|agent| agent.id) {
             true => vec![],
-            false => vec![EventBody::AssigneeChanged { assignee: assignee.cloned() }],
+            false => vec![EventBody::AssigneeChanged { assignee: assignee.cloned(), reason: None }],
+        }
+    }
+
+    pub(super) fn events_for_lost_assignee(&self, reason: UnassignedReason) -> Vec<EventBody> {
+        let lost = EventBody::AssigneeChanged { assignee: None, reason: Some(reason) };
+        Vec::from_iter(self.assignee().is_some().then_some(lost))
+    }
+
+    pub(super) fn events_for_absent_assignee(
+        &self,
+        agent: AgentId,
+        reason: UnassignedReason,
+    ) -> Vec<EventBody> {
+        let is_assignee = self.assignee().and_then(Participant::agent_id) == Some(agent);
+        match is_assignee && !self.phase.is_live() {
+            true => self.events_for_lost_assignee(reason),
+            false => vec![],
         }
     }
 
@@ -229,7 +256,10 @@ impl Conversation {
             }
             UserRole::Visitor => self.event_for_waking(WakeReason::VisitorReplied),
             _ if sender.is_bot || self.assignee().is_some() => None,
-            _ => Some(EventBody::AssigneeChanged { assignee: Some(sender.to_participant()) }),
+            _ => Some(EventBody::AssigneeChanged {
+                assignee: Some(sender.to_participant()),
+                reason: None,
+            }),
         }
     }
 }

@@ -88,7 +88,7 @@ fn pages_are_recorded_while_live_and_up_to_a_limit() {
     let mut live = conversation_with_ann();
     let mut resolved = conversation_with_ann();
     assert_eq!((0..110).map(|_| record(&mut live)).sum::<usize>(), 100);
-    assert!(!live.may_concern_email());
+    assert!(!live.summary().may_concern_email());
     resolved.try_command(&visitor_origin(), &Command::RESOLVE, 120).unwrap();
     assert_eq!(record(&mut resolved), 0);
 }

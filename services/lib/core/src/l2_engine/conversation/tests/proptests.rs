@@ -365,7 +365,7 @@ proptest! {
                     }
                     EventBody::AgentInvited { agent, .. }
                     | EventBody::GuestJoined { agent }
-                    | EventBody::AssigneeChanged { assignee: Some(agent) }
+                    | EventBody::AssigneeChanged { assignee: Some(agent), .. }
                     | EventBody::Offered { agent, .. } => {
                         permitted.insert(agent.id.as_u128());
                     }

@@ -12,11 +12,7 @@ fn chat_with_fields() -> ChatWithRules {
         FieldDefinition { name, title: None, kind, choices: vec![], required }
     };
     let settings = Arc::new(TicketSettings {
-        priorities: vec![NamedPriority {
-            name: "urgent".parse().unwrap(),
-            title: None,
-            minutes: 90,
-        }],
+        priorities: vec![NamedPriority::without_targets("urgent".parse().unwrap(), 90)],
         fields: vec![
             field("order", FieldKind::Number, true),
             field("memo", FieldKind::Text, false),

@@ -22,6 +22,7 @@ const UNDO_TOLERANCE: Millis = Millis::from_mins(1);
 #[derive(Debug, PartialEq, Eq)]
 pub(in crate::l2_engine::conversation) struct TargetClocks {
     queue: QueueId,
+    priority_minutes: i32,
     /// `None` while the conversation is resolved or in the quick replies.
     opened_at: Option<Timestamp>,
     is_answered: bool,
@@ -79,7 +80,7 @@ impl Conversation {
         &self,
         engine: Option<&RuleEngine>,
     ) -> Option<TargetClocks> {
-        let has_targets = engine.is_some_and(|engine| !engine.ticket_policy().targets.is_empty());
+        let has_targets = engine.is_some_and(|engine| engine.ticket_policy().has_targets());
         (has_targets || !self.request.clocks().due_times.is_empty()).then(|| self.current_clocks())
     }
 
@@ -88,6 +89,7 @@ impl Conversation {
         let customer_turn = self.phase.snooze().filter(|now| now.wakes_on == WakesOn::Reply);
         TargetClocks {
             queue: self.queue.clone(),
+            priority_minutes: self.labels.extra_priority_minutes(),
             opened_at: is_running.then_some(self.request.clocks().started_at),
             is_answered: self.request.has_first_answer(),
             unanswered_since: self.request.unanswered_since(),
@@ -111,8 +113,10 @@ impl Conversation {
             return None;
         }
 
-        let targets = engine.and_then(|engine| engine.ticket_policy().targets.get(&self.queue));
-        let hours = targets.and_then(|_| engine?.hours_of_queue(&self.queue));
+        let targets = engine.and_then(|engine| {
+            engine.ticket_policy().find_targets(&self.queue, clocks.priority_minutes)
+        });
+        let hours = targets.as_ref().and_then(|_| engine?.hours_of_queue(&self.queue));
         let kept = self.request.clocks();
         let pause_start = before.and_then(|before| {
             let resolved_at = before.resolved_at.filter(|at| now.since(*at) > UNDO_TOLERANCE);
@@ -123,7 +127,8 @@ impl Conversation {
             .map_or(Millis::ZERO, |since| open_time_since(hours, since.max(kept.started_at), now));
         let paused_for = Millis::new(kept.paused_for.get() + finished_pause.get());
 
-        let due_times = targets.map(|targets| clocks.compute_due_times(targets, hours, paused_for));
+        let due_times =
+            targets.map(|targets| clocks.compute_due_times(&targets, hours, paused_for));
         let due_times = due_times.unwrap_or_default();
         if due_times == kept.due_times && paused_for == kept.paused_for {
             return None;

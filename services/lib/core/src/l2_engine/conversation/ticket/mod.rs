@@ -2,14 +2,16 @@
 
 mod commands;
 mod due_times;
+mod followers;
 
 use super::erase::MessageRemovals;
 use super::event::{Event, EventBody};
 use super::import::ImportMark;
+use super::inbox::MessagePreview;
 use super::links::LinkHistory;
-use super::state::Conversation;
+use super::state::{Conversation, truncate_preview};
 use super::summary::ConversationSummary;
-use crate::ids::Seq;
+use crate::ids::{AgentId, Seq};
 use crate::tickets::FieldValues;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -33,12 +35,41 @@ pub struct TicketState {
     /// When the first scheduled reply that is not held leaves.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_reply_at: Option<Timestamp>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub followers: Vec<AgentId>,
+    /// In Markdown. Replies in a live chat do not count, because they store no summary.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_reply: Option<Box<MessagePreview>>,
     pub removals: MessageRemovals,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub page_activities: Option<u8>,
 }
 
+impl TicketState {
+    fn update_last_reply(&mut self, event: &Event, is_live: bool) {
+        match &event.body {
+            EventBody::Message { text, .. } if !is_live && event.by.agent_id().is_some() => {
+                let text = truncate_preview(text);
+                self.last_reply =
+                    Some(Box::new(MessagePreview { seq: event.seq, at: event.at, text }));
+            }
+            EventBody::MessageRemoved { seq, .. } => {
+                self.last_reply.take_if(|reply| reply.seq == *seq);
+            }
+            EventBody::Queued { .. } | EventBody::Erased { .. } => self.last_reply = None,
+            _ => {}
+        }
+    }
+}
+
 impl ConversationSummary {
+    /// The start of the team's reply, unless the customer has written since.
+    pub fn newest_reply(&self) -> Option<&str> {
+        let asked = self.last_customer_message.as_ref().map(|message| message.seq);
+        let reply = self.ticket.last_reply.as_ref()?;
+        (Some(reply.seq) > asked).then_some(&*reply.text)
+    }
+
     /// When `Command::CheckTimers` next has an effect.
     pub fn next_timer_at(&self) -> Option<Timestamp> {
         let wake_time = self.phase.snooze().and_then(|snooze| snooze.until);
@@ -60,6 +91,11 @@ impl Conversation {
     /// Must be called before the event changes the request.
     pub(super) fn update_ticket_state(&mut self, event: &Event) {
         let ticket = &mut *self.ticket;
+        ticket.update_last_reply(event, self.phase.is_live());
+        if let EventBody::Activity(activity) = &event.body {
+            ticket.update_followers(&event.by, activity);
+        }
+
         for is_met in
             self.request.clocks().due_times.iter().filter_map(|due| due.judge_event(event))
         {

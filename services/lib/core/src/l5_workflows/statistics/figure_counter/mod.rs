@@ -159,7 +159,7 @@ impl FigureCounter {
     fn follow_progress(&mut self, event: &Event) {
         let at = event.at;
         match &event.body {
-            EventBody::AssigneeChanged { assignee } => self.set_assignee(assignee.as_ref(), at),
+            EventBody::AssigneeChanged { assignee, .. } => self.set_assignee(assignee.as_ref(), at),
             EventBody::Assigned { agent } => self.set_assignee(Some(agent), at),
             EventBody::Released { .. } => self.set_assignee(None, at),
             EventBody::Message { question, intent, .. }

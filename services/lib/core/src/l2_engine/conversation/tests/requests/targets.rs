@@ -5,7 +5,7 @@ use super::rule_fixture::*;
 use super::*;
 use crate::opening_hours::OpeningHours;
 use crate::rules::{Rule, RuleEngine, RuleTrigger};
-use crate::tickets::{QueueTargets, Target, TicketPolicy};
+use crate::tickets::{QueueTargets, Target, TicketPolicy, TicketSettings};
 use crate::time::Millis;
 use proptest::prelude::*;
 
@@ -26,7 +26,14 @@ fn chat_with_targets(secs: [u64; 3], shift: Option<&str>, rules: Vec<Rule>) -> C
     });
     let queue_hours =
         ["sales", "support"].map(|queue| (queue_id(queue), "office".parse().unwrap())).into();
-    let policy = TicketPolicy { targets: targets.into(), queue_hours, ..TicketPolicy::default() };
+    let mut settings = TicketSettings::with_usual_priorities();
+    settings.priorities[0].resolve_within = Some(Millis::from_secs(50));
+    let policy = TicketPolicy {
+        settings: settings.into(),
+        targets: targets.into(),
+        queue_hours,
+        ..TicketPolicy::default()
+    };
     let engine = RuleEngine::new(rules_with_questions(rules), calendars).with_ticket_policy(policy);
     ChatWithRules::start_with_engine(engine, start_request())
 }
@@ -57,6 +64,16 @@ fn first_answer_that_has_failed_is_due_again() {
         ["answers_due", "answers_in_time"].map(|name| chat.reported_count(Some(ANN), name)),
         [1, 0]
     );
+}
+
+#[test]
+fn priority_replaces_only_the_targets_that_it_has() {
+    let mut chat = chat_with_targets([10, 60, 900], None, vec![]);
+
+    for (extra_priority_minutes, due) in [(240, 150), (60, 1_000), (250, 150), (0, 1_000)] {
+        chat.run_command(&supervisor_origin(), &Command::SetPriority { extra_priority_minutes });
+        assert_eq!(due_secs(&chat), [(Target::Answer, 110), (Target::Resolve, due)]);
+    }
 }
 
 #[test]

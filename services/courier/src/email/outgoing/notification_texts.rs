@@ -1,0 +1,74 @@
+//! The words of the emails that tell an agent of a conversation.
+
+use frontdesk_core::notifications::NotificationKind;
+
+pub(super) struct NotificationTexts {
+    assigned: &'static str,
+    mentioned: &'static str,
+    late: &'static str,
+    followed: &'static str,
+    pub(super) footer_lines: [&'static str; 2],
+}
+
+impl NotificationTexts {
+    pub(super) fn subject(&self, kind: NotificationKind) -> &'static str {
+        match kind {
+            NotificationKind::Assigned => self.assigned,
+            NotificationKind::Mentioned => self.mentioned,
+            NotificationKind::Late => self.late,
+            NotificationKind::Followed => self.followed,
+        }
+    }
+}
+
+pub(super) fn notification_texts(language: &str) -> NotificationTexts {
+    match language {
+        "de" => NotificationTexts {
+            assigned: "Das Gespräch {reference} wurde Ihnen zugewiesen",
+            mentioned: "Sie wurden im Gespräch {reference} erwähnt",
+            late: "Ihr Gespräch {reference} hat ein SLA-Ziel verfehlt",
+            followed: "Neues im Gespräch {reference}, dem Sie folgen",
+            footer_lines: [
+                "Eine Antwort auf diese E-Mail erreicht den Kunden nicht.",
+                "In Ihrem Profil wählen Sie, welche E-Mails Sie erhalten.",
+            ],
+        },
+        "es" => NotificationTexts {
+            assigned: "Se le ha asignado la conversación {reference}",
+            mentioned: "Le han mencionado en la conversación {reference}",
+            late: "Su conversación {reference} ha incumplido un objetivo de SLA",
+            followed: "Novedades en la conversación {reference} que sigue",
+            footer_lines: [
+                "Una respuesta a este correo no llega al cliente.",
+                "Elija en su perfil qué correos recibe.",
+            ],
+        },
+        "fr" => NotificationTexts {
+            assigned: "La conversation {reference} vous a été attribuée",
+            mentioned: "Une note vous mentionne dans la conversation {reference}",
+            late: "Votre conversation {reference} a manqué un objectif de SLA",
+            followed: "Du nouveau dans la conversation {reference} que vous suivez",
+            footer_lines: [
+                "Une réponse à cet e-mail ne parvient pas au client.",
+                "Choisissez dans votre profil les e-mails que vous recevez.",
+            ],
+        },
+        "zh" => NotificationTexts {
+            assigned: "会话 {reference} 已分配给您",
+            mentioned: "有人在会话 {reference} 中提到了您",
+            late: "您的会话 {reference} 未达到 SLA 目标",
+            followed: "您关注的会话 {reference} 有新消息",
+            footer_lines: ["回复此邮件不会发送给客户。", "您可以在个人资料中选择接收哪些邮件。"],
+        },
+        _ => NotificationTexts {
+            assigned: "Conversation {reference} was assigned to you",
+            mentioned: "You were mentioned in conversation {reference}",
+            late: "Your conversation {reference} has missed an SLA target",
+            followed: "Conversation {reference}, which you follow, has a new message",
+            footer_lines: [
+                "A reply to this email does not reach the customer.",
+                "Choose in your profile which emails you get.",
+            ],
+        },
+    }
+}

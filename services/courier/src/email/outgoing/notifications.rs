@@ -1,0 +1,148 @@
+//! Emails agents who have not looked at a conversation that calls for them. The emails never have a
+//! customer's name or words, because no erasure reaches an agent's mailbox.
+
+use super::CALL_DEADLINE;
+use super::layout::EmailLink;
+use super::mailer::{EmailDraft, EmailFailure, Mailer, sender_address};
+use super::notification_texts::notification_texts;
+use super::texts::texts_for_language;
+use crate::follow::{
+    BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
+};
+use async_trait::async_trait;
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::email::EmailClass;
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::ids::{AgentId, Seq};
+use frontdesk_core::notifications::{
+    NOTIFICATION_LIFETIME, NotificationKind, PlannedNotification, may_notify_account,
+    plan_notifications,
+};
+use frontdesk_core::site::SiteConfig;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::{ApiError, with_deadline};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+const SUBSCRIBER_NAME: &str = "notifications";
+const CONVERSATIONS_AT_ONCE: usize = 4;
+/// Health reports the mail server's outage, so the subscriber only waits.
+const OUTAGE_PAUSE: Millis = Millis::from_mins(10);
+
+pub(super) struct NotificationSubscriber(pub(super) Arc<Mailer>);
+
+#[async_trait]
+impl Subscriber for NotificationSubscriber {
+    fn profile(&self) -> SubscriberProfile {
+        SubscriberProfile {
+            name: SUBSCRIBER_NAME.into(),
+            kind: SUBSCRIBER_NAME,
+            pace: Pace::ForEmail,
+            start: SubscriberStart::WhenAdded,
+            max_concurrency: CONVERSATIONS_AT_ONCE,
+        }
+    }
+
+    async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
+        let result = self.send_due_notifications(batch).await;
+        result.unwrap_or_else(|error| BatchOutcome::done_or_retried(batch, Err(error)))
+    }
+}
+
+impl NotificationSubscriber {
+    async fn send_due_notifications(&self, batch: &EventBatch) -> Result<BatchOutcome, ApiError> {
+        let due_at =
+            |one: &PlannedNotification| one.caused_at + batch.site.email.notify_agents_after;
+        let Some(first) = plan_notifications(&batch.summary, &batch.events).first().copied() else {
+            return Ok(BatchOutcome::done(batch));
+        };
+        if due_at(&first) > batch.now {
+            return Ok(postpone(&first, due_at(&first)));
+        }
+
+        // The batch may lack the assignee's read position.
+        let call = self.0.context.sessions.read_conversation_summary(batch.summary.id, None);
+        let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        let mut planned = plan_notifications(&summary, &batch.events);
+        planned.retain(|one| batch.now.since(due_at(one)) < NOTIFICATION_LIFETIME);
+        let (due, later): (Vec<_>, Vec<_>) =
+            planned.into_iter().partition(|one| due_at(one) <= batch.now);
+
+        let mut outcome =
+            later.first().map_or(BatchOutcome::done(batch), |next| postpone(next, due_at(next)));
+        let agents: BTreeSet<AgentId> = due.iter().map(|one| one.agent).collect();
+        for agent in agents {
+            match self.notify_agent(&batch.site, &summary, agent, &due).await {
+                Err(EmailFailure::Api(error)) => return Err(error),
+                Err(EmailFailure::ServerAway(_) | EmailFailure::Deferred(_)) => {
+                    outcome = postpone(&first, batch.now + OUTAGE_PAUSE);
+                }
+                // The conversation stays in the agent's lists, also if the email is over a limit.
+                _ => {}
+            }
+        }
+        Ok(outcome)
+    }
+
+    /// One email stands for all events so far.
+    async fn notify_agent(
+        &self,
+        site: &SiteConfig,
+        summary: &ConversationSummary,
+        agent: AgentId,
+        due: &[PlannedNotification],
+    ) -> Result<(), EmailFailure> {
+        let mailer = &self.0;
+        let desk = &mailer.context.desk;
+        let call = desk.read_notification_state(&site.id, agent, summary.id);
+        let state = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let wanted = due.iter().find(|one| one.agent == agent && state.allows_notification(one));
+        let Some(wanted) = wanted else { return Ok(()) };
+        let Some(to) = self.find_recipient(site, summary, agent).await? else { return Ok(()) };
+
+        let cause = format!("{} {} {agent}", summary.id, wanted.seq);
+        let id = mailer.email_key().await?.notification_id(&cause, sender_address(site)?.domain());
+        let draft = self.draft_notification(site, summary, wanted.kind)?;
+        let email = mailer.admit_email(site, to, EmailClass::Notification, id, None).await?;
+        mailer.send_staff_email(site, email, draft).await?;
+
+        let now = mailer.context.clock.now();
+        let call = desk.dismiss_notifications(&site.id, agent, summary.id, summary.head_seq, now);
+        Ok(with_deadline(CALL_DEADLINE, "desk", call).await?)
+    }
+
+    /// An owner may sign in with the team's own address. An email to it would only come back.
+    async fn find_recipient(
+        &self,
+        site: &SiteConfig,
+        summary: &ConversationSummary,
+        agent: AgentId,
+    ) -> Result<Option<EmailAddress>, ApiError> {
+        let call = self.0.context.desk.find_agent_account(&site.id, agent);
+        let account = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let account = account.filter(|account| may_notify_account(site, summary, account));
+        let address = account.and_then(|account| account.email.parse::<EmailAddress>().ok());
+        Ok(address.filter(|address| site.email.find_incoming_address(address).is_none()))
+    }
+
+    fn draft_notification(
+        &self,
+        site: &SiteConfig,
+        summary: &ConversationSummary,
+        kind: NotificationKind,
+    ) -> Result<EmailDraft, ApiError> {
+        let texts = texts_for_language(site.languages.first().map_or("", |first| first.as_str()));
+        let words = notification_texts(texts.language);
+        let subject = words.subject(kind).replace("{reference}", &summary.reference.to_string());
+        let url = self.0.public_link(&format!("#/inbox/all/{}", summary.id))?;
+
+        let mut draft = EmailDraft::automatic(texts, subject);
+        draft.content.button = Some(EmailLink { label: texts.open_conversation, url });
+        draft.content.footer_lines = words.footer_lines.map(String::from).into();
+        Ok(draft)
+    }
+}
+
+fn postpone(notification: &PlannedNotification, until: Timestamp) -> BatchOutcome {
+    BatchOutcome { cursor: Seq::new(notification.seq.get() - 1), next: NextCall::At(until) }
+}

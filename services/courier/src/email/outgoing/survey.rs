@@ -1,0 +1,67 @@
+//! The ratings to click in an email. A link only preselects its rating in the portal, because mail
+//! servers open links to scan them.
+
+use super::texts::EmailTexts;
+use frontdesk_core::conversation::{Event, EventBody, QuestionPart};
+use frontdesk_core::rules::{QuestionKind, RuleAction, SiteRules};
+use maud::{Markup, html};
+use std::ops::RangeInclusive;
+
+const RATING_STYLE: &str = "display:inline-block;margin:6px 2px 0 0;padding:9px 12px;\
+    border:1px solid #cdced6;border-radius:8px;color:#1c2024;font-weight:600;text-decoration:none";
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum SurveyScale {
+    Stars,
+    Score,
+}
+
+pub(super) fn asked_scale(event: &Event) -> Option<SurveyScale> {
+    let EventBody::Message { question: Some(part), .. } = &event.body else { return None };
+    let QuestionPart::Ask(ask) = &**part else { return None };
+    SurveyScale::of_question(ask.kind)
+}
+
+impl SurveyScale {
+    fn of_question(kind: QuestionKind) -> Option<Self> {
+        match kind {
+            QuestionKind::Stars => Some(Self::Stars),
+            QuestionKind::Score => Some(Self::Score),
+            _ => None,
+        }
+    }
+
+    /// The survey that a rule asks together with this template.
+    pub(super) fn of_template(rules: &SiteRules, name: &str) -> Option<Self> {
+        let sending = RuleAction::Email(name.into());
+        let rule = rules.enabled_rules().find(|rule| rule.actions.contains(&sending))?;
+        let asked = rule.actions.iter().find_map(RuleAction::asked_question)?;
+        Self::of_question(rules.find_question(asked)?.kind)
+    }
+
+    pub(super) fn ratings(self) -> RangeInclusive<u8> {
+        match self {
+            Self::Stars => 1..=5,
+            Self::Score => 0..=10,
+        }
+    }
+
+    pub(super) fn reply_hint(self, texts: &EmailTexts) -> String {
+        let (min, max) = self.ratings().into_inner();
+        texts.scale_hint.replace("{min}", &min.to_string()).replace("{max}", &max.to_string())
+    }
+
+    pub(super) fn links_to_html(self, portal_url: &str) -> Markup {
+        html! {
+            p style="margin:8px 0 0" {
+                @for rating in self.ratings() {
+                    @let url = portal_url.replacen('#', &format!("?rating={rating}#"), 1);
+                    a href=(url) target="_blank" style=(RATING_STYLE) {
+                        (rating) @if self == Self::Stars { " ★" }
+                    }
+                    " "
+                }
+            }
+        }
+    }
+}
