@@ -47,6 +47,6 @@ test("adding Mailchimp adds the question for consent, and tests the key", async 
   await dialog.getByLabel("API key").fill("key-us6");
   await click(dialog, "Connect");
   await sam.page.getByText("This address is in a private network.").waitFor();
-  assert.match(await frontdesk.ctl("config", "get"), /ask: rating.*ask: offers/s);
+  assert.match(await frontdesk.ctl("config", "get"), /ask: rating.*score: .?4\.\..*ask: offers/s);
   assert.deepEqual(sam.problems, []);
 });

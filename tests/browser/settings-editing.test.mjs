@@ -133,6 +133,7 @@ test("a new queue with skills, its route, consent and retention are set up in fo
   await sam.page.getByRole("button", { name: "Add a queue" }).click();
   await sam.page.getByRole("dialog").getByLabel("Name").fill("Große Torten");
   await sam.page.keyboard.press("Enter");
+  await sam.page.getByText("Advanced", { exact: true }).click();
   await fieldOf(sam, "Assign in turn, up to").fill("5");
   await click(sam, "Require skills");
   await fieldOf(sam, "Agents need these skills").pressSequentially("tax\n");

@@ -18,6 +18,7 @@ export async function openAdminPage({ page }, name) {
 export async function openQueueSettings(user, name) {
   await openAdminPage(user, "Queues");
   await user.page.locator(".rule-row").getByRole("link", { name }).click();
+  await user.page.getByText("Advanced", { exact: true }).click();
 }
 
 /** Adds a condition or an action from the last menu of this name. */

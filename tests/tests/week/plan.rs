@@ -166,6 +166,7 @@ fn list_side_stories(rng: &mut SmallRng) -> Vec<Option<Scene>> {
         Scene::CommentWithWish,
         Scene::Bounce,
         Scene::DropPhone,
+        Scene::MentionAgent,
     ];
 
     let mut stories = Vec::from(scenes.map(Some));

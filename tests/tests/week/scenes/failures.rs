@@ -118,7 +118,12 @@ impl Week {
 
         let team = self.api.get(&self.shop.owner, "/v1/agents").await;
         let is_on_call = items_of(&team["agents"]).iter().any(|state| state["onCall"] == true);
-        let notices = self.outside.lock().arrivals_at(FIRST_AGENT_ADDRESS).count();
+        let notices = self
+            .outside
+            .lock()
+            .arrivals_at(FIRST_AGENT_ADDRESS)
+            .filter(|got| got.text.contains("on call"))
+            .count();
         if is_on_call || notices == 0 {
             let details = format!("status {status}, on call: {is_on_call}, {notices} emails");
             self.ledger

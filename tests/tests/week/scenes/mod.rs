@@ -3,6 +3,7 @@
 mod corrections;
 mod failures;
 mod impostor;
+mod notifications;
 mod returns;
 mod scheduled_replies;
 mod tricks;
@@ -84,6 +85,7 @@ pub(crate) enum Scene {
     ExceedLimit,
     /// The push service drops the phone of an agent who is on call.
     DropPhone,
+    MentionAgent,
     Impersonate(Attack),
 }
 
@@ -137,6 +139,7 @@ impl Week {
             Scene::Bounce => self.bounce().await?,
             Scene::AnswerLate => self.answer_late().await?,
             Scene::ExceedLimit => self.exceed_limit().await,
+            Scene::MentionAgent => self.mention_agent().await?,
             Scene::DropPhone => self.drop_phone().await?,
             Scene::Impersonate(attack) => self.impersonate(attack).await,
         }

@@ -65,3 +65,16 @@ impl SurveyScale {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_rating_has_a_link_that_keeps_the_secret_in_the_fragment() {
+        let html = SurveyScale::Stars.links_to_html("https://a.example/portal/#s").into_string();
+
+        assert_eq!(html.matches("<a ").count(), 5);
+        assert!(html.contains("https://a.example/portal/?rating=4#s"), "{html}");
+    }
+}

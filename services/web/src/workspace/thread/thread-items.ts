@@ -57,6 +57,7 @@ export function standsOut(event: ConversationEvent): boolean {
   const { rated, contactProvided, transferred, agentInvited } = event;
   return (
     Boolean(rated ?? contactProvided?.text ?? (transferred ?? agentInvited)?.note) ||
+    event.assigneeChanged?.reason !== undefined ||
     event.activity?.kind === "channel_flood" ||
     event.activity?.kind === "call_ended" ||
     event.activity?.kind === "blind_copies" ||

@@ -3,7 +3,6 @@
 import {
   type ConversationEvent,
   type DueTime,
-  type FieldDefinition,
   findPriority,
   parseTimestampMs,
   type SnoozedEvent,

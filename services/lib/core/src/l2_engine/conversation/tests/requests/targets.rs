@@ -3,6 +3,7 @@
 use super::random_commands::any_command_sequence;
 use super::rule_fixture::*;
 use super::*;
+use crate::notifications::{NotificationKind, plan_notifications};
 use crate::opening_hours::OpeningHours;
 use crate::rules::{Rule, RuleEngine, RuleTrigger};
 use crate::tickets::{QueueTargets, Target, TicketPolicy, TicketSettings};
@@ -74,6 +75,27 @@ fn priority_replaces_only_the_targets_that_it_has() {
         chat.run_command(&supervisor_origin(), &Command::SetPriority { extra_priority_minutes });
         assert_eq!(due_secs(&chat), [(Target::Answer, 110), (Target::Resolve, due)]);
     }
+}
+
+#[test]
+fn assignee_is_notified_until_they_look() {
+    let mut chat = chat_with_targets([10, 60, 900], None, vec![]);
+    chat.send_as_visitor("Where is it?");
+    chat.run_command(&supervisor_origin(), &Command::RESOLVE);
+    chat.run_command(&supervisor_origin(), &Command::Reopen);
+    let Origin::Client(ann) = agent_origin(ANN) else { panic!("Ann is no client") };
+    let planned = |chat: &ChatWithRules| {
+        let all = plan_notifications(&chat.conversation.summary(), &chat.events);
+        Vec::from_iter(all.iter().map(|one| one.kind))
+    };
+
+    chat.run_command(&Origin::System, &Command::AssignInTurn { assignee: ann.to_participant() });
+    alarms::check_timers_at(&mut chat, 110);
+    assert_eq!(planned(&chat), [NotificationKind::Assigned, NotificationKind::Late]);
+
+    let seq = chat.conversation.head_seq();
+    chat.run_command(&agent_origin(ANN), &Command::MarkRead { seq });
+    assert!(planned(&chat).is_empty());
 }
 
 #[test]

@@ -1,0 +1,47 @@
+//! Tests the emails to agents who have not looked, and the replies to these emails.
+
+use super::impostors::sign_in_agent_limited_to_sales;
+use super::over_http::EmailPoster;
+use super::{ADA, compose_email};
+use crate::outgoing_email::{ReadEmail, start_server_with_document};
+use frontdesk_tests::mail_server::MailServer;
+use frontdesk_tests::server::ServerOptions;
+use serde_json::json;
+
+const DOCUMENT: &str = "email: { sender_address: support@shop.test, notify_agents_after: 1s }";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn follower_gets_emails_only_with_access_and_a_reply_reaches_nobody() {
+    let mail_server = MailServer::start().await;
+    let options = ServerOptions::default().with_setting("courier.smtp_url", mail_server.smtp_url());
+    let server = start_server_with_document(options, DOCUMENT).await;
+    let alex = server.caller(&sign_in_agent_limited_to_sales(&server).await);
+    let sam = server.supervisor().await;
+    let poster = EmailPoster::new(&server);
+    let id = poster.expect_outcome("started", &compose_email(ADA, "1@x", "", "Lamp")).await;
+    let follow_in =
+        |queue: &str| json!({ "conversationId": id, "queue": queue, "following": true });
+    let answer = |message_id| compose_email(ADA, message_id, "In-Reply-To: <1@x>\n", "Red lamp?");
+
+    sam.call_json("UpdateConversation", follow_in("sales")).await;
+    alex.call_json("UpdateConversation", follow_in("sales")).await;
+    poster.expect_outcome("continued", &answer("2@x")).await;
+    mail_server.wait_for_emails("supervisor", 1).await;
+    let raw = mail_server.wait_for_emails("agent", 1).await.remove(0);
+    let email = ReadEmail::parse(&raw);
+    assert_eq!(email.word_after("#/inbox/all/"), id);
+    assert!(!raw.contains("Red lamp"), "{raw}");
+
+    let parent = format!("In-Reply-To: {}\n", email.header("Message-ID"));
+    let reply = compose_email(&server.agent_account(0).email, "3@x", &parent, "She again!");
+    poster.expect_outcome("robot", &reply).await;
+
+    // Sam's third email shows that all emails about the previous message have left.
+    sam.call_json("UpdateConversation", follow_in("general")).await;
+    for (message_id, count) in [("4@x", 2), ("5@x", 3)] {
+        poster.expect_outcome("continued", &answer(message_id)).await;
+        mail_server.wait_for_emails("supervisor", count).await;
+    }
+    assert_eq!(mail_server.read_mailbox("agent").len(), 1);
+    assert!(mail_server.read_mailbox("ada").is_empty());
+}
