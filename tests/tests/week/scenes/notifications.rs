@@ -1,6 +1,7 @@
 //! A colleague calls for an agent, who must get one email, or none after a look or by choice.
 
 use crate::api::text_of;
+use crate::calendar::MINUTE;
 use crate::ledger::Channel;
 use crate::shop::FIRST_AGENT_ADDRESS;
 use crate::week::Week;
@@ -27,7 +28,8 @@ impl Week {
             let seen = json!({ "conversationId": id, "seq": sent["seq"] });
             self.api.call(&agent, "POST /v1/profile/notifications:dismiss", seen).await;
         }
-        self.wait_half_an_hour().await;
+        self.wait(3).await;
+        self.skip(11 * MINUTE).await;
 
         let words = format!("mentioned in conversation {}", text_of(&state["reference"]));
         let outside = self.outside.lock();
