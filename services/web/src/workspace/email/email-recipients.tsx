@@ -85,7 +85,7 @@ export default function EmailRecipients(props: ChatProps & ReadersProps) {
           store={store}
           chat={chat}
           {...customer}
-          onClose={() => proposeCustomer(undefined)}
+          close={() => proposeCustomer(undefined)}
         />
       )}
     </div>

@@ -63,7 +63,10 @@ function addOwnChats(
     ...own.filter(
       (chat) => !chat.isInInbox && (order === "LIST_ORDER_ACTIVITY" || !listed.has(chat.id)),
     ),
-    ...own.filter((chat) => chat.isInInbox && pages.isComplete && !listed.has(chat.id)),
+    // Only the server knows which row stands for linked conversations.
+    ...own
+      .filter(({ ticket }) => ticket.mergedIds.length === 0 && !ticket.forwardedFromId)
+      .filter((chat) => chat.isInInbox && pages.isComplete && !listed.has(chat.id)),
   ];
   return [
     ...new Set([...first.map(({ id }) => listed.get(id) ?? { conversationId: id }), ...pages.rows]),

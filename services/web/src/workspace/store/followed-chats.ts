@@ -106,7 +106,10 @@ export class FollowedChats {
   }
 
   markSelectedRead(): void {
-    const chat = this.selected;
+    this.markRead(this.selected);
+  }
+
+  markRead(chat: StaffChat | undefined): void {
     if (chat) this.#dismissNotifications(chat);
     if (!chat?.countsAsRead || document.hidden || lastSeq(chat) <= chat.ownReadSeq) return;
     chat.ownReadSeq = lastSeq(chat);

@@ -259,6 +259,9 @@ export class StaffChat {
     let waitingSince: number | undefined;
     for (const event of this.events) {
       if (event.activity?.kind === "assistant_handed_over") waitingSince = Date.parse(event.at);
+      if (event.activity?.kind === "forward_answered") waitingSince ??= Date.parse(event.at);
+      if (event.activity?.kind === "answered_elsewhere") waitingSince = undefined;
+      if (event.activity?.data?.waits_since) waitingSince = Number(event.activity.data.waits_since);
       if (!event.message) continue;
       if (isVisitorMessage(event)) waitingSince ??= Date.parse(event.at);
       else if (isStaffMember(event.by)) waitingSince = undefined;

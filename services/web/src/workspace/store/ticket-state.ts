@@ -11,6 +11,8 @@ import type {
 /** The server mails only to addresses in ASCII. */
 export const MAILABLE_ADDRESS = /^[!-?A-~]+@[\w-]+(\.[\w-]+)+$/;
 
+const GROUPING_LINK = /^(merged_with|continued_in|continued_from)$/;
+
 export class TicketState {
   reference = "";
   assignee: Participant | undefined;
@@ -23,6 +25,12 @@ export class TicketState {
   emailAddress = "";
   /** The filled fields by name. */
   fields: Record<string, string> = {};
+  /** The conversations that are merged with this one. */
+  mergedIds: string[] = [];
+  /** The side conversations of its forwards. */
+  sideIds: string[] = [];
+  /** Present in a side conversation. */
+  forwardedFromId: string | undefined;
 
   getFieldValue(name: string): string {
     return (Object.hasOwn(this.fields, name) && this.fields[name]) || "";
@@ -36,6 +44,10 @@ export class TicketState {
     this.dueTimes = state.dueTimes ?? [];
     this.emailAddress = state.emailAddress ?? "";
     this.fields = state.fields ?? {};
+    this.mergedIds = [];
+    this.sideIds = [];
+    for (const { kind = "", conversationId } of state.links ?? [])
+      this.#applyLink(kind.replace("LINK_KIND_", "").toLowerCase(), conversationId);
   }
 
   /** For events that are newer than the server's state. */
@@ -51,6 +63,7 @@ export class TicketState {
     if (event.activity?.kind === "unfollowed") this.followerIds.delete(event.by?.id);
     if (event.dueTimesChanged) this.dueTimes = event.dueTimesChanged.dueTimes ?? [];
     if (event.resolved) this.dueTimes = [];
+    this.#applyLink(event.activity?.kind, event.activity?.data?.conversation_id);
     if (event.fieldsChanged) this.#changeFields(event.fieldsChanged.values ?? {});
     this.#useEmailAddress(event.contactProvided?.email);
     if (!this.emailAddress) this.#useEmailAddress(event.customerIdentified?.customer?.email);
@@ -59,6 +72,13 @@ export class TicketState {
       this.emailAddress = "";
       this.fields = {};
     }
+  }
+
+  #applyLink(kind = "", id = ""): void {
+    if (GROUPING_LINK.test(kind)) this.mergedIds = [...new Set([...this.mergedIds, id])];
+    if (kind === "unmerged_from") this.mergedIds = this.mergedIds.filter((known) => known !== id);
+    if (kind === "forwarded_in") this.sideIds = [...new Set([...this.sideIds, id])];
+    if (kind === "forwarded_from") this.forwardedFromId = id;
   }
 
   #changeFields(values: Record<string, string>): void {

@@ -33,6 +33,7 @@ import { useViewers } from "./viewers";
 
 const NAME_LIST = new Intl.ListFormat(PAGE_LANGUAGE);
 const MAX_FACES = 3;
+const LinkStatus = lazyComponent(() => import("../links/link-status"));
 const CallStatus = lazyComponent(async () => ({
   default: (await import("../voice-calls/call-dialog")).CallStatus,
 }));
@@ -54,6 +55,7 @@ export function ConversationStatus({ actions, ...props }: ThreadProps & ActionPr
           ))}
         </p>
       )}
+      {(props.chat.isInInbox || props.chat.ticket.forwardedFromId) && <LinkStatus {...props} />}
       {chatToAnswer && (
         <p data-warns>
           <MailIcon />

@@ -1,36 +1,48 @@
-// A reply by mail to a claimed address continues in a linked conversation. The staff reads both as
-// one thread, but a reply reaches only the customer of one.
+// The staff reads merged conversations and their forwards as one thread. A reply reaches only the
+// customer of the shown one.
 
 import { useEffect } from "preact/hooks";
 import type { ChatProps } from "../store/chat-props";
 import { isVisitorMessage, type StaffChat } from "../store/staff-chat";
 import type { StaffStore } from "../store/staff-store";
 
-const MAX_LINKED_CHATS = 5;
+const MAX_LINKED_CHATS = 20;
 
 export interface ThreadProps extends ChatProps {
   linkedChats: readonly StaffChat[];
 }
 
 export function useLinkedChats({ chats }: StaffStore, chat: StaffChat): StaffChat[] {
-  const links = chat.events.filter(({ activity }) =>
-    /^continued_(in|from)$/.test(activity?.kind ?? ""),
-  );
-  const ids = links
-    .flatMap(({ activity }) => activity?.data?.conversation_id ?? [])
-    .slice(-MAX_LINKED_CHATS);
+  const reached = new Set([chat.id]);
+  for (const id of reached) {
+    const ticket = chats.get(id)?.ticket;
+    for (const next of ticket ? [...ticket.mergedIds, ...ticket.sideIds] : []) reached.add(next);
+  }
+  const ids = [...reached].slice(1, 1 + MAX_LINKED_CHATS);
   useEffect(() => {
     const releases = ids.map((id) => chats.hold(id));
     return () => {
       for (const release of releases) release();
     };
   }, [chats, ids.join()]);
-  return ids.flatMap((id) => chats.get(id) ?? []).filter((linked) => !linked.isErased);
+
+  const linkedChats = ids.flatMap((id) => chats.get(id) ?? []).filter((one) => !one.isErased);
+  useEffect(() => {
+    for (const linked of linkedChats) if (!linked.isLive) chats.markRead(linked);
+  }, [linkedChats.map(({ seenSeq }) => seenSeq).join()]);
+  return linkedChats;
 }
 
-/** The linked conversation in which the customer has written last, if it is not the shown one. */
+/** The merged conversation with the customer's last message, unless a reply here answers it too. */
 export function findChatToAnswer({ chat, linkedChats }: ThreadProps): StaffChat | undefined {
   const wroteAt = ({ events }: StaffChat) =>
     Date.parse(events.findLast(isVisitorMessage)?.at ?? "");
-  return linkedChats.findLast((linked) => wroteAt(linked) > wroteAt(chat));
+  const mergedAt = ({ events }: StaffChat) =>
+    Date.parse(events.findLast(({ activity }) => activity?.kind === "merged_with")?.at ?? "");
+  return linkedChats.findLast(
+    (linked) =>
+      !linked.ticket.forwardedFromId &&
+      wroteAt(linked) > wroteAt(chat) &&
+      !(linked.visitor.id === chat.visitor.id && wroteAt(linked) <= mergedAt(linked)),
+  );
 }

@@ -2,6 +2,7 @@
 
 import type { ConversationEvent } from "@frontdesk/client/staff";
 import { formatTimeOfDay } from "../../ui/format";
+import { conversationHref } from "../navigation/router";
 import { PAGE_LANGUAGE } from "../page-language";
 import type { StaffStore } from "../store/staff-store";
 import { activityText, getEmailOutcome, getEmailStatus } from "../tickets/email-status";
@@ -9,7 +10,7 @@ import { ticketNoticeText } from "../tickets/ticket-texts";
 import { RemoveMessageButton } from "./remove-message";
 import { staffNoticeText } from "./staff-notices";
 import { t } from "./texts";
-import { type EventGroup, standsOut } from "./thread-items";
+import { type EventGroup, findCopyPartner, standsOut } from "./thread-items";
 
 export function ThreadEvents({
   store,
@@ -22,6 +23,10 @@ export function ThreadEvents({
     ticketNoticeText(event, store.welcome, store.serverTimeMs()) ??
     activityText(event) ??
     staffNoticeText(event, store.queueTitle);
+  const describeWithLink = (event: ConversationEvent) => {
+    const id = findCopyPartner(event);
+    return id ? <a href={conversationHref(id)}>{describe(event)}</a> : describe(event);
+  };
   const lines = events.map((event) => (
     <div
       key={event.seq}
@@ -29,7 +34,7 @@ export function ThreadEvents({
       data-stands-out={standsOut(event)}
       data-alarm={isAlarming(event)}
     >
-      {describe(event)}
+      {describeWithLink(event)}
       {event.activity?.kind !== "imported" && (
         <time dateTime={event.at}> · {formatTimeOfDay(Date.parse(event.at), PAGE_LANGUAGE)}</time>
       )}

@@ -58,11 +58,17 @@ export function standsOut(event: ConversationEvent): boolean {
   return (
     Boolean(rated ?? contactProvided?.text ?? (transferred ?? agentInvited)?.note) ||
     event.assigneeChanged?.reason !== undefined ||
+    findCopyPartner(event) !== undefined ||
     event.activity?.kind === "channel_flood" ||
     event.activity?.kind === "call_ended" ||
     event.activity?.kind === "blind_copies" ||
     getEmailOutcome(event) === "failed"
   );
+}
+
+/** The other conversation of a split, or of a change of the customer. */
+export function findCopyPartner({ activity }: ConversationEvent): string | undefined {
+  return /^(split|moved)_/.test(activity?.kind ?? "") ? activity?.data?.conversation_id : undefined;
 }
 
 function changesState(event: ConversationEvent): boolean {

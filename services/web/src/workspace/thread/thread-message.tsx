@@ -49,6 +49,7 @@ export function ThreadMessage(props: ThreadMessageProps) {
   const editedText = findEditedText(props.chat.events, props.line.event);
   const line = { ...props.line, text: editedText ?? props.line.text };
   const isOwnNote = !!line.event?.note && !line.erased && line.by.id === props.store.me.id;
+  const isSide = props.isLinked && props.chat.ticket.forwardedFromId !== undefined;
   const origin = line.event?.message?.origin;
   const content = line.erased ? <em>{t("erased")}</em> : <MessageContent line={line} />;
   return (
@@ -57,6 +58,7 @@ export function ThreadMessage(props: ThreadMessageProps) {
       data-ours={line.ours}
       data-quiet={isAutomatic(line) || line.erased}
       data-message-kind={line.messageKind}
+      data-side={isSide}
       data-first-in-group={line.firstInGroup}
       data-last-in-group={line.lastInGroup}
     >
@@ -66,6 +68,11 @@ export function ThreadMessage(props: ThreadMessageProps) {
           {line.messageKind !== "message" && line.firstInGroup && (
             <span class="message-kind-label">
               <LockIcon /> {t(`label.${line.messageKind}`)}
+            </span>
+          )}
+          {isSide && (
+            <span class="message-kind-label">
+              <LockIcon /> {t("sideWith", { address: props.chat.ticket.emailAddress })}
             </span>
           )}
           <span class="visually-hidden">{line.ours ? staffName(line) : writerName(props)}: </span>

@@ -18,6 +18,7 @@ export const OUTCOMES = [
   "OUTCOME_BLOCKED",
   "OUTCOME_ERASED",
   "OUTCOME_IMPORTED",
+  "OUTCOME_MOVED",
 ] as const satisfies readonly Outcome[];
 
 export function outcomeName(outcome: string | undefined): string | undefined {

@@ -17,26 +17,32 @@ import {
   LogInIcon,
   LogOutIcon,
   MailIcon,
+  MergeIcon,
   MessageSquareDotIcon,
   OctagonAlertIcon,
   PhoneIcon,
   RotateCcwIcon,
+  SendIcon,
+  SplitIcon,
   Trash2Icon,
   Undo2Icon,
+  UnlinkIcon,
   UserCheckIcon,
   UserMinusIcon,
+  UserPenIcon,
   UserPlusIcon,
   UsersIcon,
 } from "lucide-preact";
+import { isMessenger } from "../../channels/deliveries";
 import type { UngroupedCommand } from "../../navigation/commands";
 import { navigate, routeHref } from "../../navigation/router";
 import type { ChatProps } from "../../store/chat-props";
-import { sendDraft } from "../../store/drafting";
 import {
   assignConversation,
   reopenConversation,
   setFollowing,
 } from "../../store/conversation-updates";
+import { sendDraft } from "../../store/drafting";
 import { findOpenCall } from "../../voice-calls/open-call";
 import { t } from "../texts";
 import { markAsSpam, markAsUnread, resolveConversation } from "./conversation-changes";
@@ -59,6 +65,11 @@ const LOOKS = {
   unread: { Icon: MessageSquareDotIcon, keys: ["shift+u"] },
   follow: { Icon: BellIcon },
   unfollow: { Icon: BellOffIcon },
+  forward: { Icon: SendIcon },
+  merge: { Icon: MergeIcon },
+  unmerge: { Icon: UnlinkIcon },
+  split: { Icon: SplitIcon },
+  changeCustomer: { Icon: UserPenIcon },
   review: { Icon: ClipboardCheckIcon },
   copyLink: { Icon: LinkIcon },
   download: { Icon: DownloadIcon },
@@ -81,6 +92,7 @@ function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionNa
   if (chat.isInaccessible) return { pick: chat.needsPickToReply && chat.events.length === 0 };
   const { canManage, isAssignee, isResolved, role } = chat;
   const isFollowing = chat.ticket.followerIds.has(store.me.id);
+  const canLink = canManage && !chat.ticket.forwardedFromId;
   const isServed = chat.phase === "CONVERSATION_PHASE_ASSIGNED";
   return {
     resolve: canManage && !isResolved,
@@ -98,6 +110,11 @@ function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionNa
     priority: store.isSupervisor && !isResolved,
     follow: store.welcome?.sendsEmail && !isFollowing,
     unfollow: isFollowing,
+    forward: canLink && store.welcome?.sendsEmail,
+    merge: canLink,
+    unmerge: canLink && chat.ticket.mergedIds.length > 0,
+    split: canLink && !isMessenger(chat.channel),
+    changeCustomer: canLink && store.welcome?.sendsEmail,
     review: store.isSupervisor && store.views.unreadReviews !== undefined,
     copyLink: navigator.clipboard !== undefined,
     download: true,

@@ -3,6 +3,8 @@
 import { useState } from "preact/hooks";
 import { BlockDialog } from "../../account/block-visitor";
 import { FormDialog, PickerDialog } from "../../kit";
+import { ChangeCustomerDialog, ForwardDialog, SplitDialog } from "../../links/copy-dialogs";
+import { MergeDialog, UnmergeDialog } from "../../links/merge-dialogs";
 import { lazyComponent } from "../../navigation/lazy";
 import type { ChatDialogProps } from "../../store/chat-props";
 import { assignConversation, moveToQueue } from "../../store/conversation-updates";
@@ -27,6 +29,11 @@ const DIALOGS = {
   release: ReleaseDialog,
   move: QueueDialog,
   priority: PriorityDialog,
+  forward: ForwardDialog,
+  merge: MergeDialog,
+  unmerge: UnmergeDialog,
+  split: SplitDialog,
+  changeCustomer: ChangeCustomerDialog,
   download: DownloadTranscriptDialog,
   email: EmailTranscriptDialog,
   block: BlockDialog,

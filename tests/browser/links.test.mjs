@@ -1,0 +1,57 @@
+// An agent merges, splits and forwards conversations, and changes a customer.
+
+import { test } from "node:test";
+import { expectGoodPage } from "./support/browser.mjs";
+import { chooseAction, click } from "./support/user-actions.mjs";
+import { setUpWorkspaceFixture } from "./support/workspace-fixture.mjs";
+
+const fixture = setUpWorkspaceFixture("queues: [{ name: general, offer_timeout: 5m }]");
+
+const findInThread = (text) => fixture.agent.page.getByRole("log").getByText(text).first();
+
+async function openQuestion(name, text) {
+  const customer = { name, externalId: name, email: `${name}@customer.example` };
+  const form = { kind: "FIRST_MESSAGE_KIND_FORM", customer, text };
+  const { conversationId } = await fixture.frontdesk.callAs("supervisor", "CreateConversation", form);
+  await fixture.agent.page.goto(`${fixture.frontdesk.workspace}#/inbox/all/${conversationId}`);
+  await fixture.agent.page.locator(".conversation-row", { hasText: text }).waitFor();
+  await findInThread(text).waitFor();
+}
+
+async function submitDialog(name, fields) {
+  await chooseAction(fixture.agent, `${name}…`);
+  const dialog = fixture.agent.page.getByRole("dialog", { name });
+  for (const [label, text] of Object.entries(fields)) await dialog.getByLabel(label, { exact: true }).fill(text);
+  await expectGoodPage(fixture.agent, `links-${name.split(" ")[0].toLowerCase()}`);
+  await click(dialog, name);
+}
+
+test("the offered merge leaves one row and one thread, and Undo brings both back", async () => {
+  const { agent } = fixture;
+  await openQuestion("Ida", "The lid is broken");
+  await openQuestion("Ida", "The handle is loose");
+  const secondRow = agent.page.locator(".conversation-row", { hasText: "The handle is loose" });
+
+  await click(agent, "Merge");
+  await findInThread("The lid is broken").waitFor();
+  await secondRow.waitFor({ state: "detached" });
+
+  await click(agent, "Undo");
+  await findInThread("The lid is broken").waitFor({ state: "detached" });
+  await secondRow.waitFor();
+});
+
+test("a forward shows in the thread, and a split and a new customer open their conversations", async () => {
+  await openQuestion("Ben", "The kettle leaks");
+
+  await submitDialog("Forward", { To: "orders@supplier.example", Message: "Can you replace it?" });
+  await findInThread("Side conversation with orders@supplier.example").waitFor();
+  await expectGoodPage(fixture.agent, "links-side-conversation");
+
+  await submitDialog("Split", {});
+  await findInThread("Split from the conversation").waitFor();
+
+  await submitDialog("Change the customer", { "Email address": "cy@customer.example", Name: "Cy" });
+  await findInThread("Copied from another customer").waitFor();
+  await findInThread("The kettle leaks").waitFor();
+});
