@@ -56,6 +56,7 @@ def add_to_sample_week(server, token):
 
     post("blocks", conversationId=asyncio.run(start_chat(server)), reason="Spam", duration="86400s")
     post("identitySecrets")
+    post("profile/cannedReplies/sample:set", name="hello", text="Hello {first_name}")
     post("views", name="Sales", query={"queue": "sales"}, shared=True)
     post("models/chat", url="http://127.0.0.1:9/v1", model="sample", apiKey="sample")
     sms = {"account_sid": "AC1", "auth_token": "sample", "phone_number": "+15551234567"}

@@ -7,7 +7,7 @@ use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{new_message, new_uuid};
 use serde_json::{Value, json};
 
-async fn sign_in_agent(server: &TestServer, number: usize) -> (TestCaller, String) {
+pub(crate) async fn sign_in_agent(server: &TestServer, number: usize) -> (TestCaller, String) {
     let token = server.sign_in(&server.agent_account(number)).await;
     (server.caller(&token.token), token.subject.expect("the token names nobody").id)
 }
@@ -19,7 +19,12 @@ pub(crate) async fn submit_form(caller: &TestCaller, request_id: &str) -> Value 
     caller.call_json("CreateConversation", form).await["conversationId"].take()
 }
 
-async fn expect_rejection(caller: &TestCaller, method: &str, request: &Value, words: &str) {
+pub(crate) async fn expect_rejection(
+    caller: &TestCaller,
+    method: &str,
+    request: &Value,
+    words: &str,
+) {
     let answer = caller.call_over_http(method, request.clone()).await;
     let text = answer.body_text();
     assert!(answer.status.is_client_error() && text.contains(words), "{method}: {text}");

@@ -23,6 +23,7 @@ mod conversation_calls;
 mod conversation_guests;
 mod copilot;
 mod customers;
+mod daily_work;
 mod file_transfers;
 mod files_and_pages;
 mod follow_ups;

@@ -1,5 +1,6 @@
 //! Tests the search, the customers, and what an agent may read of other people's conversations.
 
+use crate::conversation_calls::submit_form;
 use crate::customers::{connect_visitor, create_secret, customer_jwt};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
@@ -185,4 +186,18 @@ async fn lost_index_is_rebuilt_without_erased_chats() {
     server.run_ctl(&["rebuild"]);
     expect_found(&searcher, json!({ "pageSize": 1 }), &[kept]).await;
     assert_eq!(hit_ids(&server.run_ctl_json(&["conversations", "--state", "any"])), [kept]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn corrected_name_finds_the_customers_conversations() {
+    let server = TestServer::start().await;
+    let sam = server.supervisor().await;
+    let id = submit_form(&sam, "").await;
+    let thread = sam.call_json("GetConversation", json!({ "conversationId": id })).await;
+    let customer = &thread["conversation"]["visitor"]["id"];
+
+    sam.call_json("UpdateCustomer", json!({ "customerId": customer, "name": "Ida Müller" })).await;
+
+    expect_found(&sam, json!({ "text": "Mueller" }), &[id.as_str().expect("no id")]).await;
+    expect_found(&sam, json!({ "text": "Mueller", "tag": "other" }), &[]).await;
 }

@@ -211,6 +211,7 @@ fn list_incidents(rng: &mut SmallRng) -> Vec<Scene> {
         Scene::Vanish(choose(rng, &INBOX_CHANNELS)),
         Scene::CrossResolve(choose(rng, &INBOX_CHANNELS)),
         Scene::Undo(choose(rng, &INBOX_CHANNELS)),
+        Scene::MistakeForSpam(choose(rng, &INBOX_CHANNELS)),
     ];
 
     incidents.extend(outages.map(Scene::Break));

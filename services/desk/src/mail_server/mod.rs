@@ -113,7 +113,10 @@ async fn restore_kept_out_email(
     let conversation_id = match receipt {
         EmailReceipt::Started(id) | EmailReceipt::Continued(id) => id.to_string(),
         EmailReceipt::Rejected(reason) => return Err(ApiError::InvalidState(reason).into()),
-        EmailReceipt::Duplicate | EmailReceipt::Bounce | EmailReceipt::Robot => String::new(),
+        EmailReceipt::Duplicate
+        | EmailReceipt::Bounce
+        | EmailReceipt::Robot
+        | EmailReceipt::Spam => String::new(),
     };
 
     store.remove_kept_out_email(site, &request.id).await?;

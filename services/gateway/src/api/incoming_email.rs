@@ -59,7 +59,10 @@ pub(crate) async fn serve_incoming_email(
         EmailReceipt::Started(id) | EmailReceipt::Continued(id) => {
             json!({ "outcome": outcome, "conversationId": id })
         }
-        EmailReceipt::Duplicate | EmailReceipt::Bounce | EmailReceipt::Robot => {
+        EmailReceipt::Duplicate
+        | EmailReceipt::Bounce
+        | EmailReceipt::Robot
+        | EmailReceipt::Spam => {
             json!({ "outcome": outcome })
         }
         EmailReceipt::Rejected(reason) => {

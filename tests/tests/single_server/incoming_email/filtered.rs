@@ -3,7 +3,9 @@
 use super::over_http::EmailPoster;
 use super::{ADA, Supervisor, compose_email};
 use crate::is_in_data_folder;
-use frontdesk_proto::v1::{ListKeptOutEmailsRequest, RestoreKeptOutEmailRequest, SenderCheck};
+use frontdesk_proto::v1::{
+    ListKeptOutEmailsRequest, MarkSpamRequest, Outcome, RestoreKeptOutEmailRequest, SenderCheck,
+};
 use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 
@@ -69,4 +71,20 @@ async fn restored_email_finds_its_thread_and_gains_no_trust() {
     let anonymous = restore_newest_email(&supervisor.caller).await;
     assert_eq!(supervisor.read_lines(&anonymous).await, ["Call me"]);
     assert!(supervisor.list_kept_out().await.is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn spam_in_a_customers_name_never_stops_that_customer() {
+    let server = TestServer::start().await;
+    let poster = EmailPoster::new(&server);
+    let supervisor = Supervisor::sign_in(&server).await;
+    let staff = server.supervisor().await;
+    poster.expect_outcome("spam", &compose_email(ADA, "1@x", "X-Spam-Flag: YES\n", "Casino")).await;
+    assert_eq!(supervisor.list_kept_out().await, ["spam"]);
+    let conversation_id = restore_newest_email(&staff).await;
+
+    let marked = staff.call(MarkSpamRequest { conversation_id, seen_seq: 0 }).await;
+
+    assert_eq!(marked.outcome(), Outcome::Spam);
+    poster.expect_outcome("started", &compose_email(ADA, "2@x", "", "Where is my parcel?")).await;
 }

@@ -71,6 +71,8 @@ pub(crate) enum Scene {
     /// A message arrives between an agent's reply and resolve.
     CrossResolve(Channel),
     Undo(Channel),
+    /// An agent marks a question as spam, brings it back, and leaves it unread with an edited note.
+    MistakeForSpam(Channel),
     UndoSend,
     SendLater,
     /// The customer writes while a reply is scheduled.
@@ -134,6 +136,7 @@ impl Week {
             Scene::UndoSend => self.undo_send().await?,
             Scene::SendLater => self.send_later().await?,
             Scene::OvertakeReply(channel) => self.overtake_reply(channel).await?,
+            Scene::MistakeForSpam(channel) => self.mistake_for_spam(channel).await?,
             Scene::Holiday => self.holiday_since = Some(now()),
             Scene::Break(outage) => self.work_during(outage).await?,
             Scene::Bounce => self.bounce().await?,
@@ -249,6 +252,26 @@ impl Week {
         self.ask(screen.customer, "And please change my address", false).await;
         self.wait(rand::random_range(0..3)).await;
         self.resolve(&screen).await;
+        Some(())
+    }
+
+    async fn mistake_for_spam(&mut self, channel: Channel) -> Option<()> {
+        let screen = self.open_new_question(channel).await?;
+        self.act(&screen, ":markSpam", json!({ "seenSeq": screen.seen_seq })).await.ok()?;
+        // The rules on resolve would have fired by then.
+        self.wait(15).await;
+        self.act(&screen, ":reopen", json!({})).await.ok()?;
+
+        let note = self.act(&screen, "/notes", json!({ "text": "Spam?" })).await.ok()?;
+        let edit = format!("PATCH /v1/conversations/{}/notes/{}", screen.id, note["seq"]);
+        let edited = self.api.try_call(&screen.agent, &edit, json!({ "text": "No spam" })).await;
+        edited.expect("cannot edit the note");
+        self.act(&screen, ":markUnread", json!({})).await.ok()?;
+
+        self.read_threads().await;
+        if self.threads[&screen.id].count(SURVEY) > 0 {
+            self.fail_screen(&screen, "P12: spam has got a survey");
+        }
         Some(())
     }
 

@@ -22,7 +22,6 @@ use std::sync::Arc;
 
 pub(super) const NO_SENDER: &str = "the mail needs a valid From address in ASCII";
 pub(super) const BLOCKED: &str = "the sender is blocked";
-pub(super) const SPAM: &str = "the mail server has flagged it as spam";
 const MAX_LISTED_TEXT_BYTES: usize = 8 * 1024;
 
 /// `None` if the mail is a message, or will arrive again without anybody's help.
@@ -40,11 +39,11 @@ fn kept_out_reason(
         (EmailReceipt::Rejected(words), _) => match words.as_str() {
             NO_SENDER => "no_sender",
             BLOCKED => "blocked",
-            SPAM => "spam",
             _ => "rejected",
         },
         (_, EmailAuthor::MailServer) => "bounce",
         (_, EmailAuthor::AutomaticReply) => "automatic_reply",
+        (EmailReceipt::Spam, _) => "spam",
         (EmailReceipt::Robot, _) => "own_email",
         _ => return None,
     })

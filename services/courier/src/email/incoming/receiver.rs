@@ -5,7 +5,7 @@
 
 use super::automatic_email::{EmailAuthor, is_flagged_as_spam};
 use super::correspondents::is_own_address;
-use super::kept_out::{BLOCKED, NO_SENDER, SPAM};
+use super::kept_out::{BLOCKED, NO_SENDER};
 use super::parsed_email::{ParsedEmail, parse_email};
 use super::store::IncomingEmailRecord;
 use super::thread_search::FoundThread;
@@ -240,7 +240,7 @@ impl EmailReceiver {
         }
         // A reply to our own email is wanted, whatever the filter has guessed.
         if answered.is_none() && is_flagged_as_spam(&email.headers) {
-            return Ok(rejection(SPAM));
+            return Ok(EmailReceipt::Spam);
         }
         self.receive_from_sender(site, email, threads, file_need).await
     }

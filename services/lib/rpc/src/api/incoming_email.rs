@@ -84,6 +84,8 @@ pub enum EmailReceipt {
     Bounce,
     /// An automatic reply, a report of a mail server, or our own mail. It became no message.
     Robot,
+    /// The mail server has flagged it. It must not bounce, because its sender may be forged.
+    Spam,
     /// The reason is for the sender, and reveals nothing about a conversation.
     Rejected(String),
 }

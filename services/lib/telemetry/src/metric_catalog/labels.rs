@@ -20,7 +20,7 @@ declare_labels! {
         "token_expired", "protocol", "too_large", "no_hello", "signed_out",
     ];
     INCOMING_EMAIL_OUTCOME: "outcome" =
-        &["started", "continued", "duplicate", "bounce", "robot", "rejected", "postponed"];
+        &["started", "continued", "duplicate", "bounce", "robot", "spam", "rejected", "postponed"];
     ERASED_KIND: "kind" = &["conversations", "attachments", "unsent_attachments"];
     GATEWAY_SIGN_IN_OUTCOME: "outcome" = &["ok", "rejected", "limited"];
     DESK_SIGN_IN_OUTCOME: "outcome" = &["ok", "rejected", "overloaded", "throttled"];

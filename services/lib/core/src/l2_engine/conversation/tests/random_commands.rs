@@ -46,6 +46,7 @@ fn any_command() -> impl Strategy<Value = Command> {
         1 => any::<bool>().prop_map(|typing| Command::Typing { typing, text: None }),
         2 => Just(Command::RESOLVE),
         2 => Just(Command::Reopen),
+        1 => prop_oneof![Just(Command::MarkSpam { seen_seq: None }), Just(Command::MarkUnread)],
         1 => (0..7u8, "[a-z]{0,2}")
             .prop_map(|(score, c)| Command::Rate { score, comment: Arc::from(c) }),
         4 => (any_transfer_target(), any::<bool>()).prop_map(|(to, warm)| if warm { warm_transfer_command(to) } else { transfer_command(to) }),

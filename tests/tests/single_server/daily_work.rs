@@ -1,0 +1,97 @@
+//! Tests notes, files of first messages, renamed tags and own canned replies.
+
+use crate::conversation_calls::{expect_rejection, sign_in_agent, submit_form};
+use frontdesk_tests::caller::TestCaller;
+use frontdesk_tests::server::TestServer;
+use serde_json::{Value, json};
+
+async fn upload_text_file(caller: &TestCaller, conversation: &str) -> String {
+    let file: Value = caller.upload_file(conversation, "margin.txt", b"42").await.parse_json_body();
+    file["id"].as_str().expect("the upload has failed").to_owned()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_its_author_edits_a_note_and_removal_takes_edits_and_files() {
+    let server = TestServer::start().await;
+    let sam = server.supervisor().await;
+    let (alex, _) = sign_in_agent(&server, 0).await;
+    let id = submit_form(&alex, "").await;
+    let it = json!({ "conversationId": id });
+    let file = upload_text_file(&alex, id.as_str().expect("no id")).await;
+    let note = json!({ "conversationId": id, "attachmentIds": [file] });
+    let seq = alex.call_json("CreateNote", note).await["seq"].to_string();
+
+    let edit = json!({ "conversationId": id, "seq": seq, "text": "Card 4242424242424242" });
+    expect_rejection(&sam, "UpdateNote", &edit, "NOT_FOUND").await;
+    alex.call_json("UpdateNote", edit).await;
+
+    let thread = alex.call_json("GetConversation", it.clone()).await;
+    assert!(thread.to_string().contains("Card XXXXXXXXXXXX4242"));
+    for with_notes in [false, true] {
+        let customer = &thread["conversation"]["visitor"]["id"];
+        let request = json!({ "customerId": customer, "includeNotes": with_notes });
+        let export = sam.call_over_http("ExportCustomer", request).await.expect_ok().body_text();
+        assert_eq!(export.contains("margin.txt"), with_notes);
+    }
+
+    sam.call_json("RemoveMessage", json!({ "conversationId": id, "seq": seq })).await;
+    assert!(!alex.call_json("ListEvents", it).await.to_string().contains("Card X"));
+    assert_eq!(alex.download_file(&file).await.status, 404);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn first_message_takes_only_its_authors_unsent_files() {
+    let server = TestServer::start().await;
+    let sam = server.supervisor().await;
+    let (alex, _) = sign_in_agent(&server, 0).await;
+    let file = upload_text_file(&alex, "new").await;
+    let customer = json!({ "externalId": "ada" });
+    let kind = "FIRST_MESSAGE_KIND_WIDGET";
+    let first =
+        json!({ "kind": kind, "customer": customer, "text": "Hi", "attachmentIds": [file] });
+
+    expect_rejection(&sam, "CreateConversation", &first, "NOT_FOUND").await;
+    let id = alex.call_json("CreateConversation", first.clone()).await["conversationId"].take();
+
+    let events = alex.call_json("ListEvents", json!({ "conversationId": id })).await;
+    assert!(events.to_string().contains(&file));
+    assert_eq!(sam.download_file(&file).await.body_text(), "42");
+    expect_rejection(&alex, "CreateConversation", &first, "NOT_FOUND").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn merged_tag_changes_in_conversations_and_views() {
+    let server = TestServer::start().await;
+    let sam = server.supervisor().await;
+    let open = submit_form(&sam, "").await;
+    let resolved = submit_form(&sam, "").await;
+    sam.call_json("ResolveConversation", json!({ "conversationId": resolved })).await;
+    for (id, tags) in [(open, json!(["refnd", "refund"])), (resolved, json!(["refnd"]))] {
+        sam.call_json("UpdateConversation", json!({ "conversationId": id, "addTags": tags })).await;
+    }
+    let misspelt = json!({ "tags": ["refnd"] });
+    sam.call_json("CreateView", json!({ "name": "Money", "query": misspelt })).await;
+    sam.wait_for_list(misspelt, 2).await;
+
+    let answer = sam.call_json("RenameTag", json!({ "tag": "refnd", "newTag": "refund" })).await;
+
+    assert_eq!(answer, json!({ "changedCount": 2 }));
+    let merged = sam.wait_for_list(json!({ "tags": ["refund"] }), 2).await;
+    assert!(merged.conversations.iter().all(|state| state.tags == ["refund"]));
+    assert!(sam.call_json("ListViews", json!({})).await.to_string().contains("refund"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn canned_reply_belongs_to_its_author() {
+    let server = TestServer::start().await;
+    let sam = server.supervisor().await;
+    let (alex, _) = sign_in_agent(&server, 0).await;
+    let reply = json!({ "replyId": "a", "name": "hi", "text": "Hi {first_name}" });
+
+    alex.call_json("SetOwnCannedReply", json!({ "replyId": "a", "name": "h", "text": "H" })).await;
+    alex.call_json("SetOwnCannedReply", reply.clone()).await;
+    sam.call_json("DeleteOwnCannedReply", json!({ "replyId": "a" })).await;
+
+    assert_eq!(alex.call_json("ListOwnCannedReplies", json!({})).await["replies"], json!([reply]));
+    assert_eq!(sam.call_json("ListOwnCannedReplies", json!({})).await, json!({}));
+}
