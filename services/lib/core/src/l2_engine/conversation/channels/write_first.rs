@@ -8,7 +8,7 @@ use crate::conversation::{
     AppliedCommand, Attachment, CommandError, CommandOutcome, Conversation, Event, EventBody,
     QueuedReason, StartRequest, WakesOn,
 };
-use crate::ids::{ConversationId, Seq};
+use crate::ids::ConversationId;
 use crate::principal::{Origin, Participant, ParticipantKind};
 use crate::rules::RuleEngine;
 use crate::tickets::ConversationReference;
@@ -39,13 +39,8 @@ impl StaffOpening {
     ) -> Result<(Conversation, AppliedCommand), CommandError> {
         let Self { author, start, .. } = self;
         let (visitor, mut bodies) = events_for_start(origin, start, reference, now)?;
-        let seq = Seq::ZERO.next();
-        let by = visitor.clone();
-        let body = bodies.remove(0);
-        let first =
-            Event { conversation: id, seq, previous_public_seq: Seq::ZERO, at: now, by, body };
-        let mut state = Conversation::from_started_event(&first).ok_or(CommandError::NotFound)?;
-        let mut events = vec![first];
+        let (mut state, mut events) =
+            Conversation::begin_journal(id, &visitor, bodies.remove(0), now)?;
 
         let assignee = Some(author.clone()).filter(|author| author.kind != ParticipantKind::Bot);
         let subject = start.attributes.get(SUBJECT_ATTRIBUTE).map_or("", |subject| subject);

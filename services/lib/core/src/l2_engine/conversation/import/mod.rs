@@ -103,18 +103,14 @@ impl ConversationHistory {
     ) -> Result<(Conversation, AppliedCommand), CommandError> {
         let (at, end) = self.check_times(now)?;
         let (visitor, mut opening) = events_for_start(origin, &self.start, reference, at)?;
-        let seq = Seq::ZERO.next();
-        let by = visitor.clone();
-        let body = opening.remove(0);
-        let first = Event { conversation: id, seq, previous_public_seq: Seq::ZERO, at, by, body };
-        let mut state = Conversation::from_started_event(&first).ok_or(CommandError::NotFound)?;
+        let (mut state, mut events) =
+            Conversation::begin_journal(id, &visitor, opening.remove(0), at)?;
         let tags = state.events_for_tags(self.tags.clone())?.pop();
         let rating = match &self.rating {
             Some((score, comment)) => state.event_for_rating(*score, comment)?,
             None => None,
         };
 
-        let mut events = vec![first];
         let system = Participant::system_participant();
         let mut add = |by: &Participant, at, body: Option<EventBody>| {
             events.extend(body.map(|body| state.create_and_apply_event(by.clone(), body, at)));
