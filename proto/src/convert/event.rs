@@ -442,6 +442,10 @@ pub(super) fn attachment_to_proto(a: &Attachment) -> v1::Attachment {
     }
 }
 
+fn attachments_from_proto(all: Vec<v1::Attachment>) -> Result<Vec<Attachment>, ConvertError> {
+    all.into_iter().map(attachment_from_proto).collect()
+}
+
 pub(super) fn attachment_from_proto(a: v1::Attachment) -> Result<Attachment, ConvertError> {
     Ok(Attachment {
         id: parse_field(&a.id, "attachment.id")?,

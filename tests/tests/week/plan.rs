@@ -74,7 +74,8 @@ impl WeekPlan {
         }
 
         let [morning, work, evening @ ..] = last_day(FIRST_DAY + 7 * DAY);
-        steps.extend([morning, work]);
+        let mistake = Step::Play(Scene::MistakeForSpam(choose(&mut rng, &INBOX_CHANNELS)));
+        steps.extend([morning, mistake, work]);
         steps.extend(schedule_replies_and_crash(&mut rng));
         steps.extend(evening);
         Self { seed, settings, steps, bug: None }
@@ -211,7 +212,6 @@ fn list_incidents(rng: &mut SmallRng) -> Vec<Scene> {
         Scene::Vanish(choose(rng, &INBOX_CHANNELS)),
         Scene::CrossResolve(choose(rng, &INBOX_CHANNELS)),
         Scene::Undo(choose(rng, &INBOX_CHANNELS)),
-        Scene::MistakeForSpam(choose(rng, &INBOX_CHANNELS)),
     ];
 
     incidents.extend(outages.map(Scene::Break));
