@@ -14,12 +14,14 @@ from fake_platform import SECRET_MARK, Incoming, Request, next_number, send_requ
 PICTURE = b64decode(
     "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGNgAAAAAgABSK+kcQAAAABJRU5ErkJggg=="
 )
-MAX_FILE_BYTES = 200_000
+MAX_UPLOAD_BYTES = 200_000
+MAX_FILE_BYTES = 300_000
 # The binary would read other variables named FRONTDESK_… as settings.
 ENVIRONMENT = {name: text for name, text in os.environ.items() if "FRONTDESK_" not in name} | {
     "FRONTDESK_GATEWAY__UNLIMITED_NETWORKS": '["127.0.0.1"]',
     "FRONTDESK_DESK__PASSWORD_COST__MEMORY_KIB": "64",
-    "FRONTDESK_GATEWAY__ATTACHMENT_MAX_BYTES": str(MAX_FILE_BYTES),
+    "FRONTDESK_GATEWAY__ATTACHMENT_MAX_BYTES": str(MAX_UPLOAD_BYTES),
+    "FRONTDESK_COURIER__CHANNEL_FILE_MAX_BYTES": str(MAX_FILE_BYTES),
     "FRONTDESK_COURIER__WEBHOOK_ALLOWED_NETWORKS": '["127.0.0.1"]',
     # Requests arrive at another address, as they do behind a proxy.
     "FRONTDESK_COURIER__PUBLIC_URL": "https://desk.shop.example",

@@ -126,3 +126,15 @@ def test_instagram_works_with_a_token_that_is_too_young_to_renew(connect, monkey
     monkeypatch.setattr(Instagram, "token_seconds", None)
     customer = connect(Instagram).new_customer()
     customer.wait_for_delivery(customer.reply("Hello"), "sent")
+
+
+def test_message_keeps_its_ad_and_its_quotation(connect):
+    customer = connect(Messenger).new_customer()
+    ad = {"ad_id": "7", "ads_context_data": {"ad_title": "Sale"}}
+
+    notify(customer, message={"mid": "m_ad", "text": "How much?", "referral": ad})
+    notify(customer, message={"mid": "m_again", "text": "Well?", "reply_to": {"mid": "m_ad"}})
+
+    first, second = [event for event in customer.events() if "message" in event][-2:]
+    assert first["message"]["origin"]["data"]["referral_title"] == "Sale"
+    assert second["message"]["origin"]["data"]["quoted_seq"] == str(first["seq"])

@@ -83,3 +83,12 @@ def test_polling_accepts_lower_ids_after_a_silence(connect):
     wait_until(lambda: not platform.updates and not list_calls(platform, "Updates")[-1]["offset"])
     platform.build_update(update_id=1, message=build_message(customer.sender, text="A week later"))
     customer.wait_for_text("A week later")
+
+
+def test_quotation_names_the_customers_own_message(customer):
+    greeting = next(event for event in customer.events() if "message" in event)
+    quoted = build_message(customer.sender, customer.greeting.number)
+
+    send_update(customer, text="This one", reply_to_message=quoted)
+
+    assert customer.find_message("This one")["origin"]["data"]["quoted_seq"] == str(greeting["seq"])

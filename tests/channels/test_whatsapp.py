@@ -3,8 +3,8 @@
 import time
 
 import pytest
-from fake_platform import REJECTION_TEXT
-from harness import wait_until
+from fake_platform import REJECTION_TEXT, File
+from harness import MAX_UPLOAD_BYTES, wait_until
 from platforms.meta import DAY
 from platforms.whatsapp import WhatsApp, build_change, build_event
 from pywa.types.templates import BodyText
@@ -149,3 +149,49 @@ def test_template_is_sent_outside_the_window(connect, frontdesk):
     numbered, named = [sent.raw["template"]["components"] for sent in customer.wait_for_sent(2)]
     assert numbered == [BodyText.params("your sofa", "Ada").to_dict()]
     assert named == [BodyText.params(order="A7").to_dict()]
+
+
+def test_quotations_reactions_products_and_ads_keep_their_reference(connect):
+    def write(kind="text", content=None, **fields):
+        event = build_event(customer.sender, kind, content or {"body": "This one"})
+        notify(customer, messages=[event | fields])
+        return customer.messages()[-1]["origin"]["data"]
+
+    customer = connect(WhatsApp).new_customer()
+    customer.wait_for_delivery(seq := customer.reply("Red?"), "sent")
+    customer.wait_for_delivery(customer.reply("Or blue?"), "sent")
+    red = f"wamid.{customer.sent()[0].number}"
+
+    assert write(context={"id": red})["quoted_seq"] == str(seq)
+    assert write("reaction", {"message_id": red, "emoji": "👍"})["quoted_seq"] == str(seq)
+    assert write(context={"id": "wamid.unknown"})["quoted_seq"] == "0"
+    product = write(context={"id": "1", "referred_product": {"product_retailer_id": "A7"}})
+    assert (product["referral"], product["referral_id"]) == ("product", "A7")
+    assert write(referral={"source_type": "ad", "headline": "Sale"})["referral_title"] == "Sale"
+
+
+def test_video_has_its_type_and_may_be_larger_than_an_upload(connect):
+    customer = connect(WhatsApp).new_customer()
+    video = customer.platform.add_file(File(b"\0\0\0\x18ftypmp42" + bytes(MAX_UPLOAD_BYTES)))
+
+    notify(customer, messages=[build_event(customer.sender, "video", {"id": video.id})])
+
+    assert customer.wait_for_files()[0]["mediaType"] == "video/mp4"
+
+
+def test_check_tells_why_a_number_does_not_work_and_keeps_the_callback(connect):
+    def check_with_error(code):
+        errors = [{"error_code": code, "error_description": REJECTION_TEXT}]
+        channel.platform.blocked_entities = [{"can_send_message": "BLOCKED", "errors": errors}]
+        return channel.test()
+
+    channel = connect(WhatsApp)
+    channel.platform.subscriptions[0]["override_callback_uri"] = "https://other.example"
+    assert "another callback" in str(channel.test())
+    assert "override_callback_uri" in channel.platform.subscriptions[0]
+
+    unpaid = check_with_error(141006)
+    assert REJECTION_TEXT in str(unpaid) and not unpaid.get("error")
+    assert REJECTION_TEXT in check_with_error(141014)["error"]
+    channel.platform.number_status = "PENDING"
+    assert "/register" in channel.test()["error"]

@@ -325,6 +325,7 @@ ALL_SETTINGS = {
         "smtp_ca_file": "/tls/email/ca.crt",
         "imap_ca_file": "/tls/email/ca.crt",
         "smtp_connections": 4,
+        "channel_file_max_bytes": 500_000,
         "imap_poll_secs": 10,
         "email_oauth": {"token_endpoint": "https://login.example/token", "client_id": "desk", "scope": "email"},
         "trust_authentication_results": True,

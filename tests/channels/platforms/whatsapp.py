@@ -31,6 +31,9 @@ class WhatsApp(Meta):
     kind = "whatsapp"
     max_text = 4096
     templates = ()
+    subscriptions = ()
+    blocked_entities = ()
+    number_status = "CONNECTED"
 
     def error_codes(self):
         return {
@@ -87,7 +90,10 @@ class WhatsApp(Meta):
                 assert form["messaging_product"] == "whatsapp"
                 assert form["type"] == form["file"].media_type
                 return Response({"id": self.add_file(form["file"]).id})
+            case "GET", "2000", "subscribed_apps":
+                return Response({"data": self.subscriptions})
             case "POST", "2000", "subscribed_apps":
+                self.subscriptions = [{"whatsapp_business_api_data": {"id": "3000"}}]
                 return Response({"success": True})
             case "GET", "2000", "message_templates":
                 index = int(request.query.get("after", 0))
@@ -95,7 +101,9 @@ class WhatsApp(Meta):
                 paging = {"cursors": {"after": str(index + 1)}, "next": self.url} if page else {}
                 return Response({"data": page, "paging": paging})
             case "GET", "1000":
-                return Response({"verified_name": "Shop", "display_phone_number": "+1 555 0100"})
+                names = {"verified_name": "Shop", "display_phone_number": "+1 555 0100"}
+                health = {"entities": [{"entity_type": "APP", "id": "3000"}, *self.blocked_entities]}
+                return Response(names | {"status": self.number_status, "health_status": health})
             case "GET", file_id:
                 return Response({"url": self.files[file_id].url})
         raise AssertionError("unknown call")

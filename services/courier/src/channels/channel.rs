@@ -194,7 +194,7 @@ impl Channel {
         let setup = self.setup();
         let adapter = self.adapter;
         let client = self.client.clone();
-        let max_file_bytes = self.context.settings.attachment_max_bytes;
+        let max_file_bytes = self.context.settings.channel_file_max_bytes;
         let mut platform =
             Platform { setup, token: String::new(), adapter, client, max_file_bytes };
         let attempts = async {

@@ -73,7 +73,15 @@ impl Channel {
     ) -> Downloads {
         let site = &*self.site;
         let budgets = &*self.context.budgets;
-        let intake = FileIntake { site, visitor, conversation, budgets, need: FileNeed::Required };
+        let max_bytes = self.context.settings.channel_file_max_bytes;
+        let intake = FileIntake {
+            site,
+            visitor,
+            conversation,
+            budgets,
+            max_bytes,
+            need: FileNeed::Required,
+        };
         let mut downloads = Downloads::default();
         if let Some(surplus) = files.get(MAX_ATTACHMENTS) {
             downloads.reject_file(&surplus.name, "a message has at most 10 files");
@@ -100,7 +108,7 @@ impl Channel {
     }
 
     async fn fetch_file(&self, file: &IncomingFile) -> PlatformResult<NewFile> {
-        if file.size > self.context.settings.attachment_max_bytes as u64 {
+        if file.size > self.context.settings.channel_file_max_bytes as u64 {
             return Err(PlatformError::Never(FILE_TOO_LARGE.into()));
         } else if file.reference.len() + file.name.len() > MAX_REFERENCE_BYTES {
             return Err(PlatformError::Never("the address is too long".into()));

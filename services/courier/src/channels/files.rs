@@ -80,6 +80,8 @@ pub(crate) struct FileIntake<'a> {
     pub(crate) visitor: VisitorId,
     pub(crate) conversation: ConversationId,
     pub(crate) budgets: &'a CourierBudgets,
+    /// Of one file.
+    pub(crate) max_bytes: usize,
     pub(crate) need: FileNeed,
 }
 
@@ -89,14 +91,14 @@ impl FileIntake<'_> {
         context: &CourierContext,
         files: &[NewFile],
     ) -> Result<StoredFiles, ApiError> {
-        let Self { site, visitor, conversation, budgets, need } = *self;
+        let Self { site, visitor, conversation, budgets, max_bytes, need } = *self;
         let requester = Requester::of_email(site.id.clone())
             .with_person(visitor.as_uuid())
             .with_conversation(conversation);
         let mut stored = StoredFiles::default();
         for file in files {
             // The bytes are counted once they are stored, so a failing store uses up no budget.
-            let is_accepted = file.content.len() <= context.settings.attachment_max_bytes
+            let is_accepted = file.content.len() <= max_bytes
                 && site.privacy.accepts_file_name(&file.name)
                 && budgets.spend_budget(Resource::UploadBytes, &requester, 0).is_ok();
             if !is_accepted {

@@ -6,10 +6,10 @@ use super::conversations::{
     Arrival, CALL_DEADLINE, hash_fields, hashed_message_id, record_activity, visitor_origin,
 };
 use super::store::SenderThread;
-use super::{ChannelItem, IncomingMessage};
+use super::{ChannelItem, IncomingMessage, Referral};
 use crate::store::store_error_to_api_error;
 use frontdesk_core::addresses::CustomerAddress;
-use frontdesk_core::channels::{ALIAS_ACTIVITY, CHANNEL_PATIENCE};
+use frontdesk_core::channels::{ALIAS_ACTIVITY, CHANNEL_PATIENCE, ChannelHistory};
 use frontdesk_core::conversation::{
     Activity, BUTTON_KEY, Command, ContactDetails, ConversationPhase, ConversationSummary,
     MAX_EMAIL_BYTES, MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MessageOrigin, ReceivedMessage,
@@ -23,6 +23,7 @@ use frontdesk_core::messages::escape_markdown;
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_rpc::{ApiError, with_deadline};
 use frontdesk_telemetry::metric_catalog;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 use uuid::Uuid;
@@ -31,6 +32,7 @@ use uuid::Uuid;
 pub(super) const PLATFORM_TIME: Duration = Duration::from_secs(2);
 const ECHO_FILE_TIME: Duration = Duration::from_secs(10);
 const MAX_ID_BYTES: usize = 500;
+const MAX_REFERRAL_CHARS: usize = 500;
 
 pub(super) fn count_item(outcome: &'static str) {
     metric_catalog::COURIER_CHANNEL_ITEMS.with_labels([outcome]).increment(1);
@@ -46,6 +48,31 @@ fn check_id(id: &str, max_bytes: usize) -> Result<(), ApiError> {
     is_valid
         .then_some(())
         .ok_or_else(|| ApiError::InvalidArgument("an id is empty or too long".into()))
+}
+
+fn describe_referral(referral: &Referral) -> Vec<(Arc<str>, Arc<str>)> {
+    let facts = [
+        ("referral", <&str>::from(referral.kind)),
+        ("referral_id", referral.id.as_str()),
+        ("referral_title", referral.title.as_str()),
+        ("referral_url", referral.url.as_str()),
+    ];
+    let known = facts.into_iter().filter(|(_, value)| !value.is_empty());
+    known.map(|(key, value)| (key.into(), clean_line(value, MAX_REFERRAL_CHARS).into())).collect()
+}
+
+/// A quotation stores no words, so that they go when their message is removed.
+fn find_quoted_seq(history: &ChannelHistory, id: &str) -> Option<Seq> {
+    let sent = history.delivery_records(Seq::ZERO).into_iter().find(|part| part.external_id == id);
+    // Telegram's ids have their date after a colon.
+    let received = history.received_messages().find(|(_, origin)| {
+        let own = &*origin.external_id;
+        own == id || own.rsplit_once(':').is_some_and(|(start, _)| start == id)
+    });
+    let echo = history.find_event(&hashed_message_id("echo", &[id.as_bytes()]));
+
+    let event = echo.or(received.map(|(event, _)| event));
+    sent.map(|part| part.seq).or(event.map(|event| event.seq))
 }
 
 impl Channel {
@@ -210,6 +237,10 @@ impl Channel {
                 origin.data.insert(BUTTON_KEY.into(), pressed);
                 message.text = button.label;
             }
+        } else if !message.quoted_id.is_empty() {
+            let history = self.read_latest_history(thread.conversation).await?;
+            let seq = find_quoted_seq(&history, &message.quoted_id).unwrap_or(Seq::ZERO);
+            origin.data.insert("quoted_seq".into(), seq.to_string().into());
         }
 
         let name =
@@ -265,6 +296,7 @@ impl Channel {
                 .into_iter()
                 .chain(window.map(|time| (WINDOW_KEY.into(), time.get().to_string().into())))
                 .chain([("kind".into(), self.config.kind.as_str().into())])
+                .chain(message.referral.as_deref().into_iter().flat_map(describe_referral))
                 .collect(),
         }
     }

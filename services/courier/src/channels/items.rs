@@ -51,6 +51,29 @@ pub(crate) struct IncomingMessage {
     /// The `data` of the pressed button.
     pub(crate) button: String,
     pub(crate) files: Vec<IncomingFile>,
+    /// The platform's id of the message that this one quotes, or reacts to.
+    pub(crate) quoted_id: String,
+    pub(crate) referral: Option<Box<Referral>>,
+}
+
+/// The product or advertisement from which a customer writes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Referral {
+    pub(crate) kind: ReferralKind,
+    /// Each of these may be empty.
+    pub(crate) id: String,
+    pub(crate) title: String,
+    pub(crate) url: String,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr)]
+#[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
+pub(crate) enum ReferralKind {
+    Product,
+    Ad,
+    /// A post, or a link that opens the chat.
+    Link,
 }
 
 /// The text for a message of a kind that an adapter cannot read.

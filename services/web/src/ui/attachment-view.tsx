@@ -2,7 +2,7 @@
 // a token; pictures and recordings are then shown from memory.
 
 import type { Attachment } from "@frontdesk/client";
-import { DownloadIcon, FileIcon } from "lucide-preact";
+import { DownloadIcon, FileIcon, PlayIcon } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
 import { formatFileSize } from "./format";
 import { saveBlob } from "./save-blob";
@@ -27,7 +27,9 @@ export function AttachmentView(props: AttachmentViewProps) {
   const [failed, setFailed] = useState(false);
   const name = attachment.name || "file";
   const type = attachment.mediaType ?? "";
-  const isAudio = type.startsWith("audio/") && new Audio().canPlayType(type) !== "";
+  const kind = new Audio().canPlayType(type) ? type.split("/")[0] : undefined;
+  // A video is large, so it loads only on request.
+  const [isHeldBack, setHeldBack] = useState(kind === "video");
   const size = formatFileSize(attachment.size ?? 0, language);
   const download = () => {
     downloadFile(attachment.id)
@@ -36,11 +38,21 @@ export function AttachmentView(props: AttachmentViewProps) {
   };
   return (
     <div class="attachment">
-      {(isAudio || PICTURE_TYPES.has(type)) && (
+      {isHeldBack && (
+        <button
+          type="button"
+          class="attachment-play"
+          aria-label={name}
+          onClick={() => setHeldBack(false)}
+        >
+          <PlayIcon />
+        </button>
+      )}
+      {!isHeldBack && (kind || PICTURE_TYPES.has(type)) && (
         <AttachmentMedia
           id={attachment.id}
           name={name}
-          isAudio={isAudio}
+          kind={kind}
           downloadFile={downloadFile}
           onClick={enlargePicture ?? download}
         />
@@ -64,12 +76,13 @@ export function AttachmentView(props: AttachmentViewProps) {
 interface AttachmentMediaProps {
   id: string;
   name: string;
-  isAudio: boolean;
+  /** "audio" or "video". Undefined for a picture. */
+  kind: string | undefined;
   downloadFile(attachmentId: string): Promise<Blob>;
   onClick(url: string): void;
 }
 
-function AttachmentMedia({ id, name, isAudio, downloadFile, onClick }: AttachmentMediaProps) {
+function AttachmentMedia({ id, name, kind, downloadFile, onClick }: AttachmentMediaProps) {
   const [url, setUrl] = useState<string>();
   useEffect(() => {
     let objectUrl: string | undefined;
@@ -78,7 +91,7 @@ function AttachmentMedia({ id, name, isAudio, downloadFile, onClick }: Attachmen
       .then((blob) => {
         if (unmounted) return;
         objectUrl = URL.createObjectURL(blob);
-        if (isAudio) return setUrl(objectUrl);
+        if (kind) return setUrl(objectUrl);
         // A browser decodes no pixels of a picture that is not on the page.
         const probe = new Image();
         probe.onload = () => probe.width * probe.height <= MAX_SHOWN_PIXELS && setUrl(objectUrl);
@@ -92,7 +105,12 @@ function AttachmentMedia({ id, name, isAudio, downloadFile, onClick }: Attachmen
     };
   }, [id, downloadFile]);
   if (!url) return null;
-  if (isAudio)
+  if (kind === "video")
+    // biome-ignore lint/a11y/useMediaCaption: a customer's video has no captions
+    return (
+      <video controls autoPlay src={url} aria-label={name} onError={() => setUrl(undefined)} />
+    );
+  if (kind)
     // biome-ignore lint/a11y/useMediaCaption: a transcription stands below it, if the site makes them
     return <audio controls src={url} aria-label={name} onError={() => setUrl(undefined)} />;
   return (

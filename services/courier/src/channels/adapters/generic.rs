@@ -147,6 +147,7 @@ fn read_item(item: &Value) -> ChannelItem {
                 size: file["size"].as_u64().unwrap_or(0),
             }
         })),
+        ..IncomingMessage::default()
     };
     match field("type").as_str() {
         "message" => ChannelItem::Message(message(field("text"))),

@@ -2,8 +2,8 @@
 
 use super::json::{first_text, join_texts, json_list};
 use crate::channels::{
-    ChannelItem, IncomingFile, IncomingMessage, ReceiptState, ReceiptTarget, json_text,
-    unsupported_text,
+    ChannelItem, IncomingFile, IncomingMessage, ReceiptState, ReceiptTarget, Referral,
+    ReferralKind, json_text, unsupported_text,
 };
 use frontdesk_core::time::{Millis, Timestamp};
 use serde_json::Value;
@@ -33,8 +33,25 @@ fn read_event(event: &Value) -> Option<ChannelItem> {
         return Some(ChannelItem::Receipt { customer, of, state });
     }
     let sent_at = read_time(&event["timestamp"]);
-    let message = IncomingMessage { sender: customer, sent_at, ..read_content(event)? };
+    let message = IncomingMessage {
+        sender: customer,
+        sent_at,
+        quoted_id: first_text([&event["message"]["reply_to"]["mid"], &event["reaction"]["mid"]]),
+        referral: read_referral(event).map(Box::new),
+        ..read_content(event)?
+    };
     Some(if is_echo { ChannelItem::Echo(message) } else { ChannelItem::Message(message) })
+}
+
+fn read_referral(event: &Value) -> Option<Referral> {
+    let source = event["message"].get("referral").or(event["postback"].get("referral"))?;
+    let (kind, id) = match (source.get("product"), source.get("ad_id")) {
+        (Some(product), _) => (ReferralKind::Product, &product["id"]),
+        (None, Some(id)) => (ReferralKind::Ad, id),
+        (None, None) => (ReferralKind::Link, &source["ref"]),
+    };
+    let title = json_text(&source["ads_context_data"]["ad_title"]);
+    Some(Referral { kind, id: json_text(id), title, url: json_text(&source["referer_uri"]) })
 }
 
 fn read_time(millis: &Value) -> Option<Timestamp> {

@@ -225,6 +225,7 @@ pub(super) fn read_update(update: &Value) -> Vec<ChannelItem> {
             message.id = format!("{}:{}", event["message_id"], event["date"]);
             message.files.extend(read_file(event));
             message.text = read_text(event);
+            message.quoted_id = json_text(&event["reply_to_message"]["message_id"]);
         }
         // A live location changes every few seconds.
         "edited_message" if event.get("location").is_none() => {
@@ -233,6 +234,7 @@ pub(super) fn read_update(update: &Value) -> Vec<ChannelItem> {
         "message_reaction" if event["new_reaction"].get(0).is_some() => {
             let emojis = json_list(&event["new_reaction"]).map(|reaction| &reaction["emoji"]);
             message.text = format!("[Reaction] {}", join_texts(emojis, " "));
+            message.quoted_id = json_text(&event["message_id"]);
         }
         _ => return Vec::new(),
     }

@@ -18,6 +18,8 @@ const MAX_REPLY_BUTTONS: usize = 3;
 const REPLY_BUTTON_LABEL: TextLimit = TextLimit::Chars(20);
 /// Each has 100 templates.
 const MAX_TEMPLATE_PAGES: usize = 10;
+/// Meta calls such an account blocked, but blocks only the conversations that the company starts.
+const PAYMENT_METHOD_ERROR: u32 = 141_006;
 
 pub(super) struct WhatsApp;
 
@@ -98,13 +100,14 @@ impl Adapter for WhatsApp {
 
     async fn connect(&self, platform: &Platform) -> PlatformResult<String> {
         let request = PlatformRequest::get(number_url(platform, ""))
-            .query(&[("fields", "verified_name,display_phone_number")]);
+            .query(&[("fields", "verified_name,display_phone_number,status,health_status")]);
         let request = meta::prove_app_secret(platform, platform.setting("access_token"), request);
         let number = call_api(platform, request).await?;
-        // Without this subscription, the address check succeeds but no message arrives.
-        call_api(platform, PlatformRequest::post(account_url(platform, "/subscribed_apps")))
-            .await?;
-        Ok(join_texts([&number["verified_name"], &number["display_phone_number"]], ", "))
+        let callback_warning = subscribe_app(platform, &number).await?;
+
+        let name = join_texts([&number["verified_name"], &number["display_phone_number"]], ", ");
+        let lines = [name].into_iter().chain(callback_warning).chain(check_health(&number)?);
+        Ok(Vec::from_iter(lines).join(". "))
     }
 
     /// The address of a file lasts five minutes, so each attempt asks for a new one.
@@ -148,6 +151,45 @@ fn account_url(channel: &ChannelSetup, path: &str) -> String {
 
 async fn call_api(platform: &Platform, request: PlatformRequest) -> PlatformResult<Value> {
     Ok(platform.call(request.bearer(platform.setting("access_token"))).await?.json)
+}
+
+/// Without the subscription, the address check succeeds but no message arrives. Subscribing again
+/// would clear the account's own callback. Returns a warning if that leads elsewhere.
+async fn subscribe_app(platform: &Platform, number: &Value) -> PlatformResult<Option<String>> {
+    let url = account_url(platform, "/subscribed_apps");
+    let listed = call_api(platform, PlatformRequest::get(&url)).await?;
+    let app =
+        json_list(&number["health_status"]["entities"]).find(|one| one["entity_type"] == "APP");
+    let own = json_list(&listed["data"]).find(|one| match app {
+        Some(app) => one["whatsapp_business_api_data"]["id"] == app["id"],
+        None => one["override_callback_uri"].is_string(),
+    });
+
+    let Some(own) = own else {
+        return call_api(platform, PlatformRequest::post(url)).await.map(|_| None);
+    };
+    let other = own["override_callback_uri"].as_str().filter(|callback| *callback != platform.url);
+    Ok(other.map(|_| "The account sends its messages to another callback URL".to_owned()))
+}
+
+/// Fails if the number cannot reply. Returns a warning if it only cannot send templates.
+fn check_health(number: &Value) -> PlatformResult<Option<String>> {
+    if number["status"] == "PENDING" {
+        let words = "the number is not registered; call POST /NUMBER_ID/register with a PIN";
+        return Err(PlatformError::Broken(words.into()));
+    }
+
+    let entities = json_list(&number["health_status"]["entities"]);
+    let blocked = entities.filter(|entity| entity["can_send_message"] == "BLOCKED");
+    let mut warning = None;
+    for error in blocked.flat_map(|entity| json_list(&entity["errors"])) {
+        let words = join_texts([&error["error_description"], &error["possible_solution"]], " ");
+        if error["error_code"] != PAYMENT_METHOD_ERROR {
+            return Err(PlatformError::Broken(words));
+        }
+        warning = Some(words);
+    }
+    Ok(warning)
 }
 
 /// Returns the type and the content of the message that shows the file.

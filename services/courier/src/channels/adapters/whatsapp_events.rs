@@ -3,8 +3,8 @@
 use super::json::{first_text, join_texts, json_list};
 use super::meta::classify_graph_error;
 use crate::channels::{
-    ChannelItem, IncomingFile, IncomingMessage, ReceiptState, ReceiptTarget, json_text,
-    unsupported_text,
+    ChannelItem, IncomingFile, IncomingMessage, ReceiptState, ReceiptTarget, Referral,
+    ReferralKind, json_text, unsupported_text,
 };
 use frontdesk_core::time::Timestamp;
 use serde_json::Value;
@@ -69,6 +69,11 @@ fn read_message(
     let seconds = json_text(&event["timestamp"]).parse::<u32>().ok();
     message.sent_at = seconds.map(|seconds| Timestamp::from_millis(u64::from(seconds) * 1_000));
     message.id = event["id"].as_str()?.to_owned();
+    message.referral = read_referral(event).map(Box::new);
+    // The context of a question about a product has an id too.
+    if message.referral.is_none() {
+        message.quoted_id = first_text([&event["reaction"]["message_id"], &event["context"]["id"]]);
+    }
 
     let kind = json_text(&event["type"]);
     let original = json_text(&event[&kind]["original_message_id"]);
@@ -86,6 +91,22 @@ fn read_message(
         _ => read_content(event, &mut message),
     }
     Some(into_item(message))
+}
+
+fn read_referral(event: &Value) -> Option<Referral> {
+    let (kind, source) = match event["context"].get("referred_product") {
+        Some(product) => (ReferralKind::Product, product),
+        None if event["referral"]["source_type"] == "post" => {
+            (ReferralKind::Link, &event["referral"])
+        }
+        None => (ReferralKind::Ad, event.get("referral")?),
+    };
+    Some(Referral {
+        kind,
+        id: first_text([&source["product_retailer_id"], &source["source_id"]]),
+        title: first_text([&source["headline"], &source["body"]]),
+        url: json_text(&source["source_url"]),
+    })
 }
 
 fn read_content(event: &Value, message: &mut IncomingMessage) {

@@ -71,7 +71,8 @@ impl EmailReceiver {
         let visitor = personal.sender.visitor_as_starter_of(conversation);
         let budgets = self.choose_budgets(email);
         let spender = personal.budget_id(existing.as_ref().map(|summary| summary.id));
-        let intake = FileIntake { site, visitor: spender, conversation, budgets, need };
+        let max_bytes = self.context.settings.attachment_max_bytes;
+        let intake = FileIntake { site, visitor: spender, conversation, budgets, max_bytes, need };
         let mut files = intake.store_files(&self.context, &email.files).await?;
         let is_reply = existing.is_some() || claimed.is_some();
         let mut received =
@@ -115,7 +116,7 @@ impl EmailReceiver {
         intake: &FileIntake<'_>,
         email: &ParsedEmail,
     ) -> Result<Option<AttachmentRecord>, ApiError> {
-        let FileIntake { site, visitor, conversation, budgets, need } = *intake;
+        let FileIntake { site, visitor, conversation, budgets, need, .. } = *intake;
         let requester = Requester::of_email(site.id.clone()).with_person(visitor.as_uuid());
         let has_room = budgets.spend_budget(Resource::UploadBytes, &requester, 0).is_ok();
         let Some(content) = email.storable_original(site).filter(|_| has_room) else {

@@ -32,6 +32,7 @@ const TranslatedMessage = lazyComponent(async () => ({
 }));
 const EmailDetails = lazyComponent(() => import("../email/email-details"));
 const EditNoteButton = lazyComponent(() => import("./actions/edit-note"));
+const MessageReference = lazyComponent(() => import("../channels/message-reference"));
 const DELIVERY_ICONS = { waiting: ClockIcon, sent: CheckIcon, read: CheckCheckIcon };
 
 /** Lets a page show something of its own below each message. */
@@ -77,6 +78,9 @@ export function ThreadMessage(props: ThreadMessageProps) {
           )}
           <span class="visually-hidden">{line.ours ? staffName(line) : writerName(props)}: </span>
           {origin?.channel === "email" && <IncomingEmailHeading origin={origin} />}
+          {(origin?.data?.quoted_seq || origin?.data?.referral) && (
+            <MessageReference chat={props.chat} facts={origin.data} />
+          )}
           {props.isTranslated && line.text ? (
             <TranslatedMessage {...props}>{content}</TranslatedMessage>
           ) : (

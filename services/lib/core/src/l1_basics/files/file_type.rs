@@ -14,6 +14,9 @@ const ZIP_ENTRY_NAME_OFFSET: usize = 30;
 const ACTIVE_CONTENT_MARKERS: [&str; 8] =
     ["<script", "<html", "<!doctype", "<svg", "<?xml", "<iframe", "<body", "<?php"];
 
+/// Pictures such as HEIC use the container of MP4 too, with other brands.
+const FILM_BRANDS: [&str; 5] = ["iso", "mp4", "avc1", "3gp", "qt  "];
+
 /// The number of bytes in which markup is searched for.
 const HEAD_BYTES: usize = 4 * 1024;
 
@@ -69,20 +72,28 @@ impl FileTypeDetector {
             [b'%', b'P', b'D', b'F', ..] => "application/pdf",
             [b'P', b'K', 3, 4, ..] if !self.is_office_document() => "application/zip",
             _ if self.is_harmless_text() => "text/plain",
-            _ => self.audio_type().unwrap_or(DOWNLOAD_MEDIA_TYPE),
+            _ => self.recording_type().unwrap_or(DOWNLOAD_MEDIA_TYPE),
         }
     }
 
     /// Ogg, WebM and MP4 also hold films, so the names of their tracks decide.
-    fn audio_type(&self) -> Option<&'static str> {
+    fn recording_type(&self) -> Option<&'static str> {
         let has = |name: &[u8]| self.head.windows(name.len()).any(|bytes| bytes == name);
         let is_film =
             [&b"theora"[..], b"V_VP", b"V_AV1", b"V_MPEG", b"\0vide"].into_iter().any(has);
         Some(match self.head.as_slice() {
+            [0x1a, 0x45, 0xdf, 0xa3, ..] if is_film => "video/webm",
+            [_, _, _, _, b'f', b't', b'y', b'p', ..] if is_film => "video/mp4",
             _ if is_film => return None,
             [b'O', b'g', b'g', b'S', ..] => "audio/ogg",
             [0x1a, 0x45, 0xdf, 0xa3, ..] if has(b"A_OPUS") => "audio/webm",
             [_, _, _, _, b'f', b't', b'y', b'p', ..] if has(b"M4A ") || has(b"soun") => "audio/mp4",
+            // A camera lists the tracks at the end of the file.
+            [_, _, _, _, b'f', b't', b'y', b'p', brand @ ..]
+                if FILM_BRANDS.iter().any(|known| brand.starts_with(known.as_bytes())) =>
+            {
+                "video/mp4"
+            }
             [b'I', b'D', b'3', ..] | [0xff, 0xe3 | 0xf3 | 0xfb, ..] => "audio/mpeg",
             [0xff, 0xf1 | 0xf9, ..] => "audio/aac",
             [b'R', b'I', b'F', b'F', _, _, _, _, b'W', b'A', b'V', b'E', ..] => "audio/wav",
@@ -138,7 +149,8 @@ mod tests {
             (b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", None),
             (b"OggS\0\x02OpusHead", Some("audio/ogg")),
             (b"\x1a\x45\xdf\xa3\x86A_OPUS", Some("audio/webm")),
-            (b"\x1a\x45\xdf\xa3\x86A_OPUS\x85V_VP8", None),
+            (b"\x1a\x45\xdf\xa3\x86A_OPUS\x85V_VP8", Some("video/webm")),
+            (b"\0\0\0\x18ftypmp42mdat", Some("video/mp4")),
             (b"\0\0\0\x1cftypiso5hdlr\0soun", Some("audio/mp4")),
             (b"\0\0\0\x1cftypheic", None),
             (b"ID3\x04\0", Some("audio/mpeg")),
