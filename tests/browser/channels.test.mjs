@@ -27,9 +27,10 @@ const requests = [];
 const platform = createServer(async (request, response) => {
   const id = requests.push(await readText(request));
   if (request.url.includes("revoked")) return response.writeHead(401).end('{"description": "Unauthorized"}');
+  if (request.url.endsWith("/film")) return response.end("\0\0\0\x18ftypmp42");
   if (request.url.startsWith("/file/")) return response.end("#!AMR\n\0");
   if (request.url.startsWith("/audio/")) return response.end('{"text": "Charge 4242 4242 4242 4242"}');
-  const result = { username: "tea_bot", message_id: id };
+  const result = { username: "tea_bot", message_id: id, file_path: requests[id - 1].includes('"film"') ? "film" : "" };
   response.end(JSON.stringify({ ok: true, result, data: [TEMPLATE], messages: [{ id: `${id}` }] }));
 });
 await once(platform.listen(0, "127.0.0.1"), "listening");
@@ -116,6 +117,10 @@ test("Ada writes by Telegram, gets an article, is handed over, and speaks", asyn
   await sam.page.locator(".message-line", { hasText: "text for the card" }).getByText("Sent").waitFor();
   await sendByTelegram("message", { voice: { file_id: "1" } });
   await expectInThread("Charge XXXX XXXX XXXX 4242");
+  const reply_to_message = { message_id: requests.findIndex((body) => body.includes("text for the card")) + 1 };
+  await sendByTelegram("message", { caption: "This card?", video: { file_id: "film" }, reply_to_message });
+  await sam.page.locator(".message-reference", { hasText: "text for the card" }).waitFor();
+  await sam.page.getByRole("button", { name: "file.mp4", exact: true }).waitFor();
   await expectGoodPage(sam, "channel-thread");
 });
 

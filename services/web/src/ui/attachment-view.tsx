@@ -106,8 +106,8 @@ function AttachmentMedia({ id, name, kind, downloadFile, onClick }: AttachmentMe
   }, [id, downloadFile]);
   if (!url) return null;
   if (kind === "video")
-    // biome-ignore lint/a11y/useMediaCaption: a customer's video has no captions
     return (
+      // biome-ignore lint/a11y/useMediaCaption: a customer's video has no captions
       <video controls autoPlay src={url} aria-label={name} onError={() => setUrl(undefined)} />
     );
   if (kind)

@@ -78,7 +78,7 @@ export function ThreadMessage(props: ThreadMessageProps) {
           )}
           <span class="visually-hidden">{line.ours ? staffName(line) : writerName(props)}: </span>
           {origin?.channel === "email" && <IncomingEmailHeading origin={origin} />}
-          {(origin?.data?.quoted_seq || origin?.data?.referral) && (
+          {origin?.data && (origin.data.quoted_seq || origin.data.referral) && (
             <MessageReference chat={props.chat} facts={origin.data} />
           )}
           {props.isTranslated && line.text ? (
