@@ -4,6 +4,7 @@
 use super::VisitorDataService;
 use super::selection::CustomerSelection;
 use crate::error::DeskError;
+use frontdesk_core::conversation::LinkKind;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::search::{IndexQuery, SearchFilter};
 use frontdesk_core::text::cut_to_bytes;
@@ -37,6 +38,7 @@ impl VisitorDataService {
         for place in self.catalog.text_places() {
             places.push((place.name, self.search_place(site, place, &words, &links).await));
         }
+        places.push(("forward", Ok(list_forwarded_references(selection))));
         if selection.has_more_related {
             places.push(("customer", Ok([String::new()].into())));
         }
@@ -96,6 +98,14 @@ impl VisitorDataService {
         }
         Ok(names)
     }
+}
+
+/// An export leaves out their side conversations, and no erasure reaches the recipient's mailbox.
+fn list_forwarded_references(selection: &CustomerSelection) -> FoundNames {
+    let all = selection.conversations.values();
+    all.filter(|one| one.links().iter().any(|link| link.kind == LinkKind::ForwardedIn))
+        .map(|one| one.reference.to_string())
+        .collect()
 }
 
 fn list_names_and_addresses(selection: &CustomerSelection) -> Vec<String> {

@@ -25,6 +25,8 @@ export class TicketState {
   emailAddress = "";
   /** The filled fields by name. */
   fields: Record<string, string> = {};
+  /** Whether the customer had a verified address when the server last sent the state. */
+  isVerified = false;
   /** The conversations that are merged with this one. */
   mergedIds: string[] = [];
   /** The side conversations of its forwards. */
@@ -44,6 +46,7 @@ export class TicketState {
     this.dueTimes = state.dueTimes ?? [];
     this.emailAddress = state.emailAddress ?? "";
     this.fields = state.fields ?? {};
+    this.isVerified = state.addresses?.some(({ verification }) => verification) ?? false;
     this.mergedIds = [];
     this.sideIds = [];
     for (const { kind = "", conversationId } of state.links ?? [])

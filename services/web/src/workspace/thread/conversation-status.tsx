@@ -26,7 +26,7 @@ import { snoozedText } from "../tickets/ticket-texts";
 import { findOpenCall } from "../voice-calls/open-call";
 import type { ActionName } from "./actions/conversation-actions";
 import { ActionButton, type ActionProps } from "./conversation-header";
-import { findChatToAnswer, type ThreadProps } from "./linked-chats";
+import { findChatOfOwner, findChatToAnswer, type ThreadProps } from "./linked-chats";
 import { staffNoticeText } from "./staff-notices";
 import { t } from "./texts";
 import { useViewers } from "./viewers";
@@ -40,7 +40,8 @@ const CallStatus = lazyComponent(async () => ({
 
 export function ConversationStatus({ actions, ...props }: ThreadProps & ActionProps) {
   const [Icon, text, ...actionNames] = describeState(props) ?? [];
-  const chatToAnswer = findChatToAnswer(props);
+  const chatOfOwner = findChatOfOwner(props);
+  const chatToAnswer = chatOfOwner ?? findChatToAnswer(props);
   const call = !props.chat.isReadOnly && findOpenCall(props.chat.events);
   return (
     <div class="conversation-status" role="status">
@@ -60,7 +61,9 @@ export function ConversationStatus({ actions, ...props }: ThreadProps & ActionPr
         <p data-warns>
           <MailIcon />
           <span class="grow">
-            {t("latestIsLinked", { reference: chatToAnswer.ticket.reference })}
+            {t(chatOfOwner ? "ownerIsLinked" : "latestIsLinked", {
+              reference: chatToAnswer.ticket.reference,
+            })}
           </span>
           <a class="ghost small" href={conversationHref(chatToAnswer.id)}>
             {t("replyThere")}

@@ -42,7 +42,17 @@ export function findChatToAnswer({ chat, linkedChats }: ThreadProps): StaffChat 
   return linkedChats.findLast(
     (linked) =>
       !linked.ticket.forwardedFromId &&
+      (linked.ticket.isVerified || !chat.ticket.isVerified) &&
       wroteAt(linked) > wroteAt(chat) &&
       !(linked.visitor.id === chat.visitor.id && wroteAt(linked) <= mergedAt(linked)),
+  );
+}
+
+/** The merged conversation of the address's owner, if the shown one only claims that address. */
+export function findChatOfOwner({ chat, linkedChats }: ThreadProps): StaffChat | undefined {
+  const address = chat.ticket.emailAddress.toLowerCase();
+  if (chat.ticket.isVerified || !address) return undefined;
+  return linkedChats.findLast(
+    ({ ticket }) => ticket.isVerified && ticket.emailAddress.toLowerCase() === address,
   );
 }

@@ -10,7 +10,7 @@ use crate::conversation::input_checks::check_message_content;
 use crate::conversation::{
     Activity, AppliedCommand, Attachment, CommandError, CommandOutcome, ContactDetails,
     Conversation, ConversationSummary, EMAIL_ATTRIBUTE, Event, EventBody, MessageIntent,
-    MessageOrigin, QueuedReason, SUBJECT_ATTRIBUTE, SenderCheck, StartRequest, is_messenger,
+    MessageOrigin, QueuedReason, SUBJECT_ATTRIBUTE, SenderCheck, StartRequest,
 };
 use crate::email_address::EmailAddress;
 use crate::ids::{AttachmentId, ClientMsgId, ConversationId, Seq};
@@ -113,9 +113,11 @@ impl LinkedOpening {
             _ => !source.is_read_only_by_email,
         };
 
-        let origins = messages.iter().filter_map(|copy| copy.origin.as_ref());
-        if origins.map(|origin| &*origin.channel).any(is_messenger) {
-            return Err(CommandError::InvalidState("a messenger has only one thread"));
+        // A messenger has only one thread, and a chat's visitor must not get an email's evidence.
+        let mut origins = messages.iter().filter_map(|copy| copy.origin.as_ref());
+        if origins.any(|origin| !origin.sender.is_empty()) && !source.is_read_only_by_email {
+            let reason = "messages from a messenger, and emails in a chat, cannot be split off";
+            return Err(CommandError::InvalidState(reason));
         }
         if source.reader_history.was_redirected || source.reader_history.removed_address.is_some() {
             return Err(CommandError::InvalidState("the conversation's address was changed"));
