@@ -137,6 +137,7 @@ pub fn summary_to_conversation_state(
             .map(|t| tickets::field_values_to_proto(&t.fields).values)
             .unwrap_or_default(),
         preview: String::new(),
+        subject: ticket.and_then(|t| t.subject.as_deref()).unwrap_or_default().to_owned(),
         messages: Vec::new(),
         has_more_messages: false,
         turn: request.map_or(0, |request| turn_to_proto(request.turn()).into()),

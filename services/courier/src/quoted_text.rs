@@ -31,9 +31,31 @@ const ORIGINAL_MESSAGE_TITLES: [&str; 8] = [
     "原始邮件",
     "邮件原件",
 ];
-const FROM_LABELS: [&str; 9] = ["from", "von", "de", "da", "van", "od", "от", "发件人", "差出人"];
-const SUBJECT_LABELS: [&str; 10] = [
+const FROM_LABELS: [&str; 14] = [
+    "from",
+    "från",
+    "fra",
+    "lähettäjä",
+    "寄件者",
+    "보낸 사람",
+    "von",
+    "de",
+    "da",
+    "van",
+    "od",
+    "от",
+    "发件人",
+    "差出人",
+];
+const SUBJECT_LABELS: [&str; 17] = [
     "subject",
+    "ämne",
+    "emne",
+    "aihe",
+    "assunto",
+    "předmět",
+    "主旨",
+    "제목",
     "betreff",
     "objet",
     "asunto",
@@ -227,6 +249,7 @@ mod tests {
             "-- \nAda\n\nOn 1/5/26 10:00, Shop wrote:\n> Hi",
             "________________________________\nFrom: Shop\nSent: Monday\nTo: Ada\nSubject: Hi\n\nHi",
             "Von: Shop\nGesendet: Montag\nAn: Ada\nBetreff: Hi\n\n##- Oben -##\nHi",
+            "Från: Shop\nSkickat: måndag\nTill: Ada\nÄmne: Hej\n\nHej",
             "-----Original Message-----\nFrom: Shop\n\nHi",
             "发件人： Shop\n主题： Hi\n\nHi",
             "On 1/5/26 10:00, Shop wrote:\n##- Above -##\nHi",

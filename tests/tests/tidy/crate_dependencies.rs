@@ -13,10 +13,11 @@ const ROLE_CRATES: [&str; 8] =
 /// Dependencies that `core` may have. They only process data, without waiting, clocks, random
 /// numbers or input and output. `jiff` is built with its own time zones and without access to those
 /// of the machine.
-const PURE_DEPENDENCIES: [&str; 16] = [
+const PURE_DEPENDENCIES: [&str; 17] = [
     "base64",
     "derive_more",
     "hashlink",
+    "html5gum",
     "humantime",
     "jiff",
     "pulldown-cmark",

@@ -15,7 +15,7 @@ use first_files::{return_draft_files, take_draft_files};
 use frontdesk_core::addresses::ClaimedAddress;
 use frontdesk_core::conversation::{
     Command, ContactDetails, EMAIL_ATTRIBUTE, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
-    SUBJECT_ATTRIBUTE, SenderCheck, SignedCustomer, StaffOpening, StartRequest,
+    SUBJECT_ATTRIBUTE, SenderCheck, SignedCustomer, StaffOpening, StartRequest, check_subject,
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, VisitorId};
@@ -33,7 +33,6 @@ use uuid::Uuid;
 pub(crate) const FEATURE: Feature =
     Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
 
-const MAX_SUBJECT_BYTES: usize = 200;
 /// The owner checks the exact limits, but first looks for card numbers, which holds up its shard.
 const MAX_BYTES_OF_ATTRIBUTES: usize = 64 * 1024;
 
@@ -218,9 +217,7 @@ pub(crate) async fn check_site_sends_email(
 }
 
 pub(crate) fn check_subject(subject: &str) -> Result<(), ApiError> {
-    if subject.len() > MAX_SUBJECT_BYTES || subject.contains(char::is_control) {
-        return Err(ApiError::invalid_field("subject", "must be one line of at most 200 bytes"));
-    }
+    check_subject(subject).map_err(|reason| ApiError::invalid_field("subject", reason))?;
     Ok(())
 }
 

@@ -6,7 +6,7 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::models::read_settings;
 use frontdesk_core::article_matcher::MIN_OFFER_CONFIDENCE;
-use frontdesk_core::articles::{ArticleText, drop_known_tags};
+use frontdesk_core::articles::{ArticleText, drop_comments};
 use frontdesk_core::assistant::is_backed_by_source;
 use frontdesk_core::ids::ArticleId;
 use frontdesk_core::models::ChatPrompt;
@@ -87,7 +87,7 @@ async fn suggest_reply(
     let mut articles = Vec::new();
     for (id, text) in find_sources(&call, &request).await? {
         // Comments are hidden from customers, so a draft must not repeat them.
-        let body = drop_known_tags(&text.body);
+        let body = drop_comments(&text.body);
         let answer = text.chat_answer().to_owned();
         let body = cut_to_bytes(&body, MAX_SOURCE_BYTES);
         articles.push(format!("{}\n{}\n{body}", text.title, text.short_answer));

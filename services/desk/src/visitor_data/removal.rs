@@ -6,7 +6,7 @@ use super::logged_erasures::{ErasedIds, LoggedErasure};
 use crate::api::{Call, CallTo, Handlers};
 use crate::error::DeskError;
 use frontdesk_core::audit::AuditEntry;
-use frontdesk_core::conversation::email_facts::ORIGINAL;
+use frontdesk_core::conversation::email_facts::FILE_FACTS;
 use frontdesk_core::conversation::{Command, ConversationSummary, ErasedReason, EventBody};
 use frontdesk_core::ids::{AttachmentId, AuditId, ConversationId, Seq, SiteId};
 use frontdesk_core::principal::{Audience, Origin};
@@ -132,8 +132,9 @@ impl VisitorDataService {
         let has_copy = message.answer.is_some() && matches!(bodies.next(), Some(Body::Rated(_)));
         let site = site.clone();
         let copy_seq = has_copy.then(|| seq.next());
-        let original = message.origin.as_ref().and_then(|origin| origin.data.get(ORIGINAL));
-        let files = message.attachments.iter().map(|file| &file.id).chain(original);
+        let sources =
+            FILE_FACTS.into_iter().filter_map(|key| message.origin.as_ref()?.data.get(key));
+        let files = message.attachments.iter().map(|file| &file.id).chain(sources);
         let files = files.filter_map(|id| id.parse().ok()).collect();
         // A repeated call finds only the marker, so it continues with the first call's files.
         let insert = sql!(

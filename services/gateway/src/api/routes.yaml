@@ -257,6 +257,11 @@ paths:
       summary: Returns the configuration of the demo shop's widget
       responses:
         "200": {description: The site's public key., content: *json}
+  /v1/emailFrame:
+    get:
+      summary: Returns the empty, sandboxed page in which the workspace shows an email
+      responses:
+        "200": {description: The page.}
   /widget/{path}:
     get: &page_file {summary: A file of a page, responses: {"200": {description: The file.}, "304": *unchanged}}
   /assets/{path}:

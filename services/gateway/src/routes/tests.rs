@@ -346,7 +346,9 @@ async fn every_answer_has_security_headers() {
         let policy = answer.header("content-security-policy");
         assert!(policy.starts_with("default-src 'none'"), "{context}");
         assert!(
-            policy.contains("frame-ancestors 'none'") || path.starts_with("/demo"),
+            policy.contains("frame-ancestors 'none'")
+                || path.starts_with("/demo")
+                || path == crate::pages::email_frame::EMAIL_FRAME_PATH,
             "{context}"
         );
         let caching = answer.header("cache-control");

@@ -8,9 +8,9 @@ import { formatFileSize } from "./format";
 import { saveBlob } from "./save-blob";
 
 /** Only these types are shown as pictures. All others are downloaded. */
-const PICTURE_TYPES = new Set(["image/png", "image/jpeg", "image/gif", "image/webp"]);
+export const PICTURE_TYPES = new Set(["image/png", "image/jpeg", "image/gif", "image/webp"]);
 /** A small file can claim gigabytes of pixels. These take 256 MB, and fit the photo of a phone. */
-const MAX_SHOWN_PIXELS = 64_000_000;
+export const MAX_SHOWN_PIXELS = 64_000_000;
 
 interface AttachmentViewProps {
   attachment: Attachment;

@@ -23,6 +23,17 @@ describe("splitTextAtLinks", () => {
     expect(linkAddresses("https://a.example/wiki/X_(y)")).toEqual(["https://a.example/wiki/X_(y)"]);
   });
 
+  it("ends an address at Chinese punctuation", () => {
+    expect(linkAddresses("请看https://shop.example/12，还没到")).toEqual([
+      "https://shop.example/12",
+    ]);
+  });
+
+  it("links www, but not in an email address", () => {
+    const text = "www.shop.example/help, a@www.shop.example www.a.example@b.example www.no";
+    expect(linkAddresses(text)).toEqual(["https://www.shop.example/help"]);
+  });
+
   it("links only http and https", () => {
     expect(linkAddresses("javascript:alert(1) data:text/html,x ftp://a.example https://")).toEqual(
       [],

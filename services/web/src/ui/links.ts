@@ -9,12 +9,12 @@ export interface TextPart {
 
 /**
  * Characters that change the text direction end an address, because they would display it as a
- * different one.
+ * different one. So does Chinese and Japanese punctuation, which has no space after it.
  */
 const WEB_ADDRESS_PATTERN =
-  /\bhttps?:\/\/[^\s<>"'`\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]+/gi;
+  /\b(?:https?:\/\/|www\.(?=[\w-]+\.\w))[^\s<>"'`\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069，。、；：！？（）【】《》「」『』“”…]+/gi;
 /** Punctuation after an address that belongs to the sentence. */
-const TRAILING_PUNCTUATION = ".,;:!?…。，；：！？、》」』）]}";
+const TRAILING_PUNCTUATION = ".,;:!?]}";
 
 /** Splits a text into plain parts and addresses. Joined together they are the original text. */
 export function splitTextAtLinks(text: string): TextPart[] {
@@ -22,8 +22,10 @@ export function splitTextAtLinks(text: string): TextPart[] {
   let plainTextStart = 0;
   for (const match of text.matchAll(WEB_ADDRESS_PATTERN)) {
     const address = trimTrailingPunctuation(match[0]);
-    const href = parseWebAddress(address);
-    if (href === undefined) continue;
+    const hasScheme = /^http/i.test(address);
+    const href = parseWebAddress(hasScheme ? address : `https://${address}`);
+    const isInOtherAddress = !hasScheme && /[@./-]/.test(text.charAt(match.index - 1));
+    if (href === undefined || isInOtherAddress || /^www[^/]*@/i.test(address)) continue;
     if (match.index > plainTextStart) parts.push({ text: text.slice(plainTextStart, match.index) });
     parts.push({ text: address, href });
     plainTextStart = match.index + address.length;

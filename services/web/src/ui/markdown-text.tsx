@@ -7,6 +7,7 @@ import { type ComponentChildren, h } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { LinkedText, linkAddresses, outerLink } from "./linked-text";
 import { parseWebAddress } from "./links";
+import { protectLiteralSigns } from "./literal-signs";
 
 const MAY_HAVE_MARKUP = /[*_`[\\>#]|&\w+;|^ *(?:[-+]|\d+[.)]) /m;
 /** The lexer's time grows with the square of the signs that find no partner. */
@@ -43,9 +44,12 @@ function MarkdownText({ text }: { text: string }) {
 
 /** Undefined for a text whose markup would keep the page busy. */
 export function lexMarkdown(parser: typeof Lexer, text: string): Token[] | undefined {
-  const signs = text.replace(/\\./g, "").match(/[*_[>`]+|[-+] |\d[.)] /g) ?? [];
+  const source = protectLiteralSigns(text);
+  const signs = source.replace(/\\./g, "").match(/[*_[>`]+|[-+] |\d[.)] /g) ?? [];
   try {
-    return signs.join("").length > MAX_MARKUP_LENGTH ? undefined : parser.lex(text, { gfm: false });
+    return signs.join("").length > MAX_MARKUP_LENGTH
+      ? undefined
+      : parser.lex(source, { gfm: false });
   } catch {
     return undefined;
   }

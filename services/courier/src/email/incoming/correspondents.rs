@@ -64,8 +64,16 @@ impl ParsedEmail {
         if self.author == EmailAuthor::Person && !threads.is_empty() && !is_answered(&address) {
             self.author = EmailAuthor::Machine;
         }
+
+        // A mailbox without a name has its address as the name. A form's name is not the customer's.
+        let is_form = self
+            .from
+            .as_ref()
+            .is_none_or(|from| is_own_address(site, from) || site.trusted_relays.contains(from));
+        if is_form || !name.contains('@') || self.sender_name.contains('@') {
+            self.sender_name = name;
+        }
         self.sent_by = Some(self.from.replace(address).map_or("<>".into(), String::from));
-        self.sender_name = name;
     }
 
     /// "Reply to all" adds these people.

@@ -2,7 +2,7 @@
 
 use super::automatic_email::EmailAuthor;
 use super::correspondents::is_own_address;
-use super::parsed_email::{EmailOmission, ParsedEmail};
+use super::parsed_email::EmailOmission;
 use super::receiver::{CALL_DEADLINE, EmailReceiver, PersonalEmail};
 use super::threads::has_unanswered_starts;
 use crate::channels::conversations::{Arrival, visitor_origin};
@@ -10,7 +10,8 @@ use crate::channels::files::{FileIntake, FileNeed, NewFile, store_file};
 use crate::email::EMAIL_CHANNEL;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::email_facts::{
-    CC, COLLEAGUE, FOLDED, FOLDS_NEW_WORDS, ORIGINAL, RESTORED, SENT_AT, SENT_BY, SUBJECT, TO,
+    CC, COLLEAGUE, FOLDED, FOLDS_NEW_WORDS, HTML, INLINE_PICTURES, ORIGINAL, RESTORED, SENT_AT,
+    SENT_BY, SUBJECT, TO,
 };
 use frontdesk_core::conversation::{
     CONTINUES_CONVERSATION, Command, ContactDetails, ConversationSummary, MAX_TEXT_BYTES,
@@ -19,6 +20,7 @@ use frontdesk_core::conversation::{
 use frontdesk_core::email::copies::join_addresses;
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApiError, AttachmentRecord, ConversationFilter, EmailReceipt, with_deadline};
@@ -91,9 +93,11 @@ impl EmailReceiver {
 
         received.attachments = files.to_attachments();
         received.origin.may_be_robot |= may_be_robot;
-        if let Some(original) = self.store_original(&intake, email).await? {
-            received.origin.data.insert(ORIGINAL.into(), original.id.to_string().into());
-            files.records.push(original);
+        for (fact, file) in prepare_source_files(personal, &files.records, &mut received.origin) {
+            if let Some(record) = self.store_source_file(&intake, &file).await? {
+                received.origin.data.insert(fact.into(), record.id.to_string().into());
+                files.records.push(record);
+            }
         }
         let customer = existing.as_ref().and_then(|summary| summary.email_address.as_ref());
         if customer.is_some_and(|address| !address.eq_ignore_ascii_case(personal.from.as_str())) {
@@ -111,20 +115,18 @@ impl EmailReceiver {
         }
     }
 
-    async fn store_original(
+    async fn store_source_file(
         &self,
         intake: &FileIntake<'_>,
-        email: &ParsedEmail,
+        file: &NewFile,
     ) -> Result<Option<AttachmentRecord>, ApiError> {
         let FileIntake { site, visitor, conversation, budgets, need, .. } = *intake;
         let requester = Requester::of_email(site.id.clone()).with_person(visitor.as_uuid());
-        let has_room = budgets.spend_budget(Resource::UploadBytes, &requester, 0).is_ok();
-        let Some(content) = email.storable_original(site).filter(|_| has_room) else {
+        if budgets.spend_budget(Resource::UploadBytes, &requester, 0).is_err() {
             return Ok(None);
-        };
+        }
 
-        let file = NewFile { name: "original.eml".into(), media_type: "message/rfc822", content };
-        match store_file(&self.context, &site.id, conversation, &file).await {
+        match store_file(&self.context, &site.id, conversation, file).await {
             Ok(record) => {
                 let bytes = record.size_bytes.into();
                 budgets.spend_budget_afterwards(Resource::UploadBytes, &requester, bytes);
@@ -134,6 +136,38 @@ impl EmailReceiver {
             Err(_) => Ok(None),
         }
     }
+}
+
+/// The HTML and the original as far as the site may store them, each with its key in `origin`.
+fn prepare_source_files(
+    personal: &PersonalEmail<'_>,
+    attachments: &[AttachmentRecord],
+    origin: &mut MessageOrigin,
+) -> Vec<(&'static str, NewFile)> {
+    let PersonalEmail { site, email, .. } = *personal;
+    let masks_cards = !site.privacy.keep_card_numbers;
+    let mut files = Vec::new();
+
+    // Tags may divide a card number in the text, so masking reaches only those in attributes.
+    if let Some(html) = email.html.as_ref().filter(|_| !(masks_cards && email.has_card_number)) {
+        let (html, pictures) = html.link_pictures(&email.files, attachments);
+        let mut html = Arc::<str>::from(html);
+        if masks_cards {
+            mask_card_numbers(&mut html);
+        }
+        if !pictures.is_empty() {
+            origin.data.insert(INLINE_PICTURES.into(), pictures.join(" ").into());
+        }
+        let content = html.to_string().into();
+        files
+            .push((HTML, NewFile { name: "email.html".into(), media_type: "text/plain", content }));
+    }
+
+    if let Some(content) = email.storable_original(site) {
+        let name = "original.eml".into();
+        files.push((ORIGINAL, NewFile { name, media_type: "message/rfc822", content }));
+    }
+    files
 }
 
 /// A first mail keeps its quotations and its signature, because the staff has not seen them.

@@ -3,7 +3,8 @@
 //! `mail-parser` reads the headers and decodes the bodies. It never gets a whole mail, because it
 //! follows attached mails to any depth, and dropping such a tree overflows the stack.
 
-use super::html_text::html_to_text;
+use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
+use frontdesk_core::html::html_to_text;
 use mail_parser::decoders::charsets::map::charset_decoder;
 use mail_parser::parsers::MessageStream;
 use mail_parser::{Message, MessageParser, MimeHeaders as _};
@@ -13,6 +14,9 @@ use std::collections::HashSet;
 const MAX_HEADER_BYTES: usize = 64 * 1024;
 const MAX_PARTS: usize = 100;
 const MAX_DEPTH: usize = 10;
+const MAX_GUESSED_BYTES: usize = 8 * 1024;
+/// Latin script rarely has so many bytes outside ASCII in a row.
+const MIN_NON_LATIN_BYTES: usize = 4;
 /// For each alternative. Apple Mail begins a new text after each file.
 const MAX_COMPARED_TEXTS: usize = 3;
 /// The limit for all texts of a mail together, before quotations are cut.
@@ -23,6 +27,7 @@ pub(super) struct MimePart<'a> {
     /// Has no body. `None` if the part has no header.
     pub(super) header: Option<Message<'a>>,
     pub(super) body: &'a [u8],
+    has_html_alternative: bool,
 }
 
 /// The parts that have content of their own, in their order.
@@ -43,20 +48,52 @@ fn lines_with_offsets(bytes: &[u8]) -> impl Iterator<Item = (usize, &[u8])> {
     })
 }
 
+/// Some pairs of bytes in GBK are valid UTF-8 by chance.
+fn is_mostly_utf8(bytes: &[u8]) -> bool {
+    let letters = bytes.utf8_chunks().flat_map(|chunk| chunk.valid().chars());
+    let errors = bytes.utf8_chunks().filter(|chunk| !chunk.invalid().is_empty());
+    letters.filter(|c| !c.is_ascii()).count() >= 2 * errors.count()
+}
+
+/// `None` without the line `begin`. Each later line starts with the number of its bytes.
+fn decode_uuencoded(body: &[u8]) -> Option<Vec<u8>> {
+    let mut lines = body.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii_end);
+    lines.find(|line| line.starts_with(b"begin "))?;
+
+    let mut decoded = Vec::new();
+    for line in lines.take_while(|line| *line != b"end") {
+        // Mail servers cut off the spaces at the end of a line, which stand for zeros.
+        let digit = |at: usize| line.get(at).map_or(0, |byte| byte.wrapping_sub(b' ') & 0x3f);
+        let bytes = (1_usize..).step_by(4).flat_map(|at| {
+            let [a, b, c, d] = [at, at + 1, at + 2, at + 3].map(digit);
+            [(a << 2) | (b >> 4), (b << 4) | (c >> 2), (c << 6) | d]
+        });
+        decoded.extend(bytes.take(digit(0).into()));
+        if decoded.len() > 2 * body.len() {
+            return None;
+        }
+    }
+    Some(decoded)
+}
+
 impl<'a> MimePart<'a> {
     pub(super) fn from_bytes(bytes: &'a [u8]) -> Self {
         let empty_line =
             lines_with_offsets(bytes).find(|(_, line)| matches!(*line, b"\n" | b"\r\n"));
         let (header, body) = bytes.split_at(empty_line.map_or(bytes.len(), |(at, l)| at + l.len()));
         let header = &header[..header.len().min(MAX_HEADER_BYTES)];
-        let part = Self { header: MessageParser::default().parse_headers(header), body };
+        let part = Self {
+            header: MessageParser::default().parse_headers(header),
+            body,
+            has_html_alternative: false,
+        };
         if str::from_utf8(header).is_ok() {
             return part;
         }
         // Old programs write a header in the character set of the text.
         let decoded = part.decode_characters(header);
         let header = MessageParser::default().parse_headers(decoded.as_bytes());
-        Self { header: header.map(Message::into_owned), body }
+        Self { header: header.map(Message::into_owned), ..part }
     }
 
     /// In lower case, such as `("text", "plain")`.
@@ -102,6 +139,9 @@ impl<'a> MimePart<'a> {
         let (end, decoded) = match self.transfer_encoding().as_str() {
             "base64" => stream.decode_base64_mime(b""),
             "quoted-printable" => stream.decode_quoted_printable_mime(b""),
+            "x-uuencode" | "uuencode" | "x-uue" => {
+                return decode_uuencoded(self.body).map_or(Cow::Borrowed(self.body), Cow::Owned);
+            }
             _ => return Cow::Borrowed(self.body),
         };
         if end == usize::MAX { Cow::Borrowed(self.body) } else { decoded }
@@ -116,14 +156,27 @@ impl<'a> MimePart<'a> {
         (text, read.len() < bytes.len())
     }
 
-    /// Without a known character set, bytes that have no letter of UTF-8 are read as Windows-1252.
     fn decode_characters(&self, bytes: &[u8]) -> String {
         let declared =
             self.type_parameter("charset").filter(|c| !c.eq_ignore_ascii_case("us-ascii"));
-        let is_utf8 = bytes.utf8_chunks().any(|chunk| !chunk.valid().is_ascii());
-        let names = declared.into_iter().chain((!is_utf8).then_some("windows-1252"));
-        let decoder = names.map(str::as_bytes).find_map(charset_decoder);
+        let decoder = declared.and_then(|name| charset_decoder(name.as_bytes()));
+        if decoder.is_none() && !is_mostly_utf8(bytes) {
+            return self.decode_by_guess(bytes);
+        }
         decoder.map_or_else(|| String::from_utf8_lossy(bytes).into_owned(), |decode| decode(bytes))
+    }
+
+    /// A header is too short for a guess, so the body counts too. A few accents tell too little, and
+    /// a detector without evidence chooses Windows-1252.
+    fn decode_by_guess(&self, bytes: &[u8]) -> String {
+        let sample = bytes.iter().chain(self.body).copied().skip_while(u8::is_ascii);
+        let sample = Vec::from_iter(sample.take(MAX_GUESSED_BYTES));
+
+        let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+        if sample.split(u8::is_ascii).any(|run| run.len() >= MIN_NON_LATIN_BYTES) {
+            detector.feed(&sample, false);
+        }
+        detector.guess(None, Utf8Detection::Deny).decode_without_bom_handling(bytes).0.into_owned()
     }
 
     /// The mail inside an opaque signature of S/MIME (RFC 8551). The signature is not checked.
@@ -184,6 +237,30 @@ impl<'a> LeafParts<'a> {
         leaves
     }
 
+    /// All texts in their order, so that a plain one beside the HTML is not lost. `None` if the
+    /// email has no HTML, or too much.
+    pub(super) fn join_as_html(&self) -> Option<String> {
+        let is_html = |part: &MimePart<'_>| part.media_type().1 == "html";
+        let mut texts = Vec::from_iter(self.parts.iter().chain(&self.other_alternatives));
+        texts.retain(|part| part.is_inline_text() && (is_html(part) || !part.has_html_alternative));
+        texts.sort_by_key(|part| part.body.as_ptr());
+
+        let bytes: usize = texts.iter().map(|part| part.body.len()).sum();
+        if bytes > MAX_READ_TEXT_BYTES || !texts.iter().any(|part| is_html(part)) {
+            return None;
+        }
+
+        let pieces = texts.into_iter().map(|part| {
+            let text = part.decode_characters(&part.decode_bytes());
+            if is_html(part) {
+                return text;
+            }
+            let lines = maud::html! { p { @for line in text.lines() { (line) br; } } };
+            lines.into_string()
+        });
+        Some(pieces.collect())
+    }
+
     fn add_leaves(&mut self, bytes: &'a [u8], depth: usize) {
         self.visited_count += 1;
         if depth > MAX_DEPTH || self.visited_count > MAX_PARTS {
@@ -222,7 +299,9 @@ impl<'a> LeafParts<'a> {
             words.filter(|word| !word.is_empty()).collect::<HashSet<_>>()
         });
         let shows_html = html.difference(&plain).count() * 3 > html.len();
-        for part in leaves {
+        let has_html = leaves.iter().any(|part| is_text(part, true));
+        for mut part in leaves {
+            part.has_html_alternative |= has_html;
             match is_text(&part, !shows_html) {
                 true => self.other_alternatives.push(part),
                 false => self.parts.push(part),

@@ -7,7 +7,6 @@ mod email_append;
 mod email_headers;
 mod email_identity;
 mod folded_words;
-mod html_text;
 mod imap_account;
 mod imap_connection;
 mod kept_out;
@@ -23,6 +22,7 @@ mod postponed_emails;
 mod receiver;
 mod restore;
 mod returned_secrets;
+mod safe_html;
 mod sender_check;
 pub(crate) mod store;
 #[cfg(test)]

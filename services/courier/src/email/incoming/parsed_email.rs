@@ -5,6 +5,7 @@ use super::automatic_email::{EmailAuthor, classify_email_author, find_permanent_
 use super::email_headers::EmailHeaders;
 use super::mime_parts::{LeafParts, MAX_READ_TEXT_BYTES, MimePart};
 use super::returned_secrets::ReturnedSecrets;
+use super::safe_html::SafeHtml;
 use crate::channels::files::NewFile;
 use crate::email::{is_reply_marker_line, is_usable_message_id};
 use crate::quoted_text::{clean_email_line, clean_email_text, split_quoted_history};
@@ -75,11 +76,14 @@ pub(super) struct ParsedEmail {
     /// The rest of `whole_text`.
     pub(super) folded_text: String,
     pub(super) original: Bytes,
+    pub(super) html: Option<SafeHtml>,
     /// They are overwritten in all texts, in the files and in the original.
     pub(super) secrets: ReturnedSecrets,
     /// Also in an alternative that is not shown.
     pub(super) has_card_number: bool,
     pub(super) files: Vec<NewFile>,
+    /// One for each file. Empty if it has none.
+    pub(super) content_ids: Vec<String>,
     pub(super) omissions: BTreeSet<EmailOmission>,
     /// Its id among the filtered emails, if an agent restores it.
     pub(super) restored_id: Option<ClientMsgId>,
@@ -116,6 +120,10 @@ pub(super) fn parse_email(raw: &RawEmail) -> Option<ParsedEmail> {
     (email.reply_text, email.folded_text) =
         split_quoted_history(&email.whole_text, is_reply_marker_line);
 
+    let html = leaves.join_as_html();
+    email.html =
+        html.and_then(|html| SafeHtml::sanitise(&html, &email.content_ids, &mut email.secrets));
+
     let unshown = leaves.other_alternatives.iter().map(|part| part.decode_text().0);
     let mut texts = [email.subject.clone(), email.whole_text.clone()].into_iter().chain(unshown);
     email.has_card_number = texts.any(|text| {
@@ -141,7 +149,7 @@ fn read_mailbox(field: Option<&Address<'_>>) -> Option<(EmailAddress, String)> {
     let mut names = Vec::new();
     let address: EmailAddress = field?.iter().find_map(|entry| {
         names.extend(entry.name().or(entry.address().filter(|word| !word.contains('@'))));
-        entry.address()?.trim_matches(['\'', '"', ' ', '.']).parse().ok()
+        EmailAddress::from_header(entry.address()?.trim_matches(['\'', '"', ' ', '.']))
     })?;
     let name = clean_email_line(&names.join(", "), 4 * MAX_NAME_CHARS);
     let name = Some(clean_visitor_name(&name).to_string());
@@ -160,7 +168,7 @@ fn read_header(header: &Message<'_>) -> ParsedEmail {
     let sent_secs = date.and_then(|date| u64::try_from(date.to_timestamp()).ok());
     let named = header.all_to().chain(header.all_cc()).flat_map(|field| field.iter());
     let delivered = headers.values_of("delivered-to").chain(headers.values_of("x-original-to"));
-    let parse_address = |text: &str| text.trim_matches(['<', '>']).parse::<EmailAddress>().ok();
+    let parse_address = |text: &str| EmailAddress::from_header(text.trim_matches(['<', '>']));
     let named = named.filter_map(|to| parse_address(to.address()?)).take(MAX_RECIPIENTS);
     let named_recipients: Vec<_> = named.collect();
     let mut recipients = named_recipients.clone();
@@ -218,6 +226,8 @@ impl ParsedEmail {
         self.secrets.blank_bytes(&mut content);
         let name = self.secrets.blank_text(part.file_name().unwrap_or(&default_name));
         if !content.is_empty() {
+            let content_id = part.header.as_ref().and_then(|header| header.content_id());
+            self.content_ids.push(content_id.unwrap_or_default().to_owned());
             self.files.push(NewFile::examine(&name, content.into()));
         }
     }

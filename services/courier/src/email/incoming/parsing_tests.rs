@@ -56,6 +56,38 @@ fn unknown_encodings_and_nul_bytes_leave_readable_text() {
 }
 
 #[test]
+fn undeclared_gbk_and_international_sender_are_read() {
+    let email = parse_with_sender(b"Subject: \xb6\xa9\xb5\xa5\n\n\xc4\xe3\xba\xc3\xa3\xac\xce\xd2\xb5\xc4\xb6\xa9\xb5\xa5\xbb\xb9\xc3\xbb\
+        \xd3\xd0\xb5\xbd\xa3\xac\xc7\xeb\xb0\xef\xce\xd2\xb2\xe9\xd2\xbb\xcf\xc2\xa1\xa3");
+    assert_eq!(
+        [&email.subject, &email.whole_text],
+        ["订单", "你好，我的订单还没有到，请帮我查一下。"]
+    );
+
+    let raw = RawEmail::from_bytes("From: Jörg <jörg@bücher.example>\n\nHi".into());
+    assert_eq!(parse_email(&raw).unwrap().from.unwrap().as_str(), "jörg@xn--bcher-kva.example");
+}
+
+#[test]
+fn uuencoded_file_is_decoded() {
+    let email = parse_with_sender(
+        "Content-Disposition: attachment\nContent-Transfer-Encoding: x-uuencode\n\n\
+         begin 644 list.txt\n+='=O(&-H86ER<PH`\n`\nend\n",
+    );
+    assert_eq!(&email.files[0].content[..], b"two chairs\n");
+}
+
+#[test]
+fn html_includes_the_plain_text_beside_it() {
+    let texts =
+        multipart("alternative", &["\r\nSale", "Content-Type: text/html\r\n\r\n<b>Sale</b>"]);
+    let email = parse_with_sender(multipart("mixed", &[&texts, "\r\nIs <this> true?"]));
+
+    let (html, _) = email.html.unwrap().link_pictures(&[], &[]);
+    assert_eq!(html, "<b>Sale</b><p>Is &lt;this&gt; true?<br></p>");
+}
+
+#[test]
 fn many_parts_and_deep_nesting_are_cut_short() {
     let many = parse_with_sender(multipart("mixed", &vec!["\r\nword"; 10_000]));
     assert_eq!(many.whole_text.lines().count(), 99);

@@ -7,6 +7,7 @@ use super::layout::{EmailLink, ShownMessage};
 use super::mailer::{EmailDraft, EmailFailure, Mailer, sender_address};
 use super::mime::{EmailAuthor, reply_subject};
 use super::plan::{PlannedContent, PlannedEmail, is_reply_to_email};
+use super::quotation::EmailQuotation;
 use super::survey::{SurveyScale, asked_scale};
 use super::texts::{EmailTexts, fill_in_site, texts_for_language};
 use crate::channels::files::read_file;
@@ -165,7 +166,15 @@ impl ConversationEmails<'_> {
             }
         }
 
+        if let Some(subject) = self.summary.ticket.edited_subject() {
+            draft.subject = reply_subject(subject);
+        }
+
         if email.class == EmailClass::Answer {
+            let reader = email.copy_to.as_ref().or_else(|| email.recipients()?.to.as_ref());
+            draft.content.quotation = reader.and_then(|to| {
+                EmailQuotation::for_reader(to.as_str(), self.summary, &earlier, texts)
+            });
             draft.author = EmailAuthor::Person;
             draft.content.signature = self.find_signature(events).await?;
             draft.answer.cc = email.recipients().map(|all| all.copies.clone()).unwrap_or_default();

@@ -1,6 +1,7 @@
 //! Writes the content of a mail as plain text and as HTML. The HTML loads nothing, and a
 //! customer's text never becomes markup or a link.
 
+use super::quotation::EmailQuotation;
 use super::survey::SurveyScale;
 use super::texts::EmailTexts;
 use crate::email::reply_marker_line;
@@ -30,6 +31,8 @@ pub(super) struct EmailContent {
     pub(super) footer_lines: Vec<String>,
     /// Markdown. A mail with a signature looks like a letter: it has no heading and no frame.
     pub(super) signature: Option<String>,
+    /// Only a letter has one.
+    pub(super) quotation: Option<EmailQuotation>,
 }
 
 pub(super) struct ShownMessage {
@@ -64,6 +67,7 @@ impl EmailContent {
         let reply_hint = texts.reply_hint.into();
         let signature = None;
         Self {
+            quotation: None,
             texts,
             heading,
             introduction,
@@ -98,6 +102,7 @@ impl EmailLayout<'_> {
         }
 
         blocks.extend(content.signature.as_deref().map(markdown_to_text));
+        blocks.extend(content.quotation.as_ref().map(EmailQuotation::to_plain_text));
         blocks.extend(content.button.iter().map(|link| format!("{}:\n{}", link.label, link.url)));
         blocks.extend((is_framed && self.can_be_answered).then(|| content.reply_hint.clone()));
         let mut footer = vec![format!("-- \n{}", self.site.title)];
@@ -171,6 +176,7 @@ impl EmailLayout<'_> {
                             " · " a href=(link.url) target="_blank" { (link.label) }
                         }
                     }
+                    @if let Some(quotation) = &content.quotation { (quotation.to_html()) }
                 }
             }
         }

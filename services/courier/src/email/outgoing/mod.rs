@@ -13,6 +13,7 @@ mod notifications;
 mod plan;
 #[cfg(test)]
 mod plan_tests;
+mod quotation;
 mod service;
 mod simulated_smtp;
 mod smtp;

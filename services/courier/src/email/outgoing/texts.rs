@@ -7,6 +7,7 @@ use frontdesk_core::site::SiteConfig;
 
 pub(super) struct EmailTexts {
     pub(super) language: &'static str,
+    pub(super) attribution: &'static str,
     pub(super) reply_marker: &'static str,
     pub(super) answers_subject: &'static str,
     pub(super) answers_heading: &'static str,
@@ -81,6 +82,7 @@ pub(crate) fn framing_words(site: &SiteConfig, summary: &ConversationSummary) ->
 
 static ENGLISH: EmailTexts = EmailTexts {
     language: "en",
+    attribution: "On {time}, {sender} wrote:",
     reply_marker: "Please write your reply above this line",
     answers_subject: "Your conversation with {site}",
     answers_heading: "You have a new answer",
@@ -118,6 +120,7 @@ static ENGLISH: EmailTexts = EmailTexts {
 
 static GERMAN: EmailTexts = EmailTexts {
     language: "de",
+    attribution: "Am {time} schrieb {sender}:",
     reply_marker: "Bitte oberhalb dieser Zeile antworten",
     answers_subject: "Ihr Gespräch mit {site}",
     answers_heading: "Sie haben eine neue Antwort",
@@ -156,6 +159,7 @@ static GERMAN: EmailTexts = EmailTexts {
 
 static SPANISH: EmailTexts = EmailTexts {
     language: "es",
+    attribution: "El {time}, {sender} escribió:",
     reply_marker: "Escriba su respuesta encima de esta línea",
     answers_subject: "Su conversación con {site}",
     answers_heading: "Tiene una nueva respuesta",
@@ -193,6 +197,7 @@ static SPANISH: EmailTexts = EmailTexts {
 
 static FRENCH: EmailTexts = EmailTexts {
     language: "fr",
+    attribution: "Le {time}, {sender} a écrit :",
     reply_marker: "Veuillez répondre au-dessus de cette ligne",
     answers_subject: "Votre conversation avec {site}",
     answers_heading: "Vous avez une nouvelle réponse",
@@ -231,6 +236,7 @@ static FRENCH: EmailTexts = EmailTexts {
 
 static CHINESE: EmailTexts = EmailTexts {
     language: "zh",
+    attribution: "{sender} 于 {time} 写道：",
     reply_marker: "请在此行上方输入回复",
     answers_subject: "您与 {site} 的对话",
     answers_heading: "您有一条新回复",

@@ -14,7 +14,7 @@ use frontdesk_core::audit::AuditAction;
 use frontdesk_core::channels::TEMPLATE_PREFIX;
 use frontdesk_core::conversation::{
     Activity, Attachment, Command, CommandError, CommandOutcome, MAX_COPIES, MAX_TEXT_BYTES,
-    RESEND_MARK,
+    RESEND_MARK, check_subject,
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
@@ -169,6 +169,11 @@ async fn commands_of_update(
     commands.extend(update.following.map(|is_following| Command::Follow { is_following }));
     if let Some(extra_priority_minutes) = update.extra_priority_minutes {
         commands.push(Command::SetPriority { extra_priority_minutes });
+    }
+    if let Some(subject) = &update.subject {
+        check_subject(subject).map_err(|reason| ApiError::invalid_field("subject", reason))?;
+        let activity = Activity::for_new_subject(message_id("")?, subject.trim());
+        commands.push(Command::RecordActivity(Box::new(activity)));
     }
     if !update.queue.is_empty() {
         let site = call.deps.load_site(call.site()).await?;

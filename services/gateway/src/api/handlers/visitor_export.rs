@@ -6,7 +6,7 @@ use crate::api::ApiState;
 use crate::api::calls::Call;
 use crate::api::streams::{AnswerStream, stopping_error};
 use crate::deps::{CALL_DEADLINE, with_deadline};
-use frontdesk_core::conversation::VISITED_PAGES_ACTIVITY;
+use frontdesk_core::conversation::{SUBJECT_ACTIVITY, VISITED_PAGES_ACTIVITY};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::convert::summary_to_conversation_state;
@@ -68,7 +68,7 @@ async fn export_customer(
 
 /// Only the staff sees these activities, but they are about the customer.
 fn is_customers_data(event: &v1::Event) -> bool {
-    let kinds = ["transcription", VISITED_PAGES_ACTIVITY, "mailing_list"];
+    let kinds = ["transcription", SUBJECT_ACTIVITY, VISITED_PAGES_ACTIVITY, "mailing_list"];
     let is_personal = |kind: &str| kinds.contains(&kind) || kind.starts_with("call_");
     event.audience() == v1::Audience::Public
         || matches!(&event.body, Some(v1::event::Body::Activity(a)) if is_personal(&a.kind))

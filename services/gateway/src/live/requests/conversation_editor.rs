@@ -62,13 +62,14 @@ impl ConversationChange {
         Self { details, ..Self::new(Command::Unassign { agent }, AuditAction::UNASSIGN) }
     }
 
-    /// Tags and fields may be personal data, so the audit log gets only the fact of their change.
+    /// Tags, fields and the subject may be personal data, so the audit log never gets their values.
     pub(crate) fn update(commands: Vec<Command>) -> Self {
         let describe = |command: &Command| match command {
             Command::ChangeTags { add, remove } if add.is_empty() && remove.is_empty() => None,
             Command::ChangeTags { .. } | Command::SetTags { .. } => Some(("tags", json!(true))),
             Command::SetFields { values } if !values.is_empty() => Some(("fields", json!(true))),
             Command::Follow { is_following } => Some(("following", json!(is_following))),
+            Command::RecordActivity(edit) => edit.new_subject().map(|_| ("subject", json!(true))),
             Command::SetPriority { extra_priority_minutes } => {
                 Some(("extra_priority_minutes", json!(extra_priority_minutes)))
             }

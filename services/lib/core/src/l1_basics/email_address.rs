@@ -8,11 +8,13 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::str::FromStr;
 use std::sync::Arc;
+use unicode_normalization::is_nfkc;
+use url::quirks::{domain_to_ascii, domain_to_unicode};
 
 const MAX_LOCAL_PART_BYTES: usize = 64;
 const MAX_LABEL_BYTES: usize = 63;
 
-/// ASCII in lower case, without quotes, comments or a display name.
+/// In lower case, without quotes, comments or a display name. The domain is ASCII.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema, Display)]
 #[serde(try_from = "String", into = "String")]
 #[schemars(transform = Format::EmailAddress)]
@@ -23,6 +25,20 @@ pub struct EmailAddress(Arc<str>);
 pub struct InvalidEmailAddress;
 
 impl EmailAddress {
+    /// Also accepts an international domain, and capitals outside ASCII. A look-alike such as the
+    /// Kelvin sign is rejected, because it would turn into another person's address.
+    pub fn from_header(text: &str) -> Option<Self> {
+        let lower_case = is_nfkc(text).then(|| text.to_lowercase())?;
+        let (local_part, domain) = lower_case.split_once('@')?;
+        if domain.is_ascii() || text.len() > MAX_EMAIL_BYTES {
+            return lower_case.parse().ok();
+        }
+
+        let ascii =
+            Some(domain_to_ascii(domain)).filter(|ascii| domain_to_unicode(ascii) == domain)?;
+        format!("{local_part}@{ascii}").parse().ok()
+    }
+
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -62,8 +78,12 @@ impl FromStr for EmailAddress {
         let (local_part, domain) = text.split_once('@').ok_or(InvalidEmailAddress)?;
         // `%` and `!` are left out, because some servers read them as a route to another host.
         let is_atom = |atom: &str| {
-            let is_allowed = |b: u8| b.is_ascii_alphanumeric() || b"#$&'*+-/=?^_`{|}~".contains(&b);
-            !atom.is_empty() && atom.bytes().all(is_allowed)
+            let is_allowed = |c: char| {
+                c.is_ascii_alphanumeric()
+                    || "#$&'*+-/=?^_`{|}~".contains(c)
+                    || is_distinct_letter(c)
+            };
+            !atom.is_empty() && atom.chars().all(is_allowed) && is_nfkc(atom)
         };
         let is_label = |label: &str| {
             (1..=MAX_LABEL_BYTES).contains(&label.len())
@@ -78,6 +98,14 @@ impl FromStr for EmailAddress {
             && domain.split('.').all(is_label);
         is_valid.then(|| Self(text.to_ascii_lowercase().into())).ok_or(InvalidEmailAddress)
     }
+}
+
+/// A small Latin letter with an accent, or an East Asian one. Greek and Cyrillic have letters that
+/// look exactly like ASCII, and so like another person's address.
+fn is_distinct_letter(c: char) -> bool {
+    let is_accented = ('ß'..='ž').contains(&c) && c.is_lowercase() && c != 'ı';
+    is_accented
+        || matches!(c, '\u{3041}'..='\u{9fff}' | '\u{ac00}'..='\u{d7a3}') && c.is_alphabetic()
 }
 
 impl TryFrom<String> for EmailAddress {
@@ -122,6 +150,26 @@ mod tests {
             "@b.example",
         ] {
             assert_eq!(hostile.parse::<EmailAddress>(), Err(InvalidEmailAddress), "{hostile}");
+        }
+    }
+
+    #[test]
+    fn header_may_have_umlauts_but_no_look_alikes() {
+        let address = EmailAddress::from_header("Özlem@Bücher.example").unwrap();
+        assert_eq!(address.as_str(), "özlem@xn--bcher-kva.example");
+
+        for hostile in [
+            "\u{212a}im@b.example",
+            "\u{430}da@b.example",
+            "a@\u{ff42}.example",
+            "a@b\u{ad}.example",
+            "a\u{202e}@b.example",
+        ] {
+            assert_eq!(
+                EmailAddress::from_header(hostile).or(hostile.parse().ok()),
+                None,
+                "{hostile}"
+            );
         }
     }
 

@@ -6,6 +6,7 @@ pub mod cluster;
 pub mod email_address;
 pub mod files;
 pub mod format;
+pub mod html;
 pub mod ids;
 pub mod images;
 pub mod language;

@@ -1,7 +1,7 @@
 //! Masks the numbers of payment cards. A text keeps its length, so it stays within its limits. An
 //! ordinary message costs one count of its digits.
 
-use crate::conversation::email_facts::ORIGINAL;
+use crate::conversation::email_facts::FILE_FACTS;
 use crate::conversation::{Command, StartRequest, is_messenger};
 use std::sync::Arc;
 use uuid::Uuid;
@@ -14,7 +14,7 @@ const SHOWN_LAST_DIGITS: usize = 4;
 const MIN_DRAFT_DIGITS: usize = 7;
 const MIN_HASH_DIGITS: usize = 32;
 const UUID_GROUP_STARTS: [usize; 5] = [0, 9, 14, 19, 24];
-const SEPARATORS: [&str; 7] = [" ", "  ", "-", " - ", ".", "\n", "\u{a0}"];
+const SEPARATORS: [&str; 8] = [" ", " | ", "  ", "-", " - ", ".", "\n", "\u{a0}"];
 
 /// Replaces all digits of each card number with `X`, except the last four.
 pub fn mask_card_numbers(text: &mut Arc<str>) {
@@ -147,11 +147,16 @@ impl Command {
                 mask_card_numbers(&mut activity.text);
                 activity.data.get_mut("words").into_iter().for_each(mask_card_numbers);
             }
+            Self::RecordActivity(activity) if activity.new_subject().is_some() => {
+                mask_card_numbers(&mut activity.text);
+                activity.data.values_mut().for_each(mask_card_numbers);
+            }
             Self::ReceiveMessage(received) => {
                 mask_card_numbers(&mut received.text);
                 // Ids and times may look like card numbers. A messenger's data has nothing else.
-                let is_text =
-                    |key: &str| key != ORIGINAL && !is_messenger(&received.origin.channel);
+                let is_text = |key: &str| {
+                    !FILE_FACTS.contains(&key) && !is_messenger(&received.origin.channel)
+                };
                 let facts = received.origin.data.iter_mut().filter(|(key, _)| is_text(key));
                 facts.for_each(|(_, value)| mask_card_numbers(value));
                 received.start.iter_mut().for_each(mask_start_request);

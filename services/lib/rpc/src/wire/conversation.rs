@@ -121,6 +121,8 @@ wire_oneof!(AutomationStep in automation_step {
 });
 wire_oneof!(VisitorConnection in visitor_connection { Connected, Disconnected { since } });
 wire_struct!(TicketState {
+    subject,
+    is_subject_edited,
     unread_mark,
     import,
     link_history,

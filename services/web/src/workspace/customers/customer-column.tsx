@@ -133,11 +133,10 @@ function VisitSection({ chat }: { chat: StaffChat }) {
   const now = useCurrentTime(20_000);
   const localTime = useMemo(() => localTimeText(chat.timeZone, now), [chat.timeZone, now]);
   const signed = chat.customer?.attributes ?? {};
-  const { email, subject, browserLanguage: _, ...attributes } = chat.attributes;
+  const { email, subject: _subject, browserLanguage: _, ...attributes } = chat.attributes;
   const languages = [chat.language, readBrowserLanguage(chat)].filter(Boolean);
   const phone = chat.contactDetails?.phone;
   const rows: [string, ComponentChildren][] = [
-    [t("subject"), subject],
     [t("email"), chat.contactDetails?.email || email],
     [t("phone"), phone && <MarkedAddress address={phone} />],
     [t("language"), languages.map(languageName).join(" · ")],

@@ -1,46 +1,84 @@
-// The rest of an incoming mail: its folded history, its other recipients and its original.
+// An incoming email: its HTML or its text, its files, its folded history and its original.
 
-import type { MessageOrigin } from "@frontdesk/client";
-import { DownloadIcon, EllipsisIcon } from "lucide-preact";
+import type { Attachment, MessageOrigin } from "@frontdesk/client";
+import { DownloadIcon, EllipsisIcon, TypeIcon } from "lucide-preact";
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { LinkedText } from "../../ui/linked-text";
 import { saveBlob } from "../../ui/save-blob";
 import { Button } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import { useStaffStore } from "../store/use-workspace";
+import { EmailFrame } from "./email-frame";
 import { t } from "./texts";
 import "./email.css";
 
-export default function EmailDetails({ origin }: { origin: MessageOrigin }) {
+interface EmailDetailsProps {
+  origin: MessageOrigin;
+  attachments: readonly Attachment[];
+  isTranslated: boolean | undefined;
+  /** Draws the attachments. The HTML already shows the pictures with these ids. */
+  files(shownIds: string[]): ComponentChildren;
+  /** The text. */
+  children: ComponentChildren;
+}
+
+export default function EmailDetails({ files, isTranslated, ...email }: EmailDetailsProps) {
   const store = useStaffStore();
   const [isUnfolded, setUnfolded] = useState(false);
-  const { folded, original, cc, sent_by: address, sent_at: sentAt, machine } = origin.data ?? {};
+  const [prefersText, setPrefersText] = useState(false);
+  const { folded = "", original, html, inline_pictures: pictures = "" } = email.origin.data ?? {};
   const download = async () => saveBlob(await store.downloadFile(original ?? ""), "original.eml");
+  const hasHtml = !!html && !isTranslated;
+  const showsHtml = hasHtml && !prefersText;
+  return (
+    <>
+      {showsHtml ? <EmailFrame {...email} folded={isUnfolded ? "" : folded} /> : email.children}
+      {files(showsHtml ? pictures.split(" ") : [])}
+      <div class="email-details">
+        <div class="cluster">
+          {folded && (
+            <Button
+              class="ghost small"
+              aria-expanded={isUnfolded}
+              onClick={() => setUnfolded(!isUnfolded)}
+            >
+              <EllipsisIcon /> {t("quotedText")}
+            </Button>
+          )}
+          {hasHtml && (
+            <Button
+              class="ghost small"
+              aria-pressed={prefersText}
+              onClick={() => setPrefersText(!prefersText)}
+            >
+              <TypeIcon /> {t("plainText")}
+            </Button>
+          )}
+          {original && (
+            <Button class="ghost small" onClick={() => store.attempt(download)}>
+              <DownloadIcon /> {t("original")}
+            </Button>
+          )}
+        </div>
+        {isUnfolded && folded && !showsHtml && (
+          <div class="email-folded">
+            <LinkedText text={folded} />
+          </div>
+        )}
+        <EmailFacts origin={email.origin} />
+      </div>
+    </>
+  );
+}
+
+function EmailFacts({ origin }: { origin: MessageOrigin }) {
+  const store = useStaffStore();
+  const { cc, sent_by: address, sent_at: sentAt, machine } = origin.data ?? {};
   const date =
     sentAt && new Date(Number(sentAt)).toLocaleDateString(PAGE_LANGUAGE, { dateStyle: "medium" });
   return (
-    <div class="email-details">
-      <div class="cluster">
-        {folded && (
-          <Button
-            class="ghost small"
-            aria-expanded={isUnfolded}
-            onClick={() => setUnfolded(!isUnfolded)}
-          >
-            <EllipsisIcon /> {t("quotedText")}
-          </Button>
-        )}
-        {original && (
-          <Button class="ghost small" onClick={() => store.attempt(download)}>
-            <DownloadIcon /> {t("original")}
-          </Button>
-        )}
-      </div>
-      {isUnfolded && folded && (
-        <div class="email-folded">
-          <LinkedText text={folded} />
-        </div>
-      )}
+    <>
       {cc && <p class="caption">{t("alsoTo", { addresses: cc.replaceAll(" ", ", ") })}</p>}
       {address && <p class="caption">{t("sentBy", { address })}</p>}
       {address?.includes("@") && origin.senderCheck === "SENDER_CHECK_CLAIMED" && (
@@ -51,6 +89,6 @@ export default function EmailDetails({ origin }: { origin: MessageOrigin }) {
       )}
       {date && <p class="caption">{t("old", { date })}</p>}
       {machine && <p class="caption">{t("machine")}</p>}
-    </div>
+    </>
   );
 }

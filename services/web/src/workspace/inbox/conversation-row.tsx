@@ -95,6 +95,7 @@ function RowContent(props: ConversationRowProps) {
           {clock.text}
         </span>
       </span>
+      {row.subject && <bdi class="row-subject truncated">{row.subject}</bdi>}
       <span class="row-words truncated" dir="auto">
         {children ??
           (isTyping ? (

@@ -15,7 +15,7 @@ const CONFLICT_TEXTS: Partial<Record<ChangeMethod, string>> = {
 async function change(
   { store, chat }: ChatProps,
   method: ChangeMethod,
-  fields?: { queue?: string; agentId?: string; following?: boolean },
+  fields?: { queue?: string; subject?: string; agentId?: string; following?: boolean },
 ): Promise<boolean> {
   try {
     const state = await store.call(method, { conversationId: chat.id, ...fields });
@@ -35,6 +35,10 @@ async function change(
 
 export function reopenConversation(props: ChatProps): Promise<boolean> {
   return change(props, "ReopenConversation");
+}
+
+export function changeSubject(props: ChatProps, subject: string): Promise<boolean> {
+  return change(props, "UpdateConversation", { subject });
 }
 
 export function moveToQueue(props: ChatProps, queue: string): Promise<boolean> {

@@ -8,13 +8,21 @@ import type {
   SnoozedEvent,
 } from "@frontdesk/client/staff";
 
-/** The server mails only to addresses in ASCII. */
-export const MAILABLE_ADDRESS = /^[!-?A-~]+@[\w-]+(\.[\w-]+)+$/;
+/** The subject may come from this message. */
+const OPENING_MESSAGE_SEQ = 2;
+/** The server mails only to domains in ASCII. */
+export const MAILABLE_ADDRESS = /^[!-?A-~ß-ž\p{Lo}]+@[\w-]+(\.[\w-]+)+$/u;
 
 const GROUPING_LINK = /^(merged_with|continued_in|continued_from)$/;
 
+/** Undefined unless the staff has edited the subject. */
+export function readNewSubject({ activity }: ConversationEvent): string | undefined {
+  return activity?.kind === "subject_changed" ? (activity.data?.subject ?? "") : undefined;
+}
+
 export class TicketState {
   reference = "";
+  subject = "";
   assignee: Participant | undefined;
   followerIds = new Set<string | undefined>();
   /** Present while the conversation is snoozed. */
@@ -40,6 +48,7 @@ export class TicketState {
 
   applyConversationState(state: ConversationState): void {
     this.reference = state.reference ?? this.reference;
+    this.subject = state.subject ?? "";
     this.snooze = state.snoozed;
     this.assignee = state.assignee;
     this.followerIds = new Set(state.followerIds);
@@ -67,12 +76,15 @@ export class TicketState {
     if (event.dueTimesChanged) this.dueTimes = event.dueTimesChanged.dueTimes ?? [];
     if (event.resolved) this.dueTimes = [];
     this.#applyLink(event.activity?.kind, event.activity?.data?.conversation_id);
+    if (event.messageRemoved?.seq === OPENING_MESSAGE_SEQ) this.subject = "";
+    this.subject = readNewSubject(event) ?? this.subject;
     if (event.fieldsChanged) this.#changeFields(event.fieldsChanged.values ?? {});
     this.#useEmailAddress(event.contactProvided?.email);
     if (!this.emailAddress) this.#useEmailAddress(event.customerIdentified?.customer?.email);
     if (event.recipientsChanged) this.emailAddress = event.recipientsChanged.to ?? "";
     if (event.erased) {
       this.emailAddress = "";
+      this.subject = "";
       this.fields = {};
     }
   }

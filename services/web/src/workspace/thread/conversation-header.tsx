@@ -1,6 +1,6 @@
 // The bar above a conversation: the customer, the assignee, and the actions with one main button.
 
-import { AlarmClockIcon, ArrowLeftIcon, UserRoundIcon } from "lucide-preact";
+import { AlarmClockIcon, ArrowLeftIcon, PencilIcon, UserRoundIcon } from "lucide-preact";
 import type { ReadersProps } from "../addresses/reply-readers";
 import { VerificationMark } from "../addresses/verification-mark";
 import { AgentAvatar } from "../agents/agent-avatar";
@@ -45,7 +45,7 @@ export function ConversationHeader(
         <h2 class="truncated">{chat.phase ? chat.visitorName : t("conversation")}</h2>
         <p class="caption truncated">
           {address && <VerificationMark verification={address.verification} />}{" "}
-          {[address && addressTitle(address), chat.attributes.subject, store.queueTitle(chat.queue)]
+          {[address && addressTitle(address), store.queueTitle(chat.queue)]
             .filter(Boolean)
             .join(" · ")}
         </p>
@@ -69,6 +69,18 @@ export function ConversationHeader(
       />
       {props.headerEnd}
     </header>
+  );
+}
+
+/** Has a line of its own, because the buttons leave little room in the header. */
+export function SubjectLine({ chat, actions }: ChatProps & ActionProps) {
+  const edit = findAction(actions, "subject");
+  if (!chat.ticket.subject) return null;
+  return (
+    <div class="subject-line">
+      <h3 dir="auto">{chat.ticket.subject}</h3>
+      {edit && <IconButton Icon={PencilIcon} label={edit.title} onClick={edit.run} />}
+    </div>
   );
 }
 

@@ -15,7 +15,7 @@ import type { StaffChat } from "../store/staff-chat";
 import { useChat, useStaffStore } from "../store/use-workspace";
 import { listConversationActions, sendAndResolve } from "./actions/conversation-actions";
 import type { DialogName } from "./actions/conversation-dialog";
-import { ActionButton, ConversationHeader } from "./conversation-header";
+import { ActionButton, ConversationHeader, SubjectLine } from "./conversation-header";
 import { ConversationStatus } from "./conversation-status";
 import { useLinkedChats } from "./linked-chats";
 import { MessageLog } from "./message-log";
@@ -65,6 +65,7 @@ function ChatPane({
   return (
     <section class="conversation-pane" aria-label={t("conversation")}>
       <ConversationHeader {...parts} readers={readers} onBack={onBack} headerEnd={headerEnd} />
+      {!isHidden && <SubjectLine {...parts} />}
       {isHidden ? (
         <EmptyState
           Icon={canPick ? MessageCircleIcon : EyeOffIcon}

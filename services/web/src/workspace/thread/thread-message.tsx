@@ -53,6 +53,21 @@ export function ThreadMessage(props: ThreadMessageProps) {
   const isSide = props.isLinked && props.chat.ticket.forwardedFromId !== undefined;
   const origin = line.event?.message?.origin;
   const content = line.erased ? <em>{t("erased")}</em> : <MessageContent line={line} />;
+  const text =
+    props.isTranslated && line.text ? (
+      <TranslatedMessage {...props}>{content}</TranslatedMessage>
+    ) : (
+      content
+    );
+  // A file without a type has no preview.
+  const files = (shownIds: string[]) =>
+    line.attachments.map((file) => (
+      <StaffAttachment
+        key={file.id}
+        {...props}
+        attachment={shownIds.includes(file.id) ? { ...file, mediaType: "" } : file}
+      />
+    ));
   return (
     <div
       class="message-line"
@@ -77,19 +92,27 @@ export function ThreadMessage(props: ThreadMessageProps) {
             </span>
           )}
           <span class="visually-hidden">{line.ours ? staffName(line) : writerName(props)}: </span>
-          {origin?.channel === "email" && <IncomingEmailHeading origin={origin} />}
+          {origin?.channel === "email" && (
+            <IncomingEmailHeading origin={origin} shownSubject={props.chat.ticket.subject} />
+          )}
           {origin?.data && (origin.data.quoted_seq || origin.data.referral) && (
             <MessageReference chat={props.chat} facts={origin.data} />
           )}
-          {props.isTranslated && line.text ? (
-            <TranslatedMessage {...props}>{content}</TranslatedMessage>
+          {origin?.channel === "email" ? (
+            <EmailDetails
+              origin={origin}
+              attachments={line.attachments}
+              files={files}
+              isTranslated={props.isTranslated}
+            >
+              {text}
+            </EmailDetails>
           ) : (
-            content
+            <>
+              {text}
+              {files([])}
+            </>
           )}
-          {line.attachments.map((attachment) => (
-            <StaffAttachment key={attachment.id} {...props} attachment={attachment} />
-          ))}
-          {origin?.channel === "email" && <EmailDetails origin={origin} />}
           {!!editedText && <p class="caption">{t("noteEdited")}</p>}
           {origin?.sender && <OriginWarnings origin={origin} />}
         </div>

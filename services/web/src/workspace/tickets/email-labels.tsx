@@ -6,8 +6,17 @@ import { MarkedAddress } from "../addresses/verification-mark";
 import type { AnswerEmail } from "./email-status";
 import { t } from "./texts";
 
-export function IncomingEmailHeading({ origin }: { origin: MessageOrigin }) {
-  const subject = [origin.data?.colleague, origin.data?.subject].filter(Boolean).join(" · ");
+/** Repeats the subject only if it differs from the conversation's. */
+export function IncomingEmailHeading({
+  origin,
+  shownSubject,
+}: {
+  origin: MessageOrigin;
+  shownSubject: string;
+}) {
+  const own = origin.data?.subject;
+  const isNew = own !== shownSubject && own !== `Re: ${shownSubject}`;
+  const subject = [origin.data?.colleague, isNew && own].filter(Boolean).join(" · ");
   return (
     <span class="message-kind-label email-heading" title={origin.sender}>
       <MailIcon />

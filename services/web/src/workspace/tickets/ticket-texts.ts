@@ -10,6 +10,7 @@ import {
 } from "@frontdesk/client/staff";
 import { roundToShownUnit, shortWaitText } from "../durations";
 import { PAGE_LANGUAGE } from "../page-language";
+import { readNewSubject } from "../store/ticket-state";
 import { t } from "./texts";
 
 /** The site's priorities and fields. */
@@ -90,6 +91,8 @@ export function ticketNoticeText(
     targetMissed,
     queued = event.movedToInbox,
   } = event;
+  const subject = readNewSubject(event);
+  if (subject !== undefined) return fieldChangeText(t("subject"), subject, undefined);
   if (snoozed) return snoozedText(snoozed, now);
   if (targetMissed) return t("targetMissed", { target: targetName(targetMissed.target) });
   const kind = event.activity?.kind;

@@ -1,6 +1,7 @@
 //! Shows the Markdown of staff, bots and rules as HTML and as plain text. A customer's text must
 //! never get here. `services/web/src/ui/markdown-text.tsx` shows the same subset.
 
+use super::literal_signs::protect_literal_signs;
 use super::parse_within_limits;
 use pulldown_cmark::{Event, LinkType, Options, Tag, TagEnd};
 use std::ops::RangeFrom;
@@ -34,19 +35,19 @@ fn parse_safe_subset(markdown: &str) -> impl Iterator<Item = Event<'_>> {
 
 pub fn markdown_to_html(markdown: &str) -> String {
     let mut html = String::new();
-    pulldown_cmark::html::push_html(&mut html, parse_safe_subset(markdown));
+    pulldown_cmark::html::push_html(&mut html, parse_safe_subset(&protect_literal_signs(markdown)));
     html
 }
 
 /// Lists and quotes keep their marks, and a link's address follows its text. Single asterisks stay,
-/// because `2*3*4` must not become `234`.
+/// because `a*b*c` must not become `abc`.
 pub fn markdown_to_text(markdown: &str) -> String {
     let mut text = String::new();
     let mut indents = Vec::<&str>::new();
     let mut numbers: Vec<Option<RangeFrom<u64>>> = Vec::new();
     let mut address = None::<String>;
     let mut due_breaks = 0_usize;
-    for event in parse_safe_subset(markdown) {
+    for event in parse_safe_subset(&protect_literal_signs(markdown)) {
         let indent = indents[..indents.len().min(MAX_INDENT_LEVELS)].concat();
         let mut write = |part: &str| {
             if due_breaks > 0 && !text.is_empty() {

@@ -252,6 +252,7 @@ impl Conversation {
             }
             Command::RecordActivity(activity) if self.has_removed_source_of(activity) => vec![],
             Command::RecordActivity(activity) if self.ignores_pages_in(activity) => vec![],
+            Command::RecordActivity(activity) if self.ticket.has_subject_of(activity) => vec![],
             Command::RecordActivity(activity) => self.events_for_activity(activity)?,
             Command::RecordDelivery(report) => self.events_for_delivery_report(report),
             Command::SetEmailCopies { addresses } => self.events_for_copies(addresses)?,

@@ -12,6 +12,12 @@ pub const FOLDED: &str = "folded";
 pub const FOLDS_NEW_WORDS: &str = "folds_new_words";
 /// The id of the file with the mail's source.
 pub const ORIGINAL: &str = "original";
+/// The id of the file with the email's sanitised HTML.
+pub const HTML: &str = "html";
+/// The ids of the attachments that the HTML shows, with spaces between them.
+pub const INLINE_PICTURES: &str = "inline_pictures";
+/// These files belong to the message like its attachments.
+pub const FILE_FACTS: [&str; 2] = [ORIGINAL, HTML];
 /// `true` if an agent has moved the email from the filtered ones to the inbox.
 pub const RESTORED: &str = "restored";
 /// The site's address to which the sender has written.

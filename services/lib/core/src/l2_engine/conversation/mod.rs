@@ -99,5 +99,6 @@ pub use snooze::{CustomerState, Snooze, SnoozeRequest, WakeReason, WakesOn};
 pub use state::{Conversation, ConversationPhase, Offer};
 pub use summary::ConversationSummary;
 pub use ticket::TicketState;
+pub use ticket::subject::{SUBJECT_ACTIVITY, check_subject};
 pub use timer_list::{NO_TIMER, TicketFilter, TicketPosition};
 pub use unserved::{ContactStatus, QueueArrival};

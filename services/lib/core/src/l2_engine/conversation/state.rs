@@ -170,7 +170,7 @@ impl Conversation {
             }
             .into(),
             request: Box::new(Request::begin_at(event)),
-            ticket: Box::default(),
+            ticket: Box::new(TicketState::from_attributes(attributes)),
             channel_state: None,
             assignment: Box::default(),
             involved_staff: None,

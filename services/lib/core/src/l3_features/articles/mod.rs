@@ -7,7 +7,7 @@ mod render;
 mod tests;
 
 pub use checks::{ArticleProblem, MAX_BODY_BYTES, make_slug};
-pub use render::{article_plain_text, drop_known_tags, find_addresses, render_article, slugify};
+pub use render::{article_plain_text, drop_comments, find_addresses, render_article, slugify};
 
 use crate::ids::ArticleId;
 use crate::images::ImageId;

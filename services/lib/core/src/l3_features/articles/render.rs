@@ -1,14 +1,12 @@
 //! Shows the Markdown of articles as HTML and as plain text. The HTML never runs a script, and never
 //! loads anything from another server.
 
+use crate::html::{HtmlToken, STRUCK_MARK, read_tokens, tokens_to_text};
 use crate::messages::parse_within_limits;
 use pulldown_cmark::{Alignment, Event, HeadingLevel, LinkType, Options, Parser, Tag, TagEnd};
 use std::collections::BTreeMap;
 use url::Url;
 
-/// These HTML tags disappear, and their content stays. Others show as text, such as `<your name>`.
-const DROPPED_TAGS: &str = "a b blockquote br center code dd details div dl dt em figure h1 h2 h3 \
-    h4 hr i li ol p pre small span strong sub summary sup table tbody td th thead tr u ul wbr";
 const MAX_TABLE_CELLS: usize = 100_000;
 const MAX_TABLE_CELLS_PER_BYTE: usize = 8;
 /// Anybody can ask for a page with 50 first paragraphs, so their cost must not grow with the articles.
@@ -116,42 +114,67 @@ pub(super) fn first_paragraph(markdown: &str, max_bytes: usize) -> Option<&str> 
     (text.len() <= max_bytes).then_some(text)
 }
 
+/// HTML becomes text, so a mistake here cannot let it through.
 fn parse_without_html(markdown: &str) -> impl Iterator<Item = Event<'_>> {
-    parse_within_limits(markdown, choose_options(markdown)).flat_map(|(event, range)| {
-        let events = match event {
+    let mut link_target = None;
+    parse_within_limits(markdown, choose_options(markdown)).flat_map(move |(event, range)| {
+        let (first, text) = match event {
             Event::Start(Tag::HtmlBlock) => {
-                let text = drop_known_tags(&markdown[range]);
-                [Some(Event::Start(Tag::Paragraph)), Some(Event::Text(text.into()))]
+                let text = tokens_to_text(read_article_tokens(&drop_comments(&markdown[range])));
+                (Some(Event::Start(Tag::Paragraph)), text.trim().to_owned())
             }
-            Event::Html(_) => [None, None],
-            Event::End(TagEnd::HtmlBlock) => [Some(Event::End(TagEnd::Paragraph)), None],
-            Event::InlineHtml(tag) if matches!(&*tag, "<br>" | "<br/>" | "<br />") => {
-                [Some(Event::HardBreak), None]
-            }
-            Event::InlineHtml(tag) => [Some(Event::Text(drop_known_tags(&tag).into())), None],
-            event => [Some(event), None],
+            Event::Html(_) => (None, String::new()),
+            Event::End(TagEnd::HtmlBlock) => (Some(Event::End(TagEnd::Paragraph)), String::new()),
+            Event::InlineHtml(tag) => (None, inline_tag_to_text(&tag, &mut link_target)),
+            event => (Some(event), String::new()),
         };
-        events.into_iter().flatten()
+
+        let mut lines = Vec::new();
+        for line in text.split_inclusive('\n') {
+            lines.push(Event::Text(line.trim_end_matches('\n').to_owned().into()));
+            lines.extend(line.ends_with('\n').then_some(Event::HardBreak));
+        }
+        first.into_iter().chain(lines)
     })
 }
 
-/// Also drops comments. The result is text, so a mistake here cannot let HTML through.
-pub fn drop_known_tags(mut html: &str) -> String {
-    let mut text = String::new();
-    while let Some((before, tag)) = html.split_once('<') {
-        text.push_str(before);
-        let name = tag.strip_prefix('/').unwrap_or(tag).split([' ', '\n', '/', '<', '>']).next();
-        let skip_to = |end: &str| tag.split_once(end).map_or("", |(_, rest)| rest);
-        html = if tag.starts_with("!--") {
-            skip_to("-->")
-        } else if DROPPED_TAGS.split(' ').any(|known| Some(known) == name) {
-            skip_to(">")
-        } else {
-            text.push('<');
-            tag
-        };
+/// Unknown tags show as typed, such as `<your name>`.
+fn read_article_tokens(html: &str) -> impl Iterator<Item = HtmlToken> {
+    read_tokens(html).map(move |token| match token {
+        HtmlToken::Tag(tag) if !tag.is_text_element() => {
+            HtmlToken::Text(html.get(tag.source_range).unwrap_or_default().to_owned())
+        }
+        token => token,
+    })
+}
+
+/// `link_target` keeps the address of a link until its closing tag.
+fn inline_tag_to_text(html: &str, link_target: &mut Option<String>) -> String {
+    let Some(HtmlToken::Tag(tag)) = read_tokens(html).next() else { return drop_comments(html) };
+    match tag.name.as_str() {
+        "br" => "\n".into(),
+        "img" => tag.attribute("alt").into(),
+        "a" => {
+            let ended = std::mem::replace(link_target, tag.web_target());
+            ended.map(|target| format!(" <{target}>")).unwrap_or_default()
+        }
+        // In a sentence, these are placeholders.
+        "address" | "article" | "header" | "section" => html.into(),
+        _ if tag.is_strike_element() => STRUCK_MARK.into(),
+        _ if tag.is_block() => " ".into(),
+        _ if tag.is_text_element() => String::new(),
+        _ => html.into(),
     }
-    text + html
+}
+
+/// Also drops those that a parser would take for code or for a part of a tag.
+pub fn drop_comments(mut markdown: &str) -> String {
+    let mut text = String::new();
+    while let Some((before, comment)) = markdown.split_once("<!--") {
+        text.push_str(before);
+        markdown = comment.split_once("-->").map_or("", |(_, rest)| rest);
+    }
+    text + markdown
 }
 
 /// A picture of another server becomes a link. `None` leaves only the link's text.

@@ -44,6 +44,14 @@ fn body_gives_an_answer_and_plain_text() {
 }
 
 #[test]
+fn html_keeps_its_lines_and_links() {
+    let body = "<h5 title=\"a > b\">Order 12</h5><h5>34 items</h5>\n\n\
+        Ask <A HREF=\"https://a.example\">us</A>, <your name>.";
+    let text = "Order 12\n34 items\nAsk us <https://a.example>, <your name>.";
+    assert_eq!(article_plain_text(body), text);
+}
+
+#[test]
 fn short_table_cannot_become_a_huge_page() {
     let render = |size| {
         let table = ["|a", "|-", "a\n"].map(|part| part.repeat(size)).join("\n");

@@ -1,6 +1,8 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
+import cases from "../../../../../lib/core/src/l1_basics/messages/literal_signs.json";
 import { FUZZ_RUNS, forAll } from "../../../fuzz/client-test-helpers";
+import { protectLiteralSigns } from "../../../ui/literal-signs";
 import { parseMarkdown, parsePlainText, writeMarkdown } from "./markdown";
 import { schema } from "./schema";
 
@@ -10,6 +12,16 @@ it.each([
   "See [the **shop**](https://shop.example/a\\(b) or `a*b`\n\n````\n```\n````",
 ])("a draft comes back as it was: %j", (markdown) => {
   expect(writeMarkdown(parseMarkdown(markdown))).toBe(markdown);
+});
+
+it.each(cases.literal)("a canned reply keeps its figures and signs: %j", (text) => {
+  const inserted = parseMarkdown(text);
+  for (const { children } of [inserted, parseMarkdown(writeMarkdown(inserted))])
+    expect(children.map((line) => line.textContent).join("\n")).toBe(text);
+});
+
+it.each(cases.formatted)("formatting and code get no escapes: %j", (text) => {
+  expect(protectLiteralSigns(text)).toBe(text);
 });
 
 it("drops dangerous links, and keeps HTML as text", () => {

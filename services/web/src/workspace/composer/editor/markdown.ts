@@ -153,7 +153,8 @@ function groupByMark(parts: readonly Node[], type: MarkType) {
 function escapeText(whole: string, mayLink: boolean): string {
   const parts = splitTextAtLinks(whole).map(({ text, href }) => {
     const escaped = text.replace(INLINE_MARKUP, "\\$&");
-    return href && mayLink && escaped !== text ? `<${text}>` : escaped;
+    if (!href || !mayLink || escaped === text) return escaped;
+    return /^http/i.test(text) ? `<${text}>` : `[${escaped}](<${href}>)`;
   });
   return parts.join("");
 }

@@ -28,6 +28,7 @@ const DIALOGS = {
   call: lazyComponent(() => import("../../voice-calls/call-dialog")),
   release: ReleaseDialog,
   move: QueueDialog,
+  subject: lazyComponent(() => import("../../email/subject-dialog")),
   priority: PriorityDialog,
   forward: ForwardDialog,
   merge: MergeDialog,

@@ -3,6 +3,7 @@
 mod commands;
 mod due_times;
 mod followers;
+pub(super) mod subject;
 
 use super::erase::MessageRemovals;
 use super::event::{Event, EventBody};
@@ -15,10 +16,16 @@ use crate::ids::{AgentId, Seq};
 use crate::tickets::FieldValues;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TicketState {
+    /// At most `MAX_PREVIEW_BYTES`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub subject: Option<Arc<str>>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_subject_edited: bool,
     /// The last event by which the staff has marked the conversation as unread.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unread_mark: Option<Seq>,
@@ -91,6 +98,7 @@ impl Conversation {
     /// Must be called before the event changes the request.
     pub(super) fn update_ticket_state(&mut self, event: &Event) {
         let ticket = &mut *self.ticket;
+        ticket.update_subject(event);
         ticket.update_last_reply(event, self.phase.is_live());
         if let EventBody::Activity(activity) = &event.body {
             ticket.update_followers(&event.by, activity);

@@ -1,0 +1,71 @@
+//! The earlier email below a reply. Only its sender and its recipients get it, so a quotation never
+//! shows anybody new words.
+
+use super::texts::EmailTexts;
+use crate::email::EMAIL_CHANNEL;
+use frontdesk_core::conversation::email_facts::CC;
+use frontdesk_core::conversation::{ConversationSummary, Event, EventBody};
+use frontdesk_core::opening_hours::NamedTimeZone;
+use frontdesk_core::principal::ParticipantKind;
+use frontdesk_core::text::cut_to_bytes;
+use maud::{Markup, html};
+
+const MAX_QUOTED_BYTES: usize = 8 * 1024;
+const QUOTE_STYLE: &str = "margin:0;padding-left:12px;border-left:2px solid #e0e1e6;color:#60646c";
+
+pub(super) struct EmailQuotation {
+    attribution: String,
+    text: String,
+}
+
+impl EmailQuotation {
+    /// `None` unless the customer's last message is an email that `reader` has sent or received.
+    pub(super) fn for_reader(
+        reader: &str,
+        summary: &ConversationSummary,
+        earlier: &[Event],
+        texts: &EmailTexts,
+    ) -> Option<Self> {
+        let event = earlier.iter().rfind(|event| {
+            event.by.kind == ParticipantKind::Visitor
+                && matches!(event.body, EventBody::Message { .. })
+        })?;
+        let EventBody::Message { text, origin: Some(origin), .. } = &event.body else {
+            return None;
+        };
+
+        // The owner of a claimed address may never have seen the email.
+        let is_known = origin.sender_check.verification().is_some()
+            && origin.fact(CC).split(' ').chain([&*origin.sender]).any(|one| one == reader);
+        if !is_known || &*origin.channel != EMAIL_CHANNEL || summary.is_message_removed(event.seq) {
+            return None;
+        }
+
+        let time = NamedTimeZone::from_name("UTC")?.format_local_time(event.at)?;
+        let time = format!("{} UTC", time.rsplit_once(':')?.0);
+        let ellipsis = if text.len() > MAX_QUOTED_BYTES { "…" } else { "" };
+        Some(Self {
+            attribution: texts
+                .attribution
+                .replace("{time}", &time)
+                .replace("{sender}", &origin.sender),
+            text: [cut_to_bytes(text, MAX_QUOTED_BYTES), ellipsis].concat(),
+        })
+    }
+
+    pub(super) fn to_plain_text(&self) -> String {
+        format!("{}\n> {}", self.attribution, self.text.replace('\n', "\n> "))
+    }
+
+    /// Email clients fold a quotation by this class or this type.
+    pub(super) fn to_html(&self) -> Markup {
+        html! {
+            div class="gmail_quote" {
+                p style="color:#60646c" { (self.attribution) }
+                blockquote type="cite" dir="auto" style=(QUOTE_STYLE) {
+                    @for line in self.text.lines() { (line) br; }
+                }
+            }
+        }
+    }
+}

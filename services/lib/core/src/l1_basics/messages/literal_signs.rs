@@ -1,0 +1,112 @@
+//! Escapes the signs that belong to a figure, a path or an address, which Markdown would take for
+//! formatting. `services/web/src/ui/literal-signs.ts` has the same rules and the same test cases.
+
+pub(super) fn protect_literal_signs(markdown: &str) -> String {
+    let lines = Vec::from_iter(markdown.split('\n'));
+    let is_fence = |line: &&str| line.contains("```") || line.contains("~~~");
+    let fences = lines.iter().position(is_fence).zip(lines.iter().rposition(is_fence));
+
+    // A list ends only at a paragraph after an empty line.
+    let continues_list = |above: &&str, line: &&str| {
+        !above.trim().is_empty()
+            || line.chars().next().is_none_or(char::is_whitespace)
+            || item_number(line).is_some()
+    };
+
+    let mut protected = Vec::<String>::new();
+    for section in lines.chunk_by(continues_list) {
+        let is_list = is_counting_up(section);
+        for &line in section {
+            let is_code = line.starts_with("    ")
+                || line.starts_with('\t')
+                || fences.is_some_and(|(first, last)| (first..=last).contains(&protected.len()));
+            protected.push(if is_code { line.to_owned() } else { protect_line(line, is_list) });
+        }
+    }
+    protected.join("\n")
+}
+
+fn item_number(line: &str) -> Option<&str> {
+    let (digits, rest) = line.split_at(line.bytes().take_while(u8::is_ascii_digit).count());
+    let is_item = rest.strip_prefix(['.', ')'])?.chars().next().is_none_or(char::is_whitespace);
+    (is_item && (1..=9).contains(&digits.len())).then_some(digits)
+}
+
+/// Whether a list would show the numbers as they were typed.
+fn is_counting_up(lines: &[&str]) -> bool {
+    let mut numbers = lines.iter().copied().filter_map(item_number).peekable();
+    let first: u64 = numbers.peek().and_then(|digits| digits.parse().ok()).unwrap_or_default();
+    numbers.zip((first..).map(|number| number.to_string())).all(|(typed, shown)| typed == shown)
+}
+
+fn starts_with_digit(text: &str) -> bool {
+    text.starts_with(|c: char| c.is_ascii_digit())
+}
+
+fn protect_line(line: &str, is_list: bool) -> String {
+    // Every second part is code.
+    let parts = line.split('`').enumerate().map(|(index, part)| match index % 2 {
+        0 => Vec::from_iter(part.split(' ').map(protect_word)).join(" "),
+        _ => part.to_owned(),
+    });
+    let mut protected = Vec::from_iter(parts).join("`");
+
+    if let Some(digits) = item_number(line).filter(|_| !is_list) {
+        protected.insert(digits.len(), '\\');
+    } else if line.strip_prefix("+ ").or(line.strip_prefix('>')).is_some_and(starts_with_digit) {
+        protected.insert(0, '\\');
+    }
+    protected
+}
+
+fn protect_word(word: &str) -> String {
+    if !word.contains(['*', '_', '\\']) || word.contains(['<', ']']) {
+        return word.to_owned();
+    }
+
+    let address = word.trim_end_matches(['.', ',', ';', ':', '!', '?', ')', '*', '\r']);
+    if (address.starts_with("https://") || address.starts_with("http://"))
+        && address.bytes().all(|byte| byte.is_ascii_graphic() && !b"\\>".contains(&byte))
+        && ["*", "/_", "__"].into_iter().any(|sign| address.contains(sign))
+    {
+        return format!("<{address}>{}", &word[address.len()..]);
+    }
+
+    // No escape has a letter after its backslash, so the author of such a word has escaped nothing.
+    let unpaired = word.replace(r"\\", "");
+    let is_path = unpaired.split('\\').skip(1).any(|rest| rest.starts_with(char::is_alphanumeric));
+    let mut protected = String::new();
+    let mut is_product = false;
+    for (at, c) in word.char_indices() {
+        is_product = c == '*'
+            && (is_product
+                || word[..at].ends_with(|before: char| before.is_ascii_alphanumeric())
+                    && starts_with_digit(word[at..].trim_start_matches('*')));
+        if is_product || is_path && matches!(c, '\\' | '_') {
+            protected.push('\\');
+        }
+        protected.push(c);
+    }
+    protected
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::messages::{markdown_to_html, markdown_to_text};
+    use std::collections::BTreeMap;
+
+    #[test]
+    fn figures_show_as_typed_and_formatting_stays() {
+        let cases: BTreeMap<String, Vec<String>> =
+            serde_json::from_str(include_str!("literal_signs.json")).unwrap();
+
+        for text in &cases["literal"] {
+            assert_eq!(markdown_to_text(text), *text);
+            assert!(!markdown_to_html(text).contains("<em>"), "{text}");
+        }
+        for text in &cases["formatted"] {
+            assert_eq!(protect_literal_signs(text), *text);
+        }
+    }
+}
