@@ -6,6 +6,7 @@ cd "$(dirname "$0")/.."
 
 postgres='/usr/lib/postgresql/*/bin/postgres=postgresql'
 chromium=chromium-headless-shell=chromium-headless-shell
+mail_servers=(/usr/lib/postfix/sbin/master=postfix /usr/lib/dovecot/imap=dovecot-imapd)
 needs=(python3=python3)
 for suite in "$@"; do
   case $suite in
@@ -19,11 +20,11 @@ for suite in "$@"; do
     python) needs+=(faketime=faketime xz=xz-utils) ;;
     channels) needs+=("$postgres" redis-server=redis-server faketime=faketime) ;;
     browser) needs+=("$chromium") ;;
-    features) needs+=("$chromium" firefox-esr=firefox-esr pebble=pebble) ;;
+    features) needs+=("$chromium" firefox-esr=firefox-esr pebble=pebble "${mail_servers[@]}") ;;
     models) needs+=(curl=curl) ;;
     on-call) needs+=(firefox-esr=firefox-esr) ;;
     relay) needs+=("$chromium" turnserver=coturn) ;;
-    addresses | mail-servers) needs+=(/usr/lib/postfix/sbin/master=postfix /usr/lib/dovecot/imap=dovecot-imapd) ;;
+    addresses | mail-servers) needs+=("${mail_servers[@]}") ;;
     examples) needs+=(go=golang-go javac=default-jdk-headless) ;;
     recipes)
       needs+=("$chromium" php=php-cli '/usr/lib/php/*/mysqli.so=php-mysql')

@@ -46,7 +46,7 @@ after(() => shop?.stop());
 
 async function expectStepsDone(count) {
   await owner.page.getByRole("link", { name: "Start", exact: true }).click();
-  await owner.page.getByRole("heading", { name: `${count} of 5 steps done` }).waitFor();
+  await owner.page.getByRole("heading", { name: `${count} of 6 steps done` }).waitFor();
 }
 
 async function copyFrom(area) {
@@ -69,6 +69,15 @@ test("the owner pastes the code, and allows the site that Frontdesk then sees", 
   await page.getByRole("button", { name: "Allow this site" }).click();
   await page.getByText(`We see your site ${shop.url}`).waitFor();
   await expectStepsDone(1);
+});
+
+test("the owner adds an address that forwards its emails", async () => {
+  const { page } = owner;
+  await page.getByRole("link", { name: "Forwarding" }).click();
+  await page.getByLabel("Email address").fill("hello@bakery.example");
+  await page.getByRole("button", { name: "Connect and test" }).click();
+  await page.getByRole("heading", { name: "hello@bakery.example" }).waitFor();
+  await expectStepsDone(2);
 });
 
 test("the preview shows colour, text and logo before they are saved", async () => {
@@ -102,7 +111,7 @@ test("the owner sets opening hours", async () => {
   const document = await frontdesk.ctl("config", "get");
   assert.equal(document.match(/00:00-24:00/g).length, 7);
   assert.match(document, /Europe\/Berlin[\s\S]*2099-12-25[\s\S]*hours: opening-hours/);
-  await expectStepsDone(2);
+  await expectStepsDone(3);
 });
 
 test("the owner invites a colleague, who goes online", async () => {
@@ -118,7 +127,7 @@ test("the owner invites a colleague, who goes online", async () => {
   await colleague.page.getByLabel("New password").fill("cinnamon rolls at dawn");
   await colleague.page.keyboard.press("Enter");
   await setStatusOnline(colleague);
-  await expectStepsDone(3);
+  await expectStepsDone(4);
 });
 
 test("the owner writes a greeting and a canned reply", async () => {
@@ -133,7 +142,7 @@ test("the owner writes a greeting and a canned reply", async () => {
   await page.getByRole("textbox", { name: "Shortcut" }).fill("delivery");
   await text.fill(REPLY);
   await saveDraft(owner);
-  await expectStepsDone(4);
+  await expectStepsDone(5);
 });
 
 test("a visitor is greeted after 15 seconds, and gets the canned reply", async () => {

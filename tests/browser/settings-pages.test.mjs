@@ -11,7 +11,7 @@ import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 const SOURCES = "../../services/web/src/workspace/settings";
 /** The pages set these themselves, mostly when an item is added. */
 const SET_BY_PAGES =
-  /^((queues|calendars|fields|priorities|questions|webhooks|agents\.queues)\.name|agents\.email|webhooks\.format|outdated_translations|queues\.when_\w+\.queue)$/;
+  /^((queues|calendars|fields|priorities|questions|webhooks|agents\.queues)\.name|agents\.email|email\.addresses\.address|webhooks\.format|outdated_translations|queues\.when_\w+\.queue)$/;
 
 let owner;
 const shownSettings = [];

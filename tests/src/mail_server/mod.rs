@@ -27,8 +27,6 @@ const QUEUE_FOLDERS: [&str; 12] = [
 const LOGIN_SERVICE: &str = "service auth {\n unix_listener @FOLDER@/login {\n mode = 0666\n }\n}";
 const SMTP_LOGIN: &str =
     "smtpd_sasl_auth_enable = yes\nsmtpd_sasl_type = dovecot\nsmtpd_sasl_path = @FOLDER@/login\n";
-const DELIVERY_CONFIG: &str =
-    "ssl = no\nmail_fsync = never\nstats_writer_socket_path =\nlog_path = /dev/stderr\n";
 
 /// Stopped when dropped. Its children end with it.
 #[derive(Debug)]
@@ -80,7 +78,7 @@ impl MailServer {
         let mut server = Self { postfix: None, dovecot: None, ip, folder };
         server.write_config("main.cf", include_str!("main.cf"));
         server.write_config("master.cf", include_str!("master.cf"));
-        server.write_config("delivery.conf", DELIVERY_CONFIG);
+        server.write_config("delivery.conf", include_str!("delivery.conf"));
         server.start_smtp().await;
         server.start_imap().await;
         server

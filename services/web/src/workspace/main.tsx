@@ -10,6 +10,7 @@ import { Shell } from "./app/shell";
 import { installTooltips } from "./kit/floating";
 import { handleShortcut } from "./navigation/commands";
 import { lazyComponent } from "./navigation/lazy";
+import { handOverOauthAnswer } from "./navigation/oauth-window";
 import { navigate } from "./navigation/router";
 import { PAGE_LANGUAGE } from "./page-language";
 import { StaffSession } from "./store/staff-session";
@@ -54,6 +55,7 @@ function showLinkForm(isSetup: boolean, token: string): void {
   render([<ReloadBanner />, <Form token={token} session={session} onDone={onDone} />], container);
 }
 
+handOverOauthAnswer();
 document.documentElement.lang = PAGE_LANGUAGE;
 hideInputMethodKeys(window);
 installTooltips();

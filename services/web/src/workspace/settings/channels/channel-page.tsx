@@ -9,6 +9,7 @@ import { Badge, Button, Card, ConfirmButton, CopyField, Notice, Page } from "../
 import { openSettings, settingsHref } from "../routing";
 import { t as common } from "../texts";
 import { ChannelForm, type ChannelProps, settingLabel } from "./channel-form";
+import { PlatformSteps } from "./platform-steps";
 import { t } from "./texts";
 
 type SavedProps = ChannelProps & { saved: SiteChannel };
@@ -33,24 +34,11 @@ export function ChannelPage(props: ChannelProps) {
     >
       {saved && <StateCard {...props} saved={saved} />}
       <Card title={t(saved ? "finish" : "prepare")}>
-        <Steps text={t.optional(saved ? `after.${kind}` : `before.${kind}`)} />
+        <PlatformSteps text={t.optional(saved ? `after.${kind}` : `before.${kind}`)} />
         {saved && <ValuesToPaste {...props} saved={saved} />}
       </Card>
       <ChannelForm {...props}>{saved && <RemoveButton {...props} saved={saved} />}</ChannelForm>
     </Page>
-  );
-}
-
-/** Each line is a step. Backticks enclose the platform's own words. */
-function Steps({ text = "" }) {
-  return (
-    <ol class="channel-steps">
-      {text.split("\n").map((step) => (
-        <li key={step}>
-          {step.split("`").map((part, index) => (index % 2 ? <b key={part}>{part}</b> : part))}
-        </li>
-      ))}
-    </ol>
   );
 }
 

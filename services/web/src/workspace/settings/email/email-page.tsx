@@ -1,16 +1,10 @@
-// The sender of the site's mails, its incoming addresses and its templates.
+// The site's mailboxes, the sender of its emails, and its templates.
 
-import type { DocumentIncomingAddress } from "../document/site-document";
-import {
-  Card,
-  FieldRow,
-  ListEditor,
-  Page,
-  SelectField,
-  Setting,
-  TextField,
-  useQueueOptions,
-} from "../kit";
+import { Card, FieldRow, Page, Setting } from "../kit";
+import { CONNECTION_KINDS } from "../mailboxes/connection-draft";
+import { MailboxList } from "../mailboxes/mailbox-list";
+import { MailboxPage, NewMailboxPage } from "../mailboxes/mailbox-page";
+import { useMailboxes } from "../mailboxes/use-mailboxes";
 import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
 import { MailboxCard } from "./mailbox-card";
@@ -18,10 +12,18 @@ import { ServerCard } from "./server-card";
 import { TemplatesCard } from "./templates-card";
 import { t } from "./texts";
 
-export default function EmailPage() {
+/** `rest` is the address of a mailbox, or `new.KIND`. */
+export default function EmailPage({ rest }: { rest: string }) {
   const document = useDocument();
+  const mailboxes = useMailboxes();
+  const kind = CONNECTION_KINDS.find((kind) => rest === `new.${kind}`);
+  if (kind) return <NewMailboxPage key={rest} {...{ mailboxes, kind }} />;
+  const index = document.draft.email?.addresses?.findIndex(({ address }) => address === rest) ?? -1;
+  if (index >= 0) return <MailboxPage key={rest} address={rest} {...{ mailboxes, index }} />;
+
   return (
     <Page title={common("page.email")} description={t("intro")}>
+      <MailboxList mailboxes={mailboxes} />
       <ServerCard />
       <MailboxCard />
       <Card title={t("sending")}>
@@ -33,44 +35,10 @@ export default function EmailPage() {
         <Setting path={["email", "notify_agents_after"]} />
         <Setting path={["email", "only_sender_address"]} />
       </Card>
-      <AddressesCard />
       <Card title={t("relays")}>
         <Setting path={["email", "trusted_relays"]} placeholder="form@shop.example" />
       </Card>
       <TemplatesCard />
     </Page>
-  );
-}
-
-function AddressesCard() {
-  const document = useDocument();
-  const queues = useQueueOptions();
-  const bind = (index: number, field: string) =>
-    document.bind<string>(["email", "addresses", index, field]);
-  return (
-    <Card title={common("field.addresses")} description={t("addressesHelp")}>
-      <ListEditor
-        {...document.bind<DocumentIncomingAddress[]>(["email", "addresses"])}
-        createItem={() => ({ address: "" })}
-        addLabel={t("addAddress")}
-        itemLabel={({ address }) => address || common("field.address")}
-        renderItem={({ address }, index) => (
-          <FieldRow>
-            <TextField
-              label={common("field.address")}
-              type="email"
-              path={bind(index, "address").path}
-              value={address}
-              onChange={(text = "") => bind(index, "address").onChange(text)}
-            />
-            <SelectField
-              label={common("field.queue")}
-              options={[{ value: "", label: t("automaticQueue") }, ...queues]}
-              {...bind(index, "queue")}
-            />
-          </FieldRow>
-        )}
-      />
-    </Card>
   );
 }

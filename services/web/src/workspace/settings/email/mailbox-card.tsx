@@ -1,4 +1,4 @@
-// Whether the mailbox can be read, and how many mails wait there.
+// Whether the operator's mailbox can be read, and how many emails wait there.
 
 import { describeTime } from "../../dates";
 import { useQuery } from "../../store/use-workspace";
@@ -8,15 +8,13 @@ import { t } from "./texts";
 export function MailboxCard({ onlyProblems }: { onlyProblems?: boolean }) {
   const call = useQuery("GetMailboxStatus", {}, { intervalMs: 10_000 });
   const { hasMailbox, readAt, error, postponedCount = 0 } = call.data ?? {};
-  if (onlyProblems && !error && !postponedCount) return null;
-  const isMissing = call.data && !hasMailbox;
-  let badge = <Badge>{t(isMissing ? "notSet" : "checking")}</Badge>;
+  if ((onlyProblems || !(hasMailbox || call.error)) && !error && !postponedCount) return null;
+  let badge = <Badge>{t("checking")}</Badge>;
   if (error) badge = <Badge tone="bad">{t("unreachable")}</Badge>;
   else if (readAt) badge = <Badge tone="good">{t("connected")}</Badge>;
   return (
     <Card title={t("mailbox")} actions={!call.error && badge}>
       <LoadFailure {...call} />
-      {isMissing && <p class="muted">{t("noMailbox")}</p>}
       {error && <ProblemText>{t("mailboxError", { error })}</ProblemText>}
       {readAt && <p class="muted">{t("readAt", { time: describeTime(readAt) })}</p>}
       {postponedCount > 0 && (

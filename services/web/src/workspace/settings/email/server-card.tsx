@@ -1,4 +1,4 @@
-// Whether mail can leave, and a test mail.
+// The state of the operator's SMTP server, if there is one, and a test email.
 
 import type { ApiResponse } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
@@ -16,10 +16,10 @@ export function ServerCard() {
   const call = useQuery("GetMailServerStatus", {});
   const status = call.data;
   const hasServer = status?.hasSmtpServer || status?.usesDevMailbox;
+  if (!hasServer && !call.error) return null;
   return (
-    <Card title={t("server")} actions={!call.error && <ServerBadge status={status} />}>
+    <Card title={t("server")} actions={status && <ServerBadge status={status} />}>
       <LoadFailure {...call} />
-      {status && !hasServer && <p class="muted">{t("notSetHelp")}</p>}
       {status?.smtpError && <ProblemText>{status.smtpError}</ProblemText>}
       {status?.usesDevMailbox && (
         <p class="muted">
@@ -34,10 +34,8 @@ export function ServerCard() {
   );
 }
 
-function ServerBadge({ status }: { status: ServerStatus | undefined }) {
-  if (!status) return <Badge>{t("checking")}</Badge>;
+function ServerBadge({ status }: { status: ServerStatus }) {
   if (status.usesDevMailbox) return <Badge>{t("trial")}</Badge>;
-  if (!status.hasSmtpServer) return <Badge tone="warning">{t("notSet")}</Badge>;
   if (status.smtpError) return <Badge tone="bad">{t("unreachable")}</Badge>;
   return <Badge tone="good">{t("connected")}</Badge>;
 }

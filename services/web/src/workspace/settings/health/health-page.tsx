@@ -60,7 +60,11 @@ function HealthRow({ entry }: { entry: HealthStatus }) {
         {error && <ProblemText>{error}</ProblemText>}
         {advice && <span>{t.optional(`advice.${kind}`) ?? advice}</span>}
         {advice && page && (
-          <a href={settingsHref(page === "channels" ? `${page}/${name}` : page)}>
+          <a
+            href={settingsHref(
+              name && ["channels", "email"].includes(page) ? `${page}/${name}` : page,
+            )}
+          >
             {t("openSettings")}
           </a>
         )}

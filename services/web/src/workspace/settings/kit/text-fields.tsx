@@ -14,7 +14,9 @@ interface TextFieldProps extends FieldProps<string> {
 export function TextField(props: TextFieldProps) {
   const { value = "", onChange, placeholder, maxLength, required, type = "text" } = props;
   const text = bindText(value, (typed) => onChange(typed || undefined));
-  const shared = { ...text, placeholder, maxLength, required };
+  // Browsers would fill in the password of the workspace.
+  const autocomplete = type === "password" ? "new-password" : undefined;
+  const shared = { ...text, autocomplete, placeholder, maxLength, required };
   return (
     <Field {...props}>
       {(control) =>

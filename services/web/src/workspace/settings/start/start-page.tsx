@@ -1,4 +1,4 @@
-// The five steps from the first start to the first chat.
+// The steps from the first start to the first chat.
 
 import "./start.css";
 import type { SetupStatus } from "@frontdesk/client/api";
@@ -7,6 +7,7 @@ import { useState } from "preact/hooks";
 import { routeHref } from "../../navigation/router";
 import { useStaffStore } from "../../store/use-workspace";
 import { Badge, Card, LoadFailure, Loading, Page } from "../kit";
+import { ConnectionKindLinks } from "../mailboxes/mailbox-list";
 import { settingsHref } from "../routing";
 import { useDocument } from "../settings-store";
 import { ScriptTagField } from "../sites/script-tag-field";
@@ -113,6 +114,7 @@ function Step({ step, status, isDone, isNext }: StepProps) {
 function StepContent({ step, status }: Pick<StepProps, "step" | "status">) {
   const { widgetKey = "", seenOrigins } = status;
   if (step === "chat") return <TestChat widgetKey={widgetKey} />;
+  if (step === "mailbox") return <ConnectionKindLinks />;
   if (step === "install")
     return (
       <>
