@@ -1,12 +1,13 @@
 // Postfix and Dovecot for one test file, with the settings of the Rust tests. Postfix needs root.
 // An email to `NAME@` of any domain goes to the mailbox `NAME`, whose password is `secret`.
 
-import { execFileSync, spawn } from "node:child_process";
+import { execFile, execFileSync, spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { chmod, mkdir, mkdtemp, readFile, rm, utimes, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 import { retryUntilPassing } from "./browser.mjs";
 import { stopProcess } from "./frontdesk.mjs";
 
@@ -55,13 +56,13 @@ export async function startMailServer(tokenInfoUrl) {
     startDaemon(host, IMAP_PORT, ["timeout", LIFETIME_SECONDS, "/usr/sbin/dovecot", "-F", "-c", `${folder}/dovecot.conf`]),
   ]);
   const runClient = (command, port, request) =>
-    execFileSync("python3", [CLIENT, command, host, `${port}`], { input: JSON.stringify(request) });
+    promisify(execFile)("python3", [CLIENT, command, host, `${port}`, JSON.stringify(request)]);
   return {
     host,
     /** `email` has `headers`, `text`, and perhaps `html` and a `photo` in Base64. */
-    send: (email) => void runClient("send", SMTP_PORT, email),
+    send: (email) => runClient("send", SMTP_PORT, email),
     /** The emails as a mail client decodes them, oldest first. */
-    readInbox: (address) => JSON.parse(runClient("read", IMAP_PORT, address)),
+    readInbox: async (address) => JSON.parse((await runClient("read", IMAP_PORT, address)).stdout),
     async stop() {
       await Promise.all(daemons.map(stopProcess));
       await rm(folder, { recursive: true, maxRetries: 5 });

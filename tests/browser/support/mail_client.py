@@ -1,4 +1,4 @@
-"""The mail client of the people in the browser tests. It reads its request from stdin, as JSON."""
+"""The mail client of the people in the browser tests. Arguments: send|read HOST PORT JSON."""
 
 import base64
 import email.policy
@@ -50,4 +50,4 @@ def print_inbox(host, port, address):
 
 if __name__ == "__main__":
     command = {"send": send_email, "read": print_inbox}[sys.argv[1]]
-    command(sys.argv[2], int(sys.argv[3]), json.load(sys.stdin))
+    command(sys.argv[2], int(sys.argv[3]), json.loads(sys.argv[4]))
