@@ -31,14 +31,15 @@ pub fn start_courier(
     let context = CourierContext::new(deps, settings.clone());
 
     let webhooks = Arc::new(WebhookService::new(&context)?);
-    let outgoing_email = Arc::new(OutgoingEmailService::new(&context)?);
+    let client = &webhooks.sender.client;
+    let outgoing_email = Arc::new(OutgoingEmailService::new(&context, client.clone())?);
     let pushes = Arc::new(PushSubject {
         context: context.clone(),
         sender: webhooks.sender.clone(),
         outgoing_email: outgoing_email.clone(),
     });
     let search = Arc::new(SearchService::new(&context));
-    let incoming_email = Arc::new(IncomingEmailService::new(&context)?);
+    let incoming_email = Arc::new(IncomingEmailService::new(&context, client.clone())?);
     let channels = Arc::new(ChannelEngine::new(&context)?);
 
     let subjects: Vec<Arc<dyn Subject>> = vec![
@@ -46,7 +47,7 @@ pub fn start_courier(
         webhooks.clone(),
         pushes.clone(),
         Arc::new(AssistantSubject { context: context.clone(), sender: webhooks.sender.clone() }),
-        Arc::new(VoiceSubject { context: context.clone(), client: webhooks.sender.client.clone() }),
+        Arc::new(VoiceSubject { context: context.clone(), client: client.clone() }),
         search.clone(),
         Arc::new(ReportSumRenewal(context.clone())),
         Arc::new(InboxSubject(context.clone())),

@@ -41,7 +41,7 @@ pub struct CourierSettings {
     /// OAuth for Gmail and Microsoft 365. It applies to a URL that has a user and no password.
     pub email_oauth: EmailOauthSettings,
     /// Set it only if the receiving server puts `Authentication-Results` on top of every mail.
-    /// Senders who pass DMARC then count as verified.
+    /// Senders who pass DMARC then count as verified, except in a site with its own IMAP mailbox.
     pub trust_authentication_results: bool,
     /// The largest file that is fetched from a messenger. It passes through memory.
     pub channel_file_max_bytes: usize,
@@ -54,8 +54,8 @@ pub struct CourierSettings {
     /// Set only by `frontdesk dev`, which learns its own address after the courier has started.
     #[serde(skip)]
     pub dev_url: Option<Arc<OnceLock<String>>>,
-    /// Networks that webhooks and pushes may reach although they are not public. If it is absent,
-    /// `dev` allows this machine and a cluster allows none.
+    /// Networks that webhooks, pushes and the mailboxes of sites may reach although they are not
+    /// public. If it is absent, `dev` allows this machine and a cluster allows none.
     pub webhook_allowed_networks: Option<Vec<NetworkRange>>,
     /// An HTTP proxy for webhooks and pushes. It must refuse names that have private addresses.
     pub webhook_proxy_url: Option<String>,

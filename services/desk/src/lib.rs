@@ -32,6 +32,7 @@ mod images;
 mod import;
 mod inbox;
 mod mail_server;
+mod mailboxes;
 mod matcher_examples;
 mod metrics;
 mod models;
@@ -119,6 +120,7 @@ features! {
     import,
     inbox,
     mail_server,
+    mailboxes: &service.documents,
     models,
     notifications,
     questions: &service.articles,

@@ -1,4 +1,4 @@
--- Tokens, pull cursors and states. `sealed` is encrypted.
+-- Tokens, pull cursors and states. `sealed` is encrypted. `channel` may be the address of a mailbox.
 CREATE TABLE channel_entries (
     site text NOT NULL REFERENCES sites (id),
     channel text NOT NULL,

@@ -23,7 +23,7 @@ pub(crate) const TABLES: FeatureTables = FeatureTables {
 };
 
 /// Site, channel and the name of the entry.
-pub(super) type EntryKey<'a> = (&'a SiteId, &'a str, &'a str);
+pub(crate) type EntryKey<'a> = (&'a SiteId, &'a str, &'a str);
 
 /// Where the messages of one address go. The conversation may not have started yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -34,7 +34,7 @@ pub(super) struct SenderThread {
 }
 
 impl CourierStore {
-    pub(super) async fn find_channel_entry(
+    pub(crate) async fn find_channel_entry(
         &self,
         (site, channel, entry): EntryKey<'_>,
     ) -> Result<Option<(Vec<u8>, Timestamp)>, ApiError> {
@@ -49,7 +49,7 @@ impl CourierStore {
         found.map_err(store_error_to_api_error)
     }
 
-    pub(super) async fn put_channel_entry(
+    pub(crate) async fn put_channel_entry(
         &self,
         (site, channel, entry): EntryKey<'_>,
         sealed: Vec<u8>,
@@ -68,7 +68,7 @@ impl CourierStore {
         self.execute(upsert).await.map_err(store_error_to_api_error)
     }
 
-    pub(super) async fn delete_channel_entries(
+    pub(crate) async fn delete_channel_entries(
         &self,
         site: &SiteId,
         channel: &str,

@@ -2,6 +2,7 @@
 //! see.
 
 pub(crate) mod incoming;
+mod mailboxes;
 mod oauth;
 pub(crate) mod outgoing;
 mod status;

@@ -9,6 +9,7 @@ use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 /// One job of the courier, such as search or webhooks.
@@ -27,6 +28,9 @@ pub(crate) trait Subject: Send + Sync + 'static {
 
     /// Runs while this courier owns the site. The future may be dropped at any time.
     async fn run_for_site(&self, _site: &SiteId) {}
+
+    /// Like `run_for_site`, for work that changes with the site's configuration.
+    async fn follow_site_config(&self, _config: watch::Receiver<Arc<SiteConfig>>) {}
 
     /// Runs in one courier of the cluster until `stop` is cancelled. Two couriers may overlap for a
     /// moment.

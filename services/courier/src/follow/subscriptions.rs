@@ -44,6 +44,7 @@ pub(super) async fn follow_site(
     stop: CancellationToken,
 ) {
     let jobs = join_all(subjects.iter().map(|job| job.run_for_site(&site.id)));
+    let config_jobs = join_all(subjects.iter().map(|job| job.follow_site_config(config.clone())));
     let mut lanes = SiteLanes {
         site: site.clone(),
         subjects: subjects.clone(),
@@ -60,7 +61,7 @@ pub(super) async fn follow_site(
             }
         };
         let groups = site.groups.iter().map(|group| run_live_checks(&site, group));
-        tokio::join!(config_changes, join_all(groups), run_checks(&site), jobs);
+        tokio::join!(config_changes, join_all(groups), run_checks(&site), jobs, config_jobs);
     };
     stop.run_until_cancelled(following).await;
     let tasks: Vec<_> = lanes.running.into_values().map(|(_, task)| task).collect();

@@ -1,8 +1,8 @@
 //! A site's configuration as a document: checks, applies and exports it, and keeps its history. A
 //! document with any problem must change nothing.
 //!
-//! The settings are types of `core`. Only `checks` and `key_limits` know single settings; the other
-//! modules follow the schema of these types.
+//! The settings are types of `core`. Only `checks`, `key_limits` and `new_address` know single
+//! settings; the other modules follow the schema of these types.
 
 pub(crate) mod api;
 mod apply;
@@ -14,6 +14,7 @@ mod export;
 mod history;
 mod key_limits;
 mod merge;
+mod new_address;
 pub(crate) mod new_site;
 pub(crate) mod outcome;
 mod preview_config;

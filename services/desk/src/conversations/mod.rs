@@ -210,8 +210,12 @@ pub(crate) async fn check_site_sends_email(
     if !site.email.sends_email() {
         return Err(cannot_reach("the site sends no mail; set email.sender_address"));
     }
-    if !call.courier.outgoing_email.has_email_transport().await? {
-        return Err(cannot_reach("there is no mail server; set courier.smtp_url"));
+    if site.first_sending_mailbox().is_none()
+        && !call.courier.outgoing_email.has_email_transport().await?
+    {
+        return Err(cannot_reach(
+            "there is no mail server; connect a mailbox, or set courier.smtp_url",
+        ));
     }
     Ok(())
 }

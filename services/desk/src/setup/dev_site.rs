@@ -8,6 +8,7 @@ use crate::configuration::new_site::new_site_config;
 use crate::error::DeskError;
 use crate::passwords::Password;
 use frontdesk_core::email::{EmailSettings, IncomingAddress};
+use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::identity::page_origins::OriginRule;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::presence::AgentProfile;
@@ -128,8 +129,8 @@ fn new_dev_site_config(id: SiteId) -> Result<SiteConfig, DeskError> {
 }
 
 fn demo_email_settings() -> EmailSettings {
-    let address = "support@demo.example".parse().ok();
-    let incoming = address.clone().map(|address| IncomingAddress { address, queue: None });
+    let address = "support@demo.example".parse::<EmailAddress>().ok();
+    let incoming = address.clone().map(IncomingAddress::from);
     EmailSettings {
         // Nobody who tries the demo wants to wait ten minutes.
         unread_after: Millis::from_secs(30),

@@ -105,7 +105,8 @@ fn changes_and_reads_of_messages_are_audited() {
     let without_effect = "PreviewArticle ExplainQueueChoice PlanStaffing TryRules TryAssistant RebuildIndexes SendTestEmail";
     // An image counts once a document names it, a link has its own entry, and a count is anonymous.
     // On call is part of the status, which the log does not record.
-    let harmless = "TestChannel SetOnCall UploadImage EmailPasswordLink CountCannedReplyUse";
+    let harmless =
+        "TestChannel TestMailbox SetOnCall UploadImage EmailPasswordLink CountCannedReplyUse";
 
     // Searched names could never be erased from the log. Opening a result is logged.
     let searches = "SearchConversations";

@@ -190,9 +190,14 @@ fn build_received_message(
     omissions.extend(has_rejected_files.then_some(EmailOmission::FilesRejected));
 
     let omissions = Vec::from_iter(omissions.into_iter().map(<&str>::from)).join(" ");
-    let addressed = email.named_recipients.iter().find_map(|to| site.find_incoming_address(to));
+    let addressed = email
+        .named_recipients
+        .iter()
+        .chain(email.own_mailbox())
+        .find_map(|to| site.find_incoming_address(to));
     let is_machine = email.author == EmailAuthor::Machine || is_own_address(site, personal.from);
     let old_date = email.sent_at.filter(|sent_at| *sent_at + OLD_EMAIL_AGE < now);
+    let old_date = old_date.or_else(|| email.arrival.as_ref()?.backlog_time);
     let data = [
         (SUBJECT, email.subject.trim()),
         (FOLDED, cut_to_bytes(folded, MAX_TEXT_BYTES.saturating_sub(text.len()))),
@@ -226,7 +231,11 @@ fn build_received_message(
 
 fn build_start_request(personal: &PersonalEmail<'_>) -> StartRequest {
     let PersonalEmail { site, email, .. } = *personal;
-    let address = email.recipients.iter().find_map(|to| site.email.find_incoming_address(to));
+    let address = email
+        .recipients
+        .iter()
+        .chain(email.own_mailbox())
+        .find_map(|to| site.email.find_incoming_address(to));
     let queue = address.and_then(|address| address.queue.as_ref());
     Arrival { channel: EMAIL_CHANNEL, queue, language: &email.language }.to_start_request(site)
 }

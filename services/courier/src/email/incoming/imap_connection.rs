@@ -4,12 +4,14 @@
 //! The library reports a refused or interrupted FETCH as an empty answer. A missing answer
 //! therefore never means that a mail is gone.
 
-use super::imap_account::{ImapAccount, ImapEncryption};
+use super::imap_account::ImapAccount;
 use crate::email::oauth::EmailTokens;
 use async_imap::error::Error as ImapLibraryError;
 use async_imap::extensions::idle::IdleResponse;
 use async_imap::types::{Fetch, UnsolicitedResponse};
 use async_imap::{Authenticator, Client, Session};
+use frontdesk_core::email::incoming::MAX_INCOMING_EMAIL_BYTES;
+use frontdesk_core::email::mailbox::MailEncryption;
 use frontdesk_core::time::Timestamp;
 use frontdesk_runtime::outbound::trusted_certificates::load_trusted_roots;
 use frontdesk_runtime::simulation::simulated_surroundings;
@@ -23,7 +25,7 @@ use std::fmt::{Debug, Display};
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsConnector;
@@ -32,6 +34,13 @@ const STEP_DEADLINE: Duration = Duration::from_secs(30);
 const FETCH_DEADLINE: Duration = Duration::from_secs(180);
 /// Also finds a dead connection, and stays below the idle limits of firewalls.
 const IDLE_TIME: Duration = Duration::from_secs(180);
+/// The library keeps a whole answer in memory, and a site may name a hostile server. The connection
+/// to a site's server therefore ends after so many bytes, and the reader connects again.
+const MAX_BYTES_FROM_SITE_SERVER: u64 = 3 * MAX_INCOMING_EMAIL_BYTES as u64;
+const SECONDS_PER_DAY: u64 = 86_400;
+
+pub(super) const SIGN_IN: &str = "sign in";
+pub(super) const OPEN_FOLDER: &str = "open the folder";
 
 trait ImapTransport: AsyncRead + AsyncWrite + Unpin + Send + Sync + Debug {}
 impl<T: AsyncRead + AsyncWrite + Unpin + Send + Sync + Debug> ImapTransport for T {}
@@ -39,7 +48,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin + Send + Sync + Debug> ImapTransport for 
 #[derive(Debug, thiserror::Error)]
 #[error("cannot {step}: {reason}")]
 pub(super) struct ImapError {
-    step: &'static str,
+    pub(super) step: &'static str,
     reason: String,
 }
 
@@ -75,9 +84,18 @@ async fn run_step<T>(
         Ok(Err(ImapLibraryError::Io(error))) if error.kind() == io::ErrorKind::Other => {
             Err(ImapError::new(step, "unreadable answer"))
         }
+        Ok(Err(ImapLibraryError::No(answer) | ImapLibraryError::Bad(answer))) => {
+            Err(ImapError::new(step, words_of_server(&answer)))
+        }
         Ok(Err(error)) => Err(ImapError::new(step, error)),
         Err(_) => Err(ImapError::new(step, "no answer in time")),
     }
+}
+
+/// The library wraps them as `code: None, info: Some("…")`.
+fn words_of_server(answer: &str) -> &str {
+    let words = answer.split_once("info: Some(\"").and_then(|(_, rest)| rest.strip_suffix("\")"));
+    words.unwrap_or(answer)
 }
 
 fn to_uid_set(uids: &[u32]) -> String {
@@ -86,7 +104,7 @@ fn to_uid_set(uids: &[u32]) -> String {
 
 async fn start_tls(
     account: &ImapAccount,
-    socket: TcpStream,
+    socket: Box<dyn ImapTransport>,
 ) -> Result<Box<dyn ImapTransport>, ImapError> {
     let failure = |reason: &dyn Display| ImapError::new("start TLS", reason);
     let ca_file = account.ca_file.clone();
@@ -103,17 +121,31 @@ async fn start_tls(
     Ok(Box::new(run_step("start TLS", STEP_DEADLINE, handshake).await?))
 }
 
+async fn connect_socket(account: &ImapAccount) -> Result<Box<dyn ImapTransport>, ImapError> {
+    let host = account.host.as_str();
+    let Some(own) = &account.of_site else {
+        let connecting = async { Ok(TcpStream::connect((host, account.port)).await?) };
+        return Ok(Box::new(run_step("connect", STEP_DEADLINE, connecting).await?));
+    };
+
+    let addresses = own.client.resolve_allowed(host, account.port).await;
+    let addresses = addresses.map_err(|error| ImapError::new("connect", error))?;
+    let connecting = async { Ok(TcpStream::connect(addresses.as_slice()).await?) };
+    let socket: TcpStream = run_step("connect", STEP_DEADLINE, connecting).await?;
+    let (reader, writer) = socket.into_split();
+    Ok(Box::new(tokio::io::join(reader.take(MAX_BYTES_FROM_SITE_SERVER), writer)))
+}
+
 async fn connect_transport(account: &ImapAccount) -> Result<Box<dyn ImapTransport>, ImapError> {
     if let Some(surroundings) = simulated_surroundings() {
         return Ok(Box::new(surroundings.connect_imap()));
     }
 
-    let connecting = async { Ok(TcpStream::connect((account.host.as_str(), account.port)).await?) };
-    let socket = run_step("connect", STEP_DEADLINE, connecting).await?;
+    let socket = connect_socket(account).await?;
     match account.encryption {
-        ImapEncryption::Plain => Ok(Box::new(socket)),
-        ImapEncryption::Tls => start_tls(account, socket).await,
-        ImapEncryption::StartTls => {
+        MailEncryption::Plain => Ok(socket),
+        MailEncryption::Tls => start_tls(account, socket).await,
+        MailEncryption::StartTls => {
             let mut client = Client::new(socket);
             let asking = async {
                 client.read_response().await?;
@@ -137,12 +169,12 @@ impl Authenticator for Xoauth2 {
 }
 
 async fn sign_in(account: &ImapAccount) -> Result<Session<Box<dyn ImapTransport>>, ImapError> {
-    let token = OptionFuture::from(account.tokens.as_ref().map(EmailTokens::access_token)).await;
-    let token = token.transpose().map_err(|reason| ImapError::new("sign in", reason))?;
+    let token = OptionFuture::from(account.tokens.as_deref().map(EmailTokens::access_token)).await;
+    let token = token.transpose().map_err(|reason| ImapError::new(SIGN_IN, reason))?;
     let mut client = Client::new(connect_transport(account).await?);
     let signing_in = async {
         // After STARTTLS the server does not greet again.
-        if account.encryption != ImapEncryption::StartTls {
+        if account.encryption != MailEncryption::StartTls {
             client.read_response().await?;
         }
         let session = match token {
@@ -154,8 +186,8 @@ async fn sign_in(account: &ImapAccount) -> Result<Session<Box<dyn ImapTransport>
         };
         session.map_err(|(error, _)| error)
     };
-    let session = run_step("sign in", STEP_DEADLINE, signing_in).await;
-    session.inspect_err(|_| account.tokens.iter().for_each(EmailTokens::forget_token))
+    let session = run_step(SIGN_IN, STEP_DEADLINE, signing_in).await;
+    session.inspect_err(|_| account.tokens.iter().for_each(|tokens| tokens.forget_token()))
 }
 
 impl ImapConnection {
@@ -172,10 +204,26 @@ impl ImapConnection {
             Ok((has_idle, mailbox.uid_validity.zip(newest_uid)))
         };
 
-        let (has_idle, uids) = run_step("open the folder", STEP_DEADLINE, opening).await?;
+        let (has_idle, uids) = run_step(OPEN_FOLDER, STEP_DEADLINE, opening).await?;
         let (uid_validity, newest_uid) =
-            uids.ok_or_else(|| ImapError::new("open the folder", "the server names no UIDs"))?;
+            uids.ok_or_else(|| ImapError::new(OPEN_FOLDER, "the server names no UIDs"))?;
         Ok(Self { session, has_idle, uid_validity, newest_uid })
+    }
+
+    /// No email that has arrived since this time has a lower UID.
+    pub(super) async fn find_first_uid_since(
+        &mut self,
+        since: Timestamp,
+    ) -> Result<u32, ImapError> {
+        // The server compares dates in its own time zone.
+        let day_before = (since.as_millis() / 1_000).saturating_sub(SECONDS_PER_DAY);
+        let day_before = jiff::Timestamp::from_second(day_before as i64).unwrap_or_default();
+        // `*` matches the newest email. Without any match, the server may have rejected the search.
+        let query = format!("OR SINCE {} UID *", day_before.strftime("%d-%b-%Y"));
+
+        let searching = self.session.uid_search(query);
+        let found = run_step("search for old emails", STEP_DEADLINE, searching).await?;
+        Ok(found.into_iter().min().unwrap_or(0))
     }
 
     /// In ascending order.

@@ -87,7 +87,9 @@ async fn reply_address_of_an_earlier_reader_leads_into_no_thread_of_the_owner() 
     let site = demo_site();
     let chat = start_chat_that_claims_ada(&context, &roles).await;
     let key = EmailKey::load_from_store(&context.store).await.unwrap();
-    let service = IncomingEmailService::new(&context).unwrap();
+    let service =
+        IncomingEmailService::new(&context, context.settings.build_outbound_client().unwrap())
+            .unwrap();
     let reply = async |number: u32, reader: &str| {
         let to = format!("support+{}@shop.example", key.plus_tag(chat, reader));
         let email = format!("From: {ADA}\nTo: {to}\nMessage-ID: <{number}@x>\n\nHello");
@@ -133,7 +135,9 @@ async fn replies_share_a_linked_conversation_after_a_failure_and_after_an_erasur
     let record = IncomingEmailRecord { conversation: chat, is_appended: true };
     let answered = email_id_of_sender(ADA, false, b"0@x");
     context.store.record_incoming_email(&site, &answered, record, Timestamp::ZERO).await.unwrap();
-    let service = IncomingEmailService::new(&context).unwrap();
+    let service =
+        IncomingEmailService::new(&context, context.settings.build_outbound_client().unwrap())
+            .unwrap();
     let reply = async |number: u32| {
         let email = format!("From: {ADA}\nMessage-ID: <{number}@x>\nIn-Reply-To: <0@x>\n\nHello");
         service.receive_email(&site, RawEmail::from_bytes(email.into_bytes())).await

@@ -1,11 +1,12 @@
-//! Reads the new mails of the IMAP mailbox, one after another. The cursor moves only behind a mail
+//! Reads the new mails of an IMAP mailbox, one after another. The cursor moves only behind a mail
 //! that is handled or postponed. An outage makes the mails wait, but no single mail or site may
 //! hold up the others.
 
 use super::imap_account::ImapAccount;
 use super::imap_connection::{ImapConnection, ImapError};
+use super::parsed_email::MailboxArrival;
 use super::postponed_emails::{
-    clear_health_unless_stuck, postpone_email, rewind_to_postponed_emails,
+    clear_health_unless_stuck, postpone_email, rewind_to_postponed_emails, stuck_emails_subject,
 };
 use super::receiver::{EmailReceiver, ReceiveError};
 use super::store::PostponedEmail;
@@ -19,7 +20,7 @@ use frontdesk_rpc::{ApiError, EmailReceipt, RawEmail};
 use frontdesk_store::desk::DeskStoreError;
 use frontdesk_telemetry::{LogLimit, metric_catalog};
 use parking_lot::Mutex;
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::convert::Infallible;
 use std::fmt::Display;
 use std::time::Duration;
@@ -66,6 +67,8 @@ pub(super) struct MailboxReader<'a> {
     receiver: &'a EmailReceiver,
     account: &'a ImapAccount,
     read_at: &'a Mutex<Option<Timestamp>>,
+    health: HealthSubject,
+    stuck_health: HealthSubject,
     /// By UID, until the mail is handled or postponed.
     attempts: HashMap<u32, EmailAttempts>,
     next_retry_at: Instant,
@@ -104,10 +107,16 @@ impl<'a> MailboxReader<'a> {
     ) -> Self {
         let attempts = HashMap::new();
         let next_retry_at = Instant::now();
+        let own = account.of_site.as_ref();
         Self {
             receiver,
             account,
             read_at,
+            health: own
+                .map_or_else(mailbox_subject, |own| own.connection.receiving_health(&own.site)),
+            stuck_health: own.map_or_else(stuck_emails_subject, |own| {
+                own.connection.stuck_emails_health(&own.site)
+            }),
             attempts,
             next_retry_at,
             away_since: None,
@@ -131,14 +140,19 @@ impl<'a> MailboxReader<'a> {
 
     async fn report_failure(&mut self, error: &MailboxError, failures: u32) {
         let away_time = self.away_since.get_or_insert_with(Instant::now).elapsed();
-        report_mailbox_away_time(away_time);
         if failures > 1 {
             let context = &self.receiver.context;
             context
                 .store
-                .report_failure(&mailbox_subject(), &error.to_string(), context.clock.now())
+                .report_failure(&self.health, &error.to_string(), context.clock.now())
                 .await;
         }
+        // The operator cannot repair a site's mailbox.
+        if self.account.of_site.is_some() {
+            return;
+        }
+
+        report_mailbox_away_time(away_time);
         if away_time >= ALARM_AFTER && !self.has_raised_alarm {
             self.has_raised_alarm = true;
             tracing::error!(
@@ -154,7 +168,7 @@ impl<'a> MailboxReader<'a> {
 
     async fn read_until_failure(&mut self) -> Result<Infallible, MailboxError> {
         let mut connection = ImapConnection::open_mailbox(self.account).await?;
-        let mut cursor = self.load_cursor(&connection).await?;
+        let mut cursor = self.load_cursor(&mut connection).await?;
         let poll_time = Duration::from_secs(self.receiver.context.settings.imap_poll_secs.max(1));
         loop {
             if Instant::now() >= self.next_retry_at {
@@ -176,7 +190,7 @@ impl<'a> MailboxReader<'a> {
 
     async fn load_cursor(
         &mut self,
-        connection: &ImapConnection,
+        connection: &mut ImapConnection,
     ) -> Result<MailboxCursor, MailboxError> {
         let receiver = self.receiver;
         let context = &receiver.context;
@@ -189,8 +203,13 @@ impl<'a> MailboxReader<'a> {
             self.attempts.clear();
         }
 
-        let cursor =
+        let mut cursor =
             MailboxCursor::resume_reading(stored, validity, newest_uid, context.clock.now());
+        if let (None, Some(own)) = (stored, &self.account.of_site) {
+            let since = own.connection.read_since;
+            let first_uid = connection.find_first_uid_since(since).await?;
+            cursor = cursor.including_emails_since(since, first_uid);
+        }
         if stored != Some(cursor) {
             context.store.put_mailbox_cursor(&name, cursor).await?;
             tracing::info!(after_uid = cursor.last_uid, "the mailbox is new or was renumbered");
@@ -212,7 +231,7 @@ impl<'a> MailboxReader<'a> {
         for emails in by_site {
             self.retry_emails_of_site(connection, emails).await?;
         }
-        Ok(clear_health_unless_stuck(&context.store, &name).await?)
+        Ok(clear_health_unless_stuck(&context.store, &name, &self.stuck_health).await?)
     }
 
     /// Ends when the site has reached its limit again.
@@ -226,14 +245,19 @@ impl<'a> MailboxReader<'a> {
         let name = self.account.mailbox_name();
         let uids = Vec::from_iter(emails.iter().map(|email| email.uid));
         let removed_uids = connection.find_removed_uids(&uids).await?;
+        let listed_emails = match self.account.of_site {
+            Some(_) => connection.describe_emails(&uids).await?,
+            None => BTreeMap::new(),
+        };
 
         for email in emails {
             let uid = email.uid;
             let now = receiver.context.clock.now();
             let is_read_whole = email.site.is_some() || now < email.waits_since + SHORTEN_AFTER;
+            let arrived_at = listed_emails.get(&uid).map_or(now, |listed| listed.arrived_at);
             let obstacle = match removed_uids.contains(&uid) {
                 true => None,
-                false => self.read_email(connection, uid, is_read_whole).await?,
+                false => self.read_email(connection, uid, arrived_at, is_read_whole).await?,
             };
             self.attempts.remove(&uid);
 
@@ -241,7 +265,9 @@ impl<'a> MailboxReader<'a> {
                 None => store.remove_postponed_emails(&name, uid..=uid).await?,
                 // It keeps its place at the front.
                 Some(EmailObstacle::SiteLimit(_)) if email.site.is_some() => break,
-                Some(obstacle) => postpone_email(store, &name, email, obstacle, now).await?,
+                Some(obstacle) => {
+                    postpone_email(store, &name, &self.stuck_health, email, obstacle, now).await?
+                }
             }
             // Some servers end the connection over such a mail.
             if let Some(EmailObstacle::Unreadable(reason)) = obstacle {
@@ -253,11 +279,13 @@ impl<'a> MailboxReader<'a> {
 
     async fn report_progress(&mut self) {
         (self.away_since, self.has_raised_alarm) = (None, false);
-        report_mailbox_away_time(Duration::ZERO);
+        if self.account.of_site.is_none() {
+            report_mailbox_away_time(Duration::ZERO);
+        }
 
         let context = &self.receiver.context;
         let now = context.clock.now();
-        context.store.report_working(&mailbox_subject(), now).await;
+        context.store.report_working(&self.health, now).await;
         *self.read_at.lock() = Some(now);
     }
 
@@ -279,10 +307,18 @@ impl<'a> MailboxReader<'a> {
             if !is_old {
                 let fits =
                     listed.is_none_or(|listed| listed.size_bytes <= MAX_INCOMING_EMAIL_BYTES);
-                if let Some(obstacle) = self.read_email(connection, uid, fits).await? {
+                if let Some(obstacle) = self.read_email(connection, uid, arrived_at, fits).await? {
                     self.reconnect_after_first_faults(uid, &obstacle)?;
                     let email = PostponedEmail::before_first_retry(uid, cursor, now);
-                    postpone_email(&context.store, &name, &email, &obstacle, now).await?;
+                    postpone_email(
+                        &context.store,
+                        &name,
+                        &self.stuck_health,
+                        &email,
+                        &obstacle,
+                        now,
+                    )
+                    .await?;
                 }
                 self.attempts.remove(&uid);
                 self.report_progress().await;
@@ -317,6 +353,7 @@ impl<'a> MailboxReader<'a> {
         &mut self,
         connection: &mut ImapConnection,
         uid: u32,
+        arrived_at: Timestamp,
         is_read_whole: bool,
     ) -> Result<Option<EmailObstacle>, MailboxError> {
         let max_bytes =
@@ -328,10 +365,17 @@ impl<'a> MailboxReader<'a> {
             Err(error) => return Ok(Some(EmailObstacle::Unreadable(error.to_string()))),
         };
 
+        let own = self.account.of_site.as_ref();
+        let site = own.map(|own| &own.site);
+        let arrival = own.map(|own| MailboxArrival {
+            address: own.connection.address.clone(),
+            backlog_time: own.connection.is_backlog(arrived_at).then_some(arrived_at),
+        });
+
         let attempts = self.attempts.entry(uid).or_default();
         let has_waited = attempts.outages >= OUTAGES_BEFORE_LEAVING_FILES;
         let file_need = if has_waited { FileNeed::Optional } else { FileNeed::Required };
-        match self.receiver.receive_raw_email(None, raw, file_need).await {
+        match self.receiver.receive_raw_email(site, arrival, raw, file_need).await {
             Ok(EmailReceipt::Rejected(reason)) => log_rejected_email(uid, &reason),
             Ok(EmailReceipt::Robot) => tracing::info!(uid, "skipped the mail of a robot"),
             Ok(_) => {}

@@ -1,4 +1,4 @@
-//! Receives mail from an IMAP mailbox and from gateways, and appends it to conversations. A mail is
+//! Receives mail from IMAP mailboxes and from gateways, and appends it to conversations. A mail is
 //! appended once, however often it arrives.
 
 mod automatic_email;
@@ -24,6 +24,7 @@ mod restore;
 mod returned_secrets;
 mod safe_html;
 mod sender_check;
+mod site_mailboxes;
 pub(crate) mod store;
 #[cfg(test)]
 mod store_tests;
@@ -31,39 +32,53 @@ mod thread_search;
 mod threads;
 
 pub use parsed_email::fuzz_incoming_email;
+pub(super) use site_mailboxes::check_imap_login;
 
 use crate::channels::files::FileNeed;
+use crate::email::mailboxes::prepare_connection;
 use crate::follow::Subject;
 use crate::store::store_error_to_api_error;
 use crate::{CourierContext, CourierSettings, CourierStartError};
 use async_trait::async_trait;
+use frontdesk_core::email::mailbox::MailboxConnection;
+use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::timestamp_to_proto;
-use frontdesk_proto::v1::{KeptOutEmail, MailboxStatus};
-use frontdesk_rpc::{ApiError, EmailReceipt, IncomingEmail, LinkReply, RawEmail};
+use frontdesk_proto::v1::{ConnectMailboxRequest, KeptOutEmail, MailboxStatus};
+use frontdesk_rpc::{
+    ApiError, ChannelProblem, EmailReceipt, IncomingEmail, LinkReply, RawEmail, SiteConfig,
+};
+use frontdesk_runtime::outbound::OutboundClient;
 use imap_account::ImapAccount;
 use imap_connection::ImapConnection;
 use mailbox_reader::{MailboxReader, mailbox_subject, report_mailbox_away_time};
 use parking_lot::Mutex;
 use postponed_emails::stuck_emails_subject;
 use receiver::EmailReceiver;
+use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 pub(crate) struct IncomingEmailService {
     receiver: EmailReceiver,
+    client: OutboundClient,
     imap_account: Option<ImapAccount>,
     mailbox_read_at: Mutex<Option<Timestamp>>,
 }
 
 impl IncomingEmailService {
-    pub(crate) fn new(context: &CourierContext) -> Result<Self, CourierStartError> {
+    pub(crate) fn new(
+        context: &CourierContext,
+        client: OutboundClient,
+    ) -> Result<Self, CourierStartError> {
         let imap_account = ImapAccount::from_settings(&context.settings)
             .map_err(CourierStartError::InvalidSetting)?;
         let mailbox_address = imap_account.as_ref().and_then(|account| account.user.parse().ok());
         Ok(Self {
             receiver: EmailReceiver::new(context, mailbox_address),
+            client,
             imap_account,
             mailbox_read_at: Mutex::default(),
         })
@@ -72,6 +87,10 @@ impl IncomingEmailService {
 
 #[async_trait]
 impl Subject for IncomingEmailService {
+    async fn follow_site_config(&self, config: watch::Receiver<Arc<SiteConfig>>) {
+        self.read_site_mailboxes(config).await;
+    }
+
     async fn run_singleton(&self, stop: CancellationToken) {
         let Some(account) = &self.imap_account else {
             let store = &self.receiver.context.store;
@@ -95,7 +114,7 @@ impl IncomingEmail for IncomingEmailService {
         site: &SiteId,
         email: RawEmail,
     ) -> Result<EmailReceipt, ApiError> {
-        Ok(self.receiver.receive_raw_email(Some(site), email, FileNeed::Required).await?)
+        Ok(self.receiver.receive_raw_email(Some(site), None, email, FileNeed::Required).await?)
     }
 
     async fn receive_link_reply(
@@ -113,6 +132,19 @@ impl IncomingEmail for IncomingEmailService {
         source: RawEmail,
     ) -> Result<EmailReceipt, ApiError> {
         self.receiver.restore_kept_out_email(site, &listed, source).await
+    }
+
+    async fn prepare_mailbox(
+        &self,
+        site: &SiteId,
+        old: Option<MailboxConnection>,
+        wanted: ConnectMailboxRequest,
+    ) -> Result<Result<MailboxConnection, ChannelProblem>, ApiError> {
+        Ok(prepare_connection(&self.receiver.context, &self.client, site, old, wanted).await)
+    }
+
+    async fn find_forwarding_address(&self) -> Result<Option<EmailAddress>, ApiError> {
+        Ok(self.receiver.mailbox_address.clone())
     }
 
     async fn describe_mailbox(&self, site: &SiteId) -> Result<MailboxStatus, ApiError> {

@@ -42,8 +42,16 @@ pub(super) enum EmailOmission {
     FilesRejected,
 }
 
+/// How an email has come into a site's own mailbox.
+pub(super) struct MailboxArrival {
+    pub(super) address: EmailAddress,
+    /// Its time of arrival, if that was before the mailbox was connected.
+    pub(super) backlog_time: Option<Timestamp>,
+}
+
 #[derive(Default)]
 pub(super) struct ParsedEmail {
+    pub(super) arrival: Option<MailboxArrival>,
     pub(super) headers: EmailHeaders,
     pub(super) author: EmailAuthor,
     /// The address to which an answer can go.
@@ -200,6 +208,11 @@ fn read_header(header: &Message<'_>) -> ParsedEmail {
 }
 
 impl ParsedEmail {
+    /// Stands for the recipient if the site is only in Bcc, or has an alias that it does not list.
+    pub(super) fn own_mailbox(&self) -> Option<&EmailAddress> {
+        self.arrival.as_ref().map(|arrival| &arrival.address)
+    }
+
     fn add_text(&mut self, part: &MimePart<'_>) {
         if self.whole_text.len() >= MAX_READ_TEXT_BYTES {
             self.omissions.insert(EmailOmission::TextShortened);

@@ -30,6 +30,7 @@ impl PostponedEmail {
 pub(super) async fn postpone_email(
     store: &CourierStore,
     mailbox: &str,
+    unreadable: &HealthSubject,
     email: &PostponedEmail,
     obstacle: &EmailObstacle,
     now: Timestamp,
@@ -49,7 +50,7 @@ pub(super) async fn postpone_email(
             "cannot take an email yet, it waits in the mailbox"
         );
     }
-    report_stuck_email(store, uid, obstacle, now).await;
+    report_stuck_email(store, unreadable, uid, obstacle, now).await;
 
     let site = obstacle.addressed_site().cloned();
     store
@@ -59,12 +60,13 @@ pub(super) async fn postpone_email(
 
 async fn report_stuck_email(
     store: &CourierStore,
+    unreadable: &HealthSubject,
     uid: u32,
     obstacle: &EmailObstacle,
     now: Timestamp,
 ) {
     let (reason, subject, sites) = match obstacle {
-        EmailObstacle::Unreadable(reason) => (reason, stuck_emails_subject(), &[][..]),
+        EmailObstacle::Unreadable(reason) => (reason, unreadable.clone(), &[][..]),
         EmailObstacle::NoSite { reason, likely_sites } => {
             (reason, HealthSubject::of_server(HealthKind::UnplacedEmail), likely_sites.as_slice())
         }
@@ -81,15 +83,18 @@ async fn report_stuck_email(
 pub(super) async fn clear_health_unless_stuck(
     store: &CourierStore,
     mailbox: &str,
+    unreadable: &HealthSubject,
 ) -> Result<(), DeskStoreError> {
-    let unreadable = stuck_emails_subject();
+    let is_shared = unreadable.site.is_none();
     let unplaced = HealthSubject::of_server(HealthKind::UnplacedEmail);
-    let is_reported = store.find_health_entry(&unreadable).await?.is_some()
-        || store.find_health_entry(&unplaced).await?.is_some();
+    let is_reported = store.find_health_entry(unreadable).await?.is_some()
+        || is_shared && store.find_health_entry(&unplaced).await?.is_some();
 
     if is_reported && store.count_postponed_emails(mailbox, None).await? == 0 {
-        store.remove_health_entry(&unreadable).await?;
-        store.remove_health_of_kind(unplaced.kind).await?;
+        store.remove_health_entry(unreadable).await?;
+        if is_shared {
+            store.remove_health_of_kind(unplaced.kind).await?;
+        }
     }
     Ok(())
 }
@@ -123,7 +128,9 @@ mod tests {
         let cursor = MailboxCursor::resume_reading(None, 7, 0, at_day(2));
         let email = PostponedEmail::before_first_retry(1, cursor, at_day(3));
         let obstacle = EmailObstacle::SiteLimit("shop".parse().unwrap());
-        postpone_email(store, "inbox", &email, &obstacle, at_day(3)).await.unwrap();
+        postpone_email(store, "inbox", &stuck_emails_subject(), &email, &obstacle, at_day(3))
+            .await
+            .unwrap();
         let cursor = cursor.after_email(2, at_day(9), at_day(9));
 
         // A crash may make the reader repeat this step with the stored cursor.
@@ -146,7 +153,9 @@ mod tests {
         let obstacle =
             EmailObstacle::NoSite { reason: "no".into(), likely_sites: vec![sites[0].id.clone()] };
 
-        postpone_email(store, "inbox", &email, &obstacle, now).await.unwrap();
+        postpone_email(store, "inbox", &stuck_emails_subject(), &email, &obstacle, now)
+            .await
+            .unwrap();
 
         let entries = store.list_health_of_all_sites().await.unwrap();
         let alarms = sites
@@ -154,7 +163,7 @@ mod tests {
         assert_eq!(alarms, [1, 0]);
 
         store.remove_postponed_emails("inbox", 1..=1).await.unwrap();
-        clear_health_unless_stuck(store, "inbox").await.unwrap();
+        clear_health_unless_stuck(store, "inbox", &stuck_emails_subject()).await.unwrap();
         assert_eq!(store.list_health_of_all_sites().await, Ok(vec![]));
     }
 }

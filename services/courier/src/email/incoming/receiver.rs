@@ -6,7 +6,7 @@
 use super::automatic_email::{EmailAuthor, is_flagged_as_spam};
 use super::correspondents::is_own_address;
 use super::kept_out::{BLOCKED, NO_SENDER};
-use super::parsed_email::{ParsedEmail, parse_email};
+use super::parsed_email::{MailboxArrival, ParsedEmail, parse_email};
 use super::store::IncomingEmailRecord;
 use super::thread_search::FoundThread;
 use super::threads::EmailSender;
@@ -14,6 +14,7 @@ use crate::CourierContext;
 use crate::budgets::CourierBudgets;
 use crate::channels::conversations::{hash_fields, hashed_message_id};
 use crate::channels::files::FileNeed;
+use crate::email::mailboxes::round_trip::RoundTrip;
 use crate::email::outgoing::EmailKey;
 use crate::email::record_activity;
 use crate::email::status::{EmailProblem, EmailStatus};
@@ -125,11 +126,15 @@ impl EmailReceiver {
     pub(super) async fn receive_raw_email(
         &self,
         site: Option<&SiteId>,
+        arrival: Option<MailboxArrival>,
         raw: RawEmail,
         file_need: FileNeed,
     ) -> Result<EmailReceipt, ReceiveError> {
         let result = match self.parse_on_thread(raw).await {
-            Some(mut email) => self.receive_parsed_email(site, &mut email, file_need).await,
+            Some(mut email) => {
+                email.arrival = arrival;
+                self.receive_parsed_email(site, &mut email, file_need).await
+            }
             None if site.is_some() => Ok(rejection(UNREADABLE)),
             None => Err(ReceiveError::NoSite(UNREADABLE, Vec::new())),
         };
@@ -181,7 +186,7 @@ impl EmailReceiver {
         };
 
         threads.retain(|thread| thread.summary.site == site.id);
-        let trusts_server = self.context.settings.trust_authentication_results;
+        let trusts_server = self.trusts_receiving_server(&site);
         email.identify_sender(&site.email, &threads, trusts_server);
         let answered = threads.first().map(|thread| thread.summary.id);
         let received = self.receive_email_for_site(&site, email, key, threads, file_need).await;
@@ -229,6 +234,9 @@ impl EmailReceiver {
         }
         let is_from_site =
             email.from.as_ref().is_some_and(|from| is_own_address(&site.email, from));
+        if is_from_site && RoundTrip::complete(&self.context, &site.id, &email.references).await? {
+            return Ok(EmailReceipt::Duplicate);
+        }
         if key.parse_message_id(&email.message_id).is_some()
             || is_from_site && email.author != EmailAuthor::Person
         {

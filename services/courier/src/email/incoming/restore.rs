@@ -114,7 +114,7 @@ impl EmailReceiver {
         // The source has lost its signatures, and the listed conversation verifies nobody.
         let answered = Vec::from_iter(listed.conversation_id.parse().ok());
         let threads = self.load_threads(answered, ThreadEvidence::Unsigned).await?;
-        let trusts_server = self.context.settings.trust_authentication_results;
+        let trusts_server = self.trusts_receiving_server(&site);
         email.identify_sender(&site.email, &threads, trusts_server);
         email.mark_as_restored(&listed.id);
 

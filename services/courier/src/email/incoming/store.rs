@@ -29,7 +29,8 @@ pub(crate) const TABLES: FeatureTables = FeatureTables {
         },
         searched_texts!(
             "mailbox",
-            "SELECT '', NULL::text, NULL::uuid, '[]' FROM sites, mailbox_cursors WHERE id = $1"
+            "SELECT '', NULL::text, NULL::uuid, '[]' FROM sites
+            WHERE id = $1 AND EXISTS (SELECT 1 FROM mailbox_cursors)"
         ),
     ],
 };
@@ -155,6 +156,11 @@ impl CourierStore {
             mailbox,
         );
         self.fetch_optional(select, read_cursor).await
+    }
+
+    pub(super) async fn forget_mailbox(&self, mailbox: &str) -> StoreResult<()> {
+        self.remove_postponed_emails(mailbox, 0..=u32::MAX).await?;
+        self.execute(sql!("DELETE FROM mailbox_cursors WHERE mailbox = $1", mailbox)).await
     }
 
     pub(crate) async fn put_postponed_email(

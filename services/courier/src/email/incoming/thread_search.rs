@@ -212,7 +212,7 @@ mod tests {
     use frontdesk_rpc::RawEmail;
 
     fn site_with_addresses(id: &str, addresses: &[&str]) -> Arc<SiteConfig> {
-        let to_incoming = |to: &&str| IncomingAddress { address: to.parse().unwrap(), queue: None };
+        let to_incoming = |to: &&str| IncomingAddress::from(to.parse::<EmailAddress>().unwrap());
         let addresses = addresses.iter().map(to_incoming).collect();
         let email = Arc::new(EmailSettings { addresses, ..EmailSettings::default() });
         Arc::new(SiteConfig { id: id.parse().unwrap(), email, ..TestSite::default().config })

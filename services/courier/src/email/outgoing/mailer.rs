@@ -6,7 +6,8 @@ use super::email_key::EmailKey;
 use super::layout::{EmailContent, EmailLayout};
 use super::limiter::EmailLimiter;
 use super::mime::{AnswerParts, ComposedEmail, EmailAuthor};
-use super::smtp::SmtpServer;
+use super::site_servers::MailboxSenders;
+use super::smtp::{NO_ANSWER, SmtpServer};
 use super::texts::EmailTexts;
 use crate::CourierContext;
 use crate::email::EMAIL_CHANNEL;
@@ -14,6 +15,7 @@ use crate::email::status::EmailProblem;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::addresses::Verification;
 use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::email::mailbox::MailboxConnection;
 use frontdesk_core::email::{EmailClass, EmailLimit, FailureBlame, SmtpFailure};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::health::{HealthKind, HealthSubject};
@@ -21,6 +23,7 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_core::problem;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_rpc::ApiError;
+use frontdesk_runtime::outbound::OutboundClient;
 use frontdesk_store::desk::{DeskStoreError, SentEmailRecord};
 use frontdesk_telemetry::metric_catalog;
 use std::time::Duration;
@@ -29,7 +32,8 @@ use tokio::sync::OnceCell;
 /// Nobody waits for the mail of a conversation, and some servers scan a mail before they answer.
 const BACKGROUND_DEADLINE: Duration = Duration::from_secs(60);
 const INTERACTIVE_DEADLINE: Duration = Duration::from_secs(10);
-pub(super) const NO_SMTP_SERVER: &str = "the operator has set no SMTP server (courier.smtp_url)";
+pub(super) const NO_SMTP_SERVER: &str =
+    "no mailbox is connected, and the operator has set no SMTP server (courier.smtp_url)";
 
 pub(super) enum EmailTransport {
     Smtp(Box<SmtpServer>),
@@ -104,14 +108,20 @@ impl EmailDraft {
 pub(super) struct Mailer {
     pub(super) context: CourierContext,
     pub(super) transport: EmailTransport,
+    mailbox_senders: MailboxSenders,
     key: OnceCell<EmailKey>,
     limiter: EmailLimiter,
 }
 
 impl Mailer {
-    pub(super) fn new(context: CourierContext, transport: EmailTransport) -> Self {
+    pub(super) fn new(
+        context: CourierContext,
+        transport: EmailTransport,
+        client: OutboundClient,
+    ) -> Self {
+        let mailbox_senders = MailboxSenders::new(client);
         let limiter = EmailLimiter::new(context.clone());
-        Self { context, transport, key: OnceCell::new(), limiter }
+        Self { context, transport, mailbox_senders, key: OnceCell::new(), limiter }
     }
 
     pub(super) async fn email_key(&self) -> Result<&EmailKey, ApiError> {
@@ -134,7 +144,9 @@ impl Mailer {
         message_id: String,
         conversation: Option<&ConversationSummary>,
     ) -> Result<AdmittedEmail, EmailFailure> {
-        if let EmailTransport::Missing = self.transport {
+        if let EmailTransport::Missing = self.transport
+            && site.first_sending_mailbox().is_none()
+        {
             if conversation.is_some() {
                 self.report_missing_setting(&site.id, NO_SMTP_SERVER).await;
             }
@@ -170,22 +182,51 @@ impl Mailer {
         email: AdmittedEmail,
         draft: EmailDraft,
     ) -> Result<(), EmailFailure> {
-        let composed = self.compose_email(site, &email, draft).await?;
+        let mut composed = self.compose_email(site, &email, draft).await?;
         let message = composed.to_mime_message().map_err(EmailFailure::Rejected)?;
-        let SentEmailRecord { site, conversation, at, .. } = email.record;
+        let SentEmailRecord { conversation, at, .. } = email.record;
+        let deadline = conversation.map_or(INTERACTIVE_DEADLINE, |_| BACKGROUND_DEADLINE);
+        let is_copy = composed.answer.copy_to.is_some();
+
+        if let Some(mailbox) = self.choose_own_server(site, &composed.from) {
+            let result = match self.mailbox_senders.sender_for(&self.context, site, mailbox) {
+                Ok(sender) => sender.send_email(message, deadline).await,
+                Err(words) => Some(Err(SmtpFailure::without_answer(words))),
+            };
+            let result = result.ok_or_else(|| EmailFailure::ServerAway(NO_ANSWER.into()))?;
+            let subject = mailbox.sending_health(&site.id);
+            return self.judge_attempt(&site.id, subject, result, is_copy).await;
+        }
+
         match &self.transport {
             EmailTransport::Smtp(server) => {
-                let deadline = conversation.map_or(INTERACTIVE_DEADLINE, |_| BACKGROUND_DEADLINE);
-                let result = server.send_email(message, deadline).await;
-                self.judge_attempt(&site, result, composed.answer.copy_to.is_some()).await
+                let mut result = server.send_email(message, deadline).await;
+                // Some servers accept no plus-address as sender. A bounce also has the Message-ID.
+                if result.as_ref().is_err_and(SmtpFailure::may_reject_sender)
+                    && composed.bounces_to.take().is_some_and(|sender| sender != composed.from)
+                {
+                    let message = composed.to_mime_message().map_err(EmailFailure::Rejected)?;
+                    result = server.send_email(message, deadline).await;
+                }
+                self.judge_attempt(&site.id, mail_server_of(&site.id), result, is_copy).await
             }
             EmailTransport::DevMailbox(mailbox) => {
-                self.context.store.report_working(&mail_server_of(&site), at).await;
-                mailbox.add_email(site, conversation, at, composed);
+                self.context.store.report_working(&mail_server_of(&site.id), at).await;
+                mailbox.add_email(site.id.clone(), conversation, at, composed);
                 Ok(())
             }
             EmailTransport::Missing => Err(EmailFailure::ServerAway(NO_SMTP_SERVER.into())),
         }
+    }
+
+    /// `None` for the operator's server.
+    fn choose_own_server<'s>(
+        &self,
+        site: &'s SiteConfig,
+        from: &EmailAddress,
+    ) -> Option<&'s MailboxConnection> {
+        let lacks_default = matches!(self.transport, EmailTransport::Missing);
+        site.find_sending_mailbox(from).or(site.first_sending_mailbox().filter(|_| lacks_default))
     }
 
     pub(super) async fn report_missing_setting(&self, site: &SiteId, words: &str) {
@@ -197,11 +238,11 @@ impl Mailer {
     async fn judge_attempt(
         &self,
         site: &SiteId,
+        subject: HealthSubject,
         result: Result<(), SmtpFailure>,
         is_copy: bool,
     ) -> Result<(), EmailFailure> {
         let store = &self.context.store;
-        let subject = mail_server_of(site);
         let now = self.context.clock.now();
         let Err(failure) = result else {
             if store.report_working(&subject, now).await {
@@ -232,11 +273,36 @@ impl Mailer {
         })
     }
 
+    /// Chooses the address and the name in From, and fits the draft to that mailbox.
+    fn apply_sender(
+        &self,
+        site: &SiteConfig,
+        draft: &mut EmailDraft,
+    ) -> Result<(EmailAddress, String), EmailFailure> {
+        let addressed = draft.addressed.as_ref().filter(|_| !site.email.only_sender_address);
+        let from = addressed.unwrap_or(sender_address(site)?).clone();
+        let listed = site.email.find_incoming_address(&from);
+        if let Some(of_agent) = &mut draft.content.signature
+            && let Some(of_mailbox) = listed.and_then(|listed| listed.signature.as_ref())
+        {
+            *of_agent = format!("{of_agent}\n\n{of_mailbox}");
+        }
+
+        let has_one_sender =
+            site.email.only_sender_address || self.choose_own_server(site, &from).is_some();
+        draft.reply_to = draft.reply_to.take().map(|to| usable_reply_address(site, to));
+        let bounces_to = draft.bounces_to.take().or(draft.reply_to.clone());
+        draft.bounces_to = bounces_to.filter(|_| !has_one_sender);
+
+        let name = listed.and_then(|listed| listed.sender_name.as_ref());
+        Ok((from, name.or(site.email.sender_name.as_ref()).unwrap_or(&site.title).clone()))
+    }
+
     async fn compose_email(
         &self,
         site: &SiteConfig,
         email: &AdmittedEmail,
-        draft: EmailDraft,
+        mut draft: EmailDraft,
     ) -> Result<ComposedEmail, EmailFailure> {
         let mut unsubscribe_url = None;
         if email.record.class.allows_unsubscribing() {
@@ -246,6 +312,7 @@ impl Mailer {
             unsubscribe_url = Some(self.public_link(&path)?);
         }
 
+        let (from, from_name) = self.apply_sender(site, &mut draft)?;
         let layout = EmailLayout {
             site,
             content: &draft.content,
@@ -254,15 +321,11 @@ impl Mailer {
         };
         let text = layout.to_plain_text();
         let html = Some(layout.to_html());
-        let addressed = draft.addressed.as_ref().filter(|_| !site.email.only_sender_address);
         Ok(ComposedEmail {
-            from_name: site.email.sender_name.clone().unwrap_or_else(|| site.title.clone()),
-            from: addressed.unwrap_or(sender_address(site)?).clone(),
+            from_name,
+            from,
             to: email.to.clone(),
-            bounces_to: draft
-                .bounces_to
-                .or(draft.reply_to.clone())
-                .filter(|_| !site.email.only_sender_address),
+            bounces_to: draft.bounces_to,
             reply_to: draft.reply_to,
             subject: draft.subject,
             message_id: email.record.message_id.clone(),
@@ -291,6 +354,11 @@ fn weak_evidence_group(
         Some(_) if summary.reader_history.is_unconfirmed => Some("written_first".into()),
         Some(_) => None,
     }
+}
+
+/// Many providers deliver no plus-addresses, so a connected mailbox relies on Message-IDs.
+pub(super) fn usable_reply_address(site: &SiteConfig, tagged: EmailAddress) -> EmailAddress {
+    site.find_mailbox(&tagged).map_or(tagged, |mailbox| mailbox.address.clone())
 }
 
 fn mail_server_of(site: &SiteId) -> HealthSubject {

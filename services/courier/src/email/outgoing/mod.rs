@@ -16,6 +16,7 @@ mod plan_tests;
 mod quotation;
 mod service;
 mod simulated_smtp;
+mod site_servers;
 mod smtp;
 mod staff_emails;
 pub(crate) mod store;
@@ -29,6 +30,7 @@ pub use smtp::check_smtp_server;
 
 pub(crate) use email_key::{EmailKey, EmailRecipient};
 pub(crate) use service::OutgoingEmailService;
+pub(super) use site_servers::check_smtp_login;
 pub(crate) use texts::framing_words;
 
 use std::time::Duration;

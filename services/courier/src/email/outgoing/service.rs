@@ -22,6 +22,7 @@ use frontdesk_rpc::{
     ApiError, DevEmail, DevEmailDraft, OutgoingEmail, PasswordLinkEmail, SignInTimeAndAddress,
     with_deadline,
 };
+use frontdesk_runtime::outbound::OutboundClient;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -53,7 +54,10 @@ impl CourierSettings {
 }
 
 impl OutgoingEmailService {
-    pub(crate) fn new(context: &CourierContext) -> Result<Self, CourierStartError> {
+    pub(crate) fn new(
+        context: &CourierContext,
+        client: OutboundClient,
+    ) -> Result<Self, CourierStartError> {
         let settings = &context.settings;
         let is_dev = context.settings.dev_url.is_some();
         let server =
@@ -64,7 +68,7 @@ impl OutgoingEmailService {
             None if is_dev => EmailTransport::DevMailbox(DevMailbox::default()),
             None => EmailTransport::Missing,
         };
-        let mailer = Arc::new(Mailer::new(context.clone(), transport));
+        let mailer = Arc::new(Mailer::new(context.clone(), transport, client));
         Ok(Self { mailer, waiting_resets: Mutex::default(), reset_added: Notify::new() })
     }
 
@@ -103,6 +107,17 @@ impl OutgoingEmailService {
     ) -> Result<EmailAddressHash, ApiError> {
         let address = self.mailer.email_key().await?.parse_unsubscribe_token(site, token);
         address.ok_or_else(|| ApiError::NotFound("link".into()))
+    }
+
+    async fn can_send_for_any_site(&self) -> Result<bool, ApiError> {
+        let server = self.check_mail_server().await?;
+        if server.uses_dev_mailbox || server.has_smtp_server && server.smtp_error.is_empty() {
+            return Ok(true);
+        }
+
+        let call = self.mailer.context.desk.list_site_configs();
+        let sites = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        Ok(sites.iter().any(|site| site.first_sending_mailbox().is_some()))
     }
 
     async fn send_waiting_resets(&self) {
@@ -157,7 +172,8 @@ impl OutgoingEmail for OutgoingEmailService {
         match &self.mailer.transport {
             EmailTransport::Smtp(server) => {
                 status.has_smtp_server = true;
-                status.smtp_error = server.check_connection().await.err().unwrap_or_default();
+                let failure = server.check_connection().await.err();
+                status.smtp_error = failure.map(|failure| failure.words).unwrap_or_default();
             }
             EmailTransport::DevMailbox(_) => status.uses_dev_mailbox = true,
             EmailTransport::Missing => {}
@@ -178,6 +194,15 @@ impl OutgoingEmail for OutgoingEmailService {
         self.mailer.send_test_email(site, to, language).await.map_err(failure_to_api_error)
     }
 
+    async fn test_mailbox(
+        &self,
+        site: &SiteId,
+        address: EmailAddress,
+        language: &str,
+    ) -> Result<v1::TestMailboxResponse, ApiError> {
+        self.mailer.test_round_trip(site, &address, language).await.map_err(failure_to_api_error)
+    }
+
     async fn email_password_link(
         &self,
         site: &SiteId,
@@ -192,9 +217,7 @@ impl OutgoingEmail for OutgoingEmailService {
         language: &str,
         origin: SignInTimeAndAddress,
     ) -> Result<(), ApiError> {
-        let server = self.check_mail_server().await?;
-        let can_send =
-            server.uses_dev_mailbox || server.has_smtp_server && server.smtp_error.is_empty();
+        let can_send = self.can_send_for_any_site().await?;
         let mut waiting = self.waiting_resets.lock();
         if !can_send || waiting.len() >= MAX_WAITING_RESETS {
             return Err(ApiError::InvalidState("email cannot be sent now".into()));

@@ -1,27 +1,30 @@
-//! Hands mails to the operator's SMTP server. It never sends a password without TLS, except to this
-//! machine.
+//! Hands mails to an SMTP server. It never sends a password without TLS, except to this machine.
 
 use super::simulated_smtp::SimulatedSmtp;
 use crate::CourierSettings;
+use crate::email::mailboxes::SiteMailbox;
 use crate::email::oauth::EmailTokens;
 use frontdesk_core::email::SmtpFailure;
+use frontdesk_core::email::mailbox::is_this_machine;
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::{Certificate, Tls, TlsParameters};
 use lettre::transport::smtp::{self, AsyncSmtpTransportBuilder, PoolConfig};
 use lettre::{AsyncSmtpTransport, AsyncTransport as _, Message, Tokio1Executor};
 use percent_encoding::percent_decode_str;
-use std::net::IpAddr;
+use std::net::SocketAddr;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 use url::Url;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
 const CHECK_DEADLINE: Duration = Duration::from_secs(10);
+pub(super) const NO_ANSWER: &str = "the SMTP server did not answer in time";
 
 pub(super) struct SmtpServer {
     builder: AsyncSmtpTransportBuilder,
     /// With the user's name.
-    oauth: Option<(String, EmailTokens)>,
+    oauth: Option<(String, Arc<EmailTokens>)>,
 }
 
 impl SmtpServer {
@@ -36,14 +39,29 @@ impl SmtpServer {
         let tls = choose_tls(&url, settings.smtp_ca_file.as_deref())?;
         let builder = AsyncSmtpTransport::<Tokio1Executor>::from_url(&settings.smtp_url)
             .map_err(|error| invalid(&error))?;
-        // A connection whose mail was given up halfway must not carry the next mail.
-        let no_reuse = PoolConfig::new().max_size(0);
-        let builder = builder.tls(tls).timeout(Some(CONNECT_TIMEOUT)).pool_config(no_reuse);
         let user = percent_decode_str(url.username()).decode_utf8_lossy().into_owned();
         let uses_oauth = !user.is_empty() && url.password().is_none();
         let tokens = uses_oauth.then(|| EmailTokens::from_settings(settings)).transpose();
-        let oauth = tokens.map_err(|reason| invalid(&reason))?.map(|tokens| (user, tokens));
-        Ok(Some(Self { builder, oauth }))
+        let oauth =
+            tokens.map_err(|reason| invalid(&reason))?.map(|tokens| (user, Arc::new(tokens)));
+        Ok(Some(Self::new(builder.tls(tls), oauth)))
+    }
+
+    /// `tls` checks the server's name, and `address` has passed the filter for private addresses.
+    pub(super) fn of_site(mailbox: &SiteMailbox, address: SocketAddr, tls: Tls) -> Self {
+        let user = &mailbox.connection.user;
+        let builder =
+            AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(address.ip().to_string())
+                .port(address.port())
+                .tls(tls)
+                .credentials(Credentials::new(user.clone(), mailbox.password.clone()));
+        Self::new(builder, mailbox.tokens.clone().map(|tokens| (user.clone(), tokens)))
+    }
+
+    fn new(builder: AsyncSmtpTransportBuilder, oauth: Option<(String, Arc<EmailTokens>)>) -> Self {
+        // A connection whose mail was given up halfway must not carry the next mail.
+        let no_reuse = PoolConfig::new().max_size(0);
+        Self { builder: builder.timeout(Some(CONNECT_TIMEOUT)).pool_config(no_reuse), oauth }
     }
 
     async fn build_transport(&self) -> Result<AsyncSmtpTransport<Tokio1Executor>, String> {
@@ -71,13 +89,13 @@ impl SmtpServer {
 
         match tokio::time::timeout(deadline, sending).await {
             Ok(sent) => sent.map(drop).inspect_err(|_| self.forget_token()).map_err(read_failure),
-            Err(_) => Err(SmtpFailure::without_answer("the SMTP server did not answer in time")),
+            Err(_) => Err(SmtpFailure::without_answer(NO_ANSWER)),
         }
     }
 
     /// Connects and signs in.
-    pub(super) async fn check_connection(&self) -> Result<(), String> {
-        let transport = self.build_transport().await?;
+    pub(super) async fn check_connection(&self) -> Result<(), SmtpFailure> {
+        let transport = self.build_transport().await.map_err(SmtpFailure::without_answer)?;
         let checking = async {
             match SimulatedSmtp::connect() {
                 Some(simulated) => simulated.greet().await.map(|_| true),
@@ -88,8 +106,8 @@ impl SmtpServer {
         let checked = tokio::time::timeout(CHECK_DEADLINE, checking).await;
         match checked.map(|result| result.inspect_err(|_| self.forget_token())) {
             Ok(Ok(true)) => Ok(()),
-            Ok(Err(error)) => Err(error.to_string()),
-            Ok(Ok(false)) | Err(_) => Err("the SMTP server did not answer in time".into()),
+            Ok(Err(error)) => Err(read_failure(error)),
+            Ok(Ok(false)) | Err(_) => Err(SmtpFailure::without_answer(NO_ANSWER)),
         }
     }
 }
@@ -97,7 +115,7 @@ impl SmtpServer {
 /// Connects to the SMTP server and signs in. `None` if no server is set.
 pub async fn check_smtp_server(settings: &CourierSettings) -> Option<Result<(), String>> {
     Some(match SmtpServer::from_settings(settings).transpose()? {
-        Ok(server) => server.check_connection().await,
+        Ok(server) => server.check_connection().await.map_err(|failure| failure.words),
         Err(reason) => Err(reason),
     })
 }
@@ -115,7 +133,7 @@ fn choose_tls(url: &Url, ca_file: Option<&Path>) -> Result<Tls, String> {
         builder.build().map_err(|error| format!("courier.smtp_url: {error}"))
     };
 
-    let is_local = host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
+    let is_local = is_this_machine(host);
     let mode = url.query_pairs().find(|(name, _)| name == "tls").map(|(_, mode)| mode);
     match (url.scheme(), mode.as_deref()) {
         ("smtps", None) => Ok(Tls::Wrapper(parameters()?)),

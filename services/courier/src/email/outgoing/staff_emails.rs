@@ -3,21 +3,31 @@
 
 use super::CALL_DEADLINE;
 use super::layout::{EmailLink, ShownMessage};
-use super::mailer::{AdmittedEmail, EmailDraft, EmailFailure, Mailer, count_email, sender_address};
+use super::mailer::{
+    AdmittedEmail, EmailDraft, EmailFailure, Mailer, count_email, sender_address,
+    usable_reply_address,
+};
+use super::mime::EmailAuthor;
 use super::texts::{fill_in_site, texts_for_language};
 use crate::channels::conversations::hash_fields;
+use crate::email::mailboxes::round_trip::RoundTrip;
 use frontdesk_core::email::EmailClass;
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::health::{HealthEntry, HealthKind};
+use frontdesk_core::health::{HealthEntry, HealthKind, HealthSubject};
 use frontdesk_core::identity::password_link::LinkPurpose;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_proto::v1::TestMailboxResponse;
 use frontdesk_rpc::{
     ApiError, PasswordLinkEmail, SignInTimeAndAddress, build_password_token, with_deadline,
 };
 use sha2::{Digest as _, Sha256};
 use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, timeout_at};
 use uuid::Uuid;
+
+const ROUND_TRIP_TIME: Duration = Duration::from_secs(25);
 
 pub(super) struct PasswordResetRequest {
     pub(super) to: EmailAddress,
@@ -42,6 +52,60 @@ impl Mailer {
         draft.addressed = site.email.reply_address_for_queue(&site.default_queue).cloned();
         draft.bounces_to = draft.addressed.as_ref().and_then(|ours| ours.with_plus_tag("test"));
         self.send_staff_email(&site, email, draft).await
+    }
+
+    /// Sends a reply from `address` to where a customer's answer would go, and waits for it.
+    pub(super) async fn test_round_trip(
+        &self,
+        site: &SiteId,
+        address: &EmailAddress,
+        language: &str,
+    ) -> Result<TestMailboxResponse, EmailFailure> {
+        let deadline = Instant::now() + ROUND_TRIP_TIME;
+        let site = self.load_site(site).await?;
+        let listed = site.email.find_incoming_address(address);
+        let address = &listed.ok_or_else(|| ApiError::NotFound("mailbox".into()))?.address;
+
+        let trip = RoundTrip::begin(&self.context, &site.id, address.domain()).await?;
+        if let Err(failure) = self.send_test_reply(&site, address, &trip.mark, language).await {
+            return Ok(TestMailboxResponse {
+                failed_step: "send".into(),
+                error: failure.to_string(),
+            });
+        }
+        if let Ok(arrival) = timeout_at(deadline, trip.wait_for_arrival()).await {
+            arrival?;
+            return Ok(TestMailboxResponse::default());
+        }
+
+        let reader = match site.find_mailbox(address).filter(|own| own.imap.is_some()) {
+            Some(own) => own.receiving_health(&site.id),
+            None => HealthSubject::of_server(HealthKind::Mailbox),
+        };
+        let health = self.context.store.find_health_entry(&reader).await?;
+        let error = health.map(|entry| entry.words).unwrap_or_default();
+        Ok(TestMailboxResponse { failed_step: "receive".into(), error })
+    }
+
+    async fn send_test_reply(
+        &self,
+        site: &SiteConfig,
+        address: &EmailAddress,
+        mark: &str,
+        language: &str,
+    ) -> Result<(), EmailFailure> {
+        let tagged = address.with_plus_tag("test").unwrap_or_else(|| address.clone());
+        let to = usable_reply_address(site, tagged);
+        let email = self.admit_staff_email(site, to.clone(), EmailClass::Staff).await?;
+
+        let texts = texts_for_language(language);
+        let mut draft = EmailDraft::automatic(texts, fill_in_site(texts.test_subject, &site.title));
+        draft.content.introduction = texts.test_text.into();
+        draft.author = EmailAuthor::Person;
+        draft.addressed = Some(address.clone());
+        draft.reply_to = Some(to);
+        draft.references.push(mark.to_owned());
+        self.send_staff_email(site, email, draft).await
     }
 
     pub(super) async fn send_health_notice(

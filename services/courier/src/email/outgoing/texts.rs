@@ -62,6 +62,8 @@ pub(crate) fn framing_words(site: &SiteConfig, summary: &ConversationSummary) ->
     let stars_hint = SurveyScale::Stars.reply_hint(texts);
     let score_hint = SurveyScale::Score.reply_hint(texts);
     let ratings = Vec::from_iter(SurveyScale::Score.ratings().map(|one| one.to_string())).join(" ");
+    let signatures = site.email.addresses.iter().filter_map(|own| own.signature.as_deref());
+    let signatures = Vec::from_iter(signatures).join(" ");
 
     let parts = [
         texts.answers_heading,
@@ -71,6 +73,7 @@ pub(crate) fn framing_words(site: &SiteConfig, summary: &ConversationSummary) ->
         &stars_hint,
         &score_hint,
         &ratings,
+        &signatures,
         &site.title,
         texts.reference,
         &reference,

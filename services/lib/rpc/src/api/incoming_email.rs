@@ -1,10 +1,14 @@
 //! The courier's calls for incoming mail.
 
-use super::courier::{courier_owner_route, courier_singleton_route};
+use super::ChannelProblem;
+use super::courier::{any_courier_route, courier_owner_route, courier_singleton_route};
+use super::outgoing_email::MAILBOX_CALL_DEADLINE;
 use crate::calls::role_calls;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use frontdesk_core::email::incoming::{EMAIL_BEGINNING_BYTES, MAX_INCOMING_EMAIL_BYTES};
+use frontdesk_core::email::mailbox::MailboxConnection;
+use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId, VisitorId};
 use frontdesk_proto::v1;
@@ -104,6 +108,17 @@ role_calls! {
         /// Receives a filtered email without filters and limits. Repeating it is harmless.
         async fn restore_email(&site: SiteId, listed: v1::KeptOutEmail, source: RawEmail)
             -> EmailReceipt => courier_owner_route(site).with_deadline(RECEIVE_EMAIL_DEADLINE);
+
+        /// Signs in to the servers, and encrypts the secrets. The caller stores the result.
+        async fn prepare_mailbox(
+            &site: SiteId,
+            old: Option<MailboxConnection>,
+            wanted: v1::ConnectMailboxRequest,
+        ) -> Result<MailboxConnection, ChannelProblem>
+            => courier_owner_route(site).with_deadline(MAILBOX_CALL_DEADLINE);
+
+        /// The address of the operator's mailbox.
+        async fn find_forwarding_address() -> Option<EmailAddress> => any_courier_route();
 
         async fn describe_mailbox(&site: SiteId) -> v1::MailboxStatus => courier_singleton_route();
     }

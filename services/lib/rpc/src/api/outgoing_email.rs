@@ -14,6 +14,8 @@ use std::time::Duration;
 
 /// Longer than the courier waits for the SMTP server while somebody waits for the result.
 pub const EMAIL_CALL_DEADLINE: Duration = Duration::from_secs(14);
+/// Longer than the courier tries a mailbox.
+pub(super) const MAILBOX_CALL_DEADLINE: Duration = Duration::from_secs(28);
 
 /// Has no `Debug`, because the token must never be logged.
 #[derive(Clone, Serialize, Deserialize)]
@@ -56,6 +58,10 @@ role_calls! {
 
         async fn send_test_email(&site: SiteId, to: EmailAddress, &language: str) -> ()
             => courier_owner_route(site).with_deadline(EMAIL_CALL_DEADLINE);
+
+        async fn test_mailbox(&site: SiteId, address: EmailAddress, &language: str)
+            -> v1::TestMailboxResponse
+            => courier_owner_route(site).with_deadline(MAILBOX_CALL_DEADLINE);
 
         async fn email_password_link(&site: SiteId, email: PasswordLinkEmail) -> ()
             => courier_owner_route(site).with_deadline(EMAIL_CALL_DEADLINE);

@@ -20,7 +20,7 @@ use reqwest::{Client, ClientBuilder, Method, Proxy, RequestBuilder, Response};
 use rustls::ClientConfig;
 use rustls::crypto::ring;
 use std::error::Error;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -81,6 +81,15 @@ impl AddressFilter {
         is_public_address(address) || self.allowed_networks.iter().any(|n| n.contains(address))
     }
 
+    async fn look_up_allowed(&self, host: &str) -> Result<Vec<SocketAddr>, OutboundError> {
+        let mut found = self.lookups.look_up(host).await.map_err(OutboundError::Unreachable)?;
+        found.retain(|address| self.allows(address.ip()));
+        if found.is_empty() {
+            return Err(OutboundError::RejectedAddress);
+        }
+        Ok(found)
+    }
+
     /// An address in the URL never reaches the resolver. `resolve` checks names.
     fn allows_host_of(&self, url: &Url) -> bool {
         match url.host() {
@@ -96,11 +105,7 @@ impl Resolve for AddressFilter {
     fn resolve(&self, name: Name) -> Resolving {
         let filter = self.clone();
         Box::pin(async move {
-            let found = filter.lookups.look_up(name.as_str()).await?.into_iter();
-            let allowed: Vec<_> = found.filter(|address| filter.allows(address.ip())).collect();
-            if allowed.is_empty() {
-                return Err(OutboundError::RejectedAddress.into());
-            }
+            let allowed = filter.look_up_allowed(name.as_str()).await?;
             Ok(Box::new(allowed.into_iter()) as Addrs)
         })
     }
@@ -155,6 +160,21 @@ impl OutboundClient {
             return Err(OutboundError::RejectedAddress);
         }
         Ok(self.client.request(method, url))
+    }
+
+    /// For other protocols than HTTP. The caller must connect to these addresses, not to the name.
+    pub async fn resolve_allowed(
+        &self,
+        host: &str,
+        port: u16,
+    ) -> Result<Vec<SocketAddr>, OutboundError> {
+        if simulated_surroundings().is_some() {
+            return Ok(vec![(Ipv4Addr::LOCALHOST, port).into()]);
+        }
+
+        let lookup = tokio::time::timeout(REQUEST_TIMEOUT, self.filter.look_up_allowed(host));
+        let found = lookup.await.map_err(|_| OutboundError::TimedOut)??;
+        Ok(found.iter().map(|address| SocketAddr::new(address.ip(), port)).collect())
     }
 
     pub fn start_model_request(

@@ -4,6 +4,7 @@
 pub mod copies;
 pub mod incoming;
 mod limits;
+pub mod mailbox;
 mod settings;
 mod smtp_failure;
 pub mod transcript;

@@ -1,4 +1,4 @@
-//! The section `email` of a site's configuration. Mail servers are the operator's settings instead.
+//! The section `email` of a site's configuration. Mail servers are not part of it.
 
 use crate::email_address::EmailAddress;
 use crate::ids::QueueId;
@@ -32,7 +32,7 @@ pub struct EmailSettings {
     #[schemars(extend("x-range" = ["1s", "1day"]))]
     pub notify_agents_after: Millis,
     /// The addresses at which the site receives mail.
-    #[schemars(length(max = 32))]
+    #[schemars(length(max = 64))]
     pub addresses: Vec<IncomingAddress>,
     /// Senders such as a contact form, whose `Reply-To` files an email under that customer's record.
     /// From any other sender, `Reply-To` is only a claim.
@@ -50,6 +50,18 @@ pub struct IncomingAddress {
     pub address: EmailAddress,
     /// The queue for mail to this address. The routes choose it if absent.
     pub queue: Option<QueueId>,
+    /// The name in emails from this address. The site's sender name if absent.
+    #[schemars(transform = Format::DisplayName)]
+    pub sender_name: Option<String>,
+    /// Markdown for replies from this address. It stands below the agent's name or signature.
+    #[schemars(transform = MaxBytes(500))]
+    pub signature: Option<String>,
+}
+
+impl From<EmailAddress> for IncomingAddress {
+    fn from(address: EmailAddress) -> Self {
+        Self { address, queue: None, sender_name: None, signature: None }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

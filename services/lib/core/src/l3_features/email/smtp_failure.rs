@@ -35,6 +35,19 @@ impl SmtpFailure {
         self.code >= Some(500)
     }
 
+    pub fn rejects_login(&self) -> bool {
+        self.code.is_some_and(|code| LOGIN_REJECTIONS.contains(&code))
+    }
+
+    /// Whether another envelope sender may pass. Servers have many codes for a forbidden one.
+    pub fn may_reject_sender(&self) -> bool {
+        match self.blame() {
+            FailureBlame::Account => self.is_permanent() && !self.rejects_login(),
+            FailureBlame::Message => matches!(self.code, Some(501 | 550 | 553)),
+            FailureBlame::Recipient | FailureBlame::Server => false,
+        }
+    }
+
     /// Whether a bounce blames the sender's account or reputation. Bounces have many forms, and most
     /// concern one recipient, so an unknown cause does not count.
     pub fn bounce_blames_sender(words: &str) -> bool {
@@ -57,7 +70,7 @@ impl SmtpFailure {
         let words = self.words.to_ascii_lowercase();
         let status = self.enhanced_status();
 
-        if LOGIN_REJECTIONS.contains(&code)
+        if self.rejects_login()
             || ACCOUNT_STATUSES.contains(&status)
             || ACCOUNT_PHRASES.iter().any(|phrase| words.contains(phrase))
         {

@@ -19,6 +19,8 @@ pub use queue::QueueConfig;
 use crate::channels::ChannelConfig;
 use crate::conversation::Attachment;
 use crate::email::EmailSettings;
+use crate::email::mailbox::MailboxConnection;
+use crate::email_address::EmailAddress;
 use crate::format::DataFormat;
 use crate::health::{HealthKind, HealthSubject};
 use crate::identity::open_sign_ins::{OpenSignIns, TokenOrigin};
@@ -77,6 +79,9 @@ pub struct SiteConfig {
     pub models: ModelSettings,
     #[schemars(skip)]
     pub channels: Vec<ChannelConfig>,
+    /// At most one for each of `email.addresses`.
+    #[schemars(skip)]
+    pub mailboxes: Vec<MailboxConnection>,
     /// The name of the site in mails and pages. Stays as it is if absent.
     #[schemars(extend("default" = null))]
     pub title: String,
@@ -155,6 +160,7 @@ impl Default for SiteConfig {
             push_key: None,
             models: ModelSettings::default(),
             channels: Vec::new(),
+            mailboxes: Vec::new(),
             title: String::new(),
             languages: Vec::new(),
             outdated_translations: BTreeMap::new(),
@@ -205,6 +211,9 @@ impl SiteConfig {
         (self.sign_in, self.push_key) = (current.sign_in.clone(), current.push_key.clone());
         self.models = current.models.clone();
         self.channels = current.channels.clone();
+        self.mailboxes = current.mailboxes.clone();
+        self.mailboxes.retain(|kept| self.email.find_incoming_address(&kept.address).is_some());
+
         for webhook in &mut self.webhooks {
             let context = webhook.encryption_context();
             let stored = current.webhooks.iter().find(|old| old.encryption_context() == context);
@@ -235,6 +244,10 @@ impl SiteConfig {
             _ if subject.site.as_ref().is_some_and(|site| *site != self.id) => false,
             // Only the operator can place an email that points to no site.
             HealthKind::UnplacedEmail => subject.site.is_some(),
+            HealthKind::Mailbox | HealthKind::MailServer if name.contains('@') => {
+                self.mailboxes.iter().any(|mailbox| mailbox.has_health_subject(&self.id, subject))
+            }
+            HealthKind::MailServer => !self.sends_only_through_own_servers(),
             HealthKind::Messenger | HealthKind::Signature => {
                 self.channels.iter().any(|channel| channel.name == name)
             }
@@ -242,6 +255,28 @@ impl SiteConfig {
             HealthKind::Card => webhook.is_some_and(|webhook| webhook.format.is_card()),
             _ => true,
         }
+    }
+
+    /// Ignores a plus tag.
+    pub fn find_mailbox(&self, address: &EmailAddress) -> Option<&MailboxConnection> {
+        let address = address.without_plus_tag();
+        self.mailboxes.iter().find(|mailbox| mailbox.address == address)
+    }
+
+    /// `None` unless the address has an SMTP server of its own.
+    pub fn find_sending_mailbox(&self, from: &EmailAddress) -> Option<&MailboxConnection> {
+        self.find_mailbox(from).filter(|mailbox| mailbox.smtp.is_some())
+    }
+
+    /// It also sends for the site's other addresses, if the operator has no SMTP server.
+    pub fn first_sending_mailbox(&self) -> Option<&MailboxConnection> {
+        self.mailboxes.iter().find(|mailbox| mailbox.smtp.is_some())
+    }
+
+    fn sends_only_through_own_servers(&self) -> bool {
+        let has_server = |from: &EmailAddress| self.find_sending_mailbox(from).is_some();
+        self.email.sender_address.as_ref().is_some_and(has_server)
+            && self.email.addresses.iter().all(|listed| has_server(&listed.address))
     }
 
     pub fn find_queue(&self, id: &QueueId) -> Option<&QueueConfig> {

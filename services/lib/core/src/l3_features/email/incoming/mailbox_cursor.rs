@@ -1,5 +1,5 @@
 //! The position up to which an IMAP mailbox was read. It must neither skip a new mail nor import
-//! the mails that were there before Frontdesk.
+//! the mails that were there before Frontdesk, unless the site asks for them.
 
 use crate::time::{Millis, Timestamp};
 
@@ -36,6 +36,18 @@ impl MailboxCursor {
                 let handled_until = now;
                 Self { uid_validity, last_uid, renumbered_until_uid: 0, handled_until }
             }
+        }
+    }
+
+    /// Makes a new cursor also read the present emails since this time. None of them has a UID
+    /// below `first_uid`.
+    #[must_use]
+    pub fn including_emails_since(self, since: Timestamp, first_uid: u32) -> Self {
+        Self {
+            last_uid: first_uid.saturating_sub(1).min(self.last_uid),
+            renumbered_until_uid: self.last_uid,
+            handled_until: since,
+            ..self
         }
     }
 

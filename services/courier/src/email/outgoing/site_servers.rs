@@ -1,0 +1,130 @@
+//! Sends through the SMTP servers of a site's own mailboxes. A server that hangs must not take all
+//! of the site's places for sending.
+
+use super::smtp::{NO_ANSWER, SmtpServer};
+use crate::CourierContext;
+use crate::email::mailboxes::SiteMailbox;
+use frontdesk_core::email::SmtpFailure;
+use frontdesk_core::email::mailbox::{MailEncryption, MailEndpoint, MailboxConnection};
+use frontdesk_core::ids::SiteId;
+use frontdesk_rpc::{ChannelProblem, SiteConfig};
+use frontdesk_runtime::outbound::OutboundClient;
+use lettre::Message;
+use lettre::transport::smtp::client::{Tls, TlsParameters};
+use parking_lot::Mutex;
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use tokio::sync::{Semaphore, SemaphorePermit};
+use tokio::time::timeout;
+
+/// Microsoft 365 allows no more.
+const CONNECTIONS_PER_MAILBOX: usize = 3;
+/// A longer wait for a connection means that the server hangs.
+const CONNECTION_PATIENCE: Duration = Duration::from_secs(5);
+
+pub(super) struct MailboxSender {
+    mailbox: SiteMailbox,
+    server: MailEndpoint,
+    tls: Tls,
+    connections: Semaphore,
+    /// Emails then do not wait for a connection.
+    is_stalled: AtomicBool,
+}
+
+impl MailboxSender {
+    fn new(mailbox: SiteMailbox) -> Result<Self, String> {
+        let server = mailbox.connection.smtp.clone().ok_or("the mailbox has no SMTP server")?;
+        let parameters = || TlsParameters::new(server.host.clone()).map_err(|e| e.to_string());
+        let tls = match server.encryption {
+            MailEncryption::Tls => Tls::Wrapper(parameters()?),
+            MailEncryption::StartTls => Tls::Required(parameters()?),
+            MailEncryption::Plain => Tls::None,
+        };
+
+        let connections = Semaphore::new(CONNECTIONS_PER_MAILBOX);
+        Ok(Self { mailbox, server, tls, connections, is_stalled: AtomicBool::new(false) })
+    }
+
+    async fn locate_server(&self) -> Result<SmtpServer, SmtpFailure> {
+        let found = self.mailbox.client.resolve_allowed(&self.server.host, self.server.port).await;
+        let addresses = found.map_err(|error| SmtpFailure::without_answer(error.to_string()))?;
+        let address = addresses.first().ok_or_else(|| SmtpFailure::without_answer(NO_ANSWER))?;
+        Ok(SmtpServer::of_site(&self.mailbox, *address, self.tls.clone()))
+    }
+
+    async fn reserve_connection(&self) -> Option<SemaphorePermit<'_>> {
+        if self.is_stalled.load(Ordering::Relaxed) {
+            return self.connections.try_acquire().ok();
+        }
+        let waited = timeout(CONNECTION_PATIENCE, self.connections.acquire()).await;
+        self.is_stalled.fetch_or(waited.is_err(), Ordering::Relaxed);
+        waited.ok()?.ok()
+    }
+
+    /// `None` if all connections are busy. That says nothing about the server's health yet.
+    pub(super) async fn send_email(
+        &self,
+        message: Message,
+        deadline: Duration,
+    ) -> Option<Result<(), SmtpFailure>> {
+        let _connection = self.reserve_connection().await?;
+        let result = match self.locate_server().await {
+            Ok(server) => server.send_email(message, deadline).await,
+            Err(failure) => Err(failure),
+        };
+        self.is_stalled.fetch_and(result.is_err(), Ordering::Relaxed);
+        Some(result)
+    }
+}
+
+pub(super) struct MailboxSenders {
+    client: OutboundClient,
+    /// At most one for each connection of a site.
+    by_site: Mutex<HashMap<SiteId, Vec<Arc<MailboxSender>>>>,
+}
+
+impl MailboxSenders {
+    pub(super) fn new(client: OutboundClient) -> Self {
+        Self { client, by_site: Mutex::default() }
+    }
+
+    pub(super) fn sender_for(
+        &self,
+        context: &CourierContext,
+        site: &SiteConfig,
+        connection: &MailboxConnection,
+    ) -> Result<Arc<MailboxSender>, String> {
+        let mut by_site = self.by_site.lock();
+        let senders = by_site.entry(site.id.clone()).or_default();
+        if let Some(known) = senders.iter().find(|known| known.mailbox.connection == *connection) {
+            return Ok(known.clone());
+        }
+
+        let mailbox = SiteMailbox::unlock(context, &self.client, &site.id, connection)?;
+        let sender = Arc::new(MailboxSender::new(mailbox)?);
+        senders.retain(|known| site.mailboxes.contains(&known.mailbox.connection));
+        senders.push(sender.clone());
+        Ok(sender)
+    }
+}
+
+/// A problem names the field of the request that it most likely concerns.
+pub(in crate::email) async fn check_smtp_login(
+    mailbox: &SiteMailbox,
+    login_field: &str,
+) -> Result<(), ChannelProblem> {
+    if mailbox.connection.smtp.is_none() {
+        return Ok(());
+    }
+
+    let checking = async {
+        let sender = MailboxSender::new(mailbox.clone()).map_err(SmtpFailure::without_answer)?;
+        sender.locate_server().await?.check_connection().await
+    };
+    checking.await.map_err(|failure: SmtpFailure| {
+        let field = if failure.rejects_login() { login_field } else { "smtp.host" };
+        (field.to_owned(), failure.words)
+    })
+}

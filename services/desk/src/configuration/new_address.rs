@@ -1,0 +1,41 @@
+//! Adds the address of a new mailbox to a site's document, with all checks of a document.
+
+use super::SiteDocuments;
+use super::outcome::ApplyOptions;
+use crate::error::DeskError;
+use frontdesk_core::audit::AuditAuthor;
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::ids::SiteId;
+use frontdesk_rpc::ApiError;
+use serde_json::{Value, json};
+
+impl SiteDocuments {
+    /// It also becomes the sender of a site that has none. Without `author`, this only checks.
+    pub(crate) async fn add_email_address(
+        &self,
+        site: &SiteId,
+        address: &EmailAddress,
+        author: Option<AuditAuthor>,
+    ) -> Result<(), DeskError> {
+        let current = self.load_current_config(site, None).await?.history_entry;
+        let document = current.document.parse::<Value>();
+        let mut email = document.map_err(|e| DeskError::Internal(e.to_string()))?["email"].take();
+
+        let mut addresses = email["addresses"].as_array().cloned().unwrap_or_default();
+        if addresses.iter().all(|listed| listed["address"] != address.as_str()) {
+            addresses.push(json!({ "address": address }));
+        }
+        email["addresses"] = addresses.into();
+        if email["sender_address"].is_null() {
+            email["sender_address"] = address.as_str().into();
+        }
+
+        let text = json!({ "email": email }).to_string();
+        let expected_version = Some(current.version.number);
+        let options = ApplyOptions { prune: false, expected_version, is_by_api_key: false };
+        match self.apply_site_config(site, &text, options, author).await?.problems.first() {
+            Some(problem) => Err(ApiError::invalid_field("address", &problem.reason).into()),
+            None => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,115 @@
+//! The API of a site's mailboxes. The desk stores the connections, and the courier uses them. No
+//! answer and no audit entry contains a secret.
+
+use crate::api::{Call, CallTo, Handlers};
+use crate::configuration::SiteDocuments;
+use crate::error::DeskError;
+use crate::feature::Feature;
+use frontdesk_core::email::mailbox::{MailEndpoint, MailboxConnection};
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::health::{HealthEntry, HealthSubject};
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::site::SiteConfig;
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::FeatureTables;
+use serde_json::json;
+
+pub(crate) const FEATURE: Feature<SiteDocuments> =
+    Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
+
+fn add_handlers(handlers: &mut Handlers<SiteDocuments>) {
+    handlers.add(list_mailboxes);
+    handlers.add(connect_mailbox);
+    handlers.add(test_mailbox);
+}
+
+async fn load_site(call: &Call) -> Result<SiteConfig, DeskError> {
+    Ok(call.desk.store.find_site(call.site()).await?.ok_or(DeskError::NotFound("site"))?.value)
+}
+
+fn parse_address(text: &str) -> Result<EmailAddress, ApiError> {
+    text.trim().parse::<EmailAddress>().map_err(|reason| ApiError::invalid_field("address", reason))
+}
+
+async fn list_mailboxes(
+    call: Call,
+    _: v1::ListMailboxesRequest,
+) -> Result<v1::ListMailboxesResponse, DeskError> {
+    let site = load_site(&call).await?;
+    let health = call.desk.store.list_health_entries(&site.id).await?;
+    let forwarding_address = call.courier.incoming_email.find_forwarding_address().await?;
+
+    let describe = |address: &EmailAddress| match site.find_mailbox(address) {
+        Some(connection) => connection_to_proto(&site.id, connection, &health),
+        None => v1::Mailbox { address: address.to_string(), ..v1::Mailbox::default() },
+    };
+    Ok(v1::ListMailboxesResponse {
+        mailboxes: site.email.addresses.iter().map(|listed| describe(&listed.address)).collect(),
+        forwarding_address: forwarding_address.map(String::from).unwrap_or_default(),
+    })
+}
+
+async fn connect_mailbox(
+    call: CallTo<SiteDocuments>,
+    request: v1::ConnectMailboxRequest,
+) -> Result<v1::Mailbox, DeskError> {
+    let site = call.site();
+    let address = parse_address(&request.address)?;
+    call.feature.add_email_address(site, &address, None).await?;
+
+    let old = load_site(&call).await?.find_mailbox(&address).cloned();
+    let prepared = call.courier.incoming_email.prepare_mailbox(site, old, request).await?;
+    let connection = prepared.map_err(|(field, words)| ApiError::invalid_field(&field, &words))?;
+
+    call.feature.add_email_address(site, &address, Some(call.author.clone())).await?;
+    let change = call.desk.change_site_outside_document(site, |config| {
+        config.email.find_incoming_address(&address).ok_or(DeskError::NotFound("mailbox"))?;
+        match config.mailboxes.iter_mut().find(|stored| stored.address == address) {
+            Some(stored) => stored.clone_from(&connection),
+            None => config.mailboxes.push(connection.clone()),
+        }
+        let servers = json!({ "imap": connection.imap, "smtp": connection.smtp });
+        Ok(((), call.audit_entry(&address, servers)?))
+    });
+    change.await?;
+    Ok(connection_to_proto(site, &connection, &[]))
+}
+
+async fn test_mailbox(
+    call: Call,
+    request: v1::TestMailboxRequest,
+) -> Result<v1::TestMailboxResponse, DeskError> {
+    let address = parse_address(&request.address)?;
+    Ok(call.courier.outgoing_email.test_mailbox(call.site(), address, &request.language).await?)
+}
+
+fn connection_to_proto(
+    site: &SiteId,
+    connection: &MailboxConnection,
+    health: &[HealthEntry],
+) -> v1::Mailbox {
+    let words_about = |subject: HealthSubject| {
+        Some(health.iter().find(|entry| entry.subject == subject)?.words.clone())
+    };
+    let to_proto = |server: &MailEndpoint| v1::MailboxServer {
+        host: server.host.clone(),
+        port: server.port.into(),
+        encryption: server.encryption.to_string(),
+    };
+
+    let oauth = connection.oauth.as_ref();
+    v1::Mailbox {
+        address: connection.address.to_string(),
+        imap: connection.imap.as_ref().map(to_proto),
+        smtp: connection.smtp.as_ref().map(to_proto),
+        user: connection.user.clone(),
+        folder: connection.folder.clone(),
+        oauth_token_url: oauth.map(|client| client.token_url.clone()).unwrap_or_default(),
+        oauth_client_id: oauth.map(|client| client.client_id.clone()).unwrap_or_default(),
+        read_since: Some(timestamp_to_proto(connection.read_since)),
+        receive_error: words_about(connection.receiving_health(site)).unwrap_or_default(),
+        send_error: words_about(connection.sending_health(site)).unwrap_or_default(),
+    }
+}
