@@ -222,10 +222,12 @@ test("customer and colleague got each reply once, in one thread, and nothing els
 
     const firstLines = emails.map(({ text }) => text.split(/\r?\n/)[0]);
     assert.deepEqual(firstLines, ["Your new shade ships on Friday.", "No, please recycle it."]);
+    const threadIds = emails.map(({ headers }) => headers.references.split(/\s/)[0]);
+    assert.equal(emails[0].headers["in-reply-to"], PHOTO_EMAIL_ID);
+    assert.equal(threadIds[0], threadIds[1]);
     for (const email of emails) {
       assert.equal(email.headers.from, `Lumen Returns <${RETURNS}>`);
       assert.match(email.headers.subject, /^Re: Photo of the lamp/);
-      assert.ok(email.headers.references.includes(PHOTO_EMAIL_ID), email.headers.references);
       assert.match(email.text, /Returns are free for 30 days/);
       assert.doesNotMatch(JSON.stringify(email), /next year|faulty batch|wholesale|supplier\.example/);
     }
