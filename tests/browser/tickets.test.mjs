@@ -143,7 +143,7 @@ test("an email is answered by email, and the workspace shows what became of it",
   assert.equal(await page.locator(".offer").count(), 0);
   await click(page.getByRole("main"), "Assign to me");
   const message = page.locator(".message-bubble", { hasText: "three legs" });
-  await message.getByText("Order A-77").waitFor();
+  await page.getByRole("heading", { name: "Order A-77" }).waitFor();
   await message.getByText("Wrote from here, not checked further").waitFor();
   await page.getByText("By email to grace@customer.example").waitFor();
   await page.keyboard.type("rDear Grace,\nthe fourth is on its way.");

@@ -6,6 +6,7 @@ import { promisify } from "node:util";
 import { callApi } from "@frontdesk/client/api";
 import { Agent, Frontdesk } from "@frontdesk/client/staff";
 import { retryUntilPassing } from "../support/browser.mjs";
+import { startHtmlThread } from "../support/html-emails.mjs";
 
 const FILL_SCRIPT = fileURLToPath(new URL("../../../loadtest/fill_resolved.py", import.meta.url));
 /** Those of the script's conversations. */
@@ -14,6 +15,7 @@ const TAGS = ["refund", "late parcel", "invoice", "voucher", "defect", "praise"]
 const ASSIGNED_SHARE = 0.8;
 const CHATS_PER_AGENT = 40;
 const CANNED_REPLIES = 100;
+const THREAD_EMAILS = 200;
 const STARTS_AT_ONCE = 16;
 const SETTLE_TIMEOUT_MS = 600_000;
 
@@ -53,6 +55,7 @@ export class BusyDesk {
   async fill({ chats: chatCount, open, resolved }) {
     await this.#frontdesk.apply(JSON.stringify(createDocument(this.#frontdesk)));
     await this.#fillInbox(open - chatCount, resolved);
+    await this.#writeLongThread();
     for (const account of this.#frontdesk.agents)
       if (account.role === "agent") await this.#startAgent(account);
     await repeatInParallel(chatCount, (number) => this.#startChat(number));
@@ -114,6 +117,16 @@ export class BusyDesk {
     await signIn();
     await repeatInParallel(formCount, receiveForm);
     await waitUntilListed("LISTED_STATE_OPEN", formCount);
+  }
+
+  /** It is the supervisor's only conversation. */
+  async #writeLongThread() {
+    const post = await startHtmlThread(this.#frontdesk, "Ada");
+    const rows = '<tr><td style="padding:4px"><b>Cup</b><td>2<td>12.50 EUR'.repeat(10);
+    let conversationId;
+    for (let number = 1; number <= THREAD_EMAILS; number += 1)
+      conversationId = await post(`<p>Is delivery ${number} on its way?</p><table>${rows}</table>`);
+    await this.#frontdesk.callAs("supervisor", "PickConversation", { conversationId });
   }
 
   async #startAgent({ email, password }) {

@@ -4,10 +4,11 @@
 import { parseArgs } from "node:util";
 import { launchBrowser, openPage } from "../support/browser.mjs";
 import { startFrontdesk } from "../support/frontdesk.mjs";
+import { LONG_THREADS } from "../support/html-emails.mjs";
 import { signInOnPage } from "../support/user-actions.mjs";
 import { BusyDesk, countExtraAgents } from "./busy-desk.mjs";
 import { createClickTimer } from "./click-timer.mjs";
-import { clickInFeatures, clickInInbox, NEXT_CONVERSATION } from "./typical-clicks.mjs";
+import { clickInEmails, clickInFeatures, clickInInbox, NEXT_CONVERSATION } from "./typical-clicks.mjs";
 
 const MAX_PAINT_P95_MS = 100;
 const MAX_NEXT_CONVERSATION_P95_MS = 50;
@@ -17,6 +18,7 @@ const TRAFFIC_ROUND_MS = 120_000;
 const PAGES = [
   { role: "agent", ready: ".conversation-row >> nth=8", clickRound: clickInInbox },
   { role: "supervisor", ready: ".inbox-list", clickRound: clickInFeatures },
+  { role: "supervisor", ready: ".inbox-list", clickRound: clickInEmails },
 ];
 
 const { values } = parseArgs({
@@ -71,7 +73,7 @@ function printLine(name, cells) {
   console.log(name.padEnd(44) + cells.map((cell) => String(cell).padStart(12)).join(""));
 }
 
-const frontdesk = await startFrontdesk({ extraAgents: countExtraAgents(chatCount) });
+const frontdesk = await startFrontdesk({ extraAgents: countExtraAgents(chatCount), settings: LONG_THREADS });
 const desk = new BusyDesk(frontdesk);
 let browser;
 try {

@@ -42,6 +42,19 @@ export async function clickInInbox(page, click, round) {
   await click("send a message", { target: ".send-button", shows: ".composer-field[data-empty=true]" });
 }
 
+/** Each round loads the page again, so that it does not know the thread. */
+export async function clickInEmails(page, click) {
+  await page.locator(view("unassigned").target).click();
+  await page.reload();
+  await page.locator(row(8)).waitFor();
+  await click("open a list with an email", { ...view("mine"), loads: ".row-subject" });
+  await click("open 200 HTML emails", {
+    target: row(0),
+    shows: `${row(0)}[aria-current=true]`,
+    loads: ".email-frame iframe:not([hidden])",
+  });
+}
+
 export async function clickInFeatures(page, click, round) {
   const open = (name, loads) => click(`open ${name}`, link(`.rail-item[href^="#/${name.toLowerCase()}"]`, loads));
   await open("Customers", ".row-link");

@@ -2,6 +2,7 @@
 
 mod answers_by_email;
 mod filtered;
+mod formatted;
 mod impostors;
 mod limited_agents;
 mod notifications;

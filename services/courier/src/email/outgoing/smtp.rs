@@ -148,6 +148,10 @@ fn choose_tls(url: &Url, ca_file: Option<&Path>) -> Result<Tls, String> {
 }
 
 fn read_failure(error: smtp::Error) -> SmtpFailure {
+    // One address with an umlaut must not make the server look broken.
+    if error.is_client() && error.to_string().contains("non-ascii") {
+        return SmtpFailure { code: Some(553), words: format!("5.1.3 {error}") };
+    }
     SmtpFailure { code: error.status().map(u16::from), words: error.to_string() }
 }
 

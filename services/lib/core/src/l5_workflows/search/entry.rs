@@ -61,7 +61,7 @@ pub fn searchable_text(event: &Event) -> Option<&str> {
         | EventBody::Transferred { note: text, .. }
         | EventBody::Rated { comment: text, .. } => Some(text),
         EventBody::ContactProvided(contact) => Some(&contact.text),
-        EventBody::Activity(activity) => activity.personal_words(),
+        EventBody::Activity(activity) => activity.personal_words().or(activity.new_subject()),
         _ => None,
     }
 }
