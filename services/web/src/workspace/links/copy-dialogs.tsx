@@ -140,10 +140,7 @@ interface ForwardFormProps extends ChatDialogProps {
   setSource(source: StaffChat): void;
 }
 
-function findSubject({ events, attributes, ticket }: StaffChat): string {
-  const written = events.find(isVisitorMessage)?.message?.origin?.data?.subject;
-  return attributes.subject ?? written ?? ticket.reference;
-}
+const findSubject = ({ ticket }: StaffChat) => ticket.subject || ticket.reference;
 
 function ForwardForm({ store, chat, close, sources, setSource }: ForwardFormProps) {
   const { field, request, attachmentIds } = useMessageChoice(chat, true);
