@@ -7,7 +7,7 @@ import { Button, Picker } from "../kit";
 import { useCommands } from "../navigation/commands";
 import { lazyComponent } from "../navigation/lazy";
 import type { ChatProps } from "../store/chat-props";
-import { chooseBlindCopies } from "../store/drafting";
+import { chooseBlindCopies, chooseCopies } from "../store/drafting";
 import type { StaffChat } from "../store/staff-chat";
 import { MAILABLE_ADDRESS } from "../store/ticket-state";
 import { type ForwardedSender, findForwardedSender } from "./forwarded-sender";
@@ -50,11 +50,9 @@ export default function EmailRecipients(props: ChatProps & ReadersProps) {
   // An imported conversation has no email to reply to.
   if (!chat.events.some(({ message }) => message?.origin ?? message?.delivery)) return null;
 
-  const chooseCopies = (addresses: string[]) => {
+  const chooseOpen = (addresses: string[]) => {
     focusComposer();
-    return store.attempt(() =>
-      store.call("SetEmailCopies", { conversationId: chat.id, addresses }),
-    );
+    return chooseCopies(props, addresses);
   };
   const chooseBlind = (addresses: string[]) => {
     focusComposer();
@@ -66,10 +64,10 @@ export default function EmailRecipients(props: ChatProps & ReadersProps) {
       <Button class="ghost small" data-tooltip={t("changeTo")} onClick={() => proposeCustomer({})}>
         <span class="truncated">{t("to", { address })}</span> <PencilIcon />
       </Button>
-      <AddressLine {...line} field={t("cc")} chosen={copies} choose={chooseCopies} />
+      <AddressLine {...line} field={t("cc")} chosen={copies} choose={chooseOpen} />
       <AddressLine {...line} field={t("bcc")} chosen={chat.blindCopies} choose={chooseBlind} />
       {missing.length > 0 && (
-        <ReplyToAll missing={missing} add={() => chooseCopies([...copies, ...missing])} />
+        <ReplyToAll missing={missing} add={() => chooseOpen([...copies, ...missing])} />
       )}
       {originalSender && (
         <p class="recipient-suggestion">

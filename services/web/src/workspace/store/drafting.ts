@@ -24,6 +24,19 @@ export function chooseMode(props: ChatProps, mode: ComposerMode): void {
   saveDraft(props);
 }
 
+async function trackCall({ chat }: ChatProps, call: Promise<boolean>): Promise<boolean> {
+  chat.runningCall = call;
+  const hasSucceeded = await call;
+  if (chat.runningCall === call) chat.runningCall = undefined;
+  return hasSucceeded;
+}
+
+export function chooseCopies(props: ChatProps, addresses: string[]): Promise<boolean> {
+  const { store, chat } = props;
+  const call = () => store.call("SetEmailCopies", { conversationId: chat.id, addresses });
+  return trackCall(props, store.attempt(call).then(Boolean));
+}
+
 export function chooseBlindCopies(props: ChatProps, addresses: string[]): void {
   props.chat.blindCopies = addresses;
   saveDraft(props);
@@ -42,6 +55,7 @@ export async function sendDraft(
 ): Promise<"outbox" | "scheduled" | "nowhere"> {
   const { store, chat } = props;
   const { translation, sendAt } = options;
+  if (chat.runningCall && !(await chat.runningCall)) return "nowhere";
   if (!chat.canSendDraft) return "nowhere";
   const prepared = chat.activeMode === "reply" && prepareReply(props);
   // A second Enter may have sent the draft meanwhile.
@@ -51,9 +65,7 @@ export async function sendDraft(
   // The agent has just checked a translation, and the note with its original must follow it.
   const undoSeconds = chat.wroteByEmail && !chat.isLive && !translation ? getUndoSeconds() : 0;
   if (chat.activeMode === "reply" && (sendAt || undoSeconds > 0 || chat.blindCopies.length > 0)) {
-    chat.scheduling = scheduleDraft(props, undoSeconds, options);
-    const isScheduled = await chat.scheduling;
-    chat.scheduling = undefined;
+    const isScheduled = await trackCall(props, scheduleDraft(props, undoSeconds, options));
     return isScheduled ? "scheduled" : "nowhere";
   }
 

@@ -127,7 +127,7 @@ export async function takeReplyBack(
 
 /** A private text in the composer must not become a reply, so its mode stays. */
 function restoreDraft({ store, chat }: ChatProps, content: ReplyContent, seenSeq: number): void {
-  if (!chat.draft && chat.uploads.uploads.length === 0) chat.chosenMode = "reply";
+  if (!chat.hasDraft) chat.chosenMode = "reply";
   // A second click on Undo succeeds too.
   if (chat.draft !== content.text)
     chat.draft = [content.text, chat.draft].filter(Boolean).join("\n\n");

@@ -96,8 +96,8 @@ export class StaffChat {
   draftStartSeq = 0;
   /** The addresses in Bcc of the unsent reply. */
   blindCopies: string[] = [];
-  /** The running call that schedules a reply. A resolve must not overtake it. */
-  scheduling: Promise<boolean> | undefined;
+  /** Schedules a reply or changes Cc. No later reply or resolve may overtake it. */
+  runningCall: Promise<boolean> | undefined;
   chosenMode: ComposerMode = "reply";
   /** The customer's language, if the reader has turned translation on. Empty: turned off. */
   chosenLanguage: string | undefined;

@@ -119,6 +119,7 @@ impl Conversation {
         rules: Option<&RuleEngine>,
         now: Timestamp,
     ) -> Result<AppliedCommand, CommandError> {
+        let rules = rules.filter(|_| !self.is_side_conversation());
         if self.ticket.next_reply_at.is_none() && !matches!(command, Command::ScheduleReply { .. })
         {
             return self.apply_single_command(origin, command, rules, now);
@@ -137,7 +138,6 @@ impl Conversation {
         rules: Option<&RuleEngine>,
         now: Timestamp,
     ) -> Result<AppliedCommand, CommandError> {
-        let rules = rules.filter(|_| !self.is_side_conversation());
         let decision = self.decide_command(origin, command, rules, now)?;
         let clocks = self.target_clocks(rules);
         let was_before_question = self.request.is_before_first_question();

@@ -15,7 +15,7 @@ import { t } from "../texts";
  */
 async function waitForOwnMessages({ store, chat }: ChatProps): Promise<boolean> {
   const { welcome } = store;
-  if ((await chat.scheduling) === false) return false;
+  if ((await chat.runningCall) === false) return false;
   const { outbox } = store.client;
   const messages = outbox
     .getConversationEntries(chat.id)
