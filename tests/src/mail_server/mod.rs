@@ -6,6 +6,7 @@
 //! envelope sender.
 
 use crate::deadline::{wait_until, with_step_timeout};
+use serde_json::{Value, json};
 use std::fs;
 use std::net::Ipv4Addr;
 use std::os::unix::fs::PermissionsExt as _;
@@ -13,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
-use tokio::net::TcpStream;
+use tokio::net::{TcpListener, TcpStream};
 
 const SMTP_PORT: u16 = 2525;
 const IMAP_PORT: u16 = 1143;
@@ -155,6 +156,35 @@ impl MailServer {
         self.start_imap_with(&settings).await;
         self.write_config("main.cf", &format!("{}{SMTP_LOGIN}", include_str!("main.cf")));
         self.start_smtp().await;
+    }
+
+    /// Restarts both servers. SMTP then takes any name with the password `secret`.
+    pub async fn offer_login_and_reject_plus_senders(&mut self) {
+        self.stop_smtp().await;
+        self.stop_imap().await;
+        self.start_imap_with(&format!("auth_failure_delay = 0\n{LOGIN_SERVICE}")).await;
+
+        self.write_config("senders", "/[+].*[.]example$/ REJECT\n");
+        let rule = "smtpd_sender_restrictions = check_sender_access regexp:@FOLDER@/senders\n";
+        self.write_config("main.cf", &[include_str!("main.cf"), SMTP_LOGIN, rule].concat());
+        self.start_smtp().await;
+    }
+
+    /// Both ports accept connections and stay silent, until the result is dropped.
+    pub async fn stop_answering(&mut self) -> [TcpListener; 2] {
+        self.stop_smtp().await;
+        self.stop_imap().await;
+
+        let smtp = TcpListener::bind((self.ip, SMTP_PORT)).await;
+        let imap = TcpListener::bind((self.ip, IMAP_PORT)).await;
+        [smtp, imap].map(|listener| listener.expect("cannot listen"))
+    }
+
+    /// The JSON for `ConnectMailbox`.
+    pub fn connection_request(&self, address: &str) -> Value {
+        let [imap, smtp] = [IMAP_PORT, SMTP_PORT]
+            .map(|port| json!({ "host": self.ip, "port": port, "encryption": "none" }));
+        json!({ "address": address, "imap": imap, "smtp": smtp, "password": "secret" })
     }
 
     pub async fn start_imap(&mut self) {

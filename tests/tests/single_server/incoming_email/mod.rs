@@ -8,6 +8,7 @@ mod limited_agents;
 mod notifications;
 mod over_http;
 mod over_imap;
+mod own_mailboxes;
 mod sample_emails;
 mod shared_addresses;
 mod undelivered;

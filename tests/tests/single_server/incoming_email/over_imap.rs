@@ -17,7 +17,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, UNIX_EPOCH};
 
-fn options_for_mailbox(mail_server: &MailServer) -> ServerOptions {
+pub(super) fn options_for_mailbox(mail_server: &MailServer) -> ServerOptions {
     ServerOptions::default()
         .with_setting("courier.imap_url", mail_server.imap_url("support"))
         .with_setting("courier.smtp_url", mail_server.smtp_url())
@@ -35,7 +35,7 @@ async fn wait_for_metric_above_zero(server: &TestServer, name: &str) {
 }
 
 /// Returns when the server has opened the mailbox. It skips the mails from before.
-async fn start_reading_server(options: ServerOptions) -> TestServer {
+pub(super) async fn start_reading_server(options: ServerOptions) -> TestServer {
     let server = options.start_server().await;
     wait_for_metric_above_zero(&server, "frontdesk_courier_mailbox_checks_total").await;
     server
