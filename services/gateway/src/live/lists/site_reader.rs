@@ -10,6 +10,7 @@ use frontdesk_core::inbox::ListIndex;
 use frontdesk_core::stable_hash::hash_bytes;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, SiteConfig, VIEWS_FEATURE};
+use frontdesk_telemetry::LogLimit;
 use std::collections::BTreeMap;
 use std::mem::take;
 use std::sync::Arc;
@@ -215,10 +216,25 @@ impl SiteListReader {
         }
 
         let call = self.live.deps.sessions.read_stored_heads(ids.clone());
-        let heads = with_deadline(HEADS_DEADLINE, "sessions", call).await.unwrap_or_default();
+        let heads = with_deadline(HEADS_DEADLINE, "sessions", call).await;
+        let heads = heads.inspect_err(|error| self.report_unread_heads(error)).unwrap_or_default();
         for (id, head) in ids.into_iter().zip(heads) {
             self.index.raise_head(id, head);
         }
+    }
+
+    /// No warning, because the short deadline also passes on a healthy but busy server.
+    fn report_unread_heads(&self, error: &ApiError) {
+        static LOG_LIMIT: LogLimit = LogLimit::new();
+        let Some(skipped_lines) = LOG_LIMIT.admit_line() else { return };
+
+        tracing::info!(
+            event = "gateway.list_previews_delayed",
+            site = %self.site,
+            %error,
+            skipped_lines,
+            "failed to look for new messages, lists show them later"
+        );
     }
 
     async fn read_changes(&mut self, wants_repair: bool) -> Result<(), ApiError> {
