@@ -127,7 +127,7 @@ function ChatMenu({ store, chat, showDialog }: ChatViewProps & MenuProps) {
               {texts.emailTranscript}
             </button>
           )}
-          {chat.state.phase !== "resolved" && (
+          {chat.state.phase !== "resolved" && !store.repliesPrivately && (
             <button
               type="button"
               class="end-chat"

@@ -313,7 +313,7 @@ export class PanelStore extends ObservableStore {
   markSeenEventsRead(): void {
     const { chat } = this;
     const lastSeq = chat?.state.events.at(-1)?.seq ?? 0;
-    if (!chat || lastSeq <= chat.state.readSeq) return;
+    if (!chat || this.repliesPrivately || lastSeq <= chat.state.readSeq) return;
     const lastEvent = `${chat.id} ${lastSeq}`;
     const isShown = this.host.isOpen && this.shownChat && !this.shownArticle;
     if (isShown && document.visibilityState === "visible") this.#storage.write("seen", lastEvent);

@@ -12,7 +12,7 @@ use frontdesk_rpc::ApiError;
 /// A new kind of request needs the scope `send` until it is listed here.
 pub(crate) fn check_request_scope(basis: &SessionBasis, request: &Request) -> Result<(), ApiError> {
     check_link_allows(basis.conversation_scope(), request)?;
-    if basis.is_link_of_claim() && !is_without_words(request) {
+    if basis.is_link_of_claim() && !is_harmless_in_claim(request) {
         return Err(link_of_claim_error());
     }
 
@@ -46,9 +46,9 @@ fn check_link_allows(scope: ConversationScope, request: &Request) -> Result<(), 
     }
 }
 
-/// A new kind of request counts as words until it is listed here. The handlers check the kind of an
+/// A new kind of request is rejected until it is listed here. The handlers check the kind of an
 /// answered question, and a transcript's recipient.
-fn is_without_words(request: &Request) -> bool {
+fn is_harmless_in_claim(request: &Request) -> bool {
     match request {
         Request::Rate(rating) => rating.comment.is_empty(),
         Request::Send(send) => send.answer.as_ref().is_some_and(|answer| answer.comment.is_empty()),
@@ -57,9 +57,7 @@ fn is_without_words(request: &Request) -> bool {
         | Request::Subscribe(_)
         | Request::Unsubscribe(_)
         | Request::GetHistory(_)
-        | Request::MarkRead(_)
-        | Request::EmailTranscript(_)
-        | Request::Resolve(_) => true,
+        | Request::EmailTranscript(_) => true,
         _ => false,
     }
 }
