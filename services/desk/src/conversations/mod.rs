@@ -220,9 +220,8 @@ pub(crate) async fn check_site_sends_email(
     Ok(())
 }
 
-pub(crate) fn check_subject(subject: &str) -> Result<(), ApiError> {
-    check_subject(subject).map_err(|reason| ApiError::invalid_field("subject", reason))?;
-    Ok(())
+pub(crate) fn check_subject_field(subject: &str) -> Result<(), ApiError> {
+    check_subject(subject).map_err(|reason| ApiError::invalid_field("subject", reason))
 }
 
 fn cannot_reach(reason: &str) -> DeskError {
@@ -244,7 +243,7 @@ fn build_start_request(
     if text.trim().is_empty() || text.len() > MAX_TEXT_BYTES {
         return Err(ApiError::invalid_field("text", "must have 1 byte to 32 KiB"));
     }
-    check_subject(subject)?;
+    check_subject_field(subject)?;
     if request.attributes.values().map(String::len).sum::<usize>() > MAX_BYTES_OF_ATTRIBUTES {
         return Err(ApiError::invalid_field("attributes", "are too long"));
     }

@@ -7,7 +7,7 @@ mod tests;
 
 use crate::api::{Call, Handlers};
 use crate::conversations::{
-    check_site_sends_email, check_subject, choose_owner_of_address, derive_id,
+    check_site_sends_email, check_subject_field, choose_owner_of_address, derive_id,
 };
 use crate::customers::find_queue_limit;
 use crate::error::DeskError;
@@ -91,7 +91,7 @@ async fn split_conversation(call: Call, request: v1::SplitConversationRequest) -
 async fn forward_conversation(call: Call, request: v1::ForwardConversationRequest) -> StateAnswer {
     let source = load_and_audit(&call, &request.conversation_id).await?;
     let to = parse_recipient(&call, "to", &request.to).await?;
-    check_subject(&request.subject)?;
+    check_subject_field(&request.subject)?;
     if request.subject.trim().is_empty() {
         return Err(ApiError::invalid_field("subject", "is missing").into());
     }

@@ -88,6 +88,10 @@ impl ScheduledReply {
 impl UnsentReply {
     /// Whether the customer or a colleague has written.
     fn is_overtaken_by(&self, event: &Event) -> bool {
+        if let EventBody::Activity(activity) = &event.body {
+            return activity.brings_linked_messages();
+        }
+
         let is_from_participant =
             event.by.kind == ParticipantKind::Visitor || event.by.agent_id().is_some();
         matches!(event.body, EventBody::Message { .. })

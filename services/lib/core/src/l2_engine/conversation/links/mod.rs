@@ -128,6 +128,12 @@ impl Activity {
         self
     }
 
+    /// Whether the staff's thread gains messages of another conversation.
+    pub(super) fn brings_linked_messages(&self) -> bool {
+        &*self.kind == FORWARD_ANSWERED
+            || self.as_link().is_some_and(|link| link.kind.is_grouping())
+    }
+
     pub fn lists_copy_of(&self, original: Seq) -> bool {
         self.value(COPIED_SEQS).split(' ').any(|seq| seq.parse::<u32>() == Ok(original.get()))
     }
