@@ -4,6 +4,7 @@
 
 use super::{MessageDelivery, Recipients};
 use crate::conversation::input_checks::check_message_content;
+use crate::conversation::links::FORWARD_ANSWERED;
 use crate::conversation::{
     Activity, AppliedCommand, Attachment, Command, CommandError, Conversation, Event, EventBody,
     MessageIntent, WakeReason,
@@ -86,7 +87,7 @@ impl ScheduledReply {
 }
 
 impl UnsentReply {
-    /// Whether the customer or a colleague has written.
+    /// Whether somebody else has written, or an earlier reply has not arrived.
     fn is_overtaken_by(&self, event: &Event) -> bool {
         if let EventBody::Activity(activity) = &event.body {
             return activity.brings_linked_messages();
@@ -94,9 +95,11 @@ impl UnsentReply {
 
         let is_from_participant =
             event.by.kind == ParticipantKind::Visitor || event.by.agent_id().is_some();
-        matches!(event.body, EventBody::Message { .. })
-            && is_from_participant
-            && event.by.id != self.author.id
+        match &event.body {
+            EventBody::Message { .. } => is_from_participant && event.by.id != self.author.id,
+            EventBody::Activity(activity) => &*activity.kind == FORWARD_ANSWERED,
+            body => body.reports_undelivered_reply(),
+        }
     }
 }
 
