@@ -68,7 +68,7 @@ export function useConnectionForm({ kind, saved, onConnected }: ConnectionProps)
       change({ password: undefined, clientSecret: undefined, readSince: undefined });
       await onConnected(mailbox.address ?? "");
     } catch (error) {
-      setProblem(toConnectionProblem(error, usesOauth));
+      setProblem(toConnectionProblem(error, usesOauth, !saved));
     }
     setStep(undefined);
   };
@@ -96,14 +96,21 @@ function useMailboxSignIn(kind: ConnectionKind, draft: ConnectionDraft) {
 }
 
 /** A mail server's words stay as they are, in every language. */
-function toConnectionProblem(error: unknown, usesOauth: boolean): ConnectionProblem {
+function toConnectionProblem(
+  error: unknown,
+  usesOauth: boolean,
+  isNew: boolean,
+): ConnectionProblem {
   if (error instanceof OauthSignInError) return { text: error.message };
   const rejected = error instanceof HttpError ? error.problems[0] : undefined;
   if (!rejected) return { text: describeFailure(error) };
 
-  const shownFields = ["user", "folder", "imap", "smtp", ...(usesOauth ? [] : ["password"])];
+  const blamed = rejected.field?.split(".")[0];
+  // A changed server needs the secret again, which for OAuth means a new sign-in.
+  if (usesOauth && blamed === "password") return { field: "clientSecret", text: t("isSignedIn") };
+  const shownFields = ["user", "password", "folder", "imap", "smtp", ...(isNew ? ["address"] : [])];
   return {
-    field: shownFields.find((field) => field === rejected.field?.split(".")[0]),
+    field: shownFields.find((field) => field === blamed),
     text: translateCause(rejected.cause) ?? rejected.reason ?? "",
   };
 }
