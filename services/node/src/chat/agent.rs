@@ -135,6 +135,7 @@ impl ChatHandler for AgentChatHandler {
             }
             ("/note", text) => self.request_in_current_chat(|conversation_id| {
                 Request::AddNote(AddNote {
+                    attachment_ids: Vec::new(),
                     conversation_id,
                     client_msg_id: generate_uuid(),
                     text: text.to_owned(),

@@ -20,7 +20,7 @@ use frontdesk_proto::v1::KeptOutEmail;
 use frontdesk_rpc::{ApiError, EmailReceipt, SiteConfig, with_deadline};
 use std::sync::Arc;
 
-pub(super) const NO_SENDER: &str = "the mail needs a valid From address in ASCII";
+pub(super) const NO_SENDER: &str = "the email needs a valid From address";
 pub(super) const BLOCKED: &str = "the sender is blocked";
 const MAX_LISTED_TEXT_BYTES: usize = 8 * 1024;
 
