@@ -52,10 +52,7 @@ async fn get_mail_server_status(
     call: Call,
     _: v1::GetMailServerStatusRequest,
 ) -> Result<v1::GetMailServerStatusResponse, DeskError> {
-    let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
-    let mut status = call.courier.outgoing_email.check_mail_server().await?;
-    status.has_smtp_server |= !status.uses_dev_mailbox && site.first_sending_mailbox().is_some();
-    Ok(status)
+    Ok(call.courier.outgoing_email.check_mail_server().await?)
 }
 
 async fn send_test_email(

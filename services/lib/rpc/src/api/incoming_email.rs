@@ -9,7 +9,6 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use frontdesk_core::email::incoming::{EMAIL_BEGINNING_BYTES, MAX_INCOMING_EMAIL_BYTES};
 use frontdesk_core::email::mailbox::MailboxConnection;
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId, VisitorId};
 use frontdesk_proto::v1;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
