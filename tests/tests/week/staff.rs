@@ -11,10 +11,10 @@ use serde_json::{Value, json};
 
 /// A conversation as an agent has it on the screen.
 pub(crate) struct Screen {
-    agent: String,
+    pub(crate) agent: String,
     pub(crate) id: String,
     pub(crate) customer: CustomerNumber,
-    seen_seq: Value,
+    pub(crate) seen_seq: Value,
     /// The marks of its questions.
     questions: Vec<String>,
 }
