@@ -25,6 +25,8 @@ const INBOX_TEXTS =
 const WORKSPACE_CHUNKS = [
   { name: "shell", tags: ["$initial"], test: (id) => !/(main\.tsx|index\.html)$/.test(id) },
   { name: "icons", test: /lucide-preact/, minShareCount: 2 },
+  // A group also takes the imports of its modules. One file compresses better than 30 small ones.
+  { name: "conversation", test: /thread\/conversation-pane\.tsx$/ },
   { debugName: "texts", name: (id) => INBOX_TEXTS.exec(id)?.[1] },
 ];
 
