@@ -187,7 +187,9 @@ pub fn init_logs(settings: &LogSettings) -> Result<LogControl, LogError> {
 }
 
 fn parse_level_filter(level: &str) -> Result<Targets, LogError> {
-    Ok(limit_library_levels(level)?.parse()?)
+    let targets: Targets = limit_library_levels(level)?.parse()?;
+    // It warns about each misplaced tag, so one email could write thousands of lines.
+    Ok(targets.with_target("html5ever", tracing::Level::ERROR))
 }
 
 /// Limits the directives of library crates to `info`.

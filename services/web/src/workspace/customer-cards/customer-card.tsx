@@ -22,7 +22,7 @@ export default function CustomerCard({ name, customer }: { name: string; custome
     <div class="customer-card stack">
       <CardAnswer key={key} name={name} customerId={customer.customerId} />
       {(customer.externalId || verified?.[0]) && (
-        <Button class="small" onClick={() => setAttempt(attempt + 1)}>
+        <Button class="ghost small" onClick={() => setAttempt(attempt + 1)}>
           <RefreshCwIcon /> {t("reload")}
         </Button>
       )}
