@@ -8,6 +8,7 @@ import { click, pickConversation, sendAgentMessage } from "./support/user-action
 import { findChatRow, findComposer, setUpWorkspaceFixture } from "./support/workspace-fixture.mjs";
 
 const fixture = setUpWorkspaceFixture(`
+queues: [{ name: general }]
 email: { sender_address: support@demo.example, addresses: [{ address: support@demo.example }] }
 `);
 
@@ -34,7 +35,7 @@ test("Undo returns text, file and Bcc, and the corrected reply resolves", async 
   const { page } = agent;
   await postEmail("Mara <mara@home.example>", ["Cc: ivo@home.example"], "When does it ship?");
   await pickConversation(agent, "When does it ship?");
-  await click(agent, "Add to Bcc");
+  await click(agent, "Bcc");
   await page.getByRole("combobox", { name: "Add to Bcc" }).fill("boss@shop.example");
   await page.getByRole("option", { name: "boss@shop.example" }).click();
   await chooseDelivery(page, "30 seconds to undo");
