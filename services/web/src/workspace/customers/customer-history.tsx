@@ -9,6 +9,7 @@ import { customerCache } from "../store/customer-name";
 import { type KeptPages, usePagedAnswer } from "../store/paged-answer";
 import type { StaffChat } from "../store/staff-chat";
 import { useQuery, useStaffStore } from "../store/use-workspace";
+import { hitTitle } from "../tickets/ticket-texts";
 import { t } from "./texts";
 import { findShownLiveChat } from "./use-customer";
 
@@ -77,7 +78,7 @@ function ConversationLink({ hit }: { hit: SearchHit }) {
       <ChannelIcon name={channel} />
       <span class="row-text">
         <span class="truncated" dir="auto">
-          {hit.excerpt?.map(({ text }) => text).join("") || reference}
+          {hitTitle(hit) || reference}
         </span>
         <span class="caption truncated">{facts.filter(Boolean).join(" · ")}</span>
         {hit.unverified && <small class="same-address">{t("sameAddress")}</small>}

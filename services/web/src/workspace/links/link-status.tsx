@@ -51,7 +51,10 @@ function MergeOffer(props: LinkStatusProps) {
       <MergeIcon />
       <span class="grow">
         {t("hasAnother")}{" "}
-        <a href={conversationHref(other.conversationId)} data-tooltip={other.preview}>
+        <a
+          href={conversationHref(other.conversationId)}
+          data-tooltip={other.subject || other.preview}
+        >
           {other.reference}
         </a>
       </span>

@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { PickerDialog } from "../kit";
 import type { ChatDialogProps, ChatProps } from "../store/chat-props";
 import { usePagedAnswer } from "../store/paged-answer";
+import { hitTitle } from "../tickets/ticket-texts";
 import { t } from "./texts";
 
 export async function mergeConversation(props: ChatProps, otherConversationId: string) {
@@ -31,7 +32,7 @@ export function MergeDialog(props: ChatDialogProps) {
 
   const options = (found.pages[0]?.hits ?? []).map(({ conversation, excerpt, unverified }) => ({
     value: conversation?.conversationId ?? id,
-    label: excerpt?.map((part) => part.text).join("") || (conversation?.reference ?? ""),
+    label: hitTitle({ conversation, excerpt }) || (conversation?.reference ?? ""),
     hint: unverified ? t("mayBeAnother") : conversation?.visitor?.name,
   }));
   const taken = [id, ...ticket.mergedIds, ...ticket.sideIds];

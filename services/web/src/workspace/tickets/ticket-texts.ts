@@ -5,6 +5,7 @@ import {
   type DueTime,
   findPriority,
   parseTimestampMs,
+  type SearchHit,
   type SnoozedEvent,
   type Welcome,
 } from "@frontdesk/client/staff";
@@ -33,6 +34,13 @@ export function formatMoment(timeMs: number, now: number): string {
 
 export function titleOf({ title, name }: { title?: string; name: string }): string {
   return title || (t.optional(`usualTitle.${name}`) ?? name);
+}
+
+/** "Charged twice · Dear support team". */
+export function hitTitle({ conversation, excerpt = [] }: SearchHit): string {
+  return [conversation?.subject, excerpt.map(({ text }) => text).join("")]
+    .filter(Boolean)
+    .join(" · ");
 }
 
 /** The priority's name. Rules can add minutes that have no name, and these are shown. */
