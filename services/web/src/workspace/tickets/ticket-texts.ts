@@ -1,11 +1,11 @@
 // Describes snoozing, priorities, due times and fields, and their events. Pure.
 
+import type { SearchHit } from "@frontdesk/client/api";
 import {
   type ConversationEvent,
   type DueTime,
   findPriority,
   parseTimestampMs,
-  type SearchHit,
   type SnoozedEvent,
   type Welcome,
 } from "@frontdesk/client/staff";
