@@ -262,8 +262,15 @@ impl SiteListReader {
         let cards: Vec<_> =
             site.active_customer_cards().map(|card| (&card.id, &card.title)).collect();
         let tickets = &site.tickets;
-        let definitions =
-            (titles, cards, &tickets.priorities, &tickets.fields, site.scorecards.len());
+        let sends_email = site.email.sends_email();
+        let definitions = (
+            titles,
+            cards,
+            &tickets.priorities,
+            &tickets.fields,
+            site.scorecards.len(),
+            sends_email,
+        );
         let tag = format!("{:x}", hash_bytes(format!("{definitions:?}").as_bytes()));
 
         if tag != self.revisions.definitions_tag {

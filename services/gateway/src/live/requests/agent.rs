@@ -107,6 +107,7 @@ pub(super) fn list_team(client: &Arc<ConnectedClient>, r: &v1::ListTeam) -> Requ
         });
         Ok(Some(Frame::Team(v1::Team {
             cards: cards.collect(),
+            sends_email: site.email.sends_email(),
             queue_titles: titles.collect(),
             priorities: named_priorities_to_proto(&site.tickets.priorities),
             fields: site.tickets.fields.iter().map(field_definition_to_proto).collect(),

@@ -95,7 +95,7 @@ export class StaffStore extends ObservableStore {
   #definitionsTag: string | undefined;
 
   me: Participant;
-  /** A new object for each connection. Its queue titles, priorities and fields are kept current. */
+  /** A new object for each connection. The settings that `Team` repeats are kept current. */
   welcome: Welcome | undefined;
   hasReconnected = false;
   team: Team | undefined;
@@ -223,8 +223,8 @@ export class StaffStore extends ObservableStore {
     this.#teamLoadedAtMs = Date.now();
     const team = (await this.actions.sendUntilAnswered({ listTeam: {} }))?.team;
     if (!team || !this.welcome) return;
-    const { queueTitles, priorities, fields } = team;
-    Object.assign(this.welcome, { queueTitles, priorities, fields });
+    const { queueTitles, priorities, fields, sendsEmail } = team;
+    Object.assign(this.welcome, { queueTitles, priorities, fields, sendsEmail });
     this.team = team;
     this.notifyChange();
   }
