@@ -1,5 +1,6 @@
 // An agent merges, splits and forwards conversations, and changes a customer.
 
+import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectGoodPage } from "./support/browser.mjs";
 import { chooseAction, click } from "./support/user-actions.mjs";
@@ -16,6 +17,7 @@ async function openQuestion(name, text) {
   await fixture.agent.page.goto(`${fixture.frontdesk.workspace}#/inbox/all/${conversationId}`);
   await fixture.agent.page.locator(".conversation-row", { hasText: text }).waitFor();
   await findInThread(text).waitFor();
+  return conversationId;
 }
 
 async function submitDialog(name, fields) {
@@ -41,8 +43,8 @@ test("the offered merge leaves one row and one thread, and Undo brings both back
   await secondRow.waitFor();
 });
 
-test("a forward shows in the thread, and a split and a new customer open their conversations", async () => {
-  await openQuestion("Ben", "The kettle leaks");
+test("a forward, a split and a new customer get copies, which an erasure reaches", async () => {
+  const conversationId = await openQuestion("Ben", "The kettle leaks");
 
   await submitDialog("Forward", { To: "orders@supplier.example", Message: "Can you replace it?" });
   await findInThread("Side conversation with orders@supplier.example").waitFor();
@@ -54,4 +56,10 @@ test("a forward shows in the thread, and a split and a new customer open their c
   await submitDialog("Change the customer", { "Email address": "cy@customer.example", Name: "Cy" });
   await findInThread("Copied from another customer").waitFor();
   await findInThread("The kettle leaks").waitFor();
+
+  await fixture.frontdesk.callAs("supervisor", "RemoveConversation", { conversationId });
+  await findInThread("The kettle leaks").waitFor({ state: "detached" });
+  const { conversation } = await fixture.frontdesk.callAs("supervisor", "GetConversation", { conversationId });
+  const side = { conversationId: conversation.links[0].conversationId };
+  assert.ok((await fixture.frontdesk.callAs("supervisor", "GetConversation", side)).conversation.erased);
 });

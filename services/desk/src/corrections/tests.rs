@@ -23,7 +23,9 @@ async fn split_first_message(api: &TestApi, id: ConversationId) -> ConversationI
     let conversation_id = id.to_string();
     let seqs = vec![OPENING_MESSAGE_SEQ.get()];
     let request = v1::SplitConversationRequest { conversation_id, seqs, ..Default::default() };
-    api.call(request).await.unwrap().conversation_id.parse().unwrap()
+    let agent = test_principal(UserRole::Supervisor, Uuid::now_v7());
+    let new = api.call_with(request, |call| call.caller = agent).await.unwrap();
+    new.conversation_id.parse().unwrap()
 }
 
 fn bring_in_step(api: &TestApi) -> LinkedSummaries {

@@ -70,7 +70,9 @@ impl VisitorDataService {
         while let Some(after) = next_page {
             let page =
                 self.sessions.scan_event_page(conversation, Audience::Internal, after).await?;
-            for event in page.events.into_iter().flat_map(|e| event_from_proto(e, Seq::ZERO)) {
+            for event in page.events {
+                let event = event_from_proto(event, Seq::ZERO)
+                    .map_err(|error| ApiError::Internal(error.to_string()))?;
                 if let EventBody::Activity(link) = &event.body {
                     copies.retain(|_| original.is_none_or(|seq| link.lists_copy_of(seq)));
                     return Ok(copies);

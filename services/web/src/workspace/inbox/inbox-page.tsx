@@ -33,10 +33,14 @@ export default function InboxPage() {
 
 function ShownView({ view }: { view: InboxView }) {
   const { path, query: address } = useRoute();
-  const currentId = path[1];
+  const openId = path[1];
   const query = applyAddress({ ...view.query, order: recallOrder(view) }, address);
   const isFiltered = [...address.keys()].some((name) => name !== "order");
   const list = useConversationList(query, view.id === "mine" && !isFiltered);
+  // The row of a merged conversation may stand for the open one.
+  const mergedIds = useWorkspace().chats.get(openId ?? "")?.ticket.mergedIds ?? [];
+  const hasRow = (id?: string) => list.rows.some((row) => row.conversationId === id);
+  const currentId = [openId, ...mergedIds].find(hasRow) ?? openId;
   const selection = useSelection(list, currentId);
   const steps = useRowSteps(list.rows, currentId, (id) =>
     routeHref(["inbox", view.id, id], address),
@@ -53,7 +57,7 @@ function ShownView({ view }: { view: InboxView }) {
       {isSelecting ? (
         <BulkPanel list={list} selection={selection} closeConversation={steps.close} />
       ) : (
-        <OpenConversation id={currentId} rows={list.rows} steps={steps} />
+        <OpenConversation id={openId} rows={list.rows} steps={steps} />
       )}
     </div>
   );
