@@ -122,7 +122,11 @@ impl ConversationEmails<'_> {
         draft.content.messages = events.iter().filter_map(|e| self.show_message(e, None)).collect();
 
         // No mail has this id. All answers refer to it, so mail programs show one thread.
-        let thread_id = self.message_id(EmailKind::Answers, Seq::ZERO, EmailRecipient::Visitor);
+        // The customer's id is a secret, so copies have another one.
+        let thread_id = match email.copy_to {
+            Some(_) => self.message_id(EmailKind::Copy, Seq::ZERO, EmailRecipient::ThirdParty),
+            None => self.message_id(EmailKind::Answers, Seq::ZERO, EmailRecipient::Visitor),
+        };
         draft.references.push(thread_id.await?);
         let (earlier, _) = self.read_events_before(email.first_seq).await?;
         let last_email = earlier.iter().rev().find_map(|event| match &event.body {
@@ -187,8 +191,6 @@ impl ConversationEmails<'_> {
 
     async fn draft_copy(&self, email: &PlannedEmail) -> Result<EmailDraft, EmailFailure> {
         let mut draft = self.draft_answers(email, email.messages()).await?;
-        // The id of the thread is the customer's secret.
-        draft.references.remove(0);
         draft.reply_to = self.reply_address(&draft);
         draft.answer.copy_to.clone_from(&email.copy_to);
         Ok(draft)
