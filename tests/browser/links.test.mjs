@@ -6,7 +6,7 @@ import { expectGoodPage } from "./support/browser.mjs";
 import { chooseAction, click } from "./support/user-actions.mjs";
 import { setUpWorkspaceFixture } from "./support/workspace-fixture.mjs";
 
-const fixture = setUpWorkspaceFixture("email: { sender_address: support@demo.example }");
+const fixture = setUpWorkspaceFixture("queues: [{ name: general }]\nemail: { sender_address: support@demo.example }");
 
 const findInThread = (text) => fixture.agent.page.getByRole("log").getByText(text).first();
 
