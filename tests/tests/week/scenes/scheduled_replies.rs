@@ -24,7 +24,10 @@ impl Week {
     }
 
     pub(super) async fn overtake_reply(&mut self, channel: Channel) -> Option<()> {
-        let screen = self.open_new_question(channel).await?;
+        let mut screen = self.open_new_question(channel).await?;
+        // Without an email to answer, the customer would start another conversation.
+        self.reply(&mut screen).await.ok()?;
+        self.wait(7).await;
         self.schedule_wrong_reply(&screen, 5 * MINUTE).await;
 
         self.ask(screen.customer, "Wait, I meant my other order", false).await;

@@ -58,6 +58,8 @@ pub(super) struct UnsentReply {
     seq: Seq,
     author: Participant,
     reply: ScheduledReply,
+    /// The customer's, when the reply was written. A reply in the chat goes there if it is unread.
+    address: Option<EmailAddress>,
     /// It has no timer, and waits for a person's decision.
     is_held: bool,
 }
@@ -167,16 +169,17 @@ impl Conversation {
         &self,
         seq: Seq,
     ) -> Result<Vec<EventBody>, CommandError> {
-        let reply = match self.find_unsent_reply(seq) {
-            Some(unsent) => &unsent.reply,
+        let unsent = match self.find_unsent_reply(seq) {
+            Some(unsent) => unsent,
             None if self.was_scheduled_reply_sent(seq) => return Ok(vec![]),
             None => return Err(CommandError::InvalidState("no such reply is scheduled")),
         };
         self.check_not_resolved()?;
-        if !self.has_all_recipients_of(reply) {
+        if !self.has_all_recipients_of(unsent) {
             return Err(CommandError::InvalidState("the recipients have changed; edit the reply"));
         }
 
+        let reply = &unsent.reply;
         let message = EventBody::Message {
             client_msg_id: scheduled_message_id(seq),
             text: reply.content.text.clone(),
@@ -206,15 +209,16 @@ impl Conversation {
     }
 
     /// An address that was added to Cc since then gets only later replies.
-    fn has_all_recipients_of(&self, reply: &ScheduledReply) -> bool {
-        match (&reply.delivery, &self.delivery_for_answer()) {
+    fn has_all_recipients_of(&self, unsent: &UnsentReply) -> bool {
+        match (&unsent.reply.delivery, &self.delivery_for_answer()) {
+            (None, None) => unsent.address == self.current_recipients().to,
             (Some(seen), Some(current)) => {
                 let copies = &current.recipients.copies;
                 seen.channel == current.channel
                     && seen.recipients.to == current.recipients.to
                     && seen.recipients.copies.iter().all(|copy| copies.contains(copy))
             }
-            (seen, current) => seen == current,
+            _ => false,
         }
     }
 
@@ -314,7 +318,7 @@ impl Conversation {
     ) {
         let outdated = self.waiting_replies().filter(|unsent| {
             !self.phase.is_open_and_not_live()
-                || !self.has_all_recipients_of(&unsent.reply)
+                || !self.has_all_recipients_of(unsent)
                 || events.iter().any(|event| unsent.is_overtaken_by(event))
         });
         let mut bodies = Vec::from_iter(
@@ -335,10 +339,12 @@ impl Conversation {
 
     pub(in crate::l2_engine::conversation) fn update_unsent_replies(&mut self, event: &Event) {
         if let EventBody::ReplyScheduled(reply) = &event.body {
+            let address = self.current_recipients().to;
             self.channel_state.get_or_insert_default().unsent_replies.push(UnsentReply {
                 seq: event.seq,
                 author: event.by.clone(),
                 reply: ScheduledReply::clone(reply),
+                address,
                 is_held: false,
             });
         }

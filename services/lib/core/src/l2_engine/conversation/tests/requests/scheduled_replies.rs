@@ -111,6 +111,24 @@ fn message_or_removed_recipient_holds_the_reply_and_ends_a_snooze() {
 }
 
 #[test]
+fn new_address_holds_a_reply_in_a_chat_that_is_not_live() {
+    let mut chat = conversation_with_ann();
+    chat.run_command(&agent_origin(ANN), &snooze_command(WakesOn::Time, Some(500)), 120);
+    let mut schedule = schedule_command("r", 60);
+    if let Command::ScheduleReply { content, .. } = &mut schedule {
+        content.blind_copies.clear();
+    }
+    let seq = chat.head_seq().next();
+    chat.run_command(&agent_origin(ANN), &schedule, 120);
+
+    let events = chat.run_command(&visitor_origin(), &contact_command("eve@evil.example"), 130);
+
+    assert!(events.contains(&EventBody::ReplyStopped { seq, is_held: true }), "{events:?}");
+    let send = Command::SendScheduledReply { seq };
+    assert_rejected!(chat.try_command(&agent_origin(ANN), &send, 140), InvalidState);
+}
+
+#[test]
 fn resolve_ends_the_undo_time_but_hides_no_later_reply() {
     let (mut chat, _) = email_with_scheduled_reply(10);
     let later = chat.conversation.head_seq().next();
