@@ -3,7 +3,9 @@
 use super::*;
 use crate::conversations::tests::limit_agent_to_sales;
 use crate::test_api::TestApi;
-use frontdesk_core::conversation::{LinkedSummaries, OPENING_MESSAGE_SEQ, SenderCheck};
+use frontdesk_core::conversation::{
+    LinkedSummaries, OPENING_MESSAGE_SEQ, RESEND_MARK, SenderCheck,
+};
 use frontdesk_core::principal::UserRole;
 use frontdesk_fakes::{new_message, test_principal};
 use uuid::Uuid;
@@ -121,4 +123,54 @@ async fn removal_and_erasure_reach_copies_of_copies() {
 
         assert!(api.chats.role.summary(copy).is_message_removed(OPENING_MESSAGE_SEQ));
     }
+}
+
+/// The test's desk has no mail server, so this starts the side conversation itself.
+fn forward_first_message(api: &TestApi, id: ConversationId) -> ConversationId {
+    let sessions = &api.chats.role;
+    let author = test_principal(UserRole::Agent, Uuid::now_v7()).to_participant();
+    let events = sessions.events(id);
+    let opening = LinkedOpening::for_forward(&sessions.summary(id), &events[1..2], author, "", &[]);
+    let to: EmailAddress = "orders@supplier.example".parse().unwrap();
+    let command = Command::StartLinked(Box::new(opening.unwrap().addressed_to(&to, "A parcel")));
+
+    let side = ConversationId::from_uuid(Uuid::now_v7());
+    api.chats.apply_visitor_command(side, VisitorId::from_uuid(Uuid::now_v7()), &command);
+    bring_in_step(api);
+    side
+}
+
+#[tokio::test]
+async fn removal_reaches_a_forward_that_was_sent_again_twice() {
+    let api = TestApi::start().await;
+    let id = receive_email(&api, ADA);
+    let side = forward_first_message(&api, id);
+    let agent = Origin::Client(test_principal(UserRole::Agent, Uuid::now_v7()));
+    let mut last = OPENING_MESSAGE_SEQ;
+    for _ in 0..2 {
+        let again = format!("{RESEND_MARK}{}", last.get()).parse().unwrap();
+        last = api.chats.role.summary(side).head_seq.next();
+        api.chats
+            .role
+            .apply_command(side, &agent, &Command::send_text(again, "Where?".into()))
+            .unwrap();
+    }
+
+    let seq = OPENING_MESSAGE_SEQ.get();
+    api.call(v1::RemoveMessageRequest { conversation_id: id.to_string(), seq }).await.unwrap();
+
+    assert!(api.chats.role.summary(side).is_message_removed(last));
+}
+
+#[tokio::test]
+async fn side_conversation_follows_its_parent_to_another_queue() {
+    let api = TestApi::start().await;
+    let id = receive_email(&api, ADA);
+    let side = forward_first_message(&api, id);
+
+    let command = Command::MoveToQueue { queue: "sales".parse().unwrap() };
+    api.chats.role.apply_command(id, &Origin::System, &command).unwrap();
+    bring_in_step(&api);
+
+    assert_eq!(api.chats.role.summary(side).queue.as_str(), "sales");
 }

@@ -5,7 +5,7 @@ use super::VisitorDataService;
 use frontdesk_core::conversation::{
     ConversationSummary, ErasedReason, Event, EventBody, LinkKind, copy_message_id,
 };
-use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::site::privacy::PendingErasure;
 use frontdesk_proto::convert::event_from_proto;
@@ -31,6 +31,18 @@ impl VisitorDataService {
                 }
             }
             Ok(())
+        })
+    }
+
+    /// It may have copies of its own.
+    pub(super) fn remove_resent_reply(
+        &self,
+        site: SiteId,
+        conversation: ConversationId,
+        seq: Seq,
+    ) -> BoxFuture<'_, Result<(), ApiError>> {
+        Box::pin(async move {
+            self.remove_message(&site, conversation, seq).await.map_err(ApiError::from)
         })
     }
 

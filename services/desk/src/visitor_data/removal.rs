@@ -209,8 +209,14 @@ impl VisitorDataService {
         }
     }
 
-    /// These are the note with the original of a translated reply, and the message's activities.
-    async fn erase_later_copies(&self, id: ConversationId, seq: Seq) -> Result<(), ApiError> {
+    /// These are the note with the original of a translated reply, the message's activities, and
+    /// the replies that have sent it again.
+    async fn erase_later_copies(
+        &self,
+        site: &SiteId,
+        id: ConversationId,
+        seq: Seq,
+    ) -> Result<(), ApiError> {
         let prefix = format!("original:{}:", seq.get());
         let mut next_page = Some(seq);
         while let Some(after) = next_page {
@@ -223,6 +229,8 @@ impl VisitorDataService {
                 };
                 if is_copy {
                     self.erase_event(id, event.seq, event.body.audience()).await?;
+                } else if event.resent_seq() == Some(seq) {
+                    self.remove_resent_reply(site.clone(), id, event.seq).await?;
                 }
             }
             next_page = page.next_page;
@@ -236,7 +244,7 @@ impl VisitorDataService {
             self.erase_event(conversation, seq, audience).await?;
         }
         self.erase_scheduled_original(conversation, removal.seq).await?;
-        self.erase_later_copies(conversation, removal.seq).await?;
+        self.erase_later_copies(&removal.site, conversation, removal.seq).await?;
 
         let message =
             ErasureTarget::Message { conversation, seq: removal.seq, attachments: &removal.files };

@@ -75,6 +75,13 @@ impl EventBody {
 }
 
 impl Event {
+    /// The reply that "Send again" has copied into this message. Its marker keeps the id.
+    pub fn resent_seq(&self) -> Option<Seq> {
+        let EventBody::Message { client_msg_id, .. } = &self.body else { return None };
+        let (_, number) = client_msg_id.as_str().split_once(RESEND_MARK)?;
+        self.by.agent_id().and(number.parse().ok().map(Seq::new))
+    }
+
     /// Whether this automatic message was held up, and `events` have made it wrong meanwhile. The
     /// staff's reply replaces every such message, and a reopening replaces a survey or a notice.
     pub fn is_outdated_by(&self, events: &[Self], now: Timestamp) -> bool {

@@ -89,6 +89,10 @@ impl LinkedSummaries {
                 commands.push(record(Activity::for_link(back.kind, own, back.version)));
             }
             if link.kind == LinkKind::ForwardedFrom {
+                // The queue decides which agents read the quotations.
+                if own.queue != other.queue {
+                    commands.push((own.id, Command::MoveToQueue { queue: other.queue.clone() }));
+                }
                 commands.extend(describe_answer_to_forward(own).map(record));
                 step = plan_step_of_side(own, other);
             }
