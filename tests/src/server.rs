@@ -82,8 +82,13 @@ impl ServerOptions {
         settings.fold(self, |options, (name, value)| options.with_setting(&name, value))
     }
 
+    pub fn with_env_variable(mut self, name: &str, value: impl ToString) -> Self {
+        self.env_variables.push((name.to_owned(), value.to_string()));
+        self
+    }
+
     pub fn with_clock(mut self, clock: &FakeClock) -> Self {
-        self.env_variables = clock.env_variables();
+        self.env_variables.extend(clock.env_variables());
         self
     }
 

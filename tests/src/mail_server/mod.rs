@@ -129,13 +129,16 @@ impl MailServer {
     }
 
     /// Restarts both servers. SMTP then needs STARTTLS, and any name with the password `secret`.
-    /// `certificates` contains `cert.pem` and `key.pem`.
+    /// IMAP offers TLS too. `certificates` contains `cert.pem` and `key.pem`.
     pub async fn require_smtp_tls_and_login(&mut self, certificates: &Path) {
         self.stop_smtp().await;
         self.stop_imap().await;
-        self.start_imap_with(LOGIN_SERVICE).await;
-        let base = include_str!("main.cf");
         let certificates = certificates.display();
+        let files =
+            format!("ssl_cert = <{certificates}/cert.pem\nssl_key = <{certificates}/key.pem");
+        self.start_imap_with(&format!("ssl = yes\n{files}\n{LOGIN_SERVICE}")).await;
+
+        let base = include_str!("main.cf");
         let config = format!(
             "{base}smtpd_tls_security_level = encrypt\n\
              smtpd_tls_chain_files = {certificates}/key.pem, {certificates}/cert.pem\n\

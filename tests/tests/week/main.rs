@@ -51,6 +51,11 @@ fn corrections_survive_crashes() {
 }
 
 #[test]
+fn own_mailbox_loses_no_email() {
+    assert_seeds_pass(1, |seed| simulate_week(WeekPlan::day_with_own_mailbox(seed)));
+}
+
+#[test]
 fn impostor_gets_nothing_at_any_entrance() {
     assert_seeds_pass(1, |seed| simulate_week(WeekPlan::day_of_the_impostor(seed)));
 }

@@ -112,6 +112,23 @@ impl WeekPlan {
         Self { seed, settings: ShopSettings::choose(|| true), steps, bug: None }
     }
 
+    /// The shop connects its own mailbox, which then meets a crash, a bounce and both outages.
+    pub(crate) fn day_with_own_mailbox(seed: u64) -> Self {
+        let ask = Step::Play(Scene::Ask(Channel::Email));
+        let connect = Step::Play(Scene::ConnectMailbox);
+        let mut steps = vec![Step::SkipTo(FIRST_DAY + 10 * HOUR), ask, Step::Leave];
+        steps.extend([connect, ask, Step::Crash, Step::Play(Scene::WriteInBcc)]);
+        steps.extend([Step::Play(Scene::Bounce), Step::Restart("courier"), Step::Leave]);
+
+        for (hour, outage) in [(14, Outage::MailServer), (24 + 10, Outage::Mailbox)] {
+            let start = Step::SkipTo(FIRST_DAY + hour * HOUR);
+            steps.extend([start, Step::Play(Scene::Break(outage)), Step::Leave]);
+        }
+
+        steps.extend(last_day(FIRST_DAY + 4 * DAY));
+        Self { seed, settings: ShopSettings::choose(|| true), steps, bug: None }
+    }
+
     /// Every attack plays twice: after the real customer has written, and before.
     pub(crate) fn day_of_the_impostor(seed: u64) -> Self {
         let mut steps = vec![Step::SkipTo(FIRST_DAY + 10 * HOUR)];

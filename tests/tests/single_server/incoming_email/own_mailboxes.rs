@@ -102,6 +102,28 @@ async fn rejected_connection_names_its_field_and_saves_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn both_servers_are_reached_over_tls() {
+    let mut mail_server = MailServer::start().await;
+    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
+    crate::tls::create_certificate_for_name(folder.path(), &mail_server.ip_address().to_string())
+        .expect("cannot create a certificate");
+    mail_server.require_smtp_tls_and_login(folder.path()).await;
+    let authority = folder.path().join("ca.pem");
+    let server = local_options()
+        .with_env_variable("SSL_CERT_FILE", authority.display())
+        .start_server()
+        .await;
+    let caller = server.supervisor().await;
+
+    let mut request = mail_server.connection_request(SUPPORT);
+    request["imap"]["encryption"] = "starttls".into();
+    request["smtp"]["encryption"] = "starttls".into();
+    caller.call_json("ConnectMailbox", request).await;
+
+    assert_round_trip(&caller, SUPPORT).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn old_emails_are_read_from_the_chosen_date_and_get_no_automatic_reply() {
     let mail_server = start_strict_mail_server().await;
     let server = local_options().start_server().await;

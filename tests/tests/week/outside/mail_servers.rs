@@ -63,15 +63,17 @@ pub(super) async fn serve_smtp(outside: Outside, mut socket: Socket) -> io::Resu
 pub(super) async fn serve_imap(outside: Outside, mut socket: Socket) -> io::Result<()> {
     write_line(&mut socket, "* OK ready").await?;
 
+    let mut is_shop = false;
     let mut announced = outside.lock().mailbox.len();
     loop {
         let line = read_until(&mut socket, "\r\n").await?;
         let (tag, command) = line.split_once(' ').expect("the command has no tag");
+        is_shop |= command.starts_with("LOGIN") && command.contains('@');
         if command == "IDLE" {
             announce_emails(&outside, &mut socket, &mut announced).await?;
         }
 
-        let answer = match outside.lock().answer_as_mailbox(command) {
+        let answer = match outside.lock().answer_as_mailbox(command, is_shop) {
             Some(lines) => format!("{lines}{tag} OK done"),
             None => format!("{tag} NO [UNAVAILABLE] Temporary failure"),
         };
@@ -128,7 +130,7 @@ impl OutsideState {
     }
 
     /// The untagged lines, or `None` for a failure.
-    fn answer_as_mailbox(&self, command: &str) -> Option<String> {
+    fn answer_as_mailbox(&self, command: &str, is_shop: bool) -> Option<String> {
         let count = self.mailbox.len();
         let wants_body = command.contains("BODY");
         Some(match Vec::from_iter(command.split(' '))[..] {
@@ -138,6 +140,8 @@ impl OutsideState {
                 "* {count} EXISTS\r\n* OK [UIDVALIDITY 1] Ok\r\n* OK [UIDNEXT {}] Ok\r\n",
                 count + 1
             ),
+            ["UID", "SEARCH", ..] if self.has_mailbox_moved && !is_shop => "* SEARCH\r\n".into(),
+            ["UID", "SEARCH", "OR", "SINCE", ..] => "* SEARCH 1\r\n".into(),
             ["UID", "SEARCH", "UID", set] => {
                 let found = self.select_uids(set).map(|uid| format!(" {uid}"));
                 format!("* SEARCH{}\r\n", String::from_iter(found))

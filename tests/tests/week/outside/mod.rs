@@ -68,6 +68,8 @@ pub(crate) struct OutsideState {
     pub(crate) push_rejection: Option<u16>,
     /// The shop's emails with their times. The first has the UID 1.
     pub(crate) mailbox: Vec<(Seconds, String)>,
+    /// Only the shop's own account finds emails then, and the operator's finds none.
+    pub(crate) has_mailbox_moved: bool,
     /// WhatsApp has yet to post these.
     pub(crate) receipts: Vec<Value>,
     /// When WhatsApp stops taking messages for each number.

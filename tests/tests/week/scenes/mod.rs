@@ -4,6 +4,7 @@ mod corrections;
 mod failures;
 mod impostor;
 mod notifications;
+mod own_mailbox;
 mod returns;
 mod scheduled_replies;
 mod tricks;
@@ -88,6 +89,7 @@ pub(crate) enum Scene {
     /// The push service drops the phone of an agent who is on call.
     DropPhone,
     MentionAgent,
+    ConnectMailbox,
     Impersonate(Attack),
 }
 
@@ -143,6 +145,7 @@ impl Week {
             Scene::AnswerLate => self.answer_late().await?,
             Scene::ExceedLimit => self.exceed_limit().await,
             Scene::MentionAgent => self.mention_agent().await?,
+            Scene::ConnectMailbox => self.connect_mailbox().await,
             Scene::DropPhone => self.drop_phone().await?,
             Scene::Impersonate(attack) => self.impersonate(attack).await,
         }
