@@ -161,9 +161,10 @@ impl Week {
             if thread.state["withAssistant"] == true || thread.state["inQuickReplies"] == true {
                 self.fail_question(question, "P10: automation keeps a question from the team");
             }
-            let group =
-                [vec![thread.id()], thread.linked_ids("MERGED"), thread.linked_ids("CONTINUED")];
-            if group.concat().iter().any(|id| listed.contains(*id)) || wakes_soon || is_missed {
+            if self.list_group(thread).iter().any(|id| listed.contains(*id))
+                || wakes_soon
+                || is_missed
+            {
                 continue;
             }
 

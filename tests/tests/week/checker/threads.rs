@@ -4,7 +4,7 @@ use crate::api::{items_of, text_of};
 use crate::ledger::{AskedQuestion, CustomerNumber};
 use crate::week::Week;
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// By their ids.
 pub(crate) type Threads = BTreeMap<String, Thread>;
@@ -132,6 +132,21 @@ impl Week {
             let successors = [thread.linked_ids("SPLIT_INTO"), thread.linked_ids("MOVED_TO")];
             !successors.concat().iter().any(|id| ids.is_some_and(|ids| ids.contains(*id)))
         })
+    }
+
+    /// The ids of all conversations that the workspace shows as one thread with this one.
+    pub(super) fn list_group<'t>(&'t self, thread: &'t Thread) -> BTreeSet<&'t str> {
+        let mut group = BTreeSet::new();
+        let mut unseen = vec![thread.id()];
+        while let Some(id) = unseen.pop() {
+            if group.insert(id)
+                && let Some(member) = self.threads.get(id)
+            {
+                unseen.extend(member.linked_ids("MERGED"));
+                unseen.extend(member.linked_ids("CONTINUED"));
+            }
+        }
+        group
     }
 
     /// Counts in the conversation, and in those that are merged with it.
