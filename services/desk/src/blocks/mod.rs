@@ -7,7 +7,7 @@ pub(crate) mod store_tests;
 
 use crate::api::{Call, Handlers};
 use crate::blocks::store::VisitorBlockRemoval;
-use crate::customers::find_queue_limit;
+use crate::customers::{find_queue_limit, reject_hidden_customer};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::addresses::CustomerAddress;
@@ -176,6 +176,10 @@ async fn reject_block_beyond_own_queues(
     reach: BlockReach,
 ) -> Result<(), DeskError> {
     let Some(queues) = find_queue_limit(call).await? else { return Ok(()) };
+    if reach == BlockReach::Visitor {
+        reject_hidden_customer(call, VisitorId::from_uuid(cause.visitor.id)).await?;
+    }
+
     let affected = list_affected_conversations(&*call.sessions, cause, reach).await?;
     let rests_on_customer = match reach {
         BlockReach::Conversation => true,

@@ -113,6 +113,8 @@ async fn forward_conversation(call: Call, request: v1::ForwardConversationReques
 async fn change_customer(call: Call, request: v1::ChangeCustomerRequest) -> StateAnswer {
     let source = load_and_audit(&call, &request.conversation_id).await?;
     let address = parse_recipient(&call, "email", &request.email).await?;
+    // The next reply is like a first email, so a hidden customer must not get it.
+    choose_owner_of_address(&call, address.as_str(), String::new()).await?;
     let originals = read_originals(&call, &source, &request.seqs).await?;
     let author = call.caller.to_participant();
     let opening = LinkedOpening::for_other_customer(&source, &originals, author, &address);

@@ -1,6 +1,6 @@
 //! Tests that an agent of one queue gains no customer by writing to their address, or in its name.
 
-use super::impostors::sign_in_agent_limited_to_sales;
+use super::impostors::{sign_in_agent_limited_to_sales, start_server_with_relay};
 use super::over_http::EmailPoster;
 use super::{ADA, compose_email};
 use crate::outgoing_email::{ReadEmail, start_server_with_document};
@@ -49,6 +49,9 @@ async fn limited_agent_gains_a_customer_only_by_her_reply() {
     poster.expect_outcome("started", &compose_email(ADA, "2@x", "", "For another queue")).await;
     assert_eq!(call(&server, &token, "GetCustomer", ada.clone()).await.0, 404);
 
+    let change = json!({ "conversationId": forged, "email": ADA, "seqs": [2] });
+    assert_eq!(call(&server, &token, "ChangeCustomer", change).await.0, 403);
+
     let received = ReadEmail::parse(&mail_server.wait_for_emails("ada", 1).await[0]);
     let link = json!({ "secret": received.word_after("/portal/#") });
     let opened = server.stranger().call_json("OpenConversationLink", link).await;
@@ -57,4 +60,26 @@ async fn limited_agent_gains_a_customer_only_by_her_reply() {
     let mut portal = server.connect_with_token(Transport::Grpc, link_token).await;
     portal.send_message(id, "Tell me more").await;
     assert_eq!(call(&server, &token, "GetCustomer", ada).await.0, 200);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn robot_of_a_hidden_customer_gives_a_limited_agent_no_record_and_no_block() {
+    let server = start_server_with_relay().await;
+    let supervisor = server.supervisor().await;
+    let token = sign_in_agent_limited_to_sales(&server).await;
+    let poster = EmailPoster::new(&server);
+    let passed = "Authentication-Results: mx; dmarc=pass\n";
+    let own = poster.expect_outcome("started", &compose_email(ADA, "1@x", passed, "Mine")).await;
+    supervisor.call_json("ResolveConversation", json!({ "conversationId": own })).await;
+
+    let headers = format!("{passed}Auto-Submitted: auto-generated\n");
+    let id = poster.expect_outcome("started", &compose_email(ADA, "2@x", &headers, "Noted")).await;
+    let to_sales = json!({ "conversationId": id, "queue": "sales" });
+    supervisor.call_json("UpdateConversation", to_sales).await;
+    server.caller(&token).call_json("PickConversation", json!({ "conversationId": id })).await;
+
+    let ada = json!({ "customerId": format!("email={ADA}") });
+    assert_eq!(call(&server, &token, "GetCustomer", ada).await.0, 404);
+    let block = json!({ "conversationId": id, "reason": "rude", "duration": "86400s" });
+    assert_eq!(call(&server, &token, "BlockVisitor", block).await.0, 403);
 }

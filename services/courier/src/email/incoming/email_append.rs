@@ -10,8 +10,8 @@ use crate::channels::files::{FileIntake, FileNeed, NewFile, store_file};
 use crate::email::EMAIL_CHANNEL;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::email_facts::{
-    CC, COLLEAGUE, FOLDED, FOLDS_NEW_WORDS, HTML, INLINE_PICTURES, ORIGINAL, RESTORED, SENT_AT,
-    SENT_BY, SUBJECT, TO,
+    CC, COLLEAGUE, FOLDED, FOLDS_NEW_WORDS, HTML, INLINE_PICTURES, MACHINE, ORIGINAL, RESTORED,
+    SENT_AT, SENT_BY, SUBJECT, TO,
 };
 use frontdesk_core::conversation::{
     CONTINUES_CONVERSATION, Command, ContactDetails, ConversationSummary, MAX_TEXT_BYTES,
@@ -205,7 +205,7 @@ fn build_received_message(
         (CC, &join_addresses(email.other_recipients(site))),
         (SENT_AT, &old_date.map(|date| date.as_millis().to_string()).unwrap_or_default()),
         (SENT_BY, email.sent_by.as_deref().unwrap_or_default()),
-        ("machine", if is_machine { "true" } else { "" }),
+        (MACHINE, if is_machine { "true" } else { "" }),
         (RESTORED, if email.restored_id.is_some() { "true" } else { "" }),
         ("omissions", &omissions),
     ];

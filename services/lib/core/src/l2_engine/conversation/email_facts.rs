@@ -26,6 +26,8 @@ pub const TO: &str = "to";
 pub const CC: &str = "cc";
 /// The writer's name, if somebody in Cc has written instead of the customer.
 pub const COLLEAGUE: &str = "colleague";
+/// `true` if no person has written the email, as with the receipt of a ticket system.
+pub const MACHINE: &str = "machine";
 /// The address in From, if the sender comes from Reply-To.
 pub const SENT_BY: &str = "sent_by";
 /// Milliseconds since 1970. Set only for a mail that is too old for rules.

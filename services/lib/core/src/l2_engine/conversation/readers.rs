@@ -3,7 +3,7 @@
 
 use super::activity::TRANSCRIPT_ACTIVITY;
 use super::correspondents::verification_in_activity;
-use super::email_facts::CC;
+use super::email_facts::{CC, MACHINE};
 use super::{
     Conversation, ConversationSummary, Event, EventBody, MessageOrigin, OPENING_MESSAGE_SEQ,
     Recipients, is_messenger,
@@ -125,6 +125,11 @@ fn is_same_address(known: Option<&str>, address: &str) -> bool {
     known.is_some_and(|known| known.eq_ignore_ascii_case(address))
 }
 
+/// Any agent can cause an email to an address, and so get the answer of its owner's robot.
+fn is_from_verified_person(origin: &MessageOrigin) -> bool {
+    origin.sender_check == SenderCheck::Verified && origin.fact(MACHINE).is_empty()
+}
+
 fn is_weakly_verified(address: &CustomerAddress) -> bool {
     address.verification().is_some_and(|how| !how.allows_look_ups())
 }
@@ -163,7 +168,7 @@ impl Conversation {
                 // A form has no sender. Its caller has named the customer.
                 let Some(sender) = origin.sender_address() else { return };
                 history.is_address_final = sender.verification() > Some(Verification::Relay);
-                history.is_unconfirmed = origin.sender_check != SenderCheck::Verified;
+                history.is_unconfirmed = !is_from_verified_person(origin);
             }
             EventBody::Message { delivery: Some(_), .. } if is_opening => {
                 history.is_unconfirmed = true;
@@ -195,7 +200,7 @@ impl Conversation {
             || opening.is_some_and(|own| own.equals_email(&origin.sender));
 
         self.reader_history.is_address_final = true;
-        if is_customer && origin.sender_check == SenderCheck::Verified {
+        if is_customer && is_from_verified_person(origin) {
             self.reader_history.confirm_customer();
         }
     }
