@@ -81,6 +81,19 @@ test("a note takes a file, and its author corrects it", async () => {
   await expectGoodPage(fixture.agent, "workspace-edited-note");
 });
 
+test("an agent follows a conversation, and turns one kind of email off", async () => {
+  const page = await openNewForm("Hedy");
+  await chooseAction(fixture.agent, "Follow by email");
+  await chooseAction(fixture.agent, "Stop following");
+
+  await click(fixture.agent, "Your profile");
+  await page.getByLabel("A note mentions me").click();
+  await click(fixture.agent, "Save");
+
+  const call = await fixture.frontdesk.createCaller("agent");
+  await expectEventually(async () => (await call("GetOwnNotifications", {})).muted, ["NOTIFICATION_KIND_MENTIONED"]);
+});
+
 test("a first email takes a file", async () => {
   const { page } = fixture.agent;
   const dialog = page.getByRole("dialog");

@@ -4,7 +4,8 @@
 use crate::due_actions::{ConversationOwnerAnswer, DueActionResult};
 use crate::site_group::{CHECK_DELAY, MAX_CHECK_INTERVAL, SiteGroup};
 use crate::site_state::SiteState;
-use frontdesk_core::ids::{ConversationId, QueueId};
+use frontdesk_core::conversation::AlarmInputs;
+use frontdesk_core::ids::ConversationId;
 use frontdesk_core::queue::{DueAction, QueueAlarmSettings};
 use frontdesk_core::time::Timestamp;
 use std::time::Duration;
@@ -72,17 +73,19 @@ impl SiteState {
         let due_actions = alarm_schedule.take_due_actions(
             now,
             max_conversations,
-            |queue| self.queue_alarm_settings(queue),
+            |inputs| self.queue_alarm_settings(inputs),
             |agent| self.find_agent(agent).is_some_and(|view| view.is_online()),
         );
         self.alarm_schedule = alarm_schedule;
         due_actions
     }
 
-    fn queue_alarm_settings(&self, queue: &QueueId) -> Option<QueueAlarmSettings<'_>> {
-        let config = self.queue_config(queue)?;
+    fn queue_alarm_settings(&self, inputs: &AlarmInputs) -> Option<QueueAlarmSettings<'_>> {
+        let config = self.queue_config(&inputs.queue)?;
+        let tickets = &self.config.as_ref()?.tickets;
+        let target = tickets.answer_target(inputs.priority_minutes, config.answer_within);
         Some(QueueAlarmSettings {
-            alarms: self.alarm_times.get(queue)?,
+            alarms: self.alarm_times.get(&inputs.queue)?.get(&target)?,
             visitor_gone_after: config.visitor_gone_after,
             return_transfer_after: config.return_transfer_after,
             hours: self.opening_hours(config),

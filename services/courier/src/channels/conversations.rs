@@ -4,7 +4,8 @@ use super::files::StoredFiles;
 use crate::CourierContext;
 use crate::event_pages::read_events;
 use frontdesk_core::conversation::{
-    Activity, Command, CommandOutcome, ConversationSummary, DeliveryReport, EventBody, StartRequest,
+    Activity, Command, CommandOutcome, ConversationSummary, DeliveryReport, EventBody,
+    LinkedSummaries, StartRequest,
 };
 use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq, SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::WriteAttempt;
@@ -69,6 +70,19 @@ impl CourierContext {
             Err(ApiError::NotFound(_)) => Ok(None),
             result => result.map(Some),
         }
+    }
+
+    pub(crate) async fn load_linked(
+        &self,
+        summary: &ConversationSummary,
+    ) -> Result<LinkedSummaries, ApiError> {
+        let mut linked = LinkedSummaries::default();
+        let mut next = (!summary.links().is_empty()).then_some(summary.id);
+        while let Some(id) = next {
+            linked.add_summary(id, self.find_summary(id).await?);
+            next = linked.next_to_load();
+        }
+        Ok(linked)
     }
 
     pub(crate) async fn is_blocked(&self, site: &SiteId, id: VisitorId) -> Result<bool, ApiError> {

@@ -12,25 +12,12 @@ use frontdesk_store::desk::inbox_row_statements;
 /// Enough to link, assign, answer and resolve. Each change also causes another call.
 const MAX_ROUNDS: usize = 5;
 
-async fn load_linked(
-    context: &CourierContext,
-    summary: &ConversationSummary,
-) -> Result<LinkedSummaries, ApiError> {
-    let mut linked = LinkedSummaries::default();
-    let mut next = (!summary.links().is_empty()).then_some(summary.id);
-    while let Some(id) = next {
-        linked.add_summary(id, context.find_summary(id).await?);
-        next = linked.next_to_load();
-    }
-    Ok(linked)
-}
-
 /// Returns the summaries after the changes.
 pub(super) async fn bring_linked_in_step(
     context: &CourierContext,
     summary: &ConversationSummary,
 ) -> Result<LinkedSummaries, ApiError> {
-    let mut linked = load_linked(context, summary).await?;
+    let mut linked = context.load_linked(summary).await?;
     for _ in 0..MAX_ROUNDS {
         let plans = Vec::from_iter(linked.summaries().map(|one| linked.plan_commands(one)));
         let mut has_changed = false;
@@ -48,7 +35,7 @@ pub(super) async fn bring_linked_in_step(
         if !has_changed {
             break;
         }
-        linked = load_linked(context, summary).await?;
+        linked = context.load_linked(summary).await?;
     }
     Ok(linked)
 }
@@ -69,7 +56,7 @@ pub(super) async fn write_linked_rows(
         context.store.transaction(statements).await.map_err(store_error_to_api_error)?;
         context.list_signals.signal_written_rows(&summary.site);
 
-        let current = load_linked(context, summary).await?;
+        let current = context.load_linked(summary).await?;
         if current.has_same_rows_as(&linked) {
             return Ok(());
         }

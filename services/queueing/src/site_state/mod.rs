@@ -13,9 +13,9 @@ use frontdesk_core::queue::{
     WaitEstimate,
 };
 use frontdesk_core::rules::AlarmTime;
-use frontdesk_core::time::Timestamp;
+use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{QueueConfig, QueueKey, QueuePosition, QueueView, SiteConfig};
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -30,7 +30,8 @@ pub(crate) struct SiteState {
     /// The total capacity of `agents`.
     agent_counts: OnlineAgentCounts,
     pub(crate) config: Option<Arc<SiteConfig>>,
-    pub(crate) alarm_times: HashMap<QueueId, Vec<AlarmTime>>,
+    /// By queue, and by the target for the first answer that the queue or a priority sets.
+    pub(crate) alarm_times: HashMap<QueueId, BTreeMap<Option<Millis>, Vec<AlarmTime>>>,
     pub(crate) position_updates: PositionUpdateFilter,
     /// No position updates are sent before this time.
     pub(crate) next_position_update: Option<Instant>,
@@ -58,7 +59,10 @@ impl SiteState {
             return;
         }
         let with_times = |queue: &QueueConfig| {
-            (queue.id.clone(), config.rules.alarm_times(&queue.id, queue.answer_within))
+            let of_priorities = config.tickets.priorities.iter().map(|one| one.answer_within);
+            let targets = of_priorities.filter(Option::is_some).chain([queue.answer_within]);
+            let times = targets.map(|target| (target, config.rules.alarm_times(&queue.id, target)));
+            (queue.id.clone(), BTreeMap::from_iter(times))
         };
         self.alarm_times = config.queues.iter().map(with_times).collect();
         self.config = Some(config);

@@ -44,4 +44,13 @@ async fn follower_gets_emails_only_with_access_and_a_reply_reaches_nobody() {
     }
     assert_eq!(mail_server.read_mailbox("agent").len(), 1);
     assert!(mail_server.read_mailbox("ada").is_empty());
+
+    let other = poster.expect_outcome("started", &compose_email(ADA, "6@x", "", "Chair")).await;
+    let pair = json!({ "conversationId": id, "otherConversationId": other });
+    sam.call_json("MergeConversations", pair).await;
+    sam.wait_for_list(json!({ "state": "LISTED_STATE_OPEN" }), 1).await;
+    let in_other = compose_email(ADA, "7@x", "In-Reply-To: <6@x>\n", "Red chair?");
+    poster.expect_outcome("continued", &in_other).await;
+    let emails = mail_server.wait_for_emails("supervisor", 4).await;
+    assert!(emails.iter().any(|raw| ReadEmail::parse(raw).word_after("#/inbox/all/") == other));
 }

@@ -28,6 +28,7 @@ const SUBSCRIBER_NAME: &str = "notifications";
 const CONVERSATIONS_AT_ONCE: usize = 4;
 /// Health reports the mail server's outage, so the subscriber only waits.
 const OUTAGE_PAUSE: Millis = Millis::from_mins(10);
+const LONG_WAIT: Millis = Millis::from_mins(6 * 60);
 
 pub(super) struct NotificationSubscriber(pub(super) Arc<Mailer>);
 
@@ -53,7 +54,11 @@ impl NotificationSubscriber {
     async fn send_due_notifications(&self, batch: &EventBatch) -> Result<BatchOutcome, ApiError> {
         let due_at =
             |one: &PlannedNotification| one.caused_at + batch.site.email.notify_agents_after;
-        let Some(first) = plan_notifications(&batch.summary, &batch.events).first().copied() else {
+        let linked = self.0.context.load_linked(&batch.summary).await?;
+        let followers = linked.list_followers(&batch.summary);
+        let Some(first) =
+            plan_notifications(&batch.summary, &followers, &batch.events).first().copied()
+        else {
             return Ok(BatchOutcome::done(batch));
         };
         if due_at(&first) > batch.now {
@@ -63,7 +68,7 @@ impl NotificationSubscriber {
         // The batch may lack the assignee's read position.
         let call = self.0.context.sessions.read_conversation_summary(batch.summary.id, None);
         let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
-        let mut planned = plan_notifications(&summary, &batch.events);
+        let mut planned = plan_notifications(&summary, &followers, &batch.events);
         planned.retain(|one| batch.now.since(due_at(one)) < NOTIFICATION_LIFETIME);
         let (due, later): (Vec<_>, Vec<_>) =
             planned.into_iter().partition(|one| due_at(one) <= batch.now);
@@ -77,11 +82,24 @@ impl NotificationSubscriber {
                 Err(EmailFailure::ServerAway(_) | EmailFailure::Deferred(_)) => {
                     outcome = postpone(&first, batch.now + OUTAGE_PAUSE);
                 }
-                // The conversation stays in the agent's lists, also if the email is over a limit.
+                Err(EmailFailure::LimitReached(_)) => {
+                    self.report_long_wait(batch, due_at(&first)).await;
+                    outcome = postpone(&first, batch.now + OUTAGE_PAUSE);
+                }
+                // The conversation stays in the agent's lists, also if their address is rejected.
                 _ => {}
             }
         }
         Ok(outcome)
+    }
+
+    /// Tells an administrator long before an email expires.
+    async fn report_long_wait(&self, batch: &EventBatch, due_at: Timestamp) {
+        if batch.now.since(due_at) >= LONG_WAIT {
+            let words = "emails to an agent wait for their limit, and expire after a day";
+            let store = &self.0.context.store;
+            store.report_flood(&batch.site.id, "agent_emails_per_hour", words, batch.now).await;
+        }
     }
 
     /// One email stands for all events so far.

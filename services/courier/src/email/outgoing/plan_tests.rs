@@ -58,6 +58,20 @@ impl EmailedChat {
         self.append_event(author, message, secs)
     }
 
+    fn ask_for_stars_at(&mut self, secs: u64) {
+        self.write_at(System, secs);
+        let EventBody::Message { question, .. } = &mut self.events.last_mut().unwrap().body else {
+            panic!("the last event is no message")
+        };
+        *question = Some(Box::new(QuestionPart::Ask(AskedQuestion {
+            question: "stars".parse().unwrap(),
+            kind: QuestionKind::Stars,
+            prompt: "How was it?".into(),
+            choices: vec![],
+            before_queue: false,
+        })));
+    }
+
     fn receive_email(&mut self) {
         self.choose_copies(&[]);
     }
@@ -201,18 +215,20 @@ fn survey_reaches_a_form_customer_and_is_no_automatic_reply_of_the_hour() {
     let mut chat = EmailedChat::new();
     chat.receive_email();
     chat.delivery.as_mut().unwrap().channel = "form".into();
-    chat.write_at(System, 900);
-    let EventBody::Message { question, .. } = &mut chat.events.last_mut().unwrap().body else {
-        panic!("the last event is no message")
-    };
-    *question = Some(Box::new(QuestionPart::Ask(AskedQuestion {
-        question: "stars".parse().unwrap(),
-        kind: QuestionKind::Stars,
-        prompt: "How was it?".into(),
-        choices: vec![],
-        before_queue: false,
-    })));
+    chat.ask_for_stars_at(900);
     assert_eq!(chat.planned_emails()[0].class, EmailClass::BotAnswer);
+}
+
+#[test]
+fn survey_is_not_glued_to_a_reply() {
+    let mut chat = EmailedChat::new();
+    chat.receive_email();
+    let reply = chat.write_at(Agent, 900);
+
+    chat.ask_for_stars_at(900);
+
+    let last_seqs = Vec::from_iter(chat.planned_emails().iter().map(|email| email.seq));
+    assert_eq!(last_seqs, [reply, reply.next()]);
 }
 
 #[test]

@@ -5,7 +5,7 @@ use frontdesk_core::conversation::MAX_TAG_BYTES;
 use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::rules::{Question, QuestionKind, Rule, RuleAction, RuleTrigger};
 use frontdesk_core::setting_schema::DurationText;
-use frontdesk_core::site::{QueueConfig, SiteConfig};
+use frontdesk_core::site::SiteConfig;
 use frontdesk_core::tickets::{QueueTargets, Target};
 use frontdesk_core::time::Millis;
 use std::ops::RangeInclusive;
@@ -18,7 +18,7 @@ const TIME_AFTER_CHAT: RangeInclusive<Millis> =
     Millis::from_secs(1)..=Millis::from_mins(90 * DAY_MINUTES);
 
 pub(super) fn check_trigger(problems: &mut Problems, rule: &Rule, site: &SiteConfig) {
-    check_after(rule, &site.queues).unwrap_or_else(|reason| problems.reject("after", reason));
+    check_after(rule, site).unwrap_or_else(|reason| problems.reject("after", reason));
     let retention = site.privacy.retention.resolved_conversations;
     if let Some(period) = retention.filter(|period| Some(*period) <= rule.delay_after_resolve()) {
         let period = DurationText::print(period);
@@ -69,15 +69,17 @@ fn check_delay(time: Millis, allowed: RangeInclusive<Millis>) -> Result<(), Prob
     Err(problem::out_of_range("after", time, least, most))
 }
 
-fn check_after(rule: &Rule, queues: &[QueueConfig]) -> Result<(), Problem> {
-    let mut queues = queues.iter().filter(|queue| rule.conditions.allows_queue(&queue.id));
+fn check_after(rule: &Rule, site: &SiteConfig) -> Result<(), Problem> {
+    let mut queues = site.queues.iter().filter(|queue| rule.conditions.allows_queue(&queue.id));
+    let has_target = queues.any(|queue| queue.answer_within.is_some())
+        || site.tickets.priorities.iter().any(|priority| priority.answer_within.is_some());
     match (rule.trigger, rule.after) {
         (RuleTrigger::Visit | RuleTrigger::Event, Some(after)) => check_delay(after, TIME_ON_PAGE),
         (RuleTrigger::Late | RuleTrigger::Unanswered, Some(after)) => {
             check_delay(after, TIME_IN_CHAT)
         }
         (RuleTrigger::Unanswered, None) => Err(problem::after_is_missing()),
-        (RuleTrigger::Late, None) => match queues.any(|queue| queue.answer_within.is_some()) {
+        (RuleTrigger::Late, None) => match has_target {
             true => Ok(()),
             false => Err(problem::late_without_target()),
         },

@@ -135,7 +135,8 @@ impl InboxAssigner {
             let inputs = entry.alarm_inputs.as_ref().filter(|_| !is_checked)?;
             let queue = site.find_queue(&entry.queue)?;
 
-            let times = site.rules.alarm_times(&queue.id, queue.answer_within);
+            let target = site.tickets.answer_target(inputs.priority_minutes, queue.answer_within);
+            let times = site.rules.alarm_times(&queue.id, target);
             let hours = site.opening_hours_of_queue(queue).map(Arc::as_ref);
             let due_at = inputs.earliest_pending_alarm(&times, hours).map(|(due_at, _)| due_at);
             (due_at != inputs.alarm_tracker.next_alarm_at).then_some(*id)

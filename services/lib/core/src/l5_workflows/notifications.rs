@@ -49,11 +49,12 @@ impl NotificationState {
 /// In the order of `events`, and without those that are settled.
 pub fn plan_notifications(
     summary: &ConversationSummary,
+    followers: &[AgentId],
     events: &[Event],
 ) -> Vec<PlannedNotification> {
     let mut planned: Vec<PlannedNotification> = Vec::new();
     for event in events.iter().filter(|_| !summary.erased) {
-        let causes = list_causes(summary, event).into_iter();
+        let causes = list_causes(summary, followers, event).into_iter();
         planned.extend(causes.map(|(kind, agent)| PlannedNotification {
             kind,
             agent,
@@ -69,14 +70,17 @@ pub fn plan_notifications(
     planned
 }
 
-fn list_causes(summary: &ConversationSummary, event: &Event) -> Vec<(NotificationKind, AgentId)> {
+fn list_causes(
+    summary: &ConversationSummary,
+    followers: &[AgentId],
+    event: &Event,
+) -> Vec<(NotificationKind, AgentId)> {
     let is_open = !matches!(summary.phase, ConversationPhase::Resolved { .. });
     let person =
         summary.assignee.as_ref().filter(|one| is_open && one.kind != ParticipantKind::Bot);
     let responsible = person.and_then(Participant::agent_id);
     let for_assignee = |kind| Vec::from_iter(responsible.map(|agent| (kind, agent)));
-    let for_followers =
-        summary.ticket.followers.iter().map(|agent| (NotificationKind::Followed, *agent));
+    let for_followers = followers.iter().map(|agent| (NotificationKind::Followed, *agent));
 
     match &event.body {
         _ if summary.is_message_removed(event.seq) => Vec::new(),

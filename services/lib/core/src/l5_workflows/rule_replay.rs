@@ -118,11 +118,11 @@ impl<'s> RuleReplay<'s> {
 
         let inputs = AlarmInputs::inputs_from_summary(&conversation.summary());
         let Some(queue) = site.find_queue(&inputs.queue) else { return };
+        let target = site.tickets.answer_target(inputs.priority_minutes, queue.answer_within);
         let hours = site.opening_hours_of_queue(queue).map(Arc::as_ref);
         for rule in site.rules.enabled_rules().filter(|r| r.conditions.allows_queue(&queue.id)) {
             let Some((kind, after)) = rule.causing_alarm() else { continue };
-            let (Some(after), Some(since)) =
-                (after.or(queue.answer_within), inputs.alarm_cause_since(kind))
+            let (Some(after), Some(since)) = (after.or(target), inputs.alarm_cause_since(kind))
             else {
                 continue;
             };

@@ -93,7 +93,8 @@ export class FollowedChats {
   #dismissNotifications(chat: StaffChat): void {
     const { me, welcome } = this.#store;
     if (!welcome?.sendsEmail || chat.isAssignee || document.hidden) return;
-    const isFollowing = chat.ticket.followerIds.has(me.id);
+    const group = [chat, this.selected, ...[...chat.ticket.mergedIds].map((id) => this.get(id))];
+    const isFollowing = group.some((member) => member?.ticket.followerIds.has(me.id));
     const { seq = 0 } =
       chat.events.findLast(({ message, note }) =>
         isFollowing ? message || note : note?.mentions?.some(({ id }) => id === me.id),

@@ -3,7 +3,7 @@
 
 use super::alarms::{DueAction, ObservedConversation, QueueAlarmSettings};
 use crate::conversation::{AlarmInputs, ConversationSummary};
-use crate::ids::{AgentId, ConversationId, QueueId, Seq};
+use crate::ids::{AgentId, ConversationId, Seq};
 use crate::time::{Millis, Timestamp};
 use std::collections::{BTreeSet, HashMap};
 
@@ -105,7 +105,7 @@ impl AlarmSchedule {
         &mut self,
         now: Timestamp,
         max_conversations: usize,
-        settings_of: impl Fn(&QueueId) -> Option<QueueAlarmSettings<'p>>,
+        settings_of: impl Fn(&AlarmInputs) -> Option<QueueAlarmSettings<'p>>,
         is_agent_available: impl Fn(AgentId) -> bool,
     ) -> Vec<(ConversationId, Vec<DueAction>)> {
         let mut due_actions = Vec::new();
@@ -115,7 +115,7 @@ impl AlarmSchedule {
         {
             self.reschedule(conversation, None);
             let Some(scheduled) = self.conversations.get_mut(&conversation) else { continue };
-            let settings = settings_of(&scheduled.observed.alarm_inputs.queue);
+            let settings = settings_of(&scheduled.observed.alarm_inputs);
             let assessment = settings.map(|settings| {
                 scheduled.observed.assess_alarms(&settings, &is_agent_available, now)
             });

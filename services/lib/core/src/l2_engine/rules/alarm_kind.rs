@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AlarmKind {
-    /// The customer has waited longer than the queue's `answer_within`.
+    /// The customer has waited longer than `answer_within` of the priority or the queue.
     AnswerOverdue,
     /// The conversation has waited in its queue for the time `after`.
     LongWait,

@@ -96,6 +96,11 @@ impl TicketSettings {
         all.max_by_key(|priority| priority.minutes.abs())
     }
 
+    /// The target for the first answer: that of the priority, or else that of the queue.
+    pub fn answer_target(&self, priority_minutes: i32, of_queue: Option<Millis>) -> Option<Millis> {
+        self.find_reached_priority(priority_minutes).and_then(|one| one.answer_within).or(of_queue)
+    }
+
     pub fn find_priority(&self, name: &PriorityId) -> Option<&NamedPriority> {
         self.priorities.iter().find(|priority| priority.name == *name)
     }

@@ -58,7 +58,8 @@ impl AlarmInputs {
 impl Conversation {
     fn next_alarm(&self, engine: Option<&RuleEngine>) -> Option<(Timestamp, RaisedAlarm)> {
         let engine = engine?;
-        let targets = engine.ticket_policy().targets.get(&self.queue);
+        let priority_minutes = self.labels.extra_priority_minutes();
+        let targets = engine.ticket_policy().find_targets(&self.queue, priority_minutes);
         let answer_within = targets.and_then(|targets| targets.answer_within);
         let times = engine.site_rules().alarm_times(&self.queue, answer_within);
         if times.is_empty() {

@@ -103,6 +103,7 @@ impl ConversationPhaseKind {
 pub struct AlarmInputs {
     pub phase: ConversationPhaseKind,
     pub queue: QueueId,
+    pub priority_minutes: i32,
     /// When it began to wait.
     pub waiting_since: Timestamp,
     pub arrival: QueueArrival,
@@ -129,6 +130,7 @@ impl AlarmInputs {
                 }
             },
             queue: summary.queue.clone(),
+            priority_minutes: summary.extra_priority_minutes,
             waiting_since: summary.waiting_since,
             arrival: summary.arrival,
             next_timer_at: summary.next_timer_at(),

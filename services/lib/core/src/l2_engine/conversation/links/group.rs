@@ -8,7 +8,7 @@ use crate::conversation::{
     Activity, Command, Conversation, ConversationPhase, ConversationSummary, EventBody, Exchange,
     NO_TIMER, Outcome, WakesOn,
 };
-use crate::ids::{ConversationId, Seq};
+use crate::ids::{AgentId, ConversationId, Seq};
 use crate::principal::{Participant, ParticipantKind};
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -106,6 +106,16 @@ impl LinkedSummaries {
             commands.push((own.id, Command::FollowGroup { head: own.head_seq, step }));
         }
         commands
+    }
+
+    /// An agent who follows one member of a group follows them all.
+    pub fn list_followers(&self, own: &ConversationSummary) -> Vec<AgentId> {
+        let group = self.list_group(own);
+        let mut followers =
+            Vec::from_iter(group.iter().flat_map(|member| &member.ticket.followers).copied());
+        followers.sort_unstable();
+        followers.dedup();
+        followers
     }
 
     fn is_too_large(&self) -> bool {

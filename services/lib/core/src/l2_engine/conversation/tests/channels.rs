@@ -55,6 +55,21 @@ fn first_email_starts_a_conversation_once() {
 }
 
 #[test]
+fn known_address_is_not_asked_for() {
+    let is_asked = ["email", "other"].map(|key| {
+        let attributes = [(key.into(), "ada@customer.example".into())].into();
+        let rules = vec![asking_rule(RuleTrigger::Started, "email")];
+        let chat = ChatWithRules::start_with_request(
+            rules,
+            StartRequest { attributes, ..start_request() },
+        );
+        chat.conversation.open_question().is_some()
+    });
+
+    assert_eq!(is_asked, [false, true]);
+}
+
+#[test]
 fn email_gets_no_menu() {
     let menus = [RuleTrigger::Started, RuleTrigger::Message].map(|on| asking_rule(on, "topic"));
     let engine = RuleEngine::new(rules_with_questions(menus.into()), BTreeMap::new());

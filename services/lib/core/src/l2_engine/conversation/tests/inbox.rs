@@ -30,6 +30,20 @@ fn second_pick_fails_and_the_courier_overrules_nobody() {
 }
 
 #[test]
+fn absent_assignee_is_removed_with_a_reason() {
+    let mut chat = chat_in_inbox();
+    chat.run_command(&Origin::System, &Command::AssignInTurn { assignee: agent_participant(ANN) });
+    let reason = UnassignedReason::Away;
+    let unassign = |agent| Command::UnassignAbsent { agent: agent_id(agent), reason };
+
+    assert!(chat.run_command(&Origin::System, &unassign(BOB)).is_empty());
+    let applied = chat.try_command(&Origin::System, &unassign(ANN)).unwrap();
+
+    let expected = EventBody::AssigneeChanged { assignee: None, reason: Some(reason) };
+    assert_eq!(applied.events[0].body, expected);
+}
+
+#[test]
 fn automatic_events_are_no_work_on_a_conversation() {
     let mut chat = chat_in_inbox();
     chat.run_command(&agent_origin(ANN), &send_command("a", "Yes?"));

@@ -97,8 +97,10 @@ fn check_append(chat: &ChatWithRules, events: &[Event]) -> Result<(), TestCaseEr
         prop_assert_eq!(chat.conversation.phase(), &ConversationPhase::Waiting);
         let has_timer = chat.conversation.request.automation_deadline().is_some();
         prop_assert!(has_timer || chat.conversation.open_question().is_some(), "no way out");
-    } else {
-        prop_assert!(!chat.conversation.is_with_assistant(), "the team has the chat as well");
+    } else if chat.conversation.is_with_assistant() {
+        // An email has begun a new request.
+        prop_assert!(!chat.conversation.phase().is_live(), "the team has the chat as well");
+        prop_assert!(chat.conversation.request.automation_deadline().is_some(), "no way out");
     }
     Ok(())
 }

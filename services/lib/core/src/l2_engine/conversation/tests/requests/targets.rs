@@ -29,6 +29,7 @@ fn chat_with_targets(secs: [u64; 3], shift: Option<&str>, rules: Vec<Rule>) -> C
         ["sales", "support"].map(|queue| (queue_id(queue), "office".parse().unwrap())).into();
     let mut settings = TicketSettings::with_usual_priorities();
     settings.priorities[0].resolve_within = Some(Millis::from_secs(50));
+    settings.priorities[2].answer_within = Some(Millis::from_secs(40));
     let policy = TicketPolicy {
         settings: settings.into(),
         targets: targets.into(),
@@ -78,6 +79,18 @@ fn priority_replaces_only_the_targets_that_it_has() {
 }
 
 #[test]
+fn late_rule_waits_for_the_target_of_the_priority() {
+    let rule = Rule::new("sorry", RuleTrigger::Late, vec![message_action("Sorry")]);
+    let mut chat = chat_with_targets([10, 60, 900], None, vec![rule]);
+
+    chat.run_command(&supervisor_origin(), &Command::SetPriority { extra_priority_minutes: -60 });
+
+    let has_fired = [139, 140]
+        .map(|secs| alarms::check_timers_at(&mut chat, secs).contains(&"Sorry".to_owned()));
+    assert_eq!(has_fired, [false, true]);
+}
+
+#[test]
 fn assignee_is_notified_until_they_look() {
     let mut chat = chat_with_targets([10, 60, 900], None, vec![]);
     chat.send_as_visitor("Where is it?");
@@ -85,7 +98,7 @@ fn assignee_is_notified_until_they_look() {
     chat.run_command(&supervisor_origin(), &Command::Reopen);
     let Origin::Client(ann) = agent_origin(ANN) else { panic!("Ann is no client") };
     let planned = |chat: &ChatWithRules| {
-        let all = plan_notifications(&chat.conversation.summary(), &chat.events);
+        let all = plan_notifications(&chat.conversation.summary(), &[], &chat.events);
         Vec::from_iter(all.iter().map(|one| one.kind))
     };
 
@@ -222,7 +235,8 @@ proptest! {
             let is_running = chat.conversation.phase().customer_state() == CustomerState::InProgress;
             let has_resolve_target = due_secs(&chat).iter().any(|due| due.0 == Target::Resolve);
             let has_targets = ["sales", "support"].contains(&chat.conversation.summary().queue.as_str());
-            prop_assert_eq!(has_resolve_target, is_running && has_targets);
+            let is_urgent = chat.conversation.summary().extra_priority_minutes >= 240;
+            prop_assert_eq!(has_resolve_target, is_running && (has_targets || is_urgent));
             prop_assert!(is_running || due_secs(&chat).is_empty());
         }
         let replayed = replay_events(&chat.events);

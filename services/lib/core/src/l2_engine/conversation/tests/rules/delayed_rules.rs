@@ -51,6 +51,20 @@ fn last_fired_rule(chat: &ChatWithRules) -> &FiredRule {
 }
 
 #[test]
+fn survey_that_waits_in_an_email_is_not_sent_again() {
+    let rules = ["first", "later"].map(|name| delayed_rule(name, 60, vec![ask_action("stars")]));
+    let mut chat = ChatWithRules::start(rules.into(), None);
+    chat.run_command(&visitor_origin(), &channels::email_command("m1"));
+    chat.run_command(&supervisor_origin(), &Command::RESOLVE);
+    chat.now_secs = 160;
+
+    chat.run_command(&Origin::System, &fire_command("first", 1));
+
+    assert!(chat.conversation.open_question().is_some());
+    assert!(propose_at(&mut chat, 160).is_empty());
+}
+
+#[test]
 fn delayed_rule_fires_once_when_it_is_due() {
     let mut chat = resolved_chat(vec![follow_up_rule()]);
     assert_eq!(chat.described_events().last().unwrap(), "resolved ClosedWithoutReply");
@@ -217,7 +231,9 @@ proptest! {
         pauses in prop::collection::vec(0..8_u64, 120),
     ) {
         let to_rule = |(n, after): (usize, &u64)| {
-            delayed_rule(&format!("r{n}"), *after, vec![ask_action("stars"), email_action("m")])
+            // A trial does not know that a second rule with the same survey is skipped.
+            let question = ["stars", "score", "text"][n];
+            delayed_rule(&format!("r{n}"), *after, vec![ask_action(question), email_action("m")])
         };
         let rules: Vec<_> = afters.iter().enumerate().map(to_rule).collect();
         let mut chat = ChatWithRules::start(rules.clone(), None);
