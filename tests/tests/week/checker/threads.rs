@@ -149,20 +149,6 @@ impl Week {
         group
     }
 
-    /// The ids of all conversations that the workspace shows as one thread with this one.
-    pub(super) fn list_group<'w>(&'w self, thread: &'w Thread) -> Vec<&'w str> {
-        let mut group = Vec::new();
-        let mut reached = vec![thread.id()];
-        while let Some(id) = reached.pop() {
-            if let Some(member) = self.threads.get(id).filter(|_| !group.contains(&id)) {
-                group.push(id);
-                reached.extend(member.linked_ids("MERGED"));
-                reached.extend(member.linked_ids("CONTINUED"));
-            }
-        }
-        group
-    }
-
     /// Counts in the conversation, and in those that are merged with it.
     pub(crate) fn count_with_merged(&self, thread: &Thread, words: &str) -> usize {
         let merged = thread.linked_ids("MERGED").into_iter().filter_map(|id| self.threads.get(id));
