@@ -4,8 +4,8 @@ use crate::email_address::EmailAddress;
 use crate::health::{HealthKind, HealthSubject};
 use crate::ids::SiteId;
 use crate::time::{Millis, Timestamp};
+use core::net::IpAddr;
 use serde::{Deserialize, Serialize};
-use std::net::IpAddr;
 use strum::{Display, EnumString};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
