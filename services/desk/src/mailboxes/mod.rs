@@ -40,13 +40,21 @@ async fn list_mailboxes(
     let site = load_site(&call).await?;
     let health = call.desk.store.list_health_entries(&site.id).await?;
     let forwarding_address = call.courier.incoming_email.find_forwarding_address().await?;
+    let addresses =
+        Vec::from_iter(site.email.addresses.iter().map(|listed| listed.address.clone()));
+    let arrivals =
+        call.courier.incoming_email.list_test_arrivals(&site.id, addresses.clone()).await?;
 
     let describe = |address: &EmailAddress| match site.find_mailbox(address) {
         Some(connection) => connection_to_proto(&site.id, connection, &health),
         None => v1::Mailbox { address: address.to_string(), ..v1::Mailbox::default() },
     };
+    let mailboxes = addresses
+        .iter()
+        .zip(arrivals)
+        .map(|(address, has_test_arrived)| v1::Mailbox { has_test_arrived, ..describe(address) });
     Ok(v1::ListMailboxesResponse {
-        mailboxes: site.email.addresses.iter().map(|listed| describe(&listed.address)).collect(),
+        mailboxes: mailboxes.collect(),
         forwarding_address: forwarding_address.map(String::from).unwrap_or_default(),
     })
 }
@@ -109,6 +117,7 @@ fn connection_to_proto(
         oauth_token_url: oauth.map(|client| client.token_url.clone()).unwrap_or_default(),
         oauth_client_id: oauth.map(|client| client.client_id.clone()).unwrap_or_default(),
         read_since: Some(timestamp_to_proto(connection.read_since)),
+        has_test_arrived: None,
         receive_error: words_about(connection.receiving_health(site)).unwrap_or_default(),
         send_error: words_about(connection.sending_health(site)).unwrap_or_default(),
     }

@@ -117,6 +117,7 @@ pub(super) fn request_about(method: &ApiMethod, subjects: &[(FieldDescriptor, Va
             json!({ "oldPassword": STAFF_PASSWORD, "newPassword": new_password })
         }
         "ChangeOwnProfile" => json!({ "name": "Kim" }),
+        "ConnectMailbox" => json!({ "address": "help@first.example" }),
         "CreateApiKey" => new_key_request(),
         "CreateArticle" | "UpdateArticle" => new_article_request(),
         "CreateConversation" => {

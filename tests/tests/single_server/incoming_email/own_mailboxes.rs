@@ -4,6 +4,7 @@ use super::over_imap::{bracketed_value, options_for_mailbox, start_reading_serve
 use super::{ADA, SUPPORT, Supervisor, compose_email};
 use axum::Router;
 use axum::routing::{get, post};
+use frontdesk_proto::v1::ListMailboxesRequest;
 use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::mail_server::MailServer;
@@ -44,6 +45,9 @@ async fn send_reply(caller: &TestCaller, conversation: &str) {
 
 async fn assert_round_trip(caller: &TestCaller, address: &str) {
     assert_eq!(caller.call_json("TestMailbox", json!({ "address": address })).await, json!({}));
+
+    let listed = caller.call(ListMailboxesRequest {}).await.mailboxes;
+    assert!(listed.iter().any(|one| one.address == address && one.has_test_arrived == Some(true)));
 }
 
 async fn assert_rejected(caller: &TestCaller, request: Value, field: &str, words: &str) {

@@ -87,6 +87,7 @@ async fn run_step<T>(
         Ok(Err(ImapLibraryError::No(answer) | ImapLibraryError::Bad(answer))) => {
             Err(ImapError::new(step, words_of_server(&answer)))
         }
+        Ok(Err(ImapLibraryError::Io(error))) => Err(ImapError::new(step, error)),
         Ok(Err(error)) => Err(ImapError::new(step, error)),
         Err(_) => Err(ImapError::new(step, "no answer in time")),
     }

@@ -36,6 +36,7 @@ pub(super) use site_mailboxes::check_imap_login;
 
 use crate::channels::files::FileNeed;
 use crate::email::mailboxes::prepare_connection;
+use crate::email::mailboxes::round_trip::RoundTrip;
 use crate::follow::Subject;
 use crate::store::store_error_to_api_error;
 use crate::{CourierContext, CourierSettings, CourierStartError};
@@ -141,6 +142,19 @@ impl IncomingEmail for IncomingEmailService {
         wanted: ConnectMailboxRequest,
     ) -> Result<Result<MailboxConnection, ChannelProblem>, ApiError> {
         Ok(prepare_connection(&self.receiver.context, &self.client, site, old, wanted).await)
+    }
+
+    async fn list_test_arrivals(
+        &self,
+        site: &SiteId,
+        addresses: Vec<EmailAddress>,
+    ) -> Result<Vec<Option<bool>>, ApiError> {
+        let mut arrivals = Vec::new();
+        for address in &addresses {
+            arrivals
+                .push(RoundTrip::has_last_arrived(&self.receiver.context, site, address).await?);
+        }
+        Ok(arrivals)
     }
 
     async fn find_forwarding_address(&self) -> Result<Option<EmailAddress>, ApiError> {

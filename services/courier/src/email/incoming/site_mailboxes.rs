@@ -7,6 +7,7 @@ use super::imap_connection::{ImapConnection, OPEN_FOLDER, SIGN_IN};
 use super::mailbox_reader::MailboxReader;
 use super::receiver::EmailReceiver;
 use crate::email::mailboxes::SiteMailbox;
+use crate::email::mailboxes::round_trip::test_entries_of;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::email::mailbox::MailboxConnection;
 use frontdesk_core::email_address::EmailAddress;
@@ -98,6 +99,9 @@ impl IncomingEmailService {
     ) -> Result<(), ApiError> {
         let store = &self.receiver.context.store;
         let new = site.find_mailbox(&old.address);
+        if new.is_none() {
+            store.delete_channel_entries(&site.id, &test_entries_of(&old.address)).await?;
+        }
         if new.is_none_or(|new| new.oauth.is_none()) {
             store.delete_channel_entries(&site.id, old.address.as_str()).await?;
         }

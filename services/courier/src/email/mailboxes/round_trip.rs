@@ -5,12 +5,14 @@ use crate::CourierContext;
 use crate::channels::conversations::hashed_message_id;
 use crate::email::incoming::store::IncomingEmailRecord;
 use crate::store::store_error_to_api_error;
+use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
 use frontdesk_rpc::{ApiError, encode_hex};
 use std::time::Duration;
 use uuid::Uuid;
 
 const MARK_PREFIX: &str = "fd-test.";
+const LAST_MARK: &str = "mark";
 const ARRIVAL_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(in crate::email) struct RoundTrip<'a> {
@@ -18,6 +20,11 @@ pub(in crate::email) struct RoundTrip<'a> {
     site: &'a SiteId,
     /// For the field `References`, because some servers replace the Message-ID.
     pub(in crate::email) mark: String,
+}
+
+/// The channel among whose entries a mailbox's last test is kept.
+pub(in crate::email) fn test_entries_of(address: &EmailAddress) -> String {
+    format!("test of {address}")
 }
 
 impl<'a> RoundTrip<'a> {
@@ -48,6 +55,32 @@ impl<'a> RoundTrip<'a> {
             trip.store_state(true).await?;
         }
         Ok(is_known)
+    }
+
+    /// A forwarded email may take minutes, so the result must outlast the call.
+    pub(in crate::email) async fn remember_as_last(
+        &self,
+        address: &EmailAddress,
+    ) -> Result<(), ApiError> {
+        let CourierContext { store, clock, .. } = self.context;
+        let name = test_entries_of(address);
+        let sealed = store.encrypt_secret(&name, self.mark.as_bytes());
+        store.put_channel_entry((self.site, name.as_str(), LAST_MARK), sealed, clock.now()).await
+    }
+
+    /// `None` if no test email of the address is known.
+    pub(in crate::email) async fn has_last_arrived(
+        context: &'a CourierContext,
+        site: &'a SiteId,
+        address: &EmailAddress,
+    ) -> Result<Option<bool>, ApiError> {
+        let name = test_entries_of(address);
+        let found = context.store.find_channel_entry((site, name.as_str(), LAST_MARK)).await?;
+        let plain = found.and_then(|(sealed, _)| context.store.decrypt_secret(&name, &sealed).ok());
+        let Some(plain) = plain else { return Ok(None) };
+
+        let trip = Self { context, site, mark: String::from_utf8_lossy(&plain).into_owned() };
+        trip.has_arrived().await
     }
 
     /// The caller sets the deadline.

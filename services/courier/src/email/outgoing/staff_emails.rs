@@ -73,6 +73,8 @@ impl Mailer {
                 error: failure.to_string(),
             });
         }
+
+        trip.remember_as_last(address).await?;
         if let Ok(arrival) = timeout_at(deadline, trip.wait_for_arrival()).await {
             arrival?;
             return Ok(TestMailboxResponse::default());

@@ -116,6 +116,10 @@ role_calls! {
         ) -> Result<MailboxConnection, ChannelProblem>
             => courier_owner_route(site).with_deadline(MAILBOX_CALL_DEADLINE);
 
+        /// Whether the last test email of each address has come back. `None` without a test.
+        async fn list_test_arrivals(&site: SiteId, addresses: Vec<EmailAddress>)
+            -> Vec<Option<bool>> => any_courier_route();
+
         /// The address of the operator's mailbox.
         async fn find_forwarding_address() -> Option<EmailAddress> => any_courier_route();
 

@@ -97,11 +97,19 @@ function TestCard({ mailboxes, saved }: SavedMailboxProps) {
   );
   return (
     <Card title={t("test")} description={t("testHelp")} actions={button}>
-      <TestResult test={test} />
+      <TestResult test={latestTest(test, saved)} />
       {receiveError && <ServerFailure text={t("cannotReceive")} words={receiveError} />}
       {sendError && <ServerFailure text={t("cannotSend")} words={sendError} />}
     </Card>
   );
+}
+
+/** The server also knows of an email that came back late, or while this page was closed. */
+function latestTest(own: MailboxTest, saved: Mailbox): MailboxTest {
+  const isSettled = own === "running" || (own && own.failedStep !== "receive");
+  if (isSettled || saved.receiveError || saved.sendError) return own;
+  if (saved.hasTestArrived === undefined) return own;
+  return saved.hasTestArrived ? {} : (own ?? { failedStep: "receive" });
 }
 
 function TestResult({ test }: { test: MailboxTest }) {

@@ -108,9 +108,10 @@ function toConnectionProblem(
   const blamed = rejected.field?.split(".")[0];
   // A changed server needs the secret again, which for OAuth means a new sign-in.
   if (usesOauth && blamed === "password") return { field: "clientSecret", text: t("isSignedIn") };
+  const words = translateCause(rejected.cause) ?? rejected.reason ?? "";
   const shownFields = ["user", "password", "folder", "imap", "smtp", ...(isNew ? ["address"] : [])];
   return {
     field: shownFields.find((field) => field === blamed),
-    text: translateCause(rejected.cause) ?? rejected.reason ?? "",
+    text: rejected.field?.endsWith(".host") ? t("checkServer", { words }) : words,
   };
 }
