@@ -66,6 +66,18 @@ test("an agent saves a canned reply with the first name", async () => {
   await expectEventually(() => findComposer(page).innerText(), "Hi Ada!");
 });
 
+test("a draft that is saved as a canned reply loses its placeholders", async () => {
+  const page = await openNewForm("Ida Noddack");
+  await findComposer(page).fill("Bye {first_name}!");
+
+  await click(fixture.agent, "My canned replies");
+  await page.getByRole("textbox", { name: "Shortcut" }).fill("bye");
+  await click(fixture.agent, "Save canned reply");
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+
+  await expectEventually(() => findComposer(page).innerText(), "Bye Ida!");
+});
+
 test("a note takes a file, and its author corrects it", async () => {
   const page = await openNewForm("Lise");
   await click(fixture.agent, "Private note");
@@ -84,7 +96,10 @@ test("a note takes a file, and its author corrects it", async () => {
 test("an agent follows a conversation, and turns one kind of email off", async () => {
   const page = await openNewForm("Hedy");
   await chooseAction(fixture.agent, "Follow by email");
-  await chooseAction(fixture.agent, "Stop following");
+  await openView("Following");
+  await expectEventually(() => page.locator(".row-name").allInnerTexts(), ["Hedy"]);
+  await findChatRow(page, "Hedy").click();
+  await click(fixture.agent, "Stop following");
 
   await click(fixture.agent, "Your profile");
   await page.getByLabel("A note mentions me").click();

@@ -30,7 +30,7 @@ async fn only_its_author_edits_a_note_and_removal_takes_edits_and_files() {
     for with_notes in [false, true] {
         let customer = &thread["conversation"]["visitor"]["id"];
         let request = json!({ "customerId": customer, "includeNotes": with_notes });
-        let export = sam.call_over_http("ExportCustomer", request).await.expect_ok().body_text();
+        let export = server.run_ctl(&["call", "ExportCustomer", &request.to_string()]);
         assert_eq!(export.contains("margin.txt"), with_notes);
     }
 

@@ -5,7 +5,8 @@ use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::conversation::email_facts::{FOLDED, SUBJECT};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
-use frontdesk_core::principal::{Audience, Principal};
+use frontdesk_core::messages::markdown_to_text;
+use frontdesk_core::principal::{Audience, ParticipantKind, Principal};
 use frontdesk_core::search::{
     ExcerptFinder, ExcerptPart, IndexPosition, IndexQuery, SearchFilter, name_matches_query,
     searchable_text,
@@ -183,7 +184,10 @@ impl<'r> HitReader<'r> {
                 if let Some(text) = searchable_text(&event)
                     && !finder.has_best_excerpt()
                 {
-                    finder.consider_text(text);
+                    match event.by.kind {
+                        ParticipantKind::Visitor => finder.consider_text(text),
+                        _ => finder.consider_text(&markdown_to_text(text)),
+                    }
                     finder.consider_text(event.body.origin_fact(SUBJECT));
                     finder.consider_text(event.body.origin_fact(FOLDED));
                 }

@@ -59,6 +59,7 @@ pub fn parse_list_filter(
             agent => parse_agent("assignee", agent)?.map(|id| ListFact::Assignee.with_value(id)),
         },
         parse_agent("mentioned", &request.mentioned)?.map(|id| ListFact::Mentioned.with_value(id)),
+        parse_agent("follower", &request.follower)?.map(ListTerm::of_follower),
         minutes.filter(|n| *n != 0).map(|minutes| ListFact::Priority.with_value(minutes)),
         (!request.queue.is_empty()).then(|| ListFact::Queue.with_value(&request.queue)),
         (!request.channel.is_empty()).then(|| ListFact::Channel.with_value(&request.channel)),

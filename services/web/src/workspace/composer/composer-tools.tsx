@@ -91,7 +91,7 @@ function OwnRepliesButton({ chat }: { chat: StaffChat }) {
   return (
     <>
       <IconButton Icon={BookmarkPlusIcon} label={title} onClick={run} />
-      {isOpen && <OwnRepliesDialog draft={chat.draft} close={() => setOpen(false)} />}
+      {isOpen && <OwnRepliesDialog chat={chat} close={() => setOpen(false)} />}
     </>
   );
 }

@@ -15,6 +15,8 @@ import {
   LoadFailure,
 } from "../kit";
 import { describeFailure } from "../problems/problem-texts";
+import { changeDraft } from "../store/drafting";
+import type { StaffChat } from "../store/staff-chat";
 import { useQuery, useStaffStore } from "../store/use-workspace";
 import { DialogEditor } from "./dialog-editor";
 import { t } from "./texts";
@@ -26,12 +28,21 @@ interface ReplyStepProps {
 
 const createReply = (text: string): CannedReply => ({ replyId: createRandomId(), text });
 
-export default function OwnRepliesDialog({ draft, close }: { draft: string; close(): void }) {
-  const [reply, setReply] = useState(draft ? createReply(draft) : undefined);
+export default function OwnRepliesDialog({ chat, close }: { chat: StaffChat; close(): void }) {
+  const store = useStaffStore();
+  const [reply, setReply] = useState(chat.draft ? createReply(chat.draft) : undefined);
   if (!reply) return <OwnReplyList edit={setReply} close={close} />;
-  return (
-    <OwnReplyForm reply={reply} edit={setReply} close={draft ? close : () => setReply(undefined)} />
-  );
+
+  const save = async () => {
+    await store.call("SetOwnCannedReply", reply);
+    if (!/\{(first_)?name\}/.test(chat.draft)) return;
+    // The draft must not leave with its placeholders.
+    const { replies } = await store.call("ListOwnCannedReplies", { conversationId: chat.id });
+    const filled = replies?.find(({ replyId }) => replyId === reply.replyId);
+    changeDraft({ store, chat }, filled?.text ?? chat.draft);
+  };
+  const leave = chat.draft ? close : () => setReply(undefined);
+  return <OwnReplyForm reply={reply} edit={setReply} save={save} close={leave} />;
 }
 
 function OwnReplyList({ edit, close }: ReplyStepProps) {
@@ -79,15 +90,19 @@ function OwnReplyList({ edit, close }: ReplyStepProps) {
   );
 }
 
-function OwnReplyForm({ reply, edit, close }: ReplyStepProps & { reply: CannedReply }) {
-  const store = useStaffStore();
+function OwnReplyForm({
+  reply,
+  edit,
+  save,
+  close,
+}: ReplyStepProps & { reply: CannedReply; save(): Promise<void> }) {
   const { name = "", text = "" } = reply;
   return (
     <FormDialog
       title={t("saveOwnReply")}
       layout="wide"
       canSubmit={name.trim() !== "" && text.trim() !== ""}
-      submit={() => store.call("SetOwnCannedReply", reply)}
+      submit={save}
       describeError={describeFailure}
       close={close}
     >

@@ -69,6 +69,7 @@ function valueText(store: StaffStore, [name, value]: Condition): string | undefi
         store.welcome?.priorities?.find((one) => one.name === value) ?? { name: value },
       );
     case "assignee":
+    case "follower":
     case "mentioned": {
       const colleague = findColleague(store, value);
       return value === "me" ? t("me") : colleague && agentName(colleague);

@@ -9,6 +9,7 @@ const NAMES = [
   "outcome",
   "assignee",
   "mentioned",
+  "follower",
   "queue",
   "channel",
   "priority",

@@ -4,6 +4,7 @@ import type { View } from "@frontdesk/client/api";
 import {
   AlarmClockIcon,
   AtSignIcon,
+  BellIcon,
   BookmarkIcon,
   CircleCheckIcon,
   CircleDashedIcon,
@@ -29,6 +30,7 @@ const BUILT_IN_VIEWS = [
   { id: "mine", Icon: CircleUserRoundIcon, keys: "g m" },
   { id: "unassigned", Icon: CircleDashedIcon, keys: "g u" },
   { id: "mentions", Icon: AtSignIcon, keys: "g n" },
+  { id: "following", Icon: BellIcon, query: { follower: "me" } },
   { id: "snoozed", Icon: AlarmClockIcon, keys: "g z" },
   { id: "all", Icon: LayersIcon, keys: "g a" },
   { id: "resolved", Icon: CircleCheckIcon, keys: "g e", query: { state: "LISTED_STATE_RESOLVED" } },
@@ -53,6 +55,7 @@ export function listViews(store: StaffStore): InboxView[] {
     ...view,
     ...views.find(({ viewId }) => viewId === view.id),
     title: t(`view.${view.id}`),
+    ...(view.id === "following" && { isUnlisted: !store.welcome?.sendsEmail }),
   }));
   const saved = views.flatMap(({ viewId: id = "", ...view }) => {
     const Icon = view.shared ? UsersRoundIcon : BookmarkIcon;

@@ -1,6 +1,12 @@
 // The bar above a conversation: the customer, the assignee, and the actions with one main button.
 
-import { AlarmClockIcon, ArrowLeftIcon, PencilIcon, UserRoundIcon } from "lucide-preact";
+import {
+  AlarmClockIcon,
+  ArrowLeftIcon,
+  BellRingIcon,
+  PencilIcon,
+  UserRoundIcon,
+} from "lucide-preact";
 import type { ReadersProps } from "../addresses/reply-readers";
 import { VerificationMark } from "../addresses/verification-mark";
 import { AgentAvatar } from "../agents/agent-avatar";
@@ -28,6 +34,7 @@ export function ConversationHeader(
     Pick<ConversationPaneProps, "onBack" | "headerEnd">,
 ) {
   const { store, chat, actions, onBack } = props;
+  const unfollow = findAction(actions, "unfollow");
   const snooze = findAction(actions, "snooze");
   const address = props.readers.data?.addresses?.[0];
   const isReadable = chat.allowedModes.length > 0;
@@ -51,6 +58,7 @@ export function ConversationHeader(
         </p>
       </div>
       {chat.isOpen && chat.flaggedByRule && <Badge tone="bad">{chat.flaggedByRule}</Badge>}
+      {unfollow && <IconButton Icon={BellRingIcon} label={unfollow.title} onClick={unfollow.run} />}
       {isReadable && <AssigneeButton {...props} />}
       {snooze && (
         <IconButton

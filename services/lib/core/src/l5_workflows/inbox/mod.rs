@@ -88,6 +88,11 @@ impl ListTerm {
         ListFact::HasMetTargets.with_value("attention")
     }
 
+    /// Its hash differs from `AgentHash`, because following grants no access.
+    pub fn of_follower(agent: AgentId) -> Self {
+        ListFact::HasMetTargets.with_value(format!("follower {agent}"))
+    }
+
     /// A further value of the same fact.
     pub fn of_outcome(outcome: Outcome) -> Self {
         ListFact::HasMetTargets.with_value(outcome.as_str())
@@ -207,6 +212,7 @@ fn terms_of_summary(summary: &ConversationSummary) -> Vec<ListTerm> {
     let involved = summary.involved_agents().filter(|agent| Some(*agent) != assignee);
     terms.extend(involved.map(|agent| ListFact::Involved.with_value(agent)));
     terms.extend(summary.mentioned_agents.iter().map(|id| ListFact::Mentioned.with_value(id)));
+    terms.extend(summary.ticket.followers.iter().copied().map(ListTerm::of_follower));
     terms.extend(summary.channel.iter().map(|channel| ListFact::Channel.with_value(channel)));
     terms.extend(summary.tags.iter().map(|tag| ListFact::Tag.with_value(tag)));
     terms.extend((minutes != 0).then(|| ListFact::Priority.with_value(minutes)));
