@@ -33,7 +33,7 @@ SETTINGS = CHEAP_PASSWORDS | {
 }
 SETTLE_SECONDS = 10
 # The courier first sets up the subscriptions of each new site.
-NEW_SITES_SECONDS = 50
+NEW_SITES_SECONDS = 180
 WORKSPACES_OPENED_PER_SECOND = 200
 # Longer than the aim for the return of all workspaces.
 SECONDS_AFTER_KILL = 35
