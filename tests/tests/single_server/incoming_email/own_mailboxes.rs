@@ -5,6 +5,7 @@ use super::{ADA, SUPPORT, Supervisor, compose_email};
 use axum::Router;
 use axum::routing::{get, post};
 use frontdesk_proto::v1::ListMailboxesRequest;
+use frontdesk_proto::v1::event::Body;
 use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::mail_server::MailServer;
@@ -81,6 +82,14 @@ async fn reply_leaves_from_its_mailbox_and_threads_without_plus_addresses() {
     supervisor.wait_for_line(&id, "Since when?").await;
     assert_eq!(supervisor.list_conversations().await.len(), 1);
     assert!(supervisor.list_kept_out().await.is_empty());
+
+    let events = supervisor.read_events(&id).await;
+    let question = events.iter().find(|event| matches!(event.body, Some(Body::Message(_))));
+    let seq = question.expect("the question is missing").seq;
+    let forward =
+        json!({ "conversationId": id, "seqs": [seq], "to": "bank@x.test", "subject": "Paid?" });
+    caller.call_json("ForwardConversation", forward).await;
+    assert_eq!(bracketed_value(&mail_server.wait_for_emails("bank", 1).await[0], "From"), BILLING);
 }
 
 #[tokio::test(flavor = "multi_thread")]

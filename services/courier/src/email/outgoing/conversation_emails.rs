@@ -16,7 +16,7 @@ use crate::email::status::{EmailKind, EmailProblem};
 use crate::event_pages::read_events_before;
 use frontdesk_core::conversation::email_facts::{COLLEAGUE, SENT_BY, SUBJECT, TO};
 use frontdesk_core::conversation::{
-    Attachment, ConversationSummary, Disclosure, Event, EventBody, SUBJECT_ATTRIBUTE,
+    Attachment, ConversationSummary, Disclosure, Event, EventBody, LinkKind, SUBJECT_ATTRIBUTE,
 };
 use frontdesk_core::email::EmailClass;
 use frontdesk_core::email_address::EmailAddress;
@@ -158,10 +158,9 @@ impl ConversationEmails<'_> {
             }
         }
 
+        draft.addressed = self.find_addressed_mailbox(&earlier).await?;
         if let Some(last_email) = last_email {
             draft.references.push(last_email.external_id.to_string());
-            let is_ours = |to: &EmailAddress| self.site.email.find_incoming_address(to).is_some();
-            draft.addressed = last_email.fact(TO).parse().ok().filter(is_ours);
             // A spammer could otherwise send a subject to anybody in Reply-To.
             let may_repeat =
                 email.class == EmailClass::Answer || last_email.fact(SENT_BY).is_empty();
@@ -187,6 +186,33 @@ impl ConversationEmails<'_> {
         }
         draft.answer.files = self.read_small_files(events).await?;
         Ok(draft)
+    }
+
+    /// The site's address to which the customer has last written. A conversation that staff have
+    /// made from another one takes it from there.
+    async fn find_addressed_mailbox(
+        &self,
+        earlier: &[Event],
+    ) -> Result<Option<EmailAddress>, ApiError> {
+        let find_in = |events: &[Event]| {
+            let mut written = events
+                .iter()
+                .filter_map(|event| event.body.origin_fact(TO).parse::<EmailAddress>().ok());
+            written.rfind(|to| self.site.email.find_incoming_address(to).is_some())
+        };
+        let kinds = [LinkKind::ForwardedFrom, LinkKind::SplitFrom, LinkKind::MovedFrom];
+        let source = self.summary.links().iter().find(|link| kinds.contains(&link.kind));
+
+        let context = &self.mailer.context;
+        let own = find_in(earlier);
+        if own.is_none()
+            && let Some(source) = source
+            && context.find_summary(source.id).await?.is_some()
+        {
+            let (events, _) = read_events_before(context, source.id, Seq::ZERO).await?;
+            return Ok(find_in(&events));
+        }
+        Ok(own)
     }
 
     async fn draft_copy(&self, email: &PlannedEmail) -> Result<EmailDraft, EmailFailure> {
