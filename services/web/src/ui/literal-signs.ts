@@ -2,6 +2,8 @@
 // formatting. `services/lib/core/src/l1_basics/messages/literal_signs.rs` has the same rules. Pure.
 
 const ITEM_NUMBER = /^\d{1,9}(?=[.)](?:\s|$))/;
+/** `- 3 EUR` is an amount, and `- 3 chairs` is an item of a list. */
+const LEADING_SIGN = /^(?:(?:\+ |>)\d|[->] \d[\d.,]* ?[^\s\d.,].{0,2}\s*$)/;
 
 export function protectLiteralSigns(markdown: string): string {
   const lines = markdown.split("\n");
@@ -18,7 +20,7 @@ export function protectLiteralSigns(markdown: string): string {
     const parts = line
       .split("`")
       .map((part, nth) => (nth % 2 ? part : part.replace(/[^ ]+/g, protectWord)));
-    const text = parts.join("`").replace(/^(\+ |>)\d/, "\\$&");
+    const text = parts.join("`").replace(LEADING_SIGN, "\\$&");
     return isInList[index] ? text : text.replace(ITEM_NUMBER, "$&\\");
   };
   return lines.map(protect).join("\n");
@@ -45,6 +47,8 @@ function protectWord(word: string): string {
   const address = /^https?:\/\/.*[^.,;:!?)*\r]/.exec(word)?.[0] ?? "";
   if (/\*|[/_]_/.test(address) && !/[^!-~]|[\\>]/.test(address))
     return `<${address}>${word.slice(address.length)}`;
+
+  if (/_[@.][a-z]/.test(word) && !/[\\/]/.test(word)) return word.replaceAll("_", "\\_");
 
   // No escape has a letter after its backslash, so the author of such a word has escaped nothing.
   const isPath = /\\[\p{L}\d]/u.test(word.replaceAll("\\\\", ""));

@@ -10,7 +10,7 @@ use maud::Render as _;
 use percent_encoding::percent_decode_str;
 
 const ATTRIBUTES: &str = "align alt bgcolor border cellpadding cellspacing color colspan dir face \
-    height lang rowspan size start style title type valign value width";
+    height lang reversed rowspan size start style title type valign value width";
 const STYLE_PROPERTIES: &str = "background background-color border border-bottom border-collapse \
     border-color border-left border-radius border-right border-spacing border-style border-top \
     border-width clear color direction display float font font-family font-size font-style \
@@ -91,6 +91,12 @@ fn simplify_html(html: &str, content_ids: &[String]) -> Option<String> {
 
         match token {
             HtmlToken::Text(text) => text.render_to(&mut simple),
+            // Only the text shows which boxes are ticked.
+            HtmlToken::Tag(tag)
+                if tag.name == "input" && tag.attributes.contains_key("checked") =>
+            {
+                return None;
+            }
             HtmlToken::Tag(tag) if !tag.is_text_element() => {}
             HtmlToken::Tag(tag) if tag.is_closing => {
                 let first =

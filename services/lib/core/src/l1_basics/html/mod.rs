@@ -7,7 +7,7 @@ pub use plain_text::html_to_text;
 pub(crate) use plain_text::{STRUCK_MARK, tokens_to_text};
 
 use html5gum::{DefaultEmitter, Token, Tokenizer};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 const HIDDEN_ELEMENTS: &str = "iframe noembed noscript script style template title";
@@ -53,6 +53,7 @@ impl HtmlTag {
 
     pub(crate) fn is_block(&self) -> bool {
         self.is_one_of(BLOCK_ELEMENTS)
+            || self.attribute("style").replace(' ', "").contains("display:block")
     }
 
     pub(crate) fn is_strike_element(&self) -> bool {
@@ -70,18 +71,40 @@ pub fn text_elements() -> impl Iterator<Item = &'static str> {
     BLOCK_ELEMENTS.split(' ').chain(INLINE_ELEMENTS.split(' '))
 }
 
-/// Leaves out comments, and the elements whose content a browser does not show.
+/// Leaves out comments, and the elements whose content a browser does not show. Only one effect of
+/// style sheets remains, because it changes the meaning: a class that strikes out.
 pub fn read_visible_tokens(html: &str) -> impl Iterator<Item = HtmlToken> {
     let mut hidden_by = None::<String>;
-    read_tokens(html).filter(move |token| {
-        let HtmlToken::Tag(tag) = token else { return hidden_by.is_none() };
-        if hidden_by.is_some() {
-            hidden_by.take_if(|name| tag.is_closing && *name == tag.name);
-            return false;
+    let mut striking_classes = BTreeSet::<String>::new();
+    read_tokens(html).filter_map(move |token| {
+        match token {
+            HtmlToken::Text(text) if hidden_by.is_none() => return Some(HtmlToken::Text(text)),
+            HtmlToken::Text(hidden) => striking_classes.extend(find_striking_classes(&hidden)),
+            HtmlToken::Tag(tag) if hidden_by.is_some() => {
+                hidden_by.take_if(|name| tag.is_closing && *name == tag.name);
+            }
+            HtmlToken::Tag(tag) if !tag.is_closing && tag.is_one_of(HIDDEN_ELEMENTS) => {
+                hidden_by = Some(tag.name)
+            }
+            HtmlToken::Tag(mut tag) => {
+                if tag.attribute("class").split(' ').any(|class| striking_classes.contains(class)) {
+                    let style = tag.attributes.entry("style".into()).or_default();
+                    style.insert_str(0, "text-decoration:line-through;");
+                }
+                return Some(HtmlToken::Tag(tag));
+            }
         }
+        None
+    })
+}
 
-        hidden_by = (!tag.is_closing && tag.is_one_of(HIDDEN_ELEMENTS)).then(|| tag.name.clone());
-        hidden_by.is_none()
+/// Reads only selectors such as `.old` and `td.old`.
+fn find_striking_classes(style_sheet: &str) -> impl Iterator<Item = String> {
+    let rules = style_sheet.split('}').filter_map(|rule| rule.split_once('{'));
+    let striking = rules.filter(|(_, declarations)| declarations.contains("line-through"));
+    striking.flat_map(|(selectors, _)| selectors.split(',')).filter_map(|selector| {
+        let (element, class) = selector.trim().split_once('.')?;
+        (!class.is_empty() && element.chars().all(char::is_alphanumeric)).then(|| class.to_owned())
     })
 }
 

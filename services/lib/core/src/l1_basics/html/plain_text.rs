@@ -98,6 +98,20 @@ impl TextWriter {
             ("blockquote", false) => self.quotation_depth += 1,
             ("blockquote", true) => self.quotation_depth = self.quotation_depth.saturating_sub(1),
             ("pre", _) => self.is_preformatted = !tag.is_closing,
+            ("input", false) if matches!(tag.attribute("type"), "checkbox" | "radio") => {
+                self.write_words(if tag.attributes.contains_key("checked") {
+                    "[x]"
+                } else {
+                    "[ ]"
+                });
+            }
+            // A bullet is better than a wrong number.
+            ("ol", false)
+                if tag.attributes.contains_key("reversed")
+                    || !matches!(tag.attribute("type"), "" | "1") =>
+            {
+                self.lists.push(None)
+            }
             ("ol", false) => self.lists.push(Some(tag.attribute("start").parse().unwrap_or(1))),
             ("ul", false) => self.lists.push(None),
             ("ol" | "ul", true) => self.lists.truncate(self.lists.len().saturating_sub(1)),
@@ -232,6 +246,9 @@ mod tests {
                 "Cup |  | 2\n| 5 |",
             ),
             ("<table><tr><td></td><td>Hello<br>Ada</td></tr></table>", "Hello\nAda"),
+            ("<style>p{}b.old{text-decoration:line-through}</style><b class=old>1</b>2", "~~1~~2"),
+            ("12<span style='display: block'>34</span>", "12\n34"),
+            ("<ol type=a><li><input type=checkbox checked> Cup</ol>", "- [x] Cup"),
             ("<del>12 </del>9", "~~12~~ 9"),
             (
                 "<tr style='text-decoration:line-through'><td>Cup<td>2<tr><td>Pot<td>1",

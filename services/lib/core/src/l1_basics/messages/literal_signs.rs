@@ -43,6 +43,16 @@ fn starts_with_digit(text: &str) -> bool {
     text.starts_with(|c: char| c.is_ascii_digit())
 }
 
+/// `- 3 EUR` is an amount, and `- 3 chairs` is an item of a list.
+fn starts_with_sign(line: &str) -> bool {
+    let is_amount = |text: &str| {
+        let unit = text.trim_start_matches(|c: char| c.is_ascii_digit() || matches!(c, '.' | ','));
+        starts_with_digit(text) && (1..=3).contains(&unit.trim().chars().count())
+    };
+    line.strip_prefix("+ ").or(line.strip_prefix('>')).is_some_and(starts_with_digit)
+        || line.strip_prefix("- ").or(line.strip_prefix("> ")).is_some_and(is_amount)
+}
+
 fn protect_line(line: &str, is_list: bool) -> String {
     // Every second part is code.
     let parts = line.split('`').enumerate().map(|(index, part)| match index % 2 {
@@ -53,7 +63,7 @@ fn protect_line(line: &str, is_list: bool) -> String {
 
     if let Some(digits) = item_number(line).filter(|_| !is_list) {
         protected.insert(digits.len(), '\\');
-    } else if line.strip_prefix("+ ").or(line.strip_prefix('>')).is_some_and(starts_with_digit) {
+    } else if starts_with_sign(line) {
         protected.insert(0, '\\');
     }
     protected
@@ -70,6 +80,11 @@ fn protect_word(word: &str) -> String {
         && ["*", "/_", "__"].into_iter().any(|sign| address.contains(sign))
     {
         return format!("<{address}>{}", &word[address.len()..]);
+    }
+
+    let is_in_name = |bytes: &[u8]| matches!(bytes, [b'_', b'@' | b'.', b'a'..=b'z']);
+    if !word.contains(['\\', '/']) && word.as_bytes().windows(3).any(is_in_name) {
+        return word.replace('_', r"\_");
     }
 
     // No escape has a letter after its backslash, so the author of such a word has escaped nothing.
