@@ -57,6 +57,8 @@ fn searches_find_other_spellings_and_parts() {
         ("Rückerstattung", "Ihre Rückerstattungsbestätigung"),
         ("Mueller", "Frau Müller"),
         ("rueckerstattung", "Rückerstattungen"),
+        ("Götz", "Herr Goetz"),
+        ("+491715556677", "0171 / 555 66 77"),
         ("4211", "Bestellung 004211"),
         ("01711234567", "Call 0171 123 45 67, please"),
         ("+49301234567", "+49 (0)30 1234 567"),

@@ -13,6 +13,10 @@ const MAX_PREFIX_CHARS: usize = 24;
 /// A shorter run of letters or digits inside `ord12345` is not found by itself.
 const MIN_CODE_PART_CHARS: usize = 3;
 const PHONE_DIGITS: RangeInclusive<usize> = 7..=17;
+/// The end of a phone number is the same with and without its country.
+const PHONE_END_DIGITS: usize = 8;
+/// A shorter word would become another one, such as `Poet`.
+const MIN_CONTRACTED_CHARS: usize = 5;
 
 /// A folded character and its bytes in the original text.
 struct FoldedChar {
@@ -61,6 +65,9 @@ pub(super) fn for_each_indexed_word(
 
             emit(&mut values(run).take(MAX_WORD_CHARS), run);
             if run.iter().any(|c| c.value.is_numeric()) {
+                if let Some(end) = phone_end_word(values(run)) {
+                    emit(&mut end.chars(), run);
+                }
                 let parts = run.chunk_by(|a, b| a.value.is_numeric() == b.value.is_numeric());
                 for part in parts.filter(|part| part.len() >= MIN_CODE_PART_CHARS) {
                     emit(&mut values(part).take(MAX_WORD_CHARS), part);
@@ -74,6 +81,9 @@ pub(super) fn for_each_indexed_word(
             } else {
                 for length in min_prefix.0..run.len().min(MAX_PREFIX_CHARS + 1) {
                     emit(&mut values(run).take(length), run);
+                }
+                if let Some(contracted) = contract_umlauts(text, run) {
+                    emit(&mut contracted.chars(), run);
                 }
                 if let Some(spelled) = spell_out_umlauts(text, run) {
                     let prefixes = min_prefix.0..spelled.len().min(MAX_PREFIX_CHARS + 1);
@@ -96,6 +106,23 @@ fn spell_out_umlauts(text: &str, run: &[FoldedChar]) -> Option<Vec<char>> {
     run.iter().any(is_umlaut).then(|| run.iter().flat_map(spell).collect())
 }
 
+/// `Goetz` is also written `Götz`. Only for capitalised words, because English has many such pairs.
+fn contract_umlauts(text: &str, run: &[FoldedChar]) -> Option<String> {
+    let is_umlaut =
+        |pair: &[FoldedChar]| matches!((pair[0].value, pair[1].value), ('a' | 'o' | 'u', 'e'));
+    let applies = (MIN_CONTRACTED_CHARS..=MAX_WORD_CHARS).contains(&run.len())
+        && text[run[0].bytes.start..].starts_with(char::is_uppercase)
+        && run.windows(2).any(is_umlaut);
+    let rest = run.windows(2).filter(|pair| !is_umlaut(pair)).map(|pair| pair[1].value);
+    applies.then(|| values(run).take(1).chain(rest).collect())
+}
+
+/// The word by which a search with a country finds the number. `None` for other texts.
+fn phone_end_word(number: impl Iterator<Item = char>) -> Option<String> {
+    let digits: String = number.map(|c| c.is_ascii_digit().then_some(c)).collect::<Option<_>>()?;
+    Some(format!("+{}", &digits[digits.len().checked_sub(PHONE_END_DIGITS)?..]))
+}
+
 /// `+49 (0)30 1234 567` is found as `49301234567` and as `0301234567`.
 fn for_each_phone_number(text: &str, mut found: impl FnMut(&str, Range<usize>)) {
     let is_digit = |c: char| c.is_ascii_digit();
@@ -113,6 +140,9 @@ fn for_each_phone_number(text: &str, mut found: impl FnMut(&str, Range<usize>)) 
 
         let digits: String = written.replace("(0)", "").matches(is_digit).collect();
         found(&digits, start..end);
+        if let Some(word) = phone_end_word(digits.chars()) {
+            found(&word, start..end);
+        }
         if text[..start].ends_with('+')
             && let Some(country_digits @ 1..=3) = written.find(|c: char| !is_digit(c))
         {
@@ -135,6 +165,10 @@ pub(crate) fn searched_words(text: &str) -> Vec<String> {
         for run in split_runs(chunk) {
             if is_unspaced(run[0].value) && run.len() > 1 {
                 words.extend(run.windows(2).map(|pair| values(pair).collect::<String>()));
+            } else if text[..run[0].bytes.start].ends_with('+')
+                && let Some(end) = phone_end_word(values(run))
+            {
+                words.push(end);
             } else {
                 words.push(values(run).take(MAX_WORD_CHARS).collect());
             }
