@@ -11,12 +11,13 @@ const fixture = setUpWorkspaceFixture("queues: [{ name: general }]\nemail: { sen
 const findInThread = (text) => fixture.agent.page.getByRole("log").getByText(text).first();
 
 async function openQuestion(name, text) {
+  const [firstLine] = text.split("\n");
   const customer = { name, externalId: name, email: `${name}@customer.example` };
   const form = { kind: "FIRST_MESSAGE_KIND_FORM", customer, text };
   const { conversationId } = await fixture.frontdesk.callAs("supervisor", "CreateConversation", form);
   await fixture.agent.page.goto(`${fixture.frontdesk.workspace}#/inbox/all/${conversationId}`);
-  await fixture.agent.page.locator(".conversation-row", { hasText: text }).waitFor();
-  await findInThread(text).waitFor();
+  await fixture.agent.page.locator(".conversation-row", { hasText: firstLine }).waitFor();
+  await findInThread(firstLine).waitFor();
   return conversationId;
 }
 
@@ -62,4 +63,14 @@ test("a forward, a split and a new customer get copies, which an erasure reaches
   const { conversation } = await fixture.frontdesk.callAs("supervisor", "GetConversation", { conversationId });
   const side = { conversationId: conversation.links[0].conversationId };
   assert.ok((await fixture.frontdesk.callAs("supervisor", "GetConversation", side)).conversation.erased);
+});
+
+test("a new customer gets a forwarded email without the colleague's remark", async () => {
+  await openQuestion("Di", "She is a pain\n\nFrom: Eve <eve@home.example>\nSubject: Refund\n\nI want a refund");
+
+  await submitDialog("Change the customer", { "Email address": "eve@home.example" });
+
+  await findInThread("Copied from another customer").waitFor();
+  await findInThread("I want a refund").waitFor();
+  assert.equal(await findInThread("She is a pain").count(), 0);
 });

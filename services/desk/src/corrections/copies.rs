@@ -4,8 +4,10 @@
 use crate::api::Call;
 use crate::conversations::derive_id;
 use crate::error::DeskError;
+use bytes::Bytes;
+use frontdesk_core::conversation::email_facts::{FILE_FACTS, HTML, INLINE_PICTURES};
 use frontdesk_core::conversation::{
-    Attachment, Command, ConversationSummary, Event, LinkKind, LinkedOpening,
+    Attachment, Command, ConversationSummary, CopiedMessage, Event, LinkKind, LinkedOpening,
 };
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Origin, Participant, Principal, UserRole};
@@ -13,11 +15,15 @@ use frontdesk_core::site::AttachmentState::{Pending, Sending, Sent, Uploaded};
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::{ApiError, AttachmentRecord, AttachmentState, CommandEnvelope};
 use frontdesk_store::attachments::{IncomingFile, measure_file_operation};
+use futures::TryStreamExt as _;
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
 const MAX_COPIED_MESSAGES: usize = 20;
 const MAX_COPIED_FILES: usize = 20;
+
+/// Each original with its copy.
+type NewFileIds = [(AttachmentId, AttachmentId)];
 
 /// The chosen events, the oldest first.
 pub(super) async fn read_originals(
@@ -91,41 +97,73 @@ async fn copy_files(
 
     let mut records = Vec::new();
     for message in &mut opening.messages {
-        for file in std::mem::take(&mut message.attachments) {
-            let Some(record) = copy_file(call, conversation, &file).await? else { continue };
-            message.attachments.push(Attachment { id: record.id, ..file });
+        records.extend(copy_files_of_message(call, conversation, message).await?);
+    }
+    Ok(records)
+}
+
+/// These are its attachments, and an email's source and HTML.
+async fn copy_files_of_message(
+    call: &Call,
+    conversation: ConversationId,
+    message: &mut CopiedMessage,
+) -> Result<Vec<AttachmentRecord>, DeskError> {
+    let mut records = Vec::new();
+    let mut new_ids = Vec::new();
+    for file in std::mem::take(&mut message.attachments) {
+        let Some(record) = copy_file(call, conversation, file.id, &[]).await? else { continue };
+        new_ids.push((file.id, record.id));
+        message.attachments.push(Attachment { id: record.id, ..file });
+        records.push(record);
+    }
+
+    let Some(origin) = &mut message.origin else { return Ok(records) };
+    if let Some(pictures) = origin.data.get_mut(INLINE_PICTURES) {
+        *pictures = replace_file_ids(pictures, &new_ids).into();
+    }
+    for key in FILE_FACTS {
+        let Some(original) = origin.data.remove(key) else { continue };
+        let renamed: &NewFileIds = if key == HTML { &new_ids } else { &[] };
+        if let Some(record) = copy_file(call, conversation, original.parse()?, renamed).await? {
+            origin.data.insert(key.into(), record.id.to_string().into());
             records.push(record);
         }
     }
     Ok(records)
 }
 
+/// An email's HTML names its pictures by their ids. The length stays the same.
+fn replace_file_ids(text: &str, new_ids: &NewFileIds) -> String {
+    new_ids
+        .iter()
+        .fold(text.to_owned(), |text, (old, new)| text.replace(&old.to_string(), &new.to_string()))
+}
+
 /// `None` if the retention of the original has ended.
 async fn copy_file(
     call: &Call,
     conversation: ConversationId,
-    file: &Attachment,
+    original: AttachmentId,
+    new_ids: &NewFileIds,
 ) -> Result<Option<AttachmentRecord>, DeskError> {
     let site = call.site();
     let store = &call.desk.store;
     let away = || ApiError::unavailable("the attachment store is unavailable");
-    let Some(body) = call.files.open_file(site, file.id).await.map_err(|_| away())? else {
-        return Ok(None);
+    let record = store.find_attachment_record(site, original).await?;
+    let body = call.files.open_file(site, original).await.map_err(|_| away())?;
+    let Some((record, body)) = record.zip(body) else { return Ok(None) };
+    let content = if new_ids.is_empty() {
+        IncomingFile::from_chunks(body.chunks)
+    } else {
+        let html: Vec<u8> = body.chunks.try_collect::<Vec<_>>().await.map_err(|_| away())?.concat();
+        IncomingFile::from(Bytes::from(replace_file_ids(&String::from_utf8_lossy(&html), new_ids)))
     };
 
     let id = AttachmentId::from_uuid(Uuid::now_v7());
-    let pending = AttachmentRecord {
-        id,
-        site: site.clone(),
-        conversation,
-        file_name: file.name.to_string(),
-        media_type: file.media_type.to_string(),
-        size_bytes: file.size,
-        created_at: call.clock.now(),
-        state: Pending,
-    };
+    let created_at = call.clock.now();
+    let pending = AttachmentRecord { id, conversation, created_at, state: Pending, ..record };
     store.add_attachment_record(pending.clone()).await?;
-    let storing = call.files.store_file(site, id, IncomingFile::from_chunks(body.chunks));
+    let storing = call.files.store_file(site, id, content);
     measure_file_operation("put", id, storing).await.map_err(|_| away())?;
 
     let uploaded = AttachmentRecord { state: Uploaded, ..pending };

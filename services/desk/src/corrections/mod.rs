@@ -81,7 +81,8 @@ async fn split_conversation(call: Call, request: v1::SplitConversationRequest) -
     let source = load_and_audit(&call, &request.conversation_id).await?;
     let originals = read_originals(&call, &source, &request.seqs).await?;
     let opening = LinkedOpening::for_split(&source, &originals, call.caller.to_participant());
-    let opening = opening.map_err(ApiError::from)?;
+    check_subject_field(&request.subject)?;
+    let opening = opening.map_err(ApiError::from)?.with_subject(request.subject.trim());
 
     let new = start_linked_conversation(&call, &source, source.visitor.clone(), opening).await?;
     record_link(&call, source.id, Activity::for_link(LinkKind::SplitInto, &new, 1)).await?;
@@ -118,7 +119,11 @@ async fn change_customer(call: Call, request: v1::ChangeCustomerRequest) -> Stat
     let originals = read_originals(&call, &source, &request.seqs).await?;
     let author = call.caller.to_participant();
     let opening = LinkedOpening::for_other_customer(&source, &originals, author, &address);
-    let opening = opening.map_err(ApiError::from)?;
+    check_subject_field(&request.subject)?;
+    let mut opening = opening.map_err(ApiError::from)?.with_subject(request.subject.trim());
+    if let Some(first) = opening.messages.first_mut().filter(|_| !request.text.is_empty()) {
+        first.text = request.text.as_str().into();
+    }
 
     let claimant = VisitorId::from_uuid(derive_id(&call, "visitor"));
     let reader = Participant::visitor_participant(claimant, request.name.trim());

@@ -4,7 +4,7 @@ use super::*;
 use crate::conversations::tests::limit_agent_to_sales;
 use crate::test_api::TestApi;
 use frontdesk_core::conversation::{
-    LinkedSummaries, OPENING_MESSAGE_SEQ, RESEND_MARK, SenderCheck,
+    EventBody, LinkedSummaries, OPENING_MESSAGE_SEQ, RESEND_MARK, SenderCheck,
 };
 use frontdesk_core::principal::UserRole;
 use frontdesk_fakes::{new_message, test_principal};
@@ -173,4 +173,17 @@ async fn side_conversation_follows_its_parent_to_another_queue() {
     bring_in_step(&api);
 
     assert_eq!(api.chats.role.summary(side).queue.as_str(), "sales");
+}
+
+#[tokio::test]
+async fn forward_keeps_the_lines_of_its_quotation() {
+    let api = TestApi::start().await;
+    let id = api.chats.start_conversation_with(VisitorId::from_uuid(Uuid::now_v7()), |start| {
+        start.first_message = Some(("first".parse().unwrap(), "Lid\nHandle".into()));
+    });
+
+    let events = api.chats.role.events(forward_first_message(&api, id));
+
+    let EventBody::Message { text, .. } = &events[1].body else { panic!("no message") };
+    assert!(text.ends_with(" UTC):\n> Lid\n> Handle"), "{text}");
 }

@@ -4,13 +4,13 @@ import { ForwardIcon, PencilIcon, PlusIcon, ReplyAllIcon, XIcon } from "lucide-p
 import { useRef, useState } from "preact/hooks";
 import type { ReadersProps } from "../addresses/reply-readers";
 import { Button, Picker } from "../kit";
+import { type ForwardedSender, findForwardedSender } from "../links/forwarded-sender";
 import { useCommands } from "../navigation/commands";
 import { lazyComponent } from "../navigation/lazy";
 import type { ChatProps } from "../store/chat-props";
 import { chooseBlindCopies, chooseCopies } from "../store/drafting";
 import type { StaffChat } from "../store/staff-chat";
 import { MAILABLE_ADDRESS } from "../store/ticket-state";
-import { type ForwardedSender, findForwardedSender } from "./forwarded-sender";
 import { t } from "./texts";
 import "./email.css";
 

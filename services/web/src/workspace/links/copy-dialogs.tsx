@@ -10,6 +10,7 @@ import { bindText, FormDialog, Labeled, renderOptions } from "../kit";
 import { describeFailure } from "../problems/problem-texts";
 import type { ChatDialogProps } from "../store/chat-props";
 import { isStaffMember, isVisitorMessage, type StaffChat } from "../store/staff-chat";
+import { findForwardedText, removeForwardPrefix } from "./forwarded-sender";
 import { t } from "./texts";
 
 const listFiles = ({ message }: ConversationEvent) => message?.attachments ?? [];
@@ -71,10 +72,19 @@ function useMessageChoice(chat: StaffChat, isForward = false) {
   return { field, attachmentIds, request: { conversationId: chat.id, seqs, requestId } };
 }
 
+function SubjectField(props: { subject: string; setSubject(subject: string): void }) {
+  return (
+    <Labeled label={t("subject")}>
+      <input type="text" maxLength={200} {...bindText(props.subject, props.setSubject)} />
+    </Labeled>
+  );
+}
+
 export function SplitDialog({ store, chat, close }: ChatDialogProps) {
   const { field, request } = useMessageChoice(chat);
+  const [subject, setSubject] = useState(chat.ticket.subject);
   const split = async () => {
-    const created = await store.call("SplitConversation", request);
+    const created = await store.call("SplitConversation", { ...request, subject });
     store.openConversation(created.conversationId);
   };
   return (
@@ -86,6 +96,7 @@ export function SplitDialog({ store, chat, close }: ChatDialogProps) {
       close={close}
     >
       <p class="muted">{t("splitHint")}</p>
+      <SubjectField {...{ subject, setSubject }} />
       {field}
     </FormDialog>
   );
@@ -96,10 +107,22 @@ export function ChangeCustomerDialog(props: ChatDialogProps & { email?: string; 
   const { field, request } = useMessageChoice(chat);
   const [email, setEmail] = useState(props.email ?? "");
   const [name, setName] = useState(props.name ?? "");
+  const [subject, setSubject] = useState(removeForwardPrefix(chat.ticket.subject));
+  const [edits, setEdits] = useState<Record<number, string>>({});
+  const firstSeq = Math.min(...request.seqs);
+  const original = chat.findEvent(firstSeq)?.message?.text ?? "";
+  const text = edits[firstSeq] ?? findForwardedText(original);
   // The dialog covers the messages that arrive while it is open.
   const [seenSeq] = useState(chat.seenSeq);
   const change = async () => {
-    const created = await store.call("ChangeCustomer", { ...request, email, name, seenSeq });
+    const created = await store.call("ChangeCustomer", {
+      ...request,
+      email,
+      name,
+      subject,
+      text,
+      seenSeq,
+    });
     store.openConversation(created.conversationId);
   };
   return (
@@ -117,7 +140,17 @@ export function ChangeCustomerDialog(props: ChatDialogProps & { email?: string; 
       <Labeled label={t("name")}>
         <input type="text" maxLength={80} {...bindText(name, setName)} />
       </Labeled>
+      <SubjectField {...{ subject, setSubject }} />
       {field}
+      {original && (
+        <Labeled label={t("firstText")}>
+          <textarea
+            required
+            rows={5}
+            {...bindText(text, (edit) => setEdits({ ...edits, [firstSeq]: edit }))}
+          />
+        </Labeled>
+      )}
     </FormDialog>
   );
 }

@@ -9,6 +9,8 @@ import { useQuery } from "../store/use-workspace";
 import { mergeConversation } from "./merge-dialogs";
 import { t } from "./texts";
 
+const MAX_TITLE_LENGTH = 40;
+
 type LinkStatusProps = ChatProps & { linkedChats: readonly StaffChat[] };
 
 export default function LinkStatus(props: LinkStatusProps) {
@@ -45,17 +47,15 @@ function MergeOffer(props: LinkStatusProps) {
         (link) => link.conversationId === chat.id || link.kind === "LINK_KIND_FORWARDED_FROM",
       ),
   );
-  if (!other || !chat.canManage) return null;
+  const isSplitOff = chat.events.some(({ activity }) => activity?.kind === "split_from");
+  if (!other || isSplitOff || !chat.canManage) return null;
   return (
     <p>
       <MergeIcon />
       <span class="grow">
         {t("hasAnother")}{" "}
-        <a
-          href={conversationHref(other.conversationId)}
-          data-tooltip={other.subject || other.preview}
-        >
-          {other.reference}
+        <a href={conversationHref(other.conversationId)} data-tooltip={other.reference}>
+          {(other.subject || other.preview || other.reference)?.slice(0, MAX_TITLE_LENGTH)}
         </a>
       </span>
       <Button class="ghost small" onClick={() => mergeConversation(props, other.conversationId)}>

@@ -42,6 +42,8 @@ export function ConversationStatus({ actions, ...props }: ThreadProps & ActionPr
   const [Icon, text, ...actionNames] = describeState(props) ?? [];
   const chatOfOwner = findChatOfOwner(props);
   const chatToAnswer = chatOfOwner ?? findChatToAnswer(props);
+  const latestKey =
+    chatToAnswer?.visitor.id === props.chat.visitor.id ? "latestIsMerged" : "latestIsLinked";
   const call = !props.chat.isReadOnly && findOpenCall(props.chat.events);
   return (
     <div class="conversation-status" role="status">
@@ -61,7 +63,7 @@ export function ConversationStatus({ actions, ...props }: ThreadProps & ActionPr
         <p data-warns>
           <MailIcon />
           <span class="grow">
-            {t(chatOfOwner ? "ownerIsLinked" : "latestIsLinked", {
+            {t(chatOfOwner ? "ownerIsLinked" : latestKey, {
               reference: chatToAnswer.ticket.reference,
             })}
           </span>

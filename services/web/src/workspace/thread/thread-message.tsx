@@ -168,7 +168,9 @@ function MessageMeta({ store, chat, line, isLinked, answerEmails }: ThreadMessag
       </time>
       {isLinked && (
         <a href={conversationHref(chat.id)}>
-          {t("inLinked", { reference: chat.ticket.reference })}
+          {chat.ticket.forwardedFromId && !line.ours
+            ? t("replyToSide", { address: chat.ticket.emailAddress })
+            : t("inLinked", { reference: chat.ticket.subject || chat.ticket.reference })}
         </a>
       )}
       {isMessenger(source) && <span>{channelTitle(source)}</span>}

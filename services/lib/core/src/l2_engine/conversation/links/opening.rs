@@ -5,7 +5,9 @@
 use super::{COPIED_SEQS, LinkKind, WAITS_SINCE};
 use crate::addresses::EMAIL_CHANNEL;
 use crate::conversation::command_rules::events_for_start;
-use crate::conversation::email_facts::{CC, COLLEAGUE, FOLDED, SENT_BY, SUBJECT, TO};
+use crate::conversation::email_facts::{
+    CC, COLLEAGUE, FOLDED, HTML, INLINE_PICTURES, ORIGINAL, SENT_BY, SUBJECT, TO,
+};
 use crate::conversation::input_checks::check_message_content;
 use crate::conversation::{
     Activity, AppliedCommand, Attachment, CommandError, CommandOutcome, ContactDetails,
@@ -15,12 +17,16 @@ use crate::conversation::{
 use crate::email_address::EmailAddress;
 use crate::ids::{AttachmentId, ClientMsgId, ConversationId, Seq};
 use crate::messages::escape_markdown;
+use crate::opening_hours::NamedTimeZone;
 use crate::principal::{Origin, Participant, ParticipantKind};
 use crate::rules::RuleEngine;
 use crate::tickets::ConversationReference;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
+
+const FACTS_OF_SPLIT: [&str; 9] =
+    [SUBJECT, TO, CC, COLLEAGUE, FOLDED, SENT_BY, ORIGINAL, HTML, INLINE_PICTURES];
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CopiedMessage {
@@ -49,7 +55,7 @@ pub fn copy_message_id(original: Seq) -> ClientMsgId {
     format!("copy:{}", original.get()).parse().expect("a word and a number are a valid id")
 }
 
-/// Keeps only the named facts. Others may name files of the original.
+/// Keeps only the named facts.
 fn copy_customer_messages(
     originals: &[Event],
     facts: &[&str],
@@ -70,6 +76,22 @@ fn copy_customer_messages(
         _ => Err(CommandError::Invalid("only the customer's messages can be copied")),
     });
     copies.collect()
+}
+
+/// Lines of Markdown, below the author and the time.
+fn quote_message(event: &Event, text: &str) -> Vec<String> {
+    let author = match event.body.origin_fact(COLLEAGUE) {
+        "" => &*event.by.name,
+        colleague => colleague,
+    };
+    let time = NamedTimeZone::from_name("UTC").and_then(|utc| utc.format_local_time(event.at));
+    let heading = format!("{} ({} UTC):", escape_markdown(author), time.unwrap_or_default());
+
+    let quoted = text.lines().map(|line| match event.by.kind {
+        ParticipantKind::Visitor => format!("> {}", escape_markdown(line.trim_start())),
+        _ => format!("> {line}"),
+    });
+    [String::new(), heading].into_iter().chain(quoted).collect()
 }
 
 impl LinkedOpening {
@@ -102,8 +124,7 @@ impl LinkedOpening {
         originals: &[Event],
         author: Participant,
     ) -> Result<Self, CommandError> {
-        let messages =
-            copy_customer_messages(originals, &[SUBJECT, TO, CC, COLLEAGUE, FOLDED, SENT_BY])?;
+        let messages = copy_customer_messages(originals, &FACTS_OF_SPLIT)?;
         let email = source.email_address.clone();
         // The first message decides who the reader is.
         let is_from_reader = match messages.first().and_then(|first| first.origin.as_ref()) {
@@ -173,10 +194,7 @@ impl LinkedOpening {
             let EventBody::Message { text, attachments, .. } = &event.body else {
                 return Err(CommandError::Invalid("only messages can be forwarded"));
             };
-            let is_plain = event.by.kind == ParticipantKind::Visitor;
-            let quoted = if is_plain { escape_markdown(text) } else { text.to_string() };
-            lines.push(String::new());
-            lines.extend(quoted.lines().map(|line| format!("> {line}")));
+            lines.extend(quote_message(event, text));
             chosen.extend(attachments.iter().filter(|file| files.contains(&file.id)).cloned());
         }
         if !files.iter().all(|id| chosen.iter().any(|file| file.id == *id)) {
@@ -195,7 +213,18 @@ impl LinkedOpening {
     #[must_use]
     pub fn addressed_to(mut self, address: &EmailAddress, subject: &str) -> Self {
         self.start.attributes.insert(EMAIL_ATTRIBUTE.into(), address.as_str().into());
-        self.start.attributes.insert(SUBJECT_ATTRIBUTE.into(), subject.into());
+        self.with_subject(subject)
+    }
+
+    /// An empty one changes nothing.
+    #[must_use]
+    pub fn with_subject(mut self, subject: &str) -> Self {
+        if !subject.is_empty() {
+            self.start.attributes.insert(SUBJECT_ATTRIBUTE.into(), subject.into());
+            for origin in self.messages.iter_mut().filter_map(|copy| copy.origin.as_mut()) {
+                origin.data.insert(SUBJECT.into(), subject.into());
+            }
+        }
         self
     }
 

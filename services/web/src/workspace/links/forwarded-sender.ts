@@ -17,3 +17,13 @@ export function findForwardedSender(subject: string, text: string): ForwardedSen
   const name = line.replace(/[<[(].*|["*]/g, "").trim();
   return email ? { email, name: name.includes("@") ? "" : name } : undefined;
 }
+
+export const removeForwardPrefix = (subject: string) => subject.replace(FORWARD_SUBJECT, "").trim();
+
+/** Leaves out the colleague's own words and the lines of headers, if the text has a From line. */
+export function findForwardedText(text: string): string {
+  const start = text.search(FROM_LINE);
+  if (start < 0) return text;
+  const forwarded = text.slice(start).replace(/^> ?/gm, "");
+  return forwarded.slice(Math.max(0, forwarded.search(/\n[ \t\r]*\n/))).trim() || forwarded;
+}
