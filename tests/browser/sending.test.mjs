@@ -36,8 +36,8 @@ test("Undo returns text, file and Bcc, and the corrected reply resolves", async 
   await postEmail("Mara <mara@home.example>", ["Cc: ivo@home.example"], "When does it ship?");
   await pickConversation(agent, "When does it ship?");
   await click(agent, "Bcc");
-  await page.getByRole("combobox", { name: "Add to Bcc" }).fill("boss@shop.example");
-  await page.getByRole("option", { name: "boss@shop.example" }).click();
+  await page.getByRole("combobox", { name: "Add to Bcc" }).fill("The Boss <boss@shop.example>");
+  await findComposer(page).click();
   await chooseDelivery(page, "30 seconds to undo");
   const file = { name: "label.txt", mimeType: "text/plain", buffer: Buffer.from("A label") };
   await page.locator(".composer input[type=file]").setInputFiles(file);
@@ -70,6 +70,10 @@ test("the customer's next email holds a reply that was scheduled for tomorrow", 
   await chooseDelivery(page, "Send later");
   await click(agent, "Schedule");
   await findCard(page).getByText("Scheduled for").waitFor();
+  await click(agent, "Resolve");
+  await click(agent, "Snooze until then");
+  await page.getByRole("link", { name: /^Snoozed/ }).click();
+  await findChatRow(page, "Sends").click();
 
   await postEmail("nils@home.example", ["In-Reply-To: <1@home.example>"], "I need it in red.");
 

@@ -88,6 +88,8 @@ pub fn summary_to_conversation_state(
         rating: summary.rating.filter(|_| is_staff).map_or(0, u32::from),
         last_customer_message: last_message.map(|last| last.text.to_string()).unwrap_or_default(),
         last_customer_message_at: last_message.map(|last| timestamp_to_proto(last.at)),
+        next_reply_at: summary.ticket.next_reply_at.filter(|_| is_staff).map(timestamp_to_proto),
+        has_held_reply: is_staff && summary.ticket.has_held_reply,
         last_reply: summary
             .newest_reply()
             .filter(|_| is_staff)

@@ -58,7 +58,7 @@ async fn reply_to_all_has_signature_and_file_and_gives_the_colleague_no_secret()
     poster.post_sample("continued", "reply-from-cc").await;
     caller.call_json("SetEmailCopies", json!({ "conversationId": id })).await;
     caller.call_json("CreateMessage", json!({ "conversationId": id, "text": "Private" })).await;
-    assert!(!email.wait_for_emails("mara.quill", 3).await[2].contains(ivo));
+    assert!(!email.wait_for_emails("mara.quill", 3).await[2].contains("\nCc:"));
 
     // Ivo may have learnt this id from a reply to all.
     let ours = email.read_mailbox("mara.quill").remove(0);

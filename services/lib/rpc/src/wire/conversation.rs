@@ -130,6 +130,8 @@ wire_struct!(TicketState {
     followers,
     last_reply,
     next_reply_at,
+    reply_written_at,
+    has_held_reply,
     fields,
     removals,
     page_activities

@@ -1,24 +1,24 @@
 // Shows and changes To, Cc and Bcc of the next reply. An incoming email only suggests recipients.
 
 import { ForwardIcon, PencilIcon, PlusIcon, ReplyAllIcon, XIcon } from "lucide-preact";
-import { useRef, useState } from "preact/hooks";
+import { useEffect, useId, useRef, useState } from "preact/hooks";
 import type { ReadersProps } from "../addresses/reply-readers";
-import { Button, Picker } from "../kit";
+import { Button, bindText } from "../kit";
 import { type ForwardedSender, findForwardedSender } from "../links/forwarded-sender";
 import { useCommands } from "../navigation/commands";
 import { lazyComponent } from "../navigation/lazy";
 import type { ChatProps } from "../store/chat-props";
 import { chooseBlindCopies, chooseCopies } from "../store/drafting";
 import type { StaffChat } from "../store/staff-chat";
-import { MAILABLE_ADDRESS } from "../store/ticket-state";
 import { t } from "./texts";
+import { parseTypedAddresses } from "./typed-addresses";
 import "./email.css";
 
 const ChangeCustomerDialog = lazyComponent(async () => ({
   default: (await import("../links/copy-dialogs")).ChangeCustomerDialog,
 }));
 
-const splitAddresses = (list = "") => list.split(/[\s,;]/).filter(Boolean);
+const splitAddresses = (list = "") => list.split(" ").filter(Boolean);
 /** For a button that disappears when it is pressed. */
 const focusComposer = () => document.querySelector<HTMLElement>(".composer-field")?.focus();
 
@@ -50,13 +50,11 @@ export default function EmailRecipients(props: ChatProps & ReadersProps) {
   // An imported conversation has no email to reply to.
   if (!chat.events.some(({ message }) => message?.origin ?? message?.delivery)) return null;
 
-  const chooseOpen = (addresses: string[]) => {
+  const chooseOpen = (addresses: string[]) => chooseCopies(props, addresses);
+  const chooseBlind = (addresses: string[]) => chooseBlindCopies(props, addresses);
+  const replyToAll = () => {
     focusComposer();
-    return chooseCopies(props, addresses);
-  };
-  const chooseBlind = (addresses: string[]) => {
-    focusComposer();
-    chooseBlindCopies(props, addresses);
+    return chooseOpen([...copies, ...missing]);
   };
   const line = { store, missing };
   return (
@@ -66,9 +64,7 @@ export default function EmailRecipients(props: ChatProps & ReadersProps) {
       </Button>
       <AddressLine {...line} field={t("cc")} chosen={copies} choose={chooseOpen} />
       <AddressLine {...line} field={t("bcc")} chosen={chat.blindCopies} choose={chooseBlind} />
-      {missing.length > 0 && (
-        <ReplyToAll missing={missing} add={() => chooseOpen([...copies, ...missing])} />
-      )}
+      {missing.length > 0 && <ReplyToAll missing={missing} add={replyToAll} />}
       {originalSender && (
         <p class="recipient-suggestion">
           {t("wasForwarded")}
@@ -110,42 +106,76 @@ interface AddressLineProps extends Pick<ChatProps, "store"> {
   choose(addresses: string[]): unknown;
 }
 
-function AddressLine({ store, field, chosen, missing, choose }: AddressLineProps) {
-  const button = useRef<HTMLButtonElement>(null);
-  const title = t("addCopy", { field });
+function AddressLine(props: AddressLineProps) {
+  const { field, chosen, choose } = props;
+  const [isTyping, setTyping] = useState(false);
+  const run = () => setTyping(true);
   useCommands(t("recipients"), [
-    { id: field, title, Icon: PlusIcon, run: () => button.current?.click() },
+    { id: field, title: t("addCopy", { field }), Icon: PlusIcon, run },
   ]);
 
-  const add = (text: string) => {
-    const added = splitAddresses(text.toLowerCase());
-    const address = added.find((one) => !MAILABLE_ADDRESS.test(one));
-    if (address) store.showToast(t("invalidAddress", { address }));
-    else choose([...new Set([...chosen, ...added])]);
+  const remove = (address: string) => {
+    focusComposer();
+    choose(chosen.filter((other) => other !== address));
   };
   return (
     <span class="address-line">
-      <Picker
-        class="ghost small"
-        buttonRef={button}
-        label={title}
-        placeholder={t("address")}
-        options={missing.map((value) => ({ value, label: value }))}
-        onPick={add}
-        create={add}
-      >
+      <Button class="ghost small" onClick={run}>
         <PlusIcon /> {field}
-      </Picker>
+      </Button>
       {chosen.map((address) => (
         <Button
           key={address}
           class="secondary small"
           aria-label={t("removeCopy", { address, field })}
-          onClick={() => choose(chosen.filter((other) => other !== address))}
+          onClick={() => remove(address)}
         >
           <span class="truncated">{address}</span> <XIcon />
         </Button>
       ))}
+      {isTyping && <AddressField {...props} close={() => setTyping(false)} />}
     </span>
+  );
+}
+
+/** Adds its addresses when it loses the focus. A mistyped one stays in the field. */
+function AddressField(props: AddressLineProps & { close(): void }) {
+  const { store, field, chosen, missing, choose, close } = props;
+  const [text, setText] = useState("");
+  const input = useRef<HTMLInputElement>(null);
+  const listId = useId();
+  useEffect(() => input.current?.focus(), []);
+
+  const addTyped = () => {
+    const { addresses, rest } = parseTypedAddresses(text);
+    if (addresses.length > 0) choose([...new Set([...chosen, ...addresses])]);
+    setText(rest);
+    if (rest) store.showToast(t("invalidAddress", { address: rest }));
+    else close();
+  };
+  const onKeyDown = (event: KeyboardEvent) => {
+    if (event.key !== "Enter") return;
+    event.preventDefault();
+    focusComposer();
+  };
+  return (
+    <>
+      <input
+        ref={input}
+        type="text"
+        inputMode="email"
+        list={listId}
+        aria-label={t("addCopy", { field })}
+        placeholder={t("address")}
+        onBlur={addTyped}
+        onKeyDown={onKeyDown}
+        {...bindText(text, setText)}
+      />
+      <datalist id={listId}>
+        {missing.map((address) => (
+          <option key={address} value={address} />
+        ))}
+      </datalist>
+    </>
   );
 }

@@ -16,7 +16,7 @@ import { useCustomerName } from "../store/customer-name";
 import { ALERT_TITLES } from "../store/incoming/alert-list";
 import { useStaffStore } from "../store/use-workspace";
 import { outcomeName } from "../tickets/outcomes";
-import { priorityText } from "../tickets/ticket-texts";
+import { formatMoment, priorityText } from "../tickets/ticket-texts";
 import { getListedState } from "./current-rows";
 import type { ListQuery } from "./list-query";
 import { chooseRowClock } from "./row-clock";
@@ -139,6 +139,14 @@ function RowBadges({ conversation: row, isCurrent, query }: ConversationRowProps
       )}
       {store.alerts.isUndelivered(row.conversationId) && (
         <Badge tone="bad">{ALERT_TITLES.undelivered}</Badge>
+      )}
+      {row.hasHeldReply && <Badge tone="warning">{t("replyHeld")}</Badge>}
+      {row.nextReplyAt && !isResolved && (
+        <Badge tone="info">
+          {t("replyScheduled", {
+            time: formatMoment(Date.parse(row.nextReplyAt), store.serverTimeMs()),
+          })}
+        </Badge>
       )}
       {!!alarm && <Badge tone="bad">{alarm}</Badge>}
       {isResolved && !query?.state && !query?.outcome && (

@@ -19,6 +19,7 @@ export function isShownAsNotice(event: ConversationEvent, previous?: Conversatio
     // The composer and the reply show these.
     event.recipientsChanged ||
     event.replyScheduled ||
+    event.activity?.kind === "blind_copies" ||
     event.deliveryReported ||
     (event.activity?.data?.content === "copy" && event.activity.data.state === "sent") ||
     ((rated || contactProvided) && previous?.message?.answer && previous.at === event.at) ||

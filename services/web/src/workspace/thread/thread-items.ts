@@ -61,7 +61,6 @@ export function standsOut(event: ConversationEvent): boolean {
     findCopyPartner(event) !== undefined ||
     event.activity?.kind === "channel_flood" ||
     event.activity?.kind === "call_ended" ||
-    event.activity?.kind === "blind_copies" ||
     getEmailOutcome(event) === "failed"
   );
 }

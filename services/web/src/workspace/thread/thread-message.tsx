@@ -21,7 +21,12 @@ import { PAGE_LANGUAGE } from "../page-language";
 import type { ChatProps } from "../store/chat-props";
 import { editAgain, sendAgain } from "../store/drafting";
 import { IncomingEmailHeading, OriginWarnings, OutgoingEmailLabel } from "../tickets/email-labels";
-import { type AnswerEmail, findEmailOfMessage } from "../tickets/email-status";
+import {
+  type AnswerEmail,
+  activityText,
+  findBccEvent,
+  findEmailOfMessage,
+} from "../tickets/email-status";
 import { findEditedText } from "./actions/note-edits";
 import { RemoveMessageButton } from "./remove-message";
 import { StaffAttachment } from "./staff-attachment";
@@ -155,7 +160,8 @@ function MessageMeta({ store, chat, line, isLinked, answerEmails }: ThreadMessag
   const isReply = event?.message && line.ours && !line.erased && !isAutomatic(line);
   const lostSeq = isReply && needsResending(chat.events, event.seq) ? event.seq : undefined;
   const hasProblem = status === "waiting" || delivery?.problem || lostSeq;
-  if (!line.lastInGroup && !isLinked && !hasProblem) return null;
+  const bcc = isReply && findBccEvent(chat.events, event.seq);
+  if (!line.lastInGroup && !isLinked && !bcc && !hasProblem) return null;
   const email = event?.message && line.ours && findEmailOfMessage(answerEmails, event.seq);
   const saysMore =
     status === "waiting" || (line.messageKind === "message" && !(email && status === "sent"));
@@ -176,6 +182,7 @@ function MessageMeta({ store, chat, line, isLinked, answerEmails }: ThreadMessag
       {isMessenger(source) && <span>{channelTitle(source)}</span>}
       {delivery && <DeliveryLabel {...delivery} />}
       {email && <OutgoingEmailLabel {...email} />}
+      {bcc && <span>{activityText(bcc)}</span>}
       {lostSeq && chat.canReply && <ResendButton store={store} chat={chat} seq={lostSeq} />}
       {StatusIcon && (
         <span

@@ -36,9 +36,16 @@ export function getEmailOutcome(event: ConversationEvent): EmailOutcome | undefi
   return isSkipped ? undefined : OUTCOMES.get(status?.state);
 }
 
+/** The event with a reply's addresses in Bcc, which directly follows the reply. */
+export function findBccEvent(events: readonly ConversationEvent[], replySeq: number) {
+  return events.find(
+    ({ seq, activity }) =>
+      seq === replySeq + 1 && activity?.kind === "blind_copies" && activity.text,
+  );
+}
+
 function isInBcc(events: readonly ConversationEvent[], replySeq: number, address: string) {
-  const next = events.find(({ seq }) => seq === replySeq + 1)?.activity;
-  return next?.kind === "blind_copies" && next.data?.addresses?.split(" ").includes(address);
+  return findBccEvent(events, replySeq)?.activity?.data?.addresses?.split(" ").includes(address);
 }
 
 /** Each in its latest state. The newest comes last. */

@@ -47,8 +47,10 @@ export async function resolveConversation(
 ): Promise<boolean> {
   const { store, chat } = props;
   if (!(await waitForOwnMessages(props))) return false;
-  if (listUnsentReplies(props).some(({ state }) => state === "later")) {
-    store.showToast(t("hasUnsentMessage"));
+  const later = listUnsentReplies(props).find(({ state }) => state === "later");
+  if (later) {
+    const run = () => snoozeConversation(props, later.content.sendAt, seenSeq);
+    store.showToast(t("hasScheduledReply"), { label: t("snoozeUntilSent"), run });
     return false;
   }
   void store.client.sendRequest({ resolve: { conversationId: chat.id, seenSeq } }).then(

@@ -4,7 +4,6 @@
 
 use super::{MessageDelivery, Recipients};
 use crate::conversation::input_checks::check_message_content;
-use crate::conversation::links::FORWARD_ANSWERED;
 use crate::conversation::{
     Activity, AppliedCommand, Attachment, Command, CommandError, Conversation, Event, EventBody,
     MessageIntent, WakeReason,
@@ -57,6 +56,7 @@ pub enum SendTime {
 pub(super) struct UnsentReply {
     seq: Seq,
     author: Participant,
+    written_at: Timestamp,
     reply: ScheduledReply,
     /// The customer's, when the reply was written. A reply in the chat goes there if it is unread.
     address: Option<EmailAddress>,
@@ -91,15 +91,11 @@ impl ScheduledReply {
 impl UnsentReply {
     /// Whether somebody else has written, or an earlier reply has not arrived.
     fn is_overtaken_by(&self, event: &Event) -> bool {
-        if let EventBody::Activity(activity) = &event.body {
-            return activity.brings_linked_messages();
-        }
-
         let is_from_participant =
             event.by.kind == ParticipantKind::Visitor || event.by.agent_id().is_some();
         match &event.body {
             EventBody::Message { .. } => is_from_participant && event.by.id != self.author.id,
-            EventBody::Activity(activity) => &*activity.kind == FORWARD_ANSWERED,
+            EventBody::Activity(activity) => activity.brings_linked_messages(),
             body => body.reports_undelivered_reply(),
         }
     }
@@ -310,26 +306,38 @@ impl Conversation {
     }
 
     /// A held reply needs a decision, so it also ends a snooze.
+    fn events_for_hold(&self, is_outdated: impl Fn(&UnsentReply) -> bool) -> Vec<EventBody> {
+        let outdated = self.waiting_replies().filter(|unsent| is_outdated(unsent));
+        let held = outdated.map(|it| EventBody::ReplyStopped { seq: it.seq, is_held: true });
+        let mut bodies = Vec::from_iter(held);
+        if !bodies.is_empty() {
+            bodies.extend(self.event_for_waking(WakeReason::Staff));
+        }
+        bodies
+    }
+
+    pub(in crate::l2_engine::conversation) fn events_for_holding_all_replies(
+        &self,
+    ) -> Vec<EventBody> {
+        self.events_for_hold(|_| true)
+    }
+
     fn hold_outdated_replies(
         &mut self,
         events: &mut Vec<Event>,
         rules: Option<&RuleEngine>,
         now: Timestamp,
     ) {
-        let outdated = self.waiting_replies().filter(|unsent| {
+        let bodies = self.events_for_hold(|unsent| {
             !self.phase.is_open_and_not_live()
                 || !self.has_all_recipients_of(unsent)
                 || events.iter().any(|event| unsent.is_overtaken_by(event))
         });
-        let mut bodies = Vec::from_iter(
-            outdated.map(|it| EventBody::ReplyStopped { seq: it.seq, is_held: true }),
-        );
         if bodies.is_empty() {
             return;
         }
 
         let clocks = self.target_clocks(rules);
-        bodies.extend(self.event_for_waking(WakeReason::Staff));
         for body in bodies {
             events.push(self.create_and_apply_event(Participant::system_participant(), body, now));
         }
@@ -343,6 +351,7 @@ impl Conversation {
             self.channel_state.get_or_insert_default().unsent_replies.push(UnsentReply {
                 seq: event.seq,
                 author: event.by.clone(),
+                written_at: event.at,
                 reply: ScheduledReply::clone(reply),
                 address,
                 is_held: false,
@@ -362,5 +371,8 @@ impl Conversation {
             _ => replies.retain(|unsent| Some(unsent.seq) != event.scheduled_seq()),
         }
         self.ticket.next_reply_at = self.waiting_replies().map(|it| it.reply.send_at).min();
+        self.ticket.reply_written_at = self.waiting_replies().map(|it| it.written_at).min();
+        let has_held_reply = self.unsent_replies().any(|unsent| unsent.is_held);
+        self.ticket.has_held_reply = has_held_reply;
     }
 }

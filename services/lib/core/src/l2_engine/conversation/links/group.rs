@@ -24,6 +24,7 @@ const MAX_LINKED_SUMMARIES: usize = 100;
 pub enum GroupStep {
     Assign(Option<Participant>),
     MarkAnswered,
+    HoldReplies,
     Snooze { wakes_on: WakesOn, until: Option<Timestamp> },
     Resolve,
 }
@@ -98,7 +99,10 @@ impl LinkedSummaries {
             }
         }
 
-        if own.phase.is_open_and_not_live()
+        if self.has_overtaken_reply(own) {
+            let step = GroupStep::HoldReplies;
+            commands.push((own.id, Command::FollowGroup { head: own.head_seq, step }));
+        } else if own.phase.is_open_and_not_live()
             && !own.request.is_with_automation()
             && own.ticket.next_reply_at.is_none()
             && let Some(step) = step.or_else(|| plan_step_in_group(own, &self.list_group(own)))
@@ -116,6 +120,15 @@ impl LinkedSummaries {
         followers.sort_unstable();
         followers.dedup();
         followers
+    }
+
+    /// Whether a customer has written in another member since a reply was scheduled.
+    fn has_overtaken_reply(&self, own: &ConversationSummary) -> bool {
+        let Some(written_at) = own.ticket.reply_written_at else { return false };
+        let others = self.list_group(own).into_iter().skip(1);
+        others
+            .filter_map(|other| other.last_customer_message.as_ref())
+            .any(|last| last.at > written_at)
     }
 
     fn is_too_large(&self) -> bool {
@@ -261,6 +274,7 @@ impl Conversation {
                 bodies
             }
             GroupStep::Snooze { wakes_on, until } => self.events_for_snooze(*wakes_on, *until, now),
+            GroupStep::HoldReplies => self.events_for_holding_all_replies(),
             GroupStep::Resolve => self.events_for_close(Closer::Staff),
         }
     }

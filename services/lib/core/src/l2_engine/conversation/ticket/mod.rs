@@ -42,6 +42,11 @@ pub struct TicketState {
     /// When the first scheduled reply that is not held leaves.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_reply_at: Option<Timestamp>,
+    /// When the oldest of these replies was written.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reply_written_at: Option<Timestamp>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_held_reply: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub followers: Vec<AgentId>,
     /// In Markdown. Replies in a live chat do not count, because they store no summary.

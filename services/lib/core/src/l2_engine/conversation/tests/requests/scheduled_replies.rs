@@ -129,6 +129,32 @@ fn new_address_holds_a_reply_in_a_chat_that_is_not_live() {
 }
 
 #[test]
+fn later_message_in_a_merged_conversation_holds_the_reply() {
+    for (wrote_at_secs, is_held) in [(90, false), (130, true)] {
+        let (mut chat, _) = email_with_scheduled_reply(60);
+        let merged_with = |id| {
+            let links = vec![LinkedConversation { id, kind: LinkKind::MergedWith, version: 1 }];
+            Some(Box::new(LinkHistory { links, ..LinkHistory::default() }))
+        };
+        let mut own = chat.conversation.summary();
+        let mut other = own.clone();
+        other.id = ConversationId::from_uuid(Uuid::from_u128(101));
+        other.last_customer_message.as_mut().unwrap().at = at_secs(wrote_at_secs);
+        other.ticket.link_history = merged_with(own.id);
+        own.ticket.link_history = merged_with(other.id);
+        let mut linked = LinkedSummaries::default();
+        linked.add_summary(other.id, Some(other));
+
+        for (_, command) in linked.plan_commands(&own) {
+            chat.run_command(&Origin::System, &command);
+        }
+
+        assert_eq!(run_timers_at(&mut chat, 160).is_empty(), is_held);
+        assert_eq!(chat.conversation.ticket.has_held_reply, is_held);
+    }
+}
+
+#[test]
 fn resolve_ends_the_undo_time_but_hides_no_later_reply() {
     let (mut chat, _) = email_with_scheduled_reply(10);
     let later = chat.conversation.head_seq().next();

@@ -1,0 +1,19 @@
+// Reads a typed or pasted list of recipients, with or without their names. Pure.
+
+import { MAILABLE_ADDRESS } from "../store/ticket-state";
+
+/** `rest` has the entries that are no addresses. */
+export function parseTypedAddresses(text: string): { addresses: string[]; rest: string } {
+  const addresses: string[] = [];
+  const rest: string[] = [];
+  for (const entry of text.replace(/"[^"]*"(?=\s*<)/g, "").split(/[,;]/)) {
+    const words = entry
+      .toLowerCase()
+      .split(/[\s<>]+/)
+      .filter((word) => word.includes("@"));
+    if (words.length > 0 && words.every((word) => MAILABLE_ADDRESS.test(word)))
+      addresses.push(...words);
+    else if (entry.trim()) rest.push(entry.trim());
+  }
+  return { addresses, rest: rest.join(", ") };
+}
