@@ -26,6 +26,13 @@ export function protectLiteralSigns(markdown: string): string {
   return lines.map(protect).join("\n");
 }
 
+/** For a real list or quote. A second space keeps its mark from being read as the sign of an amount. */
+export function keepAsMarks(block: string): string {
+  return block.replace(/^[->] .*/gm, (line) =>
+    LEADING_SIGN.test(line) ? line.replace(" ", "  ") : line,
+  );
+}
+
 /** A list ends only at a paragraph after an empty line. */
 function splitSections(lines: string[]): string[][] {
   const sections: string[][] = [[]];

@@ -9,6 +9,7 @@ import { schema } from "./schema";
 it.each([
   "Hello Ada,\n\nit ships **today, *really*** (5 < 6).\nYours, first_last@shop.example",
   "- one\n- two\n  more\n\n9. nine\n10. ten\n\n> a\n> b\n\nafter",
+  "-  3 EUR\n- more\n\n>  50 EUR",
   "See [the **shop**](https://shop.example/a\\(b) or `a*b`\n\n````\n```\n````",
 ])("a draft comes back as it was: %j", (markdown) => {
   expect(writeMarkdown(parseMarkdown(markdown))).toBe(markdown);

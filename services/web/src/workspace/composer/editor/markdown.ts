@@ -4,6 +4,7 @@
 import { Lexer, type MarkedToken, type Token } from "marked";
 import type { Mark, MarkType, Node } from "prosemirror-model";
 import { splitTextAtLinks } from "../../../ui/links";
+import { keepAsMarks } from "../../../ui/literal-signs";
 import { decodeEntities, lexMarkdown } from "../../../ui/markdown-text";
 import { parseLink, schema } from "./schema";
 
@@ -87,7 +88,7 @@ export function writeMarkdown(parent: Node): string {
 function writeBlock(block: Node): string {
   if (block.textContent.trim() === "") return "";
   if (block.type === nodes.paragraph) return writeLine(block);
-  if (block.type === nodes.quote) return writeMarkdown(block).replace(/^/gm, "> ");
+  if (block.type === nodes.quote) return keepAsMarks(writeMarkdown(block).replace(/^/gm, "> "));
   if (block.type === nodes.codeBlock) return writeCode(block.textContent);
   const items = block.children
     .map(writeMarkdown)
@@ -96,7 +97,7 @@ function writeBlock(block: Node): string {
       const bullet = block.type === nodes.bulletList ? "- " : `${block.attrs.order + index}. `;
       return bullet + text.replaceAll("\n", `\n${" ".repeat(bullet.length)}`);
     });
-  return items.join("\n");
+  return keepAsMarks(items.join("\n"));
 }
 
 function writeCode(code: string): string {
