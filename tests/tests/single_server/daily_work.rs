@@ -24,6 +24,8 @@ async fn only_its_author_edits_a_note_and_removal_takes_edits_and_files() {
     let edit = json!({ "conversationId": id, "seq": seq, "text": "Card 4242424242424242" });
     expect_rejection(&sam, "UpdateNote", &edit, "NOT_FOUND").await;
     alex.call_json("UpdateNote", edit).await;
+    let filter = json!({ "action": "edit_note", "actor": "Alex" });
+    assert_eq!(sam.call_json("ListAuditEntries", filter).await["entries"][0]["subject"], id);
 
     let thread = alex.call_json("GetConversation", it.clone()).await;
     assert!(thread.to_string().contains("Card XXXXXXXXXXXX4242"));

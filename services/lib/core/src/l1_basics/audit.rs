@@ -96,6 +96,10 @@ impl AuditAction {
         Self::SEND_VERIFICATION_EMAIL,
     ];
 
+    /// The actions that hide a conversation, or take words back.
+    const RETRACTIONS: [Self; 3] =
+        [Self::MARK_SPAM, Self::new("edit_note"), Self::new("cancel_reply")];
+
     const fn new(name: &'static str) -> Self {
         Self(Cow::Borrowed(name))
     }
@@ -107,7 +111,7 @@ impl AuditAction {
     /// How often the log records this action in the actor's own conversation. A visitor must not
     /// be able to fill the log, and a page downloads its pictures each time it shows them.
     pub fn frequency_for_participant(&self, role: UserRole) -> AuditFrequency {
-        if !Self::DISCLOSURES.contains(self) {
+        if !Self::DISCLOSURES.contains(self) && !Self::RETRACTIONS.contains(self) {
             AuditFrequency::Never
         } else if role == UserRole::Visitor || *self == Self::DOWNLOAD_FILE {
             AuditFrequency::FirstTime
