@@ -4,9 +4,11 @@ use super::*;
 use crate::conversations::tests::limit_agent_to_sales;
 use crate::test_api::TestApi;
 use frontdesk_core::conversation::{
-    EventBody, LinkedSummaries, OPENING_MESSAGE_SEQ, RESEND_MARK, SenderCheck,
+    EventBody, LinkedSummaries, OPENING_MESSAGE_SEQ, RESEND_MARK, SenderCheck, SnoozeRequest,
+    WakesOn,
 };
 use frontdesk_core::principal::UserRole;
+use frontdesk_core::time::Millis;
 use frontdesk_fakes::{new_message, test_principal};
 use uuid::Uuid;
 
@@ -185,5 +187,36 @@ async fn forward_keeps_the_lines_of_its_quotation() {
     let events = api.chats.role.events(forward_first_message(&api, id));
 
     let EventBody::Message { text, .. } = &events[1].body else { panic!("no message") };
-    assert!(text.ends_with(" UTC):\n> Lid\n> Handle"), "{text}");
+    assert!(text.ends_with(" UTC):\n>  Lid\n>  Handle"), "{text}");
+}
+
+#[tokio::test]
+async fn successor_takes_over_the_side_conversations() {
+    let api = TestApi::start().await;
+    let [old, new] = [ADA, "ben@x.example"].map(|from| receive_email(&api, from));
+    let side = forward_first_message(&api, old);
+    let link = Activity::for_link(LinkKind::MovedTo, &api.chats.role.summary(new), 1);
+
+    let command = Command::RecordActivity(link.with_seen_seq(OPENING_MESSAGE_SEQ).into());
+    api.chats.role.apply_command(old, &Origin::System, &command).unwrap();
+    bring_in_step(&api);
+
+    assert!(api.chats.role.summary(new).links().iter().any(|link| link.id == side));
+}
+
+#[tokio::test]
+async fn snooze_covers_only_the_merged_questions_of_the_same_sender() {
+    let api = TestApi::start().await;
+    let ids = [ADA, ADA, "ben@x.example"].map(|from| receive_email(&api, from));
+    api.call(merge_request(ids[0], ids[1])).await.unwrap();
+    api.call(merge_request(ids[0], ids[2])).await.unwrap();
+    let later = api.chats.role.summary(ids[2]).last_event_at + Millis::from_secs(1);
+    let until = Some(later + Millis::from_mins(60));
+
+    let snooze = Command::Snooze(SnoozeRequest { wakes_on: WakesOn::Time, until, seen_seq: None });
+    api.chats.role.apply_command_at(ids[0], &Origin::System, &snooze, later).unwrap();
+    bring_in_step(&api);
+
+    let is_snoozed = |id| api.chats.role.summary(id).phase.snooze().is_some();
+    assert_eq!(ids.map(is_snoozed), [true, true, false]);
 }

@@ -81,6 +81,7 @@ impl LinkedSummaries {
             return commands;
         }
 
+        let parent = own.links().iter().rfind(|link| link.kind == LinkKind::ForwardedFrom);
         let mut step = None;
         for link in own.links() {
             let Some(other) = self.find_summary(link.id) else { continue };
@@ -89,7 +90,14 @@ impl LinkedSummaries {
             if is_new_link(other.links(), back) {
                 commands.push(record(Activity::for_link(back.kind, own, back.version)));
             }
-            if link.kind == LinkKind::ForwardedFrom {
+            if Some(link) != parent {
+                continue;
+            }
+
+            if let Some(successor) = self.find_successor(other) {
+                let link = Activity::for_link(LinkKind::ForwardedFrom, successor, 1);
+                commands.push((own.id, Command::RecordActivity(link.into())));
+            } else {
                 // The queue decides which agents read the quotations.
                 if own.queue != other.queue {
                     commands.push((own.id, Command::MoveToQueue { queue: other.queue.clone() }));
@@ -129,6 +137,12 @@ impl LinkedSummaries {
         others
             .filter_map(|other| other.last_customer_message.as_ref())
             .any(|last| last.at > written_at)
+    }
+
+    /// It takes over the side conversations after a change of the customer.
+    fn find_successor(&self, moved: &ConversationSummary) -> Option<&ConversationSummary> {
+        let link = moved.links().iter().rfind(|link| link.kind == LinkKind::MovedTo)?;
+        self.find_summary(link.id).filter(|_| moved.request.outcome() == Some(Outcome::Moved))
     }
 
     fn is_too_large(&self) -> bool {
@@ -227,14 +241,12 @@ fn plan_step_after(own: &ConversationSummary, other: &ConversationSummary) -> Op
     // The thread has shown everything up to the merge, and up to the other's last message.
     let was_seen_by = |acted_at: Timestamp| {
         let seen_until = wrote_at(other).filter(|at| *at <= acted_at).max(Some(merged_at));
-        merged_at <= acted_at
+        own.visitor.id == other.visitor.id
+            && merged_at <= acted_at
             && find_waiting_message(own).is_some_and(|(_, at)| Some(at) <= seen_until)
     };
 
-    if own.visitor.id == other.visitor.id
-        && has_reply(other)
-        && other.request.last_reply_at().is_some_and(was_seen_by)
-    {
+    if has_reply(other) && other.request.last_reply_at().is_some_and(was_seen_by) {
         return Some(GroupStep::MarkAnswered);
     }
 

@@ -78,7 +78,7 @@ fn copy_customer_messages(
     copies.collect()
 }
 
-/// Lines of Markdown, below the author and the time.
+/// Lines of Markdown, below the author and the time. With one space, `> 50` would be no quotation.
 fn quote_message(event: &Event, text: &str) -> Vec<String> {
     let author = match event.body.origin_fact(COLLEAGUE) {
         "" => &*event.by.name,
@@ -88,8 +88,8 @@ fn quote_message(event: &Event, text: &str) -> Vec<String> {
     let heading = format!("{} ({} UTC):", escape_markdown(author), time.unwrap_or_default());
 
     let quoted = text.lines().map(|line| match event.by.kind {
-        ParticipantKind::Visitor => format!("> {}", escape_markdown(line.trim_start())),
-        _ => format!("> {line}"),
+        ParticipantKind::Visitor => format!(">  {}", escape_markdown(line.trim_start())),
+        _ => format!(">  {line}"),
     });
     [String::new(), heading].into_iter().chain(quoted).collect()
 }
