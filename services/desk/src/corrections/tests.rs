@@ -4,8 +4,8 @@ use super::*;
 use crate::conversations::tests::limit_agent_to_sales;
 use crate::test_api::TestApi;
 use frontdesk_core::conversation::{
-    EventBody, LinkedSummaries, OPENING_MESSAGE_SEQ, RESEND_MARK, SenderCheck, SnoozeRequest,
-    WakesOn,
+    DeliveryOutcome, DeliveryReport, DeliveryResult, EventBody, LinkedSummaries,
+    OPENING_MESSAGE_SEQ, RESEND_MARK, SenderCheck, SnoozeRequest, WakesOn,
 };
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
@@ -65,6 +65,32 @@ async fn reply_answers_only_the_merged_questions_of_its_recipient() {
     assert!(summaries.iter().all(|one| one.assignee.is_some()));
     assert_eq!(summaries.map(|one| one.request.has_open_question()), [false, false, true]);
     assert_eq!(ids.map(|id| linked.is_covered(id)), [true, true, false]);
+}
+
+#[tokio::test]
+async fn failed_reply_reopens_the_merged_question_until_it_is_sent_again() {
+    let api = TestApi::start().await;
+    let sessions = &api.chats.role;
+    let [own, other] = [ADA, ADA].map(|from| receive_email(&api, from));
+    api.call(merge_request(own, other)).await.unwrap();
+    let agent = Origin::Client(test_principal(UserRole::Agent, Uuid::now_v7()));
+    let seq = sessions.summary(own).head_seq.next();
+    let failure = Command::RecordDelivery(Box::new(DeliveryReport {
+        activity: Activity::for_staff("failure".parse().unwrap(), "delivery", &[], ""),
+        result: Some(DeliveryResult { first_seq: seq, seq, outcome: DeliveryOutcome::Failed }),
+        is_automatic: false,
+    }));
+
+    for (origin, command, is_open) in [
+        (&agent, new_message("Tomorrow"), false),
+        (&Origin::System, failure, true),
+        (&agent, new_message("Tomorrow, again"), false),
+    ] {
+        sessions.apply_command(own, origin, &command).unwrap();
+        bring_in_step(&api);
+
+        assert_eq!(sessions.summary(other).request.has_open_question(), is_open);
+    }
 }
 
 #[tokio::test]

@@ -311,7 +311,7 @@ async fn set_email_copies(
 
 pub(super) fn parse_copies(field: &str, texts: &[String]) -> Result<Vec<EmailAddress>, ApiError> {
     let parsed: Option<Vec<EmailAddress>> =
-        texts.iter().map(|text| text.trim().parse().ok()).collect();
+        texts.iter().map(|text| EmailAddress::from_header(text.trim())).collect();
     parsed
         .filter(|all| all.len() <= MAX_COPIES)
         .ok_or_else(|| ApiError::invalid_field(field, "must be at most 20 email addresses"))

@@ -1,6 +1,6 @@
 // Reads a typed or pasted list of recipients, with or without their names. Pure.
 
-import { MAILABLE_ADDRESS } from "../store/ticket-state";
+const ADDRESS = /^[^@]+@[\p{L}\p{M}\d-]+(\.[\p{L}\p{M}\d-]+)+$/u;
 
 /** `rest` has the entries that are no addresses. */
 export function parseTypedAddresses(text: string): { addresses: string[]; rest: string } {
@@ -11,8 +11,7 @@ export function parseTypedAddresses(text: string): { addresses: string[]; rest: 
       .toLowerCase()
       .split(/[\s<>]+/)
       .filter((word) => word.includes("@"));
-    if (words.length > 0 && words.every((word) => MAILABLE_ADDRESS.test(word)))
-      addresses.push(...words);
+    if (words.length > 0 && words.every((word) => ADDRESS.test(word))) addresses.push(...words);
     else if (entry.trim()) rest.push(entry.trim());
   }
   return { addresses, rest: rest.join(", ") };

@@ -11,7 +11,7 @@ import type {
 /** The subject may come from this message. */
 const OPENING_MESSAGE_SEQ = 2;
 /** The server mails only to domains in ASCII. */
-export const MAILABLE_ADDRESS = /^[!-?A-~ß-ž\p{Lo}]+@[\w-]+(\.[\w-]+)+$/u;
+const MAILABLE_ADDRESS = /^[!-?A-~ß-ž\p{Lo}]+@[\w-]+(\.[\w-]+)+$/u;
 
 const GROUPING_LINK = /^(merged_with|continued_in|continued_from)$/;
 

@@ -2,7 +2,9 @@
 //! decides from the summaries alone, so every step may be repeated. It must never end or hide a
 //! question that the staff has not seen.
 
-use super::{ANSWERED_ELSEWHERE, FORWARD_ANSWERED, LinkKind, LinkedConversation, is_new_link};
+use super::{
+    ANSWERED_ELSEWHERE, FORWARD_ANSWERED, LinkKind, LinkedConversation, WAITS_SINCE, is_new_link,
+};
 use crate::conversation::request::Closer;
 use crate::conversation::{
     Activity, Command, Conversation, ConversationPhase, ConversationSummary, EventBody, Exchange,
@@ -24,8 +26,13 @@ const MAX_LINKED_SUMMARIES: usize = 100;
 pub enum GroupStep {
     Assign(Option<Participant>),
     MarkAnswered,
+    /// Takes `MarkAnswered` back.
+    ReopenQuestion,
     HoldReplies,
-    Snooze { wakes_on: WakesOn, until: Option<Timestamp> },
+    Snooze {
+        wakes_on: WakesOn,
+        until: Option<Timestamp>,
+    },
     Resolve,
 }
 
@@ -60,6 +67,9 @@ impl LinkedSummaries {
         let Some(own) = self.find_summary(id).filter(|own| !own.phase.is_live()) else {
             return false;
         };
+        if own.ticket.has_held_reply {
+            return false;
+        }
         if own.is_side_conversation() {
             return !own.request.has_open_question();
         }
@@ -107,13 +117,16 @@ impl LinkedSummaries {
             }
         }
 
-        if self.has_overtaken_reply(own) {
-            let step = GroupStep::HoldReplies;
+        let reopening = self.has_lost_its_answer(own).then_some(GroupStep::ReopenQuestion);
+        let hold = self.has_overtaken_reply(own).then_some(GroupStep::HoldReplies);
+        if let Some(step) = reopening.or(hold) {
             commands.push((own.id, Command::FollowGroup { head: own.head_seq, step }));
         } else if own.phase.is_open_and_not_live()
             && !own.request.is_with_automation()
             && own.ticket.next_reply_at.is_none()
             && let Some(step) = step.or_else(|| plan_step_in_group(own, &self.list_group(own)))
+            && !(own.ticket.has_held_reply
+                && matches!(step, GroupStep::Snooze { .. } | GroupStep::Resolve))
         {
             commands.push((own.id, Command::FollowGroup { head: own.head_seq, step }));
         }
@@ -143,6 +156,28 @@ impl LinkedSummaries {
     fn find_successor(&self, moved: &ConversationSummary) -> Option<&ConversationSummary> {
         let link = moved.links().iter().rfind(|link| link.kind == LinkKind::MovedTo)?;
         self.find_summary(link.id).filter(|_| moved.request.outcome() == Some(Outcome::Moved))
+    }
+
+    /// Whether the only replies to its question were in other members, and have not arrived.
+    fn has_lost_its_answer(&self, own: &ConversationSummary) -> bool {
+        let Exchange::Replied { since: marked_at, seq } = own.request.as_parts().exchange else {
+            return false;
+        };
+        let Some(question) = &own.last_customer_message else { return false };
+        let mut repliers = self.list_group(own);
+        repliers.retain(|one| {
+            one.visitor.id == own.visitor.id && one.request.last_reply_at() >= Some(question.at)
+        });
+
+        // A failed reply brings back the wait that began before it.
+        let has_failed = |one: &&ConversationSummary| {
+            let times = one.request.unanswered_since().zip(one.request.last_reply_at());
+            times.is_some_and(|(since, replied_at)| (since..=marked_at).contains(&replied_at))
+        };
+        seq > question.seq
+            && matches!(own.request.outcome(), None | Some(Outcome::Answered))
+            && !repliers.is_empty()
+            && repliers.iter().all(has_failed)
     }
 
     fn is_too_large(&self) -> bool {
@@ -282,13 +317,28 @@ impl Conversation {
                 let text = "handled in a linked conversation";
                 let activity = Activity::for_staff(id, ANSWERED_ELSEWHERE, &[], text);
                 let mut bodies = vec![EventBody::Activity(activity.into())];
-                bodies.extend(self.is_side_conversation().then(|| self.event_for_idle_side()));
+                let is_idle = self.is_side_conversation() && !self.ticket.has_held_reply;
+                bodies.extend(is_idle.then(|| self.event_for_idle_side()));
                 bodies
             }
             GroupStep::Snooze { wakes_on, until } => self.events_for_snooze(*wakes_on, *until, now),
+            GroupStep::ReopenQuestion => self.events_for_lost_answer(now),
             GroupStep::HoldReplies => self.events_for_holding_all_replies(),
             GroupStep::Resolve => self.events_for_close(Closer::Staff),
         }
+    }
+
+    fn events_for_lost_answer(&self, now: Timestamp) -> Vec<EventBody> {
+        let id = format!("lost:{}", self.head_seq.get()).parse().expect("a message id");
+        let asked_at = self.latest_messages.of_customer.as_ref().map_or(now, |last| last.at);
+        let since = asked_at.as_millis().to_string();
+        let text = "the reply in a merged conversation has not arrived";
+        let activity =
+            Activity::for_staff(id, "answer_lost", &[(WAITS_SINCE, since.as_str())], text);
+
+        let mut bodies = self.events_for_reopen_in_inbox();
+        bodies.push(EventBody::Activity(activity.into()));
+        bodies
     }
 
     pub(super) fn event_for_idle_side(&self) -> EventBody {

@@ -211,7 +211,15 @@ impl Conversation {
         check_room(self.links(), link)?;
         bodies.extend(is_new_link(self.links(), link).then_some(recorded));
         let last_message = self.latest_messages.of_customer.as_ref().map(|last| last.seq.get());
-        if activity.value(SEEN_SEQ).parse::<u32>().is_ok_and(|seen| Some(seen) >= last_message) {
+        let has_unsent_reply = self.ticket.next_reply_at.is_some() || self.ticket.has_held_reply;
+        if link.kind == LinkKind::MovedTo && has_unsent_reply {
+            // The reply is addressed to the wrong person, and must stay in the team's lists.
+            bodies.extend(self.events_for_holding_all_replies());
+        } else if activity
+            .value(SEEN_SEQ)
+            .parse::<u32>()
+            .is_ok_and(|seen| Some(seen) >= last_message)
+        {
             bodies.extend(self.events_for_close(Closer::Move));
         }
         Ok(bodies)

@@ -155,6 +155,17 @@ fn later_message_in_a_merged_conversation_holds_the_reply() {
 }
 
 #[test]
+fn change_of_the_customer_leaves_a_held_reply_in_the_inbox() {
+    let (mut chat, _) = email_with_scheduled_reply(10);
+    let summary = chat.conversation.summary();
+    let link = Activity::for_link(LinkKind::MovedTo, &summary, 1).with_seen_seq(summary.head_seq);
+
+    let events = chat.run_command(&agent_origin(ANN), &Command::RecordActivity(link.into()));
+
+    assert_eq!(events, ["moved_to", "ReplyStopped"]);
+}
+
+#[test]
 fn resolve_ends_the_undo_time_but_hides_no_later_reply() {
     let (mut chat, _) = email_with_scheduled_reply(10);
     let later = chat.conversation.head_seq().next();
