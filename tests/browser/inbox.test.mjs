@@ -52,9 +52,10 @@ test("a row has a whole line of the customer's last words, and one clock", async
   await row.getByRole("img", { name: "Unread" }).waitFor();
   await press("Alt+1");
   await row.getByRole("img", { name: "Unread" }).waitFor({ state: "detached" });
+  assert.ok(await row.getByText(text).evaluate((line) => line.scrollWidth === line.clientWidth));
   await sendAgentMessage(fixture.agent, "I am sorry");
   await row.getByRole("img", { name: "Waiting for an answer" }).waitFor({ state: "detached" });
-  assert.ok(await row.getByText(text).evaluate((line) => line.scrollWidth === line.clientWidth));
+  await row.getByText("Replied: I am sorry").waitFor();
   assert.equal(await row.locator(".row-clock").count(), 1);
 });
 
