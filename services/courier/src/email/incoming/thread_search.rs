@@ -129,7 +129,7 @@ impl EmailReceiver {
         let call = self.context.desk.list_site_configs();
         let sites = with_deadline(CALL_DEADLINE, "desk", call).await?;
         let sites_of_threads: Vec<_> = signed_threads.iter().map(|t| &t.summary.site).collect();
-        let site = choose_addressed_site(&sites, &rank_recipients(email), &sites_of_threads);
+        let site = choose_site_by_envelope_first(&sites, email, &sites_of_threads);
         let mailbox = self.mailbox_address.as_ref();
         Ok(site.or_else(|| choose_mailbox_owner(&sites, &email.recipients, mailbox)).cloned())
     }
@@ -163,15 +163,22 @@ fn list_own_tokens<'e>(email: &'e ParsedEmail, key: &EmailKey) -> Vec<(Conversat
     by_id.chain(tags.filter_map(|tag| Some((key.parse_plus_tag(tag)?, tag)))).collect()
 }
 
-/// Puts the recipient first for which the mail server has delivered this copy, also one in Bcc. The
-/// others may be outsiders, whose addresses any site can list.
-fn rank_recipients(email: &ParsedEmail) -> Vec<EmailAddress> {
+/// The recipient for which the mail server has delivered this copy decides, also one in Bcc. The
+/// others may be outsiders, whose addresses any site can list, and any site can start a thread.
+fn choose_site_by_envelope_first<'s>(
+    sites: &'s [Arc<SiteConfig>],
+    email: &ParsedEmail,
+    sites_of_threads: &[&SiteId],
+) -> Option<&'s Arc<SiteConfig>> {
     let (named, delivered) = email.recipients.split_at(email.named_recipients.len());
-    let mut ranked = email.recipients.clone();
     // The first field names the mailbox itself, which gets the emails of all sites.
-    let is_alias = |to: &EmailAddress| delivered.contains(to) && delivered.first() != Some(to);
-    ranked.sort_by_key(|to| (!(named.contains(to) && delivered.contains(to)), !is_alias(to)));
-    ranked
+    let is_alias = |to: &EmailAddress| delivered.first() != Some(to);
+    let mut envelope = delivered.to_vec();
+    envelope.retain(|to| named.contains(to) || is_alias(to));
+    envelope.sort_by_key(|to| (!named.contains(to), !is_alias(to)));
+
+    choose_addressed_site(sites, &envelope, &[])
+        .or_else(|| choose_addressed_site(sites, &email.recipients, sites_of_threads))
 }
 
 /// An email in a site's own mailbox is that site's, also with support in Bcc or to an unlisted alias.
@@ -249,7 +256,7 @@ mod tests {
             );
             let email = parse_email(&RawEmail::from_bytes(source.into_bytes())).unwrap();
 
-            let site = choose_addressed_site(&sites, &rank_recipients(&email), &[]);
+            let site = choose_site_by_envelope_first(&sites, &email, &[&sites[0].id]);
 
             assert_eq!(site.map(|site| site.id.as_str()), Some("shop"), "{field}");
         }
