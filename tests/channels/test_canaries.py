@@ -27,6 +27,8 @@ NOT_ENTERED = {
     "InviteAgent": "needs an agent who is online",
     "RunMacro": "only names a macro",
     "EmailTranscript": "needs a mail server, which the cluster lacks",
+    "ForwardConversationRequest": "needs a mail server; the desk's tests erase its copies",
+    "ChangeCustomerRequest": "names another customer",
 }
 NEVER_STORED = (
     "Typing.text",
@@ -110,13 +112,16 @@ class Person:
         parts = (
             f"Cc: {word('Cc')}@mail.example\nX-Other: {word('header')}\n"
             f"Message-ID: <{word('Message-ID')}@x>\nContent-Type: multipart/mixed; boundary=b\n\n"
-            f"--b\nContent-Type: text/html\n\n<p>{word('body')}</p>\n"
+            f"--b\nContent-Type: text/html\n\n<h1>{word('body')}</h1>\n"
             f"--b\nContent-Disposition: attachment; filename={word('file name')}.bin\n"
             f"Content-Type: application/octet-stream\n\n{word('file')}\n--b--\n"
         )
         conversation = self.server.post_email(headers + parts)["conversationId"]
         self.server.post_email(f"{headers}Auto-Submitted: auto-replied\n\n{word('filtered')}")
         self.call("SetEmailCopiesRequest", conversation_id=conversation)
+        self.call("ScheduleReplyRequest", conversation_id=conversation, delay_seconds=3600)
+        note = self.call("CreateNoteRequest", conversation_id=conversation)
+        self.call("UpdateNoteRequest", conversation_id=conversation, seq=str(note["seq"]))
 
     def enter_by_api(self):
         fill = self.words.fill

@@ -183,13 +183,16 @@ impl InvolvedStaff {
         match &event.body {
             EventBody::Note { mentions, .. } => {
                 self.clear_mention(event.by.id);
-                mentions.iter().for_each(|participant| {
-                    self.add_attention_request(
-                        participant,
-                        AttentionRequestKind::Mention,
-                        event.seq,
-                    )
-                });
+                // Only a colleague can give access that outlasts a move to another queue.
+                mentions.iter().filter(|mentioned| mentioned.id != event.by.id).for_each(
+                    |participant| {
+                        self.add_attention_request(
+                            participant,
+                            AttentionRequestKind::Mention,
+                            event.seq,
+                        )
+                    },
+                );
             }
             EventBody::AgentInvited { agent, .. } => {
                 self.add_attention_request(agent, AttentionRequestKind::Invitation, event.seq)

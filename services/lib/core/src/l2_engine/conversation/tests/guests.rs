@@ -119,6 +119,17 @@ fn mentioned_agents_may_read_and_join() {
 }
 
 #[test]
+fn own_mention_gives_no_access() {
+    let mut conversation = conversation_with_ann();
+    conversation.run_command(&agent_origin(ANN), &Command::RESOLVE, 120);
+
+    conversation.run_command(&agent_origin(BOB), &mention_command("n1", &[BOB]), 121);
+
+    let summary = conversation.summary();
+    assert!(summary.involved_agents().all(|agent| agent.as_uuid().as_u128() != BOB));
+}
+
+#[test]
 fn guests_and_readers_are_limited() {
     let mut conversation = conversation_with_ann();
     for id in 200..=200 + MAX_GUESTS as u128 {
