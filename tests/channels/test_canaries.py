@@ -119,6 +119,7 @@ class Person:
         conversation = self.server.post_email(headers + parts)["conversationId"]
         self.server.post_email(f"{headers}Auto-Submitted: auto-replied\n\n{word('filtered')}")
         self.call("SetEmailCopiesRequest", conversation_id=conversation)
+        self.call("SplitConversationRequest", conversation_id=conversation, seqs=[2])
         self.call("ScheduleReplyRequest", conversation_id=conversation, delay_seconds=3600)
         note = self.call("CreateNoteRequest", conversation_id=conversation)
         self.call("UpdateNoteRequest", conversation_id=conversation, seq=str(note["seq"]))
