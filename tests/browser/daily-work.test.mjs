@@ -35,6 +35,35 @@ test("one key marks spam, and the view Spam brings it back", async () => {
   await findChatRow(page, "Eve").waitFor();
 });
 
+test("ticked rows go to Spam, and Undo brings them back", async () => {
+  const page = await openNewForm("Mallory");
+  await page.keyboard.press("x");
+
+  await page.locator(".bulk-panel").getByRole("button", { name: "Mark as spam" }).click();
+  await page.getByText("Marked as spam: 1").waitFor();
+  await findChatRow(page, "Mallory").waitFor({ state: "detached" });
+  await page.getByRole("button", { name: "Undo" }).last().click();
+
+  await findChatRow(page, "Mallory").waitFor();
+});
+
+test("a supervisor renames a tag from the command palette", async (t) => {
+  const call = await fixture.frontdesk.createCaller("supervisor");
+  const [{ conversationId }] = (await call("ListConversations", {})).conversations;
+  await call("UpdateConversation", { conversationId, addTags: ["refnd"] });
+  await expectEventually(async () => (await call("ListConversations", { tags: ["refnd"] })).totalSize, 1);
+  const { page } = await fixture.openWorkspace(t, "supervisor");
+
+  await page.keyboard.press("Control+k");
+  await page.getByRole("dialog").getByRole("combobox").fill("Rename or merge");
+  await page.getByRole("option", { name: "Rename or merge a tag" }).click();
+  await page.getByRole("combobox", { name: "Tag", exact: true }).fill("refnd");
+  await page.getByRole("combobox", { name: "New name" }).fill("refund");
+  await click(page, "Rename tag");
+
+  await expectEventually(async () => (await call("GetConversation", { conversationId })).conversation.tags, ["refund"]);
+});
+
 test("an unread mark outlasts a reload, and ends with the next look", async () => {
   const page = await openNewForm("Noor");
   const dot = findChatRow(page, "Noor").getByRole("img", { name: "Unread" });
