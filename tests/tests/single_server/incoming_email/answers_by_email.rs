@@ -151,6 +151,8 @@ async fn failing_copies_hold_up_nobody() {
     let caller = &supervisor.caller;
     let id = EmailPoster::new(&server).post_sample("started", "first-mail").await;
     let copies = ["busy@example.com", "unknown@example.com", "ivo@example.com"];
+    let own = json!({ "conversationId": id, "addresses": ["Support+x@example.com"] });
+    assert_eq!(call(&server, &caller.token, "SetEmailCopies", own).await.0, 400);
 
     caller.call_json("SetEmailCopies", json!({ "conversationId": id, "addresses": copies })).await;
     caller.call_json("CreateMessage", json!({ "conversationId": id, "text": "First" })).await;

@@ -302,19 +302,29 @@ async fn set_email_copies(
     let id = request.conversation_id.parse()?;
     let details = json!({ "copies": request.addresses.len() });
     call.as_editor().admit_change(id, AuditAction::SET_EMAIL_COPIES, details).await?;
-    let addresses = parse_copies("addresses", &request.addresses)?;
+    let addresses = parse_copies(&call, "addresses", &request.addresses).await?;
 
     submit_command(&call, id, Command::SetEmailCopies { addresses }).await?;
     let summary = load_readable_summary(&call.deps, call.caller(), id).await?;
     Ok(state_with_customer_name(&call, summary).await)
 }
 
-pub(super) fn parse_copies(field: &str, texts: &[String]) -> Result<Vec<EmailAddress>, ApiError> {
-    let parsed: Option<Vec<EmailAddress>> =
-        texts.iter().map(|text| EmailAddress::from_header(text.trim())).collect();
+pub(super) async fn parse_copies(
+    call: &Call,
+    field: &str,
+    texts: &[String],
+) -> Result<Vec<EmailAddress>, ApiError> {
+    let site = call.deps.load_site(call.site()).await?;
+    let is_outside = |to: &EmailAddress| site.email.find_incoming_address(to).is_none();
+    let parsed: Option<Vec<EmailAddress>> = texts
+        .iter()
+        .map(|text| EmailAddress::from_header(text.trim()).filter(is_outside))
+        .collect();
+
+    let reason = "must be at most 20 email addresses other than the site's own";
     parsed
         .filter(|all| all.len() <= MAX_COPIES)
-        .ok_or_else(|| ApiError::invalid_field(field, "must be at most 20 email addresses"))
+        .ok_or_else(|| ApiError::invalid_field(field, reason))
 }
 
 /// Rejects a known request id whose message or note has other content. A removed one has none left

@@ -36,7 +36,7 @@ async fn schedule_reply(
     let id = request.conversation_id.parse()?;
     let client_msg_id = message_id(&request.request_id)?;
     let time = parse_send_time(&request)?;
-    let blind_copies = parse_copies("blind_copies", &request.blind_copies)?;
+    let blind_copies = parse_copies(&call, "blind_copies", &request.blind_copies).await?;
 
     admit_change(&call, id).await?;
     if !blind_copies.is_empty() {

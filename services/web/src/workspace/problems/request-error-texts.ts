@@ -38,6 +38,12 @@ export function isAboutUnseenMessage(error: unknown): boolean {
   return error instanceof Rejected && error.reason === "unseen_messages";
 }
 
+/** For a call that has addresses in Cc or Bcc in this field. */
+export function copiesErrorText(error: unknown, field: string): string {
+  const isAboutField = error instanceof HttpError && error.problems[0]?.field === field;
+  return isAboutField ? t("copiesRejected") : requestErrorText(error);
+}
+
 export function requestErrorText(error: unknown, kind?: RequestKind): string {
   if (error instanceof ConnectionLostError) return t("notConnected");
   if (error instanceof HttpError && error.status === 0) return t("notConnected");

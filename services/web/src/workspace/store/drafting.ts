@@ -2,6 +2,7 @@
 // scheduled reply, and can come back from there.
 
 import { createRandomId, type OutboxEntry } from "@frontdesk/client/staff";
+import { copiesErrorText } from "../problems/request-error-texts";
 import { takeDraft } from "./chat-drafts";
 import type { ChatProps } from "./chat-props";
 import { goOnlineAndPick, reopenConversation } from "./conversation-updates";
@@ -33,8 +34,9 @@ async function trackCall({ chat }: ChatProps, call: Promise<boolean>): Promise<b
 
 export function chooseCopies(props: ChatProps, addresses: string[]): Promise<boolean> {
   const { store, chat } = props;
-  const call = () => store.call("SetEmailCopies", { conversationId: chat.id, addresses });
-  return trackCall(props, store.attempt(call).then(Boolean));
+  const call = store.call("SetEmailCopies", { conversationId: chat.id, addresses });
+  const showError = (error: unknown) => store.showToast(copiesErrorText(error, "addresses"));
+  return trackCall(props, call.catch(showError).then(Boolean));
 }
 
 export function chooseBlindCopies(props: ChatProps, addresses: string[]): void {

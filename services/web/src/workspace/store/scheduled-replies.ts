@@ -3,7 +3,11 @@
 
 import { type ConversationEvent, parseTimestampMs, Rejected } from "@frontdesk/client/staff";
 import { readStoredText, writeStoredText } from "../../ui/browser-storage";
-import { isAboutUnseenMessage, requestErrorText } from "../problems/request-error-texts";
+import {
+  copiesErrorText,
+  isAboutUnseenMessage,
+  requestErrorText,
+} from "../problems/request-error-texts";
 import { t } from "../texts";
 import { takeDraft } from "./chat-drafts";
 import type { ChatProps } from "./chat-props";
@@ -94,7 +98,9 @@ export async function scheduleDraft(
     return true;
   } catch (error) {
     restoreDraft(props, taken, isAboutUnseenMessage(error) ? chat.seenSeq : draftStartSeq);
-    store.showToast(isAboutUnseenMessage(error) ? t("heldBack") : requestErrorText(error));
+    store.showToast(
+      isAboutUnseenMessage(error) ? t("heldBack") : copiesErrorText(error, "blind_copies"),
+    );
     store.openConversation(chat.id);
     return false;
   }
