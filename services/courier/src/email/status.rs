@@ -38,6 +38,8 @@ pub(super) enum EmailProblem {
     Deferred,
     /// The address was removed before the email left.
     RecipientChanged,
+    /// The message was removed before the email left.
+    Removed,
     /// A mail server has refused the mail for good.
     Rejected,
     TooManyEmails,

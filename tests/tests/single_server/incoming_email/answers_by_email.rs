@@ -145,6 +145,24 @@ async fn scheduled_reply_hides_its_bcc_and_can_be_removed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn waiting_forward_comes_back_when_its_quoted_message_is_removed() {
+    let (_email, server) = start_servers("").await;
+    let supervisor = Supervisor::sign_in(&server).await;
+    let caller = &supervisor.caller;
+    let id = EmailPoster::new(&server).post_sample("started", "first-mail").await;
+    let forward =
+        json!({ "conversationId": id, "to": "busy@example.com", "subject": "Lamp", "seqs": [2] });
+    let side = caller.call_json("ForwardConversation", forward).await;
+    let side = side["conversationId"].as_str().expect("no id");
+
+    caller.call_json("RemoveMessage", json!({ "conversationId": id, "seq": 2 })).await;
+
+    supervisor.wait_for_line(side, "failed: removed").await;
+    let found = caller.call_json("GetConversation", json!({ "conversationId": side })).await;
+    assert_eq!(found["conversation"]["turn"], "TURN_TEAM");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn failing_copies_hold_up_nobody() {
     let (email, server) = start_servers("").await;
     let supervisor = Supervisor::sign_in(&server).await;

@@ -19,7 +19,9 @@ use crate::follow::{
 };
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
-use frontdesk_core::conversation::{ConversationSummary, Event, SENDING_PATIENCE};
+use frontdesk_core::conversation::{
+    ConversationSummary, Event, EventBody, Exchange, SENDING_PATIENCE, is_messenger,
+};
 use frontdesk_core::email::EmailSettings;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::problem::Problem;
@@ -50,7 +52,9 @@ impl Subscriber for EmailSubscriber {
         {
             mailbox.remove_conversation_emails(batch.summary.id);
         }
-        if plan_emails_of_site(&batch.site.email, &batch.summary, &batch.events).is_empty() {
+        if plan_emails_of_site(&batch.site.email, &batch.summary, &batch.events).is_empty()
+            && find_removed_reply(&batch.summary, &batch.events).is_none()
+        {
             return BatchOutcome::done(batch);
         }
         self.send_due_emails(batch).await.unwrap_or_else(|error| BatchOutcome {
@@ -63,6 +67,8 @@ impl Subscriber for EmailSubscriber {
 impl EmailSubscriber {
     async fn send_due_emails(&self, batch: &EventBatch) -> Result<BatchOutcome, ApiError> {
         let (summary, events) = self.read_current_state(batch).await?;
+        self.fail_removed_reply(&summary, &events).await?;
+
         let writer = ConversationEmails { mailer: &self.0, site: &batch.site, summary: &summary };
         let mut unfinished: Vec<(Seq, Timestamp)> = Vec::new();
         let mut outage: Option<String> = None;
@@ -125,6 +131,17 @@ impl EmailSubscriber {
             None => NextCall::At(due_at),
         };
         Ok(BatchOutcome { cursor, next })
+    }
+
+    async fn fail_removed_reply(
+        &self,
+        summary: &ConversationSummary,
+        events: &[Event],
+    ) -> Result<(), ApiError> {
+        let Some(seq) = find_removed_reply(summary, events) else { return Ok(()) };
+        let status = EmailStatus::of_outgoing_email(EmailKind::Answers, seq, EmailState::Failed);
+        let report = status.with_problem(EmailProblem::Removed, "").to_report(false);
+        report_delivery(&self.0.context, summary.id, report).await
     }
 
     /// The gateway records the transcripts that somebody requests.
@@ -213,6 +230,14 @@ fn plan_emails_of_site(
     let mut emails = plan_emails(settings, summary, events);
     emails.retain(|email| settings.sends_email() || email.is_awaited(summary));
     emails
+}
+
+/// The reply for whose email the request still waits, if it was removed and can never leave.
+fn find_removed_reply(summary: &ConversationSummary, events: &[Event]) -> Option<Seq> {
+    let Exchange::Sending { reply, .. } = summary.request.as_parts().exchange else { return None };
+    let event = events.iter().find(|event| event.seq == reply)?;
+    let EventBody::Message { delivery: Some(way), .. } = &event.body else { return None };
+    (summary.is_message_removed(reply) && !is_messenger(&way.channel)).then_some(reply)
 }
 
 fn retry_later(batch: &EventBatch, error: String) -> NextCall {
