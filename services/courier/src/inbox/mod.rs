@@ -2,6 +2,7 @@
 //! cursor, and many conversations share one commit.
 
 mod linked_rows;
+mod split_addresses;
 
 use crate::CourierContext;
 use crate::follow::{
@@ -18,6 +19,7 @@ use frontdesk_core::work_alerts::next_alert_at;
 use frontdesk_rpc::{ApiError, ConversationFilter};
 use frontdesk_store::desk::{ReportShare, inbox_row_statements, report_share_statements};
 use linked_rows::{bring_linked_in_step, write_linked_rows};
+use split_addresses::correct_split_addresses;
 use std::sync::Arc;
 
 const SUBSCRIBER_NAME: &str = "inbox";
@@ -75,7 +77,10 @@ impl InboxWriter {
         if batch.cursor == Seq::ZERO || !batch.has_more {
             self.group.join(batch.summary.id, item, write_all).await?;
         }
-        Box::pin(write_linked_rows(&self.context, &batch.summary, group?)).await?;
+
+        let group = group?;
+        Box::pin(correct_split_addresses(&self.context, batch, &group)).await?;
+        Box::pin(write_linked_rows(&self.context, &batch.summary, group)).await?;
         counted.and(linked).and(crate::channels::fail_new_answers(&self.context, batch).await)
     }
 

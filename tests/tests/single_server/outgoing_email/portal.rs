@@ -10,6 +10,7 @@ use frontdesk_proto::v1::{
     ListConversations, ProvideContact, RateConversation, RefreshToken, ReopenConversation,
     RunMacro, SendMessage, StartConversation, Subscribe, Token,
 };
+use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
@@ -208,6 +209,33 @@ async fn reply_through_the_link_of_a_claim_starts_a_conversation_of_the_address(
     for address in ["bob@customer.test", "ada@customer.test"] {
         claimant.request_or_panic(contact(&id, address)).await;
         assert_eq!(open_link(&server, secret).await.0, 404, "{address}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn corrected_address_reaches_the_other_part_of_a_split_chat() {
+    let server = TestServer::start().await;
+    let staff = &server.supervisor().await;
+    let mut visitor = server.connect_visitor(WEB_SOCKET).await;
+    let chat = visitor.start_conversation("Two things").await.conversation_id;
+    let seq = visitor.wait_for_message("Two things").await.seq;
+    visitor.request_or_panic(contact(&chat, "typo@customer.test")).await;
+    let split = staff
+        .call_json("SplitConversation", json!({ "conversationId": chat, "seqs": [seq] }))
+        .await;
+    let split = split["conversationId"].as_str().expect("the answer has no id");
+
+    for (typed_in, other, address) in
+        [(chat.as_str(), split, "ad@customer.test"), (split, chat.as_str(), "ada@customer.test")]
+    {
+        visitor.request_or_panic(contact(typed_in, address)).await;
+
+        wait_until(format!("the other part has {address}"), || async move {
+            let readers =
+                staff.call_json("GetReplyReaders", json!({ "conversationId": other })).await;
+            (readers["addresses"][0]["address"] == address).then_some(())
+        })
+        .await;
     }
 }
 
