@@ -228,6 +228,13 @@ async fn successor_takes_over_the_side_conversations() {
     bring_in_step(&api);
 
     assert!(api.chats.role.summary(new).links().iter().any(|link| link.id == side));
+    for (id, is_erased) in [(old, false), (new, true)] {
+        api.call(v1::RemoveConversationRequest { conversation_id: id.to_string() }).await.unwrap();
+
+        let side = api.chats.role.summary(side);
+        assert_eq!(side.erased, is_erased);
+        assert!(is_erased || side.is_message_removed(OPENING_MESSAGE_SEQ));
+    }
 }
 
 #[tokio::test]

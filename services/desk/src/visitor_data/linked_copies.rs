@@ -57,6 +57,7 @@ impl VisitorDataService {
             for link in source.links() {
                 if link.kind == LinkKind::ForwardedIn
                     && let Some(side) = self.find_summary(link.id).await?
+                    && !has_other_parent(&side, source.id)
                 {
                     let erasures = [PendingErasure::of_conversation(&side, reason)];
                     self.remember_erasures(&erasures).await?;
@@ -95,6 +96,12 @@ impl VisitorDataService {
         }
         Ok(Vec::new())
     }
+}
+
+/// After a change of the customer, a side conversation belongs to the successor.
+fn has_other_parent(side: &ConversationSummary, former: ConversationId) -> bool {
+    let parent = side.links().iter().rfind(|link| link.kind == LinkKind::ForwardedFrom);
+    parent.is_some_and(|parent| parent.id != former)
 }
 
 fn may_be_copy_of(event: &Event, original: Option<Seq>) -> bool {

@@ -163,6 +163,29 @@ async fn waiting_forward_comes_back_when_its_quoted_message_is_removed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn another_persons_answer_to_a_forward_reaches_only_the_staff() {
+    let (email, server) = start_servers("").await;
+    let poster = EmailPoster::new(&server);
+    let supervisor = Supervisor::sign_in(&server).await;
+    let id = poster.post_sample("started", "first-mail").await;
+    let forward =
+        json!({ "conversationId": id, "to": "orders@example.com", "subject": "Lamp", "seqs": [2] });
+    supervisor.caller.call_json("ForwardConversation", forward).await;
+    let sent = email.wait_for_emails("orders", 1).await.remove(0);
+
+    let headers = format!("In-Reply-To: <{}>\n", bracketed_value(&sent, "Message-ID"));
+    poster
+        .expect_outcome(
+            "started",
+            &compose_email("kim@example.com", "1@x", &headers, "It ships on Friday"),
+        )
+        .await;
+
+    let answer = supervisor.wait_for_conversation("It ships on Friday").await;
+    supervisor.wait_for_line(&id, &format!("forward_answered {}", answer.conversation_id)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn failing_copies_hold_up_nobody() {
     let (email, server) = start_servers("").await;
     let supervisor = Supervisor::sign_in(&server).await;

@@ -12,8 +12,6 @@ const QUESTION: &str = "Wo bleibt mein Paket?";
 /// It has no mark, because the supplier may read it.
 const DETAIL: &str = "The box has the number 4711";
 const SUPPLIER: &str = "orders@supplier.example";
-/// A reader of that shared address.
-const SUPPLIER_CLERK: &str = "kim@supplier.example";
 const SUPPLIER_ANSWER: &str = "Our purchase price is 3 euros";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -90,7 +88,7 @@ impl Week {
     async fn answer_as_supplier(&mut self, pair: &[String; 2]) -> Option<()> {
         self.skip(2 * MINUTE).await;
         let id = self.outside.lock().arrivals_at(SUPPLIER).next()?.message_id.clone();
-        let headers = format!("From: {SUPPLIER_CLERK}\nTo: {SUPPORT_ADDRESS}\nIn-Reply-To: <{id}>");
+        let headers = format!("From: {SUPPLIER}\nTo: {SUPPORT_ADDRESS}\nIn-Reply-To: <{id}>");
         self.outside.lock().receive_email("pass", &headers, SUPPLIER_ANSWER);
         self.expect_rows(pair, 1).await;
 

@@ -15,7 +15,7 @@ use frontdesk_core::conversation::email_facts::CC;
 use frontdesk_core::email::EmailSettings;
 use frontdesk_core::email::copies::is_in_copy;
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::ids::Seq;
 use frontdesk_rpc::ApiError;
 
 /// Each costs several calls. "Reply to all" names the customer among the first.
@@ -91,14 +91,6 @@ impl ParsedEmail {
     }
 }
 
-/// A forward often goes to a shared address, and one of its readers answers from their own.
-fn find_forward_to_domain(signed: &[FoundThread], from: &EmailAddress) -> Option<ConversationId> {
-    let side =
-        signed.iter().map(|thread| &thread.summary).find(|one| one.is_side_conversation())?;
-    let to: EmailAddress = side.email_address.as_deref()?.parse().ok()?;
-    (to.domain() == from.domain()).then_some(side.id)
-}
-
 impl EmailReceiver {
     /// Our signed ids verify a reply only while nobody else can know them. A customer's "Reply to
     /// all" gives them to the other recipients.
@@ -129,13 +121,7 @@ impl EmailReceiver {
         let PersonalEmail { site, email, from, sender, .. } = *personal;
         let others = email.other_recipients(&site.email);
         let has_own_thread = signed_threads.iter().any(|thread| thread.has_address(from));
-        if has_own_thread || sender.check.verification().is_none() {
-            return Ok(None);
-        }
-        if let Some(side) = find_forward_to_domain(signed_threads, from) {
-            return Ok(self.load_threads(vec![side], ThreadEvidence::Copied).await?.pop());
-        }
-        if others.is_empty() {
+        if others.is_empty() || has_own_thread || sender.check.verification().is_none() {
             return Ok(None);
         }
 
