@@ -72,7 +72,8 @@ export class PanelStore extends ObservableStore {
     this.#storage = new SiteStorage(siteKey);
     this.isMuted = this.#storage.read("muted") !== "";
     this.desk = new Frontdesk(host.baseUrl, {
-      siteKey,
+      // The token of a claim cannot write, so it must not come back after a verification.
+      siteKey: this.repliesPrivately ? `${siteKey}-claimed` : siteKey,
       identity: host.customerJwtSource,
       conversationLink: portal?.secret,
       storage: portal ? "session" : "local",
