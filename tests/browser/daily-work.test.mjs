@@ -6,7 +6,10 @@ import { expectEventually, expectGoodPage } from "./support/browser.mjs";
 import { chooseAction, click } from "./support/user-actions.mjs";
 import { findChatRow, findComposer, setUpWorkspaceFixture } from "./support/workspace-fixture.mjs";
 
-const fixture = setUpWorkspaceFixture("email: { sender_address: support@demo.example }");
+const fixture = setUpWorkspaceFixture(`
+queues: [{ name: general }]
+email: { sender_address: support@demo.example }
+`);
 const FILE = { name: "offer.txt", mimeType: "text/plain", buffer: Buffer.from("42") };
 
 const openView = (name) => fixture.agent.page.getByRole("navigation", { name: "Views" }).getByRole("link", { name }).click();
