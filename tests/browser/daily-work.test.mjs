@@ -133,6 +133,7 @@ test("an agent follows a conversation, and turns one kind of email off", async (
   await findChatRow(page, "Hedy").click();
   await click(fixture.agent, "Stop following");
 
+  await page.locator(".status-button").click();
   await click(fixture.agent, "Your profile");
   await page.getByLabel("A note mentions me").click();
   await click(fixture.agent, "Save");
