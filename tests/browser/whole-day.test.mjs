@@ -76,7 +76,6 @@ test("Alex transfers Ada to Kim, who resolves and gets one star", async () => {
   await expectInThread(ada, "We are sorry that this did not go well");
   await ada.page.getByRole("radio", { name: "3 of 10" }).check();
   await click(ada, "Send rating");
-  await click(ada, "No");
   await click(ada, "Minimise chat");
 });
 
@@ -116,6 +115,7 @@ test("Sam follows the bad rating up from Reports, and Ada's minimised widget sho
   await sendAgentMessage(sam, "Sorry, Ada. You get your money back.");
   await click(ada, "Sam Sorry, Ada. You get your money back.");
   await expectInThread(ada, "You get your money back.");
+  assert.equal(await ada.page.getByText("May we send you offers").count(), 0);
   await click(sam, "Resolve");
 });
 
@@ -143,6 +143,7 @@ test("in the evening the home screen says when the team is back, and lists Ada's
   await ada.page.getByText(/We are not here right now. We are back \w+day/).waitFor();
   await ada.page.getByRole("button", { name: "I want a refund" }).click();
   await expectInThread(ada, "You get your money back.");
+  assert.equal(await ada.page.getByText("May we send you offers").count(), 0);
   // The test's own script may not run in the frame of an email.
   const isUnexpected = (problem) => !problem.startsWith("Blocked script");
   assert.deepEqual(users.flatMap(({ problems }) => problems).filter(isUnexpected), []);
