@@ -89,7 +89,14 @@ impl VisitorDataService {
         for id in others {
             let Some(other) = self.find_summary(id).await? else { continue };
             let visitor = VisitorId::from_uuid(other.visitor.id);
-            if !other.erased && !selection.related.iter().any(|r| r.visitors.contains(&visitor)) {
+            // A side conversation is erased with its parent.
+            let parent = other.links().iter().rfind(|link| link.kind == LinkKind::ForwardedFrom);
+            let is_covered =
+                parent.is_some_and(|link| selection.conversations.contains_key(&link.id));
+            if !other.erased
+                && !is_covered
+                && !selection.related.iter().any(|r| r.visitors.contains(&visitor))
+            {
                 names.insert(other.reference.to_string());
             }
             if names.len() > MAX_NAMES_OF_PLACE {

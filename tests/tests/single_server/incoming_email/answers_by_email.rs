@@ -163,7 +163,7 @@ async fn waiting_forward_comes_back_when_its_quoted_message_is_removed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn another_persons_answer_to_a_forward_reaches_only_the_staff() {
+async fn another_persons_answer_to_a_forward_is_their_own_conversation() {
     let (email, server) = start_servers("").await;
     let poster = EmailPoster::new(&server);
     let supervisor = Supervisor::sign_in(&server).await;
@@ -182,7 +182,7 @@ async fn another_persons_answer_to_a_forward_reaches_only_the_staff() {
         .await;
 
     let answer = supervisor.wait_for_conversation("It ships on Friday").await;
-    supervisor.wait_for_line(&id, &format!("forward_answered {}", answer.conversation_id)).await;
+    assert_eq!(supervisor.read_lines(&answer.conversation_id).await, ["It ships on Friday"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

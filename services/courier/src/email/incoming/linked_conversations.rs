@@ -11,7 +11,7 @@ use crate::channels::files::FileNeed;
 use crate::email::record_activity;
 use crate::quoted_text::clean_email_text;
 use crate::store::store_error_to_api_error;
-use frontdesk_core::conversation::LinkKind::{ContinuedFrom, ForwardedFrom};
+use frontdesk_core::conversation::LinkKind::{ContinuedFrom, ContinuedIn};
 use frontdesk_core::conversation::{Activity, ConversationSummary, MAX_NAME_CHARS, SenderCheck};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
 use frontdesk_rpc::{ApiError, EmailReceipt, LinkReply, with_deadline};
@@ -107,20 +107,10 @@ impl EmailReceiver {
         conversation: ConversationId,
     ) -> Result<(), ApiError> {
         let Some(linked) = self.context.find_summary(conversation).await? else { return Ok(()) };
-
-        // Another person's answer to a forward becomes a further side conversation of its parent.
         let context = &self.context;
-        let parent = link.claimed.links().iter().rfind(|one| one.kind == ForwardedFrom).copied();
-        let (kind, source) = match parent {
-            Some(parent) => (ForwardedFrom, context.find_summary(parent.id).await?),
-            None => (ContinuedFrom, Some(link.claimed.clone())),
-        };
-        if let Some(source) = source {
-            record_activity(context, source.id, Activity::for_link(kind.opposite(), &linked, 1))
-                .await?;
-            record_activity(context, linked.id, Activity::for_link(kind, &source, 1)).await?;
-        }
-
+        let claimed = link.claimed;
+        record_activity(context, claimed.id, Activity::for_link(ContinuedIn, &linked, 1)).await?;
+        record_activity(context, linked.id, Activity::for_link(ContinuedFrom, claimed, 1)).await?;
         self.record_link(link, IncomingEmailRecord { conversation, is_appended: true })
             .await
             .map(drop)

@@ -296,15 +296,8 @@ impl EmailReceiver {
             threads.extend(self.find_unsigned_threads(&site.id, email, &email.sender_key()).await?);
         }
 
-        let needs_link = |t: &&FoundThread| {
-            // A forward often goes to a shared address, and its reader answers from their own.
-            let answers_forward = t.is_signed()
-                && t.summary.is_side_conversation()
-                && sender.check.verification().is_some();
-            answers_forward && check_of(t).is_none()
-                || sender.needs_linked_conversation(&t.as_candidate())
-        };
-        let link = match threads.iter().find(needs_link) {
+        let is_claimed = |t: &&FoundThread| sender.needs_linked_conversation(&t.as_candidate());
+        let link = match threads.iter().find(is_claimed) {
             Some(claimed) => Some(self.find_link(claimed, &personal).await?),
             None => None,
         };
