@@ -20,7 +20,10 @@ FRAMES = {kind: field for field, kind in MESSAGES["ClientFrame"].items() if kind
 NO_FREE_TEXT = re.compile(
     r"(?!external).*_ids?|queue|language|time_zone|consent_version|scorecard|assistant_outcome"
 )
-FORMATS = {"email|addresses|blind_copies": "{}@mail.example", "page|visited_pages": "https://shop.example/{}"}
+FORMATS = {
+    "email|addresses|blind_copies": "{}@mail.example",
+    "page|visited_pages": "https://shop.example/{}",
+}
 
 
 def list_free_texts(message):

@@ -102,7 +102,9 @@ class WhatsApp(Meta):
                 return Response({"data": page, "paging": paging})
             case "GET", "1000":
                 names = {"verified_name": "Shop", "display_phone_number": "+1 555 0100"}
-                health = {"entities": [{"entity_type": "APP", "id": "3000"}, *self.blocked_entities]}
+                health = {
+                    "entities": [{"entity_type": "APP", "id": "3000"}, *self.blocked_entities]
+                }
                 return Response(names | {"status": self.number_status, "health_status": health})
             case "GET", file_id:
                 return Response({"url": self.files[file_id].url})

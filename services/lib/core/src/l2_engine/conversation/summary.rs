@@ -201,8 +201,13 @@ impl ConversationSummary {
 
     /// False if no event so far can cause a mail. A request for a transcript is an activity.
     pub fn may_concern_email(&self) -> bool {
-let may_call_for_assignee = self.assignee.is_some() && (self.phase.is_open_and_not_live() || self.request.clocks().is_overdue());
-        self.email_address.is_some() || self.has_activities || self.erased || may_call_for_assignee || !self.mentioned_agents.is_empty()
+        let may_call_for_assignee = self.assignee.is_some()
+            && (self.phase.is_open_and_not_live() || self.request.clocks().is_overdue());
+        self.email_address.is_some()
+            || self.has_activities
+            || self.erased
+            || may_call_for_assignee
+            || !self.mentioned_agents.is_empty()
     }
 
     /// The present and the last agent, the guests, and those who are invited or mentioned.
