@@ -51,10 +51,11 @@ export async function startMailServer(tokenInfoUrl) {
   const host = `127.${randomInt(1, 255)}.${randomInt(255)}.${randomInt(1, 255)}`;
   await writeSettings(folder, host, tokenInfoUrl);
 
-  const daemons = await Promise.all([
-    startDaemon(host, SMTP_PORT, ["/usr/lib/postfix/sbin/master", "-e", LIFETIME_SECONDS, "-c", folder]),
-    startDaemon(host, IMAP_PORT, ["timeout", LIFETIME_SECONDS, "/usr/sbin/dovecot", "-F", "-c", `${folder}/dovecot.conf`]),
-  ]);
+  // Dovecot starts first. Without its login socket, Postfix answers nobody for a minute.
+  const daemons = [
+    await startDaemon(host, IMAP_PORT, ["timeout", LIFETIME_SECONDS, "/usr/sbin/dovecot", "-F", "-c", `${folder}/dovecot.conf`]),
+    await startDaemon(host, SMTP_PORT, ["/usr/lib/postfix/sbin/master", "-e", LIFETIME_SECONDS, "-c", folder]),
+  ];
   const runClient = (command, port, request) =>
     promisify(execFile)("python3", [CLIENT, command, host, `${port}`, JSON.stringify(request)]);
   return {
