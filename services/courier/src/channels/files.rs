@@ -80,7 +80,7 @@ pub(crate) struct FileIntake<'a> {
     pub(crate) visitor: VisitorId,
     pub(crate) conversation: ConversationId,
     pub(crate) budgets: &'a CourierBudgets,
-    /// Of one file.
+    /// The size limit for one file.
     pub(crate) max_bytes: usize,
     pub(crate) need: FileNeed,
 }

@@ -28,7 +28,7 @@ function findCopies({ chat, readers }: ChatProps & ReadersProps): string[] {
   return (last?.recipientsChanged ?? readers.data)?.copies ?? [];
 }
 
-/** The people whom the last email names, and who would not get the reply. */
+/** Lists the recipients of the last email that the reply would leave out. */
 function findSuggestions({ events, ticket, blindCopies }: StaffChat, copies: string[]) {
   const { origin, text } = events.findLast(({ message }) => message?.origin)?.message ?? {};
   const { colleague, cc, to, subject = "", folded = "" } = origin?.data ?? {};
