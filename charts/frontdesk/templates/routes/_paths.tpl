@@ -45,6 +45,7 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.HelpService
 - frontdesk.v1.IdentitySecretService
 - frontdesk.v1.ImageService
+- frontdesk.v1.ImportJobService
 - frontdesk.v1.ImportService
 - frontdesk.v1.InboxService
 - frontdesk.v1.MailServerService
