@@ -25,6 +25,7 @@ pub fn article_to_proto(article: &Article, with_content: bool) -> v1::Article {
         slug: article.slug.clone(),
         staff_only: article.staff_only,
         needs_no_action: article.needs_no_action,
+        position: article.position,
         pages: article.pages.clone(),
         action: article.action.clone(),
         texts: texts.collect(),
@@ -54,6 +55,7 @@ pub fn article_from_proto(id: ArticleId, article: v1::Article) -> Result<Article
     Ok(Article {
         staff_only,
         needs_no_action,
+        position: article.position,
         pages,
         action,
         version,

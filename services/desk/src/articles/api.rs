@@ -13,6 +13,7 @@ use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::sql;
 use serde_json::json;
+use std::collections::HashMap;
 use uuid::Uuid;
 
 const MAX_PAGE_SIZE: usize = 500;
@@ -23,6 +24,7 @@ pub(crate) fn add_handlers(handlers: &mut Handlers<ArticleCache>) {
     handlers.add_idempotent(create_article);
     handlers.add(update_article);
     handlers.add(delete_article);
+    handlers.add(order_articles);
     handlers.add(list_article_versions);
     handlers.add(preview_article);
 }
@@ -82,6 +84,7 @@ async fn update_article(
     let latest = load_editable(&call, &request.article_id).await?;
     let mut article = read_sent_article(&call, latest.id, request.article).await?;
     let edited = load_version(&call, &request.article_id, article.version).await?;
+    article.position = latest.position;
     article.mark_outdated_translations(&edited.texts);
     // A repeated call ends here, too.
     if article.has_same_content(&latest) {
@@ -101,6 +104,27 @@ async fn delete_article(
     call.audit(article.id, json!({ "version": article.version })).await?;
     call.desk.store.delete_article(call.site(), article.id).await?;
     Ok(v1::DeleteArticleResponse {})
+}
+
+async fn order_articles(
+    call: CallTo<ArticleCache>,
+    request: v1::OrderArticlesRequest,
+) -> Result<v1::OrderArticlesResponse, DeskError> {
+    let mut positions = HashMap::new();
+    for (id, position) in request.article_ids.iter().zip(1_u32..) {
+        if positions.insert(id.parse::<ArticleId>()?, position).is_some() {
+            return Err(ApiError::invalid_field("article_ids", "names an article twice").into());
+        }
+    }
+
+    let site = call.feature.load_site_articles(call.site()).await?;
+    let moves = Vec::from_iter(site.articles.iter().filter_map(|article| {
+        let position = positions.get(&article.id).copied().unwrap_or(0);
+        (position != article.position).then_some((article.id, position))
+    }));
+    call.audit("", json!({ "moved": moves.len() })).await?;
+    call.desk.store.move_articles(call.site(), &moves).await?;
+    Ok(v1::OrderArticlesResponse {})
 }
 
 async fn list_article_versions(

@@ -13,6 +13,7 @@ CREATE TABLE articles (
     slug text NOT NULL,
     version bigint NOT NULL,
     revision bigint NOT NULL,
+    position bigint NOT NULL DEFAULT 0,
     PRIMARY KEY (site, id),
     UNIQUE (site, slug)
 );

@@ -45,7 +45,7 @@ impl DeskStore {
         known: &SiteArticles,
     ) -> StoreResult<Vec<Arc<Article>>> {
         let select = sql!(
-            "SELECT id, CASE WHEN revision > $2 THEN {LATEST_CONTENT} ELSE 'null' END
+            "SELECT id, position, CASE WHEN revision > $2 THEN {LATEST_CONTENT} ELSE 'null' END
             FROM articles WHERE site = $1 ORDER BY slug",
             site,
             known.revision
@@ -55,7 +55,9 @@ impl DeskStore {
         let mut articles = Vec::new();
         for mut row in self.transaction(vec![select.long_read()]).await? {
             let id: ArticleId = row.read()?;
-            let changed: Option<Article> = row.read_json()?;
+            let position = row.read()?;
+            let content: Option<Article> = row.read_json()?;
+            let changed = content.map(|content| Article { position, ..content });
             articles.extend(changed.map(Arc::new).or_else(|| known.get(&id).copied().cloned()));
             // Parsing thousands of articles must not delay chats.
             tokio::task::consume_budget().await;
@@ -68,9 +70,12 @@ impl DeskStore {
         site: &SiteId,
         id: ArticleId,
     ) -> StoreResult<Option<Article>> {
-        let select =
-            sql!("SELECT {LATEST_CONTENT} FROM articles WHERE site = $1 AND id = $2", site, id);
-        self.fetch_optional(select, Row::read_json).await
+        let select = sql!(
+            "SELECT position, {LATEST_CONTENT} FROM articles WHERE site = $1 AND id = $2",
+            site,
+            id
+        );
+        self.fetch_optional(select, read_article).await
     }
 
     /// Version 0 is the latest.
@@ -81,13 +86,14 @@ impl DeskStore {
         version: u32,
     ) -> StoreResult<Article> {
         let select = sql!(
-            "SELECT content FROM article_versions WHERE site = $1 AND article = $2
+            "SELECT (SELECT position FROM articles WHERE site = $1 AND id = $2), content
+            FROM article_versions WHERE site = $1 AND article = $2
             AND (version = $3 OR $3 = 0) ORDER BY version DESC LIMIT 1",
             site,
             id,
             version
         );
-        self.fetch_optional(select, Row::read_json).await?.ok_or(DeskStoreError::Missing("article"))
+        self.fetch_optional(select, read_article).await?.ok_or(DeskStoreError::Missing("article"))
     }
 
     /// Fails with `Taken("version")` if somebody else has stored this version.
@@ -99,22 +105,47 @@ impl DeskStore {
         self.transaction(article_version_statements(site, article)).await.map(drop)
     }
 
+    pub(super) async fn move_articles(
+        &self,
+        site: &SiteId,
+        moves: &[(ArticleId, u32)],
+    ) -> StoreResult<()> {
+        let update = sql!(
+            "UPDATE articles SET position = moved.position,
+            revision = (SELECT revision FROM article_revisions WHERE site = $1)
+            FROM (SELECT unnest($2::uuid[]) AS id, unnest($3::bigint[]) AS position) AS moved
+            WHERE articles.site = $1 AND articles.id = moved.id",
+            site,
+            as_list(moves.iter().map(|(id, _)| *id)),
+            as_list(moves.iter().map(|(_, position)| *position))
+        );
+        self.transaction(vec![raise_revisions(site, 1), update]).await.map(drop)
+    }
+
     pub(super) async fn delete_article(&self, site: &SiteId, id: ArticleId) -> StoreResult<()> {
         let delete = sql!("DELETE FROM articles WHERE site = $1 AND id = $2", site, id);
         self.transaction(vec![raise_revisions(site, 1), delete]).await.map(drop)
     }
 }
 
+fn read_article(row: &mut Row) -> StoreResult<Article> {
+    let position = row.read()?;
+    let content: Article = row.read_json()?;
+    Ok(Article { position, ..content })
+}
+
+/// Only a new article takes its position from `article`.
 pub(crate) fn article_version_statements(site: &SiteId, article: &Article) -> Vec<Statement> {
     let Article { id, slug, version, updated_at, author_name, .. } = article;
     let set_latest = sql!(
-        "INSERT INTO articles (site, id, slug, version, revision)
-        VALUES ($1, $2, $3, $4, (SELECT revision FROM article_revisions WHERE site = $1))
+        "INSERT INTO articles (site, id, slug, version, position, revision)
+        VALUES ($1, $2, $3, $4, $5, (SELECT revision FROM article_revisions WHERE site = $1))
         ON CONFLICT (site, id) DO UPDATE SET slug = $3, version = $4, revision = excluded.revision",
         site,
         id,
         slug,
-        version
+        version,
+        article.position
     );
 
     let add_version = sql!(

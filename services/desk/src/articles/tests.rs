@@ -33,7 +33,23 @@ fn edit(article: &v1::Article, change: fn(&mut v1::Article)) -> v1::UpdateArticl
     v1::UpdateArticleRequest { article_id: article.article_id.clone(), article: Some(article) }
 }
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; article_keeps_versions_and_pictures);
+frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; article_keeps_versions_and_pictures, position_outlasts_a_new_version);
+
+async fn position_outlasts_a_new_version(desk: &mut TestStore) {
+    add_sites(desk, &["one", "two"]).await;
+    let site = &site_id("one");
+    let article = new_article("a");
+    let id = article.id;
+    desk.insert_article_version(site, &article).await.unwrap();
+
+    desk.move_articles(site, &[(id, 7)]).await.unwrap();
+    desk.move_articles(&site_id("two"), &[(id, 9)]).await.unwrap();
+    let known = SiteArticles { revision: 1, ..SiteArticles::default() };
+    assert_eq!(desk.list_articles(site, &known).await.unwrap()[0].position, 7);
+
+    desk.insert_article_version(site, &Article { version: 2, ..article }).await.unwrap();
+    assert_eq!(desk.load_article_version(site, id, 0).await.unwrap().position, 7);
+}
 
 async fn article_keeps_versions_and_pictures(desk: &mut TestStore) {
     add_sites(desk, &["one", "two"]).await;

@@ -102,7 +102,9 @@ fn site_wide_scopes_open_only_their_own_methods() {
         (ApiKeyScope::Import, "ImportConversations"),
         (
             ApiKeyScope::Articles,
-            &*format!("{WRITE_ARTICLES} DeleteArticle ListWebsites CrawlWebsite RemoveWebsite"),
+            &*format!(
+                "{WRITE_ARTICLES} DeleteArticle OrderArticles ListWebsites CrawlWebsite RemoveWebsite"
+            ),
         ),
     ] {
         assert_only(names, |method| method.rules.scope() == scope);

@@ -1,21 +1,11 @@
 // The fields of the editor: those of the shown language, and those that all languages share.
 
-import { BoldIcon, Heading2Icon, ImageIcon, LinkIcon, ListIcon } from "lucide-preact";
-import { useMemo, useRef } from "preact/hooks";
-import { shrinkPicture } from "../../ui/shrink-picture";
-import { bindText, Card, FieldRow, IconButton, Labeled, Switch } from "../kit";
+import { useMemo } from "preact/hooks";
+import { bindText, Card, FieldRow, Labeled, Switch } from "../kit";
 import { useQuery, useStaffStore } from "../store/use-workspace";
+import { BodyField } from "./editor/body-field";
 import { t } from "./texts";
 import type { ArticleEdit } from "./use-article-edit";
-
-const LONGEST_PICTURE_SIDE = 1_600;
-/** Each with the Markdown before and after the selection. */
-const MARKS = [
-  ["heading", Heading2Icon, "\n## ", ""],
-  ["bold", BoldIcon, "**", "**"],
-  ["list", ListIcon, "\n- ", ""],
-  ["link", LinkIcon, "[", "](https://)"],
-] as const;
 
 function bind(value = "", set: (value: string) => void) {
   return { ...bindText(value, set), dir: "auto" } as const;
@@ -28,7 +18,7 @@ export function ArticleFields({ article, text, change, changeText }: ArticleEdit
   const others = useQuery("ListArticles", {}).data?.articles?.flatMap((one) => one.texts ?? []);
   const sameLanguage = others?.filter((one) => one.category && one.language === text.language);
   const categories = [...new Set(sameLanguage?.map((one) => one.category))];
-  const own = (name: "title" | "category" | "body" | "shortAnswer") =>
+  const own = (name: "title" | "category" | "shortAnswer") =>
     bind(text[name], (value) => changeText({ [name]: value }));
   return (
     <div class="stack">
@@ -45,7 +35,7 @@ export function ArticleFields({ article, text, change, changeText }: ArticleEdit
           ))}
         </datalist>
       </FieldRow>
-      <BodyField {...own("body")} />
+      <BodyField markdown={text.body ?? ""} onInput={(body) => changeText({ body })} />
       <Card title={t("forAssistant")}>
         <Labeled label={t("examples")} help={t("examplesHelp")}>
           <textarea
@@ -100,68 +90,5 @@ function ActionField({ value, onChange }: { value: string; onChange(name: string
         ))}
       </select>
     </Labeled>
-  );
-}
-
-function BodyField(props: ReturnType<typeof bind>) {
-  const store = useStaffStore();
-  const [field, chooser] = [useRef<HTMLTextAreaElement>(null), useRef<HTMLInputElement>(null)];
-  const surround = (before: string, after: string) => {
-    if (!field.current) return;
-    const { selectionStart: start, selectionEnd: end, value } = field.current;
-    field.current.focus();
-    // Unlike a new value, this command can be undone.
-    document.execCommand("insertText", false, before + value.slice(start, end) + after);
-    field.current.setSelectionRange(start + before.length, end + before.length);
-  };
-  const addPicture = (event: Event, source: { files: FileList | null } | null) => {
-    const file = source?.files?.[0];
-    if (!file) return;
-    event.preventDefault();
-    if (chooser.current) chooser.current.value = "";
-    void store.attempt(async () => {
-      const content = await shrinkPicture(file, LONGEST_PICTURE_SIDE);
-      if (!content) return store.showToast(t("noPicture"));
-      const { imageId } = await store.call("UploadImage", { content });
-      surround("\n![", `](/v1/images/${imageId})\n`);
-    });
-  };
-  // A word processor copies a picture of the text along with it.
-  const paste = (event: ClipboardEvent) =>
-    event.clipboardData?.getData("text") || addPicture(event, event.clipboardData);
-  return (
-    <div class="article-source">
-      <Labeled label={t("body")} help={t("bodyHelp")}>
-        <textarea
-          {...props}
-          ref={field}
-          rows={14}
-          onPaste={paste}
-          onDrop={(event) => addPicture(event, event.dataTransfer)}
-        />
-      </Labeled>
-      <div class="article-marks">
-        {MARKS.map(([name, Icon, before, after]) => (
-          <IconButton
-            key={name}
-            label={t(name)}
-            Icon={Icon}
-            onClick={() => surround(before, after)}
-          />
-        ))}
-        <IconButton
-          label={t("picture")}
-          Icon={ImageIcon}
-          onClick={() => chooser.current?.click()}
-        />
-        <input
-          ref={chooser}
-          type="file"
-          accept="image/*"
-          hidden
-          onChange={(event) => addPicture(event, event.currentTarget)}
-        />
-      </div>
-    </div>
   );
 }

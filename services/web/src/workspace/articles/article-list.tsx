@@ -1,7 +1,8 @@
 // The list of articles, with the state of their translations.
 
 import type { Article, ArticleText } from "@frontdesk/client/api";
-import { BookOpenIcon, SearchXIcon } from "lucide-preact";
+import { ArrowUpDownIcon, BookOpenIcon, SearchXIcon } from "lucide-preact";
+import { useState } from "preact/hooks";
 import { formatDay } from "../../ui/format";
 import {
   Badge,
@@ -14,17 +15,14 @@ import {
   Table,
 } from "../kit";
 import { navigate, routeHref, useRoute } from "../navigation/router";
-import { languageName, PAGE_LANGUAGE, TEXTS_LANGUAGE } from "../page-language";
+import { languageName, PAGE_LANGUAGE } from "../page-language";
 import { usePagedAnswer } from "../store/paged-answer";
 import { useStaffStore } from "../store/use-workspace";
+import { groupInOrder, readableText } from "./article-order";
+import { OrderDialog } from "./order-dialog";
 import { t } from "./texts";
 
 const COLUMNS = ["title", "category", "languages", "changed"] as const;
-
-/** The text in the workspace's language, or else the original. */
-export function readableText({ texts = [] }: Article): ArticleText {
-  return texts.find((text) => text.language === TEXTS_LANGUAGE) ?? texts[0] ?? {};
-}
 
 /** Such as "German · draft". */
 export function describeText({ language, draft, outOfDate }: ArticleText): string {
@@ -33,13 +31,13 @@ export function describeText({ language, draft, outOfDate }: ArticleText): strin
 }
 
 export function ArticleList() {
-  const { isAdministrator } = useStaffStore();
+  const { isAdministrator, isSupervisor } = useStaffStore();
   const filters = useRoute().query;
   const [query, onlyUnfinished] = [filters.get("q") ?? "", filters.has("unfinished")];
   const answer = usePagedAnswer("ListArticles", { query, onlyUnfinished });
-  const sortKey = (one: Article) => [readableText(one).category, readableText(one).title].join();
-  const articles = answer.pages.flatMap((page) => page.articles ?? []);
-  articles.sort((a, b) => sortKey(a).localeCompare(sortKey(b), PAGE_LANGUAGE));
+  const categories = groupInOrder(answer.pages.flatMap((page) => page.articles ?? []));
+  const articles = categories.flatMap((category) => category.articles);
+  const [isOrdering, setOrdering] = useState(false);
   const filter = (q: string, only: boolean) =>
     navigate(routeHref(["articles"], { q, unfinished: only || undefined }), { replace: true });
   const empty =
@@ -60,7 +58,13 @@ export function ArticleList() {
           checked={onlyUnfinished}
           onChange={(only) => filter(query, only)}
         />
+        {isSupervisor && articles.length > 1 && (
+          <Button class="ghost" onClick={() => setOrdering(true)}>
+            <ArrowUpDownIcon /> {t("changeOrder")}
+          </Button>
+        )}
       </div>
+      {isOrdering && <OrderDialog onSaved={answer.reload} close={() => setOrdering(false)} />}
       {articles.length > 0 ? (
         <Table label={t("articles")} columns={COLUMNS.map((column) => t(column))}>
           {articles.map(articleRow)}

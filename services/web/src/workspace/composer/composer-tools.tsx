@@ -41,27 +41,10 @@ const FORMATS = [
 type ToolProps = Pick<FieldProps, "controls">;
 
 export function ComposerTools({ chat, controls }: ToolProps & { chat: StaffChat }) {
-  const [asksForLink, setAsksForLink] = useState(false);
   const isReply = chat.activeMode === "reply";
-  const toggle = (format: TextFormat) => {
-    const { formats, focus } = controls.current ?? {};
-    focus?.();
-    if (format === "link" && formats && !formats.has(format)) setAsksForLink(true);
-    else formats?.toggle(format);
-  };
   return (
     <div class="composer-tools">
-      {FORMATS.map(([format, Icon, keys]) => (
-        <IconButton
-          key={format}
-          Icon={Icon}
-          label={t(`format.${format}`)}
-          data-format={format}
-          data-keys={keys && keysLabel(keys)}
-          aria-pressed={controls.current?.formats?.has(format) ?? false}
-          onClick={() => toggle(format)}
-        />
-      ))}
+      <FormatButtons controls={controls} />
       {chat.activeMode !== "whisper" && (
         <FilePicker
           label={t("attachFile")}
@@ -78,8 +61,33 @@ export function ComposerTools({ chat, controls }: ToolProps & { chat: StaffChat 
         />
       )}
       {isReply && <OwnRepliesButton chat={chat} />}
-      {asksForLink && <LinkDialog controls={controls} close={() => setAsksForLink(false)} />}
     </div>
+  );
+}
+
+export function FormatButtons({ controls }: ToolProps) {
+  const [asksForLink, setAsksForLink] = useState(false);
+  const toggle = (format: TextFormat) => {
+    const { formats, focus } = controls.current ?? {};
+    focus?.();
+    if (format === "link" && formats && !formats.has(format)) setAsksForLink(true);
+    else formats?.toggle(format);
+  };
+  return (
+    <>
+      {FORMATS.map(([format, Icon, keys]) => (
+        <IconButton
+          key={format}
+          Icon={Icon}
+          label={t(`format.${format}`)}
+          data-format={format}
+          data-keys={keys && keysLabel(keys)}
+          aria-pressed={controls.current?.formats?.has(format) ?? false}
+          onClick={() => toggle(format)}
+        />
+      ))}
+      {asksForLink && <LinkDialog controls={controls} close={() => setAsksForLink(false)} />}
+    </>
   );
 }
 
@@ -104,7 +112,9 @@ function LinkDialog({ controls, close }: ToolProps & { close(): void }) {
       : /^[^/]+@/.test(address)
         ? "mailto:"
         : "https://";
-    const isAdded = controls.current?.formats?.addLink(scheme + address) ?? false;
+    // An article also takes the slug of another article.
+    const attempts = /^[\w#/-]+$/.test(address) ? [address, scheme + address] : [scheme + address];
+    const isAdded = attempts.some((one) => controls.current?.formats?.addLink(one));
     setInput({ address, isRejected: !isAdded });
     return isAdded;
   };

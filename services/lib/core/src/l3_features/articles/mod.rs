@@ -43,6 +43,9 @@ pub struct Article {
     pub author_name: String,
     /// The crawled page that this article mirrors. Links lead there, and nobody edits the article.
     pub source_url: Option<String>,
+    /// Belongs to no version, so it is stored beside them.
+    #[serde(skip)]
+    pub position: u32,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,6 +75,7 @@ impl Article {
             updated_at: Timestamp::ZERO,
             author_name: String::new(),
             source_url: None,
+            position: 0,
         }
     }
 
@@ -91,6 +95,11 @@ impl Article {
 
     pub fn public_text(&self, language_tag: &str) -> Option<&ArticleText> {
         self.published_text(language_tag).filter(|_| !self.staff_only)
+    }
+
+    /// Sorts the articles without a position last.
+    pub fn order_key(&self) -> u32 {
+        if self.position == 0 { u32::MAX } else { self.position }
     }
 
     pub fn is_public(&self) -> bool {

@@ -52,11 +52,14 @@ impl LanguageEdition {
                 self.categories.entry(text.category.clone()).or_default().push(place);
             }
         }
+        for places in self.categories.values_mut() {
+            places.sort_by_key(|place| articles[*place].order_key());
+        }
     }
 }
 
 impl ArticleLibrary {
-    /// Lists keep the order of `articles`.
+    /// Lists keep the order of `articles` where the team has chosen none.
     pub fn replace_articles(&mut self, articles: &[Arc<Article>]) {
         // Earlier versions stay in an index until they are most of it.
         if self.editions.values().any(|edition| edition.places.len() > 2 * articles.len()) {
@@ -152,8 +155,12 @@ impl ArticleLibrary {
         let only_section = match query {
             HelpQuery::Languages => None,
             HelpQuery::Overview => {
-                let mut names = Vec::from_iter(edition.categories.keys().take(MAX_CATEGORIES));
-                names.sort_by_key(|name| name.is_empty());
+                let mut names = Vec::from_iter(edition.categories.keys());
+                names.sort_by_cached_key(|name| {
+                    let first = edition.categories[*name].first();
+                    (first.map(|place| self.articles[*place].order_key()), name.is_empty())
+                });
+                names.truncate(MAX_CATEGORIES);
                 let size = if names.len() == 1 { CATEGORY_PAGE_SIZE } else { SHORT_LIST_SIZE };
                 return names.into_iter().map(|name| category(name, 0, size)).collect();
             }

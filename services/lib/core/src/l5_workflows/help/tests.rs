@@ -94,3 +94,18 @@ fn matched_section_comes_first_unless_it_is_for_staff() {
         assert_eq!(Vec::from_iter(targets), expected);
     }
 }
+
+#[test]
+fn overview_follows_the_positions_of_articles() {
+    let placed = [("a", "A", 0), ("b", "Z", 0), ("c", "Z", 3), ("d", "M", 2), ("e", "Z", 1)];
+    let articles = placed.map(|(slug, category, position)| {
+        let mut article = Arc::unwrap_or_clone(article(slug, &[("en", "Refunds")]));
+        article.texts[0].category = category.into();
+        Arc::new(Article { position, ..article })
+    });
+
+    let mut library = ArticleLibrary::default();
+    library.replace_articles(&articles);
+
+    assert_eq!(list_slugs(&library, &HelpQuery::Overview), ["e", "c", "b", "d", "a"]);
+}

@@ -2,16 +2,18 @@
 // characters that the agent sees. Pure.
 
 import { Lexer, type MarkedToken, type Token } from "marked";
-import type { Mark, MarkType, Node } from "prosemirror-model";
+import type { Attrs, Mark, MarkType, Node } from "prosemirror-model";
 import { splitTextAtLinks } from "../../../ui/links";
 import { keepAsMarks } from "../../../ui/literal-signs";
 import { decodeEntities, lexMarkdown } from "../../../ui/markdown-text";
-import { parseLink, schema } from "./schema";
+import { type EditorSchema, parseLink, schema } from "./schema";
 
 const { nodes, marks } = schema;
 const INLINE_MARKUP = /[\\`*[\]]|(?<![a-z\d])_|_(?![a-z\d])|<(?! )|&(?=#?\w+;)/gi;
+const MARKUP_WITH_STRIKES = new RegExp(`~|${INLINE_MARKUP.source}`, "gi");
 /** The place of the backslash in a line that would begin a block. */
 const BLOCK_MARKUP = /^(?:\d+(?=[.)](?:\s|$))|(?=(?:#+|[-+])(?:\s|$)|>|~~~|[-=\s]+$))/;
+const EMPHASES: Record<string, string> = { em: "*$&*", strong: "**$&**", del: "~~$&~~" };
 
 const createText = (text: string, set: readonly Mark[] = []) =>
   text ? [schema.text(text, set)] : [];
@@ -87,7 +89,7 @@ export function writeMarkdown(parent: Node): string {
 
 function writeBlock(block: Node): string {
   if (block.textContent.trim() === "") return "";
-  if (block.type === nodes.paragraph) return writeLine(block);
+  if (block.type === nodes.paragraph) return writeLine(block, parseMarkdown);
   if (block.type === nodes.quote) return keepAsMarks(writeMarkdown(block).replace(/^/gm, "> "));
   if (block.type === nodes.codeBlock) return writeCode(block.textContent);
   const items = block.children
@@ -100,42 +102,65 @@ function writeBlock(block: Node): string {
   return keepAsMarks(items.join("\n"));
 }
 
-function writeCode(code: string): string {
+export function writeCode(code: string, language = ""): string {
   let fence = "```";
   while (code.includes(fence)) fence += "`";
-  return [fence, code, fence].join("\n");
+  return [fence + language, code, fence].join("\n");
 }
 
 /**
  * Markdown cannot emphasise everything: `**好。**谢谢` shows its asterisks. The second attempt
  * therefore emphasises only from letter to letter, and the last one not at all.
  */
-function writeLine({ children, textContent }: Node): string {
+export function writeLine(
+  { type, children, textContent }: Node,
+  parse: (line: string) => Node,
+): string {
+  const { marks } = type.schema as EditorSchema;
   const write = (types: MarkType[], emphasised = /\S(.*\S)?/) =>
     writeInline(children, types, emphasised).trim().replace(BLOCK_MARKUP, "$&\\");
   if (children.every((child) => child.marks.length === 0)) return write([]);
   const all = Object.values(marks);
   const attempts = [write(all), write(all, /[\p{L}\d](.*[\p{L}\d])?/u)];
-  const isExact = (line: string) => parseMarkdown(line).textContent.trim() === textContent.trim();
+  const isExact = (line: string) => parse(line).textContent.trim() === textContent.trim();
   return attempts.find(isExact) ?? write([marks.link]);
 }
 
 function writeInline(parts: readonly Node[], types: MarkType[], emphasised: RegExp): string {
   const [type, ...innerTypes] = types;
-  if (!type) return escapeText(joinText(parts), !marks.link.isInSet(parts[0]?.marks ?? []));
+  if (!type) return writeUnmarked(parts);
   let line = "";
   for (const { mark, run } of groupByMark(parts, type)) {
     const text = writeInline(run, innerTypes, emphasised);
     if (!mark) line += text;
-    else if (type === marks.code) line += text.includes("`") ? text : `\`${joinText(run)}\``;
-    else if (type !== marks.link)
-      line += text.replace(emphasised, type === marks.em ? "*$&*" : "**$&**");
-    else if (joinText(run) === mark.attrs.href) line += `<${mark.attrs.href}>`;
+    else if (type.name === "code") line += text.includes("`") ? text : `\`${joinText(run)}\``;
+    else if (type.name !== "link") line += text.replace(emphasised, EMPHASES[type.name] ?? "$&");
+    else if (joinText(run) === mark.attrs.href && parseLink(mark.attrs.href))
+      line += `<${mark.attrs.href}>`;
     // An exclamation mark would make a picture of the link.
-    else
-      line = `${line.replace(/!$/, "\\!")}[${text}](${mark.attrs.href.replace(/[\\()]/g, "\\$&")})`;
+    else line = `${line.replace(/!$/, "\\!")}[${text}](${writeTarget(mark.attrs)})`;
   }
   return line;
+}
+
+/** The address and the title of a link or a picture. */
+export function writeTarget({ href, title }: Attrs): string {
+  const address = href.replace(/[\\()]/g, "\\$&").replaceAll(" ", "%20");
+  return title ? `${address} ${JSON.stringify(title)}` : address;
+}
+
+/** A part that is no text, such as an article's picture, writes itself. */
+function writeUnmarked(parts: readonly Node[]): string {
+  const index = parts.findIndex((part) => !part.isText);
+  const leaf = parts[index];
+  if (leaf) {
+    const before = writeUnmarked(parts.slice(0, index));
+    return before + leaf.type.spec.toMarkdown(leaf) + writeUnmarked(parts.slice(index + 1));
+  }
+
+  const isInLink = parts[0]?.marks.some((mark) => mark.type.name === "link");
+  const markup = parts[0]?.type.schema.marks.del ? MARKUP_WITH_STRIKES : INLINE_MARKUP;
+  return escapeText(joinText(parts), markup, !isInLink);
 }
 
 const joinText = (parts: readonly Node[]) => parts.map((part) => part.text).join("");
@@ -151,9 +176,9 @@ function groupByMark(parts: readonly Node[], type: MarkType) {
 }
 
 /** A backslash would cut a web address in two, so such an address becomes a link. */
-function escapeText(whole: string, mayLink: boolean): string {
+function escapeText(whole: string, markup: RegExp, mayLink: boolean): string {
   const parts = splitTextAtLinks(whole).map(({ text, href }) => {
-    const escaped = text.replace(INLINE_MARKUP, "\\$&");
+    const escaped = text.replace(markup, "\\$&");
     if (!href || !mayLink || escaped === text) return escaped;
     return /^http/i.test(text) ? `<${text}>` : `[${escaped}](<${href}>)`;
   });

@@ -16,6 +16,9 @@ function parseListStart(start: string): { order: number } {
   return { order: /^\d{1,8}$/.test(start) ? Number(start) : 1 };
 }
 
+/** The schema of messages, or one that extends it. */
+export type EditorSchema = typeof schema;
+
 export const schema = new Schema({
   nodes: {
     doc: { content: "block+" },
@@ -56,15 +59,25 @@ export const schema = new Schema({
     link: {
       attrs: { href: {} },
       inclusive: false,
+      parseAddress: parseLink,
       parseDOM: [{ tag: "a", getAttrs: (link) => parseLink(link.getAttribute("href") ?? "") }],
       toDOM: ({ attrs: { href } }) => ["a", { href, title: href }],
     },
     strong: {
       // Google Docs puts all that is copied into a `b` of normal weight.
-      parseDOM: [{ tag: 'strong, b:not([style*="weight:normal"]), span[style*="weight:700"]' }],
+      parseDOM: [
+        { tag: 'strong, b:not([style*="weight:normal"])' },
+        {
+          tag: 'span:is([style*="weight:700"], [style*="weight: 700"], [style*="bold"])',
+          consuming: false,
+        },
+      ],
       toDOM: () => ["strong"],
     },
-    em: { parseDOM: [{ tag: 'em, i, span[style*="italic"]' }], toDOM: () => ["em"] },
+    em: {
+      parseDOM: [{ tag: 'em, i, span[style*="italic"]', consuming: false }],
+      toDOM: () => ["em"],
+    },
     code: { code: true, parseDOM: [{ tag: "code" }], toDOM: () => ["code"] },
   },
 });
