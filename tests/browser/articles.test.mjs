@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { expectEventually, expectGoodPage, expectOnlyRejection } from "./support/browser.mjs";
+import { expectEventually, expectGoodPage, expectOnlyRejection, saveScreenshot } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { PICTURE } from "./support/samples.mjs";
 import { click, signIn } from "./support/user-actions.mjs";
@@ -25,7 +25,7 @@ test("an unsaved article with a picture outlasts a reload, and is published", as
   await sam.page.getByRole("switch", { name: "Needs no action" }).click();
   const picture = { name: "box.png", mimeType: "image/png", buffer: PICTURE };
   await sam.page.locator("[type=file]").setInputFiles(picture);
-  const readWidth = () => sam.page.locator(".article-body img").evaluate((img) => img.naturalWidth);
+  const readWidth = () => sam.page.locator(".article-preview img").evaluate((img) => img.naturalWidth);
   await expectEventually(readWidth, 1);
   sam.page.once("dialog", (dialog) => dialog.accept());
   await sam.page.reload();
@@ -64,5 +64,45 @@ test("an earlier version is restored, after a warning about a colleague's change
   await warning.waitFor({ state: "detached" });
   await signIn(agent, frontdesk, "agent", `#/articles/edit/${article.articleId}`);
   await agent.page.getByText("In 5 days.").waitFor();
-  assert.equal(await agent.page.locator("textarea").count(), 0);
+  assert.equal(await agent.page.locator("textarea, [contenteditable]").count(), 0);
+});
+
+test("pasted text keeps its formatting, and its article moves to the top of the help centre", async () => {
+  const wordItem = (level, bullet, text) =>
+    `<p style="mso-list:l0 level${level}"><span style="mso-list:Ignore">${bullet}</span>${text}</p>`;
+  const html = `<h2>Prices</h2><p><span style="font-weight:700;font-style:italic">Free</span> <a href="javascript:a()">today</a></p>
+    ${wordItem(1, "1.", "Pack")}${wordItem(2, "o", "Tape")}${wordItem(1, "2.", "Send")}
+    <table><tr><th colspan=2>Zone<th>EUR<tr><td rowspan=2><p>EU</p><td>S<td>4<tr><td>L<td>9</table>
+    <img alt="Box" src="data:image/png;base64,${PICTURE.toString("base64")}">`;
+  await sam.page.goto(`${frontdesk.workspace}#/articles/new`);
+  await sam.page.locator("h1", { hasText: "New article" }).waitFor();
+  await findField("Title").fill("Shipping");
+
+  await findField("Text").evaluate((field, html) => {
+    const clipboardData = new DataTransfer();
+    clipboardData.setData("text/html", html);
+    field.dispatchEvent(new ClipboardEvent("paste", { clipboardData, cancelable: true }));
+  }, html);
+  await findField("Text").getByAltText("Box").click();
+  await findField("Description of the picture").fill("Parcel");
+  await saveScreenshot(sam.page, "article-pasted");
+  await click(sam, "Edit as Markdown");
+  assert.deepEqual((await findField("Text").inputValue()).replace(/\w{32}/, "ID").split("\n\n"), [
+    "## Prices",
+    "***Free*** today",
+    "1. Pack\n   - Tape\n2. Send",
+    "| Zone |  | EUR |\n| --- | --- | --- |\n| EU | S | 4 |\n|  | L | 9 |",
+    "![Parcel](/v1/images/ID)",
+  ]);
+
+  await click(sam, "Publish");
+  await findLink("English").waitFor();
+  await sam.page.locator(".back-link").click();
+  await click(sam, "Change order");
+  const dialog = sam.page.getByRole("dialog");
+  await dialog.getByText("Shipping").dragTo(dialog.getByText("Refunds"));
+  await saveScreenshot(sam.page, "article-order");
+  await click(dialog, "Save");
+  const readHelp = async () => (await fetch(new URL(`help/${frontdesk.site}/en/`, frontdesk.workspace))).text();
+  await expectEventually(async () => (await readHelp()).match(/Shipping|Refunds/g), ["Shipping", "Refunds"]);
 });

@@ -49,6 +49,9 @@ pub(crate) enum CtlCommand {
     /// Run, export and import the tests of the assistant.
     #[command(subcommand)]
     Tests(TestsCommand),
+    /// Move in from Zendesk, Intercom, Help Scout or Chatwoot.
+    #[command(subcommand)]
+    Imports(super::ImportsCommand),
     /// List queues with the number of visitors and the estimated wait.
     Queues,
     /// Search conversations, newest first. Without a filter, list all.

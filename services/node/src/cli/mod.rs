@@ -6,6 +6,7 @@ mod channels;
 mod configuration;
 mod credentials;
 mod ctl;
+mod import_jobs;
 mod installation;
 mod people;
 mod search;
@@ -24,6 +25,7 @@ pub(crate) use ctl::{
     RaftCommand, SetVotersArgs, ShardedRole, StatisticsArgs, StatisticsFormat, TestRoutingArgs,
     TopArgs,
 };
+pub(crate) use import_jobs::{ImportSourceArgument, ImportsCommand, OldDeskArgs};
 pub(crate) use installation::{CreateSiteArgs, DeleteSiteArgs, EncryptionCommand, SitesCommand};
 pub(crate) use people::AgentsCommand;
 pub(crate) use search::{ConversationsArgs, StateArgument};

@@ -19,6 +19,7 @@ mod debug_pages;
 mod explain;
 mod health_requests;
 mod import;
+mod import_jobs;
 mod search;
 mod staffing;
 mod statistics;
@@ -158,6 +159,9 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         CtlCommand::Webhooks(command) => webhooks::run_webhooks_command(api, output, command).await,
         CtlCommand::Tests(command) => {
             assistant_tests::run_tests_command(api, output, command).await
+        }
+        CtlCommand::Imports(command) => {
+            import_jobs::run_imports_command(api, output, command).await
         }
         CtlCommand::Queues => list_queues(api, output).await,
         CtlCommand::Conversations(args) => {

@@ -1,0 +1,36 @@
+// The desks that a team can move from, and what each needs for a sign-in.
+
+import type { ImportLogin } from "@frontdesk/client/api";
+import { t } from "./texts";
+
+interface OldDesk {
+  name: string;
+  /** The values with which the form begins. */
+  login: ImportLogin;
+  userLabel?: string;
+  tokenLabel?: string;
+  docsTokenLabel?: string;
+}
+
+export const OLD_DESKS: OldDesk[] = [
+  { name: "Zendesk", login: { source: "IMPORT_SOURCE_ZENDESK" }, userLabel: t("administrator") },
+  { name: "Intercom", login: { source: "IMPORT_SOURCE_INTERCOM", url: "https://api.intercom.io" } },
+  {
+    name: "Help Scout",
+    login: { source: "IMPORT_SOURCE_HELP_SCOUT", url: "https://api.helpscout.net" },
+    userLabel: t("appId"),
+    tokenLabel: t("appSecret"),
+    docsTokenLabel: t("docsToken"),
+  },
+  {
+    name: "Chatwoot",
+    login: { source: "IMPORT_SOURCE_CHATWOOT", url: "https://app.chatwoot.com" },
+    userLabel: t("accountId"),
+  },
+];
+
+export function findOldDesk(login: ImportLogin = {}): OldDesk {
+  return OLD_DESKS.find((desk) => desk.login.source === login.source) ?? { name: "", login };
+}
+
+export const describeKind = (kind = "") => t.optional(`kind.${kind}`) ?? kind;
