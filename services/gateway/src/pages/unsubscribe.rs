@@ -22,7 +22,7 @@ struct UnsubscribeTexts {
 }
 
 /// English first.
-static TEXTS: [UnsubscribeTexts; 5] = [
+static TEXTS: [UnsubscribeTexts; 10] = [
     UnsubscribeTexts {
         language: "en",
         question: "Stop automatic emails?",
@@ -58,6 +58,41 @@ static TEXTS: [UnsubscribeTexts; 5] = [
         confirmation: "您已退订",
         explanation: "您仍会收到团队对您所提问题的回复。",
     },
+    UnsubscribeTexts {
+        language: "it",
+        question: "Non ricevere più e-mail automatiche?",
+        button: "Annulla l’iscrizione",
+        confirmation: "Hai annullato l’iscrizione",
+        explanation: "Riceverai ancora le risposte del team alle tue domande.",
+    },
+    UnsubscribeTexts {
+        language: "nl",
+        question: "Afmelden voor automatische e-mails?",
+        button: "Afmelden",
+        confirmation: "U bent afgemeld",
+        explanation: "U ontvangt nog wel de antwoorden van het team op uw eigen vragen.",
+    },
+    UnsubscribeTexts {
+        language: "pt",
+        question: "Parar de receber e-mails automáticos?",
+        button: "Cancelar inscrição",
+        confirmation: "Sua inscrição foi cancelada",
+        explanation: "Você continuará recebendo as respostas da equipe às suas perguntas.",
+    },
+    UnsubscribeTexts {
+        language: "ja",
+        question: "自動メールの配信を停止しますか？",
+        button: "配信を停止する",
+        confirmation: "配信を停止しました",
+        explanation: "お問い合わせへの返信は引き続きお届けします。",
+    },
+    UnsubscribeTexts {
+        language: "ar",
+        question: "هل تريد إيقاف الرسائل التلقائية؟",
+        button: "إلغاء الاشتراك",
+        confirmation: "تم إلغاء اشتراكك",
+        explanation: "ستظل تتلقى ردود الفريق على أسئلتك.",
+    },
 ];
 
 #[derive(Debug, Deserialize)]
@@ -87,8 +122,8 @@ pub(crate) async fn serve_unsubscribe(
     let texts = TEXTS.iter().find(|texts| texts.language == query.language).unwrap_or(&TEXTS[0]);
     let heading = if is_confirmed { texts.confirmation } else { texts.question };
     let body = html! {
-        main class="card alone stack" {
-            p class="muted" { (site.title) }
+        main class="card alone stack" dir="auto" {
+            p class="muted" { bdi { (site.title) } }
             h1 { (heading) }
             p { (texts.explanation) }
             @if !is_confirmed { form method="post" { button { (texts.button) } } }

@@ -132,7 +132,7 @@ impl EmailLayout<'_> {
                     title { (content.heading) }
                 }
                 body style=(BODY_STYLE) {
-                    div style="max-width:560px;margin:0 auto" {
+                    div dir=(texts.direction()) style="max-width:560px;margin:0 auto" {
                         @if self.can_be_answered {
                             p style={ (SMALL_STYLE) ";margin-bottom:14px;text-align:center" } {
                                 (reply_marker_line(texts.reply_marker))
@@ -163,7 +163,7 @@ impl EmailLayout<'_> {
             (DOCTYPE)
             html lang=(texts.language) {
                 head { meta charset="utf-8"; title { (content.heading) } }
-                body style={ (BODY_STYLE) ";background:#ffffff" } {
+                body dir=(texts.direction()) style={ (BODY_STYLE) ";background:#ffffff" } {
                     @if self.can_be_answered {
                         p style=(SMALL_STYLE) { (reply_marker_line(texts.reply_marker)) }
                     }

@@ -1,0 +1,42 @@
+//! The words of emails in Arabic.
+
+use super::EmailTexts;
+
+pub(super) static TEXTS: EmailTexts = EmailTexts {
+    language: "ar",
+    attribution: "في {time}، كتب {sender}:",
+    reply_marker: "يرجى كتابة ردك فوق هذا السطر",
+    answers_subject: "محادثتك مع {site}",
+    answers_heading: "لديك رد جديد",
+    open_conversation: "فتح المحادثة",
+    reply_hint: "يمكنك أيضًا الرد على هذه الرسالة.",
+    survey_heading: "شاركنا رأيك",
+    scale_hint: "يمكنك أيضًا الرد برقم فقط، من {min} (الأسوأ) إلى {max} (الأفضل).",
+    file: "ملف",
+    you: "أنت",
+    reference: "الرقم المرجعي",
+    transcript_subject: "نص محادثتك مع {site}",
+    transcript_shortened: "المحادثة طويلة، لذا تعرض هذه الرسالة نهايتها فقط.",
+    verification_subject: "تأكيد بريدك الإلكتروني لدى {site}",
+    verification_text: "افتح الرابط في المتصفح الذي تحدثت معنا من خلاله. إن لم تكن أنت، فتجاهل هذه \
+        الرسالة.",
+    verify_address: "تأكيد عنواني",
+    time_zone: "المنطقة الزمنية",
+    why_sent: "تم تقديم هذا العنوان في محادثة مع {site}.",
+    unsubscribe: "إيقاف الرسائل التلقائية",
+    invitation_subject: "دعوة للانضمام إلى فريق دعم {site}",
+    invitation_text: "اختر كلمة مرور لتبدأ الرد على العملاء. يعمل الرابط مرة واحدة وهو صالح لمدة 7 \
+        أيام.",
+    reset_subject: "اختر كلمة مرور جديدة لدى {site}",
+    reset_text: "يعمل الرابط مرة واحدة وهو صالح لمدة 24 ساعة. إن لم تطلبه، فتجاهل هذه الرسالة ولن \
+        تتغير كلمة مرورك.",
+    choose_password: "اختيار كلمة مرور",
+    health_subject: "{site}: هناك مشكلة تتطلب انتباهك",
+    open_health: "عرض ما يجب فعله",
+    mail_server_is_back: "كان خادم البريد متوقفًا وقد قبل هذه الرسالة الآن. سيتم إرسال الردود \
+        المعلقة.",
+    off_call_subject: "لم تعد في المناوبة",
+    off_call_text: "لم تعد الإشعارات تصل إلى جهازك. افتح Frontdesk عليه.",
+    test_subject: "رسالة تجريبية من {site}",
+    test_text: "إعدادات بريدك تعمل. يرى العملاء هذا المرسل وهذا التصميم.",
+};

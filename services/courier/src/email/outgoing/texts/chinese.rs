@@ -1,0 +1,38 @@
+//! The words of emails in Chinese.
+
+use super::EmailTexts;
+
+pub(super) static TEXTS: EmailTexts = EmailTexts {
+    language: "zh",
+    attribution: "{sender} 于 {time} 写道：",
+    reply_marker: "请在此行上方输入回复",
+    answers_subject: "您与 {site} 的对话",
+    answers_heading: "您有一条新回复",
+    open_conversation: "打开对话",
+    reply_hint: "您也可以直接回复此邮件。",
+    survey_heading: "期待您的评价",
+    scale_hint: "您也可以只回复一个数字：{min}（最差）到 {max}（最好）。",
+    file: "文件",
+    you: "您",
+    reference: "编号",
+    transcript_subject: "您与 {site} 的对话记录",
+    transcript_shortened: "对话较长，此邮件仅显示最后一部分。",
+    verification_subject: "请验证您在 {site} 留下的邮箱地址",
+    verification_text: "请在与我们对话所用的浏览器中打开链接。如非本人操作，请忽略此邮件。",
+    verify_address: "验证我的地址",
+    time_zone: "时区",
+    why_sent: "此地址是在与 {site} 的对话中提供的。",
+    unsubscribe: "退订自动邮件",
+    invitation_subject: "邀请您加入 {site} 的客服团队",
+    invitation_text: "设置密码后即可开始回复客户。链接只能使用一次，7 天内有效。",
+    reset_subject: "为 {site} 设置新密码",
+    reset_text: "链接只能使用一次，24 小时内有效。如果不是您本人申请的，请忽略此邮件，您的密码不会改变。",
+    choose_password: "设置密码",
+    health_subject: "{site}：有故障需要处理",
+    open_health: "查看处理方法",
+    mail_server_is_back: "邮件服务器曾出现故障，现已接受这封邮件。等待中的回复将随后发出。",
+    off_call_subject: "您的待命状态已结束",
+    off_call_text: "您的设备已收不到推送。请在该设备上打开 Frontdesk。",
+    test_subject: "来自 {site} 的测试邮件",
+    test_text: "您的邮件设置正常。客户将看到此发件人和此样式。",
+};

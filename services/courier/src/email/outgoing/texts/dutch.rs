@@ -1,0 +1,43 @@
+//! The words of emails in Dutch.
+
+use super::EmailTexts;
+
+pub(super) static TEXTS: EmailTexts = EmailTexts {
+    language: "nl",
+    attribution: "Op {time} schreef {sender}:",
+    reply_marker: "Schrijf uw antwoord boven deze regel",
+    answers_subject: "Uw gesprek met {site}",
+    answers_heading: "U hebt een nieuw antwoord",
+    open_conversation: "Gesprek openen",
+    reply_hint: "U kunt ook op deze e-mail antwoorden.",
+    survey_heading: "Laat ons weten wat u ervan vindt",
+    scale_hint: "Of antwoord met alleen een cijfer, van {min} (slecht) tot {max} (uitstekend).",
+    file: "Bestand",
+    you: "U",
+    reference: "Referentie",
+    transcript_subject: "Verslag van uw gesprek met {site}",
+    transcript_shortened: "Het gesprek is lang, dus deze e-mail toont alleen het einde.",
+    verification_subject: "Bevestig uw e-mailadres voor {site}",
+    verification_text: "Open de link in de browser waarin u met ons hebt gechat. Was u dat \
+        niet? Negeer dan deze e-mail.",
+    verify_address: "Mijn adres bevestigen",
+    time_zone: "Tijdzone",
+    why_sent: "Dit adres is opgegeven in een gesprek met {site}.",
+    unsubscribe: "Afmelden voor automatische e-mails",
+    invitation_subject: "Uitnodiging voor het supportteam van {site}",
+    invitation_text: "Kies een wachtwoord om klanten te kunnen antwoorden. De link werkt één keer \
+        en is 7 dagen geldig.",
+    reset_subject: "Kies een nieuw wachtwoord voor {site}",
+    reset_text: "De link werkt één keer en is 24 uur geldig. Hebt u er niet om gevraagd? Negeer \
+        dan deze e-mail. Uw wachtwoord blijft hetzelfde.",
+    choose_password: "Wachtwoord kiezen",
+    health_subject: "{site}: een probleem vraagt uw aandacht",
+    open_health: "Bekijk wat u kunt doen",
+    mail_server_is_back: "De mailserver werkte niet en heeft deze e-mail nu geaccepteerd. \
+        Wachtende antwoorden volgen.",
+    off_call_subject: "U bent niet meer oproepbaar",
+    off_call_text: "Uw apparaat ontvangt geen pushmeldingen meer. Open Frontdesk op dat \
+        apparaat.",
+    test_subject: "Testmail van {site}",
+    test_text: "Uw e-mailinstellingen werken. Klanten zien deze afzender en deze vormgeving.",
+};

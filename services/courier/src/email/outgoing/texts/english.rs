@@ -1,0 +1,41 @@
+//! The words of emails in English.
+
+use super::EmailTexts;
+
+pub(super) static TEXTS: EmailTexts = EmailTexts {
+    language: "en",
+    attribution: "On {time}, {sender} wrote:",
+    reply_marker: "Please write your reply above this line",
+    answers_subject: "Your conversation with {site}",
+    answers_heading: "You have a new answer",
+    open_conversation: "Open the conversation",
+    reply_hint: "You can also reply to this email.",
+    survey_heading: "Tell us what you think",
+    scale_hint: "You can also reply with just a number, from {min} (worst) to {max} (best).",
+    file: "File",
+    you: "You",
+    reference: "Reference",
+    transcript_subject: "Transcript of your conversation with {site}",
+    transcript_shortened: "The conversation is long, so this email shows only its end.",
+    verification_subject: "Verify your email address for {site}",
+    verification_text: "Open the link in the browser in which you chatted with us. If that was not \
+        you, ignore this email.",
+    verify_address: "Verify my address",
+    time_zone: "Time zone",
+    why_sent: "This address was given in a conversation with {site}.",
+    unsubscribe: "Stop automatic emails",
+    invitation_subject: "You are invited to the support team of {site}",
+    invitation_text: "Choose a password to start answering customers. The link works once and is \
+        valid for 7 days.",
+    reset_subject: "Choose a new password for {site}",
+    reset_text: "The link works once and is valid for 24 hours. If you did not ask for it, ignore \
+        this email. Your password then stays the same.",
+    choose_password: "Choose a password",
+    health_subject: "{site}: a problem needs your attention",
+    open_health: "See what to do",
+    mail_server_is_back: "The mail server was not working, and has now accepted this email. Waiting replies follow.",
+    off_call_subject: "You are no longer on call",
+    off_call_text: "Pushes no longer reach your device. Open Frontdesk on it.",
+    test_subject: "Test email from {site}",
+    test_text: "Your email settings work. Customers see this sender and this design.",
+};

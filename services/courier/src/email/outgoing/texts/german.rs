@@ -1,0 +1,42 @@
+//! The words of emails in German.
+
+use super::EmailTexts;
+
+pub(super) static TEXTS: EmailTexts = EmailTexts {
+    language: "de",
+    attribution: "Am {time} schrieb {sender}:",
+    reply_marker: "Bitte oberhalb dieser Zeile antworten",
+    answers_subject: "Ihr Gespräch mit {site}",
+    answers_heading: "Sie haben eine neue Antwort",
+    open_conversation: "Gespräch öffnen",
+    reply_hint: "Sie können auch auf diese E-Mail antworten.",
+    survey_heading: "Sagen Sie uns Ihre Meinung",
+    scale_hint: "Oder antworten Sie nur mit einer Zahl von {min} (schlecht) bis {max} (sehr gut).",
+    file: "Datei",
+    you: "Sie",
+    reference: "Referenz",
+    transcript_subject: "Verlauf Ihres Gesprächs mit {site}",
+    transcript_shortened: "Das Gespräch ist lang, daher zeigt diese E-Mail nur sein Ende.",
+    verification_subject: "Bestätigen Sie Ihre E-Mail-Adresse für {site}",
+    verification_text: "Öffnen Sie den Link in dem Browser, in dem Sie mit uns gechattet haben. \
+        Falls das nicht Sie waren, ignorieren Sie diese E-Mail.",
+    verify_address: "Adresse bestätigen",
+    time_zone: "Zeitzone",
+    why_sent: "Diese Adresse wurde in einem Gespräch mit {site} angegeben.",
+    unsubscribe: "Automatische E-Mails abbestellen",
+    invitation_subject: "Einladung in das Support-Team von {site}",
+    invitation_text: "Wählen Sie ein Passwort, um Kunden zu antworten. Der Link funktioniert einmal \
+        und gilt 7 Tage.",
+    reset_subject: "Neues Passwort für {site} wählen",
+    reset_text: "Der Link funktioniert einmal und gilt 24 Stunden. Wenn Sie ihn nicht angefordert \
+        haben, ignorieren Sie diese E-Mail. Ihr Passwort bleibt dann unverändert.",
+    choose_password: "Passwort wählen",
+    health_subject: "{site}: Eine Störung braucht Ihre Aufmerksamkeit",
+    open_health: "Abhilfe ansehen",
+    mail_server_is_back: "Der Mailserver war gestört und hat nun diese E-Mail angenommen. Wartende Antworten folgen.",
+    off_call_subject: "Ihre Bereitschaft wurde beendet",
+    off_call_text: "Ihr Gerät erhält keine Push-Nachrichten mehr. Öffnen Sie dort Frontdesk.",
+    test_subject: "Test-E-Mail von {site}",
+    test_text: "Ihre E-Mail-Einstellungen funktionieren. Kunden sehen diesen Absender und diese \
+        Gestaltung.",
+};

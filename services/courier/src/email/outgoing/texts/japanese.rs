@@ -1,0 +1,38 @@
+//! The words of emails in Japanese.
+
+use super::EmailTexts;
+
+pub(super) static TEXTS: EmailTexts = EmailTexts {
+    language: "ja",
+    attribution: "{time}、{sender} のメッセージ:",
+    reply_marker: "この行より上に返信をご記入ください",
+    answers_subject: "{site} へのお問い合わせ",
+    answers_heading: "新しい返信があります",
+    open_conversation: "会話を開く",
+    reply_hint: "このメールに直接返信することもできます。",
+    survey_heading: "ご感想をお聞かせください",
+    scale_hint: "{min}（最低）から {max}（最高）の数字のみでもご返信いただけます。",
+    file: "ファイル",
+    you: "お客様",
+    reference: "お問い合わせ番号",
+    transcript_subject: "{site} との会話の記録",
+    transcript_shortened: "会話が長いため、最後の部分のみを記載しています。",
+    verification_subject: "{site}：メールアドレスをご確認ください",
+    verification_text: "チャットに使用したブラウザでリンクを開いてください。お心当たりがない場合は、このメールを破棄してください。",
+    verify_address: "アドレスを確認する",
+    time_zone: "タイムゾーン",
+    why_sent: "このアドレスは {site} との会話で入力されたものです。",
+    unsubscribe: "自動メールの配信を停止する",
+    invitation_subject: "{site} のサポートチームへの招待",
+    invitation_text: "パスワードを設定すると対応を開始できます。リンクは 1 回限り、7 日間有効です。",
+    reset_subject: "{site} のパスワードの再設定",
+    reset_text: "リンクは 1 回限り、24 時間有効です。お心当たりがない場合は、このメールを破棄してください。パスワードは変更されません。",
+    choose_password: "パスワードを設定する",
+    health_subject: "{site}：対応が必要な問題があります",
+    open_health: "対処方法を見る",
+    mail_server_is_back: "メールサーバーが復旧し、このメールを受け付けました。保留中の返信は順次送信されます。",
+    off_call_subject: "オンコールが解除されました",
+    off_call_text: "端末に通知が届かなくなりました。その端末で Frontdesk を開いてください。",
+    test_subject: "{site} からのテストメール",
+    test_text: "メール設定は正常です。お客様にはこの差出人とデザインで表示されます。",
+};

@@ -1,0 +1,133 @@
+//! The words that Frontdesk adds to mails. `{site}` stands for the site's title.
+
+mod arabic;
+mod chinese;
+mod dutch;
+mod english;
+mod french;
+mod german;
+mod italian;
+mod japanese;
+mod portuguese;
+mod spanish;
+
+use super::survey::SurveyScale;
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::language::Language;
+use frontdesk_core::site::SiteConfig;
+
+pub(super) struct EmailTexts {
+    pub(super) language: &'static str,
+    pub(super) attribution: &'static str,
+    pub(super) reply_marker: &'static str,
+    pub(super) answers_subject: &'static str,
+    pub(super) answers_heading: &'static str,
+    pub(super) open_conversation: &'static str,
+    pub(super) reply_hint: &'static str,
+    pub(super) survey_heading: &'static str,
+    pub(super) scale_hint: &'static str,
+    pub(super) file: &'static str,
+    pub(super) you: &'static str,
+    pub(super) reference: &'static str,
+    pub(super) transcript_subject: &'static str,
+    pub(super) transcript_shortened: &'static str,
+    pub(super) verification_subject: &'static str,
+    pub(super) verification_text: &'static str,
+    pub(super) verify_address: &'static str,
+    pub(super) time_zone: &'static str,
+    pub(super) why_sent: &'static str,
+    pub(super) unsubscribe: &'static str,
+    pub(super) invitation_subject: &'static str,
+    pub(super) invitation_text: &'static str,
+    pub(super) reset_subject: &'static str,
+    pub(super) reset_text: &'static str,
+    pub(super) choose_password: &'static str,
+    pub(super) health_subject: &'static str,
+    pub(super) open_health: &'static str,
+    pub(super) mail_server_is_back: &'static str,
+    pub(super) off_call_subject: &'static str,
+    pub(super) off_call_text: &'static str,
+    pub(super) test_subject: &'static str,
+    pub(super) test_text: &'static str,
+}
+
+impl EmailTexts {
+    /// For the attribute `dir`. Many email clients ignore `auto`.
+    pub(super) fn direction(&self) -> &'static str {
+        if self.language == "ar" { "rtl" } else { "ltr" }
+    }
+}
+
+/// English if there are no texts in the language.
+pub(super) fn texts_for_language(tag: &str) -> &'static EmailTexts {
+    match Language::from_tag(tag).as_ref().map(Language::as_str) {
+        Some("de") => &german::TEXTS,
+        Some("es") => &spanish::TEXTS,
+        Some("fr") => &french::TEXTS,
+        Some("zh") => &chinese::TEXTS,
+        Some("it") => &italian::TEXTS,
+        Some("nl") => &dutch::TEXTS,
+        Some("pt") => &portuguese::TEXTS,
+        Some("ja") => &japanese::TEXTS,
+        Some("ar") => &arabic::TEXTS,
+        _ => &english::TEXTS,
+    }
+}
+
+pub(super) fn fill_in_site(text: &str, site_title: &str) -> String {
+    text.replace("{site}", site_title)
+}
+
+/// The words around the messages in the emails of this conversation.
+pub(crate) fn framing_words(site: &SiteConfig, summary: &ConversationSummary) -> String {
+    let texts = texts_for_language(&summary.language);
+    let reference = summary.reference.to_string();
+    let stars_hint = SurveyScale::Stars.reply_hint(texts);
+    let score_hint = SurveyScale::Score.reply_hint(texts);
+    let ratings = Vec::from_iter(SurveyScale::Score.ratings().map(|one| one.to_string())).join(" ");
+    let signatures = site.email.addresses.iter().filter_map(|own| own.signature.as_deref());
+    let signatures = Vec::from_iter(signatures).join(" ");
+
+    let parts = [
+        texts.answers_heading,
+        texts.survey_heading,
+        texts.open_conversation,
+        texts.reply_hint,
+        &stars_hint,
+        &score_hint,
+        &ratings,
+        &signatures,
+        &site.title,
+        texts.reference,
+        &reference,
+        texts.why_sent,
+        texts.unsubscribe,
+    ];
+    fill_in_site(&parts.join(" "), &site.title)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::texts_for_language;
+
+    #[test]
+    fn every_language_of_the_widget_has_texts_with_their_placeholders() {
+        for language in ["ar", "de", "en", "es", "fr", "it", "ja", "nl", "pt", "zh"] {
+            let texts = texts_for_language(&format!("{language}-XX"));
+
+            assert_eq!(texts.language, language);
+            for (text, placeholder) in [
+                (texts.answers_subject, "{site}"),
+                (texts.transcript_subject, "{site}"),
+                (texts.verification_subject, "{site}"),
+                (texts.why_sent, "{site}"),
+                (texts.attribution, "{time}"),
+                (texts.attribution, "{sender}"),
+                (texts.scale_hint, "{min}"),
+                (texts.scale_hint, "{max}"),
+            ] {
+                assert!(text.contains(placeholder), "{text}");
+            }
+        }
+    }
+}

@@ -1,0 +1,41 @@
+//! The words of emails in Spanish.
+
+use super::EmailTexts;
+
+pub(super) static TEXTS: EmailTexts = EmailTexts {
+    language: "es",
+    attribution: "El {time}, {sender} escribió:",
+    reply_marker: "Escriba su respuesta encima de esta línea",
+    answers_subject: "Su conversación con {site}",
+    answers_heading: "Tiene una nueva respuesta",
+    open_conversation: "Abrir la conversación",
+    reply_hint: "También puede responder a este correo.",
+    survey_heading: "Díganos su opinión",
+    scale_hint: "También puede responder solo con un número, de {min} (peor) a {max} (mejor).",
+    file: "Archivo",
+    you: "Usted",
+    reference: "Referencia",
+    transcript_subject: "Transcripción de su conversación con {site}",
+    transcript_shortened: "La conversación es larga, así que este correo solo muestra el final.",
+    verification_subject: "Verifique su dirección de correo para {site}",
+    verification_text: "Abra el enlace en el navegador en el que chateó con nosotros. Si no fue \
+        usted, ignore este correo.",
+    verify_address: "Verificar mi dirección",
+    time_zone: "Zona horaria",
+    why_sent: "Esta dirección se indicó en una conversación con {site}.",
+    unsubscribe: "Dejar de recibir correos automáticos",
+    invitation_subject: "Invitación al equipo de soporte de {site}",
+    invitation_text: "Elija una contraseña para empezar a atender a los clientes. El enlace funciona \
+        una vez y es válido durante 7 días.",
+    reset_subject: "Elija una nueva contraseña para {site}",
+    reset_text: "El enlace funciona una vez y es válido durante 24 horas. Si no lo ha pedido, ignore \
+        este correo. Su contraseña no cambiará.",
+    choose_password: "Elegir una contraseña",
+    health_subject: "{site}: un problema requiere su atención",
+    open_health: "Ver qué hacer",
+    mail_server_is_back: "El servidor de correo fallaba y ya ha aceptado este correo. Las respuestas en espera saldrán ahora.",
+    off_call_subject: "Ya no estás de guardia",
+    off_call_text: "Tu dispositivo ya no recibe notificaciones. Abre Frontdesk en él.",
+    test_subject: "Correo de prueba de {site}",
+    test_text: "Su configuración de correo funciona. Los clientes ven este remitente y este diseño.",
+};
