@@ -240,6 +240,7 @@ fn list_side_stories(rng: &mut SmallRng) -> Vec<Option<Scene>> {
         choose(rng, &[Scene::WriteInBcc, Scene::ExceedLimit]),
         Scene::ReuseRequestId,
         Scene::CommentWithWish,
+        Scene::WriteFirst,
         Scene::Bounce,
         Scene::DropPhone,
         Scene::MentionAgent,

@@ -6,7 +6,7 @@ use super::channel::{Channel, ChannelEntry};
 use crate::store::store_error_to_api_error;
 use frontdesk_core::channels::DeliveryRecord;
 use frontdesk_core::health::{HealthEntry, HealthKind, HealthSubject};
-use frontdesk_core::ids::ConversationId;
+use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;
 
@@ -132,7 +132,10 @@ impl Channel {
         error: &PlatformError,
     ) -> Result<(), ApiError> {
         let blames_account = matches!(error, PlatformError::Broken(_));
-        let counts = part.is_by_person && !matches!(error, PlatformError::WindowClosed(_));
+        // A first message may go to a mistyped number.
+        let is_reply = part.reply_to != Seq::ZERO;
+        let counts =
+            is_reply && part.is_by_person && !matches!(error, PlatformError::WindowClosed(_));
         let step = match self.read_failed_step().await? {
             _ if !(blames_account || counts) => return Ok(()),
             Some((FailedStep::Connection, _)) if !blames_account => return Ok(()),

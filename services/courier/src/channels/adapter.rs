@@ -23,6 +23,12 @@ pub(crate) trait Adapter: Send + Sync {
         true
     }
 
+    /// The text before the digits of a phone number in an address. `None` if the staff cannot write
+    /// first. Customers then need no opt-out.
+    fn number_prefix(&self) -> Option<&'static str> {
+        None
+    }
+
     /// True if the signature can be checked only after parsing. Large requests are then refused.
     fn parses_unsigned_body(&self) -> bool {
         false

@@ -21,6 +21,8 @@ impl Channel {
         if old == new || store.has_channel_removal(site, notice.clone()).await? {
             return Ok(());
         }
+
+        self.copy_opt_out(old, new).await?;
         let Some(thread) = self.find_thread(old).await? else {
             return store.add_channel_removal(site, &notice, now).await;
         };
@@ -74,7 +76,7 @@ impl Channel {
         Ok(thread.is_none_or(|thread| thread.visitor.as_uuid() != summary.visitor.id))
     }
 
-    async fn find_record_of_sender(
+    pub(super) async fn find_record_of_sender(
         &self,
         sender: &str,
     ) -> Result<Option<CustomerRecord>, ApiError> {
@@ -83,7 +85,11 @@ impl Channel {
         Ok(found.map_err(store_error_to_api_error)?.filter(|record| !record.is_being_erased))
     }
 
-    async fn release_sender(&self, old: CustomerRecord, sender: &str) -> Result<(), ApiError> {
+    pub(super) async fn release_sender(
+        &self,
+        old: CustomerRecord,
+        sender: &str,
+    ) -> Result<(), ApiError> {
         let site = &self.site.id;
         let mut record = old.clone();
         record.release_address(site, self.customer_address(sender).claim());

@@ -6,6 +6,7 @@ use super::conversations::hash_fields;
 use super::{Adapter, ChannelSetup, Platform, PlatformError, PlatformResult, SettingType};
 use crate::CourierContext;
 use crate::backoff::Backoff;
+use crate::email::outgoing::EmailKey;
 use frontdesk_core::channels::{ChannelConfig, clean_reason};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::timestamp_to_proto;
@@ -58,6 +59,7 @@ pub(super) struct ChannelMemory {
     pub(super) pull_hint: watch::Sender<String>,
     pub(super) recent_replies: Mutex<RecentReplies>,
     pub(super) new_waiting_message: tokio::sync::Notify,
+    pub(super) hash_key: tokio::sync::OnceCell<EmailKey>,
     token_renewal: tokio::sync::Mutex<()>,
     new_token: tokio::sync::Notify,
     noted_at: Mutex<BTreeMap<ChannelEntry, Timestamp>>,
@@ -341,6 +343,8 @@ impl Channel {
             language,
             settings: settings.into_iter().collect(),
             stored_secrets,
+            can_write_first: self.adapter.number_prefix().is_some(),
+            has_templates: self.adapter.limits(&self.setup()).has_templates,
             webhook_url: self.setup().url,
             account: self.read_entry(ChannelEntry::Account).await?.0,
             error,

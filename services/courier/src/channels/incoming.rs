@@ -8,7 +8,7 @@ use super::conversations::{
 use super::store::SenderThread;
 use super::{ChannelItem, IncomingMessage, Referral};
 use frontdesk_core::addresses::CustomerAddress;
-use frontdesk_core::channels::{CHANNEL_PATIENCE, ChannelHistory};
+use frontdesk_core::channels::{CHANNEL_PATIENCE, ChannelHistory, OptChoice};
 use frontdesk_core::conversation::{
     BUTTON_KEY, Command, ContactDetails, ConversationPhase, ConversationSummary, MAX_EMAIL_BYTES,
     MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MessageOrigin, QUOTED_SEQ_KEY, REFERRAL_KEYS,
@@ -123,6 +123,13 @@ impl Channel {
                 check_id(&new, MAX_EMAIL_BYTES)?;
                 self.receive_alias(&old, &new).await?;
             }
+            ChannelItem::Number { customer, number } => {
+                check_id(&customer, MAX_EMAIL_BYTES)?;
+                self.identify_recipient(&number, &customer).await?;
+            }
+            ChannelItem::Preference { customer, choice, at } => {
+                self.store_opt_choice(&customer, choice, at).await?;
+            }
             ChannelItem::Pull { hint } => drop(self.memory.pull_hint.send_replace(hint)),
             ChannelItem::Acknowledge { ref customer, ref id } => {
                 let answer =
@@ -217,6 +224,9 @@ impl Channel {
         mut message: IncomingMessage,
         deadline: Instant,
     ) -> Result<(), ApiError> {
+        // First, so that no rule answers it, and so that it holds for a blocked sender too.
+        self.obey_keyword(&message, OptChoice::OptOut).await?;
+
         let client_msg_id = hashed_message_id("channel", &[message.id.as_bytes()]);
         let Some((thread, has_started)) = self.choose_thread(&message, &client_msg_id).await?
         else {
@@ -225,6 +235,7 @@ impl Channel {
         let requester =
             Requester::of_email(self.site.id.clone()).with_person(thread.visitor.as_uuid());
         self.check_message_budget(&requester).await?;
+        self.remember_thread_of_number(&message.phone, thread).await?;
 
         let mut origin = self.describe_origin(&message);
         if !message.button.is_empty() {
@@ -264,6 +275,7 @@ impl Channel {
         // Anybody who has seen a signed request can repeat it, so a repeat costs the sender nothing.
         if self.context.append_message(thread.conversation, author, command, &files.stored).await? {
             self.context.budgets.spend_budget_afterwards(Resource::ChannelMessages, &requester, 1);
+            self.obey_keyword(&message, OptChoice::OptIn).await?;
         }
 
         // The removal may have come during the download.
@@ -348,7 +360,13 @@ impl Channel {
             });
             let start = StartRequest { first_message, ..self.build_start_request(&echo) };
             let opening = Command::WriteFirst(
-                StaffOpening { author: app.to_participant(), start, attachments: vec![] }.into(),
+                StaffOpening {
+                    author: app.to_participant(),
+                    start,
+                    attachments: vec![],
+                    recipient: None,
+                }
+                .into(),
             );
             let customer = visitor_origin(&self.site.id, thread.visitor, "");
             self.context.submit_command(thread.conversation, customer, opening).await?;

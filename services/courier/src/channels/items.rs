@@ -1,6 +1,7 @@
 //! The things that come from a platform and go to it, in the same form for every messenger.
 
 use bytes::Bytes;
+use frontdesk_core::channels::OptChoice;
 use frontdesk_core::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -23,6 +24,17 @@ pub(crate) enum ChannelItem {
     Alias {
         old: String,
         new: String,
+    },
+    /// The phone number of a customer in the following items.
+    Number {
+        customer: String,
+        number: String,
+    },
+    /// The customer has used the platform's own way to opt out or in.
+    Preference {
+        customer: String,
+        choice: OptChoice,
+        at: Option<Timestamp>,
     },
     /// The platform has something for `Adapter::pull`.
     Pull {

@@ -12,6 +12,7 @@ pub(crate) mod files;
 mod incoming;
 mod items;
 pub(crate) mod links;
+mod opt_outs;
 mod outgoing;
 mod platform;
 mod receipts;
@@ -22,6 +23,7 @@ pub(crate) mod store;
 #[cfg(test)]
 mod tests;
 pub(crate) mod waiting;
+mod write_first;
 
 use adapter::*;
 use frontdesk_core::channels::{ChannelLimits, TextLimit};

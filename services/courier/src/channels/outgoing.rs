@@ -172,8 +172,8 @@ impl Channel {
         let id = batch.summary.id;
         let budgets = &self.context.budgets;
         let now = self.context.clock.now();
-        if self.is_former_address(&batch.summary, history.recipient()).await? {
-            let failure = part.record.with_state(DeliveryState::Failed, "recipient_changed", "");
+        if let Some(problem) = self.find_recipient_problem(batch, history, part).await? {
+            let failure = part.record.with_state(DeliveryState::Failed, problem, "");
             return self.record_delivery(id, history, &failure).await.map(|()| None);
         }
 
@@ -206,6 +206,21 @@ impl Channel {
         // A failure of this must not repeat the part.
         let _again_with_the_next_reply = self.note_accepted_reply().await;
         self.record_delivery(id, history, &part.record_of_success(&told, now)).await.map(|()| None)
+    }
+
+    async fn find_recipient_problem(
+        &self,
+        batch: &EventBatch,
+        history: &ChannelHistory,
+        part: &PlannedPart,
+    ) -> Result<Option<&'static str>, ApiError> {
+        if self.is_former_address(&batch.summary, history.recipient()).await? {
+            return Ok(Some("recipient_changed"));
+        }
+
+        let is_template = matches!(part.content, PlannedPartContent::Template(_));
+        let needs_consent = is_template || !history.allows_reply_after_opt_out();
+        Ok((needs_consent && self.is_opted_out(history.recipient()).await?).then_some("opted_out"))
     }
 
     /// Tells Health. While the account is broken, a rejected reply of a person waits for the repair.
@@ -333,7 +348,7 @@ impl Channel {
 }
 
 /// The longest template that fits, because a short one may take the words of another as a value.
-fn choose_template(
+pub(super) fn choose_template(
     mut templates: Vec<ChannelTemplate>,
     filled: &str,
 ) -> PlatformResult<PartContent> {

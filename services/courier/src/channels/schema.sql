@@ -28,3 +28,12 @@ CREATE TABLE channel_removals (
     kept_until bigint NOT NULL,
     PRIMARY KEY (site, message)
 );
+
+-- The last STOP or START of each address. `address` is a keyed hash.
+CREATE TABLE channel_opt_outs (
+    site text NOT NULL REFERENCES sites (id),
+    address bytea NOT NULL,
+    is_opted_out boolean NOT NULL,
+    chosen_at bigint NOT NULL,
+    PRIMARY KEY (site, address)
+);

@@ -10,6 +10,7 @@ use crate::store::store_error_to_api_error;
 use crate::{CourierContext, CourierStartError};
 use async_trait::async_trait;
 use frontdesk_core::channels::ChannelConfig;
+use frontdesk_core::conversation::StaffOpening;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
@@ -210,6 +211,18 @@ impl Channels for ChannelEngine {
         templates.map_err(|error| ApiError::InvalidState(error.to_string()))
     }
 
+    async fn write_first(
+        &self,
+        site: &SiteId,
+        conversation: ConversationId,
+        customer_name: &str,
+        opening: StaffOpening,
+    ) -> Result<(), ApiError> {
+        let name = opening.start.channel.as_deref().unwrap_or_default();
+        let channel = self.find_channel(site, name).await?;
+        channel.write_first(conversation, customer_name, opening).await
+    }
+
     async fn read_reply_window(
         &self,
         site: &SiteId,
@@ -217,13 +230,15 @@ impl Channels for ChannelEngine {
         conversation: ConversationId,
         is_person: bool,
     ) -> Result<v1::ReplyWindow, ApiError> {
-        let history =
-            self.find_channel(site, name).await?.read_latest_history(conversation).await?;
+        let channel = self.find_channel(site, name).await?;
+        let history = channel.read_latest_history(conversation).await?;
         // A client of the chat can name any channel.
         if history.recipient().is_empty() {
             return Err(ApiError::NotFound("channel".into()));
         }
 
+        let is_opted_out = !history.allows_reply_after_opt_out()
+            && channel.is_opted_out(history.recipient()).await?;
         let room = history.reply_allowance(is_person);
         let limits = history.limits;
         let (TextLimit::Chars(length) | TextLimit::Bytes(length)) = limits.text;
@@ -235,6 +250,7 @@ impl Channels for ChannelEngine {
             counts_bytes: matches!(limits.text, TextLimit::Bytes(_)),
             counts_sms_segments: limits.counts_sms_segments,
             has_templates: limits.has_templates,
+            is_opted_out,
         })
     }
 

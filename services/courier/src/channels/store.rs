@@ -1,7 +1,7 @@
 //! The statements of the channel engine.
 
 use crate::store::{CourierStore, store_error_to_api_error};
-use frontdesk_core::channels::CHANNEL_PATIENCE;
+use frontdesk_core::channels::{CHANNEL_PATIENCE, OptChoice};
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
@@ -10,16 +10,22 @@ use frontdesk_store::sql;
 
 pub(crate) const TABLES: FeatureTables = FeatureTables {
     schema: Some(frontdesk_store::schema!("channels")),
-    personal_data: &[PersonalData::KeptUntilDeletion {
-        tables: &["channel_senders"],
-        delete: |site, ids| {
-            sql!(
-                "DELETE FROM channel_senders WHERE site || '' = $1 AND conversation = ANY($2)",
-                site,
-                as_list(ids)
-            )
+    personal_data: &[
+        PersonalData::KeptUntilDeletion {
+            tables: &["channel_senders"],
+            delete: |site, ids| {
+                sql!(
+                    "DELETE FROM channel_senders WHERE site || '' = $1 AND conversation = ANY($2)",
+                    site,
+                    as_list(ids)
+                )
+            },
         },
-    }],
+        PersonalData::Kept {
+            tables: &["channel_opt_outs"],
+            reason: "a number that has opted out must get no message after an erasure either",
+        },
+    ],
 };
 
 /// Site, channel and the name of the entry.
@@ -110,6 +116,41 @@ impl CourierStore {
         Ok(found.map_err(store_error_to_api_error)?.is_some())
     }
 
+    /// An older choice that arrives late changes nothing.
+    pub(super) async fn put_opt_choice(
+        &self,
+        site: &SiteId,
+        address: [u8; 16],
+        choice: OptChoice,
+        at: Timestamp,
+    ) -> Result<(), ApiError> {
+        let is_opted_out = choice == OptChoice::OptOut;
+        let upsert = sql!(
+            "INSERT INTO channel_opt_outs (site, address, is_opted_out, chosen_at)
+            VALUES ($1, $2, $3, $4) ON CONFLICT (site, address)
+            DO UPDATE SET is_opted_out = $3, chosen_at = $4 WHERE channel_opt_outs.chosen_at <= $4",
+            site,
+            address,
+            is_opted_out,
+            at,
+        );
+        self.execute(upsert).await.map_err(store_error_to_api_error)
+    }
+
+    pub(super) async fn has_opt_out(
+        &self,
+        site: &SiteId,
+        address: [u8; 16],
+    ) -> Result<bool, ApiError> {
+        let select = sql!(
+            "SELECT true FROM channel_opt_outs WHERE site = $1 AND address = $2 AND is_opted_out",
+            site,
+            address
+        );
+        let found = self.fetch_optional(select, |_| Ok(())).await;
+        Ok(found.map_err(store_error_to_api_error)?.is_some())
+    }
+
     pub(super) async fn find_sender_thread(
         &self,
         site: &SiteId,
@@ -161,7 +202,20 @@ mod tests {
     use uuid::Uuid;
 
     frontdesk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
-        first_of_two_new_threads_wins, entry_is_replaced_and_deleted, removal_expires);
+        first_of_two_new_threads_wins, entry_is_replaced_and_deleted, removal_expires,
+        latest_opt_choice_holds);
+
+    async fn latest_opt_choice_holds(store: &mut TestStore) {
+        use OptChoice::{OptIn, OptOut};
+        add_sites(store, &["one"]).await;
+        let site = site_id("one");
+
+        for (choice, millis, expected) in [(OptOut, 5, true), (OptIn, 4, true), (OptIn, 6, false)] {
+            let at = Timestamp::from_millis(millis);
+            store.put_opt_choice(&site, [1; 16], choice, at).await.unwrap();
+            assert_eq!(store.has_opt_out(&site, [1; 16]).await, Ok(expected));
+        }
+    }
 
     async fn first_of_two_new_threads_wins(store: &mut TestStore) {
         add_sites(store, &["one"]).await;

@@ -15,8 +15,9 @@ use crate::feature::Feature;
 use first_files::{return_draft_files, take_draft_files};
 use frontdesk_core::addresses::ClaimedAddress;
 use frontdesk_core::conversation::{
-    Command, ContactDetails, EMAIL_ATTRIBUTE, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
-    SUBJECT_ATTRIBUTE, SenderCheck, SignedCustomer, StaffOpening, StartRequest, check_subject,
+    Command, ContactDetails, EMAIL_ATTRIBUTE, MAX_NAME_CHARS, MAX_TEXT_BYTES, MessageOrigin,
+    ReceivedMessage, SUBJECT_ATTRIBUTE, SenderCheck, SignedCustomer, StaffOpening, StartRequest,
+    check_subject, is_valid_channel_name,
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, VisitorId};
@@ -101,6 +102,10 @@ async fn start_conversation(
     }
 
     call.audit(conversation, json!({ "channel": start.channel.as_deref() })).await?;
+    if request.kind() == FirstMessageKind::Messenger {
+        return write_in_messenger(call, conversation, request, start).await;
+    }
+
     let NewVisitor { id, name, address, signed_in } = choose_visitor(call, request).await?;
     let client_msg_id = "first-message".parse()?;
     let text = request.text.as_str().into();
@@ -131,6 +136,7 @@ async fn start_conversation(
             author: call.caller.to_participant(),
             start,
             attachments,
+            recipient: None,
         }))
     };
 
@@ -144,6 +150,43 @@ async fn start_conversation(
         return_draft_files(call, conversation).await?;
     }
     Ok(started.map(drop)?)
+}
+
+/// The conversation belongs to the number's owner, and never to a customer who only claims it.
+async fn write_in_messenger(
+    call: &Call,
+    conversation: ConversationId,
+    request: &CreateConversationRequest,
+    mut start: StartRequest,
+) -> Result<(), DeskError> {
+    let customer = request.customer.clone().unwrap_or_default();
+    let name = customer.name.trim();
+    if name.chars().count() > MAX_NAME_CHARS || name.contains(char::is_control) {
+        let reason = "must be one line of at most 80 characters";
+        return Err(ApiError::invalid_field("customer.name", reason).into());
+    }
+
+    let to = if request.to.is_empty() && !customer.customer_id.is_empty() {
+        let view = load_customer_view(call, &customer.customer_id).await?;
+        let record = view.shown_record();
+        let known = record.addresses.iter().find(|address| address.channel() == request.channel);
+        known.map_or(record.phone.as_str(), |address| address.as_str()).to_owned()
+    } else {
+        request.to.trim().to_owned()
+    };
+
+    start.first_message = Some(("first-message".parse()?, request.text.as_str().into()));
+    let opening = StaffOpening {
+        author: call.caller.to_participant(),
+        start,
+        attachments: take_draft_files(call, conversation, &request.attachment_ids).await?,
+        recipient: Some(to),
+    };
+    let started = call.courier.channels.write_first(call.site(), conversation, name, opening).await;
+    if started.as_ref().is_err_and(|error| !error.is_retryable()) {
+        return_draft_files(call, conversation).await?;
+    }
+    Ok(started?)
 }
 
 async fn choose_visitor(
@@ -263,6 +306,12 @@ fn build_start_request(
         FirstMessageKind::Form => "form",
         FirstMessageKind::Email => "email",
         FirstMessageKind::Widget => "web",
+        FirstMessageKind::Messenger if is_valid_channel_name(&request.channel) => {
+            request.channel.as_str()
+        }
+        FirstMessageKind::Messenger => {
+            return Err(ApiError::invalid_field("channel", "must name a channel"));
+        }
         FirstMessageKind::Unspecified => return Err(ApiError::invalid_field("kind", "is missing")),
     };
 
@@ -283,6 +332,9 @@ fn build_start_request(
         return Err(ApiError::invalid_field("queue", "does not exist"));
     }
 
+    let messenger = site.channels.iter().find(|config| config.name == channel);
+    let of_messenger = messenger.and_then(|config| config.queue.as_ref());
+    let named = named.or_else(|| of_messenger.filter(|queue| site.find_queue(queue).is_some()));
     Ok(StartRequest {
         attributes,
         language: language.as_str().into(),

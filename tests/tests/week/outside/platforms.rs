@@ -43,6 +43,10 @@ impl OutsideState {
 
         match request.url().host_str() {
             Some("graph.facebook.com") if method == "messages" => self.send_on_whatsapp(&body),
+            Some("graph.facebook.com") if method == "message_templates" => {
+                let body = json!({ "type": "BODY", "text": "Your {{1}} is ready." });
+                (200, json!({ "data": [{ "name": "ready", "components": [body] }] }))
+            }
             Some("graph.facebook.com") => (200, json!({ "verified_name": "Shop", "data": [] })),
             Some("api.telegram.org") => self.answer_as_telegram(method, &body),
             Some("about.shop.example") => {
@@ -126,7 +130,7 @@ impl OutsideState {
     }
 }
 
-/// `kind` is `messages` or `statuses`.
+/// `kind` is `messages`, `statuses` or `user_preferences`.
 pub(crate) async fn post_whatsapp_event(api: &Api, kind: &str, event: Value) {
     let change = json!({ "metadata": { "phone_number_id": PHONE_NUMBER_ID }, kind: [event] });
     let body = json!({ "entry": [{ "changes": [{ "value": change }] }] });

@@ -11,6 +11,7 @@ mod scheduled_replies;
 mod tricks;
 mod unread_replies;
 mod website;
+mod write_first;
 
 pub(crate) use actions::ChangeEnding;
 pub(crate) use corrections::{CORRECTIONS, Correction};
@@ -90,6 +91,8 @@ pub(crate) enum Scene {
     Bounce,
     /// An agent replies after WhatsApp's reply window has closed.
     AnswerLate,
+    /// An agent sends a template on WhatsApp. The customer replies, and opts out of more.
+    WriteFirst,
     /// One sender starts more conversations by email than a day allows.
     ExceedLimit,
     /// The push service drops the phone of an agent who is on call.
@@ -158,6 +161,7 @@ impl Week {
             Scene::Break(outage) => self.work_during(outage).await?,
             Scene::Bounce => self.bounce().await?,
             Scene::AnswerLate => self.answer_late().await?,
+            Scene::WriteFirst => self.write_first().await?,
             Scene::ExceedLimit => self.exceed_limit().await,
             Scene::MentionAgent => self.mention_agent().await?,
             Scene::LeaveRepliesUnread => self.leave_replies_unread().await?,

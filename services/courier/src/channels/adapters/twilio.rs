@@ -12,6 +12,7 @@ use crate::channels::{
 use async_trait::async_trait;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
+use frontdesk_core::channels::OptChoice;
 use frontdesk_core::time::{Millis, Timestamp};
 use mail_parser::DateTime;
 use ring::hmac;
@@ -58,6 +59,10 @@ impl Adapter for Twilio {
 
     fn proves_sender(&self) -> bool {
         false
+    }
+
+    fn number_prefix(&self) -> Option<&'static str> {
+        Some("+")
     }
 
     fn parses_unsigned_body(&self) -> bool {
@@ -255,8 +260,16 @@ pub(super) fn read_events(
         let of = ReceiptTarget::PartId(part);
         read_state(request).map(|state| ChannelItem::Receipt { customer, of, state })
     };
+
+    // Twilio marks the keywords that the account has added.
+    let opt_out = (field("OptOutType") == "STOP").then(|| ChannelItem::Preference {
+        customer: field("From"),
+        choice: OptChoice::OptOut,
+        at: None,
+    });
+    let items = opt_out.into_iter().chain(item).collect();
     // Twilio would send an answer in plain text to the customer.
-    Ok(Hook::of_items(Vec::from_iter(item)).with_answer("text/xml", "<Response/>"))
+    Ok(Hook::of_items(items).with_answer("text/xml", "<Response/>"))
 }
 
 fn read_state(request: &HookRequest) -> Option<ReceiptState> {

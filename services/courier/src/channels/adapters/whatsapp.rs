@@ -59,6 +59,10 @@ impl Adapter for WhatsApp {
         }
     }
 
+    fn number_prefix(&self) -> Option<&'static str> {
+        Some("")
+    }
+
     fn receive(
         &self,
         channel: &ChannelSetup,

@@ -6,6 +6,7 @@ use crate::channels::{
     ChannelItem, IncomingFile, IncomingMessage, ReceiptState, ReceiptTarget, Referral,
     ReferralKind, json_text, unsupported_text,
 };
+use frontdesk_core::channels::OptChoice;
 use frontdesk_core::time::Timestamp;
 use serde_json::Value;
 
@@ -16,6 +17,11 @@ pub(super) fn read_events(body: &Value, phone_number_id: &str) -> Vec<ChannelIte
     for change in changes.map(|change| &change["value"]) {
         if json_text(&change["metadata"]["phone_number_id"]) != phone_number_id {
             continue;
+        }
+
+        items.extend(read_numbers(change));
+        for preference in json_list(&change["user_preferences"]) {
+            items.extend(read_preference(preference));
         }
 
         items.extend(json_list(&change["messages"]).filter_map(|message| {
@@ -53,6 +59,37 @@ fn find_customer(change: &Value, user_id: &Value, number: &Value) -> Option<Inco
     })
 }
 
+fn read_numbers(change: &Value) -> Vec<ChannelItem> {
+    let messages = json_list(&change["messages"]).filter(|message| message["type"] != "system");
+    let senders = messages.map(|message| (&message["from_user_id"], &message["from"]));
+    let recipients = json_list(&change["statuses"])
+        .map(|status| (&status["recipient_user_id"], &status["recipient_id"]));
+
+    senders
+        .chain(recipients)
+        .filter_map(|(user_id, number)| find_customer(change, user_id, number))
+        .filter(|found| !found.phone.is_empty())
+        .map(|found| ChannelItem::Number { customer: found.sender, number: found.phone })
+        .collect()
+}
+
+/// It holds for the user id and for the number.
+fn read_preference(preference: &Value) -> Vec<ChannelItem> {
+    let choice = match preference["value"].as_str() {
+        Some("stop") => OptChoice::OptOut,
+        Some("resume") => OptChoice::OptIn,
+        _ => return Vec::new(),
+    };
+    let at = read_time(preference);
+    let addresses = ["user_id", "wa_id"].map(|key| json_text(&preference[key]));
+    addresses.map(|customer| ChannelItem::Preference { customer, choice, at }).into()
+}
+
+fn read_time(event: &Value) -> Option<Timestamp> {
+    let seconds = json_text(&event["timestamp"]).parse::<u32>().ok()?;
+    Some(Timestamp::from_millis(u64::from(seconds) * 1_000))
+}
+
 fn read_alias(message: &Value) -> Option<ChannelItem> {
     let system = &message["system"];
     let old = first_text([&system["previous_user_id"], &message["from_user_id"], &message["from"]]);
@@ -66,8 +103,7 @@ fn read_message(
     mut message: IncomingMessage,
     into_item: fn(IncomingMessage) -> ChannelItem,
 ) -> Option<ChannelItem> {
-    let seconds = json_text(&event["timestamp"]).parse::<u32>().ok();
-    message.sent_at = seconds.map(|seconds| Timestamp::from_millis(u64::from(seconds) * 1_000));
+    message.sent_at = read_time(event);
     message.id = event["id"].as_str()?.to_owned();
     message.referral = read_referral(event).map(Box::new);
     // The context of a question about a product has an id too.

@@ -4,6 +4,7 @@ use super::courier::{any_courier_route, courier_owner_route};
 use super::incoming_email::{decode_base64, encode_base64};
 use crate::calls::role_calls;
 use frontdesk_core::channels::ChannelConfig;
+use frontdesk_core::conversation::StaffOpening;
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_proto::v1;
 use serde::{Deserialize, Serialize};
@@ -77,6 +78,14 @@ role_calls! {
 
         async fn list_channel_templates(&site: SiteId, &name: str) -> Vec<v1::ChannelTemplate>
             => courier_owner_route(site).with_deadline(CHANNEL_DEADLINE);
+
+        /// `opening.recipient` is as the author has typed it. Repeating the call is harmless.
+        async fn write_first(
+            &site: SiteId,
+            conversation: ConversationId,
+            &customer_name: str,
+            opening: StaffOpening,
+        ) -> () => courier_owner_route(site).with_deadline(CHANNEL_DEADLINE);
 
         async fn read_reply_window(
             &site: SiteId,

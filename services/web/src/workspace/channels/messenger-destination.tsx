@@ -39,7 +39,7 @@ export default function MessengerDestination(props: DestinationProps) {
         <ChannelIcon name={name} />
         {problem || facts.filter(Boolean).join(" · ")}
       </p>
-      {limits.hasTemplates && (
+      {limits.hasTemplates && !limits.isOptedOut && (
         <Button
           class={`${warns ? "secondary" : "ghost"} small`}
           onClick={() => setShowsTemplates(true)}

@@ -7,7 +7,10 @@ import { t } from "./texts";
 
 const HOUR_MS = 3_600_000;
 
-export function describeWindow({ closesAt = "", messagesLeft: count }: ReplyWindow, now: number) {
+export function describeWindow(limits: ReplyWindow, now: number) {
+  if (limits.isOptedOut) return { text: t("problem.opted_out"), warns: true };
+
+  const { closesAt = "", messagesLeft: count } = limits;
   const leftMs = Date.parse(closesAt) - now;
   if (leftMs <= 0 || count === 0) {
     const reason = t(leftMs <= 0 ? "problem.window_closed" : "problem.allowance_used");

@@ -9,8 +9,9 @@ import { t } from "./texts";
 
 const PARAMETER = /\{\{\w+\}\}/g;
 
-export function TemplateDialog(props: ChatProps & { name: string; close(): void }) {
-  const query = useQuery("ListChannelTemplates", { name: props.name });
+/** `text` is empty until all values are filled in. */
+export function useTemplateFields(channel: string | undefined) {
+  const query = useQuery("ListChannelTemplates", channel ? { name: channel } : undefined);
   const [index, setIndex] = useState(0);
   const [values, setValues] = useState<Record<string, string>>({});
   const templates = query.data?.templates ?? [];
@@ -18,13 +19,8 @@ export function TemplateDialog(props: ChatProps & { name: string; close(): void 
   const parameters = [...new Set(pattern.match(PARAMETER))];
   const readValue = (parameter: string) => values[index + parameter]?.trim();
   const text = pattern.replace(PARAMETER, (parameter) => readValue(parameter) || parameter);
-  return (
-    <FormDialog
-      title={t("sendTemplate")}
-      canSubmit={text !== "" && parameters.every(readValue)}
-      submit={() => sendTemplate(props, text)}
-      close={props.close}
-    >
+  const fields = (
+    <>
       {query.isLoading ? <Loading /> : <LoadFailure {...query} />}
       {query.data && !text && <Notice>{t("noTemplates")}</Notice>}
       {text && (
@@ -45,6 +41,21 @@ export function TemplateDialog(props: ChatProps & { name: string; close(): void 
         </Labeled>
       ))}
       {text && <bdi class="template-preview">{text}</bdi>}
+    </>
+  );
+  return { fields, text: parameters.every(readValue) ? text : "" };
+}
+
+export function TemplateDialog(props: ChatProps & { name: string; close(): void }) {
+  const { fields, text } = useTemplateFields(props.name);
+  return (
+    <FormDialog
+      title={t("sendTemplate")}
+      canSubmit={text !== ""}
+      submit={() => sendTemplate(props, text)}
+      close={props.close}
+    >
+      {fields}
     </FormDialog>
   );
 }

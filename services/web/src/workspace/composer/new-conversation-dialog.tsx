@@ -1,40 +1,30 @@
-// Writes to a customer first: by mail, or into the widget of a customer who signs in.
+// Writes to a customer first: by email, in a messenger, or into a signed-in customer's widget.
 
 import { type Customer, HttpError } from "@frontdesk/client/api";
-import { decodeString, listDecoder, messageDecoder } from "@frontdesk/client/decode";
-import { createRandomId } from "@frontdesk/client/staff";
-import { MailIcon, MessageCircleIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { readStoredJson, writeStoredJson } from "../../ui/browser-storage";
 import { FilePicker } from "../../ui/file-upload";
 import { UploadList } from "../../ui/uploads";
-import { Button, Dialog, FormDialog, Labeled, LoadFailure, Notice, OptionList } from "../kit";
+import { siteChannels } from "../channels/site-channels";
+import { Dialog, FormDialog, Labeled, LoadFailure, Notice, OptionList } from "../kit";
+import { lazyComponent } from "../navigation/lazy";
 import { requestErrorText } from "../problems/request-error-texts";
-import { getRecordName } from "../store/customer-name";
 import { usePagedAnswer } from "../store/paged-answer";
 import { useStaffStore, useWorkspace } from "../store/use-workspace";
 import { DialogEditor } from "./dialog-editor";
 import { DraftFiles } from "./draft-files";
+import {
+  type DraftProps,
+  listTypedWays,
+  listWays,
+  RecipientRow,
+  useDraft,
+  WayIcon,
+} from "./first-message-draft";
 import { t } from "./texts";
 
-/** `openedFor` is the customer on whose page the draft began. Without `email` it goes to the widget. */
-const DRAFT_FIELDS = [
-  "openedFor",
-  "customerId",
-  "name",
-  "email",
-  "way",
-  "subject",
-  "text",
-  "requestId",
-] as const;
-const decodeDrafts = listDecoder(
-  messageDecoder(Object.fromEntries(DRAFT_FIELDS.map((name) => [name, decodeString]))),
-);
+const MessengerStep = lazyComponent(() => import("./first-messenger-message"));
 
-type Draft = Partial<Record<(typeof DRAFT_FIELDS)[number], string>>;
-type Recipient = Required<Pick<Draft, "customerId" | "name" | "email" | "way">>;
-type StepProps = ReturnType<typeof useDraft> & {
+type StepProps = DraftProps & {
   customer?: Customer;
   uploads: UploadList;
   close(): void;
@@ -51,42 +41,8 @@ export default function NewConversationDialog(props: { customer?: Customer; clos
       ),
   );
   const step = { ...props, ...useDraft(props.customer), uploads };
-  return step.draft.name ? <MessageStep {...step} /> : <RecipientStep {...step} />;
-}
-
-/** The tab keeps a text through Esc, a reload and an expired sign-in. */
-function useDraft(customer: Customer | undefined) {
-  const key = `frontdesk:workspace:first-message:${useStaffStore().me.id}`;
-  const openedFor = customer?.customerId ?? "anybody";
-  const readDrafts = (): Draft[] => readStoredJson("sessionStorage", key, decodeDrafts) ?? [];
-  const [draft, setDraft] = useState<Draft>(() => {
-    const ways = customer ? listWays(customer) : [];
-    return (
-      readDrafts().find((one) => one.openedFor === openedFor) ?? {
-        ...(ways.length === 1 && ways[0]),
-      }
-    );
-  });
-  const change = (changes: Draft) => {
-    // Only the same message may count as a repetition.
-    const changed = { ...draft, ...changes, openedFor, requestId: createRandomId() };
-    const others = readDrafts().filter((one) => one.openedFor !== openedFor);
-    writeStoredJson("sessionStorage", key, changed.text ? [...others, changed] : others);
-    setDraft(changed);
-  };
-  return { draft, change };
-}
-
-function listWays(customer: Customer): Recipient[] {
-  const { customerId = "", addresses = [], externalId } = customer;
-  const ways = addresses
-    .filter(({ channel = "email" }) => channel === "email")
-    .map(({ address: email = "", verified }) => ({
-      email,
-      way: verified ? email : t("claimedAddress", { email }),
-    }));
-  if (externalId) ways.push({ email: "", way: t("inWidget") });
-  return ways.map((way) => ({ ...way, customerId, name: getRecordName(customer) }));
+  if (!step.draft.name) return <RecipientStep {...step} />;
+  return step.draft.channel ? <MessengerStep {...step} /> : <MessageStep {...step} />;
 }
 
 function RecipientStep({ customer, change, close }: StepProps) {
@@ -95,20 +51,21 @@ function RecipientStep({ customer, change, close }: StepProps) {
   // Enter must never choose a result of an earlier search.
   const found = answer.status === "loaded" ? (answer.pages[0]?.customers ?? []) : [];
   const ways = (customer ? [customer] : found).flatMap(listWays);
-  if (/^\S+@\S+\.\S+$/.test(query) && !ways.some(({ email }) => email === query))
-    ways.unshift({ customerId: customer?.customerId ?? "", name: query, email: query, way: "" });
+  if (!ways.some(({ email, to }) => (email || to) === query))
+    ways.unshift(...listTypedWays(query, customer?.customerId));
+  const takesNumber = siteChannels?.some((channel) => channel.canWriteFirst);
   const options = ways.map((one) => ({
     value: JSON.stringify(one),
     label: one.name,
     hint: one.way !== one.name && one.way,
-    leading: one.email ? <MailIcon /> : <MessageCircleIcon />,
+    leading: <WayIcon {...one} />,
     group: t("newConversation"),
   }));
   return (
     <Dialog title={t("newConversation")} layout="palette" close={close}>
       <OptionList
         label={t("recipient")}
-        placeholder={t("recipientHint")}
+        placeholder={t(takesNumber ? "recipientOrNumberHint" : "recipientHint")}
         options={options}
         isLoading={answer.status === "loading"}
         onSearch={(text) => setQuery(text.trim())}
@@ -143,7 +100,7 @@ function useSending({ draft, change, uploads }: Omit<StepProps, "close">) {
 }
 
 function MessageStep({ draft, change, uploads, close }: StepProps) {
-  const { name, email, subject = "", text = "" } = draft;
+  const { email, subject = "", text = "" } = draft;
   const { submit, problem } = useSending({ draft, change, uploads });
   const lacksEmail = !useStaffStore().welcome?.sendsEmail && !!email;
   return (
@@ -155,16 +112,7 @@ function MessageStep({ draft, change, uploads, close }: StepProps) {
       submit={submit}
       close={close}
     >
-      <div class="first-recipient cluster">
-        {email ? <MailIcon /> : <MessageCircleIcon />}
-        <span class="row-text">
-          <strong>{name}</strong>
-          {draft.way !== name && <span class="muted">{draft.way}</span>}
-        </span>
-        <Button class="ghost small" onClick={() => change({ name: "" })}>
-          {t("changeRecipient")}
-        </Button>
-      </div>
+      <RecipientRow draft={draft} change={change} />
       {!!email && (
         <Labeled label={t("subject")}>
           <input

@@ -97,6 +97,8 @@ pub enum Resource {
     ButtonAnswers,
     /// SMS of rules, bots and the assistant. Further ones fail, and the conversation says so.
     AutomaticSms,
+    /// Conversations that an agent or an API key starts on WhatsApp or by SMS.
+    FirstMessages,
     /// Voice messages for the speech model, each with at least 512 KiB. Further ones get no text.
     TranscribedBytes,
     /// Pushes to a person, counted apart for each conversation, room and mentioning colleague.
@@ -175,7 +177,7 @@ impl Resource {
             Self::UnsignedHookBytes => rate(1, 16),
             Self::LeftAnonymousChats | Self::LeftChatsWithContact => Counting::Held,
             Self::ButtonAnswers | Self::Pushes => rate(60, 5),
-            Self::AutomaticSms | Self::TranscribedBytes => rate(86_400, 1),
+            Self::AutomaticSms | Self::FirstMessages | Self::TranscribedBytes => rate(86_400, 1),
 
             Self::ExpensiveQueries => Counting::Held,
             Self::ProfileChanges => rate(86_400, 1),
@@ -283,6 +285,8 @@ pub const LIMITS: &[Limit] = &[
     limit("network_signed_requests_per_second", Resource::SignedRequests, Network, 1_000),
     limit("person_channel_messages_per_hour", Resource::ChannelMessages, Person, 1_200),
     limit("network_unsigned_hook_bytes_per_second", Resource::UnsignedHookBytes, Network, MIB),
+    limit("person_first_messages_per_day", Resource::FirstMessages, Person, 200),
+    limit("site_first_messages_per_day", Resource::FirstMessages, Site, 2_000),
     // Strangers can cause these, and the site pays with money or attention.
     limit("person_button_answers_per_minute", Resource::ButtonAnswers, Person, 4),
     limit("person_automatic_sms_per_day", Resource::AutomaticSms, Person, 50),

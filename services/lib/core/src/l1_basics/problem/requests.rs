@@ -5,6 +5,16 @@ problems! {
         in_use(object) = "{object} is already in use";
         used_for_other_content(object) = "this {object} was already used with other content";
     }
+    recipient_opted_out() {
+        recipient_opted_out() = "the customer has opted out, and must send START first";
+    }
+    recipient_blocked() {
+        recipient_blocked() = "the customer is blocked, and could not reply";
+    }
+    recipient_has_conversation(conversation) {
+        recipient_has_conversation(conversation) =
+            "the customer has an unresolved conversation on this channel; write in {conversation}";
+    }
     stale_version() {
         stale_configuration(current, expected) =
             "the configuration has version {current}, not {expected}; read it again";

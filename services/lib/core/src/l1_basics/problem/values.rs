@@ -69,6 +69,14 @@ problems! {
         invalid_characters(text, punctuation) =
             "{text:?} must have 1 to 64 characters of a-zA-Z0-9{punctuation}";
     }
+    invalid_phone_number() {
+        invalid_phone_number() =
+            "the recipient must be one phone number with its country code, such as +15551234567";
+    }
+    needs_template() {
+        needs_template() =
+            "the text must be an approved template with all values filled in, and without files";
+    }
     invalid_email() {
         invalid_email() = "this is not an e-mail address such as name@example.com";
         invalid_account_email() = "the e-mail address must have the form name@host";

@@ -3,7 +3,7 @@
 
 use super::{
     Activity, ContactDetails, Conversation, ConversationSummary, EMAIL_ATTRIBUTE, Event, EventBody,
-    OPENING_MESSAGE_SEQ, SignedCustomer,
+    OPENING_MESSAGE_SEQ, RECIPIENT_ACTIVITY, SignedCustomer,
 };
 use crate::addresses::{ClaimedAddress, CustomerAddress, Verification, VerifiedAddress};
 use crate::email_address::{EmailAddress, is_address_text};
@@ -75,6 +75,14 @@ impl Correspondents {
                 let stored = verification_in_activity(activity);
                 let address = CustomerAddress::from_stored_verification(claim, stored);
                 self.confirmed = Some(Box::new(address));
+            }
+            // Messages go to the number, but anybody can forge its reply. So it allows no look-up.
+            EventBody::Activity(activity) if &*activity.kind == RECIPIENT_ACTIVITY => {
+                let claim =
+                    ClaimedAddress::new(activity.value("channel"), activity.value("address"));
+                let address =
+                    CustomerAddress::from_stored_verification(claim, Some(Verification::Sender));
+                self.opening_address = Some(Box::new(address));
             }
             EventBody::Erased { .. } => *self = Self::default(),
             _ => {}

@@ -2,6 +2,8 @@
 
 /// Begins the client message id of an answer that was written in the platform's own app.
 pub const ECHO_PREFIX: &str = "echo:";
+/// The staff has written first to its `address` on its `channel`.
+pub const RECIPIENT_ACTIVITY: &str = "channel_recipient";
 /// Keys of `MessageOrigin::data`. The platform's time of the message, in milliseconds.
 pub const WRITTEN_AT_KEY: &str = "written_at";
 /// The time in which a person may reply, in milliseconds. Absent if the messenger has no window.

@@ -95,8 +95,8 @@ pub use links::{
     LinkedSummaries, copy_message_id, quote_for_forward,
 };
 pub use messenger_facts::{
-    BUTTON_KEY, ECHO_PREFIX, FILES_OF_KEY, QUOTED_SEQ_KEY, REFERRAL_KEYS, WINDOW_KEY,
-    WRITTEN_AT_KEY, is_messenger,
+    BUTTON_KEY, ECHO_PREFIX, FILES_OF_KEY, QUOTED_SEQ_KEY, RECIPIENT_ACTIVITY, REFERRAL_KEYS,
+    WINDOW_KEY, WRITTEN_AT_KEY, is_messenger,
 };
 pub use openings::{ConversationOpening, PendingOpenings, may_open_conversation};
 pub use readers::{Disclosure, ReaderHistory};

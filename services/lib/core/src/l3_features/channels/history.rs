@@ -2,7 +2,9 @@
 
 use super::parts::{QuestionButton, question_buttons};
 use super::{ChannelLimits, DeliveryRecord, DeliveryState, delivery_activity};
-use crate::conversation::{DeliveryReport, Event, EventBody, FILES_OF_KEY, MessageOrigin};
+use crate::conversation::{
+    DeliveryReport, Event, EventBody, FILES_OF_KEY, MessageOrigin, RECIPIENT_ACTIVITY,
+};
 use crate::ids::{ClientMsgId, Seq};
 use crate::time::Timestamp;
 
@@ -63,7 +65,11 @@ impl ChannelHistory {
         let last = self.last_customer_message();
         let mut later = self.events.iter().rev().take_while(|event| event.seq > last.seq);
         let alias = later.find_map(|event| match &event.body {
-            EventBody::Activity(alias) if &*alias.kind == ALIAS_ACTIVITY => Some(alias),
+            EventBody::Activity(alias)
+                if matches!(&*alias.kind, ALIAS_ACTIVITY | RECIPIENT_ACTIVITY) =>
+            {
+                Some(alias)
+            }
             _ => None,
         });
         alias.map_or(last.sender, |alias| alias.value("address"))

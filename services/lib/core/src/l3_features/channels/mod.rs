@@ -4,13 +4,17 @@
 mod delivery;
 mod history;
 mod limits;
+mod opt_out;
 mod parts;
+mod phone_number;
 mod plan;
 
 pub use delivery::*;
 pub use history::{ALIAS_ACTIVITY, ChannelHistory, ReplyAllowance};
 pub use limits::{ChannelLimits, TextLimit};
+pub use opt_out::OptChoice;
 pub use parts::{PlannedPartContent, QuestionButton, TEMPLATE_PREFIX, match_template};
+pub use phone_number::{comparable_address, parse_phone_number};
 pub use plan::{DeliveryStep, PlannedPart};
 
 use crate::ids::QueueId;

@@ -5,8 +5,8 @@ use super::OPENING_MESSAGE_SEQ;
 use crate::conversation::command_rules::events_for_start;
 use crate::conversation::email_facts::subject_with_text;
 use crate::conversation::{
-    AppliedCommand, Attachment, CommandError, CommandOutcome, Conversation, Event, EventBody,
-    QueuedReason, StartRequest, WakesOn,
+    Activity, AppliedCommand, Attachment, CommandError, CommandOutcome, Conversation, Event,
+    EventBody, QueuedReason, RECIPIENT_ACTIVITY, StartRequest, WakesOn,
 };
 use crate::ids::ConversationId;
 use crate::principal::{Origin, Participant, ParticipantKind};
@@ -26,6 +26,9 @@ pub struct StaffOpening {
     pub start: StartRequest,
     /// The files of the first message. They are already stored.
     pub attachments: Vec<Attachment>,
+    /// The customer's address in a messenger.
+    #[serde(default)]
+    pub recipient: Option<String>,
 }
 
 impl StaffOpening {
@@ -47,6 +50,7 @@ impl StaffOpening {
         let text = start.first_message.as_ref().map_or("", |(_, text)| text);
         state.queue = start.queue.clone();
         let (queue, priority) = state.route_request(&subject_with_text(subject, text), rules, now);
+        bodies.extend(self.event_for_recipient());
         bodies.extend(priority);
         bodies.push(EventBody::MovedToInbox { queue, reason: QueuedReason::Started });
         if assignee.is_some() {
@@ -65,6 +69,15 @@ impl StaffOpening {
             events.push(state.create_and_apply_event(by.clone(), body, now));
         }
         Ok((state, AppliedCommand { events, outcome: CommandOutcome::Done }))
+    }
+
+    /// It shares a commit with the message, so the courier never finds one without the other.
+    fn event_for_recipient(&self) -> Option<EventBody> {
+        let address = self.recipient.as_deref()?;
+        let data = [("channel", self.start.channel.as_deref()?), ("address", address)];
+        let id = "recipient".parse().expect("a word is a valid id");
+        let text = format!("messages go to {address}");
+        Some(EventBody::Activity(Activity::for_staff(id, RECIPIENT_ACTIVITY, &data, &text).into()))
     }
 }
 

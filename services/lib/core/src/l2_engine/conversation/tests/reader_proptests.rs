@@ -89,7 +89,13 @@ fn begin_with(contact: FirstContact) -> Conversation {
             start.channel = Some("email".into());
             start.first_message = Some(("first".parse().unwrap(), "Hello".into()));
             Command::WriteFirst(
-                StaffOpening { author: agent_participant(ANN), start, attachments: vec![] }.into(),
+                StaffOpening {
+                    author: agent_participant(ANN),
+                    start,
+                    attachments: vec![],
+                    recipient: None,
+                }
+                .into(),
             )
         }
     };
