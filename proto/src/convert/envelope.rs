@@ -151,6 +151,8 @@ pub fn principal_from_proto(principal: &internal::Principal) -> Result<Principal
         site: parse_field(parse_utf8(&principal.site, "principal.site")?, "principal.site")?,
         role: match principal.role() {
             internal::UserRole::Visitor => UserRole::Visitor,
+            internal::UserRole::Collaborator => UserRole::Collaborator,
+            internal::UserRole::RestrictedAgent => UserRole::RestrictedAgent,
             internal::UserRole::Agent => UserRole::Agent,
             internal::UserRole::Supervisor => UserRole::Supervisor,
             internal::UserRole::Administrator => UserRole::Administrator,
@@ -167,6 +169,8 @@ pub fn principal_from_proto(principal: &internal::Principal) -> Result<Principal
 fn role_to_proto(principal: &Principal) -> internal::UserRole {
     match principal.role {
         UserRole::Visitor => internal::UserRole::Visitor,
+        UserRole::Collaborator => internal::UserRole::Collaborator,
+        UserRole::RestrictedAgent => internal::UserRole::RestrictedAgent,
         UserRole::Agent => internal::UserRole::Agent,
         UserRole::Supervisor => internal::UserRole::Supervisor,
         UserRole::Administrator => internal::UserRole::Administrator,
@@ -203,8 +207,8 @@ mod tests {
     use proptest::prelude::*;
 
     fn arbitrary_origin() -> impl Strategy<Value = Origin> {
-        use UserRole::{Administrator, Agent, Supervisor, Visitor};
-        let roles = vec![Visitor, Agent, Supervisor, Administrator];
+        use UserRole::{Administrator, Agent, Collaborator, RestrictedAgent, Supervisor, Visitor};
+        let roles = vec![Visitor, Collaborator, RestrictedAgent, Agent, Supervisor, Administrator];
         let client = (prop::sample::select(roles), any::<bool>(), any::<u128>(), ".{0,12}");
         let client = client.prop_map(|(role, is_bot, id, name)| {
             let site = "demo".parse().unwrap();

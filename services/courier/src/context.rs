@@ -5,11 +5,19 @@ use crate::cursors::Cursors;
 use crate::list_signals::ListSignals;
 use crate::settings::CourierSettings;
 use crate::store::CourierStore;
-use frontdesk_rpc::{Assistant, Desk, Presence, Sessions, ShardOwnership, VisitorData};
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::principal::UserRole;
+use frontdesk_rpc::{
+    ApiError, Assistant, Desk, Presence, Sessions, ShardOwnership, SiteConfig, VisitorData,
+    with_deadline,
+};
 use frontdesk_runtime::clock::Clock;
 use frontdesk_store::attachments::AttachmentStore;
 use frontdesk_store::desk::DeskDatabase;
 use std::sync::Arc;
+use std::time::Duration;
+
+const ACCOUNT_DEADLINE: Duration = Duration::from_secs(5);
 
 pub struct CourierDeps {
     pub sessions: Arc<dyn Sessions>,
@@ -59,5 +67,25 @@ impl CourierContext {
             cursors,
             list_signals: Arc::default(),
         }
+    }
+
+    /// Whether an agent who does not see all customers may read the conversation.
+    pub(crate) async fn may_have_limited_reader(
+        &self,
+        site: &SiteConfig,
+        summary: &ConversationSummary,
+    ) -> Result<bool, ApiError> {
+        if site.privacy.limit_agents_to_own_queues {
+            return Ok(true);
+        }
+
+        for agent in Vec::from_iter(summary.current_agents()) {
+            let call = self.desk.find_agent_account(&site.id, agent);
+            let account = with_deadline(ACCOUNT_DEADLINE, "desk", call).await?;
+            if account.is_some_and(|account| account.role == UserRole::RestrictedAgent) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 }

@@ -30,11 +30,11 @@ impl DeskStore {
         self.fetch_all(select, read_account).await
     }
 
-    pub(crate) async fn list_enabled_account_ids(
-        &self,
-        site: &SiteId,
-    ) -> StoreResult<Vec<AgentId>> {
-        let select = sql!("SELECT id FROM accounts WHERE site = $1 AND NOT disabled", site);
+    pub(crate) async fn list_possible_assignees(&self, site: &SiteId) -> StoreResult<Vec<AgentId>> {
+        let select = sql!(
+            "SELECT id FROM accounts WHERE site = $1 AND NOT disabled AND role <> 'collaborator'",
+            site
+        );
         self.fetch_all(select, Row::read).await
     }
 

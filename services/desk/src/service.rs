@@ -128,8 +128,8 @@ impl Desk for DeskService {
         self.state.find_agent_account(site, agent).await
     }
 
-    async fn list_enabled_account_ids(&self, site: &SiteId) -> Result<BTreeSet<AgentId>, ApiError> {
-        let ids = self.store.list_enabled_account_ids(site).await.map_err(DeskError::from)?;
+    async fn list_possible_assignees(&self, site: &SiteId) -> Result<BTreeSet<AgentId>, ApiError> {
+        let ids = self.store.list_possible_assignees(site).await.map_err(DeskError::from)?;
         Ok(ids.into_iter().collect())
     }
 

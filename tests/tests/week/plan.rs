@@ -244,6 +244,7 @@ fn list_side_stories(rng: &mut SmallRng) -> Vec<Option<Scene>> {
         Scene::Bounce,
         Scene::DropPhone,
         Scene::MentionAgent,
+        Scene::AskOutsideHelp,
         Scene::LeaveRepliesUnread,
     ];
 

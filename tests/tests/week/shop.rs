@@ -172,7 +172,7 @@ pub(crate) async fn apply_document(api: &Api, owner: &str, document: Value) -> V
     api.call(owner, "POST /v1/configuration:apply", request).await
 }
 
-async fn sign_in_with_phone(api: &Api, account: &Value) -> String {
+pub(crate) async fn sign_in_with_phone(api: &Api, account: &Value) -> String {
     let email = text_of(&account["email"]);
     let login = json!({ "site": "shop", "email": email, "password": account["password"] });
     let signed_in = api.call("", "POST /v1/auth:signIn", login).await;

@@ -78,13 +78,13 @@ struct AssignmentRounds<'r> {
 struct RoundSettings {
     revision: FeedRevision,
     site: Versioned<SiteConfig>,
-    enabled_accounts: BTreeSet<AgentId>,
+    possible_assignees: BTreeSet<AgentId>,
 }
 
 impl RoundSettings {
     fn has_queue_and_assignee_of(&self, summary: &ConversationSummary) -> bool {
         self.site.value.find_queue(&summary.queue).is_some()
-            && summary.assignee_id().is_none_or(|id| self.enabled_accounts.contains(&id))
+            && summary.assignee_id().is_none_or(|id| self.possible_assignees.contains(&id))
     }
 }
 
@@ -104,13 +104,13 @@ impl AssignmentRounds<'_> {
         self.load_settings_if_outdated().await?;
 
         let CourierContext { store, presence, sessions, clock, .. } = self.context;
-        let Some(RoundSettings { site, enabled_accounts, .. }) = &self.settings else {
+        let Some(RoundSettings { site, possible_assignees, .. }) = &self.settings else {
             return Ok(());
         };
         let Versioned { version, value: site } = site;
         let agents = presence.list_recent_agents(self.site).await?;
         let agents = agents.into_iter().map(|agent| (agent.id, agent)).collect();
-        let team = InboxTeam { site, enabled_accounts, agents, now: clock.now() };
+        let team = InboxTeam { site, possible_assignees, agents, now: clock.now() };
 
         let excess = self.assigner.take_excess(self.context.budgets.limits());
         let reached_limits = BTreeSet::from_iter(excess.iter().map(|(_, limit)| *limit));
@@ -138,8 +138,8 @@ impl AssignmentRounds<'_> {
             .last_change(Some(self.site), &[ChangeTopic::Settings, ChangeTopic::Accounts]);
         if self.settings.as_ref().is_none_or(|known| known.revision != revision) {
             let site = store.find_site(self.site).await.map_err(store_error_to_api_error)?;
-            let enabled_accounts = desk.list_enabled_account_ids(self.site).await?;
-            self.settings = site.map(|site| RoundSettings { revision, site, enabled_accounts });
+            let possible_assignees = desk.list_possible_assignees(self.site).await?;
+            self.settings = site.map(|site| RoundSettings { revision, site, possible_assignees });
         }
         Ok(())
     }

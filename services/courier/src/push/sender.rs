@@ -80,7 +80,7 @@ impl PushSubscriber {
         push: &PlannedPush,
     ) -> Result<String, ApiError> {
         let site = &batch.site.id;
-        let is_limited = batch.site.privacy.limit_agents_to_own_queues;
+        let is_limited = self.context.may_have_limited_reader(&batch.site, &batch.summary).await?;
         let mut named = [ConversationSummary::clone(&batch.summary)];
         let naming = self.context.store.apply_customer_names(site, &mut named, is_limited);
         naming.await.map_err(store_error_to_api_error)?;

@@ -64,7 +64,7 @@ impl<'r> HitReader<'r> {
         &self,
         summaries: &mut [ConversationSummary],
     ) -> Result<(), ApiError> {
-        let is_limited = !self.queues.0.is_empty();
+        let is_limited = self.queues.is_limited();
         let naming =
             self.context.store.apply_customer_names(&self.reader.site, summaries, is_limited);
         naming.await.map_err(store_error_to_api_error)
@@ -79,7 +79,7 @@ impl<'r> HitReader<'r> {
         let mut rest = filter.clone();
         let name =
             std::mem::take(if filter.name.is_empty() { &mut rest.text } else { &mut rest.name });
-        if name.trim().is_empty() || filter.customer.is_some() || !self.queues.0.is_empty() {
+        if name.trim().is_empty() || filter.customer.is_some() || self.queues.is_limited() {
             return Ok(None);
         }
 

@@ -3,7 +3,8 @@ CREATE TABLE accounts (
     id uuid PRIMARY KEY,
     site text NOT NULL REFERENCES sites (id),
     email text NOT NULL,
-    role text NOT NULL CHECK (role IN ('agent', 'supervisor', 'administrator')),
+    role text NOT NULL
+        CHECK (role IN ('collaborator', 'restricted_agent', 'agent', 'supervisor', 'administrator')),
     profile text NOT NULL,
     disabled boolean NOT NULL,
     password_hash text NOT NULL,

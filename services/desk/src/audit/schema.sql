@@ -6,7 +6,8 @@ CREATE TABLE audit (
     at bigint NOT NULL,
     actor uuid NOT NULL,
     actor_name text NOT NULL,
-    actor_role text NOT NULL CHECK (actor_role IN ('visitor', 'agent', 'supervisor', 'administrator')),
+    actor_role text NOT NULL
+        CHECK (actor_role IN ('visitor', 'collaborator', 'restricted_agent', 'agent', 'supervisor', 'administrator')),
     network_address text NOT NULL,
     action text NOT NULL,
     subject text NOT NULL,

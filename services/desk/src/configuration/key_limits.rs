@@ -76,7 +76,9 @@ pub(super) fn check_account_of_key(
     let change = match current.accounts.iter().find(|old| old.email == new.email) {
         None => "create the account",
         Some(old) if old.disabled && !new.disabled => "enable",
-        Some(old) if old.role < new.role || old.profile.bot && !new.profile.bot => "promote",
+        Some(old) if !old.role.includes_role(new.role) || old.profile.bot && !new.profile.bot => {
+            "promote"
+        }
         Some(old) if old.role == UserRole::Administrator && access(old) != access(new) => {
             "remove the administrator"
         }

@@ -161,7 +161,7 @@ async fn load_and_audit(call: &Call, id: &str) -> Result<ConversationSummary, De
     let summary = load_readable(call, id.parse()?).await?;
     let caller = &call.caller;
     let is_in_charge = caller.role.may_supervise() || summary.assignee_id() == caller.agent_id();
-    if (summary.phase.is_live() || caller.is_bot) && !is_in_charge {
+    if (summary.phase.is_live() || caller.is_bot || !caller.role.may_pick()) && !is_in_charge {
         return Err(DeskError::Forbidden("only the assignee or a supervisor may do this".into()));
     }
     if summary.erased || summary.is_side_conversation() {

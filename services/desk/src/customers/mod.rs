@@ -23,6 +23,7 @@ use frontdesk_core::conversation::{ConversationSummary, SignedCustomer};
 use frontdesk_core::customers::{AddressReleases, CustomerFacts, CustomerRecord};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{AgentId, QueueId, SiteId, VisitorId};
+use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::{customer_visitor_id, email_visitor_id};
@@ -176,13 +177,13 @@ pub(crate) async fn find_queue_limit(call: &Call) -> Result<Option<ReadableQueue
     let config = call.desk.find_site_config(site).await?;
     let account = call.desk.find_agent_account(site, agent).await?;
     let (config, account) = config.zip(account).ok_or(DeskError::NotFound("account"))?;
-    Ok(Some(ReadableQueues::of_account(&config, &account)).filter(|queues| !queues.0.is_empty()))
+    Ok(Some(ReadableQueues::of_account(&config, &account)).filter(ReadableQueues::is_limited))
 }
 
 /// First asks the inbox, which is faster than `may_see_customer`, but may be behind and ignores
 /// guests.
 async fn retain_visible(call: &Call, records: &mut Vec<CustomerRecord>) -> Result<(), DeskError> {
-    let Some(ReadableQueues(queues)) = find_queue_limit(call).await? else { return Ok(()) };
+    let Some(queues) = find_queue_limit(call).await? else { return Ok(()) };
     let select = sql!(
         "SELECT DISTINCT visitor, queue, coalesce(assignee = $3, false) FROM inbox
         WHERE site = $1 AND visitor = ANY($2) AND phase <> 'erased'",
@@ -192,7 +193,7 @@ async fn retain_visible(call: &Call, records: &mut Vec<CustomerRecord>) -> Resul
     );
     let mut rows: Vec<(VisitorId, QueueId, bool)> =
         call.desk.store.fetch_all(select, |r| Ok((r.read()?, r.read_name()?, r.read()?))).await?;
-    rows.retain(|(_, queue, is_assignee)| *is_assignee || queues.contains(queue));
+    rows.retain(|(_, queue, is_assignee)| *is_assignee || queues.include(queue));
     for record in std::mem::take(records) {
         let is_listed = rows.iter().any(|(visitor, ..)| record.visitors.contains(visitor));
         if is_listed && may_see_customer(call, &record).await? {
@@ -233,7 +234,32 @@ pub(crate) async fn apply_visible_names(
 ) -> Result<(), DeskError> {
     let config = context.desk.find_site_config(site).await?;
     let is_limited = config.is_none_or(|config| config.privacy.limit_agents_to_own_queues);
-    Ok(context.desk.store.apply_customer_names(site, summaries, is_limited).await?)
+
+    let mut kept_names = Vec::new();
+    for (index, summary) in summaries.iter().enumerate() {
+        if summary.reader_history.is_unconfirmed && has_restricted_agent(context, summary).await? {
+            kept_names.push((index, summary.visitor.name.clone()));
+        }
+    }
+
+    context.desk.store.apply_customer_names(site, summaries, is_limited).await?;
+    for (index, name) in kept_names {
+        summaries[index].visitor.name = name;
+    }
+    Ok(())
+}
+
+async fn has_restricted_agent(
+    context: &DeskContext,
+    summary: &ConversationSummary,
+) -> Result<bool, DeskError> {
+    for agent in Vec::from_iter(summary.current_agents()) {
+        let account = context.desk.find_agent_account(&summary.site, agent).await?;
+        if account.is_some_and(|account| account.role == UserRole::RestrictedAgent) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// For a change that affects all conversations of the customer.

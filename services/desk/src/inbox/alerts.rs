@@ -5,6 +5,7 @@ use crate::error::DeskError;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::inbox::{AlertReader, MAX_COUNTED_ALERTS, MAX_LISTED_ALERTS};
+use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_proto::v1;
 use frontdesk_rpc::alert_to_proto;
 use frontdesk_store::desk::{Row, StoreResult, as_json};
@@ -18,7 +19,8 @@ pub(super) async fn list_alerts(
     let account = call.desk.find_agent_account(call.site(), agent).await?;
     let account = account.ok_or(DeskError::NotFound("account"))?;
     let is_supervisor = call.caller.role.may_supervise();
-    let reader = AlertReader { agent, queues: &account.profile.queues, is_supervisor };
+    let queues = &ReadableQueues::for_alerts(account.role, &account.profile.queues);
+    let reader = AlertReader { agent, queues, is_supervisor };
     Ok(call.desk.store.find_alerts(call.site(), &reader).await?)
 }
 
@@ -33,14 +35,14 @@ impl DeskStore {
                 SELECT conversation, alert, alerted_at FROM inbox /*sqlite INDEXED BY inbox_alerts*/
                 WHERE site = $1 AND alert IS NOT NULL
                 AND (assignee = $2 OR $3 AND alert NOT IN ('unassigned', 'woken')
-                    OR assignee IS NULL AND ($4::text = '[]' OR queue IN (SELECT value FROM
+                    OR assignee IS NULL AND ($4::text IS NULL OR queue IN (SELECT value FROM
                         /*sqlite json_each*/ /*postgres json_array_elements_text*/ ($4::text::json))))
                 ORDER BY alerted_at DESC LIMIT {MAX_COUNTED_ALERTS}) AS alerts
             ORDER BY alerted_at DESC LIMIT {MAX_LISTED_ALERTS}",
             site,
             reader.agent,
             reader.is_supervisor,
-            as_json(&reader.queues)
+            reader.queues.as_list().as_ref().map(as_json)
         );
 
         let read = |row: &mut Row| Ok((row.read::<u32>()?, read_alert(row)?));

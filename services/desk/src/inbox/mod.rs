@@ -147,7 +147,7 @@ async fn open_list<'a>(
         let account = call.desk.find_agent_account(site, agent).await?;
         let account = account.ok_or(DeskError::NotFound("account"))?;
         let queues = ReadableQueues::of_account(&config, &account);
-        filter.reader = Some(InboxReader { agent, queues });
+        filter.limit_to_reader(InboxReader { agent, queues });
     }
 
     let store = &call.desk.store;

@@ -95,7 +95,7 @@ async fn alert_keeps_its_time_and_reaches_the_responsible_people(desk: &mut Test
         let statements = inbox_row_statements(&SITE.id, &Vec::from_iter(rows), now);
         desk.transaction(statements).await.unwrap();
     };
-    let sales = ["sales".parse().unwrap()];
+    let sales = ReadableQueues::Only(vec!["sales".parse().unwrap()]);
     let list = async |agent: AgentId, is_supervisor: bool| {
         let reader = AlertReader { agent, queues: &sales, is_supervisor };
         desk.find_alerts(&SITE.id, &reader).await.unwrap()
@@ -150,7 +150,7 @@ async fn lists_agree_with_their_definitions(desk: &mut TestStore) {
         let mut list = open_list(desk, request.clone());
         let mut expected: Vec<u128> = (1..=120).rev().filter(|n| is_listed(*n as i32)).collect();
         assert_eq!(read_all_pages(&list).await, expected, "{request}");
-        let queues = ReadableQueues(vec!["sales".parse().unwrap()]);
+        let queues = ReadableQueues::Only(vec!["sales".parse().unwrap()]);
         list.filter.reader = Some(InboxReader { agent: me(), queues });
         expected.retain(|n| [2, 3, 11].iter().any(|divisor| n.is_multiple_of(*divisor)));
         assert_eq!(read_all_pages(&list).await, expected, "{request} for an agent");
@@ -223,10 +223,14 @@ fn open_sample_lists(desk: &TestStore) -> Vec<InboxList<'_>> {
     let mut lists = Vec::new();
     for request in requests {
         lists.push(open_list(desk, request.clone()));
-        for names in ["", "sales", "sales general"] {
-            let queues = names.split_whitespace().map(|name| name.parse().unwrap()).collect();
+        let only = |names: &str| {
+            ReadableQueues::Only(names.split(' ').map(|name| name.parse().unwrap()).collect())
+        };
+        for queues in
+            [ReadableQueues::All, ReadableQueues::NONE, only("sales"), only("sales general")]
+        {
             let mut list = open_list(desk, request.clone());
-            list.filter.reader = Some(InboxReader { agent: me(), queues: ReadableQueues(queues) });
+            list.filter.limit_to_reader(InboxReader { agent: me(), queues });
             lists.push(list);
         }
     }
@@ -235,7 +239,7 @@ fn open_sample_lists(desk: &TestStore) -> Vec<InboxList<'_>> {
 
 async fn index_agrees_with_the_sql_after_random_changes(desk: &mut TestStore) {
     let summaries = add_summaries(desk, 120).await;
-    let sales = ["sales".parse().unwrap()];
+    let sales = ReadableQueues::Only(vec!["sales".parse().unwrap()]);
     let mut index = ListIndex::new(1_000);
 
     for round in 0..12 {
@@ -256,8 +260,13 @@ async fn index_agrees_with_the_sql_after_random_changes(desk: &mut TestStore) {
             assert_eq!(found, truth.positions, "{round} {:?}", list.filter);
             assert_eq!(index.count_rows(&mut open), truth.total, "{round} {:?}", list.filter);
         }
-        for is_supervisor in [false, true] {
-            let reader = AlertReader { agent: me(), queues: &sales, is_supervisor };
+        for (queues, is_supervisor) in [
+            (&sales, false),
+            (&sales, true),
+            (&ReadableQueues::All, false),
+            (&ReadableQueues::NONE, false),
+        ] {
+            let reader = AlertReader { agent: me(), queues, is_supervisor };
             let truth = desk.find_alerts(&SITE.id, &reader).await.unwrap();
             let open = index.open_alerts(&reader);
             let found = index.first_rows(&open, 100).into_iter().map(|row| {

@@ -72,10 +72,11 @@ async fn get_mailbox_status(
     Ok(call.courier.incoming_email.describe_mailbox(call.site()).await?)
 }
 
-/// A filtered email has no queue, so agents who are limited to their queues see none.
+/// A filtered email has no queue, so limited and restricted agents see none.
 async fn may_see_kept_out_emails(call: &Call) -> Result<bool, DeskError> {
     let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
-    Ok(call.caller.role.may_supervise() || !site.privacy.limit_agents_to_own_queues)
+    let role = call.caller.role;
+    Ok(role.may_supervise() || role.may_pick() && !site.privacy.limit_agents_to_own_queues)
 }
 
 async fn list_kept_out_emails(

@@ -6,6 +6,7 @@ use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::push::{PushRecipients, PushSubscription};
+use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_core::time::Timestamp;
 use frontdesk_store::desk::{Row, StoreResult};
 use frontdesk_store::sql;
@@ -14,7 +15,7 @@ const MAX_DEVICES_OF_ACCOUNT: u32 = 10;
 /// Keeps a list below 1 MB.
 const MAX_DEVICES_FOR_PUSH: usize = 200;
 const SELECT_SUBSCRIPTIONS: &str =
-    "SELECT p.endpoint, p.public_key, p.auth_secret, a.profile FROM push_subscriptions p
+    "SELECT p.endpoint, p.public_key, p.auth_secret, a.role, a.profile FROM push_subscriptions p
     JOIN sign_ins s ON s.account = p.account AND s.id = p.sign_in
     JOIN accounts a ON a.id = p.account AND a.generation = s.generation
     WHERE p.site = $1 AND s.expires_at > $2 AND NOT p.is_gone";
@@ -68,12 +69,15 @@ impl DeskStore {
             PushRecipients::Queue(_) => sql!("{SELECT_SUBSCRIPTIONS}", site, now),
         };
         let found = self.fetch_all(select, |row| {
-            Ok((read_subscription(row)?, row.read_json::<AgentProfile>()?.queues))
+            let device = read_subscription(row)?;
+            let role = row.read_name()?;
+            let served = row.read_json::<AgentProfile>()?.queues;
+            Ok((device, ReadableQueues::for_alerts(role, &served)))
         });
 
         let mut found = found.await?;
         if let PushRecipients::Queue(queue) = recipients {
-            found.retain(|(_, queues)| queues.is_empty() || queues.contains(&queue));
+            found.retain(|(_, queues)| queues.include(&queue));
         }
         Ok(found.into_iter().map(|(device, _)| device).take(MAX_DEVICES_FOR_PUSH).collect())
     }
@@ -176,6 +180,11 @@ mod tests {
         let queue = |name: &str| PushRecipients::Queue(name.parse().unwrap());
         assert_eq!((count(queue("sales"), 0).await, count(queue("other"), 0).await), (2, 0));
         assert_eq!(count(PushRecipients::Agent(kim.id), 99).await, 0, "expired");
+
+        for role in ["collaborator", "restricted_agent"] {
+            desk.execute(sql!("UPDATE accounts SET role = $1", role)).await.unwrap();
+            assert_eq!(count(queue("sales"), 0).await, 0, "{role}");
+        }
 
         desk.execute(sql!("DELETE FROM sign_ins WHERE id = 1")).await.unwrap();
         assert_eq!(count(PushRecipients::Agent(kim.id), 0).await, 1, "signed out");

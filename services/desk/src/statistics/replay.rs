@@ -100,7 +100,10 @@ fn build_scenario(
     let capacity = capacities.get(capacities.len() / 2).copied().unwrap_or(1);
     let mut new_agents =
         vec![AgentProfile { capacity, ..AgentProfile::default() }; request.extra_agents as usize];
-    let listed = preview.new_accounts.into_iter().filter(|account| !account.disabled);
+    let listed = preview
+        .new_accounts
+        .into_iter()
+        .filter(|account| !account.disabled && account.role.may_reply());
     new_agents.extend(listed.map(|account| account.profile));
 
     let profiles_of = |accounts: &[AgentAccount]| {

@@ -18,6 +18,7 @@ use crate::live::requests::conversation_editor::ConversationEditor;
 use axum::http::{HeaderMap, HeaderValue, Method};
 use derive_more::Deref;
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
+use frontdesk_core::conversation::COLLABORATOR_REJECTION;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Principal, UserRole};
@@ -276,7 +277,12 @@ fn check_access(rules: &CallRules, token: &mut VerifiedToken) -> Result<(), ApiE
         _ => {}
     }
     let (lowest_role, rejection) = match rules.callers() {
-        Callers::Staff => (UserRole::Agent, "only the staff may do this"),
+        Callers::Staff
+            if token.principal.role == UserRole::Collaborator && !rules.collaborators =>
+        {
+            return Err(forbidden(COLLABORATOR_REJECTION));
+        }
+        Callers::Staff => (UserRole::Collaborator, "only the staff may do this"),
         Callers::Supervisors => (UserRole::Supervisor, "only a supervisor may do this"),
         _ => (UserRole::Administrator, "only an administrator may do this"),
     };

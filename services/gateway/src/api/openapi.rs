@@ -133,6 +133,7 @@ fn describe_request(method: &ApiMethod, operation: &mut Value) {
 fn describe_rules(method: &ApiMethod) -> String {
     let mut text = match method.rules.callers() {
         Callers::Anybody => "This call needs no token.",
+        Callers::Staff if method.rules.collaborators => "All staff may call, also collaborators.",
         Callers::Staff => "Agents, supervisors and administrators may call.",
         Callers::Supervisors => "Supervisors and administrators may call.",
         Callers::Administrators | Callers::Unspecified => "Administrators may call.",

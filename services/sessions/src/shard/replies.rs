@@ -81,7 +81,7 @@ impl Shard {
         let cursors = self.unsaved_cursors.entry(id).or_default();
         let cursor = match principal.role {
             UserRole::Visitor => &mut cursors.visitor,
-            UserRole::Agent | UserRole::Supervisor | UserRole::Administrator => &mut cursors.agent,
+            _ => &mut cursors.agent,
         };
         *cursor = seq.max(*cursor);
     }

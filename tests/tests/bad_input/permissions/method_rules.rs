@@ -67,6 +67,19 @@ fn few_methods_are_open_to_agents_and_their_bots() {
 }
 
 #[test]
+fn collaborators_change_only_notes_and_their_own_things() {
+    // The conversation's owner lets them use `UpdateConversation` only to follow.
+    let changes = "CreateNote UpdateNote UpdateConversation CreateView UpdateView DeleteView \
+                   DeleteRoomMessage DismissNotifications EnsurePushKey SendTestPush CountCannedReplyUse";
+    let reads = "PreviewArticle SummarizeText TranslateText SearchConversations SearchArticles";
+    assert_only(&format!("{changes} {reads} {USE_ROOMS}"), |method| {
+        method.rules.collaborators
+            && method.verb != Method::GET
+            && !method.descriptor.name().contains("Own")
+    });
+}
+
+#[test]
 fn keys_for_configuration_and_email_reach_no_conversations_or_secrets() {
     assert_only(
         "GetConfiguration ApplyConfiguration ExplainQueueChoice ListQueues TryAssistant",

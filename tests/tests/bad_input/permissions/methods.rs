@@ -10,6 +10,7 @@ use frontdesk_proto::api_methods::ApiMethod;
 use frontdesk_proto::grpc_error::error_of_status;
 use frontdesk_proto::v1::{ApiKeyScope, Callers, Error, ErrorCode};
 use frontdesk_tests::caller::{TestCaller, all_methods};
+use prost_reflect::FieldDescriptor;
 use serde_json::{Value, json};
 
 #[derive(Debug, Clone, Copy)]
@@ -24,6 +25,9 @@ fn expected_rejection(method: &ApiMethod, caller: CallerKind) -> Option<ErrorCod
     let is_allowed = match (caller, method.rules.callers()) {
         (_, Callers::Anybody) => true,
         (CallerKind::Stranger, _) => return Some(ErrorCode::Unauthenticated),
+        (CallerKind::Person(CallerRole::Collaborator), Callers::Staff) => {
+            method.rules.collaborators
+        }
         (CallerKind::Person(role), Callers::Staff) => role != CallerRole::Visitor,
         (CallerKind::Person(role), Callers::Supervisors) => role >= CallerRole::Supervisor,
         (CallerKind::Person(role), _) => role == CallerRole::Administrator,
@@ -63,6 +67,26 @@ async fn error_over_grpc(
     Some(error_of_status(&status).unwrap_or_else(|| panic!("{}: {status}", method.grpc_path)))
 }
 
+pub(super) async fn assert_answered_as_if_missing(
+    outsider: &TestCaller,
+    method: &ApiMethod,
+    existing: Vec<(FieldDescriptor, Value)>,
+) {
+    let missing: Vec<_> =
+        existing.iter().map(|(field, _)| (field.clone(), missing_id(field.name()))).collect();
+    let mut answers = Vec::new();
+    for subjects in [&existing, &missing].into_iter().filter(|subjects| !subjects.is_empty()) {
+        let request = request_about(method, subjects);
+        let mut text = outsider.call_over_http(method.descriptor.name(), request).await.body_text();
+        for (_, id) in missing.iter().chain(&existing) {
+            let id = id.get(0).unwrap_or(id);
+            text = text.replace(id.as_str().expect("the id is no text"), "ID");
+        }
+        answers.push(text);
+    }
+    assert_eq!(answers.first(), answers.last(), "{}", method.grpc_path);
+}
+
 /// Any other change could be a way to the role of an administrator.
 #[test]
 fn supervisors_change_content_and_blocks_but_no_settings() {
@@ -79,9 +103,14 @@ fn supervisors_change_content_and_blocks_but_no_settings() {
 async fn every_method_admits_only_its_callers() {
     let fixture = PermissionFixture::start().await;
     let mut callers = Vec::new();
-    for role in
-        [CallerRole::Visitor, CallerRole::Agent, CallerRole::Supervisor, CallerRole::Administrator]
-    {
+    for role in [
+        CallerRole::Visitor,
+        CallerRole::Collaborator,
+        CallerRole::RestrictedAgent,
+        CallerRole::Agent,
+        CallerRole::Supervisor,
+        CallerRole::Administrator,
+    ] {
         let token = fixture.caller_token(role, ConversationScope::Own);
         callers.push((CallerKind::Person(role), token.to_owned()));
     }
@@ -118,20 +147,7 @@ async fn another_sites_administrator_is_answered_as_if_nothing_existed() {
     let outsider = fixture.server.caller(token);
     for method in all_methods().iter().filter(|m| m.rules.callers() != Callers::Anybody) {
         let existing = create_subjects(&mut fixture, method).await;
-        let missing: Vec<_> =
-            existing.iter().map(|(field, _)| (field.clone(), missing_id(field.name()))).collect();
-        let mut answers = Vec::new();
-        for subjects in [&existing, &missing].into_iter().filter(|subjects| !subjects.is_empty()) {
-            let request = request_about(method, subjects);
-            let mut text =
-                outsider.call_over_http(method.descriptor.name(), request).await.body_text();
-            for (_, id) in missing.iter().chain(&existing) {
-                let id = id.get(0).unwrap_or(id);
-                text = text.replace(id.as_str().expect("the id is no text"), "ID");
-            }
-            answers.push(text);
-        }
-        assert_eq!(answers.first(), answers.last(), "{}", method.grpc_path);
+        assert_answered_as_if_missing(&outsider, method, existing).await;
     }
     for list in ["ListApiKeys", "ListVisitorBlocks", "ListIdentitySecrets", "ListConversations"] {
         assert_eq!(outsider.call_json(list, json!({})).await, json!({}), "{list}");

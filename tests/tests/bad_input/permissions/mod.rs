@@ -4,6 +4,7 @@
 
 mod client_requests;
 mod http_routes;
+mod limited_roles;
 mod method_requests;
 mod method_rules;
 mod methods;
@@ -17,13 +18,15 @@ use frontdesk_tests::test_connection::{TestConnection, new_uuid};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum CallerRole {
     Visitor,
+    Collaborator,
+    RestrictedAgent,
     Agent,
     Supervisor,
     Administrator,
 }
 
 /// The conversation that a request concerns: the caller's own, another one of its site, or one of
-/// another site.
+/// another site. A collaborator's own conversation is one that mentions them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum ConversationScope {
     Own,
@@ -31,10 +34,16 @@ pub(crate) enum ConversationScope {
     OtherSite,
 }
 
-const CALLER_CASES: [(CallerRole, ConversationScope); 9] = [
+const CALLER_CASES: [(CallerRole, ConversationScope); 15] = [
     (CallerRole::Visitor, ConversationScope::Own),
     (CallerRole::Visitor, ConversationScope::SameSite),
     (CallerRole::Visitor, ConversationScope::OtherSite),
+    (CallerRole::Collaborator, ConversationScope::Own),
+    (CallerRole::Collaborator, ConversationScope::SameSite),
+    (CallerRole::Collaborator, ConversationScope::OtherSite),
+    (CallerRole::RestrictedAgent, ConversationScope::Own),
+    (CallerRole::RestrictedAgent, ConversationScope::SameSite),
+    (CallerRole::RestrictedAgent, ConversationScope::OtherSite),
     (CallerRole::Agent, ConversationScope::Own),
     (CallerRole::Agent, ConversationScope::SameSite),
     (CallerRole::Agent, ConversationScope::OtherSite),

@@ -21,6 +21,7 @@ use frontdesk_tests::gateway::TestGateway;
 use frontdesk_tests::ready_message::StaffAccount;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_uuid};
+use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::Path;
 use tempfile::TempDir;
@@ -36,6 +37,7 @@ pub(super) struct PermissionFixture {
     pub(super) auditor: TestCaller,
     newest_audit_entry: String,
     caller_tokens: BTreeMap<(CallerRole, ConversationScope), String>,
+    account_ids: BTreeMap<CallerRole, String>,
     connections: BTreeMap<(CallerRole, ConversationScope), TestConnection>,
     caller_conversations: BTreeMap<(CallerRole, ConversationScope), String>,
     first_site: TestGateway,
@@ -64,6 +66,7 @@ impl PermissionFixture {
         });
 
         let mut caller_tokens = BTreeMap::new();
+        let mut account_ids = BTreeMap::new();
         let mut colleague_id = String::new();
         let administrators = [ConversationScope::Own, ConversationScope::OtherSite]
             .map(|scope| (CallerRole::Administrator, scope));
@@ -77,10 +80,15 @@ impl PermissionFixture {
                     colleague_id = token.subject.clone().expect("the token has no subject").id;
                     token
                 }
+                (CallerRole::Collaborator, _) => sign_in(site, "collaborator@x.example").await,
+                (CallerRole::RestrictedAgent, _) => sign_in(site, "restricted@x.example").await,
                 (CallerRole::Agent, _) => sign_in(site, "agent@x.example").await,
                 (CallerRole::Supervisor, _) => sign_in(site, "supervisor@x.example").await,
                 (CallerRole::Administrator, _) => sign_in(site, "admin@x.example").await,
             };
+            if scope == ConversationScope::Own {
+                account_ids.insert(role, token.subject.unwrap_or_default().id);
+            }
             caller_tokens.insert((role, scope), token.token);
         }
 
@@ -90,6 +98,7 @@ impl PermissionFixture {
             server,
             colleague_id,
             caller_tokens,
+            account_ids,
             connections: BTreeMap::new(),
             caller_conversations: BTreeMap::new(),
             first_site,
@@ -130,6 +139,22 @@ impl PermissionFixture {
         &self.visitor_tokens[conversation_id]
     }
 
+    /// In the first site.
+    pub(super) fn account_id(&self, role: CallerRole) -> &str {
+        &self.account_ids[&role]
+    }
+
+    pub(super) async fn assign_to(&self, role: CallerRole, id: &str) {
+        let request = json!({ "conversationId": id, "agentId": self.account_id(role) });
+        self.auditor.call_json("AssignConversation", request).await;
+    }
+
+    pub(super) async fn mention_in_note(&self, role: CallerRole, id: &str) {
+        let mentions = [self.account_id(role)];
+        let note = json!({ "conversationId": id, "text": "Look", "mentionAgentIds": mentions });
+        self.auditor.call_json("CreateNote", note).await;
+    }
+
     pub(super) fn caller_token(&self, role: CallerRole, scope: ConversationScope) -> &str {
         &self.caller_tokens[&(role, scope)]
     }
@@ -143,7 +168,7 @@ impl PermissionFixture {
         if !self.connections.contains_key(&(role, scope)) {
             let token = self.caller_token(role, scope).to_owned();
             let mut connection = self.server.connect_with_token(Transport::Grpc, &token).await;
-            if scope == ConversationScope::Own && role != CallerRole::Visitor {
+            if scope == ConversationScope::Own && role > CallerRole::Collaborator {
                 connection.set_status(AgentStatus::Online).await;
             }
             self.connections.insert((role, scope), connection);
@@ -183,13 +208,24 @@ impl PermissionFixture {
             .await
             .wait_for_offer_and_accept(&id)
             .await;
-        if (role, scope) == (CallerRole::Supervisor, ConversationScope::Own) {
-            let take_over = Request::TakeOver(TakeOver { conversation_id: id.clone() });
-            let reply = self.caller_connection(role, scope).await.request_reply(take_over).await;
-            reply.expect("the supervisor cannot take over");
+        if scope == ConversationScope::Own {
+            self.make_conversation_own(role, &id).await;
         }
         self.caller_conversations.insert((role, scope), id.clone());
         id
+    }
+
+    async fn make_conversation_own(&mut self, role: CallerRole, id: &str) {
+        let connection = self.caller_connection(role, ConversationScope::Own).await;
+        match role {
+            CallerRole::Supervisor => {
+                let take_over = Request::TakeOver(TakeOver { conversation_id: id.into() });
+                connection.request_reply(take_over).await.expect("the supervisor cannot take over");
+            }
+            CallerRole::RestrictedAgent => self.assign_to(role, id).await,
+            CallerRole::Collaborator => self.mention_in_note(role, id).await,
+            _ => {}
+        }
     }
 
     /// The caller's next request will use a new conversation.
@@ -232,6 +268,8 @@ async fn create_sites_with_accounts(data: &Path) -> [(String, String); 2] {
             // This agent is in another queue. Otherwise it would receive offers for the first
             // agent.
             (COLLEAGUE, UserRole::Agent, "sales"),
+            ("collaborator@x.example", UserRole::Collaborator, "sales"),
+            ("restricted@x.example", UserRole::RestrictedAgent, "sales"),
             ("supervisor@x.example", UserRole::Supervisor, "sales"),
             ("admin@x.example", UserRole::Administrator, "sales"),
             ("auditor@x.example", UserRole::Administrator, "sales"),

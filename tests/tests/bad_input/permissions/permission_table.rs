@@ -76,6 +76,10 @@ const REQUEST_RULES: &[(&str, RequestPermissions, Option<&str>, &str)] = &[
     ("watch_board", FOR_SUPERVISORS, None, r#""enabled": true"#),
 ];
 
+/// A collaborator gets an agent's answer to these, and may send no others.
+const REQUESTS_OF_COLLABORATORS: &str = "hello refresh_token subscribe unsubscribe get_history \
+    list_conversations list_team list_macros watch_inbox viewing add_note";
+
 /// One line of the table.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct RequestRule {
@@ -100,7 +104,16 @@ impl RequestRule {
         role: CallerRole,
         scope: ConversationScope,
     ) -> AccessResult {
-        self.permissions[role as usize][scope as usize]
+        let [visitor, agent, supervisor] = self.permissions;
+        let admits_collaborators =
+            REQUESTS_OF_COLLABORATORS.split(' ').any(|name| name == self.name);
+        let answers = match role {
+            CallerRole::Visitor => visitor,
+            CallerRole::Collaborator if !admits_collaborators => NEVER,
+            CallerRole::Collaborator | CallerRole::RestrictedAgent | CallerRole::Agent => agent,
+            CallerRole::Supervisor | CallerRole::Administrator => supervisor,
+        };
+        answers[scope as usize]
     }
 
     pub(super) fn sample_request(&self, conversation_id: &str, colleague_id: &str) -> Request {

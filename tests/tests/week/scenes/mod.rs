@@ -4,6 +4,7 @@ mod actions;
 mod corrections;
 mod failures;
 mod impostor;
+mod limited_roles;
 mod notifications;
 mod own_mailbox;
 mod returns;
@@ -98,6 +99,8 @@ pub(crate) enum Scene {
     /// The push service drops the phone of an agent who is on call.
     DropPhone,
     MentionAgent,
+    /// A collaborator and a restricted agent join the team.
+    AskOutsideHelp,
     LeaveRepliesUnread,
     ConnectMailbox,
     ConnectModel,
@@ -163,6 +166,7 @@ impl Week {
             Scene::AnswerLate => self.answer_late().await?,
             Scene::WriteFirst => self.write_first().await?,
             Scene::ExceedLimit => self.exceed_limit().await,
+            Scene::AskOutsideHelp => self.ask_outside_help().await?,
             Scene::MentionAgent => self.mention_agent().await?,
             Scene::LeaveRepliesUnread => self.leave_replies_unread().await?,
             Scene::ConnectMailbox => self.connect_mailbox().await,

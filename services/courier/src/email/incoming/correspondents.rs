@@ -132,12 +132,11 @@ impl EmailReceiver {
         );
         for other in others.iter().take(MAX_SEARCHED_RECIPIENTS) {
             let threads = self.find_unsigned_threads(&site.id, email, other.as_str()).await?;
-            ids.extend(
-                threads
-                    .iter()
-                    .filter(|thread| !thread.may_be_bait(site))
-                    .map(|thread| thread.summary.id),
-            );
+            for thread in threads {
+                if !thread.may_be_bait(&self.context, site).await? {
+                    ids.push(thread.summary.id);
+                }
+            }
         }
 
         for thread in self.load_threads(ids, ThreadEvidence::Copied).await? {

@@ -40,7 +40,8 @@ impl EmailReceiver {
         let mut kept = Vec::new();
         for thread in threads {
             // The secret of a link is as good as a signed id.
-            let may_be_bait = thread.may_be_bait(personal.site) && !personal.email.is_through_link;
+            let may_be_bait = thread.may_be_bait(&self.context, personal.site).await?
+                && !personal.email.is_through_link;
             if !may_be_bait && !self.has_block_for_another(personal, &thread).await? {
                 kept.push(thread);
             }

@@ -6,6 +6,7 @@ use super::email_identity::email_id_of_sender;
 use super::parsed_email::ParsedEmail;
 use super::receiver::{CALL_DEADLINE, EmailReceiver};
 use super::threads::{ThreadCandidate, ThreadEvidence};
+use crate::context::CourierContext;
 use crate::email::outgoing::{EmailKey, EmailRecipient};
 use crate::search::find_conversations_by_reference;
 use crate::store::store_error_to_api_error;
@@ -42,10 +43,14 @@ impl FoundThread {
     }
 
     /// Whether a limited agent may have planted it, to read an email that is meant for another queue.
-    pub(super) fn may_be_bait(&self, site: &SiteConfig) -> bool {
-        site.privacy.limit_agents_to_own_queues
-            && self.evidence == ThreadEvidence::Unsigned
+    pub(super) async fn may_be_bait(
+        &self,
+        context: &CourierContext,
+        site: &SiteConfig,
+    ) -> Result<bool, ApiError> {
+        Ok(self.evidence == ThreadEvidence::Unsigned
             && self.may_be_planted()
+            && context.may_have_limited_reader(site, &self.summary).await?)
     }
 
     pub(super) fn as_candidate(&self) -> ThreadCandidate<'_> {

@@ -38,7 +38,11 @@ pub(super) fn check_agents(
         }
     }
 
-    let enabled: Vec<_> = agents.iter().chain(&omitted).filter(|agent| !agent.disabled).collect();
+    let enabled: Vec<_> = agents
+        .iter()
+        .chain(&omitted)
+        .filter(|agent| !agent.disabled && agent.role != StaffRole::Collaborator)
+        .collect();
     if !enabled.iter().any(|agent| agent.role == StaffRole::Administrator) {
         reject_loss_of_last_administrator(problems, agents, &replaced);
     }

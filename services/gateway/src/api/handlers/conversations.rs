@@ -14,7 +14,7 @@ use crate::live::requests::common::{
 };
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq, VisitorId};
-use frontdesk_core::principal::Audience;
+use frontdesk_core::principal::{Audience, UserRole};
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, EventPageQuery, resolve_page_limit};
@@ -61,8 +61,10 @@ async fn find_visible_name(
     summary: &ConversationSummary,
 ) -> Result<Option<String>, ApiError> {
     let site = call.site();
-    let is_limited = !call.caller().role.may_supervise()
-        && call.deps.load_site(site).await?.privacy.limit_agents_to_own_queues;
+    let role = call.caller().role;
+    let is_limited = role == UserRole::RestrictedAgent
+        || !role.may_supervise()
+            && call.deps.load_site(site).await?.privacy.limit_agents_to_own_queues;
     if !is_limited {
         let visitor = VisitorId::from_uuid(summary.visitor.id);
         return call.deps.desk.find_customer_name(site, visitor).await;

@@ -5,6 +5,7 @@ use crate::api::calls::Call;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use frontdesk_core::principal::Participant;
 use frontdesk_core::queue_routes::{VisitContext, choose_route};
+use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_proto::convert::{
     agent_view_to_agent_state, participant_to_proto, timestamp_from_proto, timestamp_to_proto,
 };
@@ -71,8 +72,8 @@ async fn get_waiting_count(
     let account = load_own_account(&call).await?;
     let queues = call.deps.queueing.list_site_queues(call.site());
     let mut queues = with_deadline(CALL_DEADLINE, "queueing", queues).await?;
-    let own_queues = &account.profile.queues;
-    queues.retain(|view| own_queues.is_empty() || own_queues.contains(&view.queue.queue));
+    let own_queues = ReadableQueues::for_alerts(account.role, &account.profile.queues);
+    queues.retain(|view| own_queues.include(&view.queue.queue));
     let longest_wait_since = queues.iter().filter_map(|view| view.longest_wait_since).min();
     Ok(v1::WaitingCount {
         waiting: queues.iter().map(|view| view.waiting).sum(),

@@ -5,7 +5,7 @@ use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
 use crate::live::delivery::registry::{AgentConnection, ReaderConnection};
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::presence::{AgentProfile, AgentView};
+use frontdesk_core::presence::{AgentProfile, AgentStatus, AgentView};
 use frontdesk_rpc::{ApiError, NewAgentConnection};
 use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites};
 use futures::future::join_all;
@@ -115,6 +115,14 @@ pub(crate) async fn register_agent(
         connection: reader.connection_id,
     };
     let call = shared.deps.presence.add_agent_connection(request);
+    let view = with_deadline(CALL_DEADLINE, "presence", call).await?;
+    if reader.principal.role.may_reply() {
+        return Ok(view);
+    }
+
+    // A collaborator's connection only carries mentions. Being offline keeps offers and transfers
+    // away, and releases the live chats of an earlier role.
+    let call = shared.deps.presence.set_agent_status(&view.site, agent, AgentStatus::Offline, "");
     with_deadline(CALL_DEADLINE, "presence", call).await
 }
 

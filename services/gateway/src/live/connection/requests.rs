@@ -112,6 +112,7 @@ impl<C: ClientTransport> ClientConnection<C> {
     fn dispatch_after_hello(&mut self, id: u32, request: Option<Request>) {
         if let (ConnectionStage::Open(open), Some(request)) = (&self.stage, &request)
             && let Err(error) = requests::check_request_scope(&open.client.basis, request)
+                .and_then(|()| requests::check_request_role(open.client.principal().role, request))
         {
             self.trace_failed_request(&error);
             return self.send_error(id, &error, conversation_for_error(id, request));

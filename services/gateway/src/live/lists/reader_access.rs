@@ -55,13 +55,15 @@ impl ReaderAccess {
     ) -> Result<(OpenList, InboxFilter), ApiError> {
         check_lasting_query(query)?;
         let mut filter = parse_list_filter(query, &self.site, self.account.id)?;
-        filter.reader = self.limit.clone();
+        if let Some(reader) = &self.limit {
+            filter.limit_to_reader(reader.clone());
+        }
         Ok((index.open_list(self.account.id, &filter, sorting_from_proto(query.order())), filter))
     }
 
     pub(super) fn open_alerts(&self, index: &mut ListIndex) -> OpenList {
         let is_supervisor = self.limit.is_none();
-        let queues = &self.account.profile.queues;
+        let queues = &ReadableQueues::for_alerts(self.account.role, &self.account.profile.queues);
         index.open_alerts(&AlertReader { agent: self.account.id, queues, is_supervisor })
     }
 }

@@ -129,6 +129,8 @@ fn find_colleagues(roster: &TeamRoster, query: &NameQuery, ids: &BTreeSet<AgentI
         if agent.status == AgentStatus::Offline {
             let person = Participant::from_agent_profile(agent.id, &agent.profile);
             team.offline_agents.push(participant_to_proto(&person));
+            team.collaborator_ids
+                .extend(roster.is_collaborator(agent.id).then(|| agent.id.to_string()));
         } else {
             team.agents.push(agent_view_to_agent_state(agent));
         }

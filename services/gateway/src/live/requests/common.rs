@@ -15,7 +15,7 @@ use frontdesk_core::conversation::{
     Attachment, Command, CommandOutcome, ConversationPhase, ECHO_PREFIX, SCHEDULED_PREFIX,
 };
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
-use frontdesk_core::principal::Origin;
+use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_proto::convert::MessageAcknowledgement;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{
@@ -285,6 +285,10 @@ pub(super) fn list_conversations(
         let mut summaries = with_deadline(CALL_DEADLINE, "sessions", call).await?;
         drop(turn);
         guests::add_guest_conversations(&client, &mut summaries).await;
+        if client.principal().role == UserRole::RestrictedAgent {
+            let own_id = client.principal().id;
+            summaries.retain(|one| one.current_agents().any(|agent| agent.as_uuid() == own_id));
+        }
 
         let listed = summaries
             .iter()

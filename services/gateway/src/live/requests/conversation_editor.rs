@@ -188,6 +188,9 @@ impl<'a> ConversationEditor<'a> {
         if account.disabled {
             return Err(ApiError::InvalidState("the agent's account is disabled".into()));
         }
+        if !account.role.may_reply() {
+            return Err(ApiError::InvalidState("a collaborator cannot be an assignee".into()));
+        }
         if account.profile.bot
             && deps.load_site(&caller.site).await?.sign_in.is_integration_account(account.id)
         {

@@ -66,9 +66,7 @@ async fn submit_transcript_request(
         // The visitor is never the author of an event that the visitor may not see.
         let origin = match principal.role {
             UserRole::Visitor => Origin::System,
-            UserRole::Agent | UserRole::Supervisor | UserRole::Administrator => {
-                Origin::Client(principal.clone())
-            }
+            _ => Origin::Client(principal.clone()),
         };
         let command = Command::RecordActivity(Box::new(request));
         submit_command_envelope(client, CommandEnvelope { conversation: id, origin, command })

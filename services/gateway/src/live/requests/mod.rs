@@ -29,7 +29,7 @@ mod visitor;
 pub(crate) use common::{PendingMessage, submit_message};
 pub(crate) use queue_guard::{find_unchecked_conversation, handle_request};
 pub(crate) use request_names::{request_conversation_id, request_name};
-pub(crate) use request_scopes::check_request_scope;
+pub(crate) use request_scopes::{check_request_role, check_request_scope};
 pub(crate) use request_tracing::trace_request;
 
 use crate::deps::{COMMAND_DEADLINE, with_deadline};

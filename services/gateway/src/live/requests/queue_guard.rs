@@ -6,7 +6,6 @@ use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::queue_limit::check_queue_limit;
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_core::principal::UserRole;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
@@ -27,7 +26,7 @@ pub(crate) fn find_unchecked_conversation(
             | Request::GetHistory(_)
     );
 
-    if caller.role != UserRole::Agent || caller.is_bot || is_exempt {
+    if !caller.role.reads_like_agent() || caller.is_bot || is_exempt {
         return None;
     }
     let id = request_conversation_id(request)?.parse().ok()?;

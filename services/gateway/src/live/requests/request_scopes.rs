@@ -1,11 +1,14 @@
-//! Checks requests against the scopes of an API key and the conversation of a link.
+//! Checks requests against the role of a collaborator, the scopes of an API key and
+//! the conversation of a link.
 
 use super::request_conversation_id;
 use crate::identity::session_basis::{
     ConversationScope, SessionBasis, link_of_claim_error, outside_link_error,
 };
 use crate::live::lists::asks_for_lists;
+use frontdesk_core::conversation::COLLABORATOR_REJECTION;
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_core::principal::UserRole;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_rpc::ApiError;
 
@@ -18,18 +21,33 @@ pub(crate) fn check_request_scope(basis: &SessionBasis, request: &Request) -> Re
 
     basis.check_scope(match request {
         Request::WatchInbox(r) if asks_for_lists(r) => ApiKeyScope::ConversationsRead,
-        Request::Hello(_)
-        | Request::RefreshToken(_)
-        | Request::Pong(_)
-        | Request::Subscribe(_)
-        | Request::Unsubscribe(_)
-        | Request::GetHistory(_)
-        | Request::ListConversations(_)
-        | Request::ListMacros(_)
-        | Request::WatchInbox(_)
-        | Request::ListTeam(_) => ApiKeyScope::Read,
+        _ if only_reads(request) => ApiKeyScope::Read,
         _ => ApiKeyScope::Send,
     })
+}
+
+/// A new kind of request is closed to collaborators until it is listed here.
+pub(crate) fn check_request_role(role: UserRole, request: &Request) -> Result<(), ApiError> {
+    let is_allowed = role != UserRole::Collaborator
+        || only_reads(request)
+        || matches!(request, Request::AddNote(_) | Request::Viewing(_));
+    if is_allowed { Ok(()) } else { Err(ApiError::Forbidden(COLLABORATOR_REJECTION.into())) }
+}
+
+fn only_reads(request: &Request) -> bool {
+    matches!(
+        request,
+        Request::Hello(_)
+            | Request::RefreshToken(_)
+            | Request::Pong(_)
+            | Request::Subscribe(_)
+            | Request::Unsubscribe(_)
+            | Request::GetHistory(_)
+            | Request::ListConversations(_)
+            | Request::ListMacros(_)
+            | Request::WatchInbox(_)
+            | Request::ListTeam(_)
+    )
 }
 
 /// A link allows no request that names no conversation, such as a list.

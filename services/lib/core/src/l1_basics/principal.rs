@@ -64,12 +64,16 @@ impl Participant {
     }
 }
 
-/// The rights that a token gives. A role of the staff includes those before it.
+/// The rights that a token gives. From `Agent` on, a role includes those before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum UserRole {
     /// Sees public events of their own conversations.
     Visitor,
+    /// Sees what an agent sees, and writes only notes.
+    Collaborator,
+    /// Sees a conversation only as one of its `current_agents`.
+    RestrictedAgent,
     /// Sees conversations that the agent has, had or is offered, and all resolved or snoozed ones.
     Agent,
     /// Sees every conversation of the site.
@@ -83,9 +87,31 @@ impl UserRole {
         self >= Self::Supervisor
     }
 
+    /// Whether the role reads colleagues' conversations only while they are not live.
+    pub fn reads_like_agent(self) -> bool {
+        matches!(self, Self::Collaborator | Self::Agent)
+    }
+
+    /// Whether the role writes to customers, and so can be an assignee.
+    pub fn may_reply(self) -> bool {
+        self >= Self::RestrictedAgent
+    }
+
+    /// Whether the role may take unassigned conversations, and so hears of them.
+    pub fn may_pick(self) -> bool {
+        self >= Self::Agent
+    }
+
+    /// Whether this role has all rights of the other.
+    pub fn includes_role(self, other: Self) -> bool {
+        self == other || self > other && self >= Self::Agent
+    }
+
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Visitor => "visitor",
+            Self::Collaborator => "collaborator",
+            Self::RestrictedAgent => "restricted_agent",
             Self::Agent => "agent",
             Self::Supervisor => "supervisor",
             Self::Administrator => "administrator",
@@ -114,7 +140,9 @@ impl Principal {
         let kind = match self.role {
             UserRole::Visitor => ParticipantKind::Visitor,
             _ if self.is_bot => ParticipantKind::Bot,
-            UserRole::Agent => ParticipantKind::Agent,
+            UserRole::Collaborator | UserRole::RestrictedAgent | UserRole::Agent => {
+                ParticipantKind::Agent
+            }
             UserRole::Supervisor | UserRole::Administrator => ParticipantKind::Supervisor,
         };
         Participant { kind, id: self.id, name: self.name.clone() }

@@ -28,7 +28,7 @@ const MAX_BOT_ABSENCE: Millis = Millis::from_mins(1);
 /// A site and its agents at the time of a round.
 pub struct InboxTeam<'t> {
     pub site: &'t SiteConfig,
-    pub enabled_accounts: &'t BTreeSet<AgentId>,
+    pub possible_assignees: &'t BTreeSet<AgentId>,
     /// Only those who have ever connected.
     pub agents: BTreeMap<AgentId, Arc<AgentView>>,
     pub now: Timestamp,
@@ -158,7 +158,7 @@ impl InboxAssigner {
             entry.wait.priority_minutes = queue.priority_minutes;
             match entry.assignee {
                 Some(agent) if team.is_assignee_gone(agent, entry, queue, self.started_at) => {
-                    let reason = match team.enabled_accounts.contains(&agent) {
+                    let reason = match team.possible_assignees.contains(&agent) {
                         true => UnassignedReason::Away,
                         false => UnassignedReason::AccountDisabled,
                     };
@@ -216,7 +216,7 @@ impl InboxTeam<'_> {
         unknown_since: Timestamp,
     ) -> bool {
         let (away_since, limit) = match self.agents.get(&assignee) {
-            _ if !self.enabled_accounts.contains(&assignee) => return true,
+            _ if !self.possible_assignees.contains(&assignee) => return true,
             _ if entry.is_snoozed => return false,
             Some(agent) if matches!(agent.status, AgentStatus::Online | AgentStatus::Busy) => {
                 return false;
@@ -240,7 +240,7 @@ impl InboxTeam<'_> {
             agent.status == AgentStatus::Online
                 && !agent.gateways.is_empty()
                 && agent.serves_queue(&queue.id)
-                && self.enabled_accounts.contains(&agent.id)
+                && self.possible_assignees.contains(&agent.id)
                 && loads.get(&agent.id).copied().unwrap_or(0) < limit.unwrap_or(0)
         };
         self.agents.values().map(Arc::as_ref).filter(has_capacity).collect()
@@ -295,7 +295,7 @@ mod tests {
         };
         let team = InboxTeam {
             site: &site,
-            enabled_accounts: &[1, 2, 3].map(agent_id).into(),
+            possible_assignees: &[1, 2, 3].map(agent_id).into(),
             agents: agents.map(|agent| (agent.id, Arc::new(agent))).into(),
             now: at_secs(1_000),
         };

@@ -112,9 +112,9 @@ pub fn may_notify_account(
     summary: &ConversationSummary,
     account: &AgentAccount,
 ) -> bool {
+    let queues = ReadableQueues::of_account(site, account);
     let may_read = account.role.may_supervise()
-        || summary.involved_agents().any(|agent| agent == account.id)
-        || !summary.phase.is_live()
-            && ReadableQueues::of_account(site, account).include(&summary.queue);
+        || queues.count_as_own(account.id, summary)
+        || !summary.phase.is_live() && queues.include(&summary.queue);
     may_read && !account.disabled && !account.profile.bot
 }

@@ -40,6 +40,7 @@ pub struct TeamRoster {
     by_availability: Vec<usize>,
     /// The agents who are not offline, by their level in each skill.
     skilled_agents: BTreeMap<SkillId, BTreeSet<(SkillLevel, AgentId)>>,
+    collaborators: BTreeSet<AgentId>,
 }
 
 impl TeamRoster {
@@ -62,7 +63,14 @@ impl TeamRoster {
             let view = &members[index].view;
             (view.status, Reverse(view.free_slots()))
         });
-        Self { members, by_availability, skilled_agents }
+
+        let collaborators = accounts.values().filter(|account| !account.role.may_reply());
+        let collaborators = collaborators.map(|account| account.id).collect();
+        Self { members, by_availability, skilled_agents, collaborators }
+    }
+
+    pub fn is_collaborator(&self, id: AgentId) -> bool {
+        self.collaborators.contains(&id)
     }
 
     pub fn all_members(&self) -> impl ExactSizeIterator<Item = &AgentView> {

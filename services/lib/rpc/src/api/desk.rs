@@ -140,7 +140,7 @@ role_calls! {
             => any_desk_route();
 
         /// Not cached.
-        async fn list_enabled_account_ids(&site: SiteId) -> BTreeSet<AgentId> => any_desk_route();
+        async fn list_possible_assignees(&site: SiteId) -> BTreeSet<AgentId> => any_desk_route();
 
         /// The name that the staff sees. `None` if the visitor has no record.
         async fn find_customer_name(&site: SiteId, visitor: VisitorId) -> Option<String>

@@ -34,7 +34,7 @@ export function AgentStatusMenu() {
     Icon: CircleDotIcon,
     run: () => store.setStatus(id),
   }));
-  useCommands(t("account"), [...statusCommands, ...actions]);
+  useCommands(t("account"), store.mayEdit ? [...statusCommands, ...actions] : actions);
   usePush(store);
   // Switches that came late would move the open menu under the pointer.
   useEffect(() => void PushSwitches.preload(), []);
@@ -54,7 +54,13 @@ export function AgentStatusMenu() {
       >
         {(close) => (
           <div class="status-menu">
-            <StatusChoices close={close} />
+            {store.mayEdit ? (
+              <StatusChoices close={close} />
+            ) : (
+              <div class="cluster">
+                <strong class="truncated">{me.name}</strong>
+              </div>
+            )}
             <hr />
             <div class="stack">
               <Switch

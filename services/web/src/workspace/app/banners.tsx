@@ -75,6 +75,7 @@ function StatusBanner() {
   const [dismissed, setDismissed] = useState<string>();
   const needsHint = count > 0 || (isInInbox && status !== "AGENT_STATUS_ONLINE");
   const situation = `${status} ${count > 0}`;
+  if (!store.mayEdit) return null;
   if (!wasSetToAway && (!needsHint || dismissed === situation)) return null;
   const hint = count > 0 ? t("peopleWaiting", { count }) : t("notOnline");
   const actions = (

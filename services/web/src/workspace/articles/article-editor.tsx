@@ -51,7 +51,8 @@ export function ArticleEditorPage({ id }: { id: string | undefined }) {
 function ArticleEditor({ loaded, reload }: { loaded: Article; reload(): void }) {
   const edit = useArticleEdit(loaded, reload);
   const { stored, article, texts, text } = edit;
-  const mayEdit = (useStaffStore().isSupervisor || !isPublic(stored)) && !stored.sourceUrl;
+  const store = useStaffStore();
+  const mayEdit = store.mayEdit && (store.isSupervisor || !isPublic(stored)) && !stored.sourceUrl;
   const title = stored.articleId ? text.title || texts[0]?.title || t("title") : t("new");
   const confirm = (
     <Button onClick={() => edit.changeText({ outOfDate: false })}>{t("isCurrent")}</Button>
@@ -61,7 +62,7 @@ function ArticleEditor({ loaded, reload }: { loaded: Article; reload(): void }) 
       {t("openSource")}
     </a>
   ) : (
-    <p class="caption">{t("readOnly")}</p>
+    store.mayEdit && <p class="caption">{t("readOnly")}</p>
   );
   usePageTitle(title);
   return (

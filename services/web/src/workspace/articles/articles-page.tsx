@@ -35,21 +35,25 @@ export default function ArticlesPage() {
 }
 
 function ArticleSections({ name }: { name: string | undefined }) {
-  const { isSupervisor, isAdministrator, site } = useStaffStore();
+  const { isSupervisor, isAdministrator, mayEdit, site } = useStaffStore();
   const sections = [...(isSupervisor ? SECTIONS : [LIST]), ...(isAdministrator ? [WEBSITES] : [])];
   const section = sections.find(({ id }) => id === name) ?? LIST;
   const tabs = sections.map((tab) => ({ ...tab, href: routeHref(["articles", tab.id]) }));
   const run = () => navigate(routeHref(["articles", "new"]));
   usePageTitle(section.label);
-  useCommands(t("articles"), [{ id: "new-article", title: t("new"), Icon: PlusIcon, run }]);
+  useCommands(t("articles"), [
+    mayEdit && { id: "new-article", title: t("new"), Icon: PlusIcon, run },
+  ]);
   const actions = (
     <>
       <Button onClick={() => open(`help/${site}/`)}>
         <ExternalLinkIcon /> {t("helpCentre")}
       </Button>
-      <Button class="primary" onClick={run}>
-        <PlusIcon /> {t("new")}
-      </Button>
+      {mayEdit && (
+        <Button class="primary" onClick={run}>
+          <PlusIcon /> {t("new")}
+        </Button>
+      )}
     </>
   );
   return (

@@ -62,7 +62,7 @@ export function CustomerDetails({ id, customer, conversationId = "" }: CustomerD
   const emails = customer.addresses?.filter(({ channel }) => channel === "email") ?? [];
   const others = customer.addresses?.filter(({ channel }) => channel !== "email");
   return (
-    <div class="customer-details">
+    <fieldset class="customer-details" disabled={!store.mayEdit}>
       <dl class="properties">
         <EditableProperty {...bind("name")} maxLength={80} />
         <Property name={t("email")}>
@@ -119,7 +119,7 @@ export function CustomerDetails({ id, customer, conversationId = "" }: CustomerD
         {(close) => <AttributeForm save={save} close={close} />}
       </Popover>
       <InlineField {...bind("note")} type="lines" placeholder={t("noteHint")} />
-    </div>
+    </fieldset>
   );
 }
 

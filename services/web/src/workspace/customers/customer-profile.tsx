@@ -80,7 +80,7 @@ function ProfileActions({ customer }: { customer: Customer }) {
   const [dialog, setDialog] = useState<keyof typeof DIALOGS>();
   const OpenDialog = dialog && DIALOGS[dialog];
   const items = [
-    { label: t("mergeWith"), Icon: MergeIcon, run: () => setDialog("merge") },
+    store.mayPick && { label: t("mergeWith"), Icon: MergeIcon, run: () => setDialog("merge") },
     store.isAdministrator && {
       label: t("exportCustomer"),
       Icon: DownloadIcon,
@@ -97,12 +97,13 @@ function ProfileActions({ customer }: { customer: Customer }) {
     t("customer"),
     items.map((item) => item && { ...item, id: item.label, title: item.label }),
   );
+  if (!store.mayEdit) return null;
   return (
     <>
       <Button class="primary" onClick={() => setDialog("write")}>
         <SquarePenIcon /> {t("newConversation")}
       </Button>
-      <Menu label={t("moreActions")} items={items} />
+      {store.mayPick && <Menu label={t("moreActions")} items={items} />}
       {OpenDialog && <OpenDialog customer={customer} close={() => setDialog(undefined)} />}
     </>
   );

@@ -26,7 +26,7 @@ export function InboxCommands() {
   const write = () => setWriting(true);
   const search = () => navigate(routeHref(["search"]));
   useCommands(t("inbox"), [
-    {
+    store.mayEdit && {
       id: "new-conversation",
       title: t("newConversation"),
       keys: ["c"],

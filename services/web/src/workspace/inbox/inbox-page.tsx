@@ -22,7 +22,8 @@ const BulkPanel = lazyComponent(() => import("./bulk-panel"));
 
 export default function InboxPage() {
   const views = listViews(useWorkspace());
-  const [viewId = "mine", currentId] = useRoute().path;
+  const firstViewId = useWorkspace().mayEdit ? "mine" : "mentions";
+  const [viewId = firstViewId, currentId] = useRoute().path;
   // A colleague's link to a conversation may name a view that only the colleague has.
   const view =
     views.find(({ id }) => id === viewId) ?? views.find(({ id }) => currentId && id === "all");

@@ -58,14 +58,16 @@ export function ListRows({ view, query, isFiltered, list, selection, currentId }
                   isCurrent={id === currentId}
                   query={query}
                 />
-                <label class="row-tick">
-                  <input
-                    type="checkbox"
-                    aria-label={t("selectRow", { name: getCustomerName(row.visitor) })}
-                    checked={selection.rows.includes(row)}
-                    onClick={(event) => selection.toggle(id, event.shiftKey)}
-                  />
-                </label>
+                {selection.isAllowed && (
+                  <label class="row-tick">
+                    <input
+                      type="checkbox"
+                      aria-label={t("selectRow", { name: getCustomerName(row.visitor) })}
+                      checked={selection.rows.includes(row)}
+                      onClick={(event) => selection.toggle(id, event.shiftKey)}
+                    />
+                  </label>
+                )}
               </li>
             );
           })}

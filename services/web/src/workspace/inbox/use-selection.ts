@@ -4,10 +4,12 @@ import type { ConversationState } from "@frontdesk/client/staff";
 import { ListChecksIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { useCommands } from "../navigation/commands";
+import { useStaffStore } from "../store/use-workspace";
 import { t } from "./texts";
 import type { ConversationList } from "./use-conversation-list";
 
 export interface RowSelection {
+  isAllowed: boolean;
   /** A row that leaves the list leaves the selection too. */
   rows: ConversationState[];
   /** `isRange` also ticks the rows between the last ticked one and this one. */
@@ -16,6 +18,7 @@ export interface RowSelection {
 }
 
 export function useSelection({ key, rows }: ConversationList, currentId = ""): RowSelection {
+  const isAllowed = useStaffStore().mayEdit;
   const [ticked, setTicked] = useState({ key, ids: new Set<string>() });
   const replace = (ids: string[]) => setTicked({ key, ids: new Set(ids) });
   if (ticked.key !== key) replace([]);
@@ -30,14 +33,14 @@ export function useSelection({ key, rows }: ConversationList, currentId = ""): R
     replace([...ids, ...listedIds.slice(Math.min(...ends), Math.max(...ends) + 1)]);
   };
   useCommands(t("list"), [
-    {
+    isAllowed && {
       id: "select",
       title: t("selectCurrent"),
       keys: ["x"],
       hidden: true,
       run: () => toggle(currentId),
     },
-    {
+    isAllowed && {
       id: "select-all",
       title: t("selectAll"),
       keys: ["shift+x"],
@@ -45,5 +48,5 @@ export function useSelection({ key, rows }: ConversationList, currentId = ""): R
       run: () => replace(listedIds),
     },
   ]);
-  return { rows: selected, toggle, replace };
+  return { isAllowed, rows: selected, toggle, replace };
 }

@@ -49,16 +49,18 @@ export function ViewLinks({ current, count }: { current: string; count?: number 
           data-keys="/"
           onClick={() => runCommand("search")}
         />
-        <IconButton
-          Icon={SquarePenIcon}
-          label={t("newConversation")}
-          data-keys="C"
-          onClick={() => runCommand("new-conversation")}
-        />
+        {store.mayEdit && (
+          <IconButton
+            Icon={SquarePenIcon}
+            label={t("newConversation")}
+            data-keys="C"
+            onClick={() => runCommand("new-conversation")}
+          />
+        )}
       </div>
       <nav ref={nav} aria-label={t("views")}>
         {views.filter((view) => !view.name).map(renderLink)}
-        {store.welcome?.sendsEmail && <KeptOutLink />}
+        {store.mayPick && store.welcome?.sendsEmail && <KeptOutLink />}
         {saved.length > 0 && <div class="nav-heading">{t("savedViews")}</div>}
         {saved.map(renderLink)}
       </nav>

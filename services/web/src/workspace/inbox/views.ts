@@ -51,10 +51,12 @@ export interface InboxView extends View {
 
 export function listViews(store: StaffStore): InboxView[] {
   const views = store.views.all;
+  const uselessIds = store.mayEdit ? ["unassigned", "missed"] : ["mine"];
   const builtIn = BUILT_IN_VIEWS.map((view) => ({
     ...view,
     ...views.find(({ viewId }) => viewId === view.id),
     title: t(`view.${view.id}`),
+    ...(!store.mayPick && uselessIds.includes(view.id) && { isUnlisted: true }),
     ...(view.id === "following" && { isUnlisted: !store.welcome?.sendsEmail }),
   }));
   const saved = views.flatMap(({ viewId: id = "", ...view }) => {

@@ -26,17 +26,19 @@ export default function PushSwitches() {
         disabled={obstacle !== undefined}
         onChange={(push) => change({ push }, () => choosePush(store, push ? "push" : ""))}
       />
-      <Switch
-        label={t("onCall")}
-        checked={isOnCall}
-        disabled={obstacle !== undefined && !isOnCall}
-        aria-describedby={hintId}
-        onChange={(onCall) =>
-          change({ onCall }, () => (onCall ? choosePush(store, "onCall") : endOnCall(store)))
-        }
-      />
+      {store.mayEdit && (
+        <Switch
+          label={t("onCall")}
+          checked={isOnCall}
+          disabled={obstacle !== undefined && !isOnCall}
+          aria-describedby={hintId}
+          onChange={(onCall) =>
+            change({ onCall }, () => (onCall ? choosePush(store, "onCall") : endOnCall(store)))
+          }
+        />
+      )}
       <p id={hintId} class="caption" role="status" style={{ minHeight: "2lh" }}>
-        {pending ? t("pending") : (obstacle ?? t("onCallHint"))}
+        {pending ? t("pending") : (obstacle ?? (store.mayEdit && t("onCallHint")))}
       </p>
       {readPushChoice(store) !== "" && (
         <Button onClick={() => change({}, () => testPush(store))}>{t("test")}</Button>

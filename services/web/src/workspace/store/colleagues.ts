@@ -15,8 +15,18 @@ const LARGE_TEAM_SPREAD_MS = 60_000;
 /** The results of all searches, by id. */
 const foundColleagues = new Map<string | undefined, Participant | undefined>();
 
-function listMembers({ agents = [], offlineAgents = [] }: Team = {}): AgentState[] {
-  const asOffline = (agent: Participant): AgentState => ({ agent, status: "AGENT_STATUS_OFFLINE" });
+type TeamMember = AgentState & { isCollaborator?: boolean };
+
+function listMembers({
+  agents = [],
+  offlineAgents = [],
+  collaboratorIds = [],
+}: Team = {}): TeamMember[] {
+  const asOffline = (agent: Participant): TeamMember => ({
+    agent,
+    status: "AGENT_STATUS_OFFLINE",
+    isCollaborator: collaboratorIds.includes(agent.id ?? ""),
+  });
   return [...agents, ...offlineAgents.map(asOffline)];
 }
 
@@ -50,7 +60,7 @@ function useTeamSearch(listTeam: { query?: string; agentIds?: string[] } | undef
 }
 
 /** The most available first. The caller must still filter them by the text. */
-export function useColleagues(text: string): AgentState[] {
+export function useColleagues(text: string): TeamMember[] {
   const { team } = useWorkspace();
   const query = [...text.trim()].slice(0, MAX_NAME_QUERY_LENGTH).join("");
   return listMembers(useTeamSearch(query ? { query } : undefined) ?? team);

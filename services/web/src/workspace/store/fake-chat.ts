@@ -5,6 +5,7 @@ import { StaffChat } from "./staff-chat";
 
 export const createChat = (me: Participant, id = "c") =>
   new StaffChat(id, {
+    rights: { mayEdit: true, mayPick: true },
     me: () => me,
     onChange: () => {},
     sendTyping: () => {},

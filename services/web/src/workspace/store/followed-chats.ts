@@ -265,6 +265,7 @@ export class FollowedChats {
     const store = this.#store;
     const chat = new StaffChat(id, {
       me: () => store.me,
+      rights: store,
       onChange: () => store.notifyChange(),
       sendTyping: (typing) => store.client.sendTyping(id, typing),
       uploadFile: (file, options) => store.fileTransfer.upload(id, file, options),

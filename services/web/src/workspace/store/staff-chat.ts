@@ -25,6 +25,7 @@ import { TicketState } from "./ticket-state";
 /** The parts of the store that a chat uses. */
 export interface StaffChatCallbacks {
   me(): Participant;
+  rights: { mayEdit: boolean; mayPick: boolean };
   onChange(): void;
   sendTyping(typing: boolean): void;
   uploadFile(file: File, options: UploadOptions): Promise<Attachment>;
@@ -50,6 +51,7 @@ export class StaffChat {
   readonly uploads: UploadList;
   readonly ticket = new TicketState();
   readonly #me: () => Participant;
+  readonly #rights: StaffChatCallbacks["rights"];
   events: ConversationEvent[] = [];
   phase: ConversationPhase | undefined;
   queue = "";
@@ -114,6 +116,7 @@ export class StaffChat {
   constructor(id: string, callbacks: StaffChatCallbacks) {
     this.id = id;
     this.#me = callbacks.me;
+    this.#rights = callbacks.rights;
     this.typingIndicator = new TypingIndicator(callbacks.onChange);
     this.typingSender = new TypingSender(callbacks.sendTyping);
     this.uploads = new UploadList(callbacks.uploadFile, callbacks.onChange, callbacks.fileRules);
@@ -191,8 +194,15 @@ export class StaffChat {
     return this.#me().kind === "PARTICIPANT_KIND_SUPERVISOR";
   }
 
+  /** The reader's role allows only notes here. */
+  get #isAdviser(): boolean {
+    const { mayEdit, mayPick } = this.#rights;
+    return !mayPick && !(mayEdit && (this.isAssignee || this.role === "guest"));
+  }
+
   /** Whether the reader may resolve, snooze and assign the conversation. */
   get canManage(): boolean {
+    if (this.#isAdviser) return false;
     return !this.isReadOnly && (!this.isLive || this.#isSupervisor || this.isAssignee);
   }
 
@@ -214,6 +224,7 @@ export class StaffChat {
 
   /** A colleague's look leaves a conversation unread for its assignee. */
   get countsAsRead(): boolean {
+    if (this.#isAdviser) return false;
     if (this.isLive) return this.isOwn || this.role === "guest";
     return !this.isReadOnly && (!this.ticket.assignee || this.isAssignee);
   }
@@ -225,6 +236,7 @@ export class StaffChat {
 
   /** Whether the reader may write to the visitor. */
   get canReply(): boolean {
+    if (this.#isAdviser) return false;
     return (
       !this.isReadOnly &&
       (!this.isLive || this.isAssignee || this.role === "guest" || this.needsPickToReply)

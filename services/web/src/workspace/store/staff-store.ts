@@ -83,6 +83,10 @@ export class StaffStore extends ObservableStore {
   readonly session: StaffSession;
   readonly site: string;
   readonly isAdministrator: boolean;
+  /** False for a collaborator, who writes only notes. */
+  readonly mayEdit: boolean;
+  /** Also false for a restricted agent, who works only on assigned conversations. */
+  readonly mayPick: boolean;
   readonly client: ChatClient;
   readonly fileTransfer: FileTransfer;
   readonly drafts: StoredDrafts;
@@ -110,8 +114,11 @@ export class StaffStore extends ObservableStore {
     this.session = session;
     this.features = features;
     this.site = site;
-    this.me = { id, name, kind: `PARTICIPANT_KIND_${role === "agent" ? "AGENT" : "SUPERVISOR"}` };
     this.isAdministrator = role === "administrator";
+    this.mayEdit = role !== "collaborator";
+    this.mayPick = this.mayEdit && role !== "restricted_agent";
+    const kind = role === "agent" || !this.mayPick ? "AGENT" : "SUPERVISOR";
+    this.me = { id, name, kind: `PARTICIPANT_KIND_${kind}` };
     this.drafts = new StoredDrafts(site, id);
     this.staffRequestList = new StaffRequestList(id);
     this.fileTransfer = new FileTransfer(session.baseUrl, session);

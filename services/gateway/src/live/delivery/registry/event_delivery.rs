@@ -8,7 +8,9 @@ use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Principal, UserRole};
 use frontdesk_proto::convert::{ReadAccessChange, disguise_outcome};
+use frontdesk_proto::v1::{self, event::Body};
 use frontdesk_telemetry::traces::{self, Span};
+use prost::Message as _;
 use std::cell::RefCell;
 
 /// The scratch buffer shrinks to this size after larger events.
@@ -131,7 +133,8 @@ fn deliver_to_follower(
     };
 
     let outbox = &follower.reader.outbox;
-    match follower.progress.decide_live_event_action(event.seq, previous_seq, outbox.has_room()) {
+    let may_send = outbox.has_room() && !needs_access_check(&follower.reader.principal, event);
+    match follower.progress.decide_live_event_action(event.seq, previous_seq, may_send) {
         LiveEventAction::Send => {
             match shared.get_or_encode_event(outbox.format(), previous_seq.get()) {
                 Some(encoded_frame) => {
@@ -151,14 +154,22 @@ fn deliver_to_follower(
     }
 }
 
+/// Many kinds of events can end a restricted agent's access. The agent reads them from the
+/// conversation's owner, which ends the subscription with an error if one has.
+fn needs_access_check(reader: &Principal, event: &LiveEvent<'_>) -> bool {
+    let is_message = |event: v1::Event| matches!(event.body, Some(Body::Message(_)));
+    reader.role == UserRole::RestrictedAgent
+        && !v1::Event::decode(event.encoded_event).is_ok_and(is_message)
+}
+
 /// The first event that this reader may not see, if the event ends their access. An agent who
 /// is removed still sees the removal.
 fn first_forbidden_seq(principal: &Principal, event: &LiveEvent<'_>) -> Option<Seq> {
     let is_same_agent =
-        |agent: &AgentId| principal.role == UserRole::Agent && agent.as_uuid() == principal.id;
+        |agent: &AgentId| principal.role.reads_like_agent() && agent.as_uuid() == principal.id;
     match &event.access_change {
         Some(ReadAccessChange::Assigned { agent, remaining_readers: readers }) => {
-            let keeps_access = principal.role != UserRole::Agent
+            let keeps_access = !principal.role.reads_like_agent()
                 || is_same_agent(agent)
                 || readers.iter().any(is_same_agent);
             (!keeps_access).then_some(event.seq)

@@ -89,7 +89,7 @@ impl ReaderConnection {
     pub(crate) fn audience(&self) -> Audience {
         match self.principal.role {
             UserRole::Visitor => Audience::Public,
-            UserRole::Agent | UserRole::Supervisor | UserRole::Administrator => Audience::Internal,
+            _ => Audience::Internal,
         }
     }
 }

@@ -61,7 +61,7 @@ problems! {
         same_priority(other) = "has the same minutes as {other}";
     }
     supervising_bot() {
-        supervising_bot() = "a bot cannot be a supervisor or an administrator";
+        supervising_bot() = "a bot can only have the role agent";
     }
     queue_still_served(person) {
         queue_still_served(queue, person) =

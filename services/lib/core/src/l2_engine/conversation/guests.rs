@@ -102,6 +102,12 @@ impl InvolvedStaff {
         self.readers.iter().any(|reader| reader.agent.as_uuid() == id)
     }
 
+    /// Leaves out former guests.
+    pub(super) fn is_guest_or_asked(&self, id: Uuid) -> bool {
+        let mut asked = self.readers.iter().filter(|r| r.was_mentioned || r.invitation.is_some());
+        self.is_guest(id) || asked.any(|reader| reader.agent.as_uuid() == id)
+    }
+
     pub(super) fn staff_reader_ids(&self) -> impl Iterator<Item = AgentId> {
         self.readers.iter().map(|reader| reader.agent)
     }

@@ -99,6 +99,7 @@ pub use messenger_facts::{
     WINDOW_KEY, WRITTEN_AT_KEY, is_messenger,
 };
 pub use openings::{ConversationOpening, PendingOpenings, may_open_conversation};
+pub use permissions::COLLABORATOR_REJECTION;
 pub use readers::{Disclosure, ReaderHistory};
 pub use request::{
     AutomationHold, AutomationStep, Exchange, Outcome, Request, RequestClocks, RequestParts, Turn,

@@ -2,33 +2,53 @@
 //! access to internal events or commands.
 
 use super::actions::ASSISTANT_ACTION;
+use super::activity::NOTE_EDITED_ACTIVITY;
 use super::command::{Command, CommandError};
 use super::event::QueuedReason;
 use super::state::{Conversation, ConversationPhase};
 use crate::principal::{Participant, Principal, UserRole};
 
 const ONLY_IN_CHARGE: &str = "only the assigned agent or a supervisor may do this";
+pub const COLLABORATOR_REJECTION: &str = "a collaborator may only read and write notes";
+
+/// A new command is closed until it is listed here. A tag or a field could fire a rule that replies.
+fn is_open_to_collaborators(command: &Command) -> bool {
+    match command {
+        Command::Note { .. } | Command::Follow { .. } => true,
+        Command::RecordActivity(activity) => &*activity.kind == NOTE_EDITED_ACTIVITY,
+        // The call that follows a conversation also sends these two.
+        Command::ChangeTags { add, remove } => add.is_empty() && remove.is_empty(),
+        Command::SetFields { values } => values.is_empty(),
+        _ => false,
+    }
+}
 
 impl Conversation {
     /// Whether the caller may know of this conversation. Every agent of the site may read it while
     /// it is not live, so that a returning visitor need not repeat anything.
     pub fn may_read_conversation(&self, principal: &Principal) -> bool {
-        let is_agent_of_site = principal.role == UserRole::Agent && principal.site == self.site;
+        let is_agent_of_site = principal.role.reads_like_agent() && principal.site == self.site;
         self.takes_part(principal) || (is_agent_of_site && !self.phase.is_live())
     }
 
     /// A supervisor takes part in all conversations of the site. An agent takes part in those that
     /// it has, had last or is offered, and in those that it has joined or in which it was invited or
-    /// mentioned.
+    /// mentioned. A restricted agent keeps nothing after an assignment has ended.
     pub(super) fn takes_part(&self, principal: &Principal) -> bool {
         if principal.site != self.site {
             return false;
         }
+
+        let is = |p: &Participant| p.id == principal.id;
         match principal.role {
             UserRole::Supervisor | UserRole::Administrator => true,
             UserRole::Visitor => principal.id == self.visitor.id,
-            UserRole::Agent => {
-                let is = |p: &Participant| p.id == principal.id;
+            UserRole::RestrictedAgent => {
+                self.assignee().is_some_and(is)
+                    || self.phase.assigned_or_offered_agent().is_some_and(is)
+                    || self.involved_staff().is_guest_or_asked(principal.id)
+            }
+            UserRole::Collaborator | UserRole::Agent => {
                 self.assignment.last_agent().is_some_and(is)
                     || self.phase.assigned_or_offered_agent().is_some_and(is)
                     || self.involved_staff().is_staff_reader(principal.id)
@@ -44,10 +64,13 @@ impl Conversation {
         // The team shares all that is not live. The caller has applied `ReadableQueues`.
         let is_shared = !self.phase.is_live()
             && principal.site == self.site
-            && principal.role != UserRole::Visitor
+            && !matches!(principal.role, UserRole::Visitor | UserRole::RestrictedAgent)
             && !principal.is_bot;
         if !is_shared && !self.takes_part(principal) {
             return Err(CommandError::NotFound);
+        }
+        if principal.role == UserRole::Collaborator {
+            forbid_unless(is_open_to_collaborators(command), COLLABORATOR_REJECTION)?;
         }
 
         let is_visitor = principal.role == UserRole::Visitor;

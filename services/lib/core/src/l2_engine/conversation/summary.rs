@@ -210,11 +210,16 @@ impl ConversationSummary {
             || !self.mentioned_agents.is_empty()
     }
 
-    /// The present and the last agent, the guests, and those who are invited or mentioned.
+    /// The current agents and the last assignee.
     pub fn involved_agents(&self) -> impl Iterator<Item = AgentId> {
+        self.last_agent.iter().filter_map(Participant::agent_id).chain(self.current_agents())
+    }
+
+    /// The assignee, the guests, and those who have an offer or are invited or mentioned.
+    pub fn current_agents(&self) -> impl Iterator<Item = AgentId> {
         let asked = self.attention_requests.iter().map(|request| request.agent);
         let asked = asked.chain(self.mentioned_agents.iter().copied());
-        let present = self.last_agent.iter().chain(self.phase.assigned_or_offered_agent());
+        let present = self.assignee.iter().chain(self.phase.assigned_or_offered_agent());
         present.chain(&self.guests).filter_map(Participant::agent_id).chain(asked)
     }
 

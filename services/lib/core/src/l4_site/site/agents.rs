@@ -25,6 +25,7 @@ pub struct AgentSettings {
     /// The name that visitors and colleagues see.
     #[schemars(transform = Format::DisplayName)]
     pub name: String,
+    /// A collaborator writes only notes. A restricted agent sees only their own conversations.
     /// A supervisor also sees all conversations and reports. An administrator also manages the site.
     #[serde(default)]
     pub role: StaffRole,
@@ -57,6 +58,8 @@ pub const fn default_capacity() -> u32 {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum StaffRole {
+    Collaborator,
+    RestrictedAgent,
     #[default]
     Agent,
     Supervisor,
@@ -66,6 +69,8 @@ pub enum StaffRole {
 impl From<StaffRole> for UserRole {
     fn from(role: StaffRole) -> Self {
         match role {
+            StaffRole::Collaborator => Self::Collaborator,
+            StaffRole::RestrictedAgent => Self::RestrictedAgent,
             StaffRole::Agent => Self::Agent,
             StaffRole::Supervisor => Self::Supervisor,
             StaffRole::Administrator => Self::Administrator,
@@ -108,6 +113,8 @@ impl From<&AgentAccount> for AgentSettings {
             role: match account.role {
                 UserRole::Administrator => StaffRole::Administrator,
                 UserRole::Supervisor => StaffRole::Supervisor,
+                UserRole::RestrictedAgent => StaffRole::RestrictedAgent,
+                UserRole::Collaborator => StaffRole::Collaborator,
                 UserRole::Agent | UserRole::Visitor => StaffRole::Agent,
             },
             capacity: profile.capacity,

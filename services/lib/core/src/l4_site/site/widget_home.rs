@@ -69,7 +69,8 @@ pub fn rank_team(
         .iter()
         .map(|agent| (agent.id, (agent.status == AgentStatus::Online, agent.last_assigned_at)))
         .collect();
-    accounts.retain(|account| !account.disabled && !account.profile.bot);
+    accounts
+        .retain(|account| !account.disabled && !account.profile.bot && account.role.may_reply());
     accounts.sort_by_cached_key(|account| {
         (Reverse(ranks.get(&account.id).copied()), account.email.clone())
     });

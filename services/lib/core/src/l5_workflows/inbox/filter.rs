@@ -16,6 +16,7 @@ pub struct ListAudience {
     queue: QueueId,
     is_private: bool,
     involved: Vec<AgentId>,
+    current: Vec<AgentId>,
 }
 
 impl ListAudience {
@@ -25,6 +26,7 @@ impl ListAudience {
             queue: summary.queue.clone(),
             is_private: matches!(summary.phase, ConversationPhase::Assigned { .. }),
             involved: summary.involved_agents().collect(),
+            current: summary.current_agents().collect(),
         }
     }
 }
@@ -32,8 +34,7 @@ impl ListAudience {
 #[derive(Debug)]
 pub struct AlertReader<'a> {
     pub agent: AgentId,
-    /// Empty stands for all queues.
-    pub queues: &'a [QueueId],
+    pub queues: &'a ReadableQueues,
     pub is_supervisor: bool,
 }
 
@@ -46,11 +47,14 @@ pub struct InboxReader {
 
 impl InboxReader {
     pub fn takes_part(&self, summary: &ConversationSummary) -> bool {
-        summary.involved_agents().any(|agent| agent == self.agent)
+        self.queues.count_as_own(self.agent, summary)
     }
 
     pub fn may_list(&self, audience: &ListAudience) -> bool {
-        let is_in_queues = self.queues.0.is_empty() || self.queues.0.contains(&audience.queue);
+        if self.queues == ReadableQueues::NONE {
+            return audience.current.contains(&self.agent);
+        }
+        let is_in_queues = self.queues.include(&audience.queue);
         audience.involved.contains(&self.agent) || (is_in_queues && !audience.is_private)
     }
 
@@ -61,14 +65,14 @@ impl InboxReader {
 
     /// `None` stands for all queues.
     pub fn queue_terms(&self) -> Option<Vec<ListTerm>> {
-        let terms = self.queues.0.iter().map(|queue| ListFact::Queue.with_value(queue));
-        (!self.queues.0.is_empty()).then(|| terms.collect())
+        let queues = self.queues.as_list()?;
+        Some(queues.iter().map(|queue| ListFact::Queue.with_value(queue)).collect())
     }
 }
 
 #[derive(Debug, Clone, Default)]
 pub struct InboxFilter {
-    /// `None` if the caller sees all conversations.
+    /// `None` if the caller sees all conversations. Set it with `limit_to_reader`.
     pub reader: Option<InboxReader>,
     pub excluded_phases: Vec<ListedPhase>,
     /// All are required.
@@ -86,6 +90,13 @@ pub struct InboxFilter {
 }
 
 impl InboxFilter {
+    pub fn limit_to_reader(&mut self, reader: InboxReader) {
+        if reader.queues == ReadableQueues::NONE {
+            self.terms.push(ListTerm::of_current_agent(reader.agent));
+        }
+        self.reader = Some(reader);
+    }
+
     pub fn includes_resolved(&self) -> bool {
         !self.has_due_time && !self.excluded_phases.contains(&ListedPhase::Resolved)
     }

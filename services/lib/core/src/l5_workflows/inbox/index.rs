@@ -7,7 +7,8 @@
 use super::row_conditions::{IndexedRow, ListSorting, RankedRow, RowConditions};
 use super::shared_part::{SharedPart, keep_highest};
 use super::{AgentHash, AlertReader, InboxFilter, ListFact, ListTerm, ListedPhase};
-use crate::ids::{AgentId, ConversationId, QueueId, Seq};
+use crate::ids::{AgentId, ConversationId, Seq};
+use crate::site::queue_limit::ReadableQueues;
 use crate::work_alerts::AlertKind;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -245,7 +246,7 @@ impl ListIndex {
             None => vec![test.clone()],
             Some(reader) => {
                 let excluded_flags = test.excluded_flags | ListedPhase::Assigned.flag();
-                split_by_queue(RowConditions { excluded_flags, ..test.clone() }, &reader.queues.0)
+                split_by_queue(RowConditions { excluded_flags, ..test.clone() }, &reader.queues)
             }
         };
         self.open_union(shared, caller, test)
@@ -364,10 +365,8 @@ fn select_rows(rows: &RowsById, test: &RowConditions) -> impl Iterator<Item = Ra
 }
 
 /// A team has few queues, but many combinations of them. No queue stands for all.
-fn split_by_queue(test: RowConditions, queues: &[QueueId]) -> Vec<RowConditions> {
-    if queues.is_empty() {
-        return vec![test];
-    }
+fn split_by_queue(test: RowConditions, queues: &ReadableQueues) -> Vec<RowConditions> {
+    let Some(queues) = queues.as_list() else { return vec![test] };
     let terms: BTreeSet<_> = queues.iter().map(|queue| ListFact::Queue.with_value(queue)).collect();
     terms.into_iter().map(|term| test.with_term(term)).collect()
 }

@@ -93,6 +93,11 @@ impl ListTerm {
         ListFact::HasMetTargets.with_value(format!("follower {agent}"))
     }
 
+    /// Unlike the terms with an `AgentHash`, it leaves out a former assignee.
+    fn of_current_agent(agent: AgentId) -> Self {
+        ListFact::HasMetTargets.with_value(format!("current {agent}"))
+    }
+
     /// A further value of the same fact.
     pub fn of_outcome(outcome: Outcome) -> Self {
         ListFact::HasMetTargets.with_value(outcome.as_str())
@@ -212,6 +217,7 @@ fn terms_of_summary(summary: &ConversationSummary) -> Vec<ListTerm> {
     let involved = summary.involved_agents().filter(|agent| Some(*agent) != assignee);
     terms.extend(involved.map(|agent| ListFact::Involved.with_value(agent)));
     terms.extend(summary.mentioned_agents.iter().map(|id| ListFact::Mentioned.with_value(id)));
+    terms.extend(summary.current_agents().map(ListTerm::of_current_agent));
     terms.extend(summary.ticket.followers.iter().copied().map(ListTerm::of_follower));
     terms.extend(summary.channel.iter().map(|channel| ListFact::Channel.with_value(channel)));
     terms.extend(summary.tags.iter().map(|tag| ListFact::Tag.with_value(tag)));

@@ -127,10 +127,10 @@ impl IndexQuery {
             let terms = &mut self.reader_terms;
             let in_queue =
                 |q: &QueueId| Term::of_value(site, TermKind::ReadableInQueue, q.as_str());
-            terms.extend(queues.0.iter().map(in_queue));
-            terms.extend(
-                queues.0.is_empty().then(|| Term::of_mark(site, Mark::ReadableByAllAgents)),
-            );
+            match queues.as_list() {
+                Some(queues) => terms.extend(queues.iter().map(in_queue)),
+                None => terms.push(Term::of_mark(site, Mark::ReadableByAllAgents)),
+            }
             terms.push(Term::of_value(site, TermKind::Reader, reader.id.as_bytes()));
         }
         self

@@ -6,14 +6,14 @@ import type { DocumentAgent } from "../document/site-document";
 import { FormDialog, ProblemText, TextField } from "../kit";
 import { type SettingsStore, useSettings } from "../settings-store";
 import { type CreatedLink, createLink, LinkDialog } from "./link-dialog";
-import { type HigherRole, RoleField } from "./role-field";
+import { type NamedRole, RoleField } from "./role-field";
 import { t } from "./texts";
 
 export function InviteDialog({ onInvited, close }: { onInvited(): void; close(): void }) {
   const settings = useSettings();
   const [email, setEmail] = useState<string>();
   const [name, setName] = useState<string>();
-  const [role, setRole] = useState<HigherRole>();
+  const [role, setRole] = useState<NamedRole>();
   const [problem, setProblem] = useState<string>();
   const [link, setLink] = useState<CreatedLink>();
   if (link) return <LinkDialog link={link} close={close} />;

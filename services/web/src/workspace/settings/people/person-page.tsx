@@ -23,7 +23,7 @@ import { AddMenu } from "../rules/form-parts";
 import { useDocument, useSettings } from "../settings-store";
 import { t as common } from "../texts";
 import { type CreatedLink, createLink, LinkDialog } from "./link-dialog";
-import { type HigherRole, RoleField } from "./role-field";
+import { type NamedRole, RoleField } from "./role-field";
 import { SkillsField } from "./skills-field";
 import { t } from "./texts";
 
@@ -51,7 +51,7 @@ export function PersonPage({ email, isInvited }: { email: string; isInvited: boo
           maxLength={80}
           {...document.bind<string>(at("name"))}
         />
-        {!saved.bot && <RoleField {...document.bind<HigherRole>(at("role"))} />}
+        {!saved.bot && <RoleField {...document.bind<NamedRole>(at("role"))} />}
         {!saved.role && <Setting path={at("bot")} />}
       </Card>
       <Card title={t("chats")}>

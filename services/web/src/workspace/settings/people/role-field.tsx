@@ -1,16 +1,18 @@
 // Chooses the role of a person.
 
-import { type FieldProps, SegmentedField } from "../kit";
+import { type FieldProps, SelectField } from "../kit";
 import { t } from "./texts";
 
-/** The document leaves out the role of an agent. */
-export type HigherRole = "supervisor" | "administrator";
+const ROLES = ["collaborator", "restricted_agent", "agent", "supervisor", "administrator"] as const;
 
-export function RoleField(props: Omit<FieldProps<HigherRole>, "label">) {
-  const options = [
-    { value: "", label: t("role.agent") },
-    { value: "supervisor", label: t("role.supervisor") },
-    { value: "administrator", label: t("role.administrator") },
-  ] as const;
-  return <SegmentedField label={t("role")} help={t("roleHelp")} options={options} {...props} />;
+/** The document leaves out the role of an agent. */
+export type NamedRole = Exclude<(typeof ROLES)[number], "agent">;
+
+export function RoleField(props: Omit<FieldProps<NamedRole>, "label">) {
+  const options = ROLES.map((role) => ({
+    value: role === "agent" ? ("" as const) : role,
+    label: t(`role.${role}`),
+  }));
+  const help = t(`roleHelp.${props.value ?? "agent"}`);
+  return <SelectField label={t("role")} help={help} options={options} {...props} />;
 }

@@ -17,8 +17,8 @@ export function useAssigneeOptions(isLive = false) {
   useTeam();
   const [text, onType] = useState("");
   const colleagues = useColleagues(text).filter(
-    ({ agent, status }) =>
-      agent?.id !== store.me.id && (!isLive || status === "AGENT_STATUS_ONLINE"),
+    ({ agent, status, isCollaborator }) =>
+      !isCollaborator && agent?.id !== store.me.id && (!isLive || status === "AGENT_STATUS_ONLINE"),
   );
   const describe = (state: AgentState) => ({
     value: state.agent?.id ?? "",

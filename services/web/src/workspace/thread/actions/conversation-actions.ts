@@ -93,21 +93,22 @@ interface ActionContext extends ChatProps {
 /** Follows the rules of `services/lib/core/src/l2_engine/conversation/permissions.rs`. */
 function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionName, boolean>> {
   if (!chat.phase || chat.isErased) return {};
-  if (chat.isInaccessible) return { pick: chat.needsPickToReply && chat.events.length === 0 };
+  if (chat.isInaccessible)
+    return { pick: store.mayPick && chat.needsPickToReply && chat.events.length === 0 };
   const { canManage, isAssignee, isResolved, role } = chat;
   const isFollowing = chat.ticket.followerIds.has(store.me.id);
   const canLink = canManage && !chat.ticket.forwardedFromId;
   const isServed = chat.phase === "CONVERSATION_PHASE_ASSIGNED";
   return {
     resolve: canManage && !isResolved,
-    reopen: isResolved || chat.ticket.snooze !== undefined,
+    reopen: canManage && (isResolved || chat.ticket.snooze !== undefined),
     snooze: canManage,
     assign: canManage,
-    pick: chat.isLive ? !chat.isOwn && (canManage || !isServed) : !isAssignee,
+    pick: store.mayPick && (chat.isLive ? !chat.isOwn && (canManage || !isServed) : !isAssignee),
     transfer: chat.isOwn,
     invite: canManage && isServed,
     call: chat.canReply && !isResolved && !findOpenCall(chat.events),
-    join: isServed && role === "observer",
+    join: store.mayEdit && isServed && role === "observer",
     leave: role === "guest",
     release: isServed && store.isSupervisor,
     move: canManage,
@@ -124,8 +125,8 @@ function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionNa
     saveTest: store.isSupervisor,
     copyLink: navigator.clipboard !== undefined,
     download: true,
-    email: store.welcome?.sendsEmail,
-    unread: chat.isInInbox,
+    email: store.mayEdit && store.welcome?.sendsEmail,
+    unread: canManage && chat.isInInbox,
     spam: canManage && !isResolved,
     block: isAssignee || store.isSupervisor,
     remove: store.isAdministrator,

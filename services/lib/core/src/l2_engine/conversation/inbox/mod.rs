@@ -49,15 +49,16 @@ impl AssignRequest {
         phase: &ConversationPhase,
         assignee: Option<&Participant>,
     ) -> Result<bool, CommandError> {
-        if self.by.role == UserRole::Visitor {
-            return Err(CommandError::Forbidden("only the staff may do this"));
+        if !self.by.role.may_reply() {
+            return Err(CommandError::Forbidden("only an agent may do this"));
         }
         if self.assignee.agent_id().is_none() {
             return Err(CommandError::Invalid("the assignee is not an agent"));
         }
 
         let is_served_live = matches!(phase, ConversationPhase::Assigned { .. });
-        let is_protected = (is_served_live || self.by.is_bot) && !self.by.role.may_supervise();
+        let is_protected = (is_served_live || self.by.is_bot || !self.by.role.may_pick())
+            && !self.by.role.may_supervise();
         match assignee.map(|assignee| assignee.id) {
             Some(id) if id == self.assignee.id => Ok(phase.is_live() && !is_served_live),
             Some(_) if self.only_if_unassigned => {
