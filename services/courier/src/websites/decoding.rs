@@ -46,7 +46,7 @@ impl TokenSink for AttributeLimiter {
     }
 }
 
-pub(super) fn parse_html(body: &[u8], media_type: &str) -> Result<Document, PageOutcome> {
+pub(crate) fn parse_html(body: &[u8], media_type: &str) -> Result<Document, PageOutcome> {
     let html = decode_html(body, media_type);
     if html.matches('\0').count() > html.len() / 1_000 {
         return Err(PageOutcome::Broken);

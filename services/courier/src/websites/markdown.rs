@@ -11,7 +11,7 @@ const MAX_ANCHOR_BYTES: usize = 200;
 const MAX_PICTURES: usize = 100;
 
 /// Notes each heading's anchor, which may be on an element that is dropped later.
-pub(super) fn mark_headings(document: &Document) {
+pub(crate) fn mark_headings(document: &Document) {
     // A list of folded questions has no headings of its own.
     for summary in document.select("summary, dt").iter() {
         let is_question = summary.text().trim_end().ends_with(['?', '？', '؟']);
@@ -50,7 +50,7 @@ fn find_anchor(heading: &NodeRef<'_>) -> Option<String> {
 }
 
 /// Returns the addresses of the pictures.
-pub(super) fn resolve_addresses(main: &Selection<'_>, base: &Url) -> Vec<String> {
+pub(crate) fn resolve_addresses(main: &Selection<'_>, base: &Url) -> Vec<String> {
     let resolve = |node: &NodeRef<'_>, attribute: &str, schemes: &[&str]| {
         base.join(&node.attr(attribute)?).ok().filter(|url| schemes.contains(&url.scheme()))
     };
@@ -80,7 +80,7 @@ pub(super) fn resolve_addresses(main: &Selection<'_>, base: &Url) -> Vec<String>
     pictures
 }
 
-pub(super) fn write_markdown(main: &Selection<'_>) -> String {
+pub(crate) fn write_markdown(main: &Selection<'_>) -> String {
     for heading in main.select(HEADINGS).nodes() {
         let anchor = heading.attr_or(ANCHOR_ATTRIBUTE, "").replace('_', UNDERSCORE_MARK);
         match heading.text().trim() {

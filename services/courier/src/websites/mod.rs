@@ -1,8 +1,8 @@
 //! Fetches one address of a crawl, and parses it. It keeps no state, and runs no script.
 
-mod decoding;
+pub(crate) mod decoding;
 mod main_content;
-mod markdown;
+pub(crate) mod markdown;
 #[cfg(test)]
 mod tests;
 

@@ -1,0 +1,369 @@
+//! Reads Help Scout's Inbox API 2 and its Docs API 1, which has another host and another key.
+
+use super::lenient_json::LenientJson as _;
+use super::paging::{PagedList, default_if_missing, next_numbered_page, read_nested_page};
+use super::records::{
+    OldArticle, OldArticleText, OldMessage, address_verification, article_record, build_preview,
+    canned_reply_record, conversation_record, convert_agent, convert_attributes, convert_file,
+    identify_customer, left_out, list_company_names, name_other_writer, named_company_record,
+    qualify_id, single_record,
+};
+use super::rich_text::{HELP_SCOUT_FILES, OldText};
+use super::{basic_credential, bearer_credential};
+use crate::import::adapter::{OldDeskAdapter, OldDeskResult};
+use crate::import::client::OldDeskClient;
+use async_trait::async_trait;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use frontdesk_core::import_jobs::{ImportKind, OldDeskFailure};
+use frontdesk_proto::v1;
+use frontdesk_proto::v1::import_record::Record;
+use frontdesk_rpc::{OldDeskCredential, OldDeskPage, OldDeskRecords};
+use serde_json::{Value, json};
+use url::Url;
+
+/// With the oldest first, a new record does not shift the numbered pages.
+const CONVERSATIONS: &str = "conversations?status=all&sortField=createdAt&sortOrder=asc";
+const CUSTOMERS: &str = "customers?sortField=createdAt&sortOrder=asc";
+const PUBLIC_THREADS: [&str; 5] = ["customer", "message", "reply", "chat", "beaconchat"];
+
+pub(super) struct HelpScoutAdapter;
+
+#[async_trait]
+impl OldDeskAdapter for HelpScoutAdapter {
+    async fn authorize(&self, client: &OldDeskClient) -> OldDeskResult<Vec<OldDeskCredential>> {
+        let login = &client.login;
+        let token = match login.user.as_str() {
+            "" => login.token.clone(),
+            _ => fetch_access_token(client).await?,
+        };
+
+        let mut credentials = vec![bearer_credential(&format!("{}/v2/", login.url), &token)];
+        if !login.docs_token.is_empty() {
+            credentials.push(basic_credential(&docs_url(client, ""), &login.docs_token, "X"));
+        }
+        Ok(credentials)
+    }
+
+    async fn read_preview(&self, client: &OldDeskClient) -> OldDeskResult<v1::ImportPreview> {
+        let mut users = list_at("users", "users").read_all(client).await?;
+        users.retain(|user| user["type"] != "team");
+        let mailboxes = list_at("mailboxes", "mailboxes").read_all(client).await?;
+
+        let mut totals = Vec::new();
+        for (kind, path) in
+            [(ImportKind::Customers, CUSTOMERS), (ImportKind::Conversations, CONVERSATIONS)]
+        {
+            let answer = client.get_json(&format!("/v2/{path}")).await?;
+            totals.push((kind, answer["page"]["totalElements"].number()));
+        }
+
+        let collections = read_collections(client).await?;
+        let articles = collections.iter().filter_map(|one| one["articleCount"].number());
+        totals.push((ImportKind::Articles, articles.reduce(u32::saturating_add)));
+        Ok(build_preview(&totals, &Vec::from_iter(users.iter().map(with_full_name)), &mailboxes))
+    }
+
+    async fn list_page(
+        &self,
+        client: &OldDeskClient,
+        kind: ImportKind,
+        cursor: Option<&str>,
+    ) -> OldDeskResult<OldDeskPage> {
+        let customers = list_at(CUSTOMERS, "customers");
+        match kind {
+            ImportKind::Companies => {
+                Ok(list_company_names(customers.read_page(client, cursor).await?, "/organization"))
+            }
+            ImportKind::Customers => customers.read_page(client, cursor).await,
+            ImportKind::Conversations => {
+                list_at(CONVERSATIONS, "conversations").read_page(client, cursor).await
+            }
+            ImportKind::CannedReplies => {
+                let mailboxes = list_at("mailboxes", "mailboxes").read_all(client).await?;
+                read_nested_page(client, &mailboxes, list_saved_replies, cursor).await
+            }
+            ImportKind::Articles => {
+                let collections = read_collections(client).await?;
+                read_nested_page(client, &collections, list_articles, cursor).await
+            }
+        }
+    }
+
+    async fn read_item(
+        &self,
+        client: &OldDeskClient,
+        kind: ImportKind,
+        item: &Value,
+        page_context: &Value,
+    ) -> OldDeskResult<OldDeskRecords> {
+        let login = &client.login;
+        match kind {
+            ImportKind::Companies => Ok(named_company_record(login, &item["id"])),
+            ImportKind::Customers => Ok(convert_customer(login, item)),
+            ImportKind::Conversations => read_conversation(client, item).await,
+            ImportKind::CannedReplies => {
+                let mailbox = page_context["id"].text();
+                let path = format!("/v2/mailboxes/{mailbox}/saved-replies/{}", item["id"].text());
+                let reply = client.get_json(&path).await?;
+                let text = OldText::Html(reply["text"].text_or(&reply["chatText"]));
+                canned_reply_record(login, reply["name"].text(), text).await
+            }
+            ImportKind::Articles => read_article(client, &item["id"], page_context).await,
+        }
+    }
+
+    fn file_needs_token(&self, url: &Url) -> bool {
+        url.path().starts_with(HELP_SCOUT_FILES) && url.path().ends_with("/data")
+    }
+
+    fn decode_file(&self, url: &Url, body: Vec<u8>) -> OldDeskResult<Vec<u8>> {
+        if !self.file_needs_token(url) {
+            return Ok(body);
+        }
+
+        let mut answer: Value = serde_json::from_slice(&body).unwrap_or_default();
+        drop(body);
+        let Some(Value::String(encoded)) = answer.get_mut("data") else {
+            return Err(OldDeskFailure::Unusable("the answer lacks the file".into()));
+        };
+        encoded.retain(|sign| !sign.is_ascii_whitespace());
+        STANDARD.decode(encoded).map_err(|error| OldDeskFailure::Unusable(error.to_string()))
+    }
+}
+
+async fn fetch_access_token(client: &OldDeskClient) -> OldDeskResult<String> {
+    let form = [
+        ("grant_type", "client_credentials"),
+        ("client_id", client.login.user.as_str()),
+        ("client_secret", client.login.token.as_str()),
+    ];
+    match client.post_form("/v2/oauth2/token", &form).await {
+        Err(OldDeskFailure::Status(400 | 403)) => Err(OldDeskFailure::TokenRejected),
+        answer => Ok(answer?["access_token"].text()),
+    }
+}
+
+/// Any other address, such as a proxy's, serves both APIs.
+fn docs_url(client: &OldDeskClient, path: &str) -> String {
+    match client.login.url.as_str() {
+        "https://api.helpscout.net" => format!("https://docsapi.helpscout.net/v1/{path}"),
+        url => format!("{url}/v1/{path}"),
+    }
+}
+
+fn list_at(path: &str, key: &str) -> PagedList {
+    PagedList {
+        path: format!("/v2/{path}"),
+        items_pointer: format!("/_embedded/{key}"),
+        find_next_cursor: |answer, number| {
+            next_numbered_page(number, &answer["page"]["totalPages"])
+        },
+    }
+}
+
+fn list_saved_replies(_: &OldDeskClient, mailbox: &Value) -> PagedList {
+    PagedList {
+        path: format!(
+            "/v2/mailboxes/{}/saved-replies?includeChatReplies=true",
+            mailbox["id"].text()
+        ),
+        items_pointer: String::new(),
+        find_next_cursor: |_, _| None,
+    }
+}
+
+fn list_docs(client: &OldDeskClient, path: &str, key: &str) -> PagedList {
+    PagedList {
+        path: docs_url(client, path),
+        items_pointer: format!("/{key}/items"),
+        find_next_cursor: |answer, number| {
+            answer.entries().find_map(|(_, list)| next_numbered_page(number, &list["pages"]))
+        },
+    }
+}
+
+fn list_articles(client: &OldDeskClient, collection: &Value) -> PagedList {
+    list_docs(client, &format!("collections/{}/articles", collection["id"].text()), "articles")
+}
+
+async fn read_collections(client: &OldDeskClient) -> OldDeskResult<Vec<Value>> {
+    if client.login.docs_token.is_empty() {
+        return Ok(Vec::new());
+    }
+    list_docs(client, "collections", "collections").read_all(client).await
+}
+
+/// Gives a person the `name` and `email` that the other desks have.
+fn with_full_name(person: &Value) -> Value {
+    let first = person["first"].text_or(&person["firstName"]);
+    let last = person["last"].text_or(&person["lastName"]);
+    let email = person["email"].text_or(&person["_embedded"]["emails"][0]["value"]);
+    json!({ "name": format!("{first} {last}").trim(), "email": email })
+}
+
+async fn read_conversation(client: &OldDeskClient, item: &Value) -> OldDeskResult<OldDeskRecords> {
+    if item["status"] == "spam" || item["state"].is_one_of(&["draft", "deleted"]) {
+        return Ok(left_out("it is spam, a draft or deleted"));
+    }
+
+    // A list can embed the threads, but it cuts those of chats. The newest comes first.
+    let path = format!("conversations/{}/threads", item["id"].text());
+    let threads = list_at(&path, "threads").read_all(client).await?;
+
+    let login = &client.login;
+    let messages =
+        Vec::from_iter(threads.iter().rev().filter_map(|one| convert_thread(login, one, item)));
+    conversation_record(login, convert_conversation(login, item, &threads), messages).await
+}
+
+fn convert_conversation(
+    login: &v1::ImportLogin,
+    item: &Value,
+    threads: &[Value],
+) -> v1::ImportedConversation {
+    let channel = if item["type"] == "email" { "email" } else { "web" };
+    let customer =
+        refer_to_customer(login, &item["primaryCustomer"], address_verification(channel));
+    let assignee = &item["assignee"];
+    let has_assignee = assignee.is_object() && assignee["type"] != "team";
+    let is_resolved = item["status"] == "closed";
+    let (rating, rating_comment) = threads.iter().find_map(convert_rating).unwrap_or_default();
+
+    let fields = item["customFields"].items().iter();
+    let mut tags = Vec::from_iter(item["tags"].items().iter().map(|tag| tag["tag"].text()));
+    if item["status"] == "pending" {
+        tags.push("pending".into());
+    }
+
+    v1::ImportedConversation {
+        external_id: qualify_id(login, &item["id"]),
+        number: item["number"].text(),
+        customer: Some(customer),
+        channel: channel.into(),
+        subject: item["subject"].text(),
+        queue: item["mailboxId"].text(),
+        assignee: has_assignee.then(|| convert_agent(&with_full_name(assignee))),
+        tags,
+        fields: fields
+            .map(|one| (one["name"].text(), one["text"].text_or(&one["value"])))
+            .collect(),
+        rating,
+        rating_comment,
+        resolved_at: item["closedAt"].time().or(item["createdAt"].time()).filter(|_| is_resolved),
+        snoozed_until: item["snooze"]["snoozedUntil"].time().filter(|_| !is_resolved),
+        ..Default::default()
+    }
+}
+
+fn convert_rating(thread: &Value) -> Option<(u32, String)> {
+    let score = match thread["rating"]["rating"].text().to_lowercase().as_str() {
+        "great" => 5,
+        "okay" => 3,
+        "not_good" | "bad" => 1,
+        _ => return None,
+    };
+    Some((score, thread["rating"]["comments"].text()))
+}
+
+/// A draft keeps its id when it is sent, so a later run brings it then.
+pub(super) fn convert_thread(
+    login: &v1::ImportLogin,
+    thread: &Value,
+    conversation: &Value,
+) -> Option<OldMessage> {
+    if thread["type"] == "lineitem" || thread["state"].is_one_of(&["draft", "review"]) {
+        return None;
+    }
+
+    let is_public = thread["state"] == "published" && thread["type"].is_one_of(&PUBLIC_THREADS);
+    let creator = &thread["createdBy"];
+    let is_from_customer =
+        is_public && (creator["type"] == "customer" || thread["type"] == "customer");
+    let author = with_full_name(creator);
+
+    let mut html = thread["body"].text();
+    if is_public
+        && creator["type"] == "customer"
+        && creator["id"] != conversation["primaryCustomer"]["id"]
+    {
+        html = name_other_writer(&author, &html);
+    }
+
+    let folder =
+        format!("{}{HELP_SCOUT_FILES}{}/attachments", login.url, conversation["id"].text());
+    let files = thread["_embedded"]["attachments"].items().iter().map(|file| {
+        convert_file(&file["filename"], &format!("{folder}/{}/data", file["id"].text()).into())
+    });
+    let message = v1::ImportedMessage {
+        external_id: thread["id"].text(),
+        at: thread["createdAt"].time(),
+        agent: (!is_from_customer).then(|| convert_agent(&author)),
+        note: !is_public,
+        files: files.collect(),
+        ..Default::default()
+    };
+    Some((message, OldText::Html(html)))
+}
+
+fn refer_to_customer(
+    login: &v1::ImportLogin,
+    person: &Value,
+    email_verified: Option<bool>,
+) -> v1::CustomerReference {
+    let named = with_full_name(person);
+    let customer = v1::CustomerReference {
+        name: named["name"].text(),
+        email: named["email"].text(),
+        email_verified,
+        ..Default::default()
+    };
+    identify_customer(login, &person["id"], customer)
+}
+
+fn convert_customer(login: &v1::ImportLogin, customer: &Value) -> OldDeskRecords {
+    let details = &customer["_embedded"];
+    let further_emails = details["emails"].items().iter().skip(1);
+    let addresses = further_emails
+        .map(|email| v1::CustomerAddress { address: email["value"].text(), ..Default::default() });
+    let properties = details["properties"].items().iter();
+    let properties = properties.map(|one| (one["slug"].text(), one["text"].text_or(&one["value"])));
+
+    single_record(Record::Customer(v1::ImportedCustomer {
+        customer: Some(refer_to_customer(login, customer, None)),
+        addresses: addresses.collect(),
+        phone: details["phones"][0]["value"].text(),
+        attributes: convert_attributes(
+            &Value::from_iter(properties),
+            customer,
+            &["jobTitle", "location"],
+        ),
+        note: customer["background"].text(),
+        company_external_id: qualify_id(login, &customer["organization"]),
+    }))
+}
+
+async fn read_article(
+    client: &OldDeskClient,
+    id: &Value,
+    collection: &Value,
+) -> OldDeskResult<OldDeskRecords> {
+    let answer = client.get_json(&docs_url(client, &format!("articles/{}", id.text()))).await?;
+    let article = &answer["article"];
+    let path = format!("collections/{}/categories", collection["id"].text());
+    let categories = list_docs(client, &path, "categories").read_all(client).await;
+    let categories = Value::from(default_if_missing(categories)?);
+
+    let text = OldArticleText {
+        locale: String::new(),
+        title: article["name"].text(),
+        category: categories.find_by("id", &article["categories"][0])["name"]
+            .text_or(&collection["name"]),
+        body: OldText::Html(article["text"].text()),
+        draft: article["status"] != "published",
+        url: article["publicUrl"].text(),
+    };
+    let staff_only = collection["visibility"] != "public";
+    let external_id = qualify_id(&client.login, id);
+    article_record(&client.login, OldArticle { external_id, staff_only, texts: vec![text] }).await
+}

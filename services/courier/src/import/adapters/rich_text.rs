@@ -1,0 +1,145 @@
+//! Converts the HTML and the placeholders of an old desk, and finds the pictures in its texts.
+
+use crate::websites::decoding::parse_html;
+use crate::websites::markdown::{mark_headings, resolve_addresses, write_markdown};
+use dom_query::Document;
+use frontdesk_core::articles::replace_address;
+use frontdesk_core::html::{HtmlToken, html_to_text, read_visible_tokens};
+use frontdesk_core::messages::escape_markdown;
+use frontdesk_proto::v1;
+use percent_encoding::percent_decode_str;
+use url::Url;
+
+/// Files at these paths are fetched with the token, and their numbers can be guessed. A picture in
+/// an email could name another customer's file.
+const NUMBERED_FILE_PATHS: [&str; 2] = [ZENDESK_ARTICLE_FILES, HELP_SCOUT_FILES];
+pub(super) const ZENDESK_ARTICLE_FILES: &str = "/hc/article_attachments/";
+pub(super) const HELP_SCOUT_FILES: &str = "/v2/conversations/";
+const MAX_PICTURES: usize = 100;
+
+const FIRST_NAME_PLACEHOLDERS: [&str; 5] = [
+    "ticket.requester.first_name",
+    "first_name",
+    "user.first_name",
+    "customer.firstName",
+    "contact.first_name",
+];
+const NAME_PLACEHOLDERS: [&str; 5] =
+    ["ticket.requester.name", "name", "user.name", "customer.fullName", "contact.name"];
+
+pub(super) enum OldText {
+    Html(String),
+    /// Markdown from an agent, and plain text from a customer.
+    Verbatim(String),
+}
+
+impl OldText {
+    /// Sets the text of a message, and adds the pictures that are not among its files yet.
+    pub(super) fn fill_message(&self, message: &mut v1::ImportedMessage, base: &Url) {
+        message.text = match self {
+            Self::Html(html) if message.agent.is_none() => html_to_text(html).trim().into(),
+            _ => self.to_markdown(base, |_| {}),
+        };
+
+        for url in self.find_pictures(base) {
+            if let Some(file) = message.files.iter().find(|file| is_same_file(&file.url, &url)) {
+                message.text = replace_address(&message.text, url.as_str(), &file.url);
+            } else if !NUMBERED_FILE_PATHS.iter().any(|path| url.path().starts_with(path)) {
+                message.files.push(file_at(url.as_str()));
+            }
+        }
+    }
+
+    pub(super) fn to_markdown(&self, base: &Url, prepare: fn(&Document)) -> String {
+        let html = match self {
+            Self::Html(html) => html,
+            Self::Verbatim(text) => return text.clone(),
+        };
+        let Ok(document) = parse_html(html.as_bytes(), "") else {
+            return Vec::from_iter(html_to_text(html).lines().map(escape_markdown)).join("\n");
+        };
+
+        // An embedded video remains as a link.
+        for frame in document.select("iframe[src], video[src]").nodes() {
+            let address = frame.attr_or("src", "");
+            frame.rename("a");
+            frame.set_attr("href", &address);
+            frame.set_text(address);
+        }
+        prepare(&document);
+
+        let body = document.select("body");
+        resolve_addresses(&body, base);
+        write_markdown(&body).trim().into()
+    }
+
+    /// Leaves out the pixels that track the opening of an email.
+    pub(super) fn find_pictures(&self, base: &Url) -> Vec<Url> {
+        let addresses: Vec<String> = match self {
+            Self::Html(html) => read_visible_tokens(html).filter_map(picture_address).collect(),
+            Self::Verbatim(text) => find_picture_addresses(text),
+        };
+        let urls = addresses.iter().filter_map(|address| base.join(address).ok());
+        urls.filter(|url| matches!(url.scheme(), "http" | "https" | "data"))
+            .take(MAX_PICTURES)
+            .collect()
+    }
+}
+
+pub(super) fn picture_address(token: HtmlToken) -> Option<String> {
+    let HtmlToken::Tag(tag) = token else { return None };
+    let is_visible = tag.name == "img" && !matches!(tag.attribute("width"), "0" | "1");
+    (is_visible && !tag.attribute("src").is_empty()).then(|| tag.attribute("src").into())
+}
+
+/// Unlike a Markdown parser, this takes linear time for any text of a customer.
+fn find_picture_addresses(markdown: &str) -> Vec<String> {
+    let targets = markdown.split("![").skip(1).filter_map(|picture| picture.split_once("]("));
+    targets.filter_map(|(_, rest)| Some(rest.split_once([')', ' '])?.0.into())).collect()
+}
+
+/// A desk serves a file under its own domain and under the team's.
+fn is_same_file(address: &str, url: &Url) -> bool {
+    Url::parse(address)
+        .is_ok_and(|known| known.path() == url.path() && known.query_pairs().eq(url.query_pairs()))
+}
+
+/// Takes the file's name from its address.
+pub(super) fn file_at(url: &str) -> v1::ImportedFile {
+    let name = Url::parse(url).ok().and_then(|url| {
+        let last = url.path_segments()?.next_back().filter(|last| !last.is_empty())?;
+        Some(percent_decode_str(last).decode_utf8_lossy().into_owned())
+    });
+    let name = name.unwrap_or_else(|| "picture".into());
+    v1::ImportedFile { name, url: url.into(), ..Default::default() }
+}
+
+/// Keeps the anchors of headings, and gives each table the header that Markdown needs.
+pub(super) fn prepare_article(document: &Document) {
+    mark_headings(document);
+    for table in document.select("table:not(:has(th))").iter() {
+        table.select_single("tr").select("td").rename("th");
+    }
+}
+
+/// Replaces the customer's name in the forms `{{key | filter}}` and `{%key,fallback%}`.
+pub(super) fn convert_placeholders(markdown: &str) -> String {
+    let mut converted = String::new();
+    let mut rest = markdown;
+    while let Some(start) = rest.find('{')
+        && let Some(length) = rest[start..].find('}')
+    {
+        let after = rest[start + length..].trim_start_matches('}');
+        let placeholder = &rest[start..rest.len() - after.len()];
+        let inside = placeholder.replace(['{', '}', '%', '\\', ' '], "");
+
+        converted.push_str(&rest[..start]);
+        converted.push_str(match inside.split(['|', ',']).next() {
+            Some(key) if FIRST_NAME_PLACEHOLDERS.contains(&key) => "{first_name}",
+            Some(key) if NAME_PLACEHOLDERS.contains(&key) => "{name}",
+            _ => placeholder,
+        });
+        rest = after;
+    }
+    converted + rest
+}

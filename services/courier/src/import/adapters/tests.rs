@@ -1,0 +1,161 @@
+//! Checks who may see a converted message, and what remains of its text. The browser tests run the
+//! adapters against stand-in servers.
+
+use super::records::{OldMessage, conversation_record};
+use super::rich_text::{OldText, convert_placeholders, file_at, prepare_article};
+use super::{chatwoot, help_scout, intercom, zendesk};
+use frontdesk_proto::v1;
+use serde_json::{Value, json};
+use url::Url;
+
+fn login() -> v1::ImportLogin {
+    v1::ImportLogin { url: "https://desk.example".into(), ..Default::default() }
+}
+
+fn base() -> Url {
+    login().url.parse().unwrap()
+}
+
+fn classify(message: Option<OldMessage>) -> &'static str {
+    match message {
+        None => "left out",
+        Some((message, _)) if message.note => "note",
+        Some((message, _)) if message.agent.is_some() => "reply",
+        Some(_) => "customer",
+    }
+}
+
+#[test]
+fn zendesk_comment_is_a_note_unless_it_is_public() {
+    let ticket = json!({ "requester_id": 1, "assignee_id": 3 });
+    let users = json!([{ "id": 2, "role": "end-user" }, { "id": 3, "role": "end-user" }]);
+    for (comment, expected) in [
+        (json!({ "author_id": 1, "public": true }), "customer"),
+        (json!({ "author_id": 2, "public": true }), "customer"),
+        (json!({ "author_id": 3, "public": true }), "reply"),
+        (json!({ "author_id": -1, "public": true }), "reply"),
+        (json!({ "author_id": 1, "public": false }), "note"),
+        (json!({ "author_id": 3 }), "note"),
+    ] {
+        let message = zendesk::convert_comment(&comment, &ticket, &users);
+        assert_eq!(classify(Some(message)), expected, "{comment}");
+    }
+}
+
+#[tokio::test]
+async fn zendesk_macro_for_a_note_is_no_canned_reply() {
+    for (is_public, count) in [("true", 1), ("false", 0)] {
+        let text = json!({ "field": "comment_value", "value": ["channel:all", "Hello"] });
+        let mode = json!({ "field": "comment_mode_is_public", "value": is_public });
+
+        let converted = zendesk::convert_macro(&login(), &json!({ "actions": [text, mode] })).await;
+
+        assert_eq!(converted.unwrap().records.len(), count);
+    }
+}
+
+#[test]
+fn intercom_part_is_a_note_unless_its_type_and_ticket_are_public() {
+    for (part_type, author, ticket, expected) in [
+        ("comment", "lead", Value::Null, "customer"),
+        ("assignment", "admin", Value::Null, "reply"),
+        ("note", "admin", Value::Null, "note"),
+        ("note_and_reopen", "admin", Value::Null, "note"),
+        ("invented_later", "bot", Value::Null, "note"),
+        ("comment", "admin", json!({ "category": "Customer" }), "reply"),
+        ("comment", "admin", json!({ "category": "Back-office" }), "note"),
+    ] {
+        let part = json!({ "part_type": part_type, "author": { "type": author } });
+        let item =
+            json!({ "ticket": ticket, "conversation_parts": { "conversation_parts": [part] } });
+        assert_eq!(classify(intercom::convert_parts(&item, &ticket).pop()), expected, "{item}");
+    }
+}
+
+#[test]
+fn help_scout_thread_is_a_note_unless_it_reached_the_customer() {
+    for (kind, state, expected) in [
+        ("customer", "published", "customer"),
+        ("message", "published", "reply"),
+        ("message", "hidden", "note"),
+        ("message", "draft", "left out"),
+        ("note", "published", "note"),
+        ("phone", "published", "note"),
+        ("forwardparent", "published", "note"),
+        ("lineitem", "published", "left out"),
+    ] {
+        let thread = json!({ "type": kind, "state": state });
+        let message = help_scout::convert_thread(&login(), &thread, &Value::Null);
+        assert_eq!(classify(message), expected, "{thread}");
+    }
+}
+
+#[test]
+fn chatwoot_message_is_a_note_unless_it_is_public() {
+    for (message, expected) in [
+        (json!({ "message_type": 0, "private": false }), "customer"),
+        (json!({ "message_type": 1, "private": false }), "reply"),
+        (json!({ "message_type": 2, "private": false }), "left out"),
+        (json!({ "message_type": 9, "private": false }), "note"),
+        (json!({ "message_type": 0, "private": true }), "note"),
+        (json!({ "message_type": 1 }), "note"),
+    ] {
+        assert_eq!(
+            classify(chatwoot::convert_message(&message, &Value::Null)),
+            expected,
+            "{message}"
+        );
+    }
+}
+
+#[test]
+fn inline_picture_is_fetched_once_and_names_no_foreign_file() {
+    let html = "<img src='https://help.shop.example/attachments/token/a/?name=my+cup.png'>\
+        <img src='https://cdn.example/lid.png'><img src='https://cdn.example/open' width=1>\
+        <img src='/v2/conversations/1/attachments/2/data'><img src='/x/../hc/article_attachments/3'>";
+    let attached = file_at("https://desk.example/attachments/token/a/?name=my%20cup.png");
+    let mut message = v1::ImportedMessage { files: vec![attached.clone()], ..Default::default() };
+
+    OldText::Html(html.into()).fill_message(&mut message, &base());
+
+    assert_eq!(message.files, [attached, file_at("https://cdn.example/lid.png")]);
+}
+
+#[test]
+fn article_keeps_anchors_tables_and_videos() {
+    let html = "<h2 id=h_1>Sizes</h2><table><tr><td>Cup<td>Pot<tr><td>1<td>2</table>\
+        <iframe src='https://video.example/1'></iframe><script>alert(1)</script>";
+
+    let markdown = OldText::Html(html.into()).to_markdown(&base(), prepare_article);
+
+    for part in ["## Sizes {#h_1}", "| Cup | Pot |", "](https://video.example/1)"] {
+        assert!(markdown.contains(part), "{markdown}");
+    }
+    assert!(!markdown.contains("alert"), "{markdown}");
+}
+
+#[test]
+fn deeply_nested_html_keeps_its_words() {
+    let html = OldText::Html(format!("{}Hello", "<div>".repeat(5_000)));
+    assert_eq!(html.to_markdown(&base(), |_| {}), "Hello");
+}
+
+#[tokio::test]
+async fn conversation_without_messages_is_reported() {
+    let empty = (v1::ImportedMessage::default(), OldText::Html("<p></p>".into()));
+
+    let converted = conversation_record(&login(), Default::default(), vec![empty]).await.unwrap();
+
+    assert_eq!(converted.problems, ["left out: it has no messages"]);
+}
+
+#[test]
+fn only_placeholders_for_the_customer_are_converted() {
+    for (old, new) in [
+        (r"Hi {{ticket.requester.first\_name}}!", "Hi {first_name}!"),
+        ("{%customer.fullName,fallback=you%}, {{ contact.name }}", "{name}, {name}"),
+        ("{{agent.name}} {ä} } {", "{{agent.name}} {ä} } {"),
+    ] {
+        assert_eq!(convert_placeholders(old), new);
+    }
+}

@@ -1,0 +1,352 @@
+//! Reads Zendesk's Support and Help Center APIs, version 2.
+
+use super::lenient_json::LenientJson as _;
+use super::paging::{PagedList, default_if_missing, encode_cursor, get_or_null};
+use super::records::{
+    OldArticle, OldArticleText, OldMessage, address_verification, article_record, build_preview,
+    canned_reply_record, conversation_record, convert_agent, convert_attributes, convert_fields,
+    convert_file, identify_customer, left_out, name_other_writer, priority_minutes, qualify_id,
+    single_record,
+};
+use super::rich_text::{OldText, ZENDESK_ARTICLE_FILES};
+use super::{basic_credential, bearer_credential};
+use crate::import::adapter::{OldDeskAdapter, OldDeskResult};
+use crate::import::client::OldDeskClient;
+use async_trait::async_trait;
+use frontdesk_core::import_jobs::ImportKind;
+use frontdesk_proto::v1;
+use frontdesk_proto::v1::import_record::Record;
+use frontdesk_rpc::{OldDeskCredential, OldDeskPage, OldDeskRecords};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use url::Url;
+
+const CUSTOMERS: &str = "users.json?role=end-user&page[size]=100";
+const AGENTS: &str = "users.json?role[]=agent&role[]=admin&page[size]=100";
+/// The plain list lacks archived tickets. This one allows ten requests a minute.
+const TICKETS: &str = "incremental/tickets/cursor.json?per_page=200&include=users";
+
+pub(super) struct ZendeskAdapter;
+
+#[async_trait]
+impl OldDeskAdapter for ZendeskAdapter {
+    async fn authorize(&self, client: &OldDeskClient) -> OldDeskResult<Vec<OldDeskCredential>> {
+        let login = &client.login;
+        Ok(vec![match login.user.as_str() {
+            "" => bearer_credential(&login.url, &login.token),
+            user => basic_credential(&login.url, &format!("{user}/token"), &login.token),
+        }])
+    }
+
+    async fn read_preview(&self, client: &OldDeskClient) -> OldDeskResult<v1::ImportPreview> {
+        let mut agents = list_at(AGENTS, "users").read_all(client).await?;
+        agents.retain(is_staff);
+        let groups = list_all("groups").read_all(client).await?;
+
+        let mut totals = Vec::new();
+        for (kind, path) in [
+            (ImportKind::Companies, "organizations/count.json"),
+            (ImportKind::Customers, "users/count.json?role=end-user"),
+            (ImportKind::Conversations, "tickets/count.json"),
+            (ImportKind::CannedReplies, "macros.json?active=true&per_page=1"),
+            (ImportKind::Articles, "help_center/articles.json?per_page=1"),
+        ] {
+            let answer = get_or_null(client, &format!("/api/v2/{path}")).await?;
+            totals.push((kind, answer["count"]["value"].number().or(answer["count"].number())));
+        }
+        Ok(build_preview(&totals, &agents, &groups))
+    }
+
+    async fn list_page(
+        &self,
+        client: &OldDeskClient,
+        kind: ImportKind,
+        cursor: Option<&str>,
+    ) -> OldDeskResult<OldDeskPage> {
+        let list = match kind {
+            ImportKind::Companies => list_all("organizations"),
+            ImportKind::Customers => list_at(CUSTOMERS, "users"),
+            ImportKind::Conversations => return list_tickets(client, cursor).await,
+            ImportKind::CannedReplies => {
+                list_at("macros.json?active=true&page[size]=100", "macros")
+            }
+            ImportKind::Articles => {
+                list_at("help_center/articles.json?include=sections&page[size]=30", "articles")
+            }
+        };
+        list.read_page(client, cursor).await
+    }
+
+    async fn read_item(
+        &self,
+        client: &OldDeskClient,
+        kind: ImportKind,
+        item: &Value,
+        page_context: &Value,
+    ) -> OldDeskResult<OldDeskRecords> {
+        let login = &client.login;
+        match kind {
+            ImportKind::Companies => Ok(convert_organization(login, item)),
+            ImportKind::Customers if is_staff(item) => Ok(OldDeskRecords::default()),
+            ImportKind::Customers => Ok(convert_user(login, item)),
+            ImportKind::Conversations => read_ticket(client, item).await,
+            ImportKind::CannedReplies => convert_macro(login, item).await,
+            ImportKind::Articles => read_article(client, item, &page_context["sections"]).await,
+        }
+    }
+
+    fn file_needs_token(&self, url: &Url) -> bool {
+        let is_file = ["/attachments/", ZENDESK_ARTICLE_FILES]
+            .iter()
+            .any(|path| url.path().starts_with(path));
+        is_file && !url.path().to_lowercase().contains("%2f")
+    }
+}
+
+fn list_at(path: &str, key: &str) -> PagedList {
+    PagedList {
+        path: format!("/api/v2/{path}"),
+        items_pointer: format!("/{key}"),
+        find_next_cursor,
+    }
+}
+
+fn list_all(name: &str) -> PagedList {
+    list_at(&format!("{name}.json?page[size]=100"), name)
+}
+
+/// Exports, newer lists and older lists each have their own kind of paging.
+fn find_next_cursor(answer: &Value, number: u32) -> Option<String> {
+    if answer["end_of_stream"] == false {
+        encode_cursor("cursor", &answer["after_cursor"])
+    } else if answer["meta"]["has_more"] == true {
+        encode_cursor("page[after]", &answer["meta"]["after_cursor"])
+    } else {
+        answer["next_page"].is_string().then(|| format!("page={}", number + 1))
+    }
+}
+
+fn is_staff(user: &Value) -> bool {
+    user["role"].is_one_of(&["agent", "admin"])
+}
+
+/// Each ticket gets its own `users`, and its custom fields by their titles.
+async fn list_tickets(client: &OldDeskClient, cursor: Option<&str>) -> OldDeskResult<OldDeskPage> {
+    let definitions =
+        Value::from(default_if_missing(list_all("ticket_fields").read_all(client).await)?);
+    let cursor = cursor.or(Some("start_time=0"));
+    let mut page = list_at(TICKETS, "tickets").read_page(client, cursor).await?;
+
+    let rest = page.context.take();
+    page.items.retain(|ticket| ticket.is_object() && ticket["status"] != "deleted");
+    for ticket in &mut page.items {
+        let users =
+            ["requester_id", "assignee_id"].map(|key| rest["users"].find_by("id", &ticket[key]));
+        ticket["users"] = json!(users);
+
+        let fields =
+            ticket["custom_fields"].items().iter().map(|field| name_field(field, &definitions));
+        ticket["fields"] = Value::from_iter(fields.filter(|(_, value)| !value.is_empty()));
+    }
+    Ok(page)
+}
+
+/// Returns the field's title, and its value as agents see it.
+fn name_field(field: &Value, definitions: &Value) -> (String, String) {
+    let definition = definitions.find_by("id", &field["id"]);
+    let options = &definition["custom_field_options"];
+    let name_value = |value: &Value| options.find_by("value", value)["name"].text_or(value);
+
+    let value = match &field["value"] {
+        Value::Array(values) => Vec::from_iter(values.iter().map(name_value)).join(", "),
+        // Every ticket lists every checkbox.
+        Value::Bool(false) => String::new(),
+        value => name_value(value),
+    };
+    (definition["title"].text_or(&field["id"]), value)
+}
+
+async fn read_ticket(client: &OldDeskClient, ticket: &Value) -> OldDeskResult<OldDeskRecords> {
+    let query = "include=users&include_inline_images=true&page[size]=100";
+    let path = format!("tickets/{}/comments.json?{query}", ticket["id"].text());
+    let comments = list_at(&path, "comments").join_pages(client).await?;
+
+    let mut users = [ticket["users"].items(), comments.context["users"].items()].concat();
+    for id in find_missing_users(ticket, &comments.items, &users) {
+        users.push(get_or_null(client, &format!("/api/v2/users/{id}.json")).await?["user"].clone());
+    }
+
+    let users = Value::from(users);
+    let messages =
+        Vec::from_iter(comments.items.iter().map(|one| convert_comment(one, ticket, &users)));
+    conversation_record(&client.login, convert_ticket(&client.login, ticket, &users), messages)
+        .await
+}
+
+/// Zendesk itself writes as the user -1, who has no record.
+fn find_missing_users(ticket: &Value, comments: &[Value], users: &[Value]) -> BTreeSet<u64> {
+    let authors = comments.iter().map(|comment| &comment["author_id"]);
+    let ids = authors.chain([&ticket["requester_id"], &ticket["assignee_id"]]);
+    ids.filter_map(Value::as_u64).filter(|id| users.iter().all(|user| user["id"] != *id)).collect()
+}
+
+fn convert_ticket(
+    login: &v1::ImportLogin,
+    ticket: &Value,
+    users: &Value,
+) -> v1::ImportedConversation {
+    let channel = match ticket["via"]["channel"].as_str() {
+        Some(channel @ ("email" | "whatsapp" | "sms")) => channel,
+        _ => "web",
+    };
+    let requester = users.find_by("id", &ticket["requester_id"]);
+    let assignee = users.find_by("id", &ticket["assignee_id"]);
+    let is_resolved = ticket["status"].is_one_of(&["solved", "closed"]);
+
+    let satisfaction = &ticket["satisfaction_rating"];
+    let (rating, rating_comment) = match satisfaction["score"].as_str() {
+        Some("good") => (5, satisfaction["comment"].text()),
+        Some("bad") => (1, satisfaction["comment"].text()),
+        _ => (0, String::new()),
+    };
+
+    let mut fields = convert_fields(&ticket["fields"]);
+    fields.entry("Type".into()).or_insert_with(|| ticket["type"].text());
+    let mut tags = Vec::from_iter(ticket["tags"].items().iter().map(Value::text));
+    if ticket["status"].is_one_of(&["pending", "hold"]) {
+        tags.push(ticket["status"].text());
+    }
+
+    v1::ImportedConversation {
+        external_id: qualify_id(login, &ticket["id"]),
+        number: ticket["id"].text(),
+        customer: Some(refer_to_user(login, requester, address_verification(channel))),
+        channel: channel.into(),
+        subject: ticket["subject"].text(),
+        queue: ticket["group_id"].text(),
+        assignee: assignee.is_object().then(|| convert_agent(assignee)),
+        tags,
+        extra_priority_minutes: priority_minutes(&ticket["priority"]),
+        fields,
+        rating,
+        rating_comment,
+        resolved_at: ticket["updated_at"].time().filter(|_| is_resolved),
+        ..Default::default()
+    }
+}
+
+pub(super) fn convert_comment(comment: &Value, ticket: &Value, users: &Value) -> OldMessage {
+    let author_id = &comment["author_id"];
+    let author = users.find_by("id", author_id);
+    let note = comment["public"] != true;
+    let is_requester = *author_id == ticket["requester_id"];
+    // An agent who has left the team is an end user.
+    let is_other_customer =
+        !is_requester && author["role"] == "end-user" && *author_id != ticket["assignee_id"];
+    let is_from_customer = !note && (is_requester || is_other_customer);
+
+    let text = match comment["html_body"].text() {
+        html if html.is_empty() => OldText::Verbatim(comment["body"].text()),
+        html if is_other_customer && !note => OldText::Html(name_other_writer(author, &html)),
+        html => OldText::Html(html),
+    };
+    let files = comment["attachments"].items().iter().map(|file| {
+        convert_file(file.get("file_name").unwrap_or(&file["name"]), &file["content_url"])
+    });
+    let message = v1::ImportedMessage {
+        external_id: comment["id"].text(),
+        at: comment["created_at"].time(),
+        agent: (!is_from_customer).then(|| convert_agent(author)),
+        note,
+        email_message_id: comment["metadata"]["system"]["message_id"].text(),
+        files: files.collect(),
+        ..Default::default()
+    };
+    (message, text)
+}
+
+fn refer_to_user(
+    login: &v1::ImportLogin,
+    user: &Value,
+    email_verified: Option<bool>,
+) -> v1::CustomerReference {
+    let customer = v1::CustomerReference {
+        name: user["name"].text(),
+        email: user["email"].text(),
+        external_id: user["external_id"].text(),
+        email_verified: if user["verified"] == true { Some(true) } else { email_verified },
+        ..Default::default()
+    };
+    identify_customer(login, &user["id"], customer)
+}
+
+fn join_notes(record: &Value) -> String {
+    format!("{}\n\n{}", record["details"].text(), record["notes"].text()).trim().into()
+}
+
+fn convert_user(login: &v1::ImportLogin, user: &Value) -> OldDeskRecords {
+    single_record(Record::Customer(v1::ImportedCustomer {
+        customer: Some(refer_to_user(login, user, None)),
+        phone: user["phone"].text(),
+        attributes: convert_attributes(&user["user_fields"], user, &["tags"]),
+        note: join_notes(user),
+        company_external_id: qualify_id(login, &user["organization_id"]),
+        ..Default::default()
+    }))
+}
+
+fn convert_organization(login: &v1::ImportLogin, company: &Value) -> OldDeskRecords {
+    single_record(Record::Company(v1::ImportedCompany {
+        external_id: qualify_id(login, &company["id"]),
+        name: company["name"].text(),
+        domains: company["domain_names"].items().iter().map(Value::text).collect(),
+        attributes: convert_attributes(&company["organization_fields"], company, &["tags"]),
+        note: join_notes(company),
+    }))
+}
+
+pub(super) async fn convert_macro(
+    login: &v1::ImportLogin,
+    item: &Value,
+) -> OldDeskResult<OldDeskRecords> {
+    let actions = &item["actions"];
+    let [is_public, html, plain] =
+        ["comment_mode_is_public", "comment_value_html", "comment_value"]
+            .map(|field| &actions.find_by("field", &json!(field))["value"]);
+    if is_public.text() == "false" {
+        return Ok(left_out("the macro writes a private note"));
+    }
+    if item["restriction"]["type"] == "User" {
+        return Ok(left_out("the macro is personal"));
+    }
+
+    let text = match html.as_str() {
+        Some(html) => OldText::Html(html.into()),
+        // The value may be a pair of a channel and the text.
+        None => OldText::Verbatim(plain.items().last().unwrap_or(plain).text()),
+    };
+    canned_reply_record(login, item["title"].text(), text).await
+}
+
+async fn read_article(
+    client: &OldDeskClient,
+    article: &Value,
+    sections: &Value,
+) -> OldDeskResult<OldDeskRecords> {
+    let path = format!("help_center/articles/{}/translations.json", article["id"].text());
+    let mut versions = default_if_missing(list_at(&path, "translations").read_all(client).await)?;
+    versions.retain(|translation| translation["locale"] != article["locale"]);
+    versions.insert(0, article.clone());
+
+    let texts = Vec::from_iter(versions.iter().map(|version| OldArticleText {
+        locale: version["locale"].text(),
+        title: version["title"].text(),
+        category: sections.find_by("id", &article["section_id"])["name"].text(),
+        body: OldText::Html(version["body"].text()),
+        draft: version["draft"] != false,
+        url: version["html_url"].text(),
+    }));
+    let staff_only = !article["user_segment_id"].text_or(&article["user_segment_ids"]).is_empty();
+    let external_id = qualify_id(&client.login, &article["id"]);
+    article_record(&client.login, OldArticle { external_id, staff_only, texts }).await
+}
