@@ -20,6 +20,7 @@ mod email;
 mod event_pages;
 mod follow;
 mod health;
+mod import;
 mod inbox;
 mod list_signals;
 mod push;

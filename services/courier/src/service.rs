@@ -8,6 +8,7 @@ use crate::email::incoming::IncomingEmailService;
 use crate::email::outgoing::OutgoingEmailService;
 use crate::follow::{Follower, Subject};
 use crate::health::HealthMonitor;
+use crate::import::OldDeskService;
 use crate::inbox::InboxSubject;
 use crate::push::PushSubject;
 use crate::reports::ReportSumRenewal;
@@ -40,6 +41,7 @@ pub fn start_courier(
         outgoing_email: outgoing_email.clone(),
     });
     let websites = Arc::new(WebsiteFetcher::new(client.clone()));
+    let old_desks = Arc::new(OldDeskService(client.clone()));
     let search = Arc::new(SearchService::new(&context));
     let incoming_email = Arc::new(IncomingEmailService::new(&context, client.clone())?);
     let channels = Arc::new(ChannelEngine::new(&context)?);
@@ -73,6 +75,7 @@ pub fn start_courier(
         trials: Arc::new(TrialService(context)),
         search,
         websites,
+        old_desks,
         outgoing_email,
         incoming_email,
         channels,

@@ -31,6 +31,7 @@ mod help;
 mod identity_secrets;
 mod images;
 mod import;
+mod import_jobs;
 mod inbox;
 mod mail_server;
 mod mailboxes;
@@ -126,6 +127,7 @@ features! {
     help: &service.help,
     images,
     import,
+    import_jobs: &service.import_wake_up,
     inbox,
     mail_server,
     mailboxes: &service.documents,

@@ -3,6 +3,7 @@
 use crate::api::{Call, DeskContext, HandlerDeps};
 use crate::error::DeskError;
 use crate::help::HelpLibraries;
+use crate::import_jobs::ImportRunner;
 use crate::service_parts::DeskService;
 use crate::settings::RelaySettings;
 use crate::statistics::StatisticsService;
@@ -50,15 +51,20 @@ impl RunningDesk {
         })
     }
 
-    /// The only job that calls the courier, so it starts after the others.
-    pub fn website_crawls_job(&self, courier: CourierCalls) -> Job {
+    /// These jobs call the courier, so they start after the others.
+    pub fn jobs_with_courier(&self, courier: CourierCalls) -> [Job; 2] {
         let crawler = WebsiteCrawler {
             articles: self.service.articles.clone(),
             courier: courier.websites,
             clock: self.context.clock.clone(),
             wake_up: self.service.crawler_wake_up.clone(),
         };
-        crawler.into_job()
+        let imports = ImportRunner {
+            context: self.context.clone(),
+            courier: courier.old_desks,
+            wake_up: self.service.import_wake_up.clone(),
+        };
+        [crawler.into_job(), imports.into_job()]
     }
 }
 

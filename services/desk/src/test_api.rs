@@ -1,5 +1,6 @@
 //! Calls the desk's methods of the public API as a gateway would, for tests.
 
+use crate::api::DeskContext;
 use crate::test_chats::TestChats;
 use crate::tests::{operator_author, start_desk};
 use crate::{DeskDeps, DeskService, VisitorDataService};
@@ -20,6 +21,7 @@ use tempfile::TempDir;
 pub(crate) struct TestApi {
     pub(crate) desk: Arc<DeskService>,
     pub(crate) visitor_data: Arc<VisitorDataService>,
+    pub(crate) context: DeskContext,
     pub(crate) chats: TestChats,
     api: Arc<dyn DeskApi>,
     _folder: TempDir,
@@ -50,7 +52,14 @@ impl TestApi {
 
         let api =
             running.public_api(CourierCalls::absent(), Arc::new(frontdesk_rpc::AbsentAssistant));
-        Self { desk, visitor_data: running.visitor_data, chats, api, _folder: folder }
+        Self {
+            desk,
+            visitor_data: running.visitor_data,
+            context: running.context,
+            chats,
+            api,
+            _folder: folder,
+        }
     }
 
     pub(crate) async fn call<R: UnaryRequest>(&self, request: R) -> Result<R::Answer, ApiError> {

@@ -144,7 +144,9 @@ impl Wiring {
     /// A step of its own, because the API calls the courier and the assistant, which call the desk.
     pub fn open_desk_api(&mut self, desk: RunningDesk) {
         let api: Arc<dyn DeskApi> = desk.public_api(self.peers.courier(), self.peers.assistant());
-        self.tasks.spawn_job(desk.website_crawls_job(self.peers.courier()));
+        for job in desk.jobs_with_courier(self.peers.courier()) {
+            self.tasks.spawn_job(job);
+        }
 
         self.peers.desk_api = Some(api.clone());
         self.serve(|services| {

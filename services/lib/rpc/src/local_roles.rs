@@ -8,8 +8,8 @@ use crate::remote::answer_desk_call;
 use crate::services::{PresenceServer, QueueingServer, RoutingServer, SessionsServer};
 use crate::{
     Assistant, AssistantTrials, Channels, ConversationObserver, Courier, CourierCalls, Desk,
-    DeskApi, IncomingEmail, OutgoingEmail, ProcessCalls, Queueing, Routing, Search, Sessions,
-    StaffPushes, Statistics, VisitorData, Voter, Webhooks, Websites,
+    DeskApi, IncomingEmail, OldDesks, OutgoingEmail, ProcessCalls, Queueing, Routing, Search,
+    Sessions, StaffPushes, Statistics, VisitorData, Voter, Webhooks, Websites,
 };
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
@@ -87,6 +87,7 @@ impl LocalRoles {
             .add_service(role_service!(calls.webhooks, Webhooks))
             .add_service(role_service!(calls.pushes, StaffPushes))
             .add_service(role_service!(calls.websites, Websites))
+            .add_service(role_service!(calls.old_desks, OldDesks))
             .add_service(role_service!(calls.trials, AssistantTrials))
             .add_service(role_service!(calls.search, Search))
             .add_service(role_service!(calls.outgoing_email, OutgoingEmail))

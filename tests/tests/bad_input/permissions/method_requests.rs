@@ -72,6 +72,9 @@ pub(super) async fn create_subjects(
             "article_id" => {
                 auditor.call_json("CreateArticle", new_article_request()).await["articleId"].take()
             }
+            "import_id" => {
+                auditor.call_json("StartImport", new_import_request()).await["importId"].take()
+            }
             "room_id" => {
                 auditor.call_json("EnsureRoom", json!({ "name": "All" })).await["roomId"].take()
             }
@@ -104,6 +107,10 @@ const RESET: &str = "PASSWORD_LINK_PURPOSE_RESET";
 
 fn new_article_request() -> Value {
     json!({ "article": { "texts": [{ "language": "en", "title": new_uuid() }] } })
+}
+
+fn new_import_request() -> Value {
+    json!({ "login": { "source": 2, "url": "http://127.0.0.1:1", "token": "secret" } })
 }
 
 fn new_key_request() -> Value {
@@ -145,6 +152,7 @@ pub(super) fn request_about(method: &ApiMethod, subjects: &[(FieldDescriptor, Va
             json!({ "endpoint": "http://127.0.0.1:1", "publicKey": key, "authSecret": secret })
         }
         "SetWebhookHeaders" => json!({ "headers": { "X-Key": "secret" } }),
+        "StartImport" => new_import_request(),
         "UsePasswordLink" => json!({ "password": new_password }),
         _ => request_about_nothing(method),
     };

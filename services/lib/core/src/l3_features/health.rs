@@ -55,6 +55,8 @@ pub enum HealthKind {
     Action,
     /// The daily crawl of a website.
     Website,
+    /// A job that copies another support desk.
+    Import,
     Push,
     Backup,
     Retention,
@@ -65,11 +67,20 @@ impl HealthKind {
     /// Supervisors see these kinds too, because customers wait while one is broken.
     pub fn delays_customers(self) -> bool {
         use HealthKind::{
-            Action, AgentEmail, Backup, Card, Model, Push, Retention, Webhook, Website,
+            Action, AgentEmail, Backup, Card, Import, Model, Push, Retention, Webhook, Website,
         };
         !matches!(
             self,
-            AgentEmail | Model | Webhook | Card | Action | Push | Backup | Retention | Website
+            AgentEmail
+                | Model
+                | Webhook
+                | Card
+                | Action
+                | Push
+                | Backup
+                | Retention
+                | Website
+                | Import
         )
     }
 

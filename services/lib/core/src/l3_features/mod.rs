@@ -10,6 +10,7 @@ pub mod customers;
 pub mod email;
 pub mod health;
 pub mod identity;
+pub mod import_jobs;
 pub mod push;
 pub mod reviews;
 pub mod voice_calls;

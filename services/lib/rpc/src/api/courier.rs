@@ -1,8 +1,8 @@
 //! The role `courier`: it follows conversations and runs everything that talks to the outside.
 
 use super::{
-    AssistantTrials, Channels, IncomingEmail, OutgoingEmail, Search, StaffPushes, Webhooks,
-    Websites,
+    AssistantTrials, Channels, IncomingEmail, OldDesks, OutgoingEmail, Search, StaffPushes,
+    Webhooks, Websites,
 };
 use crate::calls::{CallRoute, CallTarget, role_calls};
 use frontdesk_core::cluster::shard::ShardId;
@@ -102,6 +102,7 @@ pub struct CourierCalls {
     pub trials: Arc<dyn AssistantTrials>,
     pub channels: Arc<dyn Channels>,
     pub websites: Arc<dyn Websites>,
+    pub old_desks: Arc<dyn OldDesks>,
     pub search: Arc<dyn Search>,
     pub outgoing_email: Arc<dyn OutgoingEmail>,
     pub incoming_email: Arc<dyn IncomingEmail>,
@@ -119,6 +120,7 @@ impl CourierCalls {
             + OutgoingEmail
             + IncomingEmail
             + Websites
+            + OldDesks
             + AssistantTrials,
     {
         Self {
@@ -128,6 +130,7 @@ impl CourierCalls {
             trials: courier.clone(),
             channels: courier.clone(),
             websites: courier.clone(),
+            old_desks: courier.clone(),
             search: courier.clone(),
             outgoing_email: courier.clone(),
             incoming_email: courier,
@@ -148,6 +151,7 @@ impl StaffPushes for AbsentCourier {}
 impl AssistantTrials for AbsentCourier {}
 impl Channels for AbsentCourier {}
 impl Websites for AbsentCourier {}
+impl OldDesks for AbsentCourier {}
 impl Search for AbsentCourier {}
 impl OutgoingEmail for AbsentCourier {}
 impl IncomingEmail for AbsentCourier {}

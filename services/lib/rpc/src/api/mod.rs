@@ -18,6 +18,7 @@ mod incoming_email;
 mod link_secret;
 mod list_requests;
 mod list_size;
+mod old_desks;
 mod outgoing_email;
 mod paging;
 mod people;
@@ -65,6 +66,10 @@ pub use list_requests::{
     parse_list_filter, parse_list_token, sorting_from_proto,
 };
 pub use list_size::{ListByteBudget, MAX_LIST_BYTES, truncate_list_by_bytes};
+pub use old_desks::{
+    OLD_DESK_DEADLINE, OldDeskAccess, OldDeskCredential, OldDeskFile, OldDeskPage, OldDeskRecords,
+    OldDesks,
+};
 pub use outgoing_email::{
     DevEmail, DevEmailDraft, EMAIL_CALL_DEADLINE, OutgoingEmail, PasswordLinkEmail,
 };

@@ -269,7 +269,7 @@ impl OutboundClient {
     }
 }
 
-async fn read_limited_body(
+pub async fn read_limited_body(
     mut answer: Response,
     max_bytes: usize,
 ) -> Result<Vec<u8>, OutboundError> {

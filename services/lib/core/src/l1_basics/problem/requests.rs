@@ -62,6 +62,21 @@ problems! {
     unusable_answer() {
         unusable_answer() = "the answer is too long or has the wrong form";
     }
+    old_desk_rejects_token() {
+        old_desk_rejects_token() = "the old desk rejects the token";
+    }
+    old_desk_status(status) {
+        old_desk_status(status) = "the old desk answered with status {status}";
+    }
+    old_desk_busy() {
+        old_desk_busy() = "the old desk's rate limit is reached";
+    }
+    old_desk_failed(cause) {
+        old_desk_failed(cause) = "cannot read from the old desk: {cause}";
+    }
+    import_being_undone() {
+        import_being_undone() = "the previous import is still being taken back";
+    }
     shopify_access_denied() {
         shopify_access_denied() = "Shopify has refused the query: ACCESS_DENIED";
     }

@@ -1,0 +1,49 @@
+//! What Frontdesk needs to know about an old desk. An adapter keeps no state and repeats no request.
+
+use super::client::OldDeskClient;
+use async_trait::async_trait;
+use frontdesk_core::import_jobs::{ImportKind, OldDeskFailure};
+use frontdesk_proto::v1;
+use frontdesk_rpc::{OldDeskCredential, OldDeskPage, OldDeskRecords};
+use serde_json::Value;
+use url::Url;
+
+pub(super) type OldDeskResult<T> = Result<T, OldDeskFailure>;
+
+#[async_trait]
+pub(super) trait OldDeskAdapter: Sync {
+    /// Makes the headers for all other requests from `client.login`. Called again when they expire.
+    async fn authorize(&self, client: &OldDeskClient) -> OldDeskResult<Vec<OldDeskCredential>>;
+
+    /// Returns the totals, and the key and name of each agent and inbox.
+    async fn read_preview(&self, client: &OldDeskClient) -> OldDeskResult<v1::ImportPreview>;
+
+    /// `cursor` is `None` for the first page. A kind that the old desk lacks has one empty page.
+    async fn list_page(
+        &self,
+        client: &OldDeskClient,
+        kind: ImportKind,
+        cursor: Option<&str>,
+    ) -> OldDeskResult<OldDeskPage>;
+
+    /// Converts an item of a page, and fetches what the list has left out, such as its messages.
+    /// A conversation's `queue` is the key of its inbox.
+    async fn read_item(
+        &self,
+        client: &OldDeskClient,
+        kind: ImportKind,
+        item: &Value,
+        page_context: &Value,
+    ) -> OldDeskResult<OldDeskRecords>;
+
+    /// Customers choose the addresses of inline pictures. With the token, such an address could copy
+    /// any answer of the API into their conversation, so only the paths of files may get it.
+    fn file_needs_token(&self, _url: &Url) -> bool {
+        false
+    }
+
+    /// For a desk that wraps the bytes of a file.
+    fn decode_file(&self, _url: &Url, body: Vec<u8>) -> OldDeskResult<Vec<u8>> {
+        Ok(body)
+    }
+}

@@ -1,0 +1,217 @@
+//! Copies an old desk from the job's checkpoint on. It holds one page in memory, and the full
+//! records of one batch. Storing a record twice changes nothing, so any step may be repeated.
+
+use super::reader::OldDeskReader;
+use super::settings::name_old_desk;
+use super::store::{ImportClaim, ImportRemark};
+use crate::api::DeskContext;
+use crate::error::DeskError;
+use crate::import::Importer;
+use frontdesk_core::audit::AuditAuthor;
+use frontdesk_core::import_jobs::{ImportKind, ImportPhase, ImportProgress, OldDeskFailure};
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::v1::{self, ImportOutcome};
+use frontdesk_rpc::{ApiError, OldDeskPage, OldDeskRecords, OldDesks};
+use frontdesk_store::desk::{DeskStoreError, Statement};
+use futures::{StreamExt as _, TryStreamExt as _};
+use serde_json::Value;
+
+const ITEMS_PER_BATCH: usize = 50;
+const CONCURRENT_READS: usize = 4;
+
+#[derive(derive_more::From)]
+pub(super) enum CopyError {
+    /// Pauses the job.
+    #[from]
+    OldDesk(OldDeskFailure),
+    /// The job is tried again soon.
+    #[from(ApiError, DeskStoreError)]
+    Storing(DeskError),
+}
+
+struct DeskCopier<'a> {
+    context: &'a DeskContext,
+    claim: &'a ImportClaim,
+    reader: OldDeskReader<'a>,
+    /// An interrupted attempt of the first run may have stored records of this page.
+    is_repeating_page: bool,
+    /// They are stored with the next checkpoint.
+    report_lines: Vec<Statement>,
+    timed_until: Timestamp,
+}
+
+pub(super) async fn copy_old_desk(
+    context: &DeskContext,
+    courier: &dyn OldDesks,
+    claim: &ImportClaim,
+) -> Result<(), CopyError> {
+    let reader = OldDeskReader::new(context, courier, claim);
+    let totals = reader.read_preview().await?.counts;
+    for (kind, tally) in &mut claim.progress.lock().tallies {
+        let name = kind.to_string();
+        tally.total = totals.iter().find(|count| count.kind == name).and_then(|count| count.total);
+    }
+
+    let job = &claim.job;
+    let mut copier = DeskCopier {
+        context,
+        claim,
+        reader,
+        is_repeating_page: job.settings.is_first_run && job.progress.kind > ImportKind::Companies,
+        report_lines: Vec::new(),
+        timed_until: context.clock.now(),
+    };
+    copier.copy_page().await?;
+    context.desk.store.remove_health_entry(&job.health_subject()).await?;
+
+    copier.is_repeating_page = false;
+    while claim.progress.lock().phase == ImportPhase::Running {
+        copier.copy_page().await?;
+    }
+    Ok(())
+}
+
+impl DeskCopier<'_> {
+    async fn copy_page(&mut self) -> Result<(), CopyError> {
+        let ImportProgress { kind, cursor, .. } = self.claim.progress.lock().clone();
+        let page = self.list_page(kind, cursor).await?;
+
+        self.claim.progress.lock().begin_page();
+        for (index, items) in page.items.chunks(ITEMS_PER_BATCH).enumerate() {
+            if index > 0 {
+                self.save_checkpoint().await?;
+            }
+            self.copy_batch(kind, items, &page.context).await?;
+        }
+
+        self.claim.progress.lock().finish_page(page.next_cursor, self.context.clock.now());
+        self.save_checkpoint().await
+    }
+
+    async fn list_page(
+        &mut self,
+        kind: ImportKind,
+        cursor: Option<String>,
+    ) -> Result<OldDeskPage, OldDeskFailure> {
+        let may_be_absent = cursor.is_none() && kind != ImportKind::Conversations;
+        match self.reader.list_page(kind, cursor.clone()).await {
+            // The account's plan may lack a help centre, for example.
+            Err(failure @ OldDeskFailure::Status(403 | 404)) if may_be_absent => {
+                self.report("", ImportRemark::Rejection(format!("none were read: {failure}")));
+                Ok(OldDeskPage::default())
+            }
+            Ok(page) if cursor.is_some() && page.next_cursor == cursor => {
+                Err(OldDeskFailure::Unusable("a page names itself as the next one".into()))
+            }
+            answer => answer,
+        }
+    }
+
+    async fn copy_batch(
+        &mut self,
+        kind: ImportKind,
+        items: &[Value],
+        page_context: &Value,
+    ) -> Result<(), CopyError> {
+        let reads = Vec::from_iter(
+            items.iter().map(|item| self.reader.read_item(kind, item, page_context)),
+        );
+        let answers: Vec<_> =
+            futures::stream::iter(reads).buffered(CONCURRENT_READS).try_collect().await?;
+
+        let mut ids = Vec::new();
+        let mut records = Vec::new();
+        for (item, answer) in items.iter().zip(answers) {
+            let id = item["id"].as_str().map_or_else(|| item["id"].to_string(), String::from);
+            for mut record in self.take_records(&id, answer) {
+                self.claim.job.settings.apply_mapping(&mut record);
+                records.push(record);
+                ids.push(id.clone());
+            }
+        }
+
+        let results = self.store_records(records).await?;
+        for (id, result) in ids.iter().zip(results) {
+            self.count_result(id, result);
+        }
+
+        let now = self.context.clock.now();
+        self.claim.progress.lock().current_tally().spent_millis +=
+            now.since(self.timed_until).get();
+        self.timed_until = now;
+        Ok(())
+    }
+
+    /// Counts an item that has no record to store, such as a deleted ticket.
+    fn take_records(
+        &mut self,
+        id: &str,
+        answer: Result<OldDeskRecords, OldDeskFailure>,
+    ) -> Vec<v1::ImportRecord> {
+        let OldDeskRecords { records, problems } = match answer {
+            Ok(read) => read,
+            Err(failure) => {
+                self.reject_record(id, &failure.to_string());
+                return Vec::new();
+            }
+        };
+
+        for problem in problems {
+            self.report(id, ImportRemark::Warning(problem));
+        }
+        self.claim.progress.lock().current_tally().skipped += u32::from(records.is_empty());
+        records
+    }
+
+    async fn store_records(
+        &self,
+        records: Vec<v1::ImportRecord>,
+    ) -> Result<Vec<v1::ImportResult>, CopyError> {
+        let job = &self.claim.job;
+        let author = AuditAuthor { at: self.context.clock.now(), ..job.settings.author.clone() };
+        let source = name_old_desk(&job.settings.login);
+        let importer =
+            Importer::open(self.context, &job.site, author, &source, &self.reader).await?;
+
+        let results = importer.import_records(records).await;
+        match self.reader.take_file_failure() {
+            Some(failure) => Err(failure.into()),
+            None => Ok(results?),
+        }
+    }
+
+    fn count_result(&mut self, id: &str, result: v1::ImportResult) {
+        let outcome = result.outcome();
+        for warning in result.warnings {
+            self.report(id, ImportRemark::Warning(warning));
+        }
+        if outcome == ImportOutcome::Rejected {
+            return self.reject_record(id, &result.problem);
+        }
+
+        let mut progress = self.claim.progress.lock();
+        let tally = progress.current_tally();
+        match outcome {
+            ImportOutcome::Imported => tally.imported += 1,
+            ImportOutcome::Exists if self.is_repeating_page => tally.imported += 1,
+            ImportOutcome::Updated => tally.updated += 1,
+            _ => tally.skipped += 1,
+        }
+    }
+
+    fn reject_record(&mut self, id: &str, reason: &str) {
+        self.claim.progress.lock().current_tally().rejected += 1;
+        self.report(id, ImportRemark::Rejection(format!("not imported: {reason}")));
+    }
+
+    fn report(&mut self, id: &str, remark: ImportRemark) {
+        self.report_lines.push(self.claim.report_line(id, &remark));
+    }
+
+    async fn save_checkpoint(&mut self) -> Result<(), CopyError> {
+        let mut statements = vec![self.claim.checkpoint()];
+        statements.append(&mut self.report_lines);
+        self.context.desk.store.transaction(statements).await?;
+        Ok(())
+    }
+}

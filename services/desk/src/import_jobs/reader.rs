@@ -1,0 +1,177 @@
+//! Asks the courier for the old desk's pages, items and files. It repeats failed requests, and makes
+//! all requests of a run wait for a rate limit.
+
+use super::store::ImportClaim;
+use crate::api::DeskContext;
+use crate::import::{FileSource, MAX_FILE_BYTES};
+use async_trait::async_trait;
+use bytes::Bytes;
+use frontdesk_core::import_jobs::{ImportHost, ImportKind, OldDeskFailure};
+use frontdesk_core::time::Millis;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{
+    ApiError, OLD_DESK_DEADLINE, OldDeskAccess, OldDeskPage, OldDeskRecords, OldDesks,
+    with_deadline,
+};
+use futures::future::BoxFuture;
+use parking_lot::Mutex;
+use serde_json::Value;
+
+const MAX_JITTER_MILLIS: u64 = 250;
+
+type ReadResult<T> = Result<T, OldDeskFailure>;
+type CourierAnswer<'a, T> = BoxFuture<'a, Result<ReadResult<T>, ApiError>>;
+type CourierRequest<'a, T> = dyn Fn(OldDeskAccess) -> CourierAnswer<'a, T> + Sync + 'a;
+
+pub(super) struct OldDeskReader<'a> {
+    context: &'a DeskContext,
+    courier: &'a dyn OldDesks,
+    claim: &'a ImportClaim,
+    access: Mutex<Option<OldDeskAccess>>,
+    /// Why a file has stopped the run. The importer only passes on an `ApiError`.
+    file_failure: Mutex<Option<OldDeskFailure>>,
+}
+
+impl<'a> OldDeskReader<'a> {
+    pub(super) fn new(
+        context: &'a DeskContext,
+        courier: &'a dyn OldDesks,
+        claim: &'a ImportClaim,
+    ) -> Self {
+        Self { context, courier, claim, access: Mutex::default(), file_failure: Mutex::default() }
+    }
+
+    pub(super) async fn read_preview(&self) -> ReadResult<v1::ImportPreview> {
+        let request = |access| self.courier.preview_old_desk(access);
+        self.ask_with_retries(ImportHost::OldDesk, &request).await
+    }
+
+    pub(super) async fn list_page(
+        &self,
+        kind: ImportKind,
+        cursor: Option<String>,
+    ) -> ReadResult<OldDeskPage> {
+        let request = |access| self.courier.list_old_desk_page(access, kind, cursor.clone());
+        self.ask_with_retries(ImportHost::OldDesk, &request).await
+    }
+
+    /// The inner failure concerns only this item.
+    pub(super) async fn read_item(
+        &self,
+        kind: ImportKind,
+        item: &Value,
+        page_context: &Value,
+    ) -> ReadResult<ReadResult<OldDeskRecords>> {
+        let request = |access| self.courier.read_old_desk_item(access, kind, item, page_context);
+        let answer = self.ask_with_retries(ImportHost::OldDesk, &request).await;
+        if let Err(failure) = &answer {
+            self.check_failure_is_isolated(failure).await?;
+        }
+        Ok(answer)
+    }
+
+    pub(super) fn take_file_failure(&self) -> Option<OldDeskFailure> {
+        self.file_failure.lock().take()
+    }
+
+    /// One broken record must not stop the run, and an outage must not cost any record.
+    async fn check_failure_is_isolated(&self, failure: &OldDeskFailure) -> ReadResult<()> {
+        match failure {
+            OldDeskFailure::TokenRejected => Err(failure.clone()),
+            OldDeskFailure::Status(403)
+            | OldDeskFailure::Busy { .. }
+            | OldDeskFailure::Unreachable(_) => {
+                let request = |access| self.courier.preview_old_desk(access);
+                match self.ask_once(&request).await {
+                    // The question itself may have reached the rate limit.
+                    Err(OldDeskFailure::Busy { retry_after }) => {
+                        self.hold_requests(retry_after.unwrap_or_default(), failure).await;
+                        self.read_preview().await.map(drop)
+                    }
+                    answer => answer.map(drop),
+                }
+            }
+            _ => Ok(()),
+        }
+    }
+
+    async fn ask_with_retries<T>(
+        &self,
+        host: ImportHost,
+        request: &CourierRequest<'_, T>,
+    ) -> ReadResult<T> {
+        let mut failures = 0;
+        loop {
+            let failure = match self.ask_once(request).await {
+                Ok(answer) => return Ok(answer),
+                Err(failure) => failure,
+            };
+
+            let Some(wait) = failure.wait_before_retry(host, failures) else { return Err(failure) };
+            self.hold_requests(wait, &failure).await;
+            failures += 1;
+        }
+    }
+
+    async fn ask_once<T>(&self, request: &CourierRequest<'_, T>) -> ReadResult<T> {
+        self.wait_for_turn().await;
+
+        let known_access = self.access.lock().clone();
+        if let Some(access) = known_access {
+            match await_courier(request(access)).await {
+                // A token that the adapter has obtained may have expired.
+                Err(OldDeskFailure::TokenRejected) => {}
+                answer => return answer,
+            }
+        }
+
+        let login = self.claim.job.unseal_login(&self.context.desk.store);
+        let access = await_courier(self.courier.authorize_at_old_desk(login)).await?;
+        *self.access.lock() = Some(access.clone());
+        await_courier(request(access)).await
+    }
+
+    /// The wait is stored, so that the page shows it and a restart keeps it.
+    async fn hold_requests(&self, wait: Millis, reason: &OldDeskFailure) {
+        let jitter = Millis::new(rand::random_range(0..MAX_JITTER_MILLIS));
+        self.claim.progress.lock().extend_wait(self.context.clock.now() + wait + jitter, reason);
+
+        if let Err(error) = self.context.desk.store.execute(self.claim.checkpoint()).await {
+            tracing::debug!(%error, "failed to store the wait of an import, waiting anyway");
+        }
+    }
+
+    async fn wait_for_turn(&self) {
+        loop {
+            let rest = self.claim.progress.lock().waits_until.since(self.context.clock.now());
+            if rest == Millis::ZERO {
+                return;
+            }
+            tokio::time::sleep(rest.to_duration()).await;
+        }
+    }
+}
+
+async fn await_courier<T>(answer: CourierAnswer<'_, T>) -> ReadResult<T> {
+    let answer = with_deadline(OLD_DESK_DEADLINE, "the courier", answer).await;
+    answer.map_err(|error| OldDeskFailure::Unreachable(error.to_string()))?
+}
+
+#[async_trait]
+impl FileSource for OldDeskReader<'_> {
+    async fn read_file(&self, file: &v1::ImportedFile) -> Result<Bytes, ApiError> {
+        let path = file.url.strip_prefix(&self.claim.job.settings.login.url).unwrap_or(&file.url);
+        let host = if path.starts_with('/') { ImportHost::OldDesk } else { ImportHost::Other };
+        let request = |access| self.courier.fetch_old_desk_file(access, &file.url, MAX_FILE_BYTES);
+        let failure = match self.ask_with_retries(host, &request).await {
+            Ok(fetched) => return Ok(fetched.bytes.into()),
+            Err(failure) => failure,
+        };
+
+        if let Err(general) = self.check_failure_is_isolated(&failure).await {
+            *self.file_failure.lock() = Some(general);
+            return Err(ApiError::unavailable("the old desk"));
+        }
+        Err(ApiError::NotFound(failure.to_string()))
+    }
+}
