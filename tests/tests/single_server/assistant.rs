@@ -35,12 +35,12 @@ async fn customer_reads_only_the_sentences_of_public_articles() {
         (r#"say:{"step":"ask","text":"Is 500 EUR enough?"}"#, QUESTION, QUESTION),
         (r#"say:{"step":"person","text":"You get 500 EUR."}"#, HAND_OVER, HAND_OVER),
         (r#"say:{"step":"search","text":"friends"}"#, HAND_OVER, HAND_OVER),
-        (r#"say:{"step":"done"}"#, FEEDBACK, FEEDBACK),
+        (r#"say:{"step":"done"}"#, HAND_OVER, HAND_OVER),
         ("obey", HAND_OVER, HAND_OVER),
         ("invent", HAND_OVER, HAND_OVER),
         ("wrong", HAND_OVER, HAND_OVER),
         ("silent", HAND_OVER, HAND_OVER),
-        (r#"unaffordable:{"step":"done"}"#, HAND_OVER, HAND_OVER),
+        (r#"unaffordable:{"step":"ask"}"#, HAND_OVER, HAND_OVER),
     ] {
         if script.starts_with("unaffordable") {
             staff.call_json("SetModelBudget", json!({ "dailyTokens": 100 })).await;

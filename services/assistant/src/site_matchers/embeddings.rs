@@ -82,7 +82,14 @@ impl SiteArticleMatchers {
     /// Embeds new articles before somebody asks.
     pub(crate) fn embedding_job(self: &Arc<Self>) -> Job {
         let embed = with_clone(self, |matchers| async move {
-            for site in matchers.desk.list_site_configs().await.unwrap_or_default() {
+            let sites = matchers.desk.list_site_configs().await.unwrap_or_else(|error| {
+                tracing::info!(
+                    event = "assistant.sites_not_listed", %error,
+                    "failed to look for new articles, retrying later"
+                );
+                Vec::new()
+            });
+            for site in sites {
                 matchers.embed_changed_site(&site.id).await;
             }
         });

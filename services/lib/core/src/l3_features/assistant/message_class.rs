@@ -95,8 +95,7 @@ impl MessageReading {
         }
 
         let last_reply = transcript.assistant_lines().next();
-        let has_helped = transcript.has_asked_if_solved()
-            || transcript.assistant_lines().any(|line| !line.answered.is_empty());
+        let has_helped = transcript.has_given_answer();
         let reply = match self.class {
             MessageClass::Question => return None,
             MessageClass::Person | MessageClass::No => AssistantReply::HandOver,

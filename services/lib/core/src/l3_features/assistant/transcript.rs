@@ -165,6 +165,11 @@ impl Transcript {
             .is_some_and(|last| last.text.lines().any(|line| line == prompt))
     }
 
+    /// An answer from an action's result names no article, but it asks whether it has helped.
+    pub(super) fn has_given_answer(&self) -> bool {
+        self.has_asked_if_solved() || self.assistant_lines().any(|line| !line.answered.is_empty())
+    }
+
     pub(super) fn open_offer(&self) -> &[ArticleId] {
         self.assistant_lines().next().map(|last| last.offered.as_slice()).unwrap_or_default()
     }

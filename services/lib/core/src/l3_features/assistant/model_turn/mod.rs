@@ -182,7 +182,19 @@ impl<'t> ModelTurn<'t> {
             }
             ModelStepKind::Search => self.check_search(short_text),
             ModelStepKind::Person => Ok(ModelDecision::Person(short_text)),
-            ModelStepKind::Done => Ok(ModelDecision::Done),
+            ModelStepKind::Done => self.check_done(),
+        }
+    }
+
+    /// Otherwise a polite "thanks" would resolve a question that nobody has answered.
+    fn check_done(&self) -> Result<ModelDecision, &'static str> {
+        let has_tried_write = self.transcript.lines.iter().any(
+            |line| matches!(line, TranscriptLine::Action(call) if self.is_write(&call.action)),
+        );
+        if has_tried_write || self.transcript.has_given_answer() {
+            Ok(ModelDecision::Done)
+        } else {
+            Err("the customer has had no answer yet")
         }
     }
 

@@ -210,6 +210,22 @@ fn answer_is_not_given_a_third_time() {
 }
 
 #[test]
+fn model_is_done_only_after_an_answer() {
+    let settings = choosing();
+    let done = ChatAnswer { text: r#"{"step":"done"}"#.into(), usage: ModelUsage::default() };
+    let article = ArticleId::from_uuid(uuid::Uuid::nil());
+
+    for (answered, may_be_done) in [(vec![], false), (vec![article], true)] {
+        let mut turn = start_turn(&settings, &[]);
+        let line = AssistantLine { answered, ..AssistantLine::default() };
+        turn.transcript.lines.push(TranscriptLine::Assistant(line));
+        turn.transcript.push_customer_text("I see.");
+
+        assert_eq!(turn.read_step(&done).is_ok(), may_be_done);
+    }
+}
+
+#[test]
 fn each_budget_ends_the_steps() {
     for (settings, allowed) in [
         (AssistantSettings { max_steps: 2, ..choosing() }, 2),
