@@ -1,7 +1,12 @@
 //! Tests that the assistant replies across processes, and that a person is called without it.
 
+use axum::Router;
+use axum::response::Html;
+use axum::routing::get;
 use frontdesk_client::Transport;
 use frontdesk_tests::cluster::TestCluster;
+use frontdesk_tests::deadline::wait_until;
+use frontdesk_tests::dialogue_corpus::repository_path;
 use serde_json::json;
 use std::time::Duration;
 
@@ -48,5 +53,33 @@ async fn assistant_offers_an_article_and_a_person_is_called_without_a_courier() 
         )
         .await;
     assert_eq!(staff.call_json("GetAssistantAccuracy", json!({})).await["answerable"], 1);
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn crawled_page_answers_with_the_built_in_model() {
+    let folder = repository_path().join("tests/models/tiny-bert");
+    let settings = [("assistant.model_folder".into(), folder.display().to_string())];
+    let arguments: Vec<&str> = CLUSTER_ARGUMENTS.split(' ').collect();
+    let cluster = TestCluster::start_with_settings(&arguments, &settings).await;
+    let staff = &cluster.gateway(0).supervisor().await;
+
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("http://{}/", listener.local_addr().unwrap());
+    let page = get(Html("<main><h1>Refunds</h1><p>We refund within five days."));
+    tokio::spawn(axum::serve(listener, Router::new().route("/", page)).into_future());
+
+    wait_until("the model", || async {
+        let model = staff.call_json("GetBuiltInModel", json!({})).await;
+        model["phase"].as_str()?.ends_with("READY").then_some(())
+    })
+    .await;
+    staff.call_json("CrawlWebsite", json!({ "url": url })).await;
+
+    let answer = wait_until("the crawled page", || async {
+        let reply = staff.call_json("SuggestReply", json!({ "questions": ["Refunds"] })).await;
+        reply["sources"][0]["answer"].as_str().map(str::to_owned)
+    });
+    assert_eq!(answer.await, "We refund within five days.");
     cluster.stop();
 }

@@ -15,8 +15,6 @@ use tokio::sync::Semaphore;
 
 /// Other callers get their turn after so many texts.
 const TEXTS_IN_A_TURN: usize = 8;
-/// On a busy machine, such a thread gets a tenth of the time that others get.
-const BACKGROUND_NICENESS: i32 = 10;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum EmbeddingWork {
@@ -90,14 +88,22 @@ impl LoadedModel {
 /// Uses a new thread, because a thread cannot get its priority back.
 fn run_at_low_priority<T: Send>(work: impl FnOnce() -> T + Send) -> T {
     let lowered = || {
-        // Only Linux has a nice value for each thread. A refusal costs only speed.
-        if cfg!(target_os = "linux") {
-            let _ = rustix::process::nice(BACKGROUND_NICENESS);
-        }
+        #[cfg(target_os = "linux")]
+        use_only_idle_time();
         work()
     };
     let outcome = thread::scope(|scope| scope.spawn(lowered).join());
     outcome.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+}
+
+/// Any waking thread now interrupts this one. With a nice value, chats would wait for the end of
+/// its time slice. A failure costs only speed.
+#[cfg(target_os = "linux")]
+fn use_only_idle_time() {
+    // SAFETY: zeros are a valid `sched_param`, and the call only reads it.
+    unsafe {
+        libc::pthread_setschedparam(libc::pthread_self(), libc::SCHED_IDLE, &std::mem::zeroed());
+    }
 }
 
 pub(super) fn hash_file(path: &Path) -> io::Result<String> {
