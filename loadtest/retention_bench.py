@@ -40,7 +40,8 @@ def import_last_days(server, account, now, count):
     caller = Caller(server, account)
     conversations = [build_conversation(now - 3_600 - n * STEP_DAYS * DAY // count, account) for n in range(count)]
     for first in range(0, count, IMPORTS_PER_CALL):
-        answer = caller.call("conversations:import", conversations=conversations[first : first + IMPORTS_PER_CALL])
+        records = [{"conversation": one} for one in conversations[first : first + IMPORTS_PER_CALL]]
+        answer = caller.call("records:import", records=records)
         assert not any(result.get("problem") for result in answer["results"]), answer
 
 

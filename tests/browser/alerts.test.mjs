@@ -101,7 +101,7 @@ test("the view Missed lists a question until an agent reopens it", async () => {
   const at = new Date(Date.now() - 60_000).toJSON();
   const messages = [{ at, text: "Is anybody there?" }];
   const missed = { externalId: "missed", live: true, messages, resolvedAt: at, outcome: "OUTCOME_MISSED" };
-  await call("ImportConversations", { conversations: [missed] });
+  await call("ImportRecords", { records: [{ conversation: missed }] });
 
   await page.getByRole("link", { name: "Missed" }).click();
   await page.locator(".conversation-row", { hasText: "Is anybody there?" }).click();

@@ -69,7 +69,7 @@ test("each of more than 500 conversations can be reached", async () => {
     messages: [{ text, at: new Date(Date.now() - 3_600_000 + index * 1_000).toISOString() }],
   }));
   while (emails.length > 0)
-    await frontdesk.callAs("supervisor", "ImportConversations", { conversations: emails.splice(0, 100) });
+    await frontdesk.callAs("supervisor", "ImportRecords", { records: emails.splice(0, 100).map((conversation) => ({ conversation })) });
   await expectEventually(async () => (await frontdesk.callAs("supervisor", "ListConversations", {})).totalSize, 512);
   const shown = findList("Waiting for a reply").locator("p");
   while (texts.length > 0) {

@@ -13,7 +13,7 @@ test("a review reaches its agent and the report", async (t) => {
   const { frontdesk, agent } = fixture;
   const at = new Date(Date.now() - 7 * 86_400_000).toISOString();
   const messages = [{ at, text: "Where is my cup?" }, { at, text: "No idea", agent: { email: "agent@demo.example" } }];
-  await frontdesk.callAs("supervisor", "ImportConversations", { conversations: [{ externalId: "1", messages }] });
+  await frontdesk.callAs("supervisor", "ImportRecords", { records: [{ conversation: { externalId: "1", messages } }] });
   await retryUntilPassing(async () => assert.ok((await frontdesk.callAs("supervisor", "GetReviewSample", {})).pending));
   const lead = await fixture.openWorkspace(t, "supervisor");
   await lead.page.setViewportSize(PHONE);

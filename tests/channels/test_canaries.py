@@ -35,6 +35,7 @@ NEVER_STORED = (
     "StartConversation.channel",
     "SearchConversationsRequest",
     "ImportedConversation.external_id",
+    "ImportedMessage.external_id",
 )
 
 
@@ -139,7 +140,7 @@ class Person:
         history = {"messages": [fill("ImportedMessage", at=at)], "rating": 3, "resolved_at": at}
         customer = fill("CustomerReference", email_verified=True)
         imported = fill("ImportedConversation", customer=customer, channel="email", **history)
-        [result] = self.call("ImportConversationsRequest", conversations=[imported])["results"]
+        [result] = self.call("ImportRecordsRequest", records=[{"conversation": imported}])["results"]
         assert "problem" not in result
         self.records.append(f"external_id={customer['external_id']}")
 

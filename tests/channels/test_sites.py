@@ -128,9 +128,10 @@ def import_conversations(site, count):
     history = {"messages": [{"text": "Hello", "at": at}], "resolvedAt": at, "channel": "email"}
     for start in range(0, count, 50):
         names = [{"externalId": str(number)} for number in range(start, start + 50)]
-        batch = {"conversations": [history | name | {"customer": name} for name in names]}
+        conversations = [history | name | {"customer": name} for name in names]
+        batch = {"records": [{"conversation": one} for one in conversations]}
         assert "problem" not in str(
-            answer := site.call("POST", "/v1/conversations:import", batch)
+            answer := site.call("POST", "/v1/records:import", batch)
         ), answer
 
 

@@ -17,7 +17,8 @@ NOW = datetime.now(UTC)
 YESTERDAY = NOW - timedelta(days=1)
 ADA = {"externalId": "4711", "email": "ada@shop.example", "emailVerified": True}
 MESSAGE = {"at": YESTERDAY.isoformat(), "text": "Asked yesterday"}
-HISTORY = {"conversations": [{"externalId": "1", "customer": ADA, "messages": [MESSAGE]}]}
+CONVERSATION = {"externalId": "1", "customer": ADA, "messages": [MESSAGE]}
+HISTORY = {"records": [{"conversation": CONVERSATION}]}
 # The beginning of each task's heading, and a part of its output.
 OUTPUTS = {
     "Import": "IMPORT_OUTCOME_IMPORTED",
@@ -43,8 +44,9 @@ def expect_soon(text, call, *arguments, **options):
 def test_tasks_work_as_printed(frontdesk, tmp_path):
     page = (REPOSITORY / "services/docs/api/integrate.md").read_text()
     tasks = re.findall(r"## ([^\n]*)\n\nScope: `(\w+)`.*?```sh\n(.*?)```", page, re.DOTALL)
-    imported = json.loads(frontdesk.ctl("call", "ImportConversations", json.dumps(HISTORY)))
-    (tmp_path / "webhook.json").write_text(json.dumps(imported["results"][0]))
+    imported = json.loads(frontdesk.ctl("call", "ImportRecords", json.dumps(HISTORY)))
+    webhook = {"conversationId": imported["results"][0]["id"]}
+    (tmp_path / "webhook.json").write_text(json.dumps(webhook))
     for (heading, scope, script), (start, text) in zip(tasks, OUTPUTS.items(), strict=True):
         assert heading.startswith(start)
         env = {"PATH": os.environ["PATH"], "URL": frontdesk.url, "KEY": frontdesk.create_key(scope)}
@@ -75,7 +77,7 @@ def call(frontdesk, tmp_path, monkeypatch):
 
 
 def test_tasks_work_from_a_generated_client(call):
-    [imported] = call("import", "import_conversations", body=HISTORY).results
+    [imported] = call("import", "import_records", body=HISTORY).results
     start = YESTERDAY - timedelta(hours=2)
     query = {"started_from": start, "started_before": NOW, "include_messages": True}
     expect_soon("text='Asked yesterday'", call, "conversations_read", "list_conversations", **query)
@@ -84,7 +86,7 @@ def test_tasks_work_from_a_generated_client(call):
         body = {"kind": f"FIRST_MESSAGE_KIND_{kind}", "customer": ADA, "text": "Hello"}
         assert call("conversations_write", "create_conversation", body=body).phase.endswith(phase)
     note = {"text": "Shipped"}
-    assert call("conversations_write", "create_note", imported.conversation_id, body=note).seq
+    assert call("conversations_write", "create_note", imported.id, body=note).seq
     ada = "external_id=4711"
     assert call("customers_write", "update_customer", ada, body={"name": "Ada"}).name == "Ada"
     kim = {"email": "kim@shop.example", "name": "Kim"}

@@ -72,7 +72,7 @@ wire_enum!(
 wire_enum!(Audience: Public, Internal);
 wire_enum!(CustomerState: InProgress, YourTurn, Resolved);
 wire_enum!(DeliveryOutcome: Sent, Overdue, Failed);
-wire_enum!(ErasedReason: Request, Retention);
+wire_enum!(ErasedReason: Request, Retention, ImportUndone);
 wire_enum!(FieldKind: Text, Number, Date, Choice);
 wire_enum!(NotificationKind: Assigned, Mentioned, Late, Followed);
 wire_enum!(OfferOutcome: Declined, Expired, Withdrawn);

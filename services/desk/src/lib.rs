@@ -126,7 +126,7 @@ features! {
     health,
     help: &service.help,
     images,
-    import,
+    import: &service.import_targets,
     import_jobs: &service.import_wake_up,
     inbox,
     mail_server,

@@ -6,6 +6,7 @@ use crate::articles::ArticleCache;
 use crate::configuration::SiteDocuments;
 use crate::error::DeskError;
 use crate::help::HelpLibraries;
+use crate::import::ImportTargets;
 use crate::passwords::PasswordChecker;
 use crate::settings::{DeskSettings, RelaySettings};
 use crate::setup::SiteSetup;
@@ -29,6 +30,7 @@ pub struct DeskService {
     pub setup: SiteSetup,
     pub(crate) api_keys: Arc<ApiKeys>,
     pub(crate) articles: Arc<ArticleCache>,
+    pub(crate) import_targets: Arc<ImportTargets>,
     pub(crate) help: Arc<HelpLibraries>,
     pub(crate) crawler_wake_up: Arc<Notify>,
     pub(crate) import_wake_up: Arc<Notify>,
@@ -78,6 +80,8 @@ impl DeskService {
 
         let articles = Arc::new(ArticleCache::new(state.clone()));
         let help = Arc::new(HelpLibraries::new(state.clone(), articles.clone()));
+        let import_targets =
+            Arc::new(ImportTargets { documents: documents.clone(), articles: articles.clone() });
         Ok(Self {
             state,
             documents,
@@ -86,6 +90,7 @@ impl DeskService {
             setup,
             api_keys,
             articles,
+            import_targets,
             help,
             crawler_wake_up: Arc::default(),
             import_wake_up: Arc::default(),

@@ -22,10 +22,11 @@ async fn five_reviews_give_their_mean_and_stay_private() {
         let messages = [json!({ "at": AT, "text": "Hi", "agent": { "email": email } })];
         let customer = json!({ "email": format!("{n}@example.com") });
         let import =
-            [json!({ "externalId": n.to_string(), "customer": customer, "messages": messages })];
-        let answer =
-            lead.call_json("ImportConversations", json!({ "conversations": import })).await;
-        ids.push(answer["results"][0]["conversationId"].clone());
+            json!({ "externalId": n.to_string(), "customer": customer, "messages": messages });
+        let answer = lead
+            .call_json("ImportRecords", json!({ "records": [{ "conversation": import }] }))
+            .await;
+        ids.push(answer["results"][0]["id"].clone());
     }
     let sample = || lead.call_json("GetReviewSample", json!({ "week": "2025-03-09T23:59:59Z" }));
     wait_until("three are drawn", || async { sample().await["pending"].get(2).cloned() }).await;

@@ -42,8 +42,8 @@ async fn saved_test_is_exported_and_erased_with_its_conversation() {
     let messages = json!([{ "at": "2025-03-01T09:00:00Z", "text": "Where is my zither?" }]);
     let history = json!({ "externalId": "1", "messages": messages });
     let imported =
-        staff.call_json("ImportConversations", json!({ "conversations": [history] })).await;
-    let source = json!({ "conversationId": imported["results"][0]["conversationId"] });
+        staff.call_json("ImportRecords", json!({ "records": [{ "conversation": history }] })).await;
+    let source = json!({ "conversationId": imported["results"][0]["id"] });
     let state = staff.call_json("GetConversation", source.clone()).await;
     let customer = &state["conversation"]["visitor"]["id"];
 

@@ -20,9 +20,10 @@ async fn sorted_question_is_an_example_until_it_is_removed() {
     ] {
         let messages =
             ["Hello", QUESTION].map(|text| json!({ "at": "2025-03-01T09:00:00Z", "text": text }));
-        let import = json!({ "conversations": [{ "externalId": removal, "messages": messages }] });
-        let imported = staff.call_json("ImportConversations", import).await;
-        let id = &imported["results"][0]["conversationId"];
+        let history = json!({ "externalId": removal, "messages": messages });
+        let import = json!({ "records": [{ "conversation": history }] });
+        let imported = staff.call_json("ImportRecords", import).await;
+        let id = &imported["results"][0]["id"];
         let choice = json!({ "conversationId": id, "articleId": article["articleId"] });
         staff.call_json("SortQuestion", choice).await;
         assert_eq!(ask().await["replies"][0]["articles"][0], "refunds");

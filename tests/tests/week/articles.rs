@@ -73,11 +73,11 @@ async fn sort_past_questions(api: &Api, owner: &str, question: &str, article: &V
         let text = format!("{question} {ending}");
         json!({ "externalId": text, "messages": [{ "at": at, "text": text }], "resolvedAt": at })
     });
-    let request = json!({ "conversations": conversations });
-    let imported = api.call(owner, "POST /v1/conversations:import", request).await;
+    let request = json!({ "records": conversations.map(|one| json!({ "conversation": one })) });
+    let imported = api.call(owner, "POST /v1/records:import", request).await;
 
     for result in items_of(&imported["results"]) {
-        let route = format!("POST /v1/questions/{}:sort", text_of(&result["conversationId"]));
+        let route = format!("POST /v1/questions/{}:sort", text_of(&result["id"]));
         api.call(owner, &route, json!({ "articleId": article })).await;
     }
 }

@@ -132,8 +132,9 @@ async fn import_last_days(api: &Api, owner: &str, count: u64) {
     }));
 
     for group in conversations.chunks(100) {
-        let request = json!({ "conversations": group });
-        let answer = api.call(owner, "POST /v1/conversations:import", request).await;
+        let records = Vec::from_iter(group.iter().map(|one| json!({ "conversation": one })));
+        let request = json!({ "records": records });
+        let answer = api.call(owner, "POST /v1/records:import", request).await;
         assert!(
             items_of(&answer["results"]).iter().all(|one| text_of(&one["problem"]).is_empty()),
             "{answer}"

@@ -5,7 +5,7 @@ use super::lane::LaneHandle;
 use super::metrics::count_batch;
 use super::pages::{ConversationPage, PageKey, SHORT_PAGE_EVENTS};
 use super::pauses::with_jitter;
-use super::{BatchOutcome, EventBatch, NextCall, Pace, SubscriberStart};
+use super::{BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberStart};
 use crate::cursors::records::{CursorUpdate, SubscriberCursor, Subscription};
 use frontdesk_core::conversation::Event;
 use frontdesk_core::ids::Seq;
@@ -69,7 +69,8 @@ pub(super) async fn call_subscriber(
         now: clock.now(),
     };
 
-    let outcome = tokio::time::timeout(MAX_CALL_TIME, subscriber.handle_events(&batch)).await;
+    let handling = handle_wanted_events(&*subscriber, lane.profile.start, &batch);
+    let outcome = tokio::time::timeout(MAX_CALL_TIME, handling).await;
     let outcome = outcome.unwrap_or_else(|_| BatchOutcome {
         cursor: batch.cursor,
         next: NextCall::Retry {
@@ -91,6 +92,25 @@ pub(super) async fn call_subscriber(
         return postpone_cursor(update.cursor, clock.now(), PAUSE_WHILE_UNAVAILABLE);
     }
     update
+}
+
+/// A later run of an import puts its events between those that the subscriber must get.
+async fn handle_wanted_events(
+    subscriber: &dyn Subscriber,
+    start: SubscriberStart,
+    batch: &EventBatch,
+) -> BatchOutcome {
+    let import =
+        batch.summary.ticket.import.as_ref().filter(|_| start != SubscriberStart::Beginning);
+    let Some(mark) = import else { return subscriber.handle_events(batch).await };
+
+    let mut wanted = batch.clone();
+    wanted.events.retain(|event| !mark.is_silent(event.seq));
+    let mut outcome = subscriber.handle_events(&wanted).await;
+    if outcome.cursor >= wanted.last_seq() {
+        outcome.cursor = outcome.cursor.max(batch.last_seq());
+    }
+    outcome
 }
 
 fn pause_after_read_error(cursor: &SubscriberCursor, error: &ApiError) -> Duration {
@@ -146,7 +166,7 @@ async fn read_from_cursor(
         let wants_history = lane.profile.start == SubscriberStart::Beginning;
         let import = page.summary.ticket.import.as_ref().filter(|_| !wants_history);
         let is_wanted = |event: &Event| {
-            import.is_none_or(|mark| event.seq > mark.seq)
+            import.is_none_or(|mark| !mark.is_silent(event.seq))
                 && (event.at >= from || event.seq > last_handled)
         };
         let left_out = page.events.iter().position(is_wanted).unwrap_or(page.events.len());

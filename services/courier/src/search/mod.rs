@@ -13,7 +13,6 @@ use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::search::{IndexQuery, SearchFilter};
 use frontdesk_core::site::SiteConfig;
-use frontdesk_core::tickets::ConversationReference;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, Search, SearchPageRequest};
 use hits::HitReader;
@@ -79,13 +78,13 @@ impl Search for SearchService {
     }
 }
 
-/// The indexed conversations with this reference, newest first.
+/// The indexed conversations with this reference or this imported `<Message-ID>`, newest first.
 pub(crate) async fn find_conversations_by_reference(
     context: &CourierContext,
     site: &SiteId,
-    reference: ConversationReference,
+    reference: String,
 ) -> Result<Vec<ConversationId>, ApiError> {
-    let filter = SearchFilter { reference: reference.to_string(), ..SearchFilter::default() };
+    let filter = SearchFilter { reference, ..SearchFilter::default() };
     let query = IndexQuery::from_filter(site, &filter);
     let matches =
         context.store.search_index().find_index_matches(&query, MAX_REFERENCE_MATCHES).await;

@@ -70,7 +70,7 @@ async fn delete_files_before(
 
 /// Deletes the contents of files before their records, so that no content is left without a record.
 /// A file that cannot be deleted does not prevent the deletion of the others.
-async fn delete_files_and_records(
+pub(crate) async fn delete_files_and_records(
     store: &DeskStore,
     site: &SiteId,
     files: &dyn AttachmentStore,

@@ -6,7 +6,7 @@ pub(crate) mod store;
 pub(crate) mod store_tests;
 mod sweep;
 
-pub(crate) use erasure::{delete_all_files, list_conversation_files};
+pub(crate) use erasure::{delete_all_files, delete_files_and_records, list_conversation_files};
 
 use crate::feature::Feature;
 use erasure::erase_files;

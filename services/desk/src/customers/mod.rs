@@ -317,7 +317,12 @@ pub(crate) async fn find_or_create_customer(
     call: &Call,
     reference: &v1::CustomerReference,
 ) -> Result<ReferencedCustomer, DeskError> {
-    let mut facts = read_customer_reference(call, reference, false).await?;
+    if !reference.customer_id.is_empty() {
+        load_visible_customer(call, &reference.customer_id).await?;
+    }
+    let store = &call.desk.store;
+    let mut facts =
+        read_customer_reference(store, call.site(), call.author.at, reference, false).await?;
     if find_queue_limit(call).await?.is_some() {
         load_visible_customer(call, &facts.visitor.to_string()).await?;
         // Their word must not strengthen the evidence for an address.
@@ -325,29 +330,28 @@ pub(crate) async fn find_or_create_customer(
             *address = CustomerAddress::Claimed(address.claim().clone());
         }
     }
-    store_referenced_customer(call, &facts).await
+    store_referenced_customer(store, call.site(), &facts).await
 }
 
 /// With `may_vouch`, an address beside an external id counts as proven.
 pub(crate) async fn read_customer_reference(
-    call: &Call,
+    store: &DeskDatabase,
+    site: &SiteId,
+    at: Timestamp,
     reference: &v1::CustomerReference,
     may_vouch: bool,
 ) -> Result<CustomerFacts, DeskError> {
-    let site = call.site();
-    let at = call.author.at;
     let address: Option<EmailAddress> =
         crate::api::parse_optional("customer.email", reference.email.trim())?;
     let (visitor, external_id) = if !reference.customer_id.is_empty() {
-        load_visible_customer(call, &reference.customer_id).await?;
-        (resolve_customer_id(&call.desk.store, site, &reference.customer_id).await?, String::new())
+        (resolve_customer_id(store, site, &reference.customer_id).await?, String::new())
     } else if !reference.external_id.is_empty() {
         (customer_visitor_id(site, &reference.external_id), reference.external_id.clone())
     } else {
         let missing =
             ApiError::invalid_field("customer", "needs an id, an external id or an email");
         let first_owner = email_visitor_id(site, address.as_ref().ok_or(missing)?.as_str());
-        (call.desk.store.find_current_owner(site, first_owner).await?, String::new())
+        (store.find_current_owner(site, first_owner).await?, String::new())
     };
 
     // A mistyped recipient must not merge two customers.
@@ -365,13 +369,13 @@ pub(crate) async fn read_customer_reference(
 }
 
 pub(crate) async fn store_referenced_customer(
-    call: &Call,
+    store: &DeskDatabase,
+    site: &SiteId,
     facts: &CustomerFacts,
 ) -> Result<ReferencedCustomer, DeskError> {
-    let site = call.site();
     let visitor = facts.visitor;
     let given = facts.addresses.first().cloned();
-    let record = call.desk.store.learn_customer_facts(site, facts).await?.ok_or_else(|| {
+    let record = store.learn_customer_facts(site, facts).await?.ok_or_else(|| {
         ApiError::InvalidState("the customer is anonymous or is being erased".into())
     })?;
 

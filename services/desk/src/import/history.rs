@@ -1,46 +1,47 @@
 //! Reads an imported conversation: its times, its queue, and its agents with or without an account.
 
-use super::{Importer, derive_uuid};
+use super::{Importer, derive_uuid, imported_message_id};
 use crate::api::parse_optional;
 use crate::validate::normalize_name;
 use frontdesk_core::conversation::{
     ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, Activity, ConversationHistory,
     HistoricMessage, Outcome, SUBJECT_ATTRIBUTE, StartRequest,
 };
-use frontdesk_core::ids::AgentId;
+use frontdesk_core::ids::{AgentId, Seq};
 use frontdesk_core::principal::{Participant, ParticipantKind};
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{AgentAccount, ApiError};
 use std::sync::Arc;
 
-const MAX_EXTERNAL_ID_BYTES: usize = 255;
-
 impl Importer<'_> {
+    /// The result has no messages yet.
     pub(super) fn read_history(
         &self,
         given: &v1::ImportedConversation,
     ) -> Result<ConversationHistory, ApiError> {
-        if !(1..=MAX_EXTERNAL_ID_BYTES).contains(&given.external_id.len()) {
-            return Err(ApiError::invalid_field("external_id", "must have 1 to 255 bytes"));
-        }
-
-        let messages = given.messages.iter().enumerate().map(|(n, m)| self.read_message(n, m));
-        let messages = messages.collect::<Result<Vec<_>, _>>()?;
-        // Without the texts, because the fingerprint outlasts an erasure.
-        let outline = messages.iter().map(|m| format!("{} {},", m.at.as_millis(), m.text.len()));
-        let fingerprint = derive_uuid(&self.site.id, "messages", &String::from_iter(outline));
+        let fields = given
+            .fields
+            .iter()
+            .filter_map(|(name, value)| Some((name.parse().ok()?, value.as_str().into())));
+        // A bot would answer the customer.
         let assignee = given.assignee.as_ref().filter(|agent| {
-            given.resolved_at.is_some() || self.find_account(agent).is_some_and(|a| !a.disabled)
+            given.resolved_at.is_some()
+                || self
+                    .find_account(agent)
+                    .is_some_and(|a| !a.disabled && !a.profile.bot && a.role.may_reply())
         });
         let score = given.rating.try_into().unwrap_or(u8::MAX);
         let comment = &given.rating_comment;
         Ok(ConversationHistory {
             external_id: given.external_id.clone(),
-            fingerprint: fingerprint.to_string().parse()?,
+            number: given.number.clone(),
+            previous_mark: Seq::ZERO,
             start: self.read_start(given)?,
             reply_channel: None,
-            messages,
+            messages: Vec::new(),
+            extra_priority_minutes: given.extra_priority_minutes,
+            fields: fields.collect(),
             assignee: assignee.map(|agent| self.read_agent(agent)).transpose()?,
             tags: given.tags.iter().map(|tag| tag.as_str().into()).collect(),
             rating: (score != 0 || !comment.is_empty()).then(|| (score, comment.as_str().into())),
@@ -62,25 +63,32 @@ impl Importer<'_> {
         let unless_empty = |text: &str| (!text.is_empty()).then(|| Arc::<str>::from(text));
         let subject =
             unless_empty(&given.subject).map(|subject| (SUBJECT_ATTRIBUTE.into(), subject));
+        let attributes = given
+            .attributes
+            .iter()
+            .map(|(key, value)| (Arc::<str>::from(key.as_str()), Arc::<str>::from(value.as_str())));
         Ok(StartRequest {
-            attributes: subject.into_iter().collect(),
+            attributes: attributes.chain(subject).collect(),
+            language: given.language.as_str().into(),
             channel: unless_empty(&given.channel),
             ..StartRequest::for_queue(queue.id.clone())
         })
     }
 
-    fn read_message(
+    /// The result has no attachments yet.
+    pub(super) fn read_message(
         &self,
-        index: usize,
         given: &v1::ImportedMessage,
     ) -> Result<HistoricMessage, ApiError> {
-        let no_time = || ApiError::invalid_field(&format!("messages[{index}].at"), "is missing");
+        let no_time = || ApiError::invalid_field("messages.at", "is missing");
         Ok(HistoricMessage {
-            id: format!("import-{index}").parse()?,
+            id: imported_message_id(&given.external_id),
             at: given.at.as_ref().and_then(timestamp_from_proto).ok_or_else(no_time)?,
             agent: given.agent.as_ref().map(|agent| self.read_agent(agent)).transpose()?,
             text: given.text.as_str().into(),
             is_note: given.note,
+            attachments: Vec::new(),
+            email_message_id: given.email_message_id.clone(),
         })
     }
 
@@ -103,7 +111,7 @@ impl Importer<'_> {
     }
 }
 
-fn read_assistant_step(outcome: &str) -> Result<Option<Activity>, ApiError> {
+pub(super) fn read_assistant_step(outcome: &str) -> Result<Option<Activity>, ApiError> {
     let (kind, text) = match outcome {
         "" => return Ok(None),
         "replied" => (ASSISTANT_REPLIED, "The assistant replied"),
@@ -115,7 +123,7 @@ fn read_assistant_step(outcome: &str) -> Result<Option<Activity>, ApiError> {
 }
 
 /// The other outcomes name something that only Frontdesk does.
-fn read_outcome(given: &v1::ImportedConversation) -> Result<Option<Outcome>, ApiError> {
+pub(super) fn read_outcome(given: &v1::ImportedConversation) -> Result<Option<Outcome>, ApiError> {
     Ok(Some(match given.outcome() {
         v1::Outcome::Unspecified | v1::Outcome::Imported => return Ok(None),
         _ if given.resolved_at.is_none() => {

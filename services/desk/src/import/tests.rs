@@ -1,8 +1,14 @@
-//! Tests what an import refuses, and what its repetition does.
+//! Tests what an import repairs or rejects, a second run, and taking it back.
 
+use super::api::API_SOURCE;
+use super::take_back_page;
 use crate::test_api::TestApi;
+use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary};
+use frontdesk_core::ids::Seq;
+use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_proto::v1::{self, ImportOutcome};
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
+use futures::TryStreamExt as _;
 use serde_json::{Value, json};
 
 /// Imports a valid conversation with these fields replaced.
@@ -10,35 +16,154 @@ async fn import(api: &TestApi, site: &str, fields: Value) -> v1::ImportResult {
     let mut given = json!({ "externalId": "1", "customer": { "email": "ada@customer.test" } });
     given["messages"] = json!([{ "at": "2025-03-01T09:00:00Z", "text": "Hello" }]);
     given.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
-    let conversations = vec![serde_json::from_str(&given.to_string()).unwrap()];
-    let request = v1::ImportConversationsRequest { conversations };
+    let records = json!({ "records": [{ "conversation": given }] }).to_string();
+    let request: v1::ImportRecordsRequest = serde_json::from_str(&records).unwrap();
     let answer = api.call_with(request, |call| {
         (call.caller.site, call.author.at) = (site.parse().unwrap(), SystemClock.now());
     });
     answer.await.unwrap().results.remove(0)
 }
 
+async fn read_summary(api: &TestApi, id: &str) -> ConversationSummary {
+    api.context.sessions.read_conversation_summary(id.parse().unwrap(), None).await.unwrap()
+}
+
+async fn read_messages(api: &TestApi, id: &str) -> Vec<v1::Message> {
+    let page =
+        api.context.sessions.scan_event_page(id.parse().unwrap(), Audience::Public, Seq::ZERO);
+    let to_message = |event: v1::Event| match event.body? {
+        v1::event::Body::Message(message) => Some(message),
+        _ => None,
+    };
+    page.await.unwrap().events.into_iter().filter_map(to_message).collect()
+}
+
+async fn touch(api: &TestApi, id: &str) {
+    let command = Command::SetTags { tags: vec!["ours".into()] };
+    let envelope =
+        CommandEnvelope { conversation: id.parse().unwrap(), origin: Origin::System, command };
+    api.context.sessions.submit_command(envelope).await.unwrap();
+}
+
+fn answered_and_resolved() -> Value {
+    let at = "2025-03-02T09:00:00Z";
+    let messages = json!([
+        { "at": "2025-03-01T09:00:00Z", "text": "Hello" },
+        { "at": at, "text": "Private", "note": true },
+        { "at": at, "text": "Answer", "agent": { "name": "Kim" } },
+    ]);
+    json!({ "messages": messages, "resolvedAt": at, "tags": ["theirs"], "rating": 5 })
+}
+
 #[tokio::test]
 async fn rejected_conversation_leaves_no_customer() {
     let api = TestApi::start().await;
-    let at = "2025-01-01T00:00:00Z";
-    for (fields, problem) in [
-        (json!({ "resolvedAt": "2999-01-01T00:00:00Z" }), "in the future"),
-        (json!({ "resolvedAt": at }), "out of order"),
-        (json!({ "messages": [] }), "no message"),
-        (json!({ "messages": [{ "at": at, "text": "Hi", "note": true }] }), "needs an agent"),
-        (json!({ "rating": 261 }), "1 to 5"),
-        (json!({ "nps": 11 }), "0 to 10"),
-        (json!({ "outcome": "OUTCOME_ANSWERED" }), "needs resolved_at"),
-        (json!({ "outcome": "OUTCOME_ERASED", "resolvedAt": at }), "cannot be imported"),
-        (json!({ "live": true }), "must be resolved"),
-        (json!({ "answerDueAt": at }), "before the first message"),
-        (json!({ "queue": "missing" }), "does not exist"),
-    ] {
+    for (fields, problem) in
+        [(json!({ "messages": [] }), "no message"), (json!({ "externalId": "" }), "1 to 255")]
+    {
         let result = import(&api, "demo", fields).await;
         assert!(result.problem.contains(problem), "{problem}: {result:?}");
     }
     assert_eq!(api.call(v1::ListCustomersRequest::default()).await.unwrap().customers, []);
+}
+
+#[tokio::test]
+async fn odd_field_gives_a_warning_and_a_second_run_adds_nothing() {
+    let api = TestApi::start().await;
+    let at = "2025-01-01T00:00:00Z";
+    let long = "ä".repeat(20_000);
+    for (mut fields, field) in [
+        (json!({ "resolvedAt": "2999-01-01T00:00:00Z" }), "resolved_at"),
+        (json!({ "messages": [{ "text": "Hi" }] }), "at"),
+        (json!({ "messages": [{ "at": at, "text": long }] }), "text"),
+        (json!({ "messages": [{ "at": at, "files": [{ "name": "lost" }] }] }), "files"),
+        (json!({ "customer": { "email": "nobody" } }), "customer.email"),
+        (json!({ "customer": { "name": long } }), "customer.name"),
+        (json!({ "subject": long }), "subject"),
+        (json!({ "tags": Vec::from_iter('a'..='z') }), "tags"),
+        (json!({ "fields": { "Order number": "7", "Story": long } }), "fields"),
+        (json!({ "attributes": { "": "x" } }), "attributes"),
+        (json!({ "rating": 261 }), "rating"),
+        (json!({ "nps": 11 }), "nps"),
+        (json!({ "outcome": "OUTCOME_ERASED", "resolvedAt": at }), "outcome"),
+        (json!({ "live": true }), "live"),
+        (json!({ "answerDueAt": at }), "answer_due_at"),
+        (json!({ "queue": "missing" }), "queue"),
+    ] {
+        fields["externalId"] = field.into();
+
+        let result = import(&api, "demo", fields.clone()).await;
+
+        assert_eq!(result.outcome(), ImportOutcome::Imported, "{field}: {result:?}");
+        assert!(result.warnings[0].starts_with(field), "{field}: {result:?}");
+        assert_eq!(import(&api, "demo", fields).await.outcome(), ImportOutcome::Exists, "{field}");
+    }
+}
+
+#[tokio::test]
+async fn files_are_joined_from_parts_and_spread_over_messages() {
+    let api = TestApi::start().await;
+    let mut parts = Vec::new();
+    for content in ["one ", "two"] {
+        parts.push(
+            api.call(v1::UploadImportPartRequest { content: content.into() })
+                .await
+                .unwrap()
+                .part_id,
+        );
+    }
+    let files = vec![json!({ "name": "a.txt", "url": "https://old/a", "partIds": parts }); 11];
+    let text = "See ![](https://old/a) and ![](https://old/ab)";
+
+    let result =
+        import(&api, "demo", json!({ "messages": [{ "text": text, "files": files }] })).await;
+
+    let messages = read_messages(&api, &result.id).await;
+    assert_eq!(messages[0].text, "See [a.txt] and ![](https://old/ab)");
+    let id = messages[1].attachments[0].id.parse().unwrap();
+    let file = api.context.files.open_file(&"demo".parse().unwrap(), id).await.unwrap().unwrap();
+    assert_eq!(file.chunks.try_collect::<Vec<_>>().await.unwrap().concat(), b"one two");
+}
+
+#[tokio::test]
+async fn second_run_appends_in_silence_and_spares_our_changes() {
+    for (is_touched, tag) in [(false, "theirs"), (true, "ours")] {
+        let api = TestApi::start().await;
+        let id = import(&api, "demo", json!({})).await.id;
+        if is_touched {
+            touch(&api, &id).await;
+        }
+
+        let second = import(&api, "demo", answered_and_resolved()).await;
+        let third = import(&api, "demo", answered_and_resolved()).await;
+
+        assert_eq!((second.messages, third.outcome()), (2, ImportOutcome::Exists));
+        let messages = read_messages(&api, &id).await;
+        assert_eq!(Vec::from_iter(messages.iter().map(|one| &*one.text)), ["Hello", "Answer"]);
+        assert_eq!(messages[1].delivery, None);
+        let summary = read_summary(&api, &id).await;
+        assert_eq!((&*summary.tags[0], summary.phase.is_open_and_not_live()), (tag, is_touched));
+        let mark = summary.ticket.import.unwrap();
+        let loud = (1..=summary.head_seq.get()).filter(|seq| !mark.is_silent(Seq::new(*seq)));
+        assert_eq!(loud.count(), usize::from(is_touched));
+    }
+}
+
+#[tokio::test]
+async fn taking_back_spares_touched_conversations_and_allows_a_new_import() {
+    let api = TestApi::start().await;
+    let site = "demo".parse().unwrap();
+    let untouched = import(&api, "demo", json!({})).await.id;
+    import(&api, "demo", answered_and_resolved()).await;
+    touch(&api, &import(&api, "demo", json!({ "externalId": "2" })).await.id).await;
+
+    let of_other_source = take_back_page(&api.context, &site, "other", None).await.unwrap();
+    let page = take_back_page(&api.context, &site, API_SOURCE, None).await.unwrap();
+
+    assert_eq!((of_other_source.removed, page.removed, page.kept), (0, 1, 1));
+    assert!(read_summary(&api, &untouched).await.erased);
+    assert_eq!(import(&api, "demo", json!({})).await.outcome(), ImportOutcome::Imported);
+    assert_eq!(import(&api, "demo", json!({})).await.outcome(), ImportOutcome::Exists);
 }
 
 #[tokio::test]
@@ -54,6 +179,8 @@ async fn each_site_imports_an_id_once_and_an_erasure_lasts() {
     let customer_id = "email=ada@customer.test".into();
     api.call(v1::EraseCustomerRequest { customer_id, ..Default::default() }).await.unwrap();
     assert_eq!(import(&api, "demo", json!({})).await.outcome(), ImportOutcome::Erased);
+    let newer = json!({ "externalId": "2" });
+    assert_eq!(import(&api, "demo", newer).await.outcome(), ImportOutcome::Erased);
     assert_eq!(api.call(v1::ListCustomersRequest::default()).await.unwrap().customers, []);
     let customer_id = "email=ada@customer.test".into();
     assert!(api.call(v1::GetCustomerRequest { customer_id }).await.is_err());

@@ -125,9 +125,9 @@ impl VisitorDataService {
     }
 
     async fn erase_in_groups(&self, batch: &[PendingErasure]) -> Vec<Result<(), ApiError>> {
-        let are_expired = batch.iter().all(|erasure| erasure.reason == ErasedReason::Retention);
+        let is_bulk = batch.iter().all(|erasure| erasure.reason != ErasedReason::Request);
         let mut outcomes = Vec::new();
-        for group in batch.chunks(if are_expired { EXPIRED_AT_ONCE } else { 1 }) {
+        for group in batch.chunks(if is_bulk { EXPIRED_AT_ONCE } else { 1 }) {
             let erasing = Vec::from_iter(group.iter().map(|one| self.erase_events_and_files(one)));
             outcomes.extend(join_all(erasing).await);
             sleep(PAUSE_AFTER_ERASURE).await;

@@ -23,7 +23,7 @@ async fn used_budget_rejects_only_its_person_and_its_methods() {
             (&token, route, body, 429),
             (&colleague, route, body, 200),
             (&token, "GET /v1/customers/1", "", 200),
-            (&token, "POST /v1/conversations:import", r#"{"conversations": [{}]}"#, 200),
+            (&token, "POST /v1/records:import", r#"{"records": [{}]}"#, 200),
         ] {
             assert_eq!(call(&fixture, token, route, body).await.status, status, "{limit} {route}");
         }

@@ -77,15 +77,14 @@ pub(crate) fn erased_reason_name(reason: ErasedReason) -> &'static str {
     match reason {
         ErasedReason::Request => "request",
         ErasedReason::Retention => "retention",
+        ErasedReason::ImportUndone => "import_undone",
     }
 }
 
 /// The reason with this name in its column.
 pub(crate) fn erased_reason_from_name(name: &str) -> ErasedReason {
-    match name == erased_reason_name(ErasedReason::Retention) {
-        true => ErasedReason::Retention,
-        false => ErasedReason::Request,
-    }
+    let mut reasons = [ErasedReason::Retention, ErasedReason::ImportUndone].into_iter();
+    reasons.find(|reason| erased_reason_name(*reason) == name).unwrap_or(ErasedReason::Request)
 }
 
 /// Checks the documented requirements of an append.

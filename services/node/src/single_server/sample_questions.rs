@@ -1,6 +1,6 @@
 //! Imports two weeks of the sample shop's conversations with its assistant, and sorts most of them.
 
-use super::sample_week::{DAY_SECONDS, call_desk, set_sample_outcome};
+use super::sample_week::{DAY_SECONDS, build_import_request, call_desk, set_sample_outcome};
 use super::{SingleServer, SingleServerError};
 use crate::operator_identity::current_operator;
 use frontdesk_core::ids::SiteId;
@@ -43,9 +43,8 @@ pub(super) async fn import_sample_questions(
     }
 
     conversations.iter_mut().for_each(set_sample_outcome);
-    let imported =
-        call_desk(server, site, v1::ImportConversationsRequest { conversations }).await?;
-    for (v1::ImportResult { conversation_id, .. }, choice) in
+    let imported = call_desk(server, site, build_import_request(&conversations)).await?;
+    for (v1::ImportResult { id: conversation_id, .. }, choice) in
         imported.results.into_iter().zip(choices)
     {
         let Some(article_id) = choice else { continue };

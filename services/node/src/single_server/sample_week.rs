@@ -12,10 +12,11 @@ use frontdesk_desk::DevSite;
 use frontdesk_proto::api_methods::api_methods;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::method::UnaryRequest;
+use frontdesk_proto::v1::import_record::Record;
 use frontdesk_proto::v1::{
-    ApplyConfigurationRequest, CreateArticleRequest, EnsureRoomRequest, ImportConversationsRequest,
-    ImportResult, ImportedConversation, Outcome, PostToRoomRequest, ReviewComment,
-    SetReviewRequest, UpdateCustomerRequest,
+    ApplyConfigurationRequest, CreateArticleRequest, EnsureRoomRequest, ImportRecord,
+    ImportRecordsRequest, ImportResult, ImportedConversation, Outcome, PostToRoomRequest,
+    ReviewComment, SetReviewRequest, UpdateCustomerRequest,
 };
 use frontdesk_rpc::{ApiError, ForwardedCall};
 
@@ -63,8 +64,7 @@ page_parameters: [checkout]";
     conversations.extend(generate_routine_conversations(now)?);
     conversations.iter_mut().for_each(set_sample_outcome);
     for batch in conversations.chunks(MAX_IMPORTS_PER_REQUEST) {
-        let import = ImportConversationsRequest { conversations: batch.to_vec() };
-        let results = call_desk(server, site, import).await?.results;
+        let results = call_desk(server, site, build_import_request(batch)).await?.results;
         for review in batch.iter().zip(results).step_by(5).filter_map(review_by_rating) {
             call_desk(server, site, review).await?;
         }
@@ -110,7 +110,7 @@ fn review_by_rating(
         _ => "Ask whether the answer helps before you resolve.",
     };
     (sample.rating > 0 && sample.external_id.starts_with("routine")).then(|| SetReviewRequest {
-        conversation_id: result.conversation_id,
+        conversation_id: result.id,
         scorecard: "Support".into(),
         ratings: [("Solution".into(), sample.rating), ("Tone".into(), 4)].into(),
         comments: vec![ReviewComment { seq: 0, text: text.into() }],
@@ -142,4 +142,11 @@ pub(super) async fn call_desk<R: UnaryRequest>(
     let desk = &server.gateway_deps.desk_api;
     let answer = desk.answer_forwarded_call(call).await?.into_result()?;
     Ok(prost::Message::decode(answer.as_slice()).map_err(|e| ApiError::Internal(e.to_string()))?)
+}
+
+pub(super) fn build_import_request(conversations: &[ImportedConversation]) -> ImportRecordsRequest {
+    let records = conversations.iter().cloned().map(Record::Conversation);
+    ImportRecordsRequest {
+        records: records.map(|one| ImportRecord { record: Some(one) }).collect(),
+    }
 }

@@ -112,7 +112,7 @@ fn site_wide_scopes_open_only_their_own_methods() {
         (ApiKeyScope::Offboarding, "DisableAccount"),
         (ApiKeyScope::Audit, "ListAuditEntries"),
         (ApiKeyScope::Mailboxes, "ListMailboxes ConnectMailbox TestMailbox"),
-        (ApiKeyScope::Import, "ImportConversations"),
+        (ApiKeyScope::Import, "ImportRecords UploadImportPart"),
         (
             ApiKeyScope::Articles,
             &*format!(

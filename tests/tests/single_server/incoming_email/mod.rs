@@ -3,6 +3,7 @@
 mod answers_by_email;
 mod filtered;
 mod formatted;
+mod imported;
 mod impostors;
 mod keys_and_sites;
 mod limited_agents;

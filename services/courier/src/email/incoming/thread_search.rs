@@ -108,7 +108,23 @@ impl EmailReceiver {
         Ok(threads)
     }
 
-    /// By the sender's own earlier mails, then by the reference in the subject.
+    /// By the Message-IDs of another system: the latest that the email cites, and the first.
+    async fn find_imported_threads(
+        &self,
+        site: &SiteId,
+        email: &ParsedEmail,
+    ) -> Result<Vec<FoundThread>, ApiError> {
+        let (latest, earlier) =
+            email.references.split_at(email.references.len().min(MAX_CANDIDATES));
+        let mut conversations = Vec::new();
+        for id in latest.iter().chain(earlier.last()) {
+            let call = find_conversations_by_reference(&self.context, site, format!("<{id}>"));
+            conversations.extend(with_deadline(CALL_DEADLINE, "search", call).await?);
+        }
+        self.load_threads(conversations, ThreadEvidence::Imported).await
+    }
+
+    /// By the sender's own earlier mails, then by the reference in the subject, then by imported ids.
     pub(super) async fn find_unsigned_threads(
         &self,
         site: &SiteId,
@@ -131,11 +147,12 @@ impl EmailReceiver {
         let references: Vec<_> =
             ConversationReference::find_in_text(subject).take(MAX_CANDIDATES).collect();
         for reference in references {
-            let call = find_conversations_by_reference(&self.context, site, reference);
+            let call = find_conversations_by_reference(&self.context, site, reference.to_string());
             conversations.extend(with_deadline(CALL_DEADLINE, "search", call).await?);
         }
 
         let mut threads = self.load_threads(conversations, ThreadEvidence::Unsigned).await?;
+        threads.extend(self.find_imported_threads(site, email).await?);
         threads.retain(|thread| thread.summary.site == *site);
         Ok(threads)
     }

@@ -17,6 +17,8 @@ pub(super) enum ThreadEvidence {
     Signed,
     /// The sender's earlier mail, or the reference in the subject. A stranger may know these.
     Unsigned,
+    /// The Message-ID of an imported email. The other system had nothing better.
+    Imported,
     /// The sender was in Cc, and has written to the customer too.
     Copied,
 }
@@ -77,6 +79,10 @@ impl EmailSender<'_> {
             SenderCheck::Failed => (has_started_it && is_signed).then_some(self.check),
             SenderCheck::Claimed => has_started_it.then_some(self.check),
             _ if candidate.verification.is_none() => None,
+            // Every imported address has the staff's word, so no unchecked reply could continue.
+            SenderCheck::Unverified if candidate.evidence == ThreadEvidence::Imported => {
+                Some(self.check)
+            }
             // A block for such an email would otherwise hit the better evidence of the owner.
             _ if is_weaker && !is_signed => None,
             // Anybody who has planted a conversation can lure the owner into citing it.

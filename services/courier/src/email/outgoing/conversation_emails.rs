@@ -152,6 +152,12 @@ impl ConversationEmails<'_> {
         };
         draft.references.push(thread_id.await?);
         let (earlier, _) = self.read_events_before(email.first_seq).await?;
+        draft.references.extend(earlier.iter().rev().find_map(|event| match &event.body {
+            EventBody::Activity(mark) if email.copy_to.is_none() => {
+                mark.imported_email_ids().next().map(str::to_owned)
+            }
+            _ => None,
+        }));
         let last_email = earlier.iter().rev().find_map(|event| match &event.body {
             EventBody::Message { origin, .. } => {
                 origin.as_ref().filter(|o| &*o.channel == EMAIL_CHANNEL)

@@ -138,6 +138,7 @@ impl Command {
             Self::Import(history) => {
                 mask_start_request(&mut history.start);
                 history.messages.iter_mut().for_each(|each| mask_card_numbers(&mut each.text));
+                history.fields.values_mut().for_each(mask_card_numbers);
                 history.rating.iter_mut().for_each(|(_, comment)| mask_card_numbers(comment));
             }
             Self::Answer { answer, .. } => {

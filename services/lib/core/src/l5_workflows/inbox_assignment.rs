@@ -38,6 +38,8 @@ struct InboxEntry {
     queue: QueueId,
     assignee: Option<AgentId>,
     is_snoozed: bool,
+    /// It takes no turn and no capacity, and a bot must not answer it.
+    is_untouched_import: bool,
     /// An absence counts only from here, so that staff can assign a conversation to a colleague who
     /// returns tomorrow.
     worked_on_at: Timestamp,
@@ -90,6 +92,7 @@ impl InboxAssigner {
             queue: summary.queue.clone(),
             assignee: summary.assignee_id(),
             is_snoozed: summary.phase.snooze().is_some(),
+            is_untouched_import: summary.ticket.is_untouched_import(),
             worked_on_at: summary.worked_on_at.unwrap_or(Timestamp::ZERO),
             wait: WaitingConversation::from_summary(summary, priority),
             left_behind: summary.left_unassigned_since().map(|_| LeftBehind {
@@ -157,6 +160,8 @@ impl InboxAssigner {
             };
             entry.wait.priority_minutes = queue.priority_minutes;
             match entry.assignee {
+                Some(agent)
+                    if entry.is_untouched_import && team.enabled_accounts.contains(&agent) => {}
                 Some(agent) if team.is_assignee_gone(agent, entry, queue, self.started_at) => {
                     let reason = match team.possible_assignees.contains(&agent) {
                         true => UnassignedReason::Away,
@@ -164,7 +169,7 @@ impl InboxAssigner {
                     };
                     commands.push((id, Command::UnassignAbsent { agent, reason }));
                 }
-                _ if entry.is_snoozed => {}
+                _ if entry.is_snoozed || entry.is_untouched_import => {}
                 Some(agent) => *loads.entry(agent).or_default() += 1,
                 None => unassigned.push((&entry.wait, queue)),
             }
@@ -280,6 +285,7 @@ mod tests {
             queue: queue.id.clone(),
             assignee: None,
             is_snoozed: false,
+            is_untouched_import: false,
             worked_on_at: Timestamp::ZERO,
             wait: waiting_request(id, 0).entry,
             left_behind: None,

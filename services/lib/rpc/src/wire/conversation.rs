@@ -138,7 +138,7 @@ wire_struct!(TicketState {
     page_activities,
     action
 });
-wire_struct!(ImportMark { seq, fingerprint, history_ended_at });
+wire_struct!(ImportMark { seq, history_ended_at, first_touch, later_runs, is_undone });
 wire_struct!(MessageRemovals { removed, preview, contact });
 wire_struct!(LinkHistory { links, grouped_at, assigned_at });
 wire_struct!(LinkedConversation { id, kind, version });

@@ -63,6 +63,11 @@ export function ConversationProperties({ chat }: { chat: StaffChat }) {
       {store.welcome?.fields?.map((field) => (
         <FieldProperty key={field.name} field={field} {...editor} />
       ))}
+      {Object.entries(chat.ticket.fields).map(([name, value]) => (
+        <Property key={`undefined ${name}`} name={name}>
+          {!store.welcome?.fields?.some((field) => field.name === name) && value}
+        </Property>
+      ))}
       <Property name={t("queue")}>{store.queueTitle(chat.queue)}</Property>
       <Property name={t("channel")}>{chat.channel && channelTitle(chat.channel)}</Property>
       <Property name={t("started")}>

@@ -41,7 +41,9 @@ export function ThreadEvents({
         data-alarm={isAlarming(event)}
       >
         {describeWithLink(event)}
-        {event.activity?.kind !== "imported" && (
+        {event.activity?.kind === "imported" ? (
+          event.activity.data?.number && ` · #${event.activity.data.number}`
+        ) : (
           <time dateTime={event.at}> · {formatTimeOfDay(Date.parse(event.at), PAGE_LANGUAGE)}</time>
         )}
         <small>{getEmailStatus(event)?.reason}</small>

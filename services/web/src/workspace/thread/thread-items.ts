@@ -46,10 +46,12 @@ export function createThreadItems(
     }).flatMap((line) => (line.kind === "day" ? [] : { ...line, key: chat.id + line.key })),
   );
   // The mark of an import belongs to the start, and not to the day of the import.
-  const importMark = lines.find((line) => line.event?.activity?.kind === "imported");
+  const [importMark, ...laterMarks] = lines.filter(
+    (line) => line.event?.activity?.kind === "imported",
+  );
   if (importMark) importMark.timeMs = lines[0]?.timeMs ?? 0;
   if (chats.length > 1 || importMark) lines.sort((a, b) => a.timeMs - b.timeMs);
-  return foldEvents(arrangeThreadLines(lines));
+  return foldEvents(arrangeThreadLines(lines.filter((line) => !laterMarks.includes(line))));
 }
 
 /** A person's words, the shop's answer to an action and a lost mail never fold. */
@@ -59,6 +61,7 @@ export function standsOut(event: ConversationEvent): boolean {
     Boolean(rated ?? contactProvided?.text ?? (transferred ?? agentInvited)?.note) ||
     event.assigneeChanged?.reason !== undefined ||
     findCopyPartner(event) !== undefined ||
+    (event.activity?.kind === "imported" && Boolean(event.activity.data?.number)) ||
     event.activity?.kind === "channel_flood" ||
     event.activity?.kind === "call_ended" ||
     (event.activity?.kind === "assistant_action" &&

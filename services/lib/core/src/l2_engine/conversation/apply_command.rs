@@ -119,7 +119,15 @@ impl Conversation {
         rules: Option<&RuleEngine>,
         now: Timestamp,
     ) -> Result<AppliedCommand, CommandError> {
-        let rules = rules.filter(|_| !self.is_side_conversation());
+        if let Command::Import(history) = command {
+            if let Origin::Client(principal) = origin {
+                self.authorize_command(principal, command)?;
+            }
+            return self.append_history(history, now);
+        }
+
+        let rules = rules
+            .filter(|_| !self.is_side_conversation() && !self.is_upkeep_of_import(origin, command));
         if self.ticket.next_reply_at.is_none() && !matches!(command, Command::ScheduleReply { .. })
         {
             return self.apply_single_command(origin, command, rules, now);
@@ -173,7 +181,7 @@ impl Conversation {
             self.tell_if_closed(&mut events, rules, now);
         }
         if let Some(clocks) = clocks {
-            let before = (!self.directly_follows_import(&events)).then_some(&clocks);
+            let before = (!self.has_first_touch_in(&events)).then_some(&clocks);
             events.extend(self.update_due_times(before, rules, now));
         }
         // A timer whose rule was deleted must end too.
@@ -212,7 +220,16 @@ impl Conversation {
                 .actions
                 .retain(|a| !matches!(a, RuleActionKind::Email | RuleActionKind::Transcript));
         }
+        self.apply_next_event(by, body, now)
+    }
 
+    /// Takes the body as it is, so a reply gets no delivery.
+    pub(super) fn apply_next_event(
+        &mut self,
+        by: Participant,
+        body: EventBody,
+        now: Timestamp,
+    ) -> Event {
         let event = Event {
             conversation: self.id,
             seq: self.head_seq.next(),

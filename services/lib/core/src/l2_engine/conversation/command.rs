@@ -303,7 +303,7 @@ pub enum Command {
     CorrectAddress(Box<AddressCorrection>),
     /// From another role, after a link or the staff's word. A claim withdraws such a verification.
     SetVerification(Box<CustomerAddress>),
-    /// From desk, in the visitor's name. Starts the conversation with its whole history.
+    /// From desk, in the visitor's name. Starts the conversation with its history, or appends to that.
     Import(Box<ConversationHistory>),
     /// From queueing, when the queue does not serve the conversation.
     HandleUnserved {

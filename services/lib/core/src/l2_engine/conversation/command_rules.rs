@@ -260,9 +260,8 @@ impl Conversation {
                 self.events_for_returned_transfer(*transferred_at)
             }
             Command::ProvideContact(contact) => self.events_for_contact_details(contact)?,
-            Command::Import(history) => {
-                history.check_is_repetition(self.ticket.import.as_deref()).map(|()| vec![])?
-            }
+            // `apply_with_rules` takes it, because its events have many authors.
+            Command::Import(_) => vec![],
             Command::RecordActivity(activity) if self.has_removed_source_of(activity) => vec![],
             Command::RecordActivity(activity) if self.ignores_pages_in(activity) => vec![],
             Command::RecordActivity(activity) if self.ticket.has_subject_of(activity) => vec![],

@@ -40,7 +40,8 @@ impl Conversation {
     }
 
     pub(super) fn events_for_erasure(&self, reason: ErasedReason) -> Vec<EventBody> {
-        if self.erased {
+        if self.erased || reason == ErasedReason::ImportUndone && !self.ticket.is_untouched_import()
+        {
             return vec![];
         }
         let mut bodies = self.events_for_close(Closer::Erasure);

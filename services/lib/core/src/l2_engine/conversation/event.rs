@@ -104,6 +104,8 @@ pub enum ErasedReason {
     Request,
     /// The site's retention period has ended.
     Retention,
+    /// Its import was taken back. Only an untouched conversation accepts this, and leaves the reports.
+    ImportUndone,
 }
 
 /// The content of an event.

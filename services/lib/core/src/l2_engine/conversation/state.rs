@@ -197,7 +197,7 @@ impl Conversation {
         if event.at < self.last_event_at {
             self.set_time_back(event.at);
         }
-        self.apply_import_mark(event);
+        self.update_import_mark(event);
         self.head_seq = event.seq;
         self.last_event_at = event.at;
         if event.body.audience() == Audience::Public {

@@ -54,9 +54,9 @@ pub fn may_belong_to_address_owner(summary: &ConversationSummary, event: &Event)
         body => matches!(body, EventBody::Rated { .. } | EventBody::ReplyScheduled(_)),
     };
 
-    let opening_end = summary.ticket.import.as_ref().map_or(OPENING_MESSAGE_SEQ, |mark| mark.seq);
+    let is_imported = summary.ticket.import.as_ref().is_some_and(|mark| mark.is_silent(event.seq));
     let is_from_participant =
         event.by.kind == ParticipantKind::Visitor || event.by.agent_id().is_some();
-    let is_follow_up = is_from_participant && event.seq > opening_end;
+    let is_follow_up = is_from_participant && event.seq > OPENING_MESSAGE_SEQ && !is_imported;
     is_claimed && has_no_verified_sender && is_follow_up && !summary.is_readable_in_widget()
 }

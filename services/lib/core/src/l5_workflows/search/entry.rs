@@ -4,7 +4,7 @@ use super::query::SearchedState;
 use super::term::{Mark, Term, TermKind};
 use super::tokenizer::{MinPrefixChars, for_each_indexed_word};
 use crate::conversation::email_facts::{CC, COLLEAGUE, FOLDED, SUBJECT};
-use crate::conversation::{ConversationSummary, Event, EventBody, QuestionPart};
+use crate::conversation::{ConversationSummary, Event, EventBody, IMPORT_ACTIVITY, QuestionPart};
 use crate::ids::{AgentId, ConversationId, QueueId, SiteId};
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -118,6 +118,18 @@ impl<'s> EntryTerms<'s> {
                 self.add_address(&contact.email);
                 self.add_text(&contact.phone);
                 self.add_text(&contact.phone.replace(|c: char| !c.is_numeric(), ""));
+            }
+            EventBody::Activity(mark) if &*mark.kind == IMPORT_ACTIVITY => {
+                let number = mark.value("number");
+                self.add_words(
+                    TermKind::Word,
+                    number,
+                    MinPrefixChars::OF_TEXTS,
+                    MAX_PERMANENT_TERMS,
+                );
+                for id in mark.imported_email_ids() {
+                    self.add_fact(TermKind::Reference, format!("<{id}>"));
+                }
             }
             EventBody::FieldsChanged { values } => {
                 values.values().for_each(|value| self.add_text(value));

@@ -184,6 +184,12 @@ impl FigureLedger {
         true
     }
 
+    /// Also final figures, because a new import would count them again.
+    pub(super) fn take_back_all(&mut self) {
+        self.entries.iter_mut().for_each(|entry| entry.figure = None);
+        self.shares.values_mut().for_each(|share| share.changed_by = self.seq);
+    }
+
     pub(super) fn write_shares(
         &self,
         common_key: &[u8],

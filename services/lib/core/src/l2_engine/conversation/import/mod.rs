@@ -3,17 +3,22 @@
 //! The events have their original times. An activity with the present time follows them, so that
 //! searches for changed conversations find the import.
 
+mod mark;
+mod second_run;
+
+pub use mark::{IMPORT_ACTIVITY, IMPORTED_MESSAGE_PREFIX, ImportMark};
+
 use super::command_rules::events_for_start;
 use super::input_checks::check_message_content;
 use super::surveys::unasked_survey_answer;
 use super::{
-    Activity, AppliedCommand, CommandError, CommandOutcome, Conversation, ConversationSummary,
-    Event, EventBody, MAX_SNOOZE_TIME, Outcome, QueuedReason, StartRequest, WakesOn,
+    Activity, AppliedCommand, Attachment, CommandError, CommandOutcome, Conversation, Event,
+    EventBody, MAX_SNOOZE_TIME, MessageIntent, Outcome, QueuedReason, StartRequest, WakesOn,
 };
 use crate::ids::{ClientMsgId, ConversationId, Seq};
 use crate::principal::{Origin, Participant};
 use crate::rules::QuestionKind;
-use crate::tickets::{ConversationReference, DueTime, Target};
+use crate::tickets::{ConversationReference, DueTime, FieldValues, Target};
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -21,13 +26,14 @@ use std::sync::Arc;
 pub const MAX_IMPORTS_PER_REQUEST: usize = 100;
 /// In one call, and therefore in one append.
 pub const MAX_IMPORTED_MESSAGES: usize = 5_000;
-pub(crate) const IMPORT_ACTIVITY: &str = "imported";
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConversationHistory {
     pub external_id: String,
-    /// Tells a repetition from another conversation with the same id.
-    pub fingerprint: ClientMsgId,
+    /// The ticket number that people know. May be empty.
+    pub number: String,
+    /// The mark of the run before, or zero. `messages` has only those that are new since then.
+    pub previous_mark: Seq,
     /// Without a first message.
     pub start: StartRequest,
     /// The channel for new replies, if only the owner of the visitor's address can read them.
@@ -35,6 +41,8 @@ pub struct ConversationHistory {
     pub messages: Vec<HistoricMessage>,
     pub assignee: Option<Participant>,
     pub tags: Vec<Arc<str>>,
+    pub extra_priority_minutes: i32,
+    pub fields: FieldValues,
     pub rating: Option<(u8, Arc<str>)>,
     pub resolved_at: Option<Timestamp>,
     /// How it has ended in the other system, if that is known.
@@ -55,24 +63,13 @@ pub struct HistoricMessage {
     pub agent: Option<Participant>,
     pub text: Arc<str>,
     pub is_note: bool,
-}
-
-/// The end of a conversation's imported events.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ImportMark {
-    pub seq: Seq,
-    pub fingerprint: ClientMsgId,
-    pub history_ended_at: Timestamp,
+    /// Already stored.
+    pub attachments: Vec<Attachment>,
+    /// Without angle brackets. May be empty.
+    pub email_message_id: String,
 }
 
 impl ConversationHistory {
-    /// An existing conversation accepts only the import that has created it.
-    pub fn check_is_repetition(&self, mark: Option<&ImportMark>) -> Result<(), CommandError> {
-        let conflict = "this external_id was already imported with other messages";
-        let is_same = mark.is_some_and(|mark| mark.fingerprint == self.fingerprint);
-        if is_same { Ok(()) } else { Err(CommandError::Invalid(conflict)) }
-    }
-
     /// Returns the times of the first and the last event.
     fn check_times(&self, now: Timestamp) -> Result<(Timestamp, Timestamp), CommandError> {
         let times = Vec::from_iter(self.messages.iter().map(|m| m.at).chain(self.resolved_at));
@@ -105,11 +102,8 @@ impl ConversationHistory {
         let (visitor, mut opening) = events_for_start(origin, &self.start, reference, at)?;
         let (mut state, mut events) =
             Conversation::begin_journal(id, &visitor, opening.remove(0), at)?;
-        let tags = state.events_for_tags(self.tags.clone())?.pop();
-        let rating = match &self.rating {
-            Some((score, comment)) => state.event_for_rating(*score, comment)?,
-            None => None,
-        };
+        let labels = self.events_for_labels(&state)?;
+        let rating = self.event_for_new_rating(&state)?;
 
         let system = Participant::system_participant();
         let mut add = |by: &Participant, at, body: Option<EventBody>| {
@@ -120,7 +114,7 @@ impl ConversationHistory {
             add(&by, at, Some(body));
         }
 
-        add(&system, end, tags);
+        labels.into_iter().for_each(|body| add(&system, end, Some(body)));
         add(&system, end, self.assistant_step.clone().map(|step| EventBody::Activity(step.into())));
         add(
             self.assignee.as_ref().unwrap_or(if self.was_live { &visitor } else { &system }),
@@ -130,12 +124,29 @@ impl ConversationHistory {
         add(&visitor, end, rating);
         add(&visitor, end, self.nps.map(event_for_nps).transpose()?);
 
-        let channel = self.reply_channel.as_deref().unwrap_or_default();
-        let data = [("external_id", self.external_id.as_str()), ("reply_channel", channel)];
-        let text = "Imported from another system";
-        let mark = Activity::for_staff(self.fingerprint.clone(), IMPORT_ACTIVITY, &data, text);
-        add(&system, now, Some(EventBody::Activity(mark.into())));
+        add(&system, now, Some(self.event_for_mark(Seq::ZERO, self.reply_channel.as_deref())));
         Ok((state, AppliedCommand { events, outcome: CommandOutcome::Done }))
+    }
+
+    /// The tags, the priority and the fields, as far as they differ.
+    fn events_for_labels(&self, state: &Conversation) -> Result<Vec<EventBody>, CommandError> {
+        let mut bodies = state.events_for_tags(self.tags.clone())?;
+        bodies.extend(state.events_for_priority(self.extra_priority_minutes)?);
+        if self.fields != state.ticket.fields {
+            let mut values = state.ticket.fields.clone();
+            values.values_mut().for_each(|cleared| *cleared = Arc::default());
+            values.extend(self.fields.clone());
+            bodies.push(EventBody::FieldsChanged { values });
+        }
+        Ok(bodies)
+    }
+
+    fn event_for_new_rating(
+        &self,
+        state: &Conversation,
+    ) -> Result<Option<EventBody>, CommandError> {
+        let Some((score, comment)) = &self.rating else { return Ok(None) };
+        state.event_for_rating(*score, comment)
     }
 
     /// The messages, with the events of the queue and of the SLA target between them.
@@ -210,57 +221,22 @@ fn event_for_nps(score: u32) -> Result<EventBody, CommandError> {
 
 impl HistoricMessage {
     fn to_event_body(&self) -> Result<EventBody, CommandError> {
-        check_message_content(&self.text, &[])?;
+        check_message_content(&self.text, &self.attachments)?;
+        let attachments = self.attachments.clone();
         let client_msg_id = self.id.clone();
         let text = self.text.clone();
         if self.is_note {
             self.agent.as_ref().ok_or(CommandError::Invalid("a note needs an agent"))?;
-            return Ok(EventBody::Note {
-                client_msg_id,
-                text,
-                mentions: Vec::new(),
-                attachments: vec![],
-            });
+            return Ok(EventBody::Note { client_msg_id, text, mentions: Vec::new(), attachments });
         }
-        Ok(EventBody::text_message(client_msg_id, text, None))
-    }
-}
-
-impl Conversation {
-    /// Must be called before the event changes the head.
-    pub(super) fn apply_import_mark(&mut self, event: &Event) {
-        let mark = match &event.body {
-            EventBody::Activity(mark) if &*mark.kind == IMPORT_ACTIVITY => mark,
-            _ => return,
-        };
-        let seq = event.seq;
-        let fingerprint = mark.id.clone();
-        let history_ended_at = self.last_event_at;
-        self.ticket.import = Some(Box::new(ImportMark { seq, fingerprint, history_ended_at }));
-        self.visitor_read_seq = self.public_head_seq;
-        if self.request.unanswered_since().is_none() {
-            self.agent_read_seq = seq;
-        }
-
-        // No delayed rule follows an end in the other system.
-        self.rule_state = None;
-        self.alarm_tracker.is_wait_inherited = true;
-        if let Some(channel) = mark.data.get("reply_channel") {
-            self.remember_address_from_staff();
-            self.channel_state.get_or_insert_default().reply_channel = Some(channel.clone());
-        }
-    }
-
-    pub(super) fn directly_follows_import(&self, events: &[Event]) -> bool {
-        let mark_and_event = self.ticket.import.as_ref().zip(events.first());
-        mark_and_event.is_some_and(|(mark, event)| mark.seq.next() == event.seq)
-    }
-}
-
-impl ConversationSummary {
-    /// The time of the last event, apart from the import itself.
-    pub fn last_activity_at(&self) -> Timestamp {
-        let mark = self.ticket.import.as_ref().filter(|mark| mark.seq == self.head_seq);
-        mark.map_or(self.last_event_at, |mark| mark.history_ended_at)
+        Ok(EventBody::Message {
+            client_msg_id,
+            text,
+            attachments,
+            question: None,
+            origin: None,
+            delivery: None,
+            intent: MessageIntent::Question,
+        })
     }
 }

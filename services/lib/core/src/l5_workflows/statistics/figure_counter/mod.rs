@@ -11,7 +11,8 @@ use super::record::EpisodeStart;
 use super::record_builder::{ASSISTANT_STEP, RecordBuilder};
 use super::table::Dimension;
 use crate::conversation::{
-    ASSISTANT_HANDED_OVER, Event, EventBody, IMPORT_ACTIVITY, MessageIntent, QuestionPart, Request,
+    ASSISTANT_HANDED_OVER, ErasedReason, Event, EventBody, IMPORT_ACTIVITY, MessageIntent,
+    QuestionPart, Request,
 };
 use crate::ids::{AgentId, ConversationId};
 use crate::principal::{Participant, ParticipantKind};
@@ -179,6 +180,7 @@ impl FigureCounter {
                 self.progress.waits_since = at;
             }
             EventBody::TagsChanged { tags } => self.ledger.set_tags(tags),
+            EventBody::Erased { reason: ErasedReason::ImportUndone } => self.ledger.take_back_all(),
             EventBody::Erased { .. } => self.ledger.erase_tags(),
             // An import does not say when its tags were added.
             EventBody::Activity(mark) if &*mark.kind == IMPORT_ACTIVITY => {

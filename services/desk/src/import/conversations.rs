@@ -1,0 +1,344 @@
+//! Stores conversations. Their ids follow from the site and the other system's id, so a later run
+//! finds them. A rejected or erased conversation must never create a customer.
+
+use super::repair::repair_conversation;
+use super::store::ImportedIds;
+use super::{
+    CONCURRENT_IMPORTS, Importer, derive_uuid, import_result, imported_message_id, reject_record,
+};
+use crate::api::DeskContext;
+use crate::customers::{read_customer_reference, store_referenced_customer};
+use crate::error::DeskError;
+use frontdesk_core::addresses::EMAIL_CHANNEL;
+use frontdesk_core::conversation::{
+    Command, CommandEnvelope, ConversationHistory, ConversationSummary, EMAIL_ATTRIBUTE,
+    HistoricMessage, MAX_IMPORTED_MESSAGES, MAX_NAME_CHARS,
+};
+use frontdesk_core::customers::CustomerFacts;
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
+use frontdesk_proto::v1::{self, ImportOutcome, event::Body};
+use frontdesk_rpc::ApiError;
+use futures::future::{join_all, try_join_all};
+use std::collections::HashSet;
+use uuid::Uuid;
+
+const MAX_EXTERNAL_ID_BYTES: usize = 255;
+/// A longer conversation takes several commands.
+const TEXT_BYTES_PER_COMMAND: usize = 1024 * 1024;
+
+/// A conversation that is valid and not yet stored.
+struct PlannedImport {
+    ids: ImportedIds,
+    visitor: Principal,
+    customer: Option<CustomerFacts>,
+    history: ConversationHistory,
+    new_messages: Vec<v1::ImportedMessage>,
+    warnings: Vec<String>,
+}
+
+impl PlannedImport {
+    /// An email belongs to its address.
+    fn is_email(&self) -> bool {
+        self.history.start.channel.as_deref() == Some(EMAIL_CHANNEL)
+    }
+
+    /// The customer must not learn of such a conversation.
+    fn has_only_notes(&self) -> bool {
+        self.new_messages.iter().all(|message| message.note)
+    }
+}
+
+enum ImportPlan {
+    Skip(v1::ImportResult),
+    Start(Box<PlannedImport>),
+    Append(Box<PlannedImport>),
+}
+
+pub(super) async fn find_summary(
+    context: &DeskContext,
+    id: ConversationId,
+) -> Result<Option<ConversationSummary>, ApiError> {
+    match context.sessions.read_conversation_summary(id, None).await {
+        Err(ApiError::NotFound(_)) => Ok(None),
+        found => found.map(Some),
+    }
+}
+
+fn last_mark(summary: Option<ConversationSummary>) -> Seq {
+    summary.and_then(|summary| summary.ticket.import).map_or(Seq::ZERO, |mark| mark.seq)
+}
+
+impl Importer<'_> {
+    pub(super) async fn import_conversations(
+        &self,
+        conversations: Vec<v1::ImportedConversation>,
+    ) -> Result<Vec<v1::ImportResult>, ApiError> {
+        let mut results = Vec::new();
+        let mut group: Vec<v1::ImportedConversation> = Vec::new();
+        for given in conversations {
+            let is_repeated = group.iter().any(|other| other.external_id == given.external_id);
+            if is_repeated || group.len() == CONCURRENT_IMPORTS {
+                results.extend(self.import_group(std::mem::take(&mut group)).await?);
+            }
+            group.push(given);
+        }
+        results.extend(self.import_group(group).await?);
+        Ok(results)
+    }
+
+    /// The conversations of a group share their commits.
+    async fn import_group(
+        &self,
+        group: Vec<v1::ImportedConversation>,
+    ) -> Result<Vec<v1::ImportResult>, DeskError> {
+        let plans = Vec::from_iter(group.into_iter().map(|given| self.plan_import(given)));
+        let plans = join_all(plans).await;
+
+        let mut ids = Vec::new();
+        let mut customers: Vec<&CustomerFacts> = Vec::new();
+        for plan in &plans {
+            if let Ok(ImportPlan::Start(new)) = plan {
+                ids.push(new.ids);
+                customers.extend(new.customer.as_ref());
+            }
+        }
+        let store = &self.context.desk.store;
+        store.put_imported_ids(&self.site.id, self.source, &ids).await?;
+        store.add_unknown_customers(&self.site.id, &customers).await?;
+
+        let imports = Vec::from_iter(plans.into_iter().map(|plan| self.carry_out_plan(plan)));
+        Ok(try_join_all(imports).await?)
+    }
+
+    async fn plan_import(&self, given: v1::ImportedConversation) -> Result<ImportPlan, DeskError> {
+        let (mut plan, customer) = self.read_conversation(given).await?;
+        let (_, id) = plan.ids;
+        let erased = ImportPlan::Skip(import_result(ImportOutcome::Erased, id));
+        match find_summary(self.context, id).await? {
+            Some(existing) if existing.erased => return Ok(erased),
+            Some(existing) => {
+                plan.visitor.id = existing.visitor.id;
+                plan.history.previous_mark = last_mark(Some(existing));
+                self.drop_known_messages(id, &mut plan.new_messages).await?;
+                return Ok(ImportPlan::Append(plan.into()));
+            }
+            None => {}
+        }
+
+        if self.is_expired(&plan)?
+            || self.context.desk.store.is_conversation_deleted(id).await?
+            || self.is_customer_erased(&customer).await?
+        {
+            return Ok(erased);
+        }
+        plan.customer = self.read_requester(customer, &mut plan).await?;
+        Ok(ImportPlan::Start(plan.into()))
+    }
+
+    async fn read_conversation(
+        &self,
+        mut given: v1::ImportedConversation,
+    ) -> Result<(PlannedImport, v1::CustomerReference), DeskError> {
+        if !(1..=MAX_EXTERNAL_ID_BYTES).contains(&given.external_id.len()) {
+            return Err(ApiError::invalid_field("external_id", "must have 1 to 255 bytes").into());
+        }
+        let site = &self.site.id;
+        let key = derive_uuid(site, "conversation", &given.external_id);
+        let id = self.context.desk.store.find_imported_conversation(site, key).await?;
+        let ids = (key, id.unwrap_or(ConversationId::from_uuid(key)));
+
+        let warnings = repair_conversation(&mut given, &self.site, self.context.clock.now());
+        let history = self.read_history(&given)?;
+        let customer = given.customer.unwrap_or_default();
+        let visitor = Principal {
+            site: site.clone(),
+            role: UserRole::Visitor,
+            id: derive_uuid(site, "visitor", &given.external_id),
+            name: customer.name.as_str().into(),
+            is_bot: false,
+        };
+        let new_messages = given.messages;
+        Ok((
+            PlannedImport { ids, visitor, customer: None, history, new_messages, warnings },
+            customer,
+        ))
+    }
+
+    /// Builds the conversation without its content, and so also fails for an invalid one.
+    fn is_expired(&self, plan: &PlannedImport) -> Result<bool, ApiError> {
+        let mut outline = plan.history.clone();
+        for given in &plan.new_messages {
+            outline
+                .messages
+                .push(HistoricMessage { text: "?".into(), ..self.read_message(given)? });
+        }
+        let now = self.context.clock.now();
+        let origin = Origin::Client(plan.visitor.clone());
+        let (trial, _) = outline.to_conversation(plan.ids.1, Default::default(), &origin, now)?;
+        Ok(self.site.privacy.retention.requires_erasure(&trial.summary(), now))
+    }
+
+    /// A removed message keeps its id, and so does not come back.
+    async fn drop_known_messages(
+        &self,
+        id: ConversationId,
+        messages: &mut Vec<v1::ImportedMessage>,
+    ) -> Result<(), DeskError> {
+        let mut known = HashSet::new();
+        let mut next_page = Some(Seq::ZERO);
+        while let Some(after) = next_page {
+            let page = self.context.sessions.scan_event_page(id, Audience::Internal, after).await?;
+            next_page = page.next_page;
+            known.extend(page.events.into_iter().filter_map(|event| match event.body? {
+                Body::Message(message) => Some(message.client_msg_id),
+                Body::Note(note) => Some(note.client_msg_id),
+                _ => None,
+            }));
+        }
+
+        let count = messages.len();
+        messages
+            .retain(|message| !known.contains(imported_message_id(&message.external_id).as_str()));
+        // Two systems may have used the id, and one customer must not get the messages of another.
+        if messages.len() == count {
+            return Err(DeskError::Invalid(
+                "this external_id was already imported with other messages".into(),
+            ));
+        }
+        Ok(())
+    }
+
+    /// An address that nobody vouches for must not join a shop's account with the address's owner.
+    async fn read_requester(
+        &self,
+        mut customer: v1::CustomerReference,
+        plan: &mut PlannedImport,
+    ) -> Result<Option<CustomerFacts>, DeskError> {
+        // Exactly this visitor: an anonymous chat must not pass to the account that it was merged with.
+        let named_visitor = customer.customer_id.parse::<Uuid>().ok();
+        let has_address = !customer.email.is_empty();
+        if has_address && (customer.email_verified == Some(false) || named_visitor.is_some()) {
+            let claim = std::mem::take(&mut customer.email);
+            plan.history.start.attributes.insert(EMAIL_ATTRIBUTE.into(), claim.into());
+        }
+        if let Some(id) = named_visitor {
+            plan.visitor.id = id;
+            return Ok(None);
+        }
+
+        // The account's owner would otherwise read it in the widget.
+        let may_vouch = has_address && customer.email_verified == Some(true);
+        if !may_vouch && (plan.has_only_notes() || plan.is_email() && has_address) {
+            customer.external_id.clear();
+        }
+        if [&*customer.customer_id, &*customer.external_id, &*customer.email] == ["", "", ""] {
+            return Ok(None);
+        }
+
+        let store = &self.context.desk.store;
+        let site = &self.site.id;
+        let facts =
+            read_customer_reference(store, site, self.context.clock.now(), &customer, may_vouch)
+                .await?;
+        if !customer.customer_id.is_empty() {
+            store
+                .find_customer(site, facts.visitor)
+                .await?
+                .ok_or(DeskError::NotFound("customer"))?;
+        }
+        Ok(Some(facts))
+    }
+
+    async fn carry_out_plan(
+        &self,
+        plan: Result<ImportPlan, DeskError>,
+    ) -> Result<v1::ImportResult, ApiError> {
+        let result = match plan {
+            Ok(ImportPlan::Skip(result)) => Ok(result),
+            Ok(ImportPlan::Start(plan)) => self.start_conversation(*plan).await,
+            Ok(ImportPlan::Append(plan)) => self.append_to_conversation(*plan).await,
+            Err(error) => Err(error.into()),
+        };
+        result.or_else(reject_record)
+    }
+
+    /// A customer who can sign in finds a chat in the widget. All others get new replies by email.
+    async fn start_conversation(
+        &self,
+        mut plan: PlannedImport,
+    ) -> Result<v1::ImportResult, ApiError> {
+        let is_for_widget = !plan.is_email() && !plan.has_only_notes();
+        if let PlannedImport { customer: Some(facts), visitor, history, .. } = &mut plan {
+            let customer =
+                store_referenced_customer(&self.context.desk.store, &self.site.id, facts).await?;
+            visitor.id = customer.visitor.as_uuid();
+            visitor.name =
+                String::from_iter(customer.record.name.chars().take(MAX_NAME_CHARS)).into();
+            if let Some((id, signed)) = customer.signed_in.filter(|_| is_for_widget) {
+                (visitor.id, history.start.customer) = (id.as_uuid(), Some(signed));
+            } else if let Some(email) = customer.email {
+                history.reply_channel = email.verified().map(|_| EMAIL_CHANNEL.into());
+                history.start.attributes.insert(EMAIL_ATTRIBUTE.into(), email.as_str().into());
+            }
+        }
+        self.store_history(plan, ImportOutcome::Imported).await
+    }
+
+    async fn append_to_conversation(
+        &self,
+        plan: PlannedImport,
+    ) -> Result<v1::ImportResult, ApiError> {
+        let (_, id) = plan.ids;
+        let previous_mark = plan.history.previous_mark;
+        let updated = self.store_history(plan, ImportOutcome::Updated).await?;
+        let is_unchanged = last_mark(find_summary(self.context, id).await?) == previous_mark;
+        Ok(if is_unchanged { import_result(ImportOutcome::Exists, id) } else { updated })
+    }
+
+    async fn store_history(
+        &self,
+        plan: PlannedImport,
+        outcome: ImportOutcome,
+    ) -> Result<v1::ImportResult, ApiError> {
+        let PlannedImport { ids: (_, id), visitor, mut history, new_messages, warnings, .. } = plan;
+        let mut result = v1::ImportResult { warnings, ..import_result(outcome, id) };
+        let submit = |history: ConversationHistory| {
+            let origin = Origin::Client(visitor.clone());
+            let command = Command::Import(history.into());
+            self.context.sessions.submit_command(CommandEnvelope {
+                conversation: id,
+                origin,
+                command,
+            })
+        };
+
+        let mut text_bytes = 0;
+        for given in new_messages {
+            if text_bytes > TEXT_BYTES_PER_COMMAND
+                || history.messages.len() >= MAX_IMPORTED_MESSAGES
+            {
+                let messages = std::mem::take(&mut history.messages);
+                submit(ConversationHistory {
+                    messages,
+                    resolved_at: None,
+                    was_live: false,
+                    rating: None,
+                    ..history.clone()
+                })
+                .await?;
+                history.previous_mark = last_mark(find_summary(self.context, id).await?);
+                text_bytes = 0;
+            }
+
+            result.messages += 1;
+            for message in self.read_message_with_files(id, &given, &mut result.warnings).await? {
+                result.files += message.attachments.len() as u32;
+                text_bytes += message.text.len();
+                history.messages.push(message);
+            }
+        }
+        submit(history).await?;
+        Ok(result)
+    }
+}
