@@ -4,8 +4,10 @@ use super::enums::WireEnum as _;
 use super::{string_map_from_proto, string_map_to_proto, timestamp_to_proto};
 use crate::v1::{self, customer_attribute::Value};
 use frontdesk_core::addresses::{CustomerAddress, Verification};
+use frontdesk_core::companies::CompanyRecord;
 use frontdesk_core::conversation::SignedCustomer;
 use frontdesk_core::customers::{CustomerAttribute, CustomerRecord};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// To the wire.
@@ -29,9 +31,10 @@ pub(super) fn customer_from_proto(customer: v1::SignedCustomer) -> Arc<SignedCus
     })
 }
 
-/// To the wire, for the staff.
-pub fn customer_record_to_proto(record: &CustomerRecord) -> v1::Customer {
-    let attributes = record.attributes.iter().map(|(key, attribute)| {
+fn typed_attributes_to_proto(
+    attributes: &BTreeMap<String, CustomerAttribute>,
+) -> impl Iterator<Item = (String, v1::CustomerAttribute)> {
+    attributes.iter().map(|(key, attribute)| {
         let value = match attribute {
             CustomerAttribute::Text(text) => Value::Text(text.clone()),
             CustomerAttribute::Number(number) => Value::Number(*number),
@@ -39,7 +42,24 @@ pub fn customer_record_to_proto(record: &CustomerRecord) -> v1::Customer {
             CustomerAttribute::Time(time) => Value::Time(timestamp_to_proto(*time)),
         };
         (key.clone(), v1::CustomerAttribute { value: Some(value) })
-    });
+    })
+}
+
+/// To the wire, for the staff.
+pub fn company_to_proto(company: &CompanyRecord) -> v1::Company {
+    v1::Company {
+        company_id: company.id.to_string(),
+        name: company.name.clone(),
+        external_id: company.external_id.clone(),
+        domains: company.domains.clone(),
+        attributes: typed_attributes_to_proto(&company.attributes).collect(),
+        note: company.note.clone(),
+        priority: company.priority.as_ref().map(ToString::to_string).unwrap_or_default(),
+    }
+}
+
+/// To the wire, for the staff. It leaves out the company.
+pub fn customer_record_to_proto(record: &CustomerRecord) -> v1::Customer {
     v1::Customer {
         customer_id: record.id.to_string(),
         display_name: record.display_name().to_owned(),
@@ -47,7 +67,8 @@ pub fn customer_record_to_proto(record: &CustomerRecord) -> v1::Customer {
         external_id: record.external_id.clone(),
         addresses: record.addresses.iter().map(customer_address_to_proto).collect(),
         phone: record.phone.clone(),
-        attributes: attributes.collect(),
+        attributes: typed_attributes_to_proto(&record.attributes).collect(),
+        company: None,
         note: record.note.clone(),
         visitor_ids: record.visitors.iter().map(ToString::to_string).collect(),
         created_at: Some(timestamp_to_proto(record.created_at)),

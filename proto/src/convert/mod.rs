@@ -37,7 +37,8 @@ pub use client_views::{
 };
 pub use consent::{consent_from_proto, consent_text_to_proto, consent_to_proto};
 pub use customer::{
-    customer_address_to_proto, customer_record_to_proto, customer_to_proto, verification_to_proto,
+    company_to_proto, customer_address_to_proto, customer_record_to_proto, customer_to_proto,
+    verification_to_proto,
 };
 pub use enums::{WireEnum, scope_from_proto, scope_to_proto};
 pub use envelope::{

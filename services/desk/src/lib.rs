@@ -16,6 +16,7 @@ mod audit;
 mod blocks;
 mod canned_replies;
 mod channels;
+mod companies;
 mod config_history;
 mod configuration;
 mod conversation_links;
@@ -115,6 +116,7 @@ features! {
     blocks,
     canned_replies,
     channels,
+    companies,
     config_history,
     configuration: &service.documents,
     conversation_links,

@@ -63,6 +63,7 @@ impl TestChats {
             attachments: Vec::new(),
             origin,
             start: Some(start_request(queue)),
+            company: None,
             contact: Some(ContactDetails { email: from.into(), phone: "".into(), text: "".into() }),
         };
 

@@ -29,7 +29,7 @@ queues:
 routes:
   - name: Gold customers
     queue: general
-    when: { page: ["*/cart*"], language: [en], channel: [web], during: day, attributes: { plan: [gold] } }
+    when: { page: ["*/cart*"], language: [en], channel: [web], company: [Acme], during: day, attributes: { plan: [gold] } }
 questions:
   - { name: offers, kind: choice, text: { en: "May we write?" }, choices: [{ name: "yes", label: { en: Sure } }] }
   - { name: rating, kind: stars, text: { en: "How was it?" }, do: [{ tag: rated }, transcript, { webhook: crm }] }

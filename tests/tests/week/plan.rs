@@ -239,6 +239,7 @@ fn list_side_stories(rng: &mut SmallRng) -> Vec<Option<Scene>> {
         Scene::Rate(choose(rng, &INBOX_CHANNELS)),
         choose(rng, &[Scene::WriteInBcc, Scene::ExceedLimit]),
         Scene::ReuseRequestId,
+        Scene::AskAsCompanyMember,
         Scene::CommentWithWish,
         Scene::WriteFirst,
         Scene::Bounce,

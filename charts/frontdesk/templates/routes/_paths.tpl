@@ -34,6 +34,7 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.CannedReplyService
 - frontdesk.v1.ChannelService
 - frontdesk.v1.ChatService
+- frontdesk.v1.CompanyService
 - frontdesk.v1.ConfigurationService
 - frontdesk.v1.ConversationLinkService
 - frontdesk.v1.ConversationService

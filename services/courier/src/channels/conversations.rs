@@ -4,10 +4,12 @@ use super::files::StoredFiles;
 use crate::CourierContext;
 use crate::event_pages::read_events;
 use crate::store::store_error_to_api_error;
+use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::conversation::{
-    Activity, Command, CommandOutcome, ConversationSummary, DeliveryReport, EventBody,
-    LinkedSummaries, StartRequest,
+    Activity, Command, CommandOutcome, CompanyFacts, ConversationSummary, DeliveryReport,
+    EventBody, LinkedSummaries, StartRequest,
 };
+use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq, SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::WriteAttempt;
 use frontdesk_core::principal::{Origin, Principal, UserRole};
@@ -16,6 +18,7 @@ use frontdesk_rpc::{
     ApiError, CommandEnvelope, EventPageQuery, SiteConfig, encode_hex, with_deadline,
 };
 use sha2::{Digest as _, Sha256};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// Long enough for a shard to move.
@@ -92,6 +95,18 @@ impl CourierContext {
         first_owner: VisitorId,
     ) -> Result<VisitorId, ApiError> {
         self.store.find_current_owner(site, first_owner).await.map_err(store_error_to_api_error)
+    }
+
+    /// `address` is one that the visitor's record may not have yet.
+    pub(crate) async fn find_company_facts(
+        &self,
+        site: &SiteConfig,
+        visitor: VisitorId,
+        address: Option<CustomerAddress>,
+    ) -> Result<Option<Arc<CompanyFacts>>, ApiError> {
+        let mut customer = CustomerFacts::nothing_about(visitor, self.clock.now());
+        customer.addresses.extend(address);
+        self.store.find_company_facts(site, &customer).await.map_err(store_error_to_api_error)
     }
 
     pub(crate) async fn is_blocked(&self, site: &SiteId, id: VisitorId) -> Result<bool, ApiError> {

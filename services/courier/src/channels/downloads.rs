@@ -68,7 +68,15 @@ impl Downloads {
                 .insert(LATE_FILES_KEY.into(), serde_json::json!(self.late).to_string().into());
         }
         let text = text[..text.floor_char_boundary(MAX_TEXT_BYTES)].trim().into();
-        ReceivedMessage { client_msg_id, text, attachments, origin, start: None, contact: None }
+        ReceivedMessage {
+            client_msg_id,
+            text,
+            attachments,
+            origin,
+            start: None,
+            contact: None,
+            company: None,
+        }
     }
 }
 
@@ -202,7 +210,9 @@ impl Channel {
             let mut origin = origin.clone();
             origin.data.retain(|key, _| &**key == "kind");
             origin.data.insert(FILES_OF_KEY.into(), event.seq.to_string().into());
-            let command = Command::ReceiveMessage(downloads.to_message(id, "", origin).into());
+            let mut received = downloads.to_message(id, "", origin);
+            received.company = self.context.find_company_facts(&self.site, visitor, None).await?;
+            let command = Command::ReceiveMessage(received.into());
             let author = visitor_origin(&self.site.id, visitor, "");
             self.context.append_message(conversation, author, command, &downloads.stored).await?;
         }

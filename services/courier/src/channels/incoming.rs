@@ -262,6 +262,7 @@ impl Channel {
         let phone = Some(clean_line(&message.phone, 40)).filter(|phone| !phone.is_empty());
         let received = ReceivedMessage {
             start: (!has_started).then(|| self.build_start_request(&message)),
+            company: self.context.find_company_facts(&self.site, thread.visitor, None).await?,
             contact: phone.map(|p| ContactDetails {
                 email: "".into(),
                 phone: p.into(),

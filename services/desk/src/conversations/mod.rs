@@ -19,6 +19,7 @@ use frontdesk_core::conversation::{
     ReceivedMessage, SUBJECT_ATTRIBUTE, SenderCheck, SignedCustomer, StaffOpening, StartRequest,
     check_subject, is_valid_channel_name,
 };
+use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
@@ -113,6 +114,7 @@ async fn start_conversation(
     let attachments = take_draft_files(call, conversation, &request.attachment_ids).await?;
 
     let command = if request.kind() == FirstMessageKind::Form {
+        let customer = CustomerFacts::nothing_about(id, call.author.at);
         let to_contact = |email| ContactDetails { email, phone: "".into(), text: "".into() };
         Command::ReceiveMessage(Box::new(ReceivedMessage {
             client_msg_id,
@@ -128,6 +130,7 @@ async fn start_conversation(
             },
             start: Some(start),
             contact: address.map(to_contact),
+            company: call.desk.store.find_company_facts(&site, &customer).await?,
         }))
     } else {
         start.first_message = Some((client_msg_id, text));

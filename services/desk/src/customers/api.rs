@@ -1,12 +1,13 @@
 //! The calls that read and change customers. A change that loses a race reads the records again.
 
 use super::edits::{address_from_proto, apply_edits, check_limits};
+use super::membership::{choose_membership, customer_with_company, customer_with_company_name};
 use super::reply_addresses::{correct_reply_addresses, reject_replacing_owning_address};
 use super::{
-    DEFAULT_PAGE_LIMIT, EXTERNAL_ID_PREFIX, MAX_PAGE_LIMIT, NO_CUSTOMER, began_with_claimed_email,
-    find_queue_limit, list_conversations_of_record, list_latest_conversations, load_customer_view,
-    load_visible_customer, may_see_customer, parse_customer_id, reject_partly_hidden_customer,
-    require_right_to_vouch, retain_visible,
+    CustomerView, DEFAULT_PAGE_LIMIT, EXTERNAL_ID_PREFIX, MAX_PAGE_LIMIT, NO_CUSTOMER,
+    began_with_claimed_email, find_queue_limit, list_conversations_of_record,
+    list_latest_conversations, load_customer_view, load_visible_customer, may_see_customer,
+    parse_customer_id, reject_partly_hidden_customer, require_right_to_vouch, retain_visible,
 };
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
@@ -40,7 +41,10 @@ async fn get_customer(
     let view = load_customer_view(&call, &request.customer_id).await?;
     let record = view.shown_record();
     call.audit(record.id, json!({})).await?;
-    Ok(customer_record_to_proto(record))
+    match view {
+        CustomerView::Stored(_) => customer_with_company(&call, record).await,
+        CustomerView::Excerpt(_) => Ok(customer_record_to_proto(record)),
+    }
 }
 
 async fn list_customers(
@@ -64,7 +68,11 @@ async fn list_customers(
 
     let mut page = v1::ListCustomersResponse::default();
     page.next_page_token.extend(last.map(|id| format!("{query_hash}{id}")));
-    page.customers = records.iter().map(customer_record_to_proto).collect();
+    for record in &records {
+        page.customers
+            .push(customer_with_company_name(&call.desk.store, call.site(), record).await?);
+    }
+
     let ids = Vec::from_iter(page.customers.iter().map(|customer| &customer.customer_id));
     call.audit(call.site(), json!({ "customers": ids })).await?;
     Ok(page)
@@ -110,7 +118,7 @@ async fn create_customer(
         if let Some(created) = call.desk.store.find_customer(call.site(), visitor).await? {
             // A repetition must not show what the record has learnt since in a queue of others.
             return Ok(match may_see_customer(&call, &created).await? {
-                true => customer_record_to_proto(&created),
+                true => customer_with_company(&call, &created).await?,
                 false => v1::Customer { customer_id: created.id.to_string(), ..Default::default() },
             });
         }
@@ -159,7 +167,7 @@ async fn merge_customer(
         let kept = load_visible_customer(&call, &request.customer_id).await?;
         let other = load_visible_customer(&call, &request.other_customer_id).await?;
         if !kept.visitors.is_disjoint(&other.visitors) {
-            return Ok(customer_record_to_proto(&other));
+            return customer_with_company(&call, &other).await;
         }
 
         // Even an anonymous record may get an identity later, and would then share it.
@@ -189,6 +197,9 @@ async fn try_edits(
     let added = Vec::from_iter(request.add_addresses.iter().map(address_from_proto));
     let releases = call.desk.store.find_address_releases(site, &added).await?;
     apply_edits(site, &mut record, request, &releases)?;
+    if let Some(id) = &request.company_id {
+        record.company = choose_membership(call, id).await?;
+    }
 
     // This also strengthens an address that the record has, and verifies it in a conversation.
     if request.add_addresses.iter().any(|added| added.verified) || request.release_removed_addresses
@@ -326,12 +337,12 @@ async fn try_replacing(
     }
     // A CRM that sends all its customers every night must not fill the audit log.
     if new.version != 0 && old.contains(&new) {
-        return Ok(Some(customer_record_to_proto(&new)));
+        return customer_with_company(call, &new).await.map(Some);
     }
     check_limits(&new)?;
     let merged = Vec::from_iter(old.iter().skip(1).map(|record| record.id));
     call.audit(new.id, json!({ "merged": merged })).await?;
     let is_stored =
         call.desk.store.replace_customers(call.site(), old, &mut new, call.author.at).await?;
-    Ok(is_stored.then(|| customer_record_to_proto(&new)))
+    Ok(is_stored.then_some(customer_with_company(call, &new).await?))
 }

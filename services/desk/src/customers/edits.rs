@@ -8,6 +8,7 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1::{self, customer_attribute::Value};
 use frontdesk_rpc::ApiError;
+use std::collections::BTreeMap;
 
 pub(super) fn check_limits(record: &CustomerRecord) -> Result<(), ApiError> {
     let exceeded = record.find_exceeded_limit();
@@ -52,17 +53,25 @@ pub(super) fn apply_edits(
         check_limits(record)?;
     }
 
-    for (key, attribute) in &request.attributes {
+    apply_attribute_edits(&mut record.attributes, &request.attributes)?;
+    record.visitors.extend(record.verified_visitors(site));
+    Ok(())
+}
+
+pub(crate) fn apply_attribute_edits<'a>(
+    attributes: &mut BTreeMap<String, CustomerAttribute>,
+    edits: impl IntoIterator<Item = (&'a String, &'a v1::CustomerAttribute)>,
+) -> Result<(), ApiError> {
+    for (key, attribute) in edits {
         let Some(value) = &attribute.value else {
-            record.attributes.remove(key);
+            attributes.remove(key);
             continue;
         };
         let value = attribute_from_proto(value).filter(|_| !key.is_empty()).ok_or_else(|| {
             ApiError::invalid_field("attributes", "needs keys, finite numbers and times since 1970")
         })?;
-        record.attributes.insert(key.clone(), value);
+        attributes.insert(key.clone(), value);
     }
-    record.visitors.extend(record.verified_visitors(site));
     Ok(())
 }
 

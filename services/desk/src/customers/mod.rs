@@ -6,6 +6,7 @@ mod api;
 mod edits;
 #[cfg(test)]
 mod impostor_tests;
+mod membership;
 #[cfg(test)]
 mod release_tests;
 mod reply_addresses;
@@ -13,6 +14,8 @@ mod reply_addresses;
 mod tests;
 
 pub(crate) use access::{CustomerView, load_customer_view};
+pub(crate) use edits::apply_attribute_edits;
+pub(crate) use membership::{customer_with_company_name, load_visible_company};
 
 use crate::api::{Call, DeskContext};
 use crate::error::DeskError;

@@ -2,12 +2,12 @@
 
 use crate::api::DeskContext;
 use crate::store::DeskStore;
-use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::ids::{CompanyId, ConversationId, SiteId};
 use frontdesk_core::inbox::{
-    IndexedRow, LAST_SORT_VALUE, ListChanges, ListCursor, ListIndex, RowSlice,
+    IndexedRow, LAST_SORT_VALUE, ListChanges, ListCursor, ListIndex, ListTerm, RowSlice,
 };
 use frontdesk_runtime::Job;
-use frontdesk_store::desk::{Row, StoreResult};
+use frontdesk_store::desk::{COMPANY_OF_INBOX_ROW, Row, StoreResult};
 use frontdesk_store::sql;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,9 +23,12 @@ const COLUMNS: &str = "conversation, flags, terms, started_at, active_at, -waiti
     -wakes_at, alerted_at, head, changed_at, alert IS NOT NULL, alert";
 
 fn read_indexed_row(row: &mut Row) -> StoreResult<(ConversationId, IndexedRow)> {
+    let company: Option<CompanyId> = row.read()?;
     let id = row.read()?;
     let flags = row.read()?;
-    let terms = row.read_json()?;
+    let mut terms: Vec<ListTerm> = row.read_json()?;
+    terms.extend(company.map(ListTerm::of_company));
+
     let mut sort_values = [0; 6];
     for value in &mut sort_values {
         *value = row.read::<Option<i64>>()?.unwrap_or(LAST_SORT_VALUE);
@@ -34,7 +37,7 @@ fn read_indexed_row(row: &mut Row) -> StoreResult<(ConversationId, IndexedRow)> 
     let head = row.read()?;
     let changed_at = row.read()?;
     let alert = row.read::<bool>()?.then(|| row.read_name()).transpose()?;
-    Ok((id, IndexedRow { flags, terms, sort_values, alert, head, changed_at }))
+    Ok((id, IndexedRow { flags, terms: terms.into(), sort_values, alert, head, changed_at }))
 }
 
 impl DeskStore {
@@ -55,7 +58,8 @@ impl DeskStore {
 
         if let Some(after) = cursor.changed_after.filter(|after| *after < changed_until) {
             let select = sql!(
-                "SELECT {COLUMNS} FROM inbox /*sqlite INDEXED BY inbox_changes*/
+                "SELECT {COMPANY_OF_INBOX_ROW}, {COLUMNS}
+                FROM inbox /*sqlite INDEXED BY inbox_changes*/
                 WHERE site = $1 AND changed_at > $2 AND changed_at <= $3
                 ORDER BY changed_at LIMIT {ROWS_PER_READ}",
                 site,
@@ -71,7 +75,8 @@ impl DeskStore {
 
         if let Some(after) = cursor.slice_after {
             let select = sql!(
-                "SELECT {COLUMNS} FROM inbox /*sqlite INDEXED BY inbox_unresolved*/
+                "SELECT {COMPANY_OF_INBOX_ROW}, {COLUMNS}
+                FROM inbox /*sqlite INDEXED BY inbox_unresolved*/
                 WHERE site = $1 AND is_unresolved AND conversation > $2
                 ORDER BY conversation LIMIT {ROWS_PER_READ}",
                 site,

@@ -143,6 +143,11 @@ async fn open_list<'a>(
     if !request.customer_id.is_empty() {
         filter.visitors = Some(visitors_of_customer(call, &request.customer_id).await?);
     }
+    if let Some(company) = filter.company {
+        let mut members = call.desk.store.list_company_visitors(site, company).await?;
+        members.retain(|id| filter.visitors.as_ref().is_none_or(|chosen| chosen.contains(id)));
+        filter.visitors = Some(members);
+    }
     if !call.caller.role.may_supervise() {
         let account = call.desk.find_agent_account(site, agent).await?;
         let account = account.ok_or(DeskError::NotFound("account"))?;

@@ -110,9 +110,16 @@ impl InboxList<'_> {
         self.filter.started_before.unwrap_or(NO_TIMER)
     }
 
-    /// Ignores the filter's visitors.
     pub(super) async fn count_unresolved(&self) -> StoreResult<u32> {
-        let count = list_sql!(self, "SELECT count(*) FROM {UNRESOLVED} AND {MATCHES}");
+        let count = match &self.filter.visitors {
+            None => list_sql!(self, "SELECT count(*) FROM {UNRESOLVED} AND {MATCHES}"),
+            Some(visitors) => list_sql!(
+                self,
+                "SELECT count(*) FROM {UNRESOLVED} AND {MATCHES}
+                    AND visitor IN ({SELECT_IDS} ($10::text::json))",
+                as_json(visitors)
+            ),
+        };
         self.store.fetch_one(count, Row::read).await
     }
 

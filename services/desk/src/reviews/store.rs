@@ -106,8 +106,13 @@ impl DeskStore {
     ) -> StoreResult<()> {
         let mut next_page = Some((to, Uuid::nil()));
         while let Some(before) = next_page.take() {
-            for (at, id, cells) in self.list_review_shares(site, from, before).await? {
-                let added = tables.iter_mut().try_for_each(|table| table.add_cells(at, &cells));
+            let shares = self.list_review_shares(site, from, before).await?;
+            let ids = Vec::from_iter(shares.iter().map(|(_, id, _)| *id));
+            let companies = self.find_companies_for_report(site, tables, &ids).await?;
+            for (at, id, cells) in shares {
+                let added = tables.iter_mut().try_for_each(|table| {
+                    table.add_cells_of_company(at, &cells, companies.get(&id))
+                });
                 added.ok_or_else(damaged_report_error)?;
                 next_page = Some((at, id.as_uuid()));
             }

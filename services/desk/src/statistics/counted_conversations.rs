@@ -120,9 +120,14 @@ async fn find_counted_shares(
             return Ok((found, String::new()));
         }
 
+        let ids = Vec::from_iter(shares.iter().map(|(_, id, _)| *id));
+        let tables = std::slice::from_ref(&table);
+        let companies =
+            call.desk.store.find_companies_for_report(call.site(), tables, &ids).await?;
         for (began_at, conversation, cells) in shares {
-            let figures =
-                table.read_single_share(began_at, &cells).ok_or_else(damaged_report_error)?;
+            let figures = table
+                .read_single_share(began_at, &cells, companies.get(&conversation))
+                .ok_or_else(damaged_report_error)?;
             if is_wanted(&figures)? {
                 if found.len() == size as usize {
                     break 'page;

@@ -15,14 +15,15 @@ mod tests;
 mod whole_site;
 
 use crate::api::DeskContext;
+use crate::customers::customer_with_company_name;
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::state::DeskState;
 use async_trait::async_trait;
+use frontdesk_core::conversation::CompanyFacts;
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::convert::customer_record_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, Sessions, VisitorData};
 use frontdesk_runtime::clock::Clock;
@@ -128,8 +129,14 @@ impl VisitorData for VisitorDataService {
         let to_leftover = |name| v1::Leftover { place: "claimed_conversation".into(), name };
         page.leftovers.extend(selection.withheld_references().into_iter().map(to_leftover));
         page.leftovers.extend(selection.leftovers);
-        page.customer = selection.named.as_ref().map(customer_record_to_proto);
-        page.included_customers = selection.included.iter().map(customer_record_to_proto).collect();
+        let store = &self.desk.store;
+        if let Some(record) = &selection.named {
+            page.customer = Some(customer_with_company_name(store, site, record).await?);
+        }
+        for record in &selection.included {
+            page.included_customers.push(customer_with_company_name(store, site, record).await?);
+        }
+
         page.related_customer_ids = selection.related.iter().map(|r| r.id.to_string()).collect();
         if !include_notes {
             for record in page.customer.iter_mut().chain(&mut page.included_customers) {
@@ -147,6 +154,15 @@ impl VisitorData for VisitorDataService {
         seq: Seq,
     ) -> Result<(), ApiError> {
         Ok(self.remove_message(site, conversation, seq).await?)
+    }
+
+    async fn find_company_facts(
+        &self,
+        site: &SiteId,
+        customer: CustomerFacts,
+    ) -> Result<Option<Arc<CompanyFacts>>, ApiError> {
+        let site = self.desk.load_site_config(site).await?;
+        Ok(self.desk.store.find_company_facts(&site, &customer).await.map_err(DeskError::from)?)
     }
 
     async fn learn_customer_facts(

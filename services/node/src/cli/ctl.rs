@@ -227,7 +227,8 @@ pub(crate) struct StatisticsArgs {
     /// End of the period. By default, now.
     #[arg(long, value_name = "TIME")]
     pub(crate) to: Option<String>,
-    /// Group by up to four of: queue, agent, tag, language, channel, hour, hour_of_day, day, weekday.
+    /// Group by up to four of: queue, agent, tag, company, language, channel, hour, hour_of_day,
+    /// day, weekday.
     #[arg(long, value_name = "DIMENSION", value_delimiter = ',')]
     pub(crate) by: Vec<String>,
     /// Count times only while the queue is open.

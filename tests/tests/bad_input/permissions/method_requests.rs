@@ -75,6 +75,10 @@ pub(super) async fn create_subjects(
             "import_id" => {
                 auditor.call_json("StartImport", new_import_request()).await["importId"].take()
             }
+            "company_id" if method.http_path.contains("{company_id}") => {
+                auditor.call_json("CreateCompany", json!({ "name": new_uuid() })).await["companyId"]
+                    .take()
+            }
             "room_id" => {
                 auditor.call_json("EnsureRoom", json!({ "name": "All" })).await["roomId"].take()
             }
@@ -132,6 +136,7 @@ pub(super) fn request_about(method: &ApiMethod, subjects: &[(FieldDescriptor, Va
         "CrawlWebsite" | "RemoveWebsite" => json!({ "url": "http://127.0.0.1:1" }),
         "CreateApiKey" => new_key_request(),
         "CreateArticle" | "UpdateArticle" => new_article_request(),
+        "CreateCompany" | "UpdateCompany" => json!({ "name": new_uuid() }),
         "CreateConversation" => {
             json!({ "kind": 1, "customer": { "email": "a@example.com" }, "text": "Hi" })
         }

@@ -20,8 +20,10 @@ const WRITE_ARTICLES: &str = "ListArticles GetArticle CreateArticle UpdateArticl
 /// The audit log must not reveal which colleagues write to each other.
 const USE_ROOMS: &str = "ListRooms EnsureRoom ReadRoom PostToRoom";
 const COPILOT: &str = "GetCopilot SuggestReply SummarizeText TranslateText";
-const READ_CUSTOMERS: &str = "GetCustomer ListCustomers GetCard";
-const WRITE_CUSTOMERS: &str = "CreateCustomer UpdateCustomer MergeCustomer CreateCustomerLink";
+const READ_CUSTOMERS: &str =
+    "GetCustomer ListCustomers GetCard GetCompany ListCompanies ListCompanyMembers";
+const WRITE_CUSTOMERS: &str =
+    "CreateCustomer UpdateCustomer MergeCustomer CreateCustomerLink CreateCompany UpdateCompany";
 
 /// Fails if `is_selected` accepts a method that is not among the names, which spaces separate.
 #[track_caller]
@@ -102,7 +104,7 @@ fn site_wide_scopes_open_only_their_own_methods() {
             ),
         ),
         (ApiKeyScope::CustomersRead, READ_CUSTOMERS),
-        (ApiKeyScope::CustomersWrite, WRITE_CUSTOMERS),
+        (ApiKeyScope::CustomersWrite, &*format!("{WRITE_CUSTOMERS} DeleteCompany")),
         (
             ApiKeyScope::Reports,
             "GetStatistics PlanStaffing GetRuleCounts GetGoalResults GetAssistantAccuracy",

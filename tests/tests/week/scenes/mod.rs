@@ -1,6 +1,7 @@
 //! The scenes of the week. A new one needs a variant here, and a place in `plan.rs`.
 
 mod actions;
+mod companies;
 mod corrections;
 mod failures;
 mod impostor;
@@ -54,6 +55,7 @@ pub(crate) enum Scene {
     /// Its answer needs no action. It may follow a question that does.
     AskSimpleQuestion(Channel),
     WriteInBcc,
+    AskAsCompanyMember,
     AddWebsite,
     CheckWebsite,
     WriteThroughRelay,
@@ -134,6 +136,7 @@ impl Week {
             }
             Scene::ChooseArticle => self.choose_article().await?,
             Scene::LeaveAddress => self.leave_address().await?,
+            Scene::AskAsCompanyMember => self.ask_as_company_member().await?,
             Scene::WriteInBcc => self.write_in_bcc(),
             Scene::AddWebsite => self.add_website().await,
             Scene::CheckWebsite => self.check_website().await,

@@ -108,6 +108,8 @@ impl EmailReceiver {
         }
 
         let author = existing.as_ref().map_or(visitor, |s| VisitorId::from_uuid(s.visitor.id));
+        let starter = received.origin.sender_address().filter(|_| existing.is_none());
+        received.company = self.context.find_company_facts(site, author, starter).await?;
         let origin = visitor_origin(&site.id, author, &email.sender_name);
         let command = Command::ReceiveMessage(Box::new(received));
         match self.context.append_message(conversation, origin, command, &files).await {
@@ -228,6 +230,7 @@ fn build_received_message(
             data: data.map(|(key, value)| (key.into(), value.into())).collect(),
         },
         start: None,
+        company: None,
         contact: Some(ContactDetails { email: sender, phone: "".into(), text: "".into() }),
     }
 }

@@ -5,22 +5,25 @@ use super::conversation_opening::submit_opening_command;
 use crate::identity::customers::check_anonymous_visitors_allowed;
 use crate::live::connection::ConnectedClient;
 use crate::live::delivery::following;
-use frontdesk_core::conversation::{Command, StartRequest};
-use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
+use frontdesk_core::conversation::{Command, CompanyFacts, StartRequest};
+use frontdesk_core::customers::CustomerFacts;
+use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::page_input::PageInputCorrector;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_core::visited_pages::visited_pages_activity;
 use frontdesk_proto::convert::accepted_invitation_from_proto;
 use frontdesk_proto::v1::{self, server_frame::Frame};
-use frontdesk_rpc::{ApiError, CommandEnvelope, SiteConfig};
+use frontdesk_rpc::{ApiError, CommandEnvelope, SiteConfig, with_deadline};
 use frontdesk_telemetry::LogLimit;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 use uuid::Uuid;
 
 /// The allowed difference between the time in a client's UUIDv7 and the server's time.
 const MAX_ID_CLOCK_SKEW: Millis = Millis::from_mins(24 * 60);
+const COMPANY_DEADLINE: Duration = Duration::from_secs(2);
 
 /// A validated request to start a conversation.
 pub(super) struct NewConversation {
@@ -83,7 +86,8 @@ pub(super) async fn start_and_follow_conversation(
     let NewConversation { id, request, first_message } = new_conversation;
     let site = client.shared.deps.load_site(&client.principal().site).await?;
     let mut corrector = PageInputCorrector::default();
-    let start = build_start_request(client, &site, &request, first_message, &mut corrector)?;
+    let mut start = build_start_request(client, &site, &request, first_message, &mut corrector)?;
+    start.company = find_company_of_client(client).await;
     let mut visitor = client.principal().clone();
     // The page cannot replace the name of a customer.
     if visitor.name.is_empty() && !request.visitor_name.is_empty() {
@@ -99,6 +103,34 @@ pub(super) async fn start_and_follow_conversation(
         following::follow_conversation(&client.shared, &client.reader, id, Seq::ZERO).await?;
     let state = client.visible_conversation_state(&attached.summary).await;
     Ok(Some(Frame::Conversation(v1::ConversationState { warnings, ..state })))
+}
+
+/// Asks only for a signed-in customer. A chat must also start while the desk is away.
+async fn find_company_of_client(client: &ConnectedClient) -> Option<Arc<CompanyFacts>> {
+    static LOG_LIMIT: LogLimit = LogLimit::new();
+    let signed = client.basis.customer()?;
+    let site = &client.principal().site;
+    let visitor = VisitorId::from_uuid(client.principal().id);
+    let customer = CustomerFacts {
+        external_id: signed.id.to_string(),
+        addresses: Vec::from_iter(signed.address()),
+        ..CustomerFacts::nothing_about(visitor, client.shared.now())
+    };
+
+    let call = client.shared.deps.visitor_data.find_company_facts(site, customer);
+    let found = with_deadline(COMPANY_DEADLINE, "desk", call).await;
+    if let Err(error) = &found
+        && let Some(skipped_lines) = LOG_LIMIT.admit_line()
+    {
+        tracing::warn!(
+            event = "gateway.company_lookup_failed",
+            %site,
+            %error,
+            skipped_lines,
+            "failed to find a customer's company, routing the chat without it"
+        );
+    }
+    found.ok().flatten()
 }
 
 fn build_start_request(

@@ -60,6 +60,8 @@ uuid_ids! {
     VisitorId = "visitor id";
     /// The record of a customer.
     CustomerId = "customer id";
+    /// An organisation to which customers belong.
+    CompanyId = "company id";
     /// An agent or supervisor.
     AgentId = "agent id";
     /// One offer of one conversation to one agent.

@@ -5,6 +5,7 @@ pub mod article_matcher;
 pub mod articles;
 pub mod assistant;
 pub mod channels;
+pub mod companies;
 pub mod customer_cards;
 pub mod customers;
 pub mod email;

@@ -1,6 +1,7 @@
 //! Work across features or with a site's whole configuration, such as lists, search and reports.
 
 pub mod assistant_trial;
+mod company_conditions;
 pub mod help;
 pub mod inbox;
 pub mod inbox_assignment;

@@ -79,6 +79,7 @@ pub fn parse_list_filter(
         has_no_priority: minutes == Some(0),
         has_due_time: request.sla() == SlaState::Running,
         folds_groups: asks_only_for_shared_facts(request),
+        company: parse_optional("company_id", &request.company_id)?,
         visitors: None,
         started_from: started_from.unwrap_or_default(),
         started_before: request.started_before.as_ref().and_then(timestamp_from_proto),

@@ -2,9 +2,11 @@
 
 use super::desk::any_desk_route;
 use crate::calls::role_calls;
+use frontdesk_core::conversation::CompanyFacts;
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_proto::v1;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// It may read the summaries of all conversations of the site.
@@ -29,5 +31,11 @@ role_calls! {
             &site: SiteId,
             facts: CustomerFacts,
         ) -> Option<CustomerRecord> => any_desk_route();
+
+        /// Changes no record.
+        async fn find_company_facts(
+            &site: SiteId,
+            customer: CustomerFacts,
+        ) -> Option<Arc<CompanyFacts>> => any_desk_route();
     }
 }

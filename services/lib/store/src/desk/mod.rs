@@ -7,6 +7,7 @@
 
 mod change_attempts;
 mod changes;
+mod companies;
 mod customers;
 mod deletions;
 mod encryption;
@@ -27,6 +28,7 @@ mod value;
 pub use crate::dialect::SqlText;
 pub use crate::migrations::{Migration, MigrationError, Schema};
 pub use change_attempts::ChangeAttempts;
+pub use companies::COMPANY_OF_INBOX_ROW;
 pub use customers::empty_customer_record;
 pub use encryption::{
     EncryptionKeyState, EncryptionKeyring, HeldKeys, KEY_REPORT_INTERVAL, KeyHolder,
@@ -65,6 +67,7 @@ pub(crate) const SHARED_TABLES: &[FeatureTables] = &[
     sites::TABLES,
     changes::TABLES,
     customers::TABLES,
+    companies::TABLES,
     deletions::TABLES,
     health::TABLES,
     inbox::TABLES,

@@ -10,7 +10,8 @@
 
 use super::{DeskStoreError, StoreResult};
 use frontdesk_core::ids::{
-    AgentId, ArticleId, AttachmentId, AuditId, ConversationId, CustomerId, Seq, SiteId, VisitorId,
+    AgentId, ArticleId, AttachmentId, AuditId, CompanyId, ConversationId, CustomerId, Seq, SiteId,
+    VisitorId,
 };
 use frontdesk_core::time::Timestamp;
 use serde::Serialize;
@@ -139,6 +140,7 @@ stored_as!(ArticleId, Uuid, |id| id.as_uuid(), |id| Ok(ArticleId::from_uuid(id))
 stored_as!(AttachmentId, Uuid, |id| id.as_uuid(), |id| Ok(AttachmentId::from_uuid(id)));
 stored_as!(AuditId, Uuid, |id| id.as_uuid(), |id| Ok(AuditId::from_uuid(id)));
 stored_as!(ConversationId, Uuid, |id| id.as_uuid(), |id| Ok(ConversationId::from_uuid(id)));
+stored_as!(CompanyId, Uuid, |id| id.as_uuid(), |id| Ok(CompanyId::from_uuid(id)));
 stored_as!(CustomerId, Uuid, |id| id.as_uuid(), |id| Ok(CustomerId::from_uuid(id)));
 stored_as!(VisitorId, Uuid, |id| id.as_uuid(), |id| Ok(VisitorId::from_uuid(id)));
 

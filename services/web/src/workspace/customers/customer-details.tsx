@@ -14,6 +14,7 @@ import { channelTitle } from "../channels/site-channels";
 import { Form, FormDialog, Labeled, Menu, Popover, Segments } from "../kit";
 import { Property } from "../kit/property";
 import { useStaffStore } from "../store/use-workspace";
+import { CompanyProperty } from "./company-property";
 import { type CustomerEdits, saveCustomer } from "./customer-actions";
 import {
   ATTRIBUTE_KINDS,
@@ -56,9 +57,6 @@ export function CustomerDetails({ id, customer, conversationId = "" }: CustomerD
     placeholder: t("add"),
     save: (value: string) => save({ [field]: value }),
   });
-  const attributes = Object.entries(customer.attributes ?? {}).sort(([a], [b]) =>
-    a.localeCompare(b),
-  );
   const emails = customer.addresses?.filter(({ channel }) => channel === "email") ?? [];
   const others = customer.addresses?.filter(({ channel }) => channel !== "email");
   return (
@@ -95,31 +93,60 @@ export function CustomerDetails({ id, customer, conversationId = "" }: CustomerD
             {customer.phone && <VerificationMark />}
           </div>
         </Property>
+        <CompanyProperty customer={customer} choose={(companyId) => save({ companyId })} />
         <EditableProperty {...bind("externalId")} />
-        {attributes.map(([name, attribute]) => {
-          const kind = getAttributeKind(attribute);
-          return (
-            <EditableProperty
-              key={`${kind} ${name}`}
-              label={name}
-              value={formatAttribute(attribute)}
-              type={INPUT_TYPES[kind]}
-              choices={kind === "flag" ? FLAG_CHOICES : undefined}
-              save={(text) => save({ attributes: { [name]: parseAttribute(kind, text) } })}
-            />
-          );
-        })}
+        <AttributeRows record={customer} save={save} />
       </dl>
-      <Popover
-        label={t("addAttribute")}
-        trigger={t("addAttribute")}
-        Icon={PlusIcon}
-        class="ghost small muted"
-      >
-        {(close) => <AttributeForm save={save} close={close} />}
-      </Popover>
+      <AddAttribute save={save} />
       <InlineField {...bind("note")} type="lines" placeholder={t("noteHint")} />
+      {customer.company?.note && (
+        <p class="company-note" dir="auto">
+          <strong>{customer.company.name}</strong> {customer.company.note}
+        </p>
+      )}
     </fieldset>
+  );
+}
+
+type SaveAttributes = (edits: Pick<Customer, "attributes">) => Promise<boolean>;
+
+export function AttributeRows({
+  record,
+  save,
+}: {
+  record: Pick<Customer, "attributes">;
+  save: SaveAttributes;
+}) {
+  const attributes = Object.entries(record.attributes ?? {}).sort(([a], [b]) => a.localeCompare(b));
+  return (
+    <>
+      {attributes.map(([name, attribute]) => {
+        const kind = getAttributeKind(attribute);
+        return (
+          <EditableProperty
+            key={`${kind} ${name}`}
+            label={name}
+            value={formatAttribute(attribute)}
+            type={INPUT_TYPES[kind]}
+            choices={kind === "flag" ? FLAG_CHOICES : undefined}
+            save={(text) => save({ attributes: { [name]: parseAttribute(kind, text) } })}
+          />
+        );
+      })}
+    </>
+  );
+}
+
+export function AddAttribute({ save }: { save: SaveAttributes }) {
+  return (
+    <Popover
+      label={t("addAttribute")}
+      trigger={t("addAttribute")}
+      Icon={PlusIcon}
+      class="ghost small muted"
+    >
+      {(close) => <AttributeForm save={save} close={close} />}
+    </Popover>
   );
 }
 
@@ -190,7 +217,7 @@ function AddressRow({ address, save, mayConfirm }: AddressRowProps) {
   );
 }
 
-function AttributeForm({ save, close }: { save: Save; close(): void }) {
+function AttributeForm({ save, close }: { save: SaveAttributes; close(): void }) {
   const [kind, setKind] = useState<AttributeKind>("text");
   const submit = async (form: FormData) => {
     const attribute = parseAttribute(kind, `${form.get("value")}`);

@@ -68,7 +68,16 @@ export function NewCustomerDialog({ close }: { close(): void }) {
 export function MergeDialog({ customer, close }: CustomerDialogProps) {
   const store = useStaffStore();
   const [other, setOther] = useState<Customer>();
-  if (!other) return <DuplicateChooser customer={customer} choose={setOther} close={close} />;
+  if (!other)
+    return (
+      <CustomerChooser
+        title={t("mergeTitle")}
+        label={t("findDuplicate")}
+        customer={customer}
+        choose={setOther}
+        close={close}
+      />
+    );
   const merge = async () => {
     const request = { customerId: customer.customerId, otherCustomerId: other.customerId };
     customerCache.add(await store.call("MergeCustomer", request), other.customerId);
@@ -105,12 +114,22 @@ function listContactDetails({ addresses = [], phone, externalId }: Customer): st
     .join(" · ");
 }
 
-/** Before anything is typed, it suggests the records with the same address or name. */
-function DuplicateChooser({
-  customer,
+interface CustomerChooserProps {
+  title: string;
+  label: string;
+  /** Before anything is typed, the list has the other records with this one's address or name. */
+  customer?: Customer;
+  choose(other: Customer | undefined): void;
+  close(): void;
+}
+
+export function CustomerChooser({
+  title,
+  label,
+  customer = {},
   choose,
   close,
-}: CustomerDialogProps & { choose(other: Customer | undefined): void }) {
+}: CustomerChooserProps) {
   const [typed, setTyped] = useState("");
   const query = typed || customer.addresses?.[0]?.address || customer.name;
   const answer = usePagedAnswer("ListCustomers", { query });
@@ -124,10 +143,10 @@ function DuplicateChooser({
     leading: <Avatar name={getRecordName(other)} size="sm" />,
   }));
   return (
-    <Dialog title={t("mergeTitle")} layout="palette" close={close}>
+    <Dialog title={title} layout="palette" close={close}>
       <OptionList
-        label={t("findDuplicate")}
-        placeholder={t("findDuplicate")}
+        label={label}
+        placeholder={label}
         options={options}
         isLoading={answer.isLoading}
         onSearch={setTyped}

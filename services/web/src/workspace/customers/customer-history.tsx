@@ -61,7 +61,13 @@ export function CustomerConversations({ id, exceptId }: { id: string; exceptId?:
   );
 }
 
-function ConversationLink({ hit }: { hit: SearchHit }) {
+export function ConversationLink({
+  hit,
+  person = hit.lastAgent?.name,
+}: {
+  hit: SearchHit;
+  person?: string | undefined;
+}) {
   const store = useStaffStore();
   const {
     conversationId = "",
@@ -72,7 +78,7 @@ function ConversationLink({ hit }: { hit: SearchHit }) {
     reference,
   } = hit.conversation ?? {};
   const state = t.optional(`phase.${phase}`);
-  const facts = [formatDate(startedAt), store.queueTitle(queue), hit.lastAgent?.name];
+  const facts = [formatDate(startedAt), store.queueTitle(queue), person];
   return (
     <a href={conversationHref(conversationId)}>
       <ChannelIcon name={channel} />

@@ -1,8 +1,8 @@
-// The list of customers at `#/customers`, or one customer at `#/customers/ID`.
+// The list of customers at `#/customers`, or one customer at `#/customers/ID`. Companies are below it.
 
 import "./customers.css";
 import type { Customer } from "@frontdesk/client/api";
-import { PlusIcon, SearchXIcon, UsersIcon } from "lucide-preact";
+import { Building2Icon, PlusIcon, SearchXIcon, UsersIcon } from "lucide-preact";
 import { useRef, useState } from "preact/hooks";
 import { VerificationMark } from "../addresses/verification-mark";
 import { addressTitle, ChannelIcon } from "../channels/site-channels";
@@ -11,18 +11,24 @@ import { useCommands } from "../navigation/commands";
 import { navigate, routeHref, usePageTitle, useRoute } from "../navigation/router";
 import { getRecordName } from "../store/customer-name";
 import { usePagedAnswer } from "../store/paged-answer";
+import { CompanyList } from "./company-list";
+import { CompanyProfile } from "./company-profile";
+import { companyHref } from "./company-property";
 import { NewCustomerDialog } from "./customer-dialogs";
 import { formatDate } from "./customer-history";
 import { CustomerProfile } from "./customer-profile";
 import { t } from "./texts";
 
 /** Each shows only if a listed customer has a value. */
-const OPTIONAL_COLUMNS = ["phone", "externalId", "note"] as const;
+const OPTIONAL_COLUMNS = ["company", "phone", "externalId", "note"] as const;
 type OptionalColumn = (typeof OPTIONAL_COLUMNS)[number];
 
 export default function CustomersPage() {
   const { path, query } = useRoute();
-  const [id] = path;
+  const [id, companyId] = path;
+  if (id === "companies" && companyId)
+    return <CompanyProfile key={companyId} companyId={companyId} />;
+  if (id === "companies") return <CompanyList query={query.get("q") ?? ""} />;
   return id ? <CustomerProfile key={id} id={id} /> : <CustomerList query={query.get("q") ?? ""} />;
 }
 
@@ -53,14 +59,19 @@ function CustomerList({ query }: { query: string }) {
       }
     >
       <div class="customer-list stack" aria-busy={answer.isLoading}>
-        <SearchField
-          label={t("search")}
-          placeholder={t("searchHint")}
-          value={query}
-          maxLength={80}
-          inputRef={field}
-          onInput={search}
-        />
+        <div class="cluster">
+          <SearchField
+            label={t("search")}
+            placeholder={t("searchHint")}
+            value={query}
+            maxLength={80}
+            inputRef={field}
+            onInput={search}
+          />
+          <a class="secondary" href={companyHref()}>
+            <Building2Icon /> {t("companies")}
+          </a>
+        </div>
         {customers.length > 0 && (
           <Table
             label={title}
@@ -110,7 +121,7 @@ function CustomerRow({ customer, columns }: { customer: Customer; columns: Optio
       </td>
       {columns.map((column) => (
         <td key={column} class="truncated">
-          {customer[column]}
+          {column === "company" ? customer.company?.name : customer[column]}
         </td>
       ))}
       <td>{formatDate(customer.createdAt)}</td>

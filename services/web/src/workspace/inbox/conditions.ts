@@ -1,5 +1,6 @@
 // The conditions that the filter offers, and their words.
 
+import type { Company } from "@frontdesk/client/api";
 import type { AgentState, ConversationState } from "@frontdesk/client/staff";
 import { agentName } from "../agents/agent-name";
 import { channelTitle, listChannelNames } from "../channels/site-channels";
@@ -26,6 +27,7 @@ export function offerConditions(
   store: StaffStore,
   rows: ConversationState[],
   staff: AgentState[],
+  companies: Company[],
 ): Condition[] {
   const colleagues = listByName(staff).flatMap(({ id }) => (id === store.me.id ? [] : id));
   const midnight = (daysAgo: number) =>
@@ -38,6 +40,7 @@ export function offerConditions(
     sla: ["SLA_STATE_RUNNING", "SLA_STATE_MET", "SLA_STATE_MISSED"],
     state: ["LISTED_STATE_OPEN", "LISTED_STATE_SNOOZED", "LISTED_STATE_RESOLVED"],
     assignee: ["me", "none", ...colleagues],
+    companyId: companies.map(({ companyId = "" }) => companyId),
     tags: listTags(rows),
     ratings: ["1", "2", "3", "4", "5", "0"],
     outcome: [...OUTCOMES],
@@ -50,13 +53,22 @@ export function offerConditions(
 }
 
 /** Such as "Queue", "Billing" and "Queue: Billing". */
-export function describeCondition(store: StaffStore, condition: Condition) {
+export function describeCondition(
+  store: StaffStore,
+  condition: Condition,
+  companies: Company[] = [],
+) {
   const name = t.optional(`filter.${condition[0]}`) ?? "";
-  const value = t.optional(`value.${condition.join(".")}`) ?? valueText(store, condition);
+  const value =
+    t.optional(`value.${condition.join(".")}`) ?? valueText(store, condition, companies);
   return { name, value, text: value ? t("condition", { name, value }) : name };
 }
 
-function valueText(store: StaffStore, [name, value]: Condition): string | undefined {
+function valueText(
+  store: StaffStore,
+  [name, value]: Condition,
+  companies: Company[],
+): string | undefined {
   switch (name) {
     case "queue":
       return store.queueTitle(value);
@@ -74,6 +86,8 @@ function valueText(store: StaffStore, [name, value]: Condition): string | undefi
       const colleague = findColleague(store, value);
       return value === "me" ? t("me") : colleague && agentName(colleague);
     }
+    case "companyId":
+      return companies.find(({ companyId }) => companyId === value)?.name;
     case "customerId":
       return customerCache.get(value)?.displayName;
     case "startedFrom":

@@ -8,7 +8,8 @@ import { useCommands } from "../navigation/commands";
 import { lazyComponent } from "../navigation/lazy";
 import { currentRoute, navigate, routeHref } from "../navigation/router";
 import { useColleagueNames, useColleagues } from "../store/colleagues";
-import { useStaffStore, useTeam } from "../store/use-workspace";
+import { usePagedAnswer } from "../store/paged-answer";
+import { useQuery, useStaffStore, useTeam } from "../store/use-workspace";
 import { describeCondition, offerConditions } from "./conditions";
 import {
   type Condition,
@@ -116,13 +117,17 @@ function FilterOptions({ view, query, list, close }: ListHeaderProps & { close()
   useTeam();
   const [text, setText] = useState("");
   const staff = useColleagues(text);
+  const { companies = [] } =
+    usePagedAnswer("ListCompanies", { query: text, pageSize: 8 }).pages[0] ?? {};
   const toOption = (condition: Condition) => {
-    const words = describeCondition(store, condition);
+    const words = describeCondition(store, condition, companies);
     const shown =
       text || !words.value ? { label: words.text } : { label: words.value, group: words.name };
     return { value: JSON.stringify(condition), ...shown };
   };
-  const offered = offerConditions(store, list.rows, staff).filter((one) => !isFixed(view, one));
+  const offered = offerConditions(store, list.rows, staff, companies).filter(
+    (one) => !isFixed(view, one),
+  );
   const options = listOptions({ options: offered.map(toOption) }, text);
   // Only the tags of the loaded rows are known, so any text may be a tag.
   const typedTag = toOption(["tags", text]);
@@ -143,13 +148,15 @@ function FilterOptions({ view, query, list, close }: ListHeaderProps & { close()
 function ActiveFilters({ view, query }: ListHeaderProps) {
   const store = useStaffStore();
   useColleagueNames([query.assignee, query.mentioned]);
+  const { companyId } = query;
+  const company = useQuery("GetCompany", companyId ? { companyId } : undefined).data;
   const conditions = listConditions(query).filter((condition) => !isFixed(view, condition));
   const isChanged = `${currentRoute().query}` !== "";
   if (conditions.length === 0 && !(view.name && isChanged)) return null;
   return (
     <div class="list-filters cluster">
       {conditions.map((condition) => {
-        const name = describeCondition(store, condition).text;
+        const name = describeCondition(store, condition, company && [company]).text;
         return (
           <Button
             key={condition.join()}

@@ -18,6 +18,7 @@ const NAMES = [
   "tags",
   "ratings",
   "customerId",
+  "companyId",
   "startedFrom",
   "startedBefore",
   "order",

@@ -16,7 +16,7 @@ import { type ComparedReport, useReport } from "./use-report";
 
 /** A month fits, and a site with thousands of tags still gets its table at once. */
 const ROWS_PER_STEP = 40;
-const DIMENSIONS = [...GROUP_DIMENSIONS, "day", "hour_of_day"] as const;
+const DIMENSIONS = [...GROUP_DIMENSIONS, "company", "day", "hour_of_day"] as const;
 
 interface GroupTableProps {
   dimension: (typeof DIMENSIONS)[number];

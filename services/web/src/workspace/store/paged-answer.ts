@@ -4,7 +4,14 @@ import type { ApiRequest, ApiResponse } from "@frontdesk/client/api";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useStaffStore } from "./use-workspace";
 
-type SearchMethod = "SearchConversations" | "ListCustomers" | "ListArticles" | "ListReviews";
+type SearchMethod =
+  | "SearchConversations"
+  | "ListCustomers"
+  | "ListArticles"
+  | "ListReviews"
+  | "ListCompanies"
+  | "ListCompanyMembers"
+  | "ListConversations";
 
 const TYPING_PAUSE_MS = 200;
 /** The pause grows by this much with each reload, because the search stays behind throughout a rush. */

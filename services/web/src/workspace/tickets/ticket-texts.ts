@@ -104,6 +104,8 @@ export function ticketNoticeText(
   if (snoozed) return snoozedText(snoozed, now);
   if (targetMissed) return t("targetMissed", { target: targetName(targetMissed.target) });
   const kind = event.activity?.kind;
+  if (kind === "company")
+    return fieldChangeText(t("company"), event.activity?.data?.name ?? "", undefined);
   if (kind === "followed" || kind === "unfollowed") return t(kind, { name: event.by?.name ?? "" });
   if (priorityChanged) {
     const priority = priorityText(settings, priorityChanged.extraPriorityMinutes ?? 0);

@@ -15,6 +15,18 @@ problems! {
         recipient_has_conversation(conversation) =
             "the customer has an unresolved conversation on this channel; write in {conversation}";
     }
+    public_domain(domain) {
+        public_domain(domain) = "anybody can get an address at {domain}, so no company can have it";
+    }
+    invalid_company_domain(domain) {
+        invalid_company_domain(domain) = "{domain} is no domain such as example.com";
+    }
+    company_conflict(value, company) {
+        company_conflict(value, company) = "{value} already belongs to the company {company}";
+    }
+    company_in_condition(name) {
+        company_in_condition(name) = "the route or rule {name} names this company; change it first";
+    }
     stale_version() {
         stale_configuration(current, expected) =
             "the configuration has version {current}, not {expected}; read it again";

@@ -2,6 +2,7 @@
 //! its kind, so a new kind needs no code here.
 
 use super::automation::assistant_reply::ASSISTANT_ACTIVITIES;
+use super::company::COMPANY_ACTIVITY;
 use super::event::EventBody;
 use super::state::Conversation;
 use crate::ids::{AttachmentId, ClientMsgId, Seq};
@@ -112,7 +113,9 @@ impl Conversation {
         if activity.lists_visited_pages() {
             let count = self.ticket.page_activities.get_or_insert(0);
             *count = count.saturating_add(1);
-        } else if !ASSISTANT_ACTIVITIES.contains(&&*activity.kind) {
+        } else if !ASSISTANT_ACTIVITIES.contains(&&*activity.kind)
+            && &*activity.kind != COMPANY_ACTIVITY
+        {
             self.has_activities = true;
         }
     }

@@ -83,6 +83,7 @@ impl Conversation {
         }
 
         state.queue = start.queue.clone();
+        state.update_company(command, &mut events, now);
         state.begin_request(QueuedReason::Started, &mut events, rules, now);
         Ok((state, AppliedCommand { events, outcome: CommandOutcome::Done }))
     }
@@ -161,6 +162,7 @@ impl Conversation {
         if let Command::MarkRead { seq } = command {
             self.advance_read_cursor(&decision.by, *seq);
         }
+        self.update_company(command, &mut events, now);
 
         if events.iter().any(|e| matches!(e.body, EventBody::Reopened { continues: false })) {
             self.begin_request(QueuedReason::Reopened, &mut events, rules, now);

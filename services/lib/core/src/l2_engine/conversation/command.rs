@@ -5,6 +5,7 @@ use super::actions::ActionReport;
 use super::activity::Activity;
 use super::channels::write_first::StaffOpening;
 use super::channels::{AddressCorrection, DeliveryReport, ReceivedMessage, ReplyContent, SendTime};
+use super::company::CompanyFacts;
 use super::customer::{CustomerSignIn, SignedCustomer};
 use super::event::{Attachment, ContactDetails, ErasedReason, OfferOutcome, UnservedReason};
 use super::import::ConversationHistory;
@@ -46,6 +47,9 @@ pub struct StartRequest {
     pub invitation: Option<Box<AcceptedInvitation>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub visited_pages: Option<Box<Activity>>,
+    /// Only for a chat. A received message has its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub company: Option<Arc<CompanyFacts>>,
 }
 
 impl StartRequest {
@@ -68,6 +72,7 @@ impl StartRequest {
             customer: None,
             invitation: None,
             visited_pages: None,
+            company: None,
         }
     }
 }

@@ -10,6 +10,7 @@ use crate::email_address::{EmailAddress, is_address_text};
 use crate::files::file_name::changes_text_direction;
 use crate::ids::VisitorId;
 use crate::principal::Participant;
+use crate::queue_routes::COMPANY_ATTRIBUTE_PREFIX;
 use crate::text::fold_words;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -22,7 +23,9 @@ const SIGNED_ATTRIBUTE_PREFIX: &str = "customer.";
 
 /// Rules trust these names, so no page, form or import may set them.
 pub(crate) fn is_reserved_attribute(key: &str) -> bool {
-    key.starts_with(SIGNED_ATTRIBUTE_PREFIX) || SENDER_ATTRIBUTES.contains(&key)
+    key.starts_with(SIGNED_ATTRIBUTE_PREFIX)
+        || key.starts_with(COMPANY_ATTRIBUTE_PREFIX)
+        || SENDER_ATTRIBUTES.contains(&key)
 }
 
 /// Removes email addresses and disguising characters from a name that an outsider has chosen. Staff

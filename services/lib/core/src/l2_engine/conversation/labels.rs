@@ -1,5 +1,6 @@
-//! The tags, the priority and the rating of a conversation. Only events change them.
+//! The tags, the priority, the company and the rating of a conversation. Only events change them.
 
+use super::company::{COMPANY_ACTIVITY, CompanyFacts};
 use super::event::{Event, EventBody};
 use crate::ids::Seq;
 use crate::rules::QuestionKind;
@@ -11,6 +12,8 @@ pub(super) struct ConversationLabels {
     tags: Box<[Arc<str>]>,
     extra_priority_minutes: i32,
     rating: Option<Box<GivenRating>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    company: Option<Box<CompanyFacts>>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,6 +34,10 @@ impl ConversationLabels {
 
     pub(super) fn extra_priority_minutes(&self) -> i32 {
         self.extra_priority_minutes
+    }
+
+    pub(super) fn company(&self) -> Option<&CompanyFacts> {
+        self.company.as_deref()
     }
 
     pub(super) fn rating_score(&self) -> Option<u8> {
@@ -55,6 +62,9 @@ impl ConversationLabels {
             EventBody::PriorityChanged { extra_priority_minutes } => {
                 self.extra_priority_minutes = *extra_priority_minutes;
             }
+            EventBody::Activity(activity) if &*activity.kind == COMPANY_ACTIVITY => {
+                self.company = CompanyFacts::from_activity(activity).map(Box::new);
+            }
             // Each request gets its own rating, even with the same score.
             EventBody::Reopened { continues: false } => self.rating = None,
             EventBody::MessageRemoved { seq, .. } => {
@@ -64,6 +74,7 @@ impl ConversationLabels {
             }
             EventBody::Erased { .. } => {
                 self.tags = Box::default();
+                self.company = None;
                 self.rating.iter_mut().for_each(|rating| rating.comment = Arc::default());
             }
             _ => {}

@@ -15,6 +15,7 @@ mod channels;
 mod clock_jumps;
 mod command;
 mod command_rules;
+mod company;
 mod correspondents;
 mod customer;
 pub mod email_facts;
@@ -78,6 +79,7 @@ pub use command::{
     AcceptedInvitation, Command, CommandEnvelope, CommandError, CommandOutcome, StartRequest,
     TransferTarget, UnservedAction,
 };
+pub use company::CompanyFacts;
 pub(crate) use customer::is_reserved_attribute;
 pub use customer::{CustomerSignIn, EMAIL_ATTRIBUTE, SignedCustomer, clean_visitor_name};
 pub use erase::MessageRemovals;

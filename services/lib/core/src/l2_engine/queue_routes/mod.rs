@@ -23,6 +23,9 @@ use std::sync::Arc;
 
 /// For one site.
 pub const MAX_ROUTES: usize = 256;
+/// Conditions find the fields of the customer's company as attributes with this prefix.
+pub(crate) const COMPANY_ATTRIBUTE_PREFIX: &str = "company.";
+pub(crate) const COMPANY_NAME_ATTRIBUTE: &str = "company.name";
 
 /// The facts that are known about a conversation before it begins.
 #[derive(Debug, Clone, Copy)]
@@ -78,6 +81,9 @@ pub struct RouteConditions {
     /// How the visitor comes, such as `web`.
     #[schemars(transform = alternatives, transform = Format::Channel)]
     pub channel: Vec<String>,
+    /// The name of the customer's company. `*` matches any company.
+    #[schemars(transform = alternatives)]
+    pub company: Vec<String>,
     /// Holds while this calendar is open.
     pub during: Option<CalendarId>,
 }
@@ -113,6 +119,9 @@ pub enum FailedCondition {
     /// The visitor came through another channel.
     #[error("channel")]
     Channel,
+    /// The customer has another company, or none.
+    #[error("company")]
+    Company,
     /// The hours are closed or do not exist.
     #[error("during")]
     During,
@@ -128,6 +137,11 @@ pub struct RouteDecision<'r> {
 }
 
 impl RouteConditions {
+    pub(crate) fn allows_company(&self, name: Option<&str>) -> bool {
+        let is_named = |name: &str| self.company.iter().any(|wanted| matches_company(wanted, name));
+        self.company.is_empty() || name.is_some_and(is_named)
+    }
+
     /// Returns the first condition that does not hold. `message` indexes `visit.text`.
     pub(crate) fn find_failed_condition(
         &self,
@@ -142,6 +156,9 @@ impl RouteConditions {
         }
         if !any(&self.language, &|tag| matches_language(tag, visit.language)) {
             return Some(FailedCondition::Language);
+        }
+        if !self.allows_company(visit.attributes.get(COMPANY_NAME_ATTRIBUTE).map(|name| &**name)) {
+            return Some(FailedCondition::Company);
         }
 
         for (name, values) in &self.attributes {
@@ -184,6 +201,7 @@ impl RouteConditions {
         each(&self.page, &other.page, &matches_pattern)
             && each(&self.language, &other.language, &matches_language)
             && each(&self.channel, &other.channel, &|a, b| a == b)
+            && each(&self.company, &other.company, &matches_company)
             && (self.during.is_none() || self.during == other.during)
             && each(&self.text, &other.text, &|a, b| WordIndex::new(b).contains_words(a))
             && self.attributes.iter().all(|(name, own)| {
@@ -220,6 +238,10 @@ pub(crate) fn matches_pattern(pattern: &str, text: &str) -> bool {
             middle.split('*').try_fold(text, |text, part| Some(text.split_once(part)?.1))
         })
         .is_some()
+}
+
+fn matches_company(wanted: &str, name: &str) -> bool {
+    wanted == "*" || wanted.to_lowercase() == name.to_lowercase()
 }
 
 /// Whether a language tag equals `language` or is a narrower form of it.
@@ -384,7 +406,7 @@ mod tests {
                 attributes,
                 text,
                 channel,
-                during: None,
+                ..RouteConditions::default()
             })
     }
 

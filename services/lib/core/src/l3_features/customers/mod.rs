@@ -13,7 +13,7 @@ pub use releases::{AccountEmail, AddressReleases};
 use crate::addresses::{ClaimedAddress, CustomerAddress, Verification, VerifiedAddress};
 use crate::conversation::{ConversationSummary, MAX_PHONE_BYTES};
 use crate::conversation::{MAX_ATTRIBUTE_KEY_BYTES, MAX_EMAIL_BYTES, MAX_NAME_CHARS};
-use crate::ids::{ConversationId, CustomerId, SiteId, VisitorId};
+use crate::ids::{CompanyId, ConversationId, CustomerId, SiteId, VisitorId};
 use crate::time::Timestamp;
 use crate::visitor_ids::{customer_visitor_id, is_derived_uuid};
 use serde::{Deserialize, Serialize};
@@ -46,6 +46,20 @@ pub struct CustomerRecord {
     pub edits: BTreeSet<CustomerEdit>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub account_email: Option<AccountEmail>,
+    #[serde(default)]
+    pub company: Membership,
+}
+
+/// How a customer's company is found.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Membership {
+    #[default]
+    ByDomain,
+    /// The domains count again if this company is deleted.
+    Chosen(CompanyId),
+    /// The customer has no company, whatever the domains.
+    Excluded,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -95,6 +109,7 @@ impl CustomerRecord {
             visitors: [VisitorId::from_uuid(id.as_uuid())].into(),
             edits: BTreeSet::new(),
             account_email: None,
+            company: Membership::ByDomain,
         }
     }
 
@@ -208,6 +223,9 @@ impl CustomerRecord {
 
         if self.external_id != own_account {
             self.account_email = other.account_email;
+        }
+        if self.company == Membership::ByDomain {
+            self.company = other.company;
         }
         self.note = format!("{}\n\n{}", self.note, other.note).trim().to_owned();
         self.created_at = self.created_at.min(other.created_at);

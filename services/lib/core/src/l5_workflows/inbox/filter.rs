@@ -5,7 +5,7 @@ use super::{
     ListedPhase, flags_of_terms,
 };
 use crate::conversation::{ConversationPhase, ConversationSummary};
-use crate::ids::{AgentId, QueueId, VisitorId};
+use crate::ids::{AgentId, CompanyId, QueueId, VisitorId};
 use crate::site::queue_limit::ReadableQueues;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -83,7 +83,9 @@ pub struct InboxFilter {
     pub has_due_time: bool,
     /// A group of linked conversations has only one row.
     pub folds_groups: bool,
-    /// Those of one customer.
+    /// For an index. The SQL needs its `visitors` instead.
+    pub company: Option<CompanyId>,
+    /// Those of one customer or company.
     pub visitors: Option<Vec<VisitorId>>,
     pub started_from: Timestamp,
     pub started_before: Option<Timestamp>,

@@ -15,7 +15,7 @@ pub use index::{ListChanges, ListCursor, ListIndex, OpenList, RowSlice};
 pub use row_conditions::{IndexedRow, LAST_SORT_VALUE, ListPosition, ListSorting, RankedRow};
 
 use crate::conversation::{ConversationPhase, ConversationSummary, LinkedSummaries, Outcome};
-use crate::ids::{AgentId, ConversationId, QueueId, Seq, VisitorId};
+use crate::ids::{AgentId, CompanyId, ConversationId, QueueId, Seq, VisitorId};
 use crate::stable_hash::hash_bytes;
 use crate::time::Timestamp;
 use crate::work_alerts::{AlertKind, current_alert};
@@ -96,6 +96,11 @@ impl ListTerm {
     /// Unlike the terms with an `AgentHash`, it leaves out a former assignee.
     fn of_current_agent(agent: AgentId) -> Self {
         ListFact::HasMetTargets.with_value(format!("current {agent}"))
+    }
+
+    /// No stored row has it. An index gets it with each read, so it follows the current members.
+    pub fn of_company(company: CompanyId) -> Self {
+        ListFact::HasMetTargets.with_value(format!("company {company}"))
     }
 
     /// A further value of the same fact.

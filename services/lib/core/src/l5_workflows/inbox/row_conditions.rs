@@ -98,7 +98,12 @@ impl RowConditions {
         Self {
             required_flags: filter.required_flags(),
             excluded_flags: filter.excluded_flags(),
-            terms: filter.terms.clone(),
+            terms: filter
+                .terms
+                .iter()
+                .copied()
+                .chain(filter.company.map(ListTerm::of_company))
+                .collect(),
             started_from: filter.started_from,
             started_before: filter.started_before.unwrap_or(NO_TIMER),
             sorting,

@@ -42,6 +42,8 @@ pub enum Dimension {
     /// Has no value. It leaves out all figures but `arrivals`, so that busy hours read few bytes.
     #[strum(disabled)]
     OnlyArrivals,
+    /// By name. No cell stores it, because it follows the current members.
+    Company,
 }
 
 impl Dimension {
@@ -67,7 +69,7 @@ impl Dimension {
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "{0:?} is not one of queue, agent, tag, language, channel, hour, hour_of_day, day, weekday"
+    "{0:?} is not one of queue, agent, tag, company, language, channel, hour, hour_of_day, day, weekday"
 )]
 pub struct UnknownDimensionError(String);
 
@@ -115,9 +117,14 @@ impl StatisticsTable {
     }
 
     /// The figures of one share that pass the filters. The table must not be grouped.
-    pub fn read_single_share(&mut self, at: Timestamp, cells: &[u8]) -> Option<StatisticsRow> {
+    pub fn read_single_share(
+        &mut self,
+        at: Timestamp,
+        cells: &[u8],
+        company: Option<&String>,
+    ) -> Option<StatisticsRow> {
         self.groups.clear();
-        self.add_cells(at, cells)?;
+        self.add_cells_of_company(at, cells, company)?;
         self.rows().next().map_or_else(|| Some(StatisticsRow::default()), |row| Some(row?.1))
     }
 
@@ -140,14 +147,26 @@ impl StatisticsTable {
     }
 
     /// Adds a share, or the sums of a period, that began at `at`.
-    pub fn add_cells(&mut self, at: Timestamp, mut cells: &[u8]) -> Option<()> {
+    pub fn add_cells(&mut self, at: Timestamp, cells: &[u8]) -> Option<()> {
+        self.add_cells_of_company(at, cells, None)
+    }
+
+    pub fn add_cells_of_company(
+        &mut self,
+        at: Timestamp,
+        mut cells: &[u8],
+        company: Option<&String>,
+    ) -> Option<()> {
         let mut time_keys = <[Option<Vec<u8>>; 4]>::default();
         let mut key = Vec::new();
         while !cells.is_empty() {
             let cell_key = read_chunk(&mut cells)?;
             let figures = read_chunk(&mut cells)?;
             let busy_periods = read_chunk(&mut cells)?;
-            let value_of = |dimension| values_in_key(cell_key, dimension).next();
+            let value_of = |dimension| match dimension {
+                Dimension::Company => company.map(String::as_bytes),
+                _ => values_in_key(cell_key, dimension).next(),
+            };
             let quarter = *value_of(Dimension::QuarterHour).and_then(<[u8]>::first).unwrap_or(&0);
             let at = at + Millis::new(u64::from(quarter) * QUARTER_HOUR_MILLIS);
             key.clone_from(

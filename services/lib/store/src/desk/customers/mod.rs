@@ -21,7 +21,7 @@ pub(super) const TABLES: FeatureTables = FeatureTables {
     schema: Some(crate::schema!("customers")),
     personal_data: &[
         PersonalData::Erased {
-            tables: &["customers", "customer_visitors", "customer_terms"],
+            tables: &["customers", "customer_visitors", "customer_terms", "member_keys"],
             export: CustomerExport::Omitted { reason: "every export begins with the record" },
             erase: |database, erasure| Box::pin(erase_record(database, erasure)),
         },
@@ -147,6 +147,21 @@ impl DeskDatabase {
             facts.conversation.filter(|_| is_unchanged).map(|id| (id, own.cloned()))
         };
         Ok(all_facts.iter().filter_map(find_unchanged).collect())
+    }
+
+    /// The record as `learn_customer_facts` would leave it.
+    pub(super) async fn preview_customer(
+        &self,
+        site: &SiteId,
+        facts: &CustomerFacts,
+    ) -> StoreResult<Option<CustomerRecord>> {
+        let releases = self.find_address_releases(site, &facts.addresses).await?;
+        let visitors = facts.named_visitors(site, &releases);
+        let known = self.find_customers_of_visitors(site, &visitors).await?;
+
+        let own = known.get(&facts.visitor).cloned();
+        let known = Vec::from_iter(known.into_values());
+        Ok(record_with_new_facts(site, facts, own.as_ref(), &known, &releases).or(own))
     }
 
     /// Creates, completes or merges records. Returns the visitor's record, or `None` if nothing is
@@ -283,7 +298,7 @@ fn replace_records(
     deletions.chain(insert_records(site, std::slice::from_mut(new))).chain(releases).collect()
 }
 
-fn delete_record(site: &SiteId, record: &CustomerRecord) -> [Statement; 3] {
+fn delete_record(site: &SiteId, record: &CustomerRecord) -> [Statement; 4] {
     let id = record.id;
     let version = record.version;
     let visitors = as_list(&record.visitors);
@@ -296,6 +311,7 @@ fn delete_record(site: &SiteId, record: &CustomerRecord) -> [Statement; 3] {
             version
         )
         .or_missing(CUSTOMER),
+        sql!("DELETE FROM member_keys WHERE site = $1 AND visitor = ANY($2)", site, visitors),
         sql!("DELETE FROM customer_visitors WHERE site = $1 AND visitor = ANY($2)", site, visitors),
         sql!(
             "DELETE FROM customer_terms WHERE site = $1 AND term = ANY($2) AND customer = $3",
@@ -306,7 +322,7 @@ fn delete_record(site: &SiteId, record: &CustomerRecord) -> [Statement; 3] {
     ]
 }
 
-fn insert_records(site: &SiteId, records: &mut [CustomerRecord]) -> [Statement; 3] {
+fn insert_records(site: &SiteId, records: &mut [CustomerRecord]) -> [Statement; 4] {
     let mut visitors = Vec::new();
     let mut terms = Vec::new();
     for record in records.iter_mut() {
@@ -342,7 +358,28 @@ fn insert_records(site: &SiteId, records: &mut [CustomerRecord]) -> [Statement; 
             as_list(terms.iter().map(|(term, _)| term)),
             as_list(terms.iter().map(|(_, customer)| customer)),
         ),
+        insert_member_keys(site, records),
     ]
+}
+
+fn insert_member_keys(site: &SiteId, records: &[CustomerRecord]) -> Statement {
+    let mut rows = Vec::new();
+    for record in records {
+        for (place, key) in (0_u32..).zip(record.company_keys()) {
+            let digest = key.to_digest();
+            rows.extend(record.visitors.iter().map(|visitor| (*visitor, place, digest, record.id)));
+        }
+    }
+
+    sql!(
+        "INSERT INTO member_keys (site, visitor, place, digest, customer) SELECT $1::text,
+            unnest($2::uuid[]), unnest($3::bigint[]), unnest($4::uuid[]), unnest($5::uuid[])",
+        site,
+        as_list(rows.iter().map(|(visitor, ..)| visitor)),
+        as_list(rows.iter().map(|(_, place, ..)| place)),
+        as_list(rows.iter().map(|(.., digest, _)| digest)),
+        as_list(rows.iter().map(|(.., customer)| customer)),
+    )
 }
 
 async fn erase_record(database: DeskDatabase, erasure: DataErasure<'_>) -> StoreResult<()> {

@@ -48,3 +48,15 @@ CREATE TABLE released_addresses (
     released_at bigint NOT NULL,
     PRIMARY KEY (address, site, visitor)
 ) /*sqlite WITHOUT ROWID*/;
+
+-- The `company_keys` of each visitor's record. The lowest `place` that a company has decides.
+CREATE TABLE member_keys (
+    site text NOT NULL,
+    visitor uuid NOT NULL,
+    place bigint NOT NULL,
+    digest uuid NOT NULL,
+    customer uuid NOT NULL,
+    PRIMARY KEY (visitor, site, place)
+) /*sqlite WITHOUT ROWID*/;
+
+CREATE INDEX member_keys_by_digest ON member_keys (digest, site, customer);

@@ -141,10 +141,7 @@ impl DeskDatabase {
         }
 
         for ((source, range), indexes) in tables_by_read {
-            self.visit_cells(site, source, range, |at, cells| {
-                indexes.iter().try_for_each(|index| tables[*index].add_cells(at, cells))
-            })
-            .await?;
+            self.add_stored_cells(site, source, range, tables, &indexes).await?;
             if tables.iter().any(|table| table.row_count() > max_rows) {
                 break;
             }
@@ -152,12 +149,14 @@ impl DeskDatabase {
         Ok(())
     }
 
-    async fn visit_cells(
+    /// Adds to the tables with these indexes.
+    async fn add_stored_cells(
         &self,
         site: &SiteId,
         source: SumSource,
         (from, to): TimeRange,
-        mut visit: impl FnMut(Timestamp, &[u8]) -> Option<()>,
+        tables: &mut [StatisticsTable],
+        indexes: &[usize],
     ) -> StoreResult<()> {
         let mut after = (from, Uuid::nil());
         loop {
@@ -182,15 +181,21 @@ impl DeskDatabase {
                 ),
             };
 
-            let rows: Vec<(Timestamp, Option<Uuid>, Vec<u8>)> = self
+            let rows: Vec<(Timestamp, Option<ConversationId>, Vec<u8>)> = self
                 .fetch_all(select.long_read(), |row| Ok((row.read()?, row.read()?, row.read()?)))
                 .await?;
-            for (at, _, cells) in &rows {
-                visit(*at, cells).ok_or_else(damaged_report_error)?;
+            let ids = Vec::from_iter(rows.iter().filter_map(|(_, id, _)| *id));
+            let companies = self.find_companies_for_report(site, tables, &ids).await?;
+            for (at, id, cells) in &rows {
+                let company = id.and_then(|id| companies.get(&id));
+                for index in indexes {
+                    let added = tables[*index].add_cells_of_company(*at, cells, company);
+                    added.ok_or_else(damaged_report_error)?;
+                }
             }
 
             match rows.get(SHARES_PER_READ - 1) {
-                Some((at, Some(conversation), _)) => after = (*at, *conversation),
+                Some((at, Some(conversation), _)) => after = (*at, conversation.as_uuid()),
                 _ => return Ok(()),
             }
         }
@@ -240,10 +245,8 @@ impl DeskDatabase {
         if span == SUM_SPANS[0] {
             self.fill_report_tables(site, range, &mut tables, usize::MAX).await?;
         } else {
-            self.visit_cells(site, SumSource::Shares, range, |at, cells| {
-                tables.iter_mut().try_for_each(|table| table.add_cells(at, cells))
-            })
-            .await?;
+            let all = Vec::from_iter(0..tables.len());
+            self.add_stored_cells(site, SumSource::Shares, range, &mut tables, &all).await?;
         }
 
         let codes = as_list(tables.iter().map(|table| grouping_code(table.dimensions())));

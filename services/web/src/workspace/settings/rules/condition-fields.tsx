@@ -183,6 +183,8 @@ function ConditionField(
           )}
         />
       );
+    case "company":
+      return <StringListField {...list} help={t("companyHelp")} />;
     case "channel":
       return (
         <StringListField

@@ -13,7 +13,15 @@ import { describeRoute, queueTitle } from "./rule-sentences";
 import { t } from "./texts";
 import { type OpenItem, useOpenItem, useRuleContext } from "./use-rule-editing";
 
-const CONDITIONS = ["text", "page", "language", "channel", "during", "attributes"] as const;
+const CONDITIONS = [
+  "text",
+  "page",
+  "language",
+  "channel",
+  "company",
+  "during",
+  "attributes",
+] as const;
 
 export default function RoutesPage({ rest }: { rest: string }) {
   const open = useOpenItem("routes", rest);

@@ -66,6 +66,7 @@ const CHAT_CONDITIONS = [
   "tag",
   "served",
   "channel",
+  "company",
   "attributes",
 ] as const;
 const OWN_CONDITIONS = [

@@ -149,6 +149,9 @@ impl Conversation {
         if let Some(customer) = self.correspondents.customer() {
             attributes.to_mut().extend(customer.attributes_for_rules());
         }
+        if let Some(company) = self.labels.company() {
+            attributes.to_mut().extend(company.attributes_for_rules());
+        }
         let sender = self.correspondents.opening_email().and_then(CustomerAddress::verified);
         if let Some(of_sender) = sender.and_then(sender_attributes) {
             attributes.to_mut().extend(of_sender);

@@ -92,7 +92,7 @@ impl Conversation {
         subject_with_text(subject.map_or("", |subject| subject), text)
     }
 
-    fn append_system_events(
+    pub(super) fn append_system_events(
         &mut self,
         bodies: impl IntoIterator<Item = EventBody>,
         events: &mut Vec<Event>,

@@ -28,6 +28,7 @@ impl Conversation {
     ) -> (QueueId, Option<EventBody>) {
         let routed = engine.and_then(|engine| self.choose_queue(words, engine, now));
         let (queue, minutes) = routed.unwrap_or_else(|| (self.queue.clone(), 0));
+        let minutes = self.priority_with_company(minutes);
         let priority = EventBody::PriorityChanged { extra_priority_minutes: minutes };
         (queue, (minutes != self.labels.extra_priority_minutes()).then_some(priority))
     }
@@ -42,6 +43,7 @@ impl Conversation {
         let routed = engine.and_then(|engine| self.choose_queue_again(events, engine, now));
         let Some((queue, minutes)) = routed else { return };
 
+        let minutes = self.priority_with_company(minutes);
         let priority = EventBody::PriorityChanged { extra_priority_minutes: minutes };
         let priority = (minutes > self.labels.extra_priority_minutes()).then_some(priority);
         let moved = match self.phase {

@@ -14,6 +14,7 @@ pub use recipients::{AddressCorrection, MAX_COPIES, Recipients};
 pub use scheduled::{ReplyContent, SCHEDULED_PREFIX, ScheduledReply, SendTime};
 
 use super::command::{CommandError, StartRequest};
+use super::company::CompanyFacts;
 use super::event::{Attachment, ContactDetails, Event, EventBody, QueuedReason};
 use super::input_checks::{check_contact_details, check_message_content};
 use super::intent::MessageIntent;
@@ -80,6 +81,9 @@ pub struct ReceivedMessage {
     pub start: Option<StartRequest>,
     /// The channel's facts about the sender. Used only with `start`.
     pub contact: Option<ContactDetails>,
+    /// That of the conversation's customer, who need not be the sender.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub company: Option<Arc<CompanyFacts>>,
 }
 
 /// Only a conversation with a received message, chosen recipients or a scheduled reply has this state.

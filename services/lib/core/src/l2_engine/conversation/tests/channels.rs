@@ -19,6 +19,7 @@ pub(super) fn received_email(id: &str) -> ReceivedMessage {
             may_be_robot: false,
         },
         start: None,
+        company: None,
         contact: Some(ContactDetails {
             email: "ada@customer.example".into(),
             phone: "".into(),

@@ -1,0 +1,231 @@
+//! The calls that read and change companies. A change that loses a race reads the record again.
+
+#[cfg(test)]
+mod tests;
+
+use crate::api::{Call, Handlers, parse_optional};
+use crate::conversations::derive_id;
+use crate::customers::{
+    DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, apply_attribute_edits, find_queue_limit,
+    load_visible_company,
+};
+use crate::error::DeskError;
+use crate::feature::Feature;
+use crate::validate::check_filter_text;
+use frontdesk_core::companies::{
+    CompanyKey, CompanyRecord, MAX_COMPANY_DOMAINS, parse_company_domain,
+};
+use frontdesk_core::ids::CompanyId;
+use frontdesk_core::payment_cards::mask_card_numbers;
+use frontdesk_core::problem;
+use frontdesk_core::site::SiteConfig;
+use frontdesk_proto::convert::{company_to_proto, customer_record_to_proto};
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, resolve_page_limit};
+use frontdesk_store::desk::{ChangeAttempts, FeatureTables};
+use serde_json::json;
+use std::sync::Arc;
+
+pub(crate) const FEATURE: Feature =
+    Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
+
+fn add_handlers(handlers: &mut Handlers) {
+    handlers.add_idempotent(create_company);
+    handlers.add(get_company);
+    handlers.add(list_companies);
+    handlers.add(list_company_members);
+    handlers.add(update_company);
+    handlers.add(delete_company);
+}
+
+pub(crate) fn company_to_imported(company: &CompanyRecord) -> v1::ImportedCompany {
+    let v1::Company { name, external_id, domains, attributes, note, priority, .. } =
+        company_to_proto(company);
+    v1::ImportedCompany { external_id, name, domains, attributes, note, priority, overwrite: false }
+}
+
+async fn get_company(call: Call, request: v1::GetCompanyRequest) -> Result<v1::Company, DeskError> {
+    Ok(company_to_proto(&load_visible_company(&call, &request.company_id).await?))
+}
+
+async fn list_companies(
+    call: Call,
+    request: v1::ListCompaniesRequest,
+) -> Result<v1::ListCompaniesResponse, DeskError> {
+    let limit = resolve_page_limit(request.page_size, DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT)?;
+    let query = check_filter_text("query", request.query)?;
+    let after = check_filter_text("page_token", request.page_token)?;
+    if find_queue_limit(&call).await?.is_some() {
+        return Ok(v1::ListCompaniesResponse::default());
+    }
+
+    let mut found =
+        call.desk.store.list_companies(call.site(), query.trim(), &after, limit + 1).await?;
+    let next_page_token = cut_to_page(&mut found, limit, |last| last.name.clone());
+    let companies = found.iter().map(company_to_proto).collect();
+    Ok(v1::ListCompaniesResponse { companies, next_page_token })
+}
+
+async fn list_company_members(
+    call: Call,
+    request: v1::ListCompanyMembersRequest,
+) -> Result<v1::ListCompanyMembersResponse, DeskError> {
+    let limit = resolve_page_limit(request.page_size, DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT)?;
+    let before = parse_optional("page_token", &request.page_token)?;
+    let id = load_visible_company(&call, &request.company_id).await?.id;
+
+    let mut found =
+        call.desk.store.list_company_members(call.site(), id, before, limit + 1).await?;
+    let next_page_token = cut_to_page(&mut found, limit, |last| last.id.to_string());
+    let ids = Vec::from_iter(found.iter().map(|record| record.id));
+    call.audit(id, json!({ "customers": ids })).await?;
+
+    let customers = found.iter().map(customer_record_to_proto).collect();
+    Ok(v1::ListCompanyMembersResponse { customers, next_page_token })
+}
+
+/// Returns the token of the next page.
+fn cut_to_page<T>(found: &mut Vec<T>, limit: u32, to_token: fn(&T) -> String) -> String {
+    let has_more = found.len() > limit as usize;
+    found.truncate(limit as usize);
+    found.last().filter(|_| has_more).map(to_token).unwrap_or_default()
+}
+
+async fn create_company(
+    call: Call,
+    request: v1::CreateCompanyRequest,
+) -> Result<v1::Company, DeskError> {
+    let id = CompanyId::from_uuid(derive_id(&call, "company"));
+    let edits = v1::UpdateCompanyRequest {
+        name: Some(request.name),
+        external_id: Some(request.external_id),
+        note: Some(request.note),
+        priority: Some(request.priority),
+        attributes: request.attributes,
+        add_domains: request.domains,
+        ..Default::default()
+    };
+
+    let mut attempts = ChangeAttempts::default();
+    while attempts.wait_for_next().await {
+        if let Some(created) = call.desk.store.find_company(call.site(), id).await? {
+            return Ok(company_to_proto(&created));
+        }
+        if let Some(created) = try_company_edits(&call, &CompanyRecord::new(id), &edits).await? {
+            return Ok(created);
+        }
+    }
+    Err(company_contention_error())
+}
+
+async fn update_company(
+    call: Call,
+    request: v1::UpdateCompanyRequest,
+) -> Result<v1::Company, DeskError> {
+    let mut attempts = ChangeAttempts::default();
+    while attempts.wait_for_next().await {
+        let old = load_visible_company(&call, &request.company_id).await?;
+        if let Some(updated) = try_company_edits(&call, &old, &request).await? {
+            return Ok(updated);
+        }
+    }
+    Err(company_contention_error())
+}
+
+async fn delete_company(
+    call: Call,
+    request: v1::DeleteCompanyRequest,
+) -> Result<v1::DeleteCompanyResponse, DeskError> {
+    let id = load_visible_company(&call, &request.company_id).await?.id;
+    call.audit(id, json!({})).await?;
+    call.desk.store.delete_company(call.site(), id).await?;
+    Ok(v1::DeleteCompanyResponse {})
+}
+
+pub(crate) fn company_contention_error() -> DeskError {
+    DeskError::Unavailable("others keep changing the company".into())
+}
+
+/// `None` if it has lost a race.
+async fn try_company_edits(
+    call: &Call,
+    old: &CompanyRecord,
+    edits: &v1::UpdateCompanyRequest,
+) -> Result<Option<v1::Company>, DeskError> {
+    let site = call.desk.load_site_config(call.site()).await?;
+    let new = edit_company(&site, old, edits)?;
+    if find_queue_limit(call).await?.is_some() {
+        return Err(DeskError::Forbidden("only an agent of all queues may edit companies".into()));
+    }
+    if new == *old {
+        return Ok(Some(company_to_proto(old)));
+    }
+
+    if let Some(name) = site.find_condition_broken_by_rename(&old.name, &new.name) {
+        return Err(ApiError::Conflict(problem::company_in_condition(name).into()).into());
+    }
+    for key in new.unique_keys() {
+        if let CompanyKey::Name(value) | CompanyKey::ExternalId(value) | CompanyKey::Domain(value) =
+            key
+            && let Some(holder) = call.desk.store.find_company_by_keys(&site.id, &[key]).await?
+            && holder.id != new.id
+        {
+            let conflict = problem::company_conflict(value, holder.name);
+            return Err(ApiError::Conflict(conflict.into()).into());
+        }
+    }
+
+    call.audit(new.id, json!({})).await?;
+    let is_stored = call.desk.store.save_company(&site.id, &new).await?;
+    Ok(is_stored.then(|| company_to_proto(&new)))
+}
+
+/// Returns a valid record. Other companies may have its keys.
+pub(crate) fn edit_company(
+    site: &SiteConfig,
+    old: &CompanyRecord,
+    edits: &v1::UpdateCompanyRequest,
+) -> Result<CompanyRecord, ApiError> {
+    let mut company = old.clone();
+    for (stored, wanted) in [
+        (&mut company.name, &edits.name),
+        (&mut company.external_id, &edits.external_id),
+        (&mut company.note, &edits.note),
+    ] {
+        if let Some(wanted) = wanted {
+            wanted.trim().clone_into(stored);
+        }
+    }
+    if !site.privacy.keep_card_numbers {
+        let mut note = Arc::<str>::from(company.note);
+        mask_card_numbers(&mut note);
+        company.note = note.to_string();
+    }
+
+    if let Some(name) = &edits.priority {
+        company.priority = parse_optional("priority", name)?;
+        if company.priority.as_ref().is_some_and(|id| site.tickets.find_priority(id).is_none()) {
+            return Err(ApiError::field_problem(
+                "priority",
+                &problem::unknown_name("priority", name),
+            ));
+        }
+    }
+
+    company
+        .domains
+        .retain(|own| !edits.remove_domains.iter().any(|one| one.eq_ignore_ascii_case(own)));
+    for given in &edits.add_domains {
+        let domain = parse_company_domain(given).map_err(DeskError::InvalidValue)?;
+        // One domain over the limit is enough for the error.
+        if company.domains.len() <= MAX_COMPANY_DOMAINS && !company.domains.contains(&domain) {
+            company.domains.push(domain);
+        }
+    }
+
+    apply_attribute_edits(&mut company.attributes, &edits.attributes)?;
+    match company.find_invalid_field() {
+        Some((field, reason)) => Err(ApiError::invalid_field(field, reason)),
+        None => Ok(company),
+    }
+}
