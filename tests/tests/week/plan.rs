@@ -244,6 +244,7 @@ fn list_side_stories(rng: &mut SmallRng) -> Vec<Option<Scene>> {
         Scene::WriteFirst,
         Scene::Bounce,
         Scene::DropPhone,
+        Scene::ImportTwice,
         Scene::MentionAgent,
         Scene::AskOutsideHelp,
         Scene::LeaveRepliesUnread,

@@ -10,6 +10,7 @@ mod notifications;
 mod own_mailbox;
 mod returns;
 mod scheduled_replies;
+mod second_import;
 mod tricks;
 mod unread_replies;
 mod website;
@@ -55,6 +56,7 @@ pub(crate) enum Scene {
     /// Its answer needs no action. It may follow a question that does.
     AskSimpleQuestion(Channel),
     WriteInBcc,
+    ImportTwice,
     AskAsCompanyMember,
     AddWebsite,
     CheckWebsite,
@@ -138,6 +140,7 @@ impl Week {
             Scene::LeaveAddress => self.leave_address().await?,
             Scene::AskAsCompanyMember => self.ask_as_company_member().await?,
             Scene::WriteInBcc => self.write_in_bcc(),
+            Scene::ImportTwice => self.import_twice().await,
             Scene::AddWebsite => self.add_website().await,
             Scene::CheckWebsite => self.check_website().await,
             Scene::ReuseRequestId => self.reuse_request_id().await,
