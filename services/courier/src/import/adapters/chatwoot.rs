@@ -159,8 +159,9 @@ async fn read_conversation(
     messages.sort_by_key(|message| (message["created_at"].as_u64(), message["id"].as_u64()));
 
     let conversation = convert_conversation(&client.login, item, &messages);
-    let messages =
-        Vec::from_iter(messages.iter().filter_map(|message| convert_message(message, agents)));
+    let messages = Vec::from_iter(
+        messages.iter().filter_map(|message| convert_message(&client.login, message, agents)),
+    );
     conversation_record(&client.login, conversation, messages).await
 }
 
@@ -210,7 +211,11 @@ fn convert_conversation(
 }
 
 /// Leaves out deleted messages, activities, and the widget's own forms.
-pub(super) fn convert_message(message: &Value, agents: &Value) -> Option<OldMessage> {
+pub(super) fn convert_message(
+    login: &v1::ImportLogin,
+    message: &Value,
+    agents: &Value,
+) -> Option<OldMessage> {
     let kind = message["message_type"].number();
     let details = &message["content_attributes"];
     let is_form = message["content_type"].is_one_of(&["input_csat", "input_email"]);
@@ -227,7 +232,7 @@ pub(super) fn convert_message(message: &Value, agents: &Value) -> Option<OldMess
     let attachments = message["attachments"].items().iter().chain([&message["attachment"]]);
     let urls = attachments.filter_map(|file| file["data_url"].as_str());
     let mut files = Vec::from_iter(urls.filter(|url| !url.is_empty()).map(file_at));
-    files.extend(find_email_pictures(&details["email"]));
+    files.extend(find_email_pictures(login, &details["email"]));
 
     let converted = v1::ImportedMessage {
         external_id: message["id"].text(),
@@ -242,13 +247,11 @@ pub(super) fn convert_message(message: &Value, agents: &Value) -> Option<OldMess
 }
 
 /// Chatwoot stores an email's inline pictures, but names them only in its HTML.
-fn find_email_pictures(email: &Value) -> Vec<v1::ImportedFile> {
+fn find_email_pictures(login: &v1::ImportLogin, email: &Value) -> Vec<v1::ImportedFile> {
+    let folder = format!("{}/rails/active_storage/", login.url);
     let html = email["html_content"]["full"].text();
     let addresses = read_visible_tokens(&html).filter_map(picture_address);
-    addresses
-        .filter(|url| url.contains("/rails/active_storage/"))
-        .map(|url| file_at(&url))
-        .collect()
+    addresses.filter(|url| url.starts_with(&folder)).map(|url| file_at(&url)).collect()
 }
 
 /// A message lacks its agent's address. Bots and contacts have ids of their own.

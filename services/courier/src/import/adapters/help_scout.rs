@@ -340,6 +340,7 @@ fn convert_customer(login: &v1::ImportLogin, customer: &Value) -> OldDeskRecords
         ),
         note: customer["background"].text(),
         company_external_id: qualify_id(login, &customer["organization"]),
+        ..Default::default()
     }))
 }
 

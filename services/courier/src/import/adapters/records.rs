@@ -167,6 +167,10 @@ fn convert_article(old: OldArticle, base: &Url) -> OldDeskRecords {
         });
     }
 
+    if pictures.iter().any(|url: &Url| !url.has_host()) {
+        problems.push("left out a picture that has a data: address".into());
+        pictures.retain(Url::has_host);
+    }
     let record = Record::Article(v1::ImportedArticle {
         external_id: old.external_id,
         article: Some(article),

@@ -15,6 +15,18 @@ use url::Url;
 const NUMBERED_FILE_PATHS: [&str; 2] = [ZENDESK_ARTICLE_FILES, HELP_SCOUT_FILES];
 pub(super) const ZENDESK_ARTICLE_FILES: &str = "/hc/article_attachments/";
 pub(super) const HELP_SCOUT_FILES: &str = "/v2/conversations/";
+/// The desks keep the pictures of messages here.
+const PICTURE_DOMAINS: [&str; 9] = [
+    ".zendesk.com",
+    ".zdusercontent.com",
+    ".intercomcdn.com",
+    ".intercomcdn.eu",
+    ".intercomusercontent.com",
+    ".intercom-attachments.com",
+    ".intercom-attachments.eu",
+    ".helpscout.net",
+    ".d33v4339jhl8k0.cloudfront.net",
+];
 const MAX_PICTURES: usize = 100;
 
 const FIRST_NAME_PLACEHOLDERS: [&str; 5] = [
@@ -44,8 +56,10 @@ impl OldText {
         for url in self.find_pictures(base) {
             if let Some(file) = message.files.iter().find(|file| is_same_file(&file.url, &url)) {
                 message.text = replace_address(&message.text, url.as_str(), &file.url);
-            } else if !NUMBERED_FILE_PATHS.iter().any(|path| url.path().starts_with(path)) {
+            } else if may_fetch_picture(&url, message, base) {
                 message.files.push(file_at(url.as_str()));
+            } else if !message.text.contains(url.as_str()) {
+                message.text.extend(["\n", url.as_str()]);
             }
         }
     }
@@ -84,6 +98,18 @@ impl OldText {
             .take(MAX_PICTURES)
             .collect()
     }
+}
+
+/// A customer must not make the server call an address of their choice.
+fn may_fetch_picture(url: &Url, message: &v1::ImportedMessage, base: &Url) -> bool {
+    // A `data:` address holds the picture itself.
+    let Some(host) = url.host_str() else { return true };
+    let is_desk_host = base.host_str() == Some(host)
+        || PICTURE_DOMAINS.iter().any(|domain| format!(".{host}").ends_with(domain))
+        || (1..=9).any(|number| host.ends_with(&format!(".intercom-attachments-{number}.com")));
+
+    let is_numbered = NUMBERED_FILE_PATHS.iter().any(|path| url.path().starts_with(path));
+    !is_numbered && (is_desk_host || message.agent.is_some())
 }
 
 pub(super) fn picture_address(token: HtmlToken) -> Option<String> {

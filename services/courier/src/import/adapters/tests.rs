@@ -101,7 +101,7 @@ fn chatwoot_message_is_a_note_unless_it_is_public() {
         (json!({ "message_type": 1 }), "note"),
     ] {
         assert_eq!(
-            classify(chatwoot::convert_message(&message, &Value::Null)),
+            classify(chatwoot::convert_message(&login(), &message, &Value::Null)),
             expected,
             "{message}"
         );
@@ -111,14 +111,15 @@ fn chatwoot_message_is_a_note_unless_it_is_public() {
 #[test]
 fn inline_picture_is_fetched_once_and_names_no_foreign_file() {
     let html = "<img src='https://help.shop.example/attachments/token/a/?name=my+cup.png'>\
-        <img src='https://cdn.example/lid.png'><img src='https://cdn.example/open' width=1>\
+        <img src='https://p1.zdusercontent.com/lid.png'><img src='/open' width=1><img src='//10.0.0.1/'>\
         <img src='/v2/conversations/1/attachments/2/data'><img src='/x/../hc/article_attachments/3'>";
     let attached = file_at("https://desk.example/attachments/token/a/?name=my%20cup.png");
     let mut message = v1::ImportedMessage { files: vec![attached.clone()], ..Default::default() };
 
     OldText::Html(html.into()).fill_message(&mut message, &base());
 
-    assert_eq!(message.files, [attached, file_at("https://cdn.example/lid.png")]);
+    assert_eq!(message.files, [attached, file_at("https://p1.zdusercontent.com/lid.png")]);
+    assert!(message.text.contains("https://10.0.0.1/"), "a foreign picture remains a link");
 }
 
 #[test]

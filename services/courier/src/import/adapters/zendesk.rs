@@ -302,6 +302,7 @@ fn convert_organization(login: &v1::ImportLogin, company: &Value) -> OldDeskReco
         domains: company["domain_names"].items().iter().map(Value::text).collect(),
         attributes: convert_attributes(&company["organization_fields"], company, &["tags"]),
         note: join_notes(company),
+        ..Default::default()
     }))
 }
 
