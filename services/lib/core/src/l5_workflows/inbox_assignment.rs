@@ -161,7 +161,7 @@ impl InboxAssigner {
             entry.wait.priority_minutes = queue.priority_minutes;
             match entry.assignee {
                 Some(agent)
-                    if entry.is_untouched_import && team.enabled_accounts.contains(&agent) => {}
+                    if entry.is_untouched_import && team.possible_assignees.contains(&agent) => {}
                 Some(agent) if team.is_assignee_gone(agent, entry, queue, self.started_at) => {
                     let reason = match team.possible_assignees.contains(&agent) {
                         true => UnassignedReason::Away,

@@ -364,7 +364,7 @@ fn select_rows(rows: &RowsById, test: &RowConditions) -> impl Iterator<Item = Ra
     rows.iter().filter_map(move |(id, row)| test.rank_row(*id, row))
 }
 
-/// A team has few queues, but many combinations of them. No queue stands for all.
+/// A team has few queues, but many combinations of them.
 fn split_by_queue(test: RowConditions, queues: &ReadableQueues) -> Vec<RowConditions> {
     let Some(queues) = queues.as_list() else { return vec![test] };
     let terms: BTreeSet<_> = queues.iter().map(|queue| ListFact::Queue.with_value(queue)).collect();
