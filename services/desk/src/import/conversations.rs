@@ -65,6 +65,23 @@ pub(super) async fn find_summary(
     }
 }
 
+/// The other system may have given the conversation to somebody else. Returns a warning.
+fn compare_customer(
+    existing: &ConversationSummary,
+    given: &v1::CustomerReference,
+) -> Result<Option<String>, DeskError> {
+    let has_address = existing.addresses.iter().any(|known| known.equals_email(&given.email));
+    let has_other_account =
+        existing.customer.as_ref().is_some_and(|own| *own.id != *given.external_id);
+    // The account's owner would read the new messages in the widget.
+    if has_other_account && !has_address && given.customer_id.is_empty() {
+        return Err(DeskError::Invalid("it was imported before with another customer".into()));
+    }
+
+    let has_changed = !has_address && !given.email.is_empty();
+    Ok(has_changed.then(|| "customer.email: has changed, and replies go to the earlier one".into()))
+}
+
 fn last_mark(summary: Option<ConversationSummary>) -> Seq {
     summary.and_then(|summary| summary.ticket.import).map_or(Seq::ZERO, |mark| mark.seq)
 }
@@ -115,9 +132,14 @@ impl Importer<'_> {
         let (mut plan, customer) = self.read_conversation(given).await?;
         let (_, id) = plan.ids;
         let erased = ImportPlan::Skip(import_result(ImportOutcome::Erased, id));
+        if self.is_customer_erased(&customer).await? {
+            return Ok(erased);
+        }
+
         match find_summary(self.context, id).await? {
             Some(existing) if existing.erased => return Ok(erased),
             Some(existing) => {
+                plan.warnings.extend(compare_customer(&existing, &customer)?);
                 plan.visitor.id = existing.visitor.id;
                 plan.history.previous_mark = last_mark(Some(existing));
                 self.drop_known_messages(id, &mut plan.new_messages).await?;
@@ -126,10 +148,7 @@ impl Importer<'_> {
             None => {}
         }
 
-        if self.is_expired(&plan)?
-            || self.context.desk.store.is_conversation_deleted(id).await?
-            || self.is_customer_erased(&customer).await?
-        {
+        if self.is_expired(&plan)? || self.context.desk.store.is_conversation_deleted(id).await? {
             return Ok(erased);
         }
         plan.customer = self.read_requester(customer, &mut plan).await?;

@@ -52,7 +52,8 @@ pub(super) fn repair_conversation(
         let text = repair.leftovers.join("\n");
         let agent = v1::ImportedAgent { name: "Import".into(), bot: true, ..Default::default() };
         let note = v1::ImportedMessage {
-            external_id: format!("leftovers {}", text.len()),
+            // Only a checksum, because the id outlasts an erasure.
+            external_id: format!("leftovers {}", text.bytes().map(u64::from).sum::<u64>()),
             at: last.at,
             text,
             agent: Some(agent),
