@@ -43,7 +43,8 @@ export function helpScout({ history, login, fileUrl, limit }) {
   function listThreads(query, id) {
     const one = history.conversationAt(id - ID_OFFSET - FIRST_NUMBER);
     const threads = history.messagesOf(one).map((message, place) => ({
-      id: message.id, type: message.note ? "note" : message.agent ? "message" : "customer", state: "published", body: toHtml(message, fileUrl),
+      id: message.id, type: message.note ? "note" : message.agent ? "message" : "customer", state: "published", source: { type: message.agent ? "web" : "email" },
+body: toHtml(message, fileUrl),
       createdBy: message.agent ? toPerson("user", message.agent) : toPerson("customer", one.customer), createdAt: toIso(message.at),
       rating: one.rated && place === 2 ? { rating: "great", comments: "Quick help" } : undefined,
       _embedded: { attachments: message.files.filter((file) => !file.inline).map((file) => ({ id: file.id, filename: file.name })) },
@@ -75,6 +76,7 @@ export function helpScout({ history, login, fileUrl, limit }) {
     isAuthorized,
     routes: [
       [/^\/v2\/conversations\/(\d+)\/threads$/, "page", listThreads],
+[/\/threads\/(\d+)\/original-source$/, "", (_, id) => ({ original: `Message-ID: <${id}@old-desk.example>\r\n\r\nHi` })],
       [/^\/v2\/conversations\/\d+\/attachments\/(\d+)\/data$/, "", (_, id) => ({ data: makeFile(id).bytes.toString("base64") })],
       [/^\/v2\/conversations$/, `${SORTED} status`, (query) => page("conversations", query.status === "all" ? listConversations(history) : [], query, toConversation)],
       [/^\/v2\/oauth2\/token$/, "grant_type client_id client_secret", grantToken],

@@ -19,6 +19,7 @@ use frontdesk_core::import_jobs::{ImportKind, OldDeskFailure};
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::import_record::Record;
 use frontdesk_rpc::{OldDeskCredential, OldDeskPage, OldDeskRecords};
+use mail_parser::MessageParser;
 use serde_json::{Value, json};
 use url::Url;
 
@@ -209,12 +210,42 @@ async fn read_conversation(client: &OldDeskClient, item: &Value) -> OldDeskResul
 
     // A list can embed the threads, but it cuts those of chats. The newest comes first.
     let path = format!("conversations/{}/threads", item["id"].text());
-    let threads = list_at(&path, "threads").read_all(client).await?;
+    let mut threads = list_at(&path, "threads").read_all(client).await?;
+    add_message_ids(client, &path, &mut threads).await?;
 
     let login = &client.login;
     let messages =
         Vec::from_iter(threads.iter().rev().filter_map(|one| convert_thread(login, one, item)));
     conversation_record(login, convert_conversation(login, item, &threads), messages).await
+}
+
+/// Only an email's source has its Message-ID, and each costs a request. The `References` of a reply
+/// name the first email and the latest ones.
+async fn add_message_ids(
+    client: &OldDeskClient,
+    threads_path: &str,
+    threads: &mut [Value],
+) -> OldDeskResult<()> {
+    let ends = {
+        let mut emails = threads
+            .iter_mut()
+            .filter(|one| one["type"] == "customer" && one["source"]["type"] == "email");
+        [emails.next(), emails.next_back()]
+    };
+
+    for thread in ends {
+        let Some(thread) = thread else { continue };
+        let path = format!("/v2/{threads_path}/{}/original-source", thread["id"].text());
+        let source = match client.get_json(&path).await {
+            // The source may be gone or too large.
+            Err(OldDeskFailure::Status(_) | OldDeskFailure::Unusable(_)) => continue,
+            answer => answer?["original"].text(),
+        };
+
+        let email = MessageParser::default().parse_headers(source.as_bytes());
+        thread["messageId"] = json!(email.as_ref().and_then(|email| email.message_id()));
+    }
+    Ok(())
 }
 
 fn convert_conversation(
@@ -300,6 +331,7 @@ pub(super) fn convert_thread(
         at: thread["createdAt"].time(),
         agent: (!is_from_customer).then(|| convert_agent(&author)),
         note: !is_public,
+        email_message_id: thread["messageId"].text(),
         files: files.collect(),
         ..Default::default()
     };
