@@ -1,15 +1,9 @@
 // Starts an import in two steps: the sign-in at the old desk, and then its preview with the mapping.
 // The token stays in memory, and never reaches the browser's storage.
 
-import {
-  HttpError,
-  type ImportLogin,
-  type ImportMapping,
-  type ImportPreview,
-} from "@frontdesk/client/api";
+import type { ImportLogin, ImportMapping, ImportPreview } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { PAGE_LANGUAGE } from "../../page-language";
-import { causeOfError } from "../../problems/problem-cause";
 import { describeFailure } from "../../problems/problem-texts";
 import { useStaffStore } from "../../store/use-workspace";
 import { bindText, FormDialog, Labeled, renderOptions, Table, useQueueOptions } from "../kit";
@@ -30,7 +24,7 @@ export function StartDialog({ initial, onStarted, close }: StartDialogProps) {
   const [preview, setPreview] = useState<ImportPreview>();
   const { name } = findOldDesk(initial);
   const login = { ...typed, url: typed.url?.includes("://") ? typed.url : `https://${typed.url}` };
-  const dialog = { title: t("moveFrom", { name }), describeError, close };
+  const dialog = { title: t("moveFrom", { name }), describeError: describeFailure, close };
 
   if (!preview) {
     const load = async () => {
@@ -51,12 +45,6 @@ export function StartDialog({ initial, onStarted, close }: StartDialogProps) {
       <PreviewFields name={name} preview={preview} onChange={setPreview} />
     </FormDialog>
   );
-}
-
-/** The reason of the old desk helps more in English than a general text in the page's language. */
-function describeError(error: unknown): string {
-  const isRejected = error instanceof HttpError && [400, 409].includes(error.status);
-  return isRejected && !causeOfError(error) ? error.message : describeFailure(error);
 }
 
 interface LoginProps {
@@ -83,7 +71,7 @@ function LoginFields(props: LoginProps) {
       </Labeled>
       {userLabel && (
         <Labeled label={userLabel}>
-          <input required autocomplete="off" {...bindLogin(props, "user")} />
+          <input autocomplete="off" {...bindLogin(props, "user")} />
         </Labeled>
       )}
       <TokenFields required {...props} />
