@@ -26,6 +26,7 @@ mod corrections;
 mod customer_cards;
 mod customers;
 mod error;
+mod export;
 mod feature;
 mod health;
 mod help;
@@ -125,6 +126,7 @@ features! {
     corrections,
     customer_cards,
     customers,
+    export: &service.articles,
     health,
     help: &service.help,
     images,

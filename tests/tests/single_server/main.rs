@@ -27,6 +27,7 @@ mod conversation_guests;
 mod copilot;
 mod customers;
 mod daily_work;
+mod export;
 mod file_transfers;
 mod files_and_pages;
 mod follow_ups;

@@ -85,6 +85,7 @@ async fn update_article(
     let mut article = read_sent_article(&call, latest.id, request.article).await?;
     let edited = load_version(&call, &request.article_id, article.version).await?;
     article.position = latest.position;
+    article.old_paths.clone_from(&latest.old_paths);
     article.mark_outdated_translations(&edited.texts);
     // A repeated call ends here, too.
     if article.has_same_content(&latest) {

@@ -87,7 +87,7 @@ pub(super) fn address_from_staff(claim: ClaimedAddress, is_vouched_for: bool) ->
     }
 }
 
-fn check_address(added: &CustomerAddress) -> Result<(), ApiError> {
+pub(super) fn check_address(added: &CustomerAddress) -> Result<(), ApiError> {
     let channel = added.channel();
     let address = added.as_str();
     let is_of_name = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
@@ -103,7 +103,7 @@ fn check_address(added: &CustomerAddress) -> Result<(), ApiError> {
     Err(ApiError::invalid_field("addresses", problem))
 }
 
-fn attribute_from_proto(value: &Value) -> Option<CustomerAttribute> {
+pub(super) fn attribute_from_proto(value: &Value) -> Option<CustomerAttribute> {
     match value {
         Value::Text(text) => Some(CustomerAttribute::Text(text.clone())),
         Value::Number(number) => number.is_finite().then_some(CustomerAttribute::Number(*number)),

@@ -4,6 +4,7 @@
 mod access;
 mod api;
 mod edits;
+mod imported;
 #[cfg(test)]
 mod impostor_tests;
 mod membership;
@@ -16,6 +17,7 @@ mod tests;
 pub(crate) use access::{CustomerView, load_customer_view};
 pub(crate) use edits::apply_attribute_edits;
 pub(crate) use membership::{customer_with_company_name, load_visible_company};
+pub(crate) use imported::ImportedValues;
 
 use crate::api::{Call, DeskContext};
 use crate::error::DeskError;

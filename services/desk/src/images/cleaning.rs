@@ -2,7 +2,6 @@
 //! profile and its orientation stay. It never decodes pixels.
 
 use crate::error::DeskError;
-use frontdesk_core::images::MAX_IMAGE_BYTES;
 use frontdesk_core::problem;
 use img_parts::jpeg::{Jpeg, markers};
 use img_parts::{Bytes, DynImage, ImageEXIF as _};
@@ -13,10 +12,10 @@ const KEPT_PNG_CHUNKS: &[u8] = b"IHDR PLTE IDAT IEND tRNS gAMA cHRM sRGB iCCP cI
 const KEPT_WEBP_CHUNKS: &[u8] = b"VP8  VP8L VP8X ALPH ICCP ANIM ANMF";
 const ORIENTATION_TAG: usize = 0x0112;
 
-pub(super) fn clean_image(content: Vec<u8>) -> Result<Vec<u8>, DeskError> {
+pub(super) fn clean_image(content: Vec<u8>, max_bytes: usize) -> Result<Vec<u8>, DeskError> {
     let invalid = |problem: &str| DeskError::InvalidValue(problem::invalid_image(problem));
-    if content.len() > MAX_IMAGE_BYTES {
-        return Err(invalid(&format!("is larger than {} KiB", MAX_IMAGE_BYTES / 1024)));
+    if content.len() > max_bytes {
+        return Err(invalid(&format!("is larger than {} KiB", max_bytes / 1024)));
     }
     let unreadable = || invalid("must be a PNG, JPEG or WebP file");
     let content = strip_metadata(content.into()).ok_or_else(unreadable)?;
@@ -99,7 +98,7 @@ mod tests {
             include_bytes!("samples/photo.png"),
             include_bytes!("samples/photo.webp"),
         ] {
-            let cleaned = clean_image(photo.to_vec()).unwrap();
+            let cleaned = clean_image(photo.to_vec(), photo.len()).unwrap();
             assert!(has_word(photo) && !has_word(&cleaned));
             let image = DynImage::from_bytes(cleaned.into()).unwrap().unwrap();
             assert_eq!(image.dimensions(), Some((4, 2)));

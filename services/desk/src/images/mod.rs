@@ -11,7 +11,7 @@ use crate::feature::Feature;
 use crate::state::DeskState;
 use cleaning::clean_image;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::images::{ImageId, ImageKey};
+use frontdesk_core::images::{ImageId, ImageKey, MAX_IMAGE_BYTES};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use frontdesk_store::desk::FeatureTables;
@@ -34,7 +34,16 @@ pub(crate) async fn store_uploaded_image(
     site: &SiteId,
     content: Vec<u8>,
 ) -> Result<ImageId, DeskError> {
-    let content = clean_image(content)?;
+    store_image_up_to(MAX_IMAGE_BYTES, desk, site, content).await
+}
+
+pub(crate) async fn store_image_up_to(
+    max_bytes: usize,
+    desk: &DeskState,
+    site: &SiteId,
+    content: Vec<u8>,
+) -> Result<ImageId, DeskError> {
+    let content = clean_image(content, max_bytes)?;
     let hash = Sha256::digest(&content);
     let id = ImageId(hash.iter().take(16).fold(0, |id, byte| id << 8 | u128::from(*byte)));
     let stored = desk.store.find_site(site).await?.ok_or(DeskError::NotFound("site"))?;
@@ -55,7 +64,7 @@ pub(crate) async fn store_agent_picture(
     desk.store.find_account(site, agent).await?.ok_or(DeskError::NotFound("account"))?;
     let key = ImageKey::AgentPicture(agent);
     let Some(content) = content else { return Ok(desk.store.remove_image(site, key).await?) };
-    let content = clean_image(content)?;
+    let content = clean_image(content, MAX_IMAGE_BYTES)?;
     Ok(desk.store.put_image(site, key, content, SystemClock.now()).await?)
 }
 
@@ -84,7 +93,6 @@ mod tests {
     use super::*;
     use crate::configuration::tests::apply_document;
     use crate::tests::{demo_site_id, start_demo_desk, start_desk};
-    use frontdesk_core::images::MAX_IMAGE_BYTES;
     use img_parts::png::PngChunk;
 
     /// The header of a square image.

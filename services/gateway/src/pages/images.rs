@@ -15,7 +15,7 @@ use frontdesk_runtime::changes::{ChangeCache, ChangeFeed, ChangeTopic};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// At most 16 MiB for each of the two kinds.
+/// At most 16 MiB for each of the two kinds, or 128 MiB of imported pictures.
 const MAX_CACHED_IMAGES: u64 = 64;
 /// A removed image is served for at most this time.
 const MAX_CACHED_IMAGE_AGE: Duration = Duration::from_secs(600);

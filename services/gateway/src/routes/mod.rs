@@ -12,6 +12,7 @@ use crate::pages::unknown_paths;
 use crate::{admission, api, identity, live, pages};
 use axum::Router;
 use axum::extract::Request;
+use axum::handler::Handler as _;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::middleware::{from_fn, map_request};
 use std::sync::Arc;
@@ -30,7 +31,7 @@ fn routes_of_all_layers(shared: &Arc<ApiState>) -> RouteList {
 pub(crate) fn build_http_router(shared: &Arc<ApiState>) -> Router {
     let router = routes_of_all_layers(shared)
         .router
-        .fallback(unknown_paths::serve_unknown_path)
+        .fallback_service(pages::help::serve_old_path.with_state(shared.pages.clone()))
         .layer(from_fn(unknown_paths::show_page_if_not_found))
         .layer(map_request(reject_impossible_host))
         .layer(map_request(copy_authority_to_host_header));

@@ -56,9 +56,9 @@ pub(crate) enum CtlCommand {
     Queues,
     /// Search conversations, newest first. Without a filter, list all.
     Conversations(Box<ConversationsArgs>),
-    /// Import conversations from another system. After an interruption, run it again.
+    /// Import an export, or records from another system. After an interruption, run it again.
     Import {
-        /// JSON Lines with one `ImportedConversation` in each line.
+        /// An export's folder, or JSON Lines with one `ImportRecord` in each line.
         #[arg(short, long)]
         file: PathBuf,
         /// The most messages a second. A lower rate leaves more time for live chats.
@@ -67,6 +67,11 @@ pub(crate) enum CtlCommand {
     },
     /// Compute the search index, the lists and the sums of reports again. All keep working.
     Rebuild,
+    /// Export the whole site in the import format, with its files and settings.
+    Export {
+        /// The folder to create.
+        folder: PathBuf,
+    },
     /// Show a conversation with its events.
     Show {
         /// Id of the conversation.

@@ -201,7 +201,7 @@ async fn export_customer_data(
 }
 
 /// Checks that an id can safely be used as a file name.
-fn check_file_id(id: &str) -> Result<&str, CtlError> {
+pub(super) fn check_file_id(id: &str) -> Result<&str, CtlError> {
     let is_plain = id.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-') && !id.is_empty();
     if is_plain {
         Ok(id)
@@ -214,7 +214,7 @@ fn create_private_file(path: &Path) -> io::Result<File> {
     OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)
 }
 
-fn file_error_for_path(path: &Path) -> impl FnOnce(io::Error) -> CtlError {
+pub(super) fn file_error_for_path(path: &Path) -> impl FnOnce(io::Error) -> CtlError {
     let file = path.display().to_string();
     move |source| CtlError::File { file, source }
 }

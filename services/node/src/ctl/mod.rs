@@ -17,6 +17,7 @@ mod credentials;
 mod customers;
 mod debug_pages;
 mod explain;
+mod export;
 mod health_requests;
 mod import;
 mod import_jobs;
@@ -167,6 +168,7 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         CtlCommand::Conversations(args) => {
             search::list_or_search_conversations(api, output, *args).await
         }
+        CtlCommand::Export { folder } => export::export_site(api, output, &folder).await,
         CtlCommand::Rebuild => search::rebuild_indexes(api, output).await,
         CtlCommand::Show { conversation } => show_conversation(api, output, conversation).await,
         CtlCommand::Follow { conversation, after } => {

@@ -8,6 +8,7 @@ use crate::admission::http_error::HttpError;
 use crate::admission::peer_address::PeerAddress;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::pages::PagesState;
+use crate::pages::unknown_paths::serve_unknown_path;
 use axum::Extension;
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, HeaderName, Uri, header};
@@ -190,6 +191,41 @@ pub(crate) async fn serve_help_vote(
     let visit = HelpVisit::to_named_site(&shared, peer, name).await?;
     visit.count_from_page(outcome, slug, &headers).await;
     Ok(Redirect::to(&format!("?helped={helped}#help.vote")))
+}
+
+/// Answers all paths without a route, because an old help centre may have used any of them.
+pub(crate) async fn serve_old_path(
+    State(shared): State<Arc<PagesState>>,
+    Extension(peer): Extension<PeerAddress>,
+    uri: Uri,
+    headers: HeaderMap,
+) -> Response {
+    let host = header_text(&headers, header::HOST);
+    match find_moved_article(&shared, peer, host, uri.path()).await {
+        Some(target) => Redirect::permanent(&target).into_response(),
+        None => serve_unknown_path(uri).await,
+    }
+}
+
+async fn find_moved_article(
+    shared: &PagesState,
+    peer: PeerAddress,
+    host: &str,
+    path: &str,
+) -> Option<String> {
+    if path.starts_with("/v1/") {
+        return None;
+    }
+    shared.limiter.spend(Resource::HelpRequests, &peer.anonymous_requester(), 1).ok()?;
+    let site = find_site_of_host(shared, host).await.ok()?;
+    let visit = HelpVisit::to_named_site(shared, peer, site.as_str()).await.ok()?;
+
+    // As in `/hc/de-at/articles/1`.
+    let tag = path.rsplit('/').skip(1).find(|part| Language::from_tag(part).is_some());
+    let content = visit.read_help(HelpQuery::OldPath(path.into()), tag.unwrap_or("")).await.ok()?;
+    let link = content.links().next()?;
+    let root = "../".repeat(path.matches('/').count().saturating_sub(1));
+    Some(format!("./{root}help/{site}/{}/{}", link.language, link.slug))
 }
 
 /// The only site, or else the only one with this domain.

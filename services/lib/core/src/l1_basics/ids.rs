@@ -146,7 +146,7 @@ slug_ids! {
     NodeId = "node";
 }
 
-pub(crate) fn slug_problem(s: &str) -> Option<&'static str> {
+pub fn slug_problem(s: &str) -> Option<&'static str> {
     if s.is_empty() {
         Some("is empty")
     } else if s.len() > 64 {

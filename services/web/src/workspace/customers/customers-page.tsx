@@ -14,6 +14,7 @@ import { usePagedAnswer } from "../store/paged-answer";
 import { CompanyList } from "./company-list";
 import { CompanyProfile } from "./company-profile";
 import { companyHref } from "./company-property";
+import { CsvMenu } from "../transfer/csv-menu";
 import { NewCustomerDialog } from "./customer-dialogs";
 import { formatDate } from "./customer-history";
 import { CustomerProfile } from "./customer-profile";
@@ -53,9 +54,12 @@ function CustomerList({ query }: { query: string }) {
       wide
       title={title}
       actions={
-        <Button class="primary" onClick={create}>
-          <PlusIcon /> {t("newCustomer")}
-        </Button>
+        <>
+          <CsvMenu kind="customers" onImported={answer.reload} />
+          <Button class="primary" onClick={create}>
+            <PlusIcon /> {t("newCustomer")}
+          </Button>
+        </>
       }
     >
       <div class="customer-list stack" aria-busy={answer.isLoading}>

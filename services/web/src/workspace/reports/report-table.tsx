@@ -3,6 +3,7 @@
 import { DownloadIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { saveBlob } from "../../ui/save-blob";
+import { formatCsv } from "../../ui/spreadsheet-csv";
 import { Button, Card, LoadFailure, Loading, Segments, Table } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import { useStaffStore } from "../store/use-workspace";
@@ -10,7 +11,6 @@ import { changeQuery, conversationsHref, GROUP_DIMENSIONS, readChoice } from "./
 import { FIGURES, type FigureName, figureTitle, formatFigure } from "./report-figures";
 import { groupName, listGroups, type ReportGroup, timeDimensionOf } from "./report-groups";
 import type { ReportPeriod } from "./report-period";
-import { formatCsv } from "./spreadsheet-csv";
 import { t } from "./texts";
 import { type ComparedReport, useReport } from "./use-report";
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
+import { formatCsv } from "../../ui/spreadsheet-csv";
 import { parseScope } from "./report-address";
 import { describeChange, FIGURES, formatFigure } from "./report-figures";
 import { comparedRange, listDays, periodOfPreset, startOfDay } from "./report-period";
-import { formatCsv } from "./spreadsheet-csv";
 
 describe("a period", () => {
   it("begins at midnight in its time zone", () => {

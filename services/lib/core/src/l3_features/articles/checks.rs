@@ -22,6 +22,30 @@ pub struct ArticleProblem {
 type Checked = Result<(), ArticleProblem>;
 
 impl Article {
+    /// For an import, which must not lose an article to one field. Returns the shortened fields.
+    pub fn cut_to_limits(&mut self) -> Vec<&'static str> {
+        let count = self.texts.len();
+        let mut languages = std::collections::BTreeSet::new();
+        self.texts.retain(|text| languages.insert(text.language.clone()));
+        self.texts.truncate(MAX_LANGUAGES);
+
+        let mut shortened = Vec::from_iter((self.texts.len() < count).then_some("texts"));
+        for text in &mut self.texts {
+            for (field, value, max_bytes) in [
+                ("title", &mut text.title, MAX_LINE_BYTES),
+                ("category", &mut text.category, MAX_LINE_BYTES),
+                ("body", &mut text.body, MAX_BODY_BYTES),
+                ("short_answer", &mut text.short_answer, MAX_ANSWER_BYTES),
+            ] {
+                if value.len() > max_bytes {
+                    *value = cut_to_bytes(value, max_bytes).to_owned();
+                    shortened.push(field);
+                }
+            }
+        }
+        shortened
+    }
+
     pub fn trim_and_check(&mut self) -> Checked {
         if let Some(reason) = slug_problem(&self.slug) {
             return reject("slug", problem::invalid_slug(reason));

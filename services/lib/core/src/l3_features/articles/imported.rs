@@ -24,3 +24,10 @@ pub fn replace_address(markdown: &str, address: &str, replacement: &str) -> Stri
     text.pop();
     text
 }
+
+/// An address without its host, query and anchor.
+pub fn address_path(url: &str) -> &str {
+    let address = url.split(['?', '#']).next().unwrap_or(url);
+    let after_scheme = address.split_once("://").map_or(address, |(_, rest)| rest);
+    after_scheme.find('/').map_or("/", |start| &after_scheme[start..])
+}

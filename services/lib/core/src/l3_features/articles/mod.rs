@@ -11,7 +11,7 @@ mod tests;
 
 pub use checks::{ArticleProblem, MAX_BODY_BYTES, make_slug};
 pub use generator_syntax::PortableMarkdown;
-pub use imported::{folder_category, replace_address};
+pub use imported::{address_path, folder_category, replace_address};
 pub use render::{article_plain_text, drop_comments, find_addresses, render_article, slugify};
 pub use sections::{ArticleSection, SectionKey};
 
@@ -35,6 +35,9 @@ pub struct Article {
     #[serde(default)]
     pub needs_no_action: bool,
     pub pages: Vec<String>,
+    /// Its paths in the help centre from which it was imported.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub old_paths: BTreeSet<String>,
     pub action: String,
     /// The original comes first.
     pub texts: Vec<ArticleText>,
@@ -69,6 +72,7 @@ impl Article {
             staff_only: false,
             needs_no_action: false,
             pages: Vec::new(),
+            old_paths: BTreeSet::new(),
             action: String::new(),
             texts,
             version: 0,
@@ -108,9 +112,7 @@ impl Article {
 
     /// A pattern may match the whole address or only its path.
     pub fn suits_page(&self, url: &str) -> bool {
-        let address = url.split(['?', '#']).next().unwrap_or(url);
-        let after_scheme = address.split_once("://").map_or(address, |(_, rest)| rest);
-        let path = after_scheme.find('/').map_or("/", |start| &after_scheme[start..]);
+        let path = address_path(url);
         self.pages.iter().any(|page| matches_pattern(page, url) || matches_pattern(page, path))
     }
 

@@ -207,6 +207,10 @@ impl CustomerRecord {
         self.edits.insert(CustomerEdit::RemovedAddress(removed.owner_id(site)));
     }
 
+    pub fn has_removed(&self, site: &SiteId, address: &ClaimedAddress) -> bool {
+        self.edits.contains(&CustomerEdit::RemovedAddress(address.owner_id(site)))
+    }
+
     /// This record's values win, unless only the other's were edited.
     pub fn merge_with(&mut self, site: &SiteId, other: Self) {
         let own_account = self.external_id.clone();

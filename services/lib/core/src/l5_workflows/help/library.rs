@@ -2,6 +2,7 @@
 //! articles. Visitors never get a draft or an article for staff.
 
 use super::index::ArticleIndex;
+use super::old_paths::OldPaths;
 use super::{ArticleLink, HelpContent, HelpQuery, HelpSection};
 use crate::articles::{Article, ArticleText};
 use crate::language::Language;
@@ -22,6 +23,7 @@ pub struct ArticleLibrary {
     pub(super) articles: Vec<Arc<Article>>,
     places_by_slug: BTreeMap<String, usize>,
     editions: BTreeMap<Language, LanguageEdition>,
+    old_paths: OldPaths,
 }
 
 /// A place counts in `ArticleLibrary::articles`, and a position in `index`.
@@ -88,6 +90,7 @@ impl ArticleLibrary {
         for (language, edition) in &mut self.editions {
             edition.list_visible_articles(language, articles);
         }
+        self.old_paths = OldPaths::of_articles(articles);
         self.articles = articles.to_vec();
     }
 
@@ -124,7 +127,8 @@ impl ArticleLibrary {
             && let Some(text) = article.public_text(language.as_str())
         {
             content.languages = article.public_texts().map(|text| text.language.clone()).collect();
-            content.article = Some((ArticleLink::with_excerpt(article, text), text.body.clone()));
+            let body = self.old_paths.repair_links(article, &text.body);
+            content.article = Some((ArticleLink::with_excerpt(article, text), body));
         }
         content
     }
@@ -172,6 +176,9 @@ impl ArticleLibrary {
             HelpQuery::Search(text) => {
                 let found = self.rank_articles(text, tag, |edition| &edition.public_positions);
                 section("", &found, 0, MAX_RESULTS)
+            }
+            HelpQuery::OldPath(path) => {
+                section("", &[*self.places_by_slug.get(self.old_paths.find_slug(path)?)?], 0, 1)
             }
             HelpQuery::ForPage(url) => {
                 let suits = |one: &Article| !one.pages.is_empty() && one.suits_page(url);

@@ -3,6 +3,7 @@
 mod index;
 mod library;
 mod matches;
+mod old_paths;
 #[cfg(test)]
 mod tests;
 
@@ -40,6 +41,8 @@ pub enum HelpQuery {
     Article(String),
     /// All articles that exist in the language, without titles.
     Sitemap,
+    /// The imported article that had this path in the old help centre.
+    OldPath(String),
 }
 
 /// Answers a `HelpQuery`. Anybody may read all of it.

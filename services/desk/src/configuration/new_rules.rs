@@ -1,0 +1,36 @@
+//! Adds rules to a site's document, with all checks of a document.
+
+use super::SiteDocuments;
+use super::outcome::{ApplyOptions, SiteConfigProblem};
+use crate::error::DeskError;
+use frontdesk_core::audit::AuditAuthor;
+use frontdesk_core::ids::SiteId;
+use serde_json::{Value, json};
+
+impl SiteDocuments {
+    /// Skips a rule whose name is taken. With any problem, nothing is added.
+    pub(crate) async fn append_rules(
+        &self,
+        site: &SiteId,
+        mut added: Vec<Value>,
+        author: AuditAuthor,
+    ) -> Result<Vec<SiteConfigProblem>, DeskError> {
+        let current = self.load_current_config(site, None).await?.history_entry;
+        let document = current.document.parse::<Value>();
+        let document = document.map_err(|e| DeskError::Internal(e.to_string()))?;
+
+        let mut rules = document["rules"].as_array().cloned().unwrap_or_default();
+        added.retain(|new| rules.iter().all(|old| old["name"] != new["name"]));
+        rules.extend(added);
+
+        let text = json!({ "rules": rules }).to_string();
+        let expected_version = Some(current.version.number);
+        let options = ApplyOptions { prune: false, expected_version, is_by_api_key: false };
+        match self.apply_site_config(site, &text, options, Some(author)).await {
+            Err(error @ DeskError::StaleVersion { .. }) => {
+                Err(DeskError::Unavailable(error.to_string()))
+            }
+            applied => Ok(applied?.problems),
+        }
+    }
+}

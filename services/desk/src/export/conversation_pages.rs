@@ -1,0 +1,129 @@
+//! Walks a site's conversations by their last change, so it also finds those that change meanwhile.
+
+use super::conversation_record::ConversationExport;
+use super::{ExportPage, FULL_PAGE_BYTES, RECORDS_PER_PAGE};
+use crate::api::Call;
+use crate::attachments::list_conversation_files;
+use crate::error::DeskError;
+use frontdesk_core::conversation::{ConversationSummary, Event};
+use frontdesk_core::ids::{ConversationId, Seq, VisitorId};
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::v1::import_record::Record;
+use frontdesk_proto::v1::{self, ExportRecordsResponse};
+use frontdesk_rpc::{AgentAccount, ApiError, ConversationPageStart};
+use prost::Message as _;
+use serde::{Deserialize, Serialize};
+
+/// Keeps a record within the limits of one call of ImportRecords.
+const MESSAGES_PER_RECORD: usize = 2_000;
+
+/// A page token is this as JSON.
+#[derive(Default, Serialize, Deserialize)]
+struct ExportPosition {
+    last_finished: Option<(Timestamp, ConversationId)>,
+    /// With the number of its records on earlier pages.
+    unfinished: Option<(ConversationId, usize)>,
+}
+
+pub(super) async fn export_conversations(
+    call: &Call,
+    token: &str,
+) -> Result<ExportRecordsResponse, DeskError> {
+    let mut position: ExportPosition = match token {
+        "" => ExportPosition::default(),
+        _ => serde_json::from_str(token)
+            .map_err(|_| ApiError::invalid_field("page_token", "is not valid"))?,
+    };
+    let (since, after_id) = position.last_finished.unzip();
+    let from = ConversationPageStart { changed_since: since.unwrap_or(Timestamp::ZERO), after_id };
+    let site = Some(call.site().clone());
+    let listed =
+        call.sessions.list_changed_conversation_summaries(site, from, RECORDS_PER_PAGE).await?;
+    let accounts = call.desk.store.list_accounts(call.site()).await?;
+
+    let mut page = ExportPage::default();
+    for summary in &listed.summaries {
+        let begun = position.unfinished.take().filter(|(id, _)| *id == summary.id);
+        let records = export_conversation(call, summary.id, &accounts).await?;
+        for (index, record) in
+            records.into_iter().enumerate().skip(begun.map_or(0, |(_, count)| count))
+        {
+            if page.is_full() {
+                position.unfinished = Some((summary.id, index));
+                return Ok(page.into_response(Some(serde_json::json!(position).to_string())));
+            }
+            add_conversation(&mut page, record);
+        }
+        position.last_finished = Some((summary.last_event_at, summary.id));
+    }
+    Ok(page.into_response(listed.next_page.map(|_| serde_json::json!(position).to_string())))
+}
+
+/// Moves the ids of its files out of the record.
+fn add_conversation(page: &mut ExportPage, mut record: v1::ImportedConversation) {
+    for file in record.messages.iter_mut().flat_map(|message| &mut message.files) {
+        page.add_file(&file.url, std::mem::take(&mut file.part_ids).concat());
+    }
+    page.add_record(Record::Conversation(record));
+}
+
+/// Gives no record if the conversation is erased or has no message.
+async fn export_conversation(
+    call: &Call,
+    id: ConversationId,
+    accounts: &[AgentAccount],
+) -> Result<Vec<v1::ImportedConversation>, DeskError> {
+    let (summary, events) = match read_whole_journal(call, id).await {
+        Err(ApiError::NotFound(_)) => return Ok(Vec::new()),
+        journal => journal?,
+    };
+    let store = &call.desk.store;
+    let customer =
+        store.find_customer(call.site(), VisitorId::from_uuid(summary.visitor.id)).await?;
+    if summary.erased || customer.as_ref().is_some_and(|record| record.is_being_erased) {
+        return Ok(Vec::new());
+    }
+
+    let stored_files = list_conversation_files(store, call.site(), id).await?;
+    let export = ConversationExport { summary, events, customer, stored_files, accounts };
+    Ok(split_long_record(export.to_record()))
+}
+
+async fn read_whole_journal(
+    call: &Call,
+    id: ConversationId,
+) -> Result<(ConversationSummary, Vec<Event>), ApiError> {
+    let mut events: Vec<Event> = Vec::new();
+    loop {
+        let after = events.last().map_or(Seq::ZERO, |event| event.seq);
+        let page = call.sessions.follow_event_page(id, after).await?;
+        for followed in page.events {
+            events.push(followed.into_event()?);
+        }
+        if !page.has_more {
+            return Ok((page.summary, events));
+        }
+    }
+}
+
+/// An import appends each further record to the first.
+fn split_long_record(mut whole: v1::ImportedConversation) -> Vec<v1::ImportedConversation> {
+    let mut records = Vec::new();
+    let mut messages: Vec<v1::ImportedMessage> = Vec::new();
+    let mut bytes = 0;
+    for message in std::mem::take(&mut whole.messages) {
+        if bytes > FULL_PAGE_BYTES || messages.len() == MESSAGES_PER_RECORD {
+            let resolved_at = whole.resolved_at.and(message.at);
+            let messages = std::mem::take(&mut messages);
+            records.push(v1::ImportedConversation { messages, resolved_at, ..whole.clone() });
+            bytes = 0;
+        }
+        bytes += message.encoded_len();
+        messages.push(message);
+    }
+
+    if !messages.is_empty() {
+        records.push(v1::ImportedConversation { messages, ..whole });
+    }
+    records
+}

@@ -1,0 +1,299 @@
+//! Turns a conversation's events into its record. An import of it must give nobody more access.
+
+use crate::import::imported_message_id;
+use frontdesk_core::addresses::EMAIL_CHANNEL;
+use frontdesk_core::conversation::email_facts::FOLDED;
+use frontdesk_core::conversation::{
+    ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, Activity, Attachment,
+    ConversationPhase, ConversationSummary, EMAIL_ATTRIBUTE, Event, EventBody, IMPORT_ACTIVITY,
+    IMPORTED_MESSAGE_PREFIX, MAX_SNOOZE_TIME, NOTE_EDITED_ACTIVITY, Outcome, QuestionPart,
+    SUBJECT_ATTRIBUTE, is_reserved_attribute,
+};
+use frontdesk_core::customers::CustomerRecord;
+use frontdesk_core::ids::{AttachmentId, ClientMsgId};
+use frontdesk_core::principal::{Audience, Participant, ParticipantKind};
+use frontdesk_core::rules::QuestionKind;
+use frontdesk_core::tickets::Target;
+use frontdesk_core::time::Timestamp;
+use frontdesk_core::visitor_ids::derive_visitor_id;
+use frontdesk_proto::convert::{WireEnum as _, timestamp_from_proto, timestamp_to_proto};
+use frontdesk_proto::v1;
+use frontdesk_rpc::AgentAccount;
+
+/// The author of a rule's message.
+const SYSTEM_NAME: &str = "Frontdesk";
+
+pub(super) struct ConversationExport<'a> {
+    pub(super) summary: ConversationSummary,
+    pub(super) events: Vec<Event>,
+    pub(super) customer: Option<CustomerRecord>,
+    /// Retention may have deleted the others.
+    pub(super) stored_files: Vec<AttachmentId>,
+    pub(super) accounts: &'a [AgentAccount],
+}
+
+impl ConversationExport<'_> {
+    /// Each file has its id in `part_ids`.
+    pub(super) fn to_record(&self) -> v1::ImportedConversation {
+        let summary = &self.summary;
+        let activities = Vec::from_iter(self.events.iter().filter_map(|event| match &event.body {
+            EventBody::Activity(activity) => Some(&**activity),
+            _ => None,
+        }));
+        let (external_id, number) = match find_imported_value(&activities, "external_id") {
+            "" => (format!("frontdesk:{}", summary.id), summary.reference.to_string()),
+            id => (id.to_owned(), find_imported_value(&activities, "number").to_owned()),
+        };
+
+        let first_subject =
+            summary.attributes.get(SUBJECT_ATTRIBUTE).or(summary.ticket.subject.as_ref());
+        let subject = summary.ticket.edited_subject().or(first_subject.map(|subject| &**subject));
+        let attributes =
+            summary.attributes.iter().map(|(key, value)| (key.to_string(), value.to_string()));
+        let is_plain = |key: &str| {
+            ![SUBJECT_ATTRIBUTE, EMAIL_ATTRIBUTE].contains(&key) && !is_reserved_attribute(key)
+        };
+
+        let mut record = v1::ImportedConversation {
+            messages: self.list_messages(&external_id, &activities),
+            external_id,
+            number,
+            customer: Some(self.refer_to_customer()),
+            channel: summary.channel.as_deref().unwrap_or_default().into(),
+            subject: subject.unwrap_or_default().into(),
+            language: summary.language.to_string(),
+            queue: summary.queue.to_string(),
+            assignee: summary.assignee.as_ref().map(|agent| self.describe_agent(agent)),
+            tags: summary.tags.iter().map(ToString::to_string).collect(),
+            extra_priority_minutes: summary.extra_priority_minutes,
+            fields: summary
+                .ticket
+                .fields
+                .iter()
+                .map(|(id, value)| (id.to_string(), value.to_string()))
+                .collect(),
+            attributes: attributes.filter(|(key, _)| is_plain(key)).collect(),
+            ..Default::default()
+        };
+        for event in &self.events {
+            add_reported_fact(&mut record, &event.body);
+        }
+        self.add_state(&mut record);
+        record
+    }
+
+    /// Names an account or an address only if it was the conversation's reader, and still is the
+    /// customer's. A record's id is nobody's identity.
+    fn refer_to_customer(&self) -> v1::CustomerReference {
+        let summary = &self.summary;
+        let claim = v1::CustomerReference {
+            customer_id: summary.visitor.id.to_string(),
+            name: summary.visitor.name.to_string(),
+            email: summary.email_address.as_deref().unwrap_or_default().into(),
+            email_verified: summary.email_address.as_ref().map(|_| false),
+            external_id: String::new(),
+        };
+        let Some(record) = &self.customer else { return claim };
+
+        let name = record.name.clone();
+        let email = summary.email_of_visitor().map(|address| address.as_str());
+        let email =
+            email.filter(|email| record.verified_addresses().any(|own| own.as_str() == *email));
+        let is_signed_in =
+            summary.customer.as_ref().is_some_and(|signed| *signed.id == *record.external_id);
+        let is_for_account =
+            !record.external_id.is_empty() && summary.channel.as_deref() != Some(EMAIL_CHANNEL);
+
+        if is_for_account && (is_signed_in || email.is_some()) {
+            v1::CustomerReference {
+                name,
+                external_id: record.external_id.clone(),
+                ..Default::default()
+            }
+        } else if let Some(email) = email {
+            v1::CustomerReference { name, email: email.into(), ..Default::default() }
+        } else {
+            v1::CustomerReference { name, customer_id: record.id.to_string(), ..claim }
+        }
+    }
+
+    fn describe_agent(&self, agent: &Participant) -> v1::ImportedAgent {
+        let account = self.accounts.iter().find(|account| Some(account.id) == agent.agent_id());
+        let current =
+            account.map(|account| Participant::from_agent_profile(account.id, &account.profile));
+        let Participant { kind, name, .. } = current.as_ref().unwrap_or(agent);
+
+        v1::ImportedAgent {
+            email: account.map(|account| account.email.clone()).unwrap_or_default(),
+            name: if name.is_empty() { SYSTEM_NAME.into() } else { name.to_string() },
+            bot: matches!(kind, ParticipantKind::Bot | ParticipantKind::System),
+        }
+    }
+
+    fn list_messages(
+        &self,
+        conversation: &str,
+        activities: &[&Activity],
+    ) -> Vec<v1::ImportedMessage> {
+        let mut messages = Vec::new();
+        let mut at = Timestamp::ZERO;
+        for event in self.events.iter().filter(|event| !self.summary.is_message_removed(event.seq))
+        {
+            let Some((text, attachments)) = read_message_content(event, activities) else {
+                continue;
+            };
+            let own_id = event.body.client_msg_id().map(ClientMsgId::as_str);
+            let seq = event.seq.get().to_string();
+            let id = imported_message_id(
+                own_id.filter(|id| id.starts_with(IMPORTED_MESSAGE_PREFIX)).unwrap_or(&seq),
+            );
+            let files = self.list_files(&format!("{conversation} {}", id.as_str()), attachments);
+            if text.trim().is_empty() && files.is_empty() {
+                continue;
+            }
+
+            let email_message_id = match &event.body {
+                EventBody::Message { origin: Some(origin), .. }
+                    if &*origin.channel == EMAIL_CHANNEL =>
+                {
+                    &*origin.external_id
+                }
+                _ => find_imported_value(activities, id.as_str()),
+            };
+            // A clock may have been set back.
+            at = at.max(event.at);
+            messages.push(v1::ImportedMessage {
+                at: Some(timestamp_to_proto(at)),
+                text,
+                agent: (event.by.kind != ParticipantKind::Visitor)
+                    .then(|| self.describe_agent(&event.by)),
+                note: event.body.audience() != Audience::Public,
+                external_id: id.as_str().into(),
+                email_message_id: email_message_id.into(),
+                files,
+            });
+        }
+        messages
+    }
+
+    fn list_files(&self, message: &str, attachments: &[Attachment]) -> Vec<v1::ImportedFile> {
+        let stored = attachments.iter().filter(|file| self.stored_files.contains(&file.id));
+        let files = stored.enumerate().map(|(index, file)| v1::ImportedFile {
+            name: file.name.to_string(),
+            url: format!("files/{}-{index}", derive_visitor_id(message)),
+            part_ids: vec![file.id.to_string()],
+        });
+        files.collect()
+    }
+
+    /// In a record, the messages bound all other times.
+    fn add_state(&self, record: &mut v1::ImportedConversation) {
+        let time_of =
+            |message: &v1::ImportedMessage| message.at.as_ref().and_then(timestamp_from_proto);
+        let start = record.messages.first().and_then(time_of).unwrap_or(Timestamp::ZERO);
+        record.answer_due_at.take_if(|due| timestamp_from_proto(due) < Some(start));
+
+        if let ConversationPhase::Snoozed(snooze) = &self.summary.phase {
+            let until = snooze.until.unwrap_or(snooze.since + MAX_SNOOZE_TIME);
+            record.snoozed_until = Some(timestamp_to_proto(until));
+        }
+        let ConversationPhase::Resolved { at } = self.summary.phase else { return };
+
+        let end = record.messages.last().and_then(time_of).map_or(at, |last| last.max(at));
+        let outcome = self.summary.request.outcome().filter(|outcome| is_importable(*outcome));
+        record.resolved_at = Some(timestamp_to_proto(end));
+        record.set_outcome(outcome.unwrap_or(Outcome::Imported).to_proto());
+        record.assignee = self.summary.last_agent.as_ref().map(|agent| self.describe_agent(agent));
+
+        let arrival = self.events.iter().rev().find_map(|event| match event.body {
+            EventBody::Queued { .. } => Some(true),
+            EventBody::MovedToInbox { .. } => Some(false),
+            _ => None,
+        });
+        record.live = arrival == Some(true);
+        if record.live && record.assignee.is_some() {
+            let answer = record.messages.iter().find(|one| one.agent.is_some() && !one.note);
+            let latest = answer.and_then(time_of).unwrap_or(end);
+            let accepted =
+                self.events.iter().find(|event| matches!(event.body, EventBody::Assigned { .. }));
+            let accepted_at = accepted.map_or(latest, |event| event.at.clamp(start, latest));
+            record.accepted_at = Some(timestamp_to_proto(accepted_at));
+        }
+    }
+}
+
+fn is_importable(outcome: Outcome) -> bool {
+    use Outcome::{Answered, ClosedWithoutReply, Confirmed, Missed, Withdrawn};
+    matches!(outcome, Answered | ClosedWithoutReply | Confirmed | Withdrawn | Missed)
+}
+
+/// Empty if no import has stored the key.
+fn find_imported_value<'a>(activities: &[&'a Activity], key: &str) -> &'a str {
+    let marks = activities.iter().copied().filter(|activity| &*activity.kind == IMPORT_ACTIVITY);
+    marks.map(|mark| mark.value(key)).find(|value| !value.is_empty()).unwrap_or_default()
+}
+
+fn read_message_content<'a>(
+    event: &'a Event,
+    activities: &[&Activity],
+) -> Option<(String, &'a [Attachment])> {
+    let no_files: &[Attachment] = &[];
+    Some(match &event.body {
+        EventBody::Message { question: Some(part), .. } if is_only_survey(part) => return None,
+        EventBody::Message { text, attachments, .. } => match event.body.origin_fact(FOLDED) {
+            "" => (text.to_string(), attachments.as_slice()),
+            folded => (format!("{text}\n\n{folded}"), attachments.as_slice()),
+        },
+        EventBody::Note { text, attachments, .. } => {
+            let edit = activities.iter().rfind(|activity| {
+                &*activity.kind == NOTE_EDITED_ACTIVITY
+                    && activity.source_message() == Some(event.seq)
+            });
+            let words = edit.and_then(|edit| edit.personal_words()).unwrap_or(text);
+            (words.to_owned(), attachments.as_slice())
+        }
+        EventBody::Whisper { text, .. }
+        | EventBody::Transferred { note: text, .. }
+        | EventBody::AgentInvited { note: text, .. } => (text.to_string(), no_files),
+        EventBody::ContactProvided(contact) => (contact.text.to_string(), no_files),
+        _ => return None,
+    })
+}
+
+/// A record has fields for scores, but for no comment except that of a rating.
+fn is_only_survey(part: &QuestionPart) -> bool {
+    match part {
+        QuestionPart::Ask(asked) => asked.kind.is_survey(),
+        QuestionPart::Answer(answer) if answer.kind == QuestionKind::Score => {
+            answer.input.comment.is_empty()
+        }
+        QuestionPart::Answer(answer) => answer.kind.is_survey(),
+    }
+}
+
+fn add_reported_fact(record: &mut v1::ImportedConversation, body: &EventBody) {
+    match body {
+        EventBody::Rated { score, comment } => {
+            record.rating = u32::from(*score);
+            record.rating_comment = comment.to_string();
+        }
+        EventBody::Message { question: Some(part), .. } => {
+            if let QuestionPart::Answer(answer) = &**part
+                && answer.kind == QuestionKind::Score
+            {
+                record.nps = answer.survey_number().map(u32::from);
+            }
+        }
+        EventBody::DueTimesChanged { due_times, .. } if record.answer_due_at.is_none() => {
+            let due = due_times.iter().find(|due| due.target == Target::Answer);
+            record.answer_due_at = due.map(|due| timestamp_to_proto(due.at));
+        }
+        EventBody::Activity(step) => match &*step.kind {
+            ASSISTANT_REPLIED => record.assistant_outcome = "replied".into(),
+            ASSISTANT_CONFIRMED => record.assistant_outcome = "confirmed".into(),
+            ASSISTANT_HANDED_OVER => record.assistant_outcome = "handed_over".into(),
+            _ => {}
+        },
+        _ => {}
+    }
+}

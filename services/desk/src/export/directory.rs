@@ -1,0 +1,75 @@
+//! Exports companies and customers. Each has at most 32 KiB, so a page of them fits into an answer.
+
+use super::{ExportPage, RECORDS_PER_PAGE};
+use crate::api::{Call, parse_optional};
+use crate::companies::company_to_imported;
+use crate::error::DeskError;
+use frontdesk_core::companies::Membership;
+use frontdesk_core::customers::CustomerRecord;
+use frontdesk_proto::convert::customer_record_to_proto;
+use frontdesk_proto::v1::import_record::Record;
+use frontdesk_proto::v1::{self, ExportRecordsResponse};
+
+pub(super) async fn export_companies(
+    call: &Call,
+    token: &str,
+) -> Result<ExportRecordsResponse, DeskError> {
+    let companies =
+        call.desk.store.list_companies(call.site(), "", token, RECORDS_PER_PAGE).await?;
+
+    let mut page = ExportPage::default();
+    for company in &companies {
+        page.add_record(Record::Company(company_to_imported(company)));
+    }
+    let last = companies.get(RECORDS_PER_PAGE as usize - 1);
+    Ok(page.into_response(last.map(|last| last.name.clone())))
+}
+
+pub(super) async fn export_customers(
+    call: &Call,
+    token: &str,
+) -> Result<ExportRecordsResponse, DeskError> {
+    let before = parse_optional("page_token", token)?;
+    let records = call.desk.store.list_customers(call.site(), "", before, RECORDS_PER_PAGE).await?;
+
+    let mut page = ExportPage::default();
+    for record in &records {
+        if !record.is_being_erased {
+            page.add_record(Record::Customer(export_customer_record(call, record).await?));
+        }
+    }
+    let last = records.get(RECORDS_PER_PAGE as usize - 1);
+    Ok(page.into_response(last.map(|last| last.id.to_string())))
+}
+
+async fn export_customer_record(
+    call: &Call,
+    record: &CustomerRecord,
+) -> Result<v1::ImportedCustomer, DeskError> {
+    let company = match record.company {
+        Membership::Chosen(id) => call.desk.store.find_company(call.site(), id).await?,
+        Membership::ByDomain | Membership::Excluded => None,
+    };
+    let mut shown = customer_record_to_proto(record);
+    // An import cannot see the evidence.
+    for address in &mut shown.addresses {
+        address.set_verification(v1::Verification::Unspecified);
+    }
+
+    Ok(v1::ImportedCustomer {
+        customer: Some(v1::CustomerReference {
+            customer_id: shown.customer_id,
+            external_id: shown.external_id,
+            name: shown.name,
+            ..Default::default()
+        }),
+        addresses: shown.addresses,
+        phone: shown.phone,
+        attributes: shown.attributes,
+        note: shown.note,
+        created_at: shown.created_at,
+        company_external_id: company.map(|one| one.reference().to_owned()).unwrap_or_default(),
+        without_company: record.company == Membership::Excluded,
+        overwrite: false,
+    })
+}

@@ -1,0 +1,99 @@
+//! Exports a site in the import format, page by page. It keeps no state. A record must not contain
+//! an id that an import changes, so that the export of the copy equals that of the original.
+
+mod conversation_pages;
+mod conversation_record;
+mod directory;
+mod files;
+mod knowledge;
+#[cfg(test)]
+mod tests;
+
+use crate::api::{Call, CallTo, Handlers};
+use crate::articles::ArticleCache;
+use crate::error::DeskError;
+use crate::feature::Feature;
+use crate::import::derive_uuid;
+use frontdesk_core::ids::AuditId;
+use frontdesk_proto::v1::import_record::Record;
+use frontdesk_proto::v1::{self, ExportRecordsResponse, RecordKind};
+use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::FeatureTables;
+use prost::Message as _;
+use serde_json::json;
+
+pub(crate) const FEATURE: Feature<ArticleCache> =
+    Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
+
+/// A page ends with the record that exceeds this, which leaves that record room within 4 MiB.
+const FULL_PAGE_BYTES: usize = 512 * 1024;
+const RECORDS_PER_PAGE: u32 = 100;
+/// An export makes thousands of calls, which would bury all other entries of the audit log.
+const AUDIT_INTERVAL_MILLIS: u64 = 3_600_000;
+
+fn add_handlers(handlers: &mut Handlers<ArticleCache>) {
+    handlers.add(export_records);
+    handlers.add(files::export_file);
+}
+
+async fn export_records(
+    CallTo { call, feature: articles }: CallTo<ArticleCache>,
+    request: v1::ExportRecordsRequest,
+) -> Result<ExportRecordsResponse, DeskError> {
+    let token = request.page_token.as_str();
+    let kind = request.kind().as_str_name().trim_start_matches("RECORD_KIND_").to_lowercase();
+    match token {
+        "" => call.audit(call.site(), json!({ "kind": kind })).await?,
+        _ => audit_export_hourly(&call, &kind).await?,
+    }
+
+    match request.kind() {
+        RecordKind::Companies => directory::export_companies(&call, token).await,
+        RecordKind::Customers => directory::export_customers(&call, token).await,
+        RecordKind::CannedReplies => knowledge::export_canned_replies(&call).await,
+        RecordKind::Articles => {
+            let all = articles.load_site_articles(call.site()).await?;
+            Ok(knowledge::export_articles(&all.articles, token))
+        }
+        RecordKind::Conversations => conversation_pages::export_conversations(&call, token).await,
+        RecordKind::Unspecified => Err(ApiError::invalid_field("kind", "is missing").into()),
+    }
+}
+
+async fn audit_export_hourly(call: &Call, kind: &str) -> Result<(), DeskError> {
+    let hour = call.author.at.as_millis() / AUDIT_INTERVAL_MILLIS;
+    let key = format!("{} {kind} {hour}", call.author.id);
+    let mut entry = call.audit_entry(call.site(), json!({ "kind": kind }))?;
+    entry.id = AuditId::from_uuid(derive_uuid(call.site(), "export", &key));
+    call.desk.write_audit_entry(entry).await
+}
+
+#[derive(Default)]
+struct ExportPage {
+    response: ExportRecordsResponse,
+    bytes: usize,
+}
+
+impl ExportPage {
+    fn add_record(&mut self, record: Record) {
+        let record = v1::ImportRecord { record: Some(record) };
+        self.bytes += record.encoded_len();
+        self.response.records.push(record);
+    }
+
+    fn add_file(&mut self, path: &str, id: impl ToString) {
+        self.response.file_ids.insert(path.into(), id.to_string());
+    }
+
+    fn is_full(&self) -> bool {
+        self.bytes > FULL_PAGE_BYTES
+    }
+
+    /// Without a token, it is the last page.
+    fn into_response(self, next_page_token: Option<String>) -> ExportRecordsResponse {
+        ExportRecordsResponse {
+            next_page_token: next_page_token.unwrap_or_default(),
+            ..self.response
+        }
+    }
+}

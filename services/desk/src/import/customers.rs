@@ -1,0 +1,99 @@
+//! Creates or completes the record of an imported customer. It never merges two records.
+
+use super::{Importer, import_result};
+use crate::customers::ImportedValues;
+use crate::error::DeskError;
+use frontdesk_core::companies::Membership;
+use frontdesk_core::payment_cards::mask_card_numbers;
+use frontdesk_proto::convert::timestamp_from_proto;
+use frontdesk_proto::v1::{self, ImportOutcome};
+use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::{ChangeAttempts, empty_customer_record};
+use std::sync::Arc;
+
+impl Importer<'_> {
+    pub(super) async fn import_customer(
+        &self,
+        mut given: v1::ImportedCustomer,
+    ) -> Result<v1::ImportResult, ApiError> {
+        if !self.site.privacy.keep_card_numbers {
+            let mut note = Arc::<str>::from(given.note);
+            mask_card_numbers(&mut note);
+            given.note = note.to_string();
+        }
+
+        let mut attempts = ChangeAttempts::default();
+        while attempts.wait_for_next().await {
+            if let Some(result) = self.try_storing_customer(&given).await? {
+                return Ok(result);
+            }
+        }
+        Err(ApiError::unavailable("others keep changing the customer"))
+    }
+
+    /// `None` if it has lost a race.
+    async fn try_storing_customer(
+        &self,
+        given: &v1::ImportedCustomer,
+    ) -> Result<Option<v1::ImportResult>, DeskError> {
+        let site = &self.site.id;
+        let store = &self.context.desk.store;
+        let now = self.author.at;
+        let mut values = ImportedValues::new(site, given);
+        let releases = store.find_address_releases(site, &values.addresses).await?;
+        let identities = values.list_identities(&releases)?;
+        let holders = store.find_customers_of_visitors(site, &identities).await?;
+        if holders.values().any(|holder| holder.is_being_erased)
+            || self.is_any_visitor_erased(&identities).await?
+        {
+            return Ok(Some(import_result(ImportOutcome::Erased, "")));
+        }
+
+        let suitable =
+            identities.iter().filter_map(|id| holders.get(id)).find(|one| values.may_describe(one));
+        let old = holders.get(&identities[0]).or(suitable);
+        let created_at =
+            given.created_at.as_ref().and_then(timestamp_from_proto).map_or(now, |at| at.min(now));
+        let mut record =
+            old.cloned().unwrap_or_else(|| empty_customer_record(identities[0], created_at));
+        record.visitors.insert(identities[0]);
+        values.add_identities(&mut record, &holders, &releases);
+        values.add_details(&mut record);
+
+        let mut warnings = values.warnings;
+        if given.overwrite || record.company == Membership::ByDomain {
+            record.company =
+                self.read_membership(given, &mut warnings).await?.unwrap_or(record.company);
+        }
+        if let Some((field, limit)) = record.find_exceeded_limit() {
+            return Err(ApiError::invalid_field(field, limit).into());
+        }
+
+        let outcome = match old {
+            Some(old) if *old == record => ImportOutcome::Exists,
+            Some(_) => ImportOutcome::Updated,
+            None => ImportOutcome::Imported,
+        };
+        let is_stored = outcome == ImportOutcome::Exists
+            || store.replace_customers(site, old.cloned().as_slice(), &mut record, now).await?;
+        Ok(is_stored.then(|| v1::ImportResult { warnings, ..import_result(outcome, record.id) }))
+    }
+
+    async fn read_membership(
+        &self,
+        given: &v1::ImportedCustomer,
+        warnings: &mut Vec<String>,
+    ) -> Result<Option<Membership>, DeskError> {
+        if given.company_external_id.is_empty() {
+            return Ok(given.without_company.then_some(Membership::Excluded));
+        }
+
+        let store = &self.context.desk.store;
+        let company =
+            store.find_company_by_reference(&self.site.id, &given.company_external_id).await?;
+        if company.is_none() {
+            warnings.push("the company does not exist: import it first".into());
+        }
+        Ok(company.map(|company| Membership::Chosen(company.id)))
+    }
+}

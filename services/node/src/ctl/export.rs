@@ -1,0 +1,125 @@
+//! `frontdesk ctl export`: writes a whole site into a folder that `frontdesk ctl import` reads.
+
+use super::customers::{check_file_id, file_error_for_path};
+use super::import::{FILES_FOLDER, RECORDS_FILE, call_patiently};
+use super::{ApiClient, CtlError, print_answer};
+use crate::cli::OutputFormat;
+use crate::plural::format_count;
+use frontdesk_proto::v1::{
+    ExportFileRequest, ExportRecordsRequest, GetConfigurationRequest, RecordKind,
+};
+use indicatif::ProgressBar;
+use serde::Serialize;
+use std::fs::{self, DirBuilder, File};
+use std::io::Write as _;
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::Path;
+use tonic::Code;
+
+const KINDS: [RecordKind; 5] = [
+    RecordKind::Companies,
+    RecordKind::Customers,
+    RecordKind::CannedReplies,
+    RecordKind::Articles,
+    RecordKind::Conversations,
+];
+
+#[derive(Default, Serialize)]
+struct ExportCounts {
+    records: usize,
+    files: usize,
+}
+
+struct FolderExport<'a> {
+    api: &'a ApiClient,
+    folder: &'a Path,
+    records: File,
+    progress: ProgressBar,
+    counts: ExportCounts,
+}
+
+pub(super) async fn export_site(
+    api: &ApiClient,
+    output: OutputFormat,
+    folder: &Path,
+) -> Result<(), CtlError> {
+    let document = api.call(GetConfigurationRequest::default()).await?.yaml;
+    // An interrupted export must not look complete.
+    let unfinished = folder.join("records.unfinished");
+    let records = DirBuilder::new()
+        .mode(0o700)
+        .create(folder)
+        .and_then(|()| fs::create_dir(folder.join(FILES_FOLDER)))
+        .and_then(|()| fs::write(folder.join("site.yaml"), document))
+        .and_then(|()| File::create(&unfinished))
+        .map_err(file_error_for_path(folder))?;
+
+    let progress = ProgressBar::new_spinner();
+    let mut export =
+        FolderExport { api, folder, records, progress, counts: ExportCounts::default() };
+    for kind in KINDS {
+        export.write_records(kind).await?;
+    }
+    fs::rename(unfinished, folder.join(RECORDS_FILE)).map_err(file_error_for_path(folder))?;
+
+    export.progress.finish_and_clear();
+    print_answer(output, &export.counts, |counts| {
+        let records = format_count(counts.records, "record");
+        let files = format_count(counts.files, "file");
+        println!("Exported {records} and {files} to {}.", folder.display());
+    })
+}
+
+impl FolderExport<'_> {
+    async fn write_records(&mut self, kind: RecordKind) -> Result<(), CtlError> {
+        let mut page_token = String::new();
+        loop {
+            let request = ExportRecordsRequest { kind: kind.into(), page_token };
+            let page = call_patiently(self.api, request).await?;
+            for record in &page.records {
+                // Equal records must give equal lines.
+                let mut json = serde_json::to_value(record)?;
+                json.sort_all_objects();
+                let line = format!("{json}\n");
+                self.records
+                    .write_all(line.as_bytes())
+                    .map_err(file_error_for_path(self.folder))?;
+            }
+            for (url, id) in &page.file_ids {
+                self.write_file(url, id).await?;
+            }
+
+            self.counts.records += page.records.len();
+            self.progress.set_message(format_count(self.counts.records, "record"));
+            page_token = page.next_page_token;
+            if page_token.is_empty() {
+                return Ok(());
+            }
+        }
+    }
+
+    async fn write_file(&mut self, url: &str, id: &str) -> Result<(), CtlError> {
+        let name = check_file_id(url.trim_start_matches(FILES_FOLDER))?;
+        let mut content = Vec::new();
+        let mut offset = 0;
+        loop {
+            let request = ExportFileRequest { file_id: id.into(), offset };
+            let part = match call_patiently(self.api, request).await {
+                Err(status) if status.code() == Code::NotFound => {
+                    self.progress.suspend(|| eprintln!("{url} no longer exists on the server"));
+                    return Ok(());
+                }
+                part => part?,
+            };
+            content.extend(part.content);
+            offset = part.next_offset;
+            if offset == 0 {
+                break;
+            }
+        }
+
+        let path = self.folder.join(FILES_FOLDER).join(name);
+        self.counts.files += usize::from(!path.exists());
+        fs::write(&path, content).map_err(file_error_for_path(&path))
+    }
+}

@@ -1,0 +1,51 @@
+// The menu with which an administrator imports and exports customers or companies as CSV.
+
+import type { ImportRecord } from "@frontdesk/client/api";
+import { DownloadIcon, UploadIcon } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { saveBlob } from "../../ui/save-blob";
+import { formatCsv } from "../../ui/spreadsheet-csv";
+import { Menu } from "../kit";
+import { lazyComponent } from "../navigation/lazy";
+import { PAGE_LANGUAGE } from "../page-language";
+import type { StaffStore } from "../store/staff-store";
+import { useStaffStore } from "../store/use-workspace";
+import { type CsvKind, recordsToLines } from "./csv-records";
+import { exportPages } from "./record-calls";
+import { t } from "./texts";
+
+const CsvImportDialog = lazyComponent(() => import("./csv-import-dialog"));
+
+async function downloadCsv(store: StaffStore, kind: CsvKind) {
+  store.showToast(t("preparing"));
+  const records: ImportRecord[] = [];
+  const recordKind = kind === "customers" ? "RECORD_KIND_CUSTOMERS" : "RECORD_KIND_COMPANIES";
+  for await (const page of exportPages(store, recordKind)) records.push(...(page.records ?? []));
+
+  const csv = formatCsv(recordsToLines(kind, records), PAGE_LANGUAGE);
+  saveBlob(new Blob([csv], { type: "text/csv" }), `${kind}.csv`);
+}
+
+export function CsvMenu({ kind, onImported }: { kind: CsvKind; onImported(): void }) {
+  const store = useStaffStore();
+  const [isImporting, setImporting] = useState(false);
+  if (!store.isAdministrator) return null;
+
+  const download = () => store.attempt(() => downloadCsv(store, kind));
+  const items = [
+    { label: t("importCsv"), Icon: UploadIcon, run: () => setImporting(true) },
+    { label: t("exportCsv"), Icon: DownloadIcon, run: download },
+  ];
+  const close = () => {
+    setImporting(false);
+    onImported();
+  };
+  return (
+    <>
+      <Menu label={t("csvMenu")} class="secondary" items={items}>
+        {t("csvMenu")}
+      </Menu>
+      {isImporting && <CsvImportDialog kind={kind} close={close} />}
+    </>
+  );
+}
