@@ -32,7 +32,8 @@ async fn import_is_silent_and_the_next_reply_is_not() {
     let old = json!({ "at": "2025-03-01T09:00:00Z", "text": "Hello ".repeat(9), "agent": kim });
     let long = json!({ "externalId": "long", "messages": vec![old; 5_000] });
     let file = server.data_folder().with_file_name("history.jsonl");
-    let lines = format!("{open}\n{{\"tgas\": []}}\n\n{open}\n{{}}\n{long}");
+    let [open_line, long] = [&open, &long].map(|one| json!({ "conversation": one }));
+    let lines = format!("{open_line}\n{{\"tgas\": []}}\n\n{open_line}\n{{}}\n{long}");
     std::fs::write(&file, lines).expect("cannot write the file");
     let arguments = ["import", "-f", &file.to_string_lossy()];
     let errors = server.try_ctl(&server.supervisor_account(), &arguments).expect_err("no refusal");

@@ -133,6 +133,7 @@ impl Week {
                 self.wait_half_an_hour().await;
                 self.resolve_left_chats_if_buggy().await;
                 self.check_guarantees().await;
+                self.check_export().await;
             }
         }
     }

@@ -16,8 +16,8 @@ mod tests;
 
 pub(crate) use access::{CustomerView, load_customer_view};
 pub(crate) use edits::apply_attribute_edits;
-pub(crate) use membership::{customer_with_company_name, load_visible_company};
 pub(crate) use imported::ImportedValues;
+pub(crate) use membership::{customer_with_company_name, load_visible_company};
 
 use crate::api::{Call, DeskContext};
 use crate::error::DeskError;

@@ -106,7 +106,7 @@ async fn read_whole_journal(
     }
 }
 
-/// An import appends each further record to the first.
+/// An import appends each further record to the first, if they overlap by a message.
 fn split_long_record(mut whole: v1::ImportedConversation) -> Vec<v1::ImportedConversation> {
     let mut records = Vec::new();
     let mut messages: Vec<v1::ImportedMessage> = Vec::new();
@@ -114,7 +114,8 @@ fn split_long_record(mut whole: v1::ImportedConversation) -> Vec<v1::ImportedCon
     for message in std::mem::take(&mut whole.messages) {
         if bytes > FULL_PAGE_BYTES || messages.len() == MESSAGES_PER_RECORD {
             let resolved_at = whole.resolved_at.and(message.at);
-            let messages = std::mem::take(&mut messages);
+            let overlap = Vec::from_iter(messages.last().cloned());
+            let messages = std::mem::replace(&mut messages, overlap);
             records.push(v1::ImportedConversation { messages, resolved_at, ..whole.clone() });
             bytes = 0;
         }

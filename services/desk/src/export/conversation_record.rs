@@ -1,6 +1,6 @@
 //! Turns a conversation's events into its record. An import of it must give nobody more access.
 
-use crate::import::imported_message_id;
+use crate::import::{EXPORTED_ID_PREFIX, imported_message_id};
 use frontdesk_core::addresses::EMAIL_CHANNEL;
 use frontdesk_core::conversation::email_facts::FOLDED;
 use frontdesk_core::conversation::{
@@ -41,7 +41,7 @@ impl ConversationExport<'_> {
             _ => None,
         }));
         let (external_id, number) = match find_imported_value(&activities, "external_id") {
-            "" => (format!("frontdesk:{}", summary.id), summary.reference.to_string()),
+            "" => (format!("{EXPORTED_ID_PREFIX}{}", summary.id), summary.reference.to_string()),
             id => (id.to_owned(), find_imported_value(&activities, "number").to_owned()),
         };
 
@@ -169,7 +169,7 @@ impl ConversationExport<'_> {
                     .then(|| self.describe_agent(&event.by)),
                 note: event.body.audience() != Audience::Public,
                 external_id: id.as_str().into(),
-                email_message_id: email_message_id.into(),
+                email_message_id: email_message_id.trim_matches(['<', '>']).into(),
                 files,
             });
         }
@@ -205,7 +205,7 @@ impl ConversationExport<'_> {
         record.set_outcome(outcome.unwrap_or(Outcome::Imported).to_proto());
         record.assignee = self.summary.last_agent.as_ref().map(|agent| self.describe_agent(agent));
 
-        let arrival = self.events.iter().rev().find_map(|event| match event.body {
+        let arrival = self.events.iter().find_map(|event| match event.body {
             EventBody::Queued { .. } => Some(true),
             EventBody::MovedToInbox { .. } => Some(false),
             _ => None,

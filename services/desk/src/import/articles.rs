@@ -38,10 +38,18 @@ impl Importer<'_> {
         let files = (given.pictures.len() - warnings.len()) as u32;
         warnings
             .extend(article.cut_to_limits().iter().map(|field| format!("{field} was shortened")));
+        let is_from_export = article.slug == given.external_id;
         article.slug = match &latest {
             Some(latest) => latest.slug.clone(),
             None => self.choose_free_slug(&article).await?,
         };
+        // An export identifies an article by its slug.
+        if is_from_export
+            && slug_problem(&given.external_id).is_none()
+            && article.slug != given.external_id
+        {
+            return Ok(import_result(ImportOutcome::Exists, ""));
+        }
         article.trim_and_check().map_err(|bad| ApiError::field_problem(bad.field, &bad.reason))?;
 
         let outcome = match &latest {

@@ -4,7 +4,8 @@
 use super::repair::repair_conversation;
 use super::store::ImportedIds;
 use super::{
-    CONCURRENT_IMPORTS, Importer, derive_uuid, import_result, imported_message_id, reject_record,
+    CONCURRENT_IMPORTS, EXPORTED_ID_PREFIX, Importer, derive_uuid, import_result,
+    imported_message_id, reject_record,
 };
 use crate::api::DeskContext;
 use crate::customers::{read_customer_reference, store_referenced_customer};
@@ -129,6 +130,13 @@ impl Importer<'_> {
     }
 
     async fn plan_import(&self, given: v1::ImportedConversation) -> Result<ImportPlan, DeskError> {
+        // A site's own export must not double its conversations.
+        if let Some(Ok(id)) = given.external_id.strip_prefix(EXPORTED_ID_PREFIX).map(str::parse)
+            && find_summary(self.context, id).await?.is_some_and(|own| own.site == self.site.id)
+        {
+            return Ok(ImportPlan::Skip(import_result(ImportOutcome::Exists, id)));
+        }
+
         let (mut plan, customer) = self.read_conversation(given).await?;
         let (_, id) = plan.ids;
         let erased = ImportPlan::Skip(import_result(ImportOutcome::Erased, id));

@@ -16,6 +16,13 @@ impl Importer<'_> {
         &self,
         mut given: v1::ImportedCustomer,
     ) -> Result<v1::ImportResult, ApiError> {
+        // An old desk may know an erased customer by an address that it has not verified.
+        if let Some(reference) = &given.customer
+            && !reference.email.is_empty()
+            && self.is_customer_erased(reference).await?
+        {
+            return Ok(import_result(ImportOutcome::Erased, ""));
+        }
         if !self.site.privacy.keep_card_numbers {
             let mut note = Arc::<str>::from(given.note);
             mask_card_numbers(&mut note);
@@ -44,7 +51,7 @@ impl Importer<'_> {
         let identities = values.list_identities(&releases)?;
         let holders = store.find_customers_of_visitors(site, &identities).await?;
         if holders.values().any(|holder| holder.is_being_erased)
-            || self.is_any_visitor_erased(&identities).await?
+            || store.is_any_visitor_erased(site, &identities).await?
         {
             return Ok(Some(import_result(ImportOutcome::Erased, "")));
         }

@@ -42,6 +42,9 @@ use uuid::Uuid;
 pub(crate) const FEATURE: Feature<ImportTargets> =
     Feature { tables: store::TABLES, handlers: &[api::add_handlers], jobs: &[] };
 
+/// In an export, the `external_id` of a conversation that began here is this and its id.
+pub(crate) const EXPORTED_ID_PREFIX: &str = "frontdesk:";
+
 /// Leaves room in the databases' queues for the calls of live chats.
 const CONCURRENT_IMPORTS: usize = 20;
 /// Each is in memory as a whole.

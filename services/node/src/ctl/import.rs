@@ -186,7 +186,7 @@ impl FileImport<'_> {
 
     async fn upload_parts(&self, content: &[u8]) -> Result<Vec<String>, Status> {
         let mut ids = Vec::new();
-        for part in content.chunks(PART_BYTES) {
+        for part in content.chunks(PART_BYTES).chain(content.is_empty().then_some(content)) {
             let request = UploadImportPartRequest { content: part.to_vec() };
             ids.push(call_patiently(self.api, request).await?.part_id);
         }

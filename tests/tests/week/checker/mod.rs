@@ -2,6 +2,7 @@
 //! asks the desk whose turn it is. It runs only when nobody has acted for half an hour.
 
 mod actions;
+mod export;
 mod features;
 mod health;
 mod privacy;

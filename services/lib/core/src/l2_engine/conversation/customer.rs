@@ -22,7 +22,7 @@ pub const EMAIL_ATTRIBUTE: &str = "email";
 const SIGNED_ATTRIBUTE_PREFIX: &str = "customer.";
 
 /// Rules trust these names, so no page, form or import may set them.
-pub(crate) fn is_reserved_attribute(key: &str) -> bool {
+pub fn is_reserved_attribute(key: &str) -> bool {
     key.starts_with(SIGNED_ATTRIBUTE_PREFIX)
         || key.starts_with(COMPANY_ATTRIBUTE_PREFIX)
         || SENDER_ATTRIBUTES.contains(&key)

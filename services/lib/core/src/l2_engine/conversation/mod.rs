@@ -80,8 +80,9 @@ pub use command::{
     TransferTarget, UnservedAction,
 };
 pub use company::CompanyFacts;
-pub(crate) use customer::is_reserved_attribute;
-pub use customer::{CustomerSignIn, EMAIL_ATTRIBUTE, SignedCustomer, clean_visitor_name};
+pub use customer::{
+    CustomerSignIn, EMAIL_ATTRIBUTE, SignedCustomer, clean_visitor_name, is_reserved_attribute,
+};
 pub use erase::MessageRemovals;
 pub use event::{
     Attachment, Consent, ContactDetails, ErasedReason, Event, EventBody, OfferOutcome,
