@@ -2,7 +2,7 @@
 
 use super::header_credential;
 use super::lenient_json::LenientJson as _;
-use super::paging::{PagedList, get_or_null, read_nested_page};
+use super::paging::{PagedList, get_or_null, read_nested_page, without_fields};
 use super::records::{
     OldArticle, OldArticleText, OldMessage, address_verification, article_record, build_preview,
     canned_reply_record, conversation_record, convert_agent, convert_attributes, convert_fields,
@@ -81,7 +81,8 @@ impl OldDeskAdapter for ChatwootAdapter {
             ImportKind::Conversations => {
                 let agents = client.get_json(&account_path(client, "agents")).await?;
                 let list = list_at(client, CONVERSATIONS, "/data/payload");
-                Ok(OldDeskPage { context: agents, ..list.read_page(client, cursor).await? })
+                let page = OldDeskPage { context: agents, ..list.read_page(client, cursor).await? };
+                Ok(without_fields(page, &["messages", "last_non_activity_message"]))
             }
             ImportKind::CannedReplies => {
                 list_at(client, "canned_responses", "").read_page(client, cursor).await

@@ -2,7 +2,7 @@
 
 use super::lenient_json::LenientJson as _;
 use super::paging::{
-    PagedList, default_if_missing, encode_cursor, get_or_null, next_numbered_page,
+    PagedList, default_if_missing, encode_cursor, get_or_null, next_numbered_page, without_fields,
 };
 use super::records::{
     OldArticle, OldArticleText, OldMessage, address_verification, article_record, build_preview,
@@ -87,7 +87,7 @@ impl OldDeskAdapter for IntercomAdapter {
         if let Some(context) = context {
             page.context = default_if_missing(context.read_all(client).await)?.into();
         }
-        Ok(page)
+        Ok(without_fields(page, &["source", "body_markdown"]))
     }
 
     async fn read_item(

@@ -94,6 +94,14 @@ pub(super) async fn read_nested_page(
     Ok(OldDeskPage { items: page.items, context: parent.clone(), next_cursor })
 }
 
+/// A page travels between roles, so it sheds the large fields that its adapter does not read.
+pub(super) fn without_fields(mut page: OldDeskPage, fields: &[&str]) -> OldDeskPage {
+    for item in page.items.iter_mut().filter_map(Value::as_object_mut) {
+        item.retain(|name, _| !fields.contains(&name.as_str()));
+    }
+    page
+}
+
 /// `None` for an empty value.
 pub(super) fn encode_cursor(parameter: &str, value: &Value) -> Option<String> {
     let value = value.text();

@@ -1,7 +1,7 @@
 //! Reads Zendesk's Support and Help Center APIs, version 2.
 
 use super::lenient_json::LenientJson as _;
-use super::paging::{PagedList, default_if_missing, encode_cursor, get_or_null};
+use super::paging::{PagedList, default_if_missing, encode_cursor, get_or_null, without_fields};
 use super::records::{
     OldArticle, OldArticleText, OldMessage, address_verification, article_record, build_preview,
     canned_reply_record, conversation_record, convert_agent, convert_attributes, convert_fields,
@@ -148,7 +148,7 @@ async fn list_tickets(client: &OldDeskClient, cursor: Option<&str>) -> OldDeskRe
             ticket["custom_fields"].items().iter().map(|field| name_field(field, &definitions));
         ticket["fields"] = Value::from_iter(fields.filter(|(_, value)| !value.is_empty()));
     }
-    Ok(page)
+    Ok(without_fields(page, &["description", "custom_fields"]))
 }
 
 /// Returns the field's title, and its value as agents see it.
