@@ -1,8 +1,8 @@
 //! Reads the attachments and pictures of an export in parts.
 
-use super::audit_export_hourly;
 use crate::api::Call;
 use crate::error::DeskError;
+use crate::import::audit_once_an_hour;
 use frontdesk_core::ids::AttachmentId;
 use frontdesk_core::images::ImageKey;
 use frontdesk_proto::v1;
@@ -16,7 +16,7 @@ pub(super) async fn export_file(
     call: Call,
     request: v1::ExportFileRequest,
 ) -> Result<v1::ExportFileResponse, DeskError> {
-    audit_export_hourly(&call, "files").await?;
+    audit_once_an_hour(&call, "files").await?;
     if let Ok(picture) = request.file_id.parse() {
         let content =
             call.desk.store.find_image(ImageKey::Uploaded(picture)).await?.ok_or(NO_FILE)?;

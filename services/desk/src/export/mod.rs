@@ -9,12 +9,11 @@ mod knowledge;
 #[cfg(test)]
 mod tests;
 
-use crate::api::{Call, CallTo, Handlers};
+use crate::api::{CallTo, Handlers};
 use crate::articles::ArticleCache;
 use crate::error::DeskError;
 use crate::feature::Feature;
-use crate::import::derive_uuid;
-use frontdesk_core::ids::AuditId;
+use crate::import::audit_once_an_hour;
 use frontdesk_proto::v1::import_record::Record;
 use frontdesk_proto::v1::{self, ExportRecordsResponse, RecordKind};
 use frontdesk_rpc::ApiError;
@@ -28,8 +27,6 @@ pub(crate) const FEATURE: Feature<ArticleCache> =
 /// A page ends with the record that exceeds this, which leaves that record room within 4 MiB.
 const FULL_PAGE_BYTES: usize = 512 * 1024;
 const RECORDS_PER_PAGE: u32 = 100;
-/// An export makes thousands of calls, which would bury all other entries of the audit log.
-const AUDIT_INTERVAL_MILLIS: u64 = 3_600_000;
 
 fn add_handlers(handlers: &mut Handlers<ArticleCache>) {
     handlers.add(export_records);
@@ -44,7 +41,7 @@ async fn export_records(
     let kind = request.kind().as_str_name().trim_start_matches("RECORD_KIND_").to_lowercase();
     match token {
         "" => call.audit(call.site(), json!({ "kind": kind })).await?,
-        _ => audit_export_hourly(&call, &kind).await?,
+        _ => audit_once_an_hour(&call, &kind).await?,
     }
 
     match request.kind() {
@@ -58,14 +55,6 @@ async fn export_records(
         RecordKind::Conversations => conversation_pages::export_conversations(&call, token).await,
         RecordKind::Unspecified => Err(ApiError::invalid_field("kind", "is missing").into()),
     }
-}
-
-async fn audit_export_hourly(call: &Call, kind: &str) -> Result<(), DeskError> {
-    let hour = call.author.at.as_millis() / AUDIT_INTERVAL_MILLIS;
-    let key = format!("{} {kind} {hour}", call.author.id);
-    let mut entry = call.audit_entry(call.site(), json!({ "kind": kind }))?;
-    entry.id = AuditId::from_uuid(derive_uuid(call.site(), "export", &key));
-    call.desk.write_audit_entry(entry).await
 }
 
 #[derive(Default)]

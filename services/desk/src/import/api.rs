@@ -31,7 +31,7 @@ async fn import_records(
         return Err(DeskError::Invalid("more than 100 records or 5,000 messages".into()));
     }
 
-    audit_once_an_hour(&call).await?;
+    audit_once_an_hour(&call, "records").await?;
     let parts = UploadedParts(&call);
     let importer = Importer::open(
         &call.context,
@@ -61,7 +61,7 @@ async fn upload_import_part(
         return Err(ApiError::invalid_field("content", "has at most 2 MiB").into());
     }
 
-    audit_once_an_hour(&call).await?;
+    audit_once_an_hour(&call, "uploads").await?;
     let site = call.site();
     let part_id = derive_uuid(site, "upload", &format!("{:?}", call.random_bytes)).to_string();
     let id = stored_id_of_part(site, &part_id);
@@ -75,9 +75,11 @@ fn stored_id_of_part(site: &SiteId, part_id: &str) -> AttachmentId {
     AttachmentId::from_uuid(derive_uuid(site, "part", part_id))
 }
 
-async fn audit_once_an_hour(call: &Call) -> Result<(), DeskError> {
-    let key = format!("{} {}", call.author.id, call.author.at.as_millis() / AUDIT_INTERVAL_MILLIS);
-    let mut entry = call.audit_entry(call.site(), serde_json::json!({}))?;
+/// Each `kind` has its own entries. Imports and exports must use different ones.
+pub(crate) async fn audit_once_an_hour(call: &Call, kind: &str) -> Result<(), DeskError> {
+    let hour = call.author.at.as_millis() / AUDIT_INTERVAL_MILLIS;
+    let key = format!("{} {kind} {hour}", call.author.id);
+    let mut entry = call.audit_entry(call.site(), serde_json::json!({ "kind": kind }))?;
     entry.id = AuditId::from_uuid(derive_uuid(call.site(), "audit", &key));
     call.desk.write_audit_entry(entry).await
 }

@@ -15,6 +15,7 @@ mod store;
 mod tests;
 mod undo;
 
+pub(crate) use api::audit_once_an_hour;
 pub(crate) use files::{FileSource, MAX_FILE_BYTES};
 pub(crate) use undo::take_back_page;
 
