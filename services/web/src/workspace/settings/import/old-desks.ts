@@ -7,13 +7,19 @@ interface OldDesk {
   name: string;
   /** The values with which the form begins. */
   login: ImportLogin;
+  exampleUrl?: string;
   userLabel?: string;
   tokenLabel?: string;
   docsTokenLabel?: string;
 }
 
 export const OLD_DESKS: OldDesk[] = [
-  { name: "Zendesk", login: { source: "IMPORT_SOURCE_ZENDESK" }, userLabel: t("administrator") },
+  {
+    name: "Zendesk",
+    login: { source: "IMPORT_SOURCE_ZENDESK" },
+    exampleUrl: "shop.zendesk.com",
+    userLabel: t("administrator"),
+  },
   { name: "Intercom", login: { source: "IMPORT_SOURCE_INTERCOM", url: "https://api.intercom.io" } },
   {
     name: "Help Scout",
@@ -24,7 +30,8 @@ export const OLD_DESKS: OldDesk[] = [
   },
   {
     name: "Chatwoot",
-    login: { source: "IMPORT_SOURCE_CHATWOOT", url: "https://app.chatwoot.com" },
+    login: { source: "IMPORT_SOURCE_CHATWOOT" },
+    exampleUrl: "app.chatwoot.com",
     userLabel: t("accountId"),
   },
 ];

@@ -57,17 +57,12 @@ function bindLogin({ login, onChange }: LoginProps, field: Exclude<keyof ImportL
 }
 
 function LoginFields(props: LoginProps) {
-  const { name, login, userLabel } = findOldDesk(props.login);
+  const { name, exampleUrl, userLabel } = findOldDesk(props.login);
   const guide = `docs/guides/move-from-${name.toLowerCase().replace(" ", "-")}`;
   return (
     <>
       <Labeled label={t("address")}>
-        <input
-          required
-          inputMode="url"
-          placeholder={login.url ?? "shop.zendesk.com"}
-          {...bindLogin(props, "url")}
-        />
+        <input required inputMode="url" placeholder={exampleUrl} {...bindLogin(props, "url")} />
       </Labeled>
       {userLabel && (
         <Labeled label={userLabel}>
