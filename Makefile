@@ -14,7 +14,7 @@ PAGE_SOURCES := $(shell find $(WEB)/src $(WEB)/public $(WEB)/scripts $(CLIENT)/s
 	services/docs proto/frontdesk/v1 -name generated -prune -o -type f -print 2>/dev/null) \
 	$(wildcard $(WEB)/*.json $(CLIENT)/*.json $(CLIENT)/*.yaml)
 
-.PHONY: help run build pages pictures samples json-calls deny lint verify fix test test-all upgrade-test kube-test fuzz soak shift attack bad-day bench microbench click-bench move-bench assistant-bench rivals rivals-needs clean
+.PHONY: help run build pages pictures samples json-calls deny lint verify fix test test-all upgrade-test kube-test fuzz soak shift attack bad-day bench microbench click-bench move-bench import-bench assistant-bench rivals rivals-needs clean
 .PHONY: dist dist-test dist-lint publish
 
 help: ## List the targets.
@@ -138,6 +138,10 @@ move-bench: $(if $(BINARIES),,build) ## Time the move of 100,000 conversations a
 	tests/setup.sh move
 	CONVERSATIONS=$(or $(CONVERSATIONS),100000) FRONTDESK_BIN=$(abspath $(or $(BINARIES),target/release))/frontdesk \
 	  node tests/browser/move-to-cluster.mjs
+
+import-bench: pages ## Import 100,000 conversations beside live chats: make import-bench ARGS="20000 intercom"
+	cargo build --release --locked -p frontdesk-node -p frontdesk-loadtest
+	python3 -B loadtest/import_bench.py target/release $(ARGS)
 
 assistant-bench: MODEL ?= $$(tests/models/fetch-encoder.sh ibm-granite/granite-embedding-107m-multilingual)
 assistant-bench: $(if $(SETS),,build) ## Measure how often the assistant is right: make assistant-bench DATA=FOLDER

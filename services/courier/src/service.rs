@@ -41,7 +41,7 @@ pub fn start_courier(
         outgoing_email: outgoing_email.clone(),
     });
     let websites = Arc::new(WebsiteFetcher::new(client.clone()));
-    let old_desks = Arc::new(OldDeskService(client.clone()));
+    let old_desks = Arc::new(OldDeskService::new(client.clone()));
     let search = Arc::new(SearchService::new(&context));
     let incoming_email = Arc::new(IncomingEmailService::new(&context, client.clone())?);
     let channels = Arc::new(ChannelEngine::new(&context)?);

@@ -62,6 +62,7 @@ impl RunningDesk {
         let imports = ImportRunner {
             context: self.context.clone(),
             courier: courier.old_desks,
+            targets: self.service.import_targets.clone(),
             wake_up: self.service.import_wake_up.clone(),
         };
         [crawler.into_job(), imports.into_job()]

@@ -61,6 +61,11 @@ fn shop_hears_only_of_unread_replies() {
 }
 
 #[test]
+fn import_job_outlasts_crashes_and_rate_limits() {
+    assert_seeds_pass(1, |seed| simulate_week(WeekPlan::day_with_an_import_job(seed)));
+}
+
+#[test]
 fn website_is_crawled_every_day() {
     assert_seeds_pass(1, |seed| simulate_week(WeekPlan::days_with_a_website(seed)));
 }

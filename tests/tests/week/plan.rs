@@ -134,6 +134,17 @@ impl WeekPlan {
         Self { seed, settings: ShopSettings::choose(|| true), steps, bug: None }
     }
 
+    pub(crate) fn day_with_an_import_job(seed: u64) -> Self {
+        let steps = vec![
+            Step::Play(Scene::StartImportJob),
+            Step::Crash,
+            Step::Restart("courier"),
+            Step::Restart("desk"),
+            Step::Play(Scene::CheckImportJob),
+        ];
+        Self { seed, settings: ShopSettings::choose(|| true), steps, bug: None }
+    }
+
     /// The first crawl meets a crash, and the daily ones meet restarts.
     pub(crate) fn days_with_a_website(seed: u64) -> Self {
         let mut steps = vec![Step::Play(Scene::AddWebsite), Step::Crash];

@@ -1,6 +1,7 @@
 //! Makes the requests to an old desk. A token must never reach another origin than its own: not by
 //! a redirect, a link to the next page, or the address of a file.
 
+use super::rate_limits::OldDeskHolds;
 use frontdesk_core::import_jobs::OldDeskFailure;
 use frontdesk_core::time::Millis;
 use frontdesk_proto::v1;
@@ -13,26 +14,29 @@ use std::time::Duration;
 use url::{Url, form_urlencoded};
 
 const MAX_REDIRECTS: usize = 5;
+const MAX_ATTEMPTS: usize = 3;
 const MAX_JSON_BYTES: usize = 16 << 20;
 const API_TIMEOUT: Duration = Duration::from_secs(60);
 const FILE_TIMEOUT: Duration = Duration::from_secs(180);
+const FORM_TYPE: &str = "application/x-www-form-urlencoded";
 const JSON_TYPE: &str = "application/json";
 
 pub(super) struct OldDeskClient {
     pub(super) login: v1::ImportLogin,
     credentials: Vec<OldDeskCredential>,
     http: OutboundClient,
+    holds: OldDeskHolds,
 }
 
 impl OldDeskClient {
-    pub(super) fn new(http: OutboundClient, access: OldDeskAccess) -> Self {
-        Self { login: access.login, credentials: access.credentials, http }
+    pub(super) fn new(http: OutboundClient, holds: OldDeskHolds, access: OldDeskAccess) -> Self {
+        Self { login: access.login, credentials: access.credentials, http, holds }
     }
 
     pub(super) async fn get_json(&self, address: &str) -> Result<Value, OldDeskFailure> {
         let mut url = self.resolve_address(address)?;
         for _ in 0..=MAX_REDIRECTS {
-            let response = self.send(self.start_api_request(Method::GET, &url)?).await?;
+            let response = self.get_within_rate_limit(&url).await?;
             match find_redirect(&url, &response) {
                 Some(next) => url = next,
                 None => return read_json(response).await,
@@ -41,32 +45,27 @@ impl OldDeskClient {
         Err(unusable("too many redirects"))
     }
 
-    pub(super) async fn post_json(
-        &self,
-        address: &str,
-        body: &Value,
-    ) -> Result<Value, OldDeskFailure> {
-        self.post_body(address, JSON_TYPE, body.to_string()).await
+    async fn get_within_rate_limit(&self, url: &Url) -> Result<Response, OldDeskFailure> {
+        for _ in 0..MAX_ATTEMPTS {
+            self.holds.wait_for_login(&self.login).await?;
+            let response = self.send(self.start_api_request(Method::GET, url)?).await?;
+            match read_retry_after(&response).filter(|_| is_busy(&response)) {
+                Some(wait) => self.holds.hold_login(&self.login, wait)?,
+                None => return Ok(response),
+            }
+        }
+        Err(OldDeskFailure::Busy { retry_after: None })
     }
 
+    /// Follows no redirect, because the body may hold a secret.
     pub(super) async fn post_form(
         &self,
         address: &str,
         fields: &[(&str, &str)],
     ) -> Result<Value, OldDeskFailure> {
         let body = form_urlencoded::Serializer::new(String::new()).extend_pairs(fields).finish();
-        self.post_body(address, "application/x-www-form-urlencoded", body).await
-    }
-
-    /// Follows no redirect, because the body may hold a secret.
-    async fn post_body(
-        &self,
-        address: &str,
-        media_type: &str,
-        body: String,
-    ) -> Result<Value, OldDeskFailure> {
         let request = self.start_api_request(Method::POST, &self.resolve_address(address)?)?;
-        read_json(self.send(request.header(CONTENT_TYPE, media_type).body(body)).await?).await
+        read_json(self.send(request.header(CONTENT_TYPE, FORM_TYPE).body(body)).await?).await
     }
 
     pub(super) async fn get_file(
@@ -125,7 +124,9 @@ impl OldDeskClient {
     }
 
     fn add_credentials(&self, request: RequestBuilder, url: &Url) -> RequestBuilder {
-        let own = self.credentials.iter().filter(|credential| has_origin_of(url, &credential.url));
+        let own = self.credentials.iter().filter(|credential| {
+            has_origin_of(url, &credential.url) && url.as_str().starts_with(&credential.url)
+        });
         own.fold(request, |request, own| request.header(&own.header, &own.value))
     }
 
@@ -179,14 +180,17 @@ async fn read_body(response: Response, max_bytes: usize) -> Result<Vec<u8>, OldD
     match response.status().as_u16() {
         200..300 => read_limited_body(response, max_bytes).await.map_err(to_failure),
         401 => Err(OldDeskFailure::TokenRejected),
-        status
-            if status == 429 || status >= 500 && response.headers().contains_key("retry-after") =>
-        {
+        _ if is_busy(&response) => {
             Err(OldDeskFailure::Busy { retry_after: read_retry_after(&response) })
         }
         status @ (408 | 500..) => Err(OldDeskFailure::Unreachable(format!("status {status}"))),
         status => Err(OldDeskFailure::Status(status)),
     }
+}
+
+fn is_busy(response: &Response) -> bool {
+    let status = response.status();
+    status == 429 || status.is_server_error() && response.headers().contains_key("retry-after")
 }
 
 /// Help Scout and Intercom have headers of their own. A time counts from the server's clock.

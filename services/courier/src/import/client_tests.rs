@@ -34,7 +34,11 @@ fn client_of(url: &str) -> OldDeskClient {
     let login = v1::ImportLogin { url: url.into(), ..Default::default() };
     let credential =
         OldDeskCredential { url: url.into(), header: "key".into(), value: TOKEN.into() };
-    OldDeskClient::new(http, OldDeskAccess { login, credentials: vec![credential] })
+    OldDeskClient::new(
+        http,
+        Default::default(),
+        OldDeskAccess { login, credentials: vec![credential] },
+    )
 }
 
 async fn file_gets_token(desk: &str, address: &str) -> bool {

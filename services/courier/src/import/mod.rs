@@ -5,26 +5,37 @@ mod adapters;
 mod client;
 #[cfg(test)]
 mod client_tests;
+mod rate_limits;
 
 use adapter::{OldDeskAdapter, OldDeskResult};
 use async_trait::async_trait;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use client::OldDeskClient;
-use frontdesk_core::import_jobs::ImportKind;
+use frontdesk_core::import_jobs::{ImportKind, OldDeskFailure};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, OldDeskAccess, OldDeskFile, OldDeskPage, OldDeskRecords, OldDesks};
 use frontdesk_runtime::outbound::OutboundClient;
+use rate_limits::OldDeskHolds;
 use serde_json::Value;
 
-pub(crate) struct OldDeskService(pub(crate) OutboundClient);
+pub(crate) struct OldDeskService {
+    http: OutboundClient,
+    holds: OldDeskHolds,
+}
 
 impl OldDeskService {
+    pub(crate) fn new(http: OutboundClient) -> Self {
+        Self { http, holds: OldDeskHolds::default() }
+    }
+
     fn connect(
         &self,
         access: OldDeskAccess,
     ) -> Result<(&'static dyn OldDeskAdapter, OldDeskClient), ApiError> {
         let unknown = || ApiError::invalid_field("login.source", "is unknown");
         let adapter = adapters::find_adapter(access.login.source()).ok_or_else(unknown)?;
-        Ok((adapter, OldDeskClient::new(self.0.clone(), access)))
+        Ok((adapter, OldDeskClient::new(self.http.clone(), self.holds.clone(), access)))
     }
 }
 
@@ -85,6 +96,12 @@ async fn fetch_file(
     address: &str,
     max_bytes: usize,
 ) -> OldDeskResult<OldDeskFile> {
+    if address.starts_with("data:") {
+        let bytes = address.split_once(";base64,").and_then(|(_, text)| STANDARD.decode(text).ok());
+        let damaged = || OldDeskFailure::Unusable("a pasted picture is damaged".into());
+        return Ok(OldDeskFile { bytes: bytes.ok_or_else(damaged)? });
+    }
+
     let url = client.resolve_address(address)?;
     let needs_token = |url: &url::Url| adapter.file_needs_token(url);
     let body = client.get_file(url.clone(), &needs_token, max_bytes).await?;

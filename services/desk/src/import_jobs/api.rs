@@ -156,7 +156,6 @@ async fn undo_import(
     let mut job = load_job(&call, &request.import_id).await?;
     let phase = job.progress.phase;
     if !matches!(phase, ImportPhase::Undoing | ImportPhase::Undone) {
-        job.settings.author = call.author.clone();
         job.progress.enter_phase(ImportPhase::Undoing, call.author.at);
         // A run stores records until it notices the end of its claim.
         if matches!(phase, ImportPhase::Running | ImportPhase::Cancelled) {

@@ -6,7 +6,7 @@ use super::settings::name_old_desk;
 use super::store::{ImportClaim, ImportRemark};
 use crate::api::DeskContext;
 use crate::error::DeskError;
-use crate::import::Importer;
+use crate::import::{ImportTargets, Importer};
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::import_jobs::{ImportKind, ImportPhase, ImportProgress, OldDeskFailure};
 use frontdesk_core::time::Timestamp;
@@ -31,6 +31,7 @@ pub(super) enum CopyError {
 
 struct DeskCopier<'a> {
     context: &'a DeskContext,
+    targets: &'a ImportTargets,
     claim: &'a ImportClaim,
     reader: OldDeskReader<'a>,
     /// An interrupted attempt of the first run may have stored records of this page.
@@ -42,6 +43,7 @@ struct DeskCopier<'a> {
 
 pub(super) async fn copy_old_desk(
     context: &DeskContext,
+    targets: &ImportTargets,
     courier: &dyn OldDesks,
     claim: &ImportClaim,
 ) -> Result<(), CopyError> {
@@ -55,9 +57,10 @@ pub(super) async fn copy_old_desk(
     let job = &claim.job;
     let mut copier = DeskCopier {
         context,
+        targets,
         claim,
         reader,
-        is_repeating_page: job.settings.is_first_run && job.progress.kind > ImportKind::Companies,
+        is_repeating_page: job.settings.is_first_run && job.progress.has_finished_page(),
         report_lines: Vec::new(),
         timed_until: context.clock.now(),
     };
@@ -171,7 +174,8 @@ impl DeskCopier<'_> {
         let author = AuditAuthor { at: self.context.clock.now(), ..job.settings.author.clone() };
         let source = name_old_desk(&job.settings.login);
         let importer =
-            Importer::open(self.context, &job.site, author, &source, &self.reader).await?;
+            Importer::open(self.context, &job.site, author, &source, &self.reader, self.targets)
+                .await?;
 
         let results = importer.import_records(records).await;
         match self.reader.take_file_failure() {

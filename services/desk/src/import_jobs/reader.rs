@@ -6,7 +6,7 @@ use crate::api::DeskContext;
 use crate::import::{FileSource, MAX_FILE_BYTES};
 use async_trait::async_trait;
 use bytes::Bytes;
-use frontdesk_core::import_jobs::{ImportHost, ImportKind, OldDeskFailure};
+use frontdesk_core::import_jobs::{ImportFileHosts, ImportHost, ImportKind, OldDeskFailure};
 use frontdesk_core::time::Millis;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
@@ -28,6 +28,7 @@ pub(super) struct OldDeskReader<'a> {
     courier: &'a dyn OldDesks,
     claim: &'a ImportClaim,
     access: Mutex<Option<OldDeskAccess>>,
+    file_hosts: Mutex<ImportFileHosts>,
     /// Why a file has stopped the run. The importer only passes on an `ApiError`.
     file_failure: Mutex<Option<OldDeskFailure>>,
 }
@@ -38,7 +39,14 @@ impl<'a> OldDeskReader<'a> {
         courier: &'a dyn OldDesks,
         claim: &'a ImportClaim,
     ) -> Self {
-        Self { context, courier, claim, access: Mutex::default(), file_failure: Mutex::default() }
+        Self {
+            context,
+            courier,
+            claim,
+            access: Mutex::default(),
+            file_hosts: Mutex::default(),
+            file_failure: Mutex::default(),
+        }
     }
 
     pub(super) async fn read_preview(&self) -> ReadResult<v1::ImportPreview> {
@@ -80,17 +88,7 @@ impl<'a> OldDeskReader<'a> {
             OldDeskFailure::TokenRejected => Err(failure.clone()),
             OldDeskFailure::Status(403)
             | OldDeskFailure::Busy { .. }
-            | OldDeskFailure::Unreachable(_) => {
-                let request = |access| self.courier.preview_old_desk(access);
-                match self.ask_once(&request).await {
-                    // The question itself may have reached the rate limit.
-                    Err(OldDeskFailure::Busy { retry_after }) => {
-                        self.hold_requests(retry_after.unwrap_or_default(), failure).await;
-                        self.read_preview().await.map(drop)
-                    }
-                    answer => answer.map(drop),
-                }
-            }
+            | OldDeskFailure::Unreachable(_) => self.read_preview().await.map(drop),
             _ => Ok(()),
         }
     }
@@ -108,7 +106,10 @@ impl<'a> OldDeskReader<'a> {
             };
 
             let Some(wait) = failure.wait_before_retry(host, failures) else { return Err(failure) };
-            self.hold_requests(wait, &failure).await;
+            match host {
+                ImportHost::OldDesk => self.hold_requests(wait, &failure).await,
+                ImportHost::Other => tokio::time::sleep(wait.to_duration()).await,
+            }
             failures += 1;
         }
     }
@@ -160,17 +161,27 @@ async fn await_courier<T>(answer: CourierAnswer<'_, T>) -> ReadResult<T> {
 #[async_trait]
 impl FileSource for OldDeskReader<'_> {
     async fn read_file(&self, file: &v1::ImportedFile) -> Result<Bytes, ApiError> {
+        if self.file_hosts.lock().is_gone(&file.url) {
+            return Err(ApiError::NotFound("the file's server has failed repeatedly".into()));
+        }
+
         let path = file.url.strip_prefix(&self.claim.job.settings.login.url).unwrap_or(&file.url);
         let host = if path.starts_with('/') { ImportHost::OldDesk } else { ImportHost::Other };
         let request = |access| self.courier.fetch_old_desk_file(access, &file.url, MAX_FILE_BYTES);
         let failure = match self.ask_with_retries(host, &request).await {
-            Ok(fetched) => return Ok(fetched.bytes.into()),
+            Ok(fetched) => {
+                self.file_hosts.lock().record_success(&file.url);
+                return Ok(fetched.bytes.into());
+            }
             Err(failure) => failure,
         };
 
         if let Err(general) = self.check_failure_is_isolated(&failure).await {
             *self.file_failure.lock() = Some(general);
             return Err(ApiError::unavailable("the old desk"));
+        }
+        if host == ImportHost::Other && matches!(failure, OldDeskFailure::Unreachable(_)) {
+            self.file_hosts.lock().record_outage(&file.url);
         }
         Err(ApiError::NotFound(failure.to_string()))
     }

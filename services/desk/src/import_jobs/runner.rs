@@ -5,7 +5,7 @@ use super::settings::name_old_desk;
 use super::store::{CLAIM_LIFETIME, ImportClaim};
 use crate::api::DeskContext;
 use crate::error::DeskError;
-use crate::import::take_back_page;
+use crate::import::{ImportTargets, take_back_page};
 use frontdesk_core::import_jobs::ImportPhase;
 use frontdesk_rpc::{ApiError, OldDesks};
 use frontdesk_runtime::Job;
@@ -23,6 +23,7 @@ const PARALLEL_JOBS: usize = 8;
 pub(crate) struct ImportRunner {
     pub(crate) context: DeskContext,
     pub(crate) courier: Arc<dyn OldDesks>,
+    pub(crate) targets: Arc<ImportTargets>,
     pub(crate) wake_up: Arc<Notify>,
 }
 
@@ -100,20 +101,21 @@ impl ImportRunner {
     async fn work_on(&self, claim: &ImportClaim) -> Result<(), DeskError> {
         let clock = &self.context.clock;
         match claim.job.progress.phase {
-            ImportPhase::Running => match copy_old_desk(&self.context, &*self.courier, claim).await
-            {
-                Ok(()) => {}
-                Err(CopyError::OldDesk(failure)) => {
-                    claim.progress.lock().pause_after(&failure, clock.now());
+            ImportPhase::Running => {
+                match copy_old_desk(&self.context, &self.targets, &*self.courier, claim).await {
+                    Ok(()) => {}
+                    Err(CopyError::OldDesk(failure)) => {
+                        claim.progress.lock().pause_after(&failure, clock.now());
+                    }
+                    // A bug would fail in the same way for ever.
+                    Err(CopyError::Storing(DeskError::Api(bug @ ApiError::Internal(_)))) => {
+                        let mut progress = claim.progress.lock();
+                        progress.enter_phase(ImportPhase::Paused, clock.now());
+                        progress.problem = bug.to_string();
+                    }
+                    Err(CopyError::Storing(error)) => return Err(error),
                 }
-                // A bug would fail in the same way for ever.
-                Err(CopyError::Storing(DeskError::Api(bug @ ApiError::Internal(_)))) => {
-                    let mut progress = claim.progress.lock();
-                    progress.enter_phase(ImportPhase::Paused, clock.now());
-                    progress.problem = bug.to_string();
-                }
-                Err(CopyError::Storing(error)) => return Err(error),
-            },
+            }
             ImportPhase::Undoing => self.take_back(claim).await?,
             // Nobody has resumed it in time.
             ImportPhase::NeedsToken | ImportPhase::Paused => {
@@ -129,8 +131,7 @@ impl ImportRunner {
         let source = name_old_desk(&job.settings.login);
         let mut after = job.progress.cursor.as_ref().and_then(|cursor| cursor.parse().ok());
         loop {
-            let author = &job.settings.author;
-            let page = take_back_page(&self.context, &job.site, author, &source, after).await?;
+            let page = take_back_page(&self.context, &job.site, &source, after).await?;
             after = page.next;
 
             let next_cursor = page.next.map(|id| id.to_string());

@@ -12,15 +12,15 @@ const MAX_TOKEN_BYTES: usize = 4_096;
 const PASTED_FOLDERS: [&str; 6] = ["admin", "agent", "api", "app", "hc", "v2"];
 
 /// From the old desk's key in lower case to its target.
-pub(super) type ImportTargets = BTreeMap<String, String>;
+pub(super) type MappedNames = BTreeMap<String, String>;
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct ImportSettings {
     /// Without its tokens.
     pub(super) login: v1::ImportLogin,
     pub(super) author: AuditAuthor,
-    pub(super) agents: ImportTargets,
-    pub(super) inboxes: ImportTargets,
+    pub(super) agents: MappedNames,
+    pub(super) inboxes: MappedNames,
     pub(super) is_first_run: bool,
 }
 
@@ -45,8 +45,8 @@ pub(super) fn parse_targets(
     field: &str,
     mappings: Vec<v1::ImportMapping>,
     exists: impl Fn(&str) -> bool,
-) -> Result<ImportTargets, ApiError> {
-    let mut targets = ImportTargets::new();
+) -> Result<MappedNames, ApiError> {
+    let mut targets = MappedNames::new();
     for v1::ImportMapping { key, target, .. } in mappings {
         if !target.is_empty() && !exists(&target) {
             return Err(ApiError::invalid_field(field, format!("this site has no `{target}`")));

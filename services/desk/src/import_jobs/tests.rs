@@ -76,6 +76,7 @@ fn runner_of(api: &TestApi) -> ImportRunner {
     ImportRunner {
         context: api.context.clone(),
         courier: Arc::new(TwoPageDesk),
+        targets: api.desk.import_targets.clone(),
         wake_up: Arc::default(),
     }
 }

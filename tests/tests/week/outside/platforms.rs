@@ -11,6 +11,7 @@ use frontdesk_rpc::encode_hex;
 use jsonwebtoken::{Algorithm, EncodingKey};
 use serde_json::{Value, json};
 
+pub(crate) const OLD_DESK_COMPANIES: u32 = 150;
 pub(crate) const APP_SECRET: &str = "0123456789abcdef0123456789abcdef";
 pub(crate) const PHONE_NUMBER_ID: &str = "1001";
 pub(crate) const ORDERS_URL: &str = "https://shop.example/orders";
@@ -52,6 +53,7 @@ impl OutsideState {
             Some("about.shop.example") => {
                 (200, format!("<main><h1>{}</h1>Founded by Zoltan Quvyx.</main>", now()).into())
             }
+            Some("old.example") => answer_as_zendesk(method, request.url()),
             Some("push.example") => (self.push_to_phone(method, request), Value::Null),
             Some("model.example") => self.answer_as_model(&body),
             _ if body["action"] == WRITE_ACTION => self.change_order(request, body),
@@ -168,4 +170,22 @@ async fn post_to_telegram_hook(api: &Api, outside: &Outside, body: Value) {
     let secret = outside.lock().telegram_secret.clone();
     let header = ("x-telegram-bot-api-secret-token", &*secret);
     api.exchange("POST /v1/hooks/shop/telegram", header, &body).await.expect("hook rejected");
+}
+
+/// It has only companies, one on each page, and often limits their rate.
+fn answer_as_zendesk(list: &str, url: &reqwest::Url) -> (u16, Value) {
+    let page = url.query_pairs().find(|(name, _)| name == "page");
+    let number: u32 = page.and_then(|(_, number)| number.parse().ok()).unwrap_or(1);
+    match list {
+        "organizations.json" if rand::random_ratio(1, 3) => (429, Value::Null),
+        "organizations.json" => {
+            let company = json!({ "id": number, "name": format!("Company {number}") });
+            let next_page = (number < OLD_DESK_COMPANIES).then_some("more");
+            (200, json!({ "organizations": [company], "next_page": next_page }))
+        }
+        "users.json" | "groups.json" | "cursor.json" => {
+            (200, json!({ "users": [], "groups": [], "tickets": [] }))
+        }
+        _ => (404, Value::Null),
+    }
 }

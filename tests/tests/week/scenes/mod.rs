@@ -4,6 +4,7 @@ mod actions;
 mod companies;
 mod corrections;
 mod failures;
+mod import_job;
 mod impostor;
 mod limited_roles;
 mod notifications;
@@ -60,6 +61,8 @@ pub(crate) enum Scene {
     AskAsCompanyMember,
     AddWebsite,
     CheckWebsite,
+    StartImportJob,
+    CheckImportJob,
     WriteThroughRelay,
     /// The shop's form sends two customers' questions with one request id.
     ReuseRequestId,
@@ -143,6 +146,8 @@ impl Week {
             Scene::ImportTwice => self.import_twice().await,
             Scene::AddWebsite => self.add_website().await,
             Scene::CheckWebsite => self.check_website().await,
+            Scene::StartImportJob => self.start_import_job().await,
+            Scene::CheckImportJob => self.check_import_job().await,
             Scene::ReuseRequestId => self.reuse_request_id().await,
             Scene::AskSimpleQuestion(channel) => self.ask_simple_question(channel).await?,
             Scene::WriteThroughRelay => self.write_through_relay(),

@@ -1,4 +1,4 @@
-//! The courier reads another support desk for an import job. It keeps no state between calls.
+//! The courier reads another support desk for an import job. Any courier can answer each call.
 
 use super::courier::any_courier_route;
 use super::incoming_email::{decode_base64, encode_base64};
@@ -12,7 +12,7 @@ use std::time::Duration;
 /// Covers a large file, and a conversation with many pages.
 pub const OLD_DESK_DEADLINE: Duration = Duration::from_secs(300);
 
-/// A header with a secret, which only the origin of `url` may get.
+/// A header with a secret, which only addresses below `url` may get.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct OldDeskCredential {
     pub url: String,

@@ -3,7 +3,9 @@
 use crate::problem::{self, Problem};
 use crate::time::Millis;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
+const OUTAGES_UNTIL_GONE: u32 = 3;
 const SHORTEST_WAIT: Millis = Millis::from_secs(1);
 
 /// Its words may reach the report, so they must name no customer.
@@ -62,4 +64,31 @@ impl OldDeskFailure {
         };
         (earlier_failures < max_retries && wait <= longest_wait).then_some(wait)
     }
+}
+
+/// Finds the servers that are gone. Retries for the logo in each old signature would take days.
+#[derive(Default)]
+pub struct ImportFileHosts {
+    /// `None` once the host has delivered a file. It is never given up then.
+    outages: BTreeMap<String, Option<u32>>,
+}
+
+impl ImportFileHosts {
+    pub fn is_gone(&self, url: &str) -> bool {
+        self.outages.get(host_of(url)).is_some_and(|outages| *outages >= Some(OUTAGES_UNTIL_GONE))
+    }
+
+    pub fn record_success(&mut self, url: &str) {
+        self.outages.insert(host_of(url).into(), None);
+    }
+
+    pub fn record_outage(&mut self, url: &str) {
+        if let Some(outages) = self.outages.entry(host_of(url).into()).or_insert(Some(0)) {
+            *outages += 1;
+        }
+    }
+}
+
+fn host_of(url: &str) -> &str {
+    url.split_once("://").and_then(|(_, rest)| rest.split('/').next()).unwrap_or_default()
 }

@@ -4,7 +4,7 @@ mod failures;
 #[cfg(test)]
 mod tests;
 
-pub use failures::{ImportHost, OldDeskFailure};
+pub use failures::{ImportFileHosts, ImportHost, OldDeskFailure};
 
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -116,6 +116,10 @@ impl ImportProgress {
 
     pub fn current_tally(&mut self) -> &mut ImportTally {
         self.tallies.entry(self.kind).or_default()
+    }
+
+    pub fn has_finished_page(&self) -> bool {
+        self.kind > ImportKind::Companies || self.cursor.is_some()
     }
 
     pub fn enter_phase(&mut self, phase: ImportPhase, now: Timestamp) {

@@ -49,3 +49,17 @@ fn only_passing_failures_are_retried_and_not_for_ever() {
     assert_eq!(lost.wait_before_retry(ImportHost::OldDesk, 7), None);
     assert_eq!(OldDeskFailure::Status(404).wait_before_retry(ImportHost::OldDesk, 0), None);
 }
+
+#[test]
+fn only_a_host_that_never_delivered_is_given_up() {
+    let mut hosts = ImportFileHosts::default();
+    hosts.record_success("https://files.example/1");
+
+    for _ in 0..3 {
+        hosts.record_outage("https://files.example/2");
+        hosts.record_outage("https://gone.example/2");
+    }
+
+    assert!(!hosts.is_gone("https://files.example/3"));
+    assert!(hosts.is_gone("https://gone.example/3"));
+}
