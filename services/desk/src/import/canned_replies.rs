@@ -1,6 +1,6 @@
 //! Adds imported canned replies to the site's rules. It never changes a rule that exists.
 
-use super::{Importer, import_result};
+use super::{Importer, hash_to_uuid, import_result};
 use frontdesk_core::rules::{MAX_ACTIONS, MAX_RULE_NAME_BYTES, MAX_RULES};
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_proto::v1::{self, ImportOutcome};
@@ -39,7 +39,8 @@ impl Importer<'_> {
         rules: &mut Vec<Value>,
     ) -> v1::ImportResult {
         let whole_name = given.name.replace(char::is_control, " ");
-        let name = cut_to_bytes(whole_name.trim(), MAX_RULE_NAME_BYTES).trim_end();
+        let short_name = shorten_rule_name(whole_name.trim());
+        let name = short_name.as_str();
         let text = given.text.replace(|c: char| c.is_control() && c != '\n', " ");
         let parts = split_into_messages(&text);
         if self.site.rules.find_rule(name).is_some() {
@@ -67,6 +68,15 @@ impl Importer<'_> {
         }
         result
     }
+}
+
+/// Long names often begin with the same folders, so a hash keeps them apart.
+fn shorten_rule_name(name: &str) -> String {
+    if name.len() <= MAX_RULE_NAME_BYTES {
+        return name.into();
+    }
+    let suffix = format!("… {:.4}", hash_to_uuid(name).to_string());
+    format!("{}{suffix}", cut_to_bytes(name, MAX_RULE_NAME_BYTES - suffix.len()))
 }
 
 fn rejected_reply(problem: &str) -> v1::ImportResult {

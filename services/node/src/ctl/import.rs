@@ -116,7 +116,7 @@ fn parse_line(line: &[u8]) -> Result<ImportRecord, Box<dyn std::error::Error>> {
     Ok(parsed.transcode_to()?)
 }
 
-/// Repeats the call while the server is busy.
+/// Unlike `call_paced`, it also outlasts an outage, so the call must be idempotent.
 pub(super) async fn call_patiently<R: UnaryRequest + Clone>(
     api: &ApiClient,
     request: R,

@@ -128,13 +128,15 @@ function CsvResults({
     imported: count("IMPORTED"),
     updated: count("UPDATED"),
     unchanged: count("EXISTS"),
-    skipped: count("ERASED") + count("REJECTED"),
+    skipped: count("ERASED") + count("REJECTED") + table.shiftedRows.length,
   };
   const problems = table.rows.flatMap((row, index) => {
     const { outcome, problem, warnings = [] } = results[index] ?? {};
     const text = outcome === "IMPORT_OUTCOME_ERASED" ? t("erased") : problem || warnings.join("; ");
     return text ? [{ ...row, text }] : [];
   });
+  for (const row of table.shiftedRows)
+    problems.push({ ...row, text: t("problem.extraCells", { row: row.number }) });
 
   const downloadReport = () => {
     const lines = problems.map(({ number, text, cells }) => [number, text, ...cells]);
@@ -150,7 +152,7 @@ function CsvResults({
             {problems.slice(0, SHOWN_PROBLEMS).map(({ number, text }) => (
               <tr key={number}>
                 <th scope="row">{number}</th>
-                <td lang="en">{text}</td>
+                <td>{text}</td>
               </tr>
             ))}
           </Table>

@@ -16,11 +16,24 @@ import { t } from "./texts";
 
 const CsvImportDialog = lazyComponent(() => import("./csv-import-dialog"));
 
+async function loadRecords(store: StaffStore, kind: "CUSTOMERS" | "COMPANIES") {
+  const records: ImportRecord[] = [];
+  for await (const page of exportPages(store, `RECORD_KIND_${kind}`))
+    records.push(...(page.records ?? []));
+  return records;
+}
+
 async function downloadCsv(store: StaffStore, kind: CsvKind) {
   store.showToast(t("preparing"));
-  const records: ImportRecord[] = [];
-  const recordKind = kind === "customers" ? "RECORD_KIND_CUSTOMERS" : "RECORD_KIND_COMPANIES";
-  for await (const page of exportPages(store, recordKind)) records.push(...(page.records ?? []));
+  const companies = await loadRecords(store, "COMPANIES");
+  const records = kind === "companies" ? companies : await loadRecords(store, "CUSTOMERS");
+
+  // People know a company by its name, which an import takes too.
+  const names = new Map(companies.map(({ company }) => [company?.externalId, company?.name]));
+  for (const { customer } of records)
+    if (customer?.companyExternalId)
+      customer.companyExternalId =
+        names.get(customer.companyExternalId) ?? customer.companyExternalId;
 
   const csv = formatCsv(recordsToLines(kind, records), PAGE_LANGUAGE);
   saveBlob(new Blob([csv], { type: "text/csv" }), `${kind}.csv`);

@@ -12,10 +12,12 @@ export interface CsvRow {
 export interface CsvTable {
   titles: string[];
   rows: CsvRow[];
+  /** They have too many values, which would land in the wrong fields. */
+  shiftedRows: CsvRow[];
 }
 
 export interface CsvProblem {
-  problem: "notCsv" | "noRows" | "openQuote" | "extraCells";
+  problem: "notCsv" | "noRows" | "openQuote";
   row?: number;
 }
 
@@ -55,7 +57,10 @@ export function readCsvTable(bytes: Uint8Array): CsvTable | CsvProblem {
     .filter(({ cells }) => cells.some(Boolean));
   if (!first || rows.length === 0) return { problem: "noRows" };
 
-  // Its values would land in the wrong fields.
-  const shifted = rows.find(({ cells }) => cells.slice(first.cells.length).some(Boolean));
-  return shifted ? { problem: "extraCells", row: shifted.number } : { titles: first.cells, rows };
+  const fits = ({ cells }: CsvRow) => !cells.slice(first.cells.length).some(Boolean);
+  return {
+    titles: first.cells,
+    rows: rows.filter(fits),
+    shiftedRows: rows.filter((row) => !fits(row)),
+  };
 }

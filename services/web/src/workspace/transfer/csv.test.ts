@@ -28,9 +28,9 @@ test.each([
   ["PK\x03\x04\0", { problem: "notCsv" }],
   ["name,email\n", { problem: "noRows" }],
   ['name,note\nAda,a\nBo,"b\nCy,c', { problem: "openQuote", row: 3 }],
-  ["name,note\n\nKing, Ada,a", { problem: "extraCells", row: 3 }],
+  ["name,note\n\nKing, Ada,a", { rows: [], shiftedRows: [{ number: 3 }] }],
 ])("a broken file names its problem (%#)", (text, problem) => {
-  expect(readCsvTable(encode(text))).toEqual(problem);
+  expect(readCsvTable(encode(text))).toMatchObject(problem);
 });
 
 test("columns are guessed and joined, and an old id is no external id", () => {

@@ -46,5 +46,6 @@ impl OldPaths {
 fn without_title(path: &str) -> &str {
     let name = path.rsplit('/').next().unwrap_or_default();
     let title = name.trim_start_matches(|c: char| c.is_ascii_digit());
-    if title.starts_with('-') { &path[..path.len() - title.len()] } else { path }
+    let has_number = path.contains("/article") && title.starts_with('-');
+    if has_number { &path[..path.len() - title.len()] } else { path }
 }

@@ -19,20 +19,26 @@ fn list_slugs(library: &ArticleLibrary, query: &HelpQuery) -> Vec<String> {
 fn old_paths_and_links_lead_only_to_public_articles() {
     let articles = [("open", 12), ("staff", 13)].map(|(slug, number)| {
         let mut moved = Arc::unwrap_or_clone(article(slug, &[("en", "Refunds")]));
-        moved.old_paths.insert(format!("/hc/{number}-Refunds"));
+        moved.old_paths.insert(format!("/articles/{number}-Refunds"));
         moved.staff_only = slug == "staff";
-        moved.texts[0].body = "[a](https://old.test/hc/12) [b](/hc/13)".into();
+        moved.texts[0].body = "[a](https://old.test/articles/12) [b](/articles/13)".into();
         Arc::new(moved)
     });
     let mut library = ArticleLibrary::default();
     library.replace_articles(&articles);
 
-    let found = ["/hc/12-Refunds", "/hc/12-Other/", "/hc/12", "/hc/120", "/hc/13"]
-        .map(|path| list_slugs(&library, &HelpQuery::OldPath(path.into())).concat());
+    let found = [
+        "/articles/12-Refunds",
+        "/articles/12-Other/",
+        "/articles/12",
+        "/articles/120",
+        "/articles/13",
+    ]
+    .map(|path| list_slugs(&library, &HelpQuery::OldPath(path.into())).concat());
     let page = library.answer_visitor(&HelpQuery::Article("open".into()), "en");
 
     assert_eq!(found, ["open", "open", "open", "", ""]);
-    assert_eq!(page.article.unwrap().1, "[a](open) [b](/hc/13)");
+    assert_eq!(page.article.unwrap().1, "[a](open) [b](/articles/13)");
 }
 
 #[test]
