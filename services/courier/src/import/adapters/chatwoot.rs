@@ -2,7 +2,7 @@
 
 use super::header_credential;
 use super::lenient_json::LenientJson as _;
-use super::paging::{PagedList, get_or_null, read_nested_page, without_fields};
+use super::paging::{PagedList, default_if_missing, get_or_null, read_nested_page, without_fields};
 use super::records::{
     OldArticle, OldArticleText, OldMessage, address_verification, article_record, build_preview,
     canned_reply_record, conversation_record, convert_agent, convert_attributes, convert_fields,
@@ -42,8 +42,9 @@ impl OldDeskAdapter for ChatwootAdapter {
             ));
         }
 
-        // Chatwoot reads this as `api_access_token`. A proxy may drop a header with underscores.
-        Ok(vec![header_credential(&login.url, "api-access-token", &login.token)])
+        // Chatwoot reads either name. A proxy may drop a header with underscores.
+        let names = ["api_access_token", "api-access-token"];
+        Ok(names.map(|name| header_credential(&login.url, name, &login.token)).into())
     }
 
     async fn read_preview(&self, client: &OldDeskClient) -> OldDeskResult<v1::ImportPreview> {
@@ -52,10 +53,10 @@ impl OldDeskAdapter for ChatwootAdapter {
         let contacts = client.get_json(&account_path(client, CONTACTS)).await?;
         let conversations = client.get_json(&account_path(client, CONVERSATIONS)).await?;
         let replies = get_or_null(client, &account_path(client, "canned_responses")).await?;
-        let portals = get_or_null(client, &account_path(client, "portals")).await?;
+        let portals = default_if_missing(read_portals(client).await)?;
 
-        let articles = portals["payload"].items().iter();
-        let articles = articles.filter_map(|portal| portal["meta"]["all_articles_count"].number());
+        let articles =
+            portals.iter().filter_map(|portal| portal["meta"]["all_articles_count"].number());
         let totals = [
             (ImportKind::Customers, contacts["meta"]["count"].number()),
             (ImportKind::Conversations, conversations["data"]["meta"]["all_count"].number()),
@@ -88,7 +89,7 @@ impl OldDeskAdapter for ChatwootAdapter {
                 list_at(client, "canned_responses", "").read_page(client, cursor).await
             }
             ImportKind::Articles => {
-                let portals = list_at(client, "portals", "/payload").read_all(client).await?;
+                let portals = read_portals(client).await?;
                 read_nested_page(client, &portals, list_articles, cursor).await
             }
         }
@@ -127,6 +128,16 @@ fn list_at(client: &OldDeskClient, path: &str, items_pointer: &str) -> PagedList
         items_pointer: items_pointer.into(),
         find_next_cursor,
     }
+}
+
+/// Chatwoot also answers 401 if a valid token may not read the help centre.
+async fn read_portals(client: &OldDeskClient) -> OldDeskResult<Vec<Value>> {
+    let portals = list_at(client, "portals", "/payload").read_all(client).await;
+    if matches!(portals, Err(OldDeskFailure::TokenRejected)) {
+        client.get_json(&account_path(client, "agents")).await?;
+        return Err(OldDeskFailure::Status(403));
+    }
+    portals
 }
 
 fn list_articles(client: &OldDeskClient, portal: &Value) -> PagedList {

@@ -100,7 +100,8 @@ impl OldText {
     }
 }
 
-/// A customer must not make the server call an address of their choice.
+/// A customer must not make the server call an address of their choice. A reply may quote such an
+/// address, so it needs a certificate there.
 fn may_fetch_picture(url: &Url, message: &v1::ImportedMessage, base: &Url) -> bool {
     // A `data:` address holds the picture itself.
     let Some(host) = url.host_str() else { return true };
@@ -109,7 +110,7 @@ fn may_fetch_picture(url: &Url, message: &v1::ImportedMessage, base: &Url) -> bo
         || (1..=9).any(|number| host.ends_with(&format!(".intercom-attachments-{number}.com")));
 
     let is_numbered = NUMBERED_FILE_PATHS.iter().any(|path| url.path().starts_with(path));
-    !is_numbered && (is_desk_host || message.agent.is_some())
+    !is_numbered && (is_desk_host || message.agent.is_some() && url.scheme() == "https")
 }
 
 pub(super) fn picture_address(token: HtmlToken) -> Option<String> {
