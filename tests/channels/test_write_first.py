@@ -129,6 +129,7 @@ def test_stop_on_whatsapp_allows_only_replies_to_a_later_question(whatsapp, fron
 
     customer.write("Where is my sofa?")
     customer.wait_for_delivery(customer.reply("On its way"), "sent")
+    customer.wait_for_delivery(customer.reply("Buy more", as_bot=True), "failed")
 
     template = {"text": TEXT, "requestId": "template:1"}
     seq = frontdesk.call("POST", f"{customer.path}/messages", template)["seq"]

@@ -6,7 +6,6 @@ use super::conversations::hash_fields;
 use super::{Adapter, ChannelSetup, Platform, PlatformError, PlatformResult, SettingType};
 use crate::CourierContext;
 use crate::backoff::Backoff;
-use crate::email::outgoing::EmailKey;
 use frontdesk_core::channels::{ChannelConfig, clean_reason};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::timestamp_to_proto;
@@ -59,7 +58,7 @@ pub(super) struct ChannelMemory {
     pub(super) pull_hint: watch::Sender<String>,
     pub(super) recent_replies: Mutex<RecentReplies>,
     pub(super) new_waiting_message: tokio::sync::Notify,
-    pub(super) hash_key: tokio::sync::OnceCell<EmailKey>,
+    pub(super) hash_secret: tokio::sync::OnceCell<Vec<u8>>,
     token_renewal: tokio::sync::Mutex<()>,
     new_token: tokio::sync::Notify,
     noted_at: Mutex<BTreeMap<ChannelEntry, Timestamp>>,

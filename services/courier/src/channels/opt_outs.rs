@@ -3,10 +3,11 @@
 
 use super::IncomingMessage;
 use super::channel::Channel;
-use crate::email::outgoing::EmailKey;
+use crate::store::store_error_to_api_error;
 use frontdesk_core::channels::{OptChoice, comparable_address};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
+use ring::hmac;
 
 impl Channel {
     /// Stores `choice` if the message is one of its keywords.
@@ -59,9 +60,16 @@ impl Channel {
         Ok(())
     }
 
+    /// It shares its key with unsubscribed email addresses.
     async fn hash_for_opt_out(&self, address: &str) -> Result<[u8; 16], ApiError> {
-        let load = || EmailKey::load_from_store(&self.context.store);
-        let key = self.memory.hash_key.get_or_try_init(load).await?;
-        Ok(key.hash_number(&self.site.id, &self.config.kind, &comparable_address(address)))
+        let load = || self.context.store.load_or_create_email_key(rand::random());
+        let secret = self.memory.hash_secret.get_or_try_init(load).await;
+        let secret = secret.map_err(store_error_to_api_error)?;
+        let key = hmac::Key::new(hmac::HMAC_SHA256, secret);
+
+        let address = comparable_address(address);
+        let text = format!("number {} {} {address}", self.site.id, self.config.kind);
+        let tag = hmac::sign(&key, text.as_bytes());
+        Ok(std::array::from_fn(|index| tag.as_ref()[index]))
     }
 }

@@ -219,7 +219,8 @@ impl Channel {
         }
 
         let is_template = matches!(part.content, PlannedPartContent::Template(_));
-        let needs_consent = is_template || !history.allows_reply_after_opt_out();
+        let needs_consent =
+            is_template || !history.allows_reply_after_opt_out(part.record.is_by_person);
         Ok((needs_consent && self.is_opted_out(history.recipient()).await?).then_some("opted_out"))
     }
 

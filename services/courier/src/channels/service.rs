@@ -237,7 +237,7 @@ impl Channels for ChannelEngine {
             return Err(ApiError::NotFound("channel".into()));
         }
 
-        let is_opted_out = !history.allows_reply_after_opt_out()
+        let is_opted_out = !history.allows_reply_after_opt_out(is_person)
             && channel.is_opted_out(history.recipient()).await?;
         let room = history.reply_allowance(is_person);
         let limits = history.limits;

@@ -262,12 +262,14 @@ pub(super) fn read_events(
     };
 
     // Twilio marks the keywords that the account has added.
-    let opt_out = (field("OptOutType") == "STOP").then(|| ChannelItem::Preference {
-        customer: field("From"),
-        choice: OptChoice::OptOut,
-        at: None,
-    });
-    let items = opt_out.into_iter().chain(item).collect();
+    let choice = match field("OptOutType").as_str() {
+        "STOP" => Some(OptChoice::OptOut),
+        "START" => Some(OptChoice::OptIn),
+        _ => None,
+    };
+    let preference =
+        choice.map(|choice| ChannelItem::Preference { customer: field("From"), choice, at: None });
+    let items = preference.into_iter().chain(item).collect();
     // Twilio would send an answer in plain text to the customer.
     Ok(Hook::of_items(items).with_answer("text/xml", "<Response/>"))
 }

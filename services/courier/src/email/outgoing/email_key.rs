@@ -145,11 +145,6 @@ impl EmailKey {
         std::array::from_fn(|index| tag.as_ref()[index])
     }
 
-    /// There are so few phone numbers that a hash without a key would hide none.
-    pub(crate) fn hash_number(&self, site: &SiteId, channel_kind: &str, number: &str) -> [u8; 16] {
-        self.stored_key.mac_bytes("number", &format!("{site} {channel_kind} {number}"))
-    }
-
     /// A group of emails to an address shares one set of limits, and leaves those of its owner alone.
     pub(super) fn hash_for_group(
         &self,

@@ -33,13 +33,14 @@ impl ChannelLimits {
 }
 
 impl ChannelHistory {
-    /// A question gets its replies, but only where a reply window ends them again.
-    pub fn allows_reply_after_opt_out(&self) -> bool {
+    /// A person may answer a later question, but only where a reply window ends that again.
+    pub fn allows_reply_after_opt_out(&self, is_person: bool) -> bool {
         let last = self.last_customer_message().seq;
         let body = self.events.iter().find(|event| event.seq == last).map(|event| &event.body);
         let Some(EventBody::Message { text, .. }) = body else { return false };
 
-        self.limits.window.is_some()
+        is_person
+            && self.limits.window.is_some()
             && self.limits.read_opt_keyword(text) != Some(OptChoice::OptOut)
     }
 }
