@@ -8,7 +8,7 @@ import { createServer } from "node:http";
 import { text as readText } from "node:stream/consumers";
 import { after, test } from "node:test";
 import { openAdminPage, signInToAdmin } from "./support/admin.mjs";
-import { expectGoodPage, retryUntilPassing } from "./support/browser.mjs";
+import { expectGoodPage, expectOnlyRejection, retryUntilPassing } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { signJwt } from "./support/samples.mjs";
 import { click, openFeature, pickConversation, sendAgentMessage } from "./support/user-actions.mjs";
@@ -183,4 +183,25 @@ test("a link joins the messenger to the customer's account, after a sign-in and 
   await expectGoodPage(ada, "channel-link");
   await sam.page.locator(".customer-address", { hasText: "bo@shop.example" }).waitFor();
   assert.deepEqual(sam.problems, []);
+});
+
+async function sendFirstTemplate(number) {
+  await sam.page.getByPlaceholder("email address or phone number").fill(number);
+  await sam.page.getByRole("option", { name: `WhatsApp · ${number}` }).click();
+  await sam.page.getByLabel("Text for {{1}}").fill("B_815");
+  await sam.page.getByRole("dialog").getByRole("button", { name: "Send", exact: true }).click();
+}
+
+test("Sam writes first on WhatsApp, but not beside an open conversation", async () => {
+  await click(sam, "New conversation");
+  await sendFirstTemplate("+1 555 0100");
+  await sam.page.getByRole("button", { name: "Open conversation" }).waitFor();
+  await expectGoodPage(sam, "channel-write-first");
+  expectOnlyRejection(sam, 409);
+
+  await sam.page.locator(".first-recipient").getByRole("button").click();
+  await sendFirstTemplate("+1 555 0199");
+
+  await expectInThread("Order B_815 is ready.");
+  assert.equal((await findRequest("B_815")).to, "15550199");
 });
