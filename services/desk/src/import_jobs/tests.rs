@@ -179,3 +179,5 @@ async fn expired_claim_passes_to_another_desk(desk: &mut TestStore) {
     desk.prune_import_report(&job).await.unwrap();
     assert_eq!(desk.count_import_report(&job).await, Ok(0));
 }
+
+frontdesk_fakes::test_stored_samples!(import_settings: ImportSettings, import_progress: ImportProgress);
