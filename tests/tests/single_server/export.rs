@@ -2,7 +2,7 @@
 
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use serde_json::json;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -18,7 +18,7 @@ fn export_site(server: &TestServer) -> PathBuf {
     folder
 }
 
-fn read_lines(folder: &Path) -> BTreeSet<String> {
+fn read_lines(folder: &Path) -> Vec<String> {
     let text = fs::read_to_string(folder.join("records.jsonl")).expect("no records");
     text.lines().map(String::from).collect()
 }
@@ -77,7 +77,9 @@ async fn export_of_an_imported_export_has_the_same_data() {
     let second = export_site(&copy);
 
     let lines = read_lines(&first);
-    assert_eq!(lines.symmetric_difference(&read_lines(&second)).next(), None);
+    let copied = read_lines(&second);
+    assert_eq!(lines.iter().zip(&copied).find(|(one, other)| one != other), None);
+    assert_eq!(lines.len(), copied.len());
     for part in
         ["Engines", "Cheers, {name}", "1-Dots", r#""note":true,"text":"Private""#, "Born here"]
     {

@@ -5,14 +5,15 @@ use super::import::{FILES_FOLDER, RECORDS_FILE, call_patiently};
 use super::{ApiClient, CtlError, print_answer};
 use crate::cli::OutputFormat;
 use crate::plural::format_count;
+use frontdesk_proto::v1::import_record::Record;
 use frontdesk_proto::v1::{
-    ExportFileRequest, ExportRecordsRequest, GetConfigurationRequest, RecordKind,
+    ExportFileRequest, ExportRecordsRequest, GetConfigurationRequest, ImportRecord, RecordKind,
 };
 use indicatif::ProgressBar;
 use serde::Serialize;
 use std::fs::{self, DirBuilder, File};
-use std::io::Write as _;
-use std::os::unix::fs::DirBuilderExt as _;
+use std::io::{self, Write as _};
+use std::os::unix::fs::{DirBuilderExt as _, FileExt as _};
 use std::path::Path;
 use tonic::Code;
 
@@ -30,10 +31,19 @@ struct ExportCounts {
     files: usize,
 }
 
+/// Orders conversations by their ids, after all other records. Equal sites then give equal files.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct LinePlace {
+    conversation: Option<String>,
+    offset: u64,
+    length: usize,
+}
+
 struct FolderExport<'a> {
     api: &'a ApiClient,
     folder: &'a Path,
-    records: File,
+    unsorted: File,
+    lines: Vec<LinePlace>,
     progress: ProgressBar,
     counts: ExportCounts,
 }
@@ -44,23 +54,27 @@ pub(super) async fn export_site(
     folder: &Path,
 ) -> Result<(), CtlError> {
     let document = api.call(GetConfigurationRequest::default()).await?.yaml;
-    // An interrupted export must not look complete.
-    let unfinished = folder.join("records.unfinished");
-    let records = DirBuilder::new()
+    let unsorted = DirBuilder::new()
         .mode(0o700)
         .create(folder)
         .and_then(|()| fs::create_dir(folder.join(FILES_FOLDER)))
         .and_then(|()| fs::write(folder.join("site.yaml"), document))
-        .and_then(|()| File::create(&unfinished))
+        .and_then(|()| tempfile::tempfile_in(folder))
         .map_err(file_error_for_path(folder))?;
 
     let progress = ProgressBar::new_spinner();
-    let mut export =
-        FolderExport { api, folder, records, progress, counts: ExportCounts::default() };
+    let mut export = FolderExport {
+        api,
+        folder,
+        unsorted,
+        lines: Vec::new(),
+        progress,
+        counts: ExportCounts::default(),
+    };
     for kind in KINDS {
         export.write_records(kind).await?;
     }
-    fs::rename(unfinished, folder.join(RECORDS_FILE)).map_err(file_error_for_path(folder))?;
+    export.write_sorted_lines().map_err(file_error_for_path(folder))?;
 
     export.progress.finish_and_clear();
     print_answer(output, &export.counts, |counts| {
@@ -77,13 +91,7 @@ impl FolderExport<'_> {
             let request = ExportRecordsRequest { kind: kind.into(), page_token };
             let page = call_patiently(self.api, request).await?;
             for record in &page.records {
-                // Equal records must give equal lines.
-                let mut json = serde_json::to_value(record)?;
-                json.sort_all_objects();
-                let line = format!("{json}\n");
-                self.records
-                    .write_all(line.as_bytes())
-                    .map_err(file_error_for_path(self.folder))?;
+                self.write_line(record).map_err(file_error_for_path(self.folder))?;
             }
             for (url, id) in &page.file_ids {
                 self.write_file(url, id).await?;
@@ -96,6 +104,32 @@ impl FolderExport<'_> {
                 return Ok(());
             }
         }
+    }
+
+    fn write_line(&mut self, record: &ImportRecord) -> io::Result<()> {
+        let mut json = serde_json::to_value(record)?;
+        json.sort_all_objects();
+        let line = format!("{json}\n");
+
+        let conversation = match &record.record {
+            Some(Record::Conversation(one)) => Some(one.external_id.clone()),
+            _ => None,
+        };
+        let offset = self.lines.last().map_or(0, |last| last.offset + last.length as u64);
+        self.lines.push(LinePlace { conversation, offset, length: line.len() });
+        self.unsorted.write_all(line.as_bytes())
+    }
+
+    /// The file gets its name last, so an interrupted export does not look complete.
+    fn write_sorted_lines(&mut self) -> io::Result<()> {
+        let mut sorted = tempfile::NamedTempFile::new_in(self.folder)?;
+        self.lines.sort_unstable();
+        for place in &self.lines {
+            let mut line = vec![0; place.length];
+            self.unsorted.read_exact_at(&mut line, place.offset)?;
+            sorted.write_all(&line)?;
+        }
+        sorted.persist(self.folder.join(RECORDS_FILE))?.sync_all()
     }
 
     async fn write_file(&mut self, url: &str, id: &str) -> Result<(), CtlError> {
