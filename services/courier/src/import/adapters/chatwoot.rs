@@ -4,10 +4,10 @@ use super::header_credential;
 use super::lenient_json::LenientJson as _;
 use super::paging::{PagedList, default_if_missing, get_or_null, read_nested_page, without_fields};
 use super::records::{
-    OldArticle, OldArticleText, OldMessage, address_verification, article_record, build_preview,
-    canned_reply_record, conversation_record, convert_agent, convert_attributes, convert_fields,
-    identify_customer, list_company_names, named_company_record, priority_minutes, qualify_id,
-    single_record,
+    OldArticle, OldArticleText, OldMessage, address_verification, article_position, article_record,
+    build_preview, canned_reply_record, conversation_record, convert_agent, convert_attributes,
+    convert_fields, identify_customer, list_company_names, named_company_record, priority_minutes,
+    qualify_id, single_record,
 };
 use super::rich_text::{OldText, file_at, picture_address};
 use crate::import::adapter::{OldDeskAdapter, OldDeskResult};
@@ -317,6 +317,7 @@ fn convert_article(login: &v1::ImportLogin, article: &Value, portal: &Value) -> 
     OldArticle {
         external_id: qualify_id(login, &article["id"]),
         staff_only: false,
+        position: article_position(&article["category"]["position"], &article["position"]),
         texts: vec![text],
     }
 }

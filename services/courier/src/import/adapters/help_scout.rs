@@ -3,10 +3,10 @@
 use super::lenient_json::LenientJson as _;
 use super::paging::{PagedList, default_if_missing, next_numbered_page, read_nested_page};
 use super::records::{
-    OldArticle, OldArticleText, OldMessage, address_verification, article_record, build_preview,
-    canned_reply_record, conversation_record, convert_agent, convert_attributes, convert_file,
-    identify_customer, left_out, list_company_names, name_other_writer, named_company_record,
-    qualify_id, single_record,
+    OldArticle, OldArticleText, OldMessage, address_verification, article_position, article_record,
+    build_preview, canned_reply_record, conversation_record, convert_agent, convert_attributes,
+    convert_file, identify_customer, left_out, list_company_names, name_other_writer,
+    named_company_record, qualify_id, single_record,
 };
 use super::rich_text::{HELP_SCOUT_FILES, OldText};
 use super::{basic_credential, bearer_credential};
@@ -387,16 +387,21 @@ async fn read_article(
     let categories = list_docs(client, &path, "categories").read_all(client).await;
     let categories = Value::from(default_if_missing(categories)?);
 
+    let category = categories.find_by("id", &article["categories"][0]);
+    let position = article_position(&category["order"], &Value::Null);
     let text = OldArticleText {
         locale: String::new(),
         title: article["name"].text(),
-        category: categories.find_by("id", &article["categories"][0])["name"]
-            .text_or(&collection["name"]),
+        category: category["name"].text_or(&collection["name"]),
         body: OldText::Html(article["text"].text()),
         draft: article["status"] != "published",
         url: article["publicUrl"].text(),
     };
     let staff_only = collection["visibility"] != "public";
     let external_id = qualify_id(&client.login, id);
-    article_record(&client.login, OldArticle { external_id, staff_only, texts: vec![text] }).await
+    article_record(
+        &client.login,
+        OldArticle { external_id, staff_only, position, texts: vec![text] },
+    )
+    .await
 }

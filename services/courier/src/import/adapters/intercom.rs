@@ -5,10 +5,10 @@ use super::paging::{
     PagedList, default_if_missing, encode_cursor, get_or_null, next_numbered_page, without_fields,
 };
 use super::records::{
-    OldArticle, OldArticleText, OldMessage, address_verification, article_record, build_preview,
-    canned_reply_record, conversation_record, convert_agent, convert_attributes, convert_fields,
-    convert_file, identify_customer, name_other_writer, priority_minutes, qualify_id,
-    single_record,
+    OldArticle, OldArticleText, OldMessage, address_verification, article_position, article_record,
+    build_preview, canned_reply_record, conversation_record, convert_agent, convert_attributes,
+    convert_fields, convert_file, identify_customer, name_other_writer, priority_minutes,
+    qualify_id, single_record,
 };
 use super::rich_text::OldText;
 use super::{bearer_credential, header_credential};
@@ -317,6 +317,7 @@ fn convert_article(login: &v1::ImportLogin, article: &Value, collections: &Value
         draft: version["state"] != "published",
         url: version["url"].text(),
     }));
+    let position = article_position(&collection["order"], &Value::Null);
     let staff_only = !article["help_center_audience"].is_one_of(&["", "everyone"]);
-    OldArticle { external_id: qualify_id(login, &article["id"]), staff_only, texts }
+    OldArticle { external_id: qualify_id(login, &article["id"]), staff_only, position, texts }
 }

@@ -20,6 +20,7 @@ pub(super) type OldMessage = (v1::ImportedMessage, OldText);
 pub(super) struct OldArticle {
     pub(super) external_id: String,
     pub(super) staff_only: bool,
+    pub(super) position: u32,
     /// The original comes first.
     pub(super) texts: Vec<OldArticleText>,
 }
@@ -140,8 +141,16 @@ pub(super) async fn article_record(
     convert_aside(login, move |base| convert_article(old, base)).await
 }
 
+/// The old desk orders categories, and articles within each. A site has one order for both.
+pub(super) fn article_position(of_category: &Value, in_category: &Value) -> u32 {
+    const PLACES: u32 = 10_000;
+    let place = |position: &Value| position.number().unwrap_or(0).min(PLACES - 1);
+    place(of_category) * PLACES + place(in_category) + 1
+}
+
 fn convert_article(old: OldArticle, base: &Url) -> OldDeskRecords {
-    let mut article = v1::Article { staff_only: old.staff_only, ..Default::default() };
+    let mut article =
+        v1::Article { staff_only: old.staff_only, position: old.position, ..Default::default() };
     let mut old_paths = Vec::new();
     let mut pictures = BTreeSet::new();
     let mut problems = Vec::new();

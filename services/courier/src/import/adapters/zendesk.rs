@@ -3,10 +3,10 @@
 use super::lenient_json::LenientJson as _;
 use super::paging::{PagedList, default_if_missing, encode_cursor, get_or_null, without_fields};
 use super::records::{
-    OldArticle, OldArticleText, OldMessage, address_verification, article_record, build_preview,
-    canned_reply_record, conversation_record, convert_agent, convert_attributes, convert_fields,
-    convert_file, identify_customer, left_out, name_other_writer, priority_minutes, qualify_id,
-    single_record,
+    OldArticle, OldArticleText, OldMessage, address_verification, article_position, article_record,
+    build_preview, canned_reply_record, conversation_record, convert_agent, convert_attributes,
+    convert_fields, convert_file, identify_customer, left_out, name_other_writer, priority_minutes,
+    qualify_id, single_record,
 };
 use super::rich_text::{OldText, ZENDESK_ARTICLE_FILES};
 use super::{basic_credential, bearer_credential};
@@ -339,15 +339,17 @@ async fn read_article(
     versions.retain(|translation| translation["locale"] != article["locale"]);
     versions.insert(0, article.clone());
 
+    let section = sections.find_by("id", &article["section_id"]);
+    let position = article_position(&section["position"], &article["position"]);
     let texts = Vec::from_iter(versions.iter().map(|version| OldArticleText {
         locale: version["locale"].text(),
         title: version["title"].text(),
-        category: sections.find_by("id", &article["section_id"])["name"].text(),
+        category: section["name"].text(),
         body: OldText::Html(version["body"].text()),
         draft: version["draft"] != false,
         url: version["html_url"].text(),
     }));
     let staff_only = !article["user_segment_id"].text_or(&article["user_segment_ids"]).is_empty();
     let external_id = qualify_id(&client.login, &article["id"]);
-    article_record(&client.login, OldArticle { external_id, staff_only, texts }).await
+    article_record(&client.login, OldArticle { external_id, staff_only, position, texts }).await
 }
