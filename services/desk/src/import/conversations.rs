@@ -320,7 +320,14 @@ impl Importer<'_> {
         let previous_mark = plan.history.previous_mark;
         let updated = self.store_history(plan, ImportOutcome::Updated).await?;
         let is_unchanged = last_mark(find_summary(self.context, id).await?) == previous_mark;
-        Ok(if is_unchanged { import_result(ImportOutcome::Exists, id) } else { updated })
+        // The warnings come again, because a crash may have lost the first answer.
+        Ok(match is_unchanged {
+            true => v1::ImportResult {
+                warnings: updated.warnings,
+                ..import_result(ImportOutcome::Exists, id)
+            },
+            false => updated,
+        })
     }
 
     async fn store_history(
