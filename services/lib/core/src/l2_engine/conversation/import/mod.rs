@@ -12,8 +12,8 @@ use super::command_rules::events_for_start;
 use super::input_checks::check_message_content;
 use super::surveys::unasked_survey_answer;
 use super::{
-    Activity, AppliedCommand, Attachment, CommandError, CommandOutcome, Conversation, Event,
-    EventBody, MAX_SNOOZE_TIME, MessageIntent, Outcome, QueuedReason, StartRequest, WakesOn,
+    Activity, AppliedCommand, Attachment, CommandError, CommandOutcome, Conversation, EventBody,
+    MAX_SNOOZE_TIME, MessageIntent, Outcome, QueuedReason, StartRequest, WakesOn,
 };
 use crate::ids::{ClientMsgId, ConversationId, Seq};
 use crate::principal::{Origin, Participant};
