@@ -86,3 +86,38 @@ test("a supervisor whispers, takes a live chat over, and puts it back", async (t
   await alex.page.locator(".event-group summary").last().click();
   await alex.page.getByRole("log").getByText("Priority: +10 min").waitFor();
 });
+
+test("a collaborator only advises, and a restricted agent loses a conversation with its assignment", async (t) => {
+  const call = (method, request) => fixture.frontdesk.callAs("supervisor", method, request);
+  const form = { kind: "FIRST_MESSAGE_KIND_FORM", customer: { email: "uma@customer.example" }, text: "It crashes" };
+  const { conversationId } = await call("CreateConversation", form);
+  const openAs = async (role, name) => {
+    const document = JSON.stringify({ agents: [{ email: `${role}@demo.example`, name, role }] });
+    const [login] = (await call("ApplyConfiguration", { document })).createdAccounts;
+    const user = await fixture.openPage(t);
+    await signIn(user, { workspace: fixture.frontdesk.workspace, loginOf: () => login }, role, "#/inbox/all");
+    return user;
+  };
+  const findRow = ({ page }) => page.locator(".conversation-row", { hasText: "It crashes" });
+  const cleo = await openAs("collaborator", "Cleo");
+  const remy = await openAs("restricted_agent", "Remy");
+
+  await findRow(cleo).click();
+  await findComposer(cleo.page).fill("A known bug");
+  await cleo.page.keyboard.press("Control+Enter");
+  await cleo.page.getByRole("log").getByText("A known bug").waitFor();
+  await expectGoodPage(cleo, "collaborator");
+  assert.equal(await findRow(remy).count(), 0);
+
+  const sam = await openAsSupervisor(t, conversationId);
+  await click(sam, "Assignee: Unassigned");
+  await sam.page.getByRole("option", { name: /Remy/ }).waitFor();
+  assert.equal(await sam.page.getByRole("option", { name: /Cleo/ }).count(), 0);
+  await sam.page.getByRole("option", { name: /Remy/ }).click();
+  await findRow(remy).click();
+  await remy.page.getByRole("log").getByText("A known bug").waitFor();
+  await expectGoodPage(remy, "restricted-agent");
+
+  await call("UnassignConversation", { conversationId });
+  await findRow(remy).waitFor({ state: "detached" });
+});

@@ -11,6 +11,7 @@ import { useCommands } from "../navigation/commands";
 import { navigate, routeHref, usePageTitle, useRoute } from "../navigation/router";
 import { getRecordName } from "../store/customer-name";
 import { usePagedAnswer } from "../store/paged-answer";
+import { useStaffStore } from "../store/use-workspace";
 import { CsvMenu } from "../transfer/csv-menu";
 import { CompanyList } from "./company-list";
 import { CompanyProfile } from "./company-profile";
@@ -34,6 +35,7 @@ export default function CustomersPage() {
 }
 
 function CustomerList({ query }: { query: string }) {
+  const { mayPick } = useStaffStore();
   const [isCreating, setCreating] = useState(false);
   const field = useRef<HTMLInputElement>(null);
   const answer = usePagedAnswer("ListCustomers", { query, pageSize: 50 });
@@ -46,7 +48,7 @@ function CustomerList({ query }: { query: string }) {
     navigate(routeHref(["customers"], q ? { q } : {}), { replace: true });
   usePageTitle(title);
   useCommands(title, [
-    { id: "new-customer", title: t("newCustomer"), Icon: PlusIcon, run: create },
+    mayPick && { id: "new-customer", title: t("newCustomer"), Icon: PlusIcon, run: create },
     { id: "search-customers", title: t("search"), keys: ["f"], run: () => field.current?.focus() },
   ]);
   return (
@@ -56,9 +58,11 @@ function CustomerList({ query }: { query: string }) {
       actions={
         <>
           <CsvMenu kind="customers" onImported={answer.reload} />
-          <Button class="primary" onClick={create}>
-            <PlusIcon /> {t("newCustomer")}
-          </Button>
+          {mayPick && (
+            <Button class="primary" onClick={create}>
+              <PlusIcon /> {t("newCustomer")}
+            </Button>
+          )}
         </>
       }
     >
