@@ -85,6 +85,8 @@ function buildPage(folder, path = folder, groups = []) {
     root: `${root}/src/${folder}`,
     // Relative addresses also work when a proxy serves Frontdesk below a path.
     base: "./",
+    // The workspace loads its texts whole. An export for each would repeat all keys.
+    json: { namedExports: folder !== "workspace" },
     logLevel: "warn",
     build: {
       target,
