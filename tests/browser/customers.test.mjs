@@ -122,3 +122,20 @@ test("an administrator exports the data without the note, and erases the custome
   await agent.page.reload();
   await agent.page.getByText("Customer not found").waitFor();
 });
+
+test("a new company finds the earlier conversations of its domain, also in the inbox", async () => {
+  const address = "kim@acme.example";
+  await call("CreateCustomer", { addresses: [{ address, verified: true }], externalId: "kim" });
+  await call("CreateConversation", { kind: "FIRST_MESSAGE_KIND_FORM", customer: { externalId: "kim" }, text: "Our invoice is wrong" });
+  await page.evaluate(() => location.assign("#/customers/companies"));
+
+  await page.getByRole("button", { name: "New company" }).click();
+  await findField("Name").fill("Acme");
+  await enter("Domains", "acme.example");
+
+  await page.getByRole("link", { name: address, exact: true }).waitFor();
+  await page.getByRole("link", { name: "Open in the inbox" }).click();
+  await page.getByText("Company: Acme").waitFor();
+  await page.locator(".conversation-row", { hasText: "Our invoice is wrong" }).waitFor();
+  assert.equal(await page.locator(".conversation-row").count(), 1);
+});

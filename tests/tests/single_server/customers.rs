@@ -307,3 +307,25 @@ async fn examples_in_the_guide_sign_valid_jwts() {
         assert_eq!((&*customer.id, &*customer.name), ("7", "Zoë"), "{program}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn company_routes_a_members_chat_and_opens_it_to_no_colleague() {
+    let server = TestServer::start().await;
+    let secret = create_secret(&server, &[]);
+    server.replace_document(
+        "queues: [{ name: general }, { name: sales }]\n\
+         routes: [{ name: vip, when: { company: [Acme] }, queue: sales }]",
+    );
+    let acme = json!({ "name": "Acme", "domains": ["shop.example"] });
+    server.supervisor().await.call_json("CreateCompany", acme).await;
+    let (mut ada, _) = connect_visitor(&server, &customer_jwt(&secret, "ada"), "").await;
+    let (mut kim, kim_token) = connect_visitor(&server, &customer_jwt(&secret, "kim"), "").await;
+
+    let state = ada.request_or_panic(StartConversation::default()).await;
+
+    assert_eq!(state.queue, "sales");
+    assert!(list_conversation_ids(&mut kim).await.is_empty());
+    let transcript = format!("/v1/conversations/{}/transcript", state.conversation_id);
+    let response = server.http_client().get_with_token(&kim_token, &transcript).await;
+    assert_eq!(response.status, 404);
+}

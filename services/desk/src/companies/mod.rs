@@ -24,6 +24,7 @@ use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, resolve_page_limit};
 use frontdesk_store::desk::{ChangeAttempts, FeatureTables};
 use serde_json::json;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 pub(crate) const FEATURE: Feature =
@@ -176,8 +177,22 @@ async fn try_company_edits(
     }
 
     call.audit(new.id, json!({})).await?;
-    let is_stored = call.desk.store.save_company(&site.id, &new).await?;
+    let is_stored = match new.domains == old.domains {
+        true => call.desk.store.save_company(&site.id, &new).await?,
+        false => save_and_update_lists(call, &new).await?,
+    };
     Ok(is_stored.then(|| company_to_proto(&new)))
+}
+
+async fn save_and_update_lists(call: &Call, company: &CompanyRecord) -> Result<bool, DeskError> {
+    let store = &call.desk.store;
+    let site = call.site();
+    let before = BTreeSet::from_iter(store.list_company_visitors(site, company.id).await?);
+    let is_stored = store.save_company(site, company).await?;
+
+    let after = BTreeSet::from_iter(store.list_company_visitors(site, company.id).await?);
+    store.touch_inbox_rows(site, &Vec::from_iter(&before ^ &after)).await?;
+    Ok(is_stored)
 }
 
 /// Returns a valid record. Other companies may have its keys.

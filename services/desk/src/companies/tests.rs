@@ -55,6 +55,10 @@ async fn only_a_verified_domain_makes_a_member(desk: &mut TestStore) {
     assert_eq!(Vec::from_iter(names), [(ids[0], acme.name)]);
 
     let changes = desk.read_list_changes(&site, ListIndex::new(9).next_cursor(true)).await.unwrap();
+    let mut cursor = ListIndex::new(9).next_cursor(false);
+    cursor.changed_after = Some(changes.changed_until);
+    desk.touch_inbox_rows(&site, &[rows[0].visitor, rows[1].visitor]).await.unwrap();
+    assert_eq!(desk.read_list_changes(&site, cursor).await.unwrap().rows.len(), 2);
     for (conversation, row) in changes.slice.unwrap().rows {
         assert_eq!(row.terms.contains(&ListTerm::of_company(id)), conversation == ids[0]);
     }

@@ -251,6 +251,9 @@ async fn try_edits(
     let has_lost_address = edits.any(|edit| matches!(edit, CustomerEdit::RemovedAddress(_)));
     let is_routine = request.allow_missing && replaced[0].addresses == record.addresses;
     let stored = try_replacing(call, &replaced, record.clone()).await?;
+    if record.company != replaced[0].company {
+        call.desk.store.touch_inbox_rows(site, &visitors).await?;
+    }
     if stored.is_some() && (has_lost_address || !is_routine) {
         correct_reply_addresses(call, &record, request).await?;
     }

@@ -2,7 +2,9 @@
 
 import type { GetStatisticsResponse } from "@frontdesk/client/api";
 import { GlobeIcon, ListFilterIcon, XIcon } from "lucide-preact";
+import { useState } from "preact/hooks";
 import { Button, Picker, ProblemText, Switch } from "../kit";
+import { usePagedAnswer } from "../store/paged-answer";
 import { useStaffStore } from "../store/use-workspace";
 import { QuerySelect } from "./query-fields";
 import {
@@ -79,6 +81,14 @@ export function ReportToolbar({ scope, statistics }: ToolbarProps) {
       group: t(`dimension.${dimension}`),
     })),
   );
+  const [query, setQuery] = useState("");
+  const found = usePagedAnswer(
+    "ListCompanies",
+    isFree("company") ? { query, pageSize: 8 } : undefined,
+  );
+  for (const { name = "" } of found.pages[0]?.companies ?? []) {
+    options.push({ value: `company=${name}`, label: name, group: t("dimension.company") });
+  }
   return (
     <div class="cluster figure-toolbar">
       <PeriodFields scope={scope} />
@@ -96,6 +106,7 @@ export function ReportToolbar({ scope, statistics }: ToolbarProps) {
         label={t("filter")}
         Icon={ListFilterIcon}
         options={options}
+        onType={setQuery}
         onPick={(filter) => changeQuery({ filter: [...filters, filter] })}
       >
         {t("filter")}

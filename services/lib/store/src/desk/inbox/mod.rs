@@ -1,9 +1,12 @@
 //! Writes the rows of the lists. The courier runs these statements, and the desk reads the rows.
 
 use super::deletions::DELETED_AT;
-use super::{FeatureTables, PersonalData, Statement, as_json, as_list, as_name};
+use super::{
+    DeskDatabase, FeatureTables, PersonalData, Row, Statement, StoreResult, as_json, as_list,
+    as_name,
+};
 use crate::sql;
-use frontdesk_core::ids::SiteId;
+use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::inbox::{InboxRow, ListedPhase};
 use frontdesk_core::time::Timestamp;
 
@@ -19,6 +22,39 @@ pub(super) const TABLES: FeatureTables = FeatureTables {
 const RESOLVED_TERMS: &str = "FROM inbox CROSS JOIN
     /*sqlite json_each*/ /*postgres json_array_elements_text*/ (terms::json)
     WHERE conversation = ANY($1) AND phase = 'resolved'";
+
+/// The periodic repair of an index reaches further rows.
+const MAX_TOUCHED_ROWS: usize = 2_000;
+
+impl DeskDatabase {
+    /// Makes the indexes read these visitors' unresolved rows again, and with them their company.
+    pub async fn touch_inbox_rows(&self, site: &SiteId, visitors: &[VisitorId]) -> StoreResult<()> {
+        let select = sql!(
+            "SELECT conversation FROM inbox /*sqlite INDEXED BY inbox_of_visitor*/
+            WHERE site = $1 AND visitor = ANY($2) AND is_unresolved",
+            site,
+            as_list(visitors)
+        );
+        let mut ids: Vec<ConversationId> = self.fetch_all(select.long_read(), Row::read).await?;
+        ids.truncate(MAX_TOUCHED_ROWS);
+
+        let count = ids.len() as u64;
+        let advance_clock = sql!(
+            "UPDATE inbox_clocks SET changed_at = changed_at + $2 WHERE site = $1",
+            site,
+            count
+        );
+        let touch = sql!(
+            "UPDATE inbox SET changed_at = (SELECT changed_at FROM inbox_clocks WHERE site = $1) - age
+            FROM (SELECT unnest($2::uuid[]) AS id, unnest($3::bigint[]) AS age) AS given
+            WHERE conversation = given.id",
+            site,
+            as_list(ids),
+            as_list(0..count)
+        );
+        self.transaction(vec![advance_clock, touch]).await.map(drop)
+    }
+}
 
 /// One transaction for rows of different conversations. It may be repeated, and may arrive late.
 pub fn inbox_row_statements(site: &SiteId, rows: &[InboxRow], now: Timestamp) -> Vec<Statement> {
