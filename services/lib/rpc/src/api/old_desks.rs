@@ -45,7 +45,7 @@ pub struct OldDeskRecords {
     pub problems: Vec<String>,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct OldDeskFile {
     #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
     pub bytes: Vec<u8>,
