@@ -1,4 +1,4 @@
-//! Turns a conversation's events into its record. An import of it must give nobody more access.
+//! Turns a conversation's events into its record. A note must stay a note, and a claim a claim.
 
 use crate::import::{EXPORTED_ID_PREFIX, imported_message_id};
 use frontdesk_core::addresses::EMAIL_CHANNEL;

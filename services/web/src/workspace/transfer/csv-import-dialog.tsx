@@ -12,7 +12,7 @@ import {
   type ColumnTarget,
   CSV_FIELDS,
   type CsvKind,
-  guessTarget,
+  guessTargets,
   tableToRecords,
 } from "./csv-records";
 import { type CsvProblem, type CsvTable, readCsvTable } from "./csv-table";
@@ -36,7 +36,7 @@ export default function CsvImportDialog({ kind, close }: { kind: CsvKind; close(
   const readFile = async (chosen?: File) => {
     const read = chosen && readCsvTable(new Uint8Array(await chosen.arrayBuffer()));
     setFile(read);
-    setTargets(read && "rows" in read ? read.titles.map((title) => guessTarget(kind, title)) : []);
+    setTargets(read && "rows" in read ? guessTargets(kind, read.titles) : []);
   };
   const submit = async () => {
     const records = table ? tableToRecords(kind, table, { targets, overwrite }) : [];

@@ -17,7 +17,7 @@ export const CSV_FIELDS = {
     "note",
     "frontdesk_id",
   ],
-  companies: ["name", "domains", "external_id", "note"],
+  companies: ["name", "domains", "priority", "external_id", "note"],
 } as const;
 
 type CsvField = (typeof CSV_FIELDS)[CsvKind][number];
@@ -36,13 +36,25 @@ const USUAL_TITLES: Partial<Record<CsvField, RegExp>> = {
 /** Sets an attribute's title apart from that of a field. */
 const ATTRIBUTE_PREFIX = /^attribute:/;
 
-export function guessTarget(kind: CsvKind, title: string): ColumnTarget {
+function guessTarget(kind: CsvKind, title: string): ColumnTarget {
   const simplify = (text: string) => text.toLowerCase().replace(/[\s_-]/g, "");
   const fits = (field: CsvField) =>
     simplify(field) === simplify(title) || USUAL_TITLES[field]?.test(simplify(title));
 
   if (kind === "companies" && fits("company")) return "name";
   return [...CSV_FIELDS[kind]].find(fits) ?? (title ? "attribute" : "skip");
+}
+
+/** A record has one phone number, and a whole name makes its parts needless. */
+export function guessTargets(kind: CsvKind, titles: string[]): ColumnTarget[] {
+  const guesses = titles.map((title) => guessTarget(kind, title));
+  const wholeName = titles.findIndex((title) => /^(full.?)?name$/i.test(title));
+  const hasBothParts = wholeName >= 0 && guesses.filter((guess) => guess === "name").length > 2;
+
+  return guesses.map((guess, column) => {
+    if (guess === "name" && hasBothParts && column !== wholeName) return "skip";
+    return guess === "phone" && guesses.indexOf(guess) < column ? "attribute" : guess;
+  });
 }
 
 /** A column has a type only if no value changes by it, so a postcode keeps its leading zero. */
@@ -66,13 +78,23 @@ function buildRecord(
   const listOf = (field: CsvField) =>
     valuesOf(field)
       .join()
+      .replace(/[^,;<>@]*<([^>]*)>/g, " $1 ")
       .split(/[\s,;]+/)
       .filter(Boolean);
   const name = valuesOf("name").join(" ");
   const note = valuesOf("note").join("\n\n");
   const [externalId] = valuesOf("external_id");
   if (kind === "companies")
-    return { company: { ...shared, name, note, externalId, domains: listOf("domains") } };
+    return {
+      company: {
+        ...shared,
+        name,
+        note,
+        externalId,
+        domains: listOf("domains"),
+        priority: valuesOf("priority")[0],
+      },
+    };
 
   return {
     customer: {
@@ -82,7 +104,7 @@ function buildRecord(
         ...listOf("email").map((address) => ({ address, verified: true })),
         ...listOf("unverified_email").map((address) => ({ address })),
       ],
-      phone: valuesOf("phone").join(", "),
+      phone: valuesOf("phone")[0],
       companyExternalId: valuesOf("company")[0],
       note,
     },
@@ -128,6 +150,7 @@ function listFieldValues({
     phone: customer?.phone,
     company: customer?.companyExternalId,
     domains: company?.domains?.join(" "),
+    priority: company?.priority,
     external_id: identity?.externalId,
     note: (customer ?? company)?.note,
     frontdesk_id: customer?.customer?.customerId,

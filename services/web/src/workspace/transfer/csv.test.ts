@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { formatCsv } from "../../ui/spreadsheet-csv";
-import { type CsvKind, guessTarget, recordsToLines, tableToRecords } from "./csv-records";
+import { type CsvKind, guessTargets, recordsToLines, tableToRecords } from "./csv-records";
 import { type CsvTable, readCsvTable } from "./csv-table";
 
 const encode = (text: string) => new TextEncoder().encode(text);
 
 function readRecords(kind: CsvKind, text: string) {
   const table = readCsvTable(encode(text)) as CsvTable;
-  const targets = table.titles.map((title) => guessTarget(kind, title));
+  const targets = guessTargets(kind, table.titles);
   return tableToRecords(kind, table, { targets, overwrite: false });
 }
 
@@ -34,7 +34,8 @@ test.each([
 });
 
 test("columns are guessed and joined, and an old id is no external id", () => {
-  const text = "ID,First name,Last name,E-Mail,Postcode\n7,Ada,King,a@x.test; b@x.test,01067";
+  const text =
+    "ID,First name,Last name,E-Mail,Postcode\n7,Ada,King,a@x.test; Ada K <b@x.test>,01067";
   expect(readRecords("customers", text)[0]?.customer).toMatchObject({
     customer: { name: "Ada King", externalId: undefined },
     addresses: [{ address: "a@x.test" }, { address: "b@x.test" }],
@@ -59,4 +60,9 @@ test("an exported file gives the same customer again", () => {
   const again = readRecords("customers", csv)[0]?.customer;
   expect(again).toMatchObject(customer);
   expect(again?.addresses).toEqual([{ address: "a@x.test" }]);
+});
+
+test("a whole name and the first phone number win", () => {
+  const targets = guessTargets("customers", ["First name", "Last name", "Name", "Phone", "Mobile"]);
+  expect(targets).toEqual(["skip", "skip", "name", "phone", "attribute"]);
 });
