@@ -195,10 +195,8 @@ fn convert_ticket(
     ticket: &Value,
     users: &Value,
 ) -> v1::ImportedConversation {
-    let channel = match ticket["via"]["channel"].as_str() {
-        Some(channel @ ("email" | "whatsapp" | "sms")) => channel,
-        _ => "web",
-    };
+    let via = ticket["via"]["channel"].as_str();
+    let channel = via.filter(|name| matches!(*name, "email" | "whatsapp" | "sms")).unwrap_or("web");
     let requester = users.find_by("id", &ticket["requester_id"]);
     let assignee = users.find_by("id", &ticket["assignee_id"]);
     let is_resolved = ticket["status"].is_one_of(&["solved", "closed"]);
