@@ -84,8 +84,11 @@ pub(super) async fn call_subscriber(
     // The checks need not look for plain messages, because none of them concerns the assistant.
     update.cursor.is_live &= lane.profile.pace != Pace::ForAssistant;
 
+    // Those come in thousands, and would hold up lists and search. The desk erases them later.
+    let is_undone_import = batch.summary.ticket.import.as_ref().is_some_and(|mark| mark.is_undone);
     // An earlier call may have stored something after the desk erased the conversation.
     if batch.summary.erased
+        && !is_undone_import
         && let Err(error) = site.context.store.erase_courier_data(&site.id, batch.summary.id).await
     {
         tracing::debug!(%error, "failed to erase a conversation again, retrying");
