@@ -26,7 +26,7 @@ export function CompanyProperty(props: { customer: Customer; choose(id: string):
         )}
         <Button
           class={company ? "icon-button small" : "inline-field muted"}
-          aria-label={t("chooseCompany")}
+          aria-label={company ? t("chooseCompany") : `${t("company")}: ${t("add")}`}
           onClick={() => setChoosing(true)}
         >
           {company ? <PencilIcon /> : t("add")}
