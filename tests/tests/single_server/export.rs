@@ -66,9 +66,9 @@ async fn export_of_an_imported_export_has_the_same_data() {
     let original = ServerOptions::default().with_sample_week().start_server().await;
     let attachment = "More than one part. ".repeat(110_000).into_bytes();
     add_records_with_files(&original, &attachment).await;
-    let form =
-        json!({ "kind": 1, "customer": { "email": "bo@customer.test" }, "text": "Born here" });
-    original.supervisor().await.call_json("CreateConversation", form).await;
+    let email =
+        json!({ "kind": 2, "customer": { "email": "bo@customer.test" }, "text": "Born here" });
+    original.supervisor().await.call_json("CreateConversation", email).await;
     let copy = TestServer::start().await;
 
     let first = export_site(&original);

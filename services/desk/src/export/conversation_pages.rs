@@ -5,12 +5,13 @@ use super::{ExportPage, FULL_PAGE_BYTES, RECORDS_PER_PAGE};
 use crate::api::Call;
 use crate::attachments::list_conversation_files;
 use crate::error::DeskError;
-use frontdesk_core::conversation::{ConversationSummary, Event};
+use frontdesk_core::conversation::{ConversationSummary, Event, EventBody};
+use frontdesk_core::customers::CustomerRecord;
 use frontdesk_core::ids::{ConversationId, Seq, VisitorId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1::import_record::Record;
 use frontdesk_proto::v1::{self, ExportRecordsResponse};
-use frontdesk_rpc::{AgentAccount, ApiError, ConversationPageStart};
+use frontdesk_rpc::{AgentAccount, ApiError, ConversationPageStart, FollowedEventPage};
 use prost::Message as _;
 use serde::{Deserialize, Serialize};
 
@@ -39,12 +40,28 @@ pub(super) async fn export_conversations(
     let site = Some(call.site().clone());
     let listed =
         call.sessions.list_changed_conversation_summaries(site, from, RECORDS_PER_PAGE).await?;
+
+    let starts = listed.summaries.iter().map(|summary| (summary.id, Seq::ZERO)).collect();
+    let first_pages = call.sessions.follow_event_pages(starts).await?;
+    let visitors =
+        Vec::from_iter(listed.summaries.iter().map(|one| VisitorId::from_uuid(one.visitor.id)));
+    let customers = call.desk.store.find_customers_of_visitors(call.site(), &visitors).await?;
     let accounts = call.desk.store.list_accounts(call.site()).await?;
 
     let mut page = ExportPage::default();
-    for summary in &listed.summaries {
+    for (summary, first_page) in listed.summaries.iter().zip(first_pages) {
+        let customer = customers.get(&VisitorId::from_uuid(summary.visitor.id)).cloned();
+        let records = match first_page {
+            // Its rows may be deleted at any moment.
+            _ if summary.erased => Vec::new(),
+            Some(first) => export_conversation(call, first, customer, &accounts).await?,
+            None => {
+                let first = call.sessions.follow_event_page(summary.id, Seq::ZERO).await?;
+                export_conversation(call, first, customer, &accounts).await?
+            }
+        };
+
         let begun = position.unfinished.take().filter(|(id, _)| *id == summary.id);
-        let records = export_conversation(call, summary.id, &accounts).await?;
         for (index, record) in
             records.into_iter().enumerate().skip(begun.map_or(0, |(_, count)| count))
         {
@@ -70,39 +87,43 @@ fn add_conversation(page: &mut ExportPage, mut record: v1::ImportedConversation)
 /// Gives no record if the conversation is erased or has no message.
 async fn export_conversation(
     call: &Call,
-    id: ConversationId,
+    first_page: FollowedEventPage,
+    customer: Option<CustomerRecord>,
     accounts: &[AgentAccount],
 ) -> Result<Vec<v1::ImportedConversation>, DeskError> {
-    let (summary, events) = match read_whole_journal(call, id).await {
-        Err(ApiError::NotFound(_)) => return Ok(Vec::new()),
-        journal => journal?,
-    };
-    let store = &call.desk.store;
-    let customer =
-        store.find_customer(call.site(), VisitorId::from_uuid(summary.visitor.id)).await?;
+    let (summary, events) = read_whole_journal(call, first_page).await?;
     if summary.erased || customer.as_ref().is_some_and(|record| record.is_being_erased) {
         return Ok(Vec::new());
     }
 
-    let stored_files = list_conversation_files(store, call.site(), id).await?;
+    let has_files = events.iter().any(|event| match &event.body {
+        EventBody::Message { attachments, .. } | EventBody::Note { attachments, .. } => {
+            !attachments.is_empty()
+        }
+        _ => false,
+    });
+    let stored_files = match has_files {
+        true => list_conversation_files(&call.desk.store, call.site(), summary.id).await?,
+        false => Vec::new(),
+    };
     let export = ConversationExport { summary, events, customer, stored_files, accounts };
     Ok(split_long_record(export.to_record()))
 }
 
 async fn read_whole_journal(
     call: &Call,
-    id: ConversationId,
+    mut page: FollowedEventPage,
 ) -> Result<(ConversationSummary, Vec<Event>), ApiError> {
     let mut events: Vec<Event> = Vec::new();
     loop {
-        let after = events.last().map_or(Seq::ZERO, |event| event.seq);
-        let page = call.sessions.follow_event_page(id, after).await?;
         for followed in page.events {
             events.push(followed.into_event()?);
         }
         if !page.has_more {
             return Ok((page.summary, events));
         }
+        let after = events.last().map_or(Seq::ZERO, |event| event.seq);
+        page = call.sessions.follow_event_page(page.summary.id, after).await?;
     }
 }
 
