@@ -1,7 +1,7 @@
 //! Builds the records and previews of all adapters.
 
 use super::lenient_json::LenientJson as _;
-use super::rich_text::{OldText, convert_placeholders, file_at, prepare_article};
+use super::rich_text::{OldText, convert_placeholders, file_at, prepare_article, prepare_message};
 use crate::import::adapter::OldDeskResult;
 use frontdesk_core::import_jobs::{ImportKind, OldDeskFailure};
 use frontdesk_proto::v1;
@@ -118,7 +118,7 @@ pub(super) async fn canned_reply_record(
     text: OldText,
 ) -> OldDeskResult<OldDeskRecords> {
     convert_aside(login, move |base| {
-        let text = convert_placeholders(&text.to_markdown(base, |_| {}));
+        let text = convert_placeholders(&text.to_markdown(base, prepare_message));
         if text.is_empty() {
             return left_out("it has no text");
         }

@@ -50,7 +50,7 @@ impl OldText {
     pub(super) fn fill_message(&self, message: &mut v1::ImportedMessage, base: &Url) {
         message.text = match self {
             Self::Html(html) if message.agent.is_none() => html_to_text(html).trim().into(),
-            _ => self.to_markdown(base, |_| {}),
+            _ => self.to_markdown(base, prepare_message),
         };
 
         for url in self.find_pictures(base) {
@@ -80,11 +80,17 @@ impl OldText {
             frame.set_attr("href", &address);
             frame.set_text(address);
         }
+
+        // The writer would show a struck-out price like the valid one.
+        let struck = document.select("s, del, strike");
+        struck.prepend_html("~~");
+        struck.append_html("~~");
+        struck.rename("span");
         prepare(&document);
 
         let body = document.select("body");
         resolve_addresses(&body, base);
-        write_markdown(&body).trim().into()
+        write_markdown(&body).trim().split_inclusive([' ', '\n']).map(unescape_address).collect()
     }
 
     /// Leaves out the pixels that track the opening of an email.
@@ -141,11 +147,31 @@ pub(super) fn file_at(url: &str) -> v1::ImportedFile {
     v1::ImportedFile { name, url: url.into(), ..Default::default() }
 }
 
+/// A backslash would cut a bare web address in two.
+fn unescape_address(word: &str) -> String {
+    if word.starts_with("http") { word.replace(r"\_", "_") } else { word.into() }
+}
+
+/// A message shows no tables, so each row becomes a line.
+pub(super) fn prepare_message(document: &Document) {
+    let cells = document.select("td:not(:last-child), th:not(:last-child)");
+    for cell in cells.iter().filter(|cell| !cell.select_single("p, div, table, img").exists()) {
+        cell.append_html("<span> | </span>");
+    }
+    document.select("td, th").rename("span");
+    document.select("table, caption, thead, tbody, tfoot, tr").rename("div");
+}
+
 /// Keeps the anchors of headings, and gives each table the header that Markdown needs.
 pub(super) fn prepare_article(document: &Document) {
     mark_headings(document);
     for table in document.select("table:not(:has(th))").iter() {
         table.select_single("tr").select("td").rename("th");
+    }
+
+    // The writer would join the text after a table to its last row.
+    for table in document.select("table").nodes() {
+        table.wrap_html("<div></div>");
     }
 }
 

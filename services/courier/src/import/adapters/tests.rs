@@ -2,7 +2,7 @@
 //! adapters against stand-in servers.
 
 use super::records::{OldMessage, conversation_record};
-use super::rich_text::{OldText, convert_placeholders, file_at, prepare_article};
+use super::rich_text::{OldText, convert_placeholders, file_at, prepare_article, prepare_message};
 use super::{chatwoot, help_scout, intercom, zendesk};
 use frontdesk_proto::v1;
 use serde_json::{Value, json};
@@ -129,16 +129,26 @@ fn article_keeps_anchors_tables_and_videos() {
 
     let markdown = OldText::Html(html.into()).to_markdown(&base(), prepare_article);
 
-    for part in ["## Sizes {#h_1}", "| Cup | Pot |", "](https://video.example/1)"] {
+    for part in ["## Sizes {#h_1}", "| Cup | Pot |", "| 2 |\n\n", "](https://video.example/1)"] {
         assert!(markdown.contains(part), "{markdown}");
     }
     assert!(!markdown.contains("alert"), "{markdown}");
 }
 
 #[test]
+fn reply_keeps_columns_struck_words_and_addresses() {
+    let html = "<table><tr><td>12<td>34</table><s>9</s> 8 https://shop.example/a_b";
+
+    let markdown = OldText::Html(html.into()).to_markdown(&base(), prepare_message);
+
+    assert!(markdown.ends_with("/a_b"), "{markdown}");
+    assert!(markdown.replace('\\', "").starts_with("12 | 34\n\n~~9~~ 8"), "{markdown}");
+}
+
+#[test]
 fn deeply_nested_html_keeps_its_words() {
     let html = OldText::Html(format!("{}Hello", "<div>".repeat(5_000)));
-    assert_eq!(html.to_markdown(&base(), |_| {}), "Hello");
+    assert_eq!(html.to_markdown(&base(), prepare_message), "Hello");
 }
 
 #[tokio::test]
