@@ -145,3 +145,17 @@ def test_latest_preference_in_whatsapp_holds(whatsapp):
         whatsapp.deliver(whatsapp.platform.sign_changes(change))
 
         assert try_writing(whatsapp, "+15550200007").status == status
+
+
+def test_mistyped_numbers_come_back_and_leave_the_account_working(connect, frontdesk):
+    channel = connect(Twilio)
+    for number in ["+15550200008", "+15550200009", "+15550200010"]:
+        channel.platform.faults[number] = ["unreachable"]
+        started = try_writing(channel, number).json()
+        customer = Customer(channel, number, started["conversationId"])
+
+        customer.wait_for_delivery(2, "failed")
+
+        assert "SNOOZED" in started["phase"]
+        assert "INBOX" in frontdesk.call("GET", customer.path)["phase"]
+    assert not channel.state().get("error")

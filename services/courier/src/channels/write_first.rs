@@ -43,7 +43,7 @@ impl Channel {
             self.mark_as_template(&mut opening).await?;
         }
         let thread = self.claim_thread(&address, conversation).await?;
-        self.remember_thread_of_number(&phone, thread).await?;
+        self.remember_thread_of_number(&address, thread).await?;
 
         opening.recipient = Some(address);
         if opening.start.language.is_empty() {

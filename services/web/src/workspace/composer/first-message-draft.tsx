@@ -13,12 +13,13 @@ import { t } from "./texts";
 
 /**
  * `openedFor` is the customer on whose page the draft began. Without `email` and `channel`, it goes
- * to the widget.
+ * to the widget. `name` is an address if the customer has no `ownName`.
  */
 const DRAFT_FIELDS = [
   "openedFor",
   "customerId",
   "name",
+  "ownName",
   "email",
   "channel",
   "to",
@@ -32,7 +33,9 @@ const decodeDrafts = listDecoder(
 );
 
 type Draft = Partial<Record<(typeof DRAFT_FIELDS)[number], string>>;
-type Recipient = Required<Pick<Draft, "customerId" | "name" | "email" | "channel" | "to" | "way">>;
+type Recipient = Required<
+  Pick<Draft, "customerId" | "name" | "ownName" | "email" | "channel" | "to" | "way">
+>;
 export type DraftProps = ReturnType<typeof useDraft>;
 
 /** The tab keeps a text through Esc, a reload and an expired sign-in. */
@@ -72,7 +75,7 @@ function listMessengerWays(findAddress: (channel: string) => string | undefined)
 }
 
 export function listWays(customer: Customer): Recipient[] {
-  const { customerId = "", addresses = [], externalId, phone } = customer;
+  const { customerId = "", addresses = [], externalId, phone, name: ownName = "" } = customer;
   const ways = addresses
     .filter(({ channel = "email" }) => channel === "email")
     .map(({ address: email = "", verified }) => ({
@@ -84,7 +87,7 @@ export function listWays(customer: Customer): Recipient[] {
   ways.push(
     ...listMessengerWays((name) => addresses.find((one) => one.channel === name)?.address ?? phone),
   );
-  return ways.map((way) => ({ ...way, customerId, name: getRecordName(customer) }));
+  return ways.map((way) => ({ ...way, customerId, ownName, name: getRecordName(customer) }));
 }
 
 /** Empty unless the text looks like an email address or a phone number. */
@@ -92,7 +95,7 @@ export function listTypedWays(text: string, customerId = ""): Recipient[] {
   const isNumber = /^[^\p{L}\d]*(\d[^\p{L}\d]*){7,}$/u.test(text);
   const ways = isNumber ? listMessengerWays(() => text) : [];
   if (/^\S+@\S+\.\S+$/.test(text)) ways.push({ ...NO_ADDRESS, email: text, way: "" });
-  return ways.map((way) => ({ ...way, customerId, name: text }));
+  return ways.map((way) => ({ ...way, customerId, name: text, ownName: "" }));
 }
 
 export function WayIcon({ email, channel }: Draft) {

@@ -19,7 +19,7 @@ export default function MessengerStep({ draft, change, close }: DraftProps & { c
   const needsTemplate = findChannel(channel)?.hasTemplates;
   const template = useTemplateFields(needsTemplate ? channel : undefined);
   const text = needsTemplate ? template.text : (draft.text ?? "");
-  const [name, setName] = useState(draft.name === to ? "" : draft.name);
+  const [name, setName] = useState(draft.ownName ?? "");
   const [error, setError] = useState<unknown>();
   const requestId = useMemo(createRandomId, [text, name]);
 
