@@ -192,10 +192,10 @@ impl Importer<'_> {
         ))
     }
 
-    /// Builds the conversation without its content, and so also fails for an invalid one.
+    /// Builds the conversation from its first and last message, and so also fails for an invalid one.
     fn is_expired(&self, plan: &PlannedImport) -> Result<bool, ApiError> {
         let mut outline = plan.history.clone();
-        for given in &plan.new_messages {
+        for given in plan.new_messages.first().into_iter().chain(plan.new_messages.last()) {
             outline
                 .messages
                 .push(HistoricMessage { text: "?".into(), ..self.read_message(given)? });
