@@ -1,5 +1,6 @@
 // Imports a CSV file: choose it, map its columns, and read what has happened to its rows.
 
+import "./csv-import.css";
 import type { ImportResult } from "@frontdesk/client/api";
 import { useEffect, useState } from "preact/hooks";
 import { saveBlob } from "../../ui/save-blob";
@@ -64,6 +65,7 @@ export default function CsvImportDialog({ kind, close }: { kind: CsvKind; close(
       <Labeled label={t("file")} help={t(`fileHelp.${kind}`)}>
         <input
           type="file"
+          class="csv-file"
           accept=".csv,.tsv,.txt"
           onChange={(event) => readFile(event.currentTarget.files?.[0])}
         />
