@@ -120,4 +120,5 @@ test("a collaborator only advises, and a restricted agent loses a conversation w
 
   await call("UnassignConversation", { conversationId });
   await findRow(remy).waitFor({ state: "detached" });
+  await expectStatus(remy, "This conversation goes on without you. You see no new messages.");
 });

@@ -131,6 +131,9 @@ export class ConversationFollower {
     const isCursorRejected = error.code === "ERROR_CODE_INVALID_ARGUMENT";
     if (this.#unresumedConversationIds.delete(conversationId) || isCursorRejected) {
       this.#handleSubscribeError(conversationId, new Rejected(error));
+    } else if (error.code === "ERROR_CODE_NOT_FOUND" && this.#cursors.get(conversationId)?.seq) {
+      // The reader may have lost access. The answer tells.
+      void this.#subscribeToConversation(conversationId);
     }
   }
 

@@ -12,7 +12,7 @@ import { companyHref } from "./company-property";
 import { t } from "./texts";
 
 export function CompanyList({ query }: { query: string }) {
-  const { mayEdit } = useStaffStore();
+  const { mayPick } = useStaffStore();
   const [isCreating, setCreating] = useState(false);
   const answer = usePagedAnswer("ListCompanies", { query, pageSize: 50 });
   const companies = answer.pages.flatMap((page) => page.companies ?? []);
@@ -25,7 +25,7 @@ export function CompanyList({ query }: { query: string }) {
   const actions = (
     <>
       <CsvMenu kind="companies" onImported={answer.reload} />
-      {mayEdit && (
+      {mayPick && (
         <Button class="primary" onClick={() => setCreating(true)}>
           <PlusIcon /> {t("newCompany")}
         </Button>

@@ -99,6 +99,7 @@ function describeState({
   )?.activity;
   if (step && step.kind !== "assistant_handed_over") return [BotIcon, t("withAssistant"), "pick"];
   if (chat.isLive) return [HourglassIcon, t("waitsInChat", { name: chat.visitorName }), "pick"];
+  if (!assignee && !chat.canReply) return undefined;
   return assignee
     ? [UsersIcon, t("assignedTo", { name }), "pick"]
     : [InboxIcon, t("replyPicks"), "pick"];
