@@ -6,7 +6,7 @@ import { useState } from "preact/hooks";
 import { saveBlob } from "../../../ui/save-blob";
 import { type CsvCell, formatCsv } from "../../../ui/spreadsheet-csv";
 import { describeTime } from "../../dates";
-import { formatWaitingTime } from "../../durations";
+import { roundToShownUnit, shortWaitText } from "../../durations";
 import { PAGE_LANGUAGE } from "../../page-language";
 import { describeFailure } from "../../problems/problem-texts";
 import { useStaffStore } from "../../store/use-workspace";
@@ -34,7 +34,8 @@ export function JobCard(props: JobProps) {
   const sentences = [
     t.optional(`state.${state}`, { removed, kept }),
     waitsUntil && t("waits", { time: describeTime(waitsUntil) }),
-    secondsLeft && t("timeLeft", { time: formatWaitingTime(secondsLeft * 1_000) }),
+    secondsLeft &&
+      t("timeLeft", { time: shortWaitText(roundToShownUnit(Math.max(60, secondsLeft) * 1_000)) }),
   ];
 
   return (
@@ -45,7 +46,7 @@ export function JobCard(props: JobProps) {
     >
       <Notice tone={TONES[state] ?? "info"}>
         {sentences.filter(Boolean).join(" ")}
-        {job.problem && <p lang="en">{job.problem}</p>}
+        {job.problem && state !== "NEEDS_TOKEN" && <p lang="en">{job.problem}</p>}
       </Notice>
       {state === "RUNNING" && <ProgressBar counts={counts} />}
       {!state.startsWith("UNDO") && <CountTable counts={counts} />}
@@ -65,10 +66,11 @@ function ProgressBar({ counts }: { counts: ImportCount[] }) {
 function CountTable({ counts }: { counts: ImportCount[] }) {
   const figures = FIGURES.map((figure) => ({ title: t(`count.${figure}`) }));
   return (
-    <Table label={t("progress")} columns={[""]} figures={figures}>
+    <Table label={t("progress")} columns={[""]} figures={[{ title: t("count.total") }, ...figures]}>
       {counts.map((count) => (
         <tr key={count.kind}>
           <th scope="row">{describeKind(count.kind)}</th>
+          <td class="numeric muted">{count.total?.toLocaleString(PAGE_LANGUAGE)}</td>
           {FIGURES.map((figure) => (
             <td key={figure} class="numeric">
               {(count[figure] ?? 0).toLocaleString(PAGE_LANGUAGE)}
