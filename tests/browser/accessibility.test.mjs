@@ -29,7 +29,7 @@ const PAGES = {
   "articles/next": ".question-rows > li",
   "articles/assistant?replay=all": ".question-outcome",
   articles: ".article-list table",
-  "articles/new?title=Tea&body=**Hot**": ".article-body strong",
+  "articles/new?title=Tea&body=**Hot**": ".article-preview strong",
   reviews: ".figure-rows",
   rooms: ".rooms .nav-item",
   customers: ".row-link",
