@@ -60,7 +60,9 @@ async fn restricted_agent_is_answered_as_if_colleagues_had_no_conversations() {
 async fn restricted_agent_loses_a_conversation_with_its_assignment() {
     let mut fixture = PermissionFixture::start().await;
     let restricted = caller_with_role(&fixture, RestrictedAgent);
-    let id = start_inbox_conversation(&mut fixture).await;
+    let form = json!({ "kind": "FIRST_MESSAGE_KIND_FORM", "customer": { "email": "a@example.com" }, "text": "Hi" });
+    let created = fixture.auditor.call_json("CreateConversation", form).await;
+    let id = created["conversationId"].as_str().expect("the answer has no id").to_owned();
     let lists = ["ListConversations", "SearchConversations", "ListCustomers"];
     fixture.assign_to(RestrictedAgent, &id).await;
     for list in lists {

@@ -100,7 +100,9 @@ function useCustomerDetails(id: string | undefined) {
 }
 
 function NoConversation({ hasRows }: { hasRows: boolean }) {
-  const hints = HINTS.slice(hasRows ? 0 : 1).map(([id, keys]) => (
+  const { mayEdit } = useWorkspace();
+  const allowed = HINTS.filter(([id]) => mayEdit || id !== "new-conversation");
+  const hints = allowed.slice(hasRows ? 0 : 1).map(([id, keys]) => (
     <Button key={id} class="nav-item" onClick={() => runCommand(id)}>
       <span class="grow">{t(`hint.${id}`)}</span> <Keys keys={keysLabel(keys)} />
     </Button>
