@@ -6,8 +6,8 @@ use super::paging::{PagedList, default_if_missing, get_or_null, read_nested_page
 use super::records::{
     OldArticle, OldArticleText, OldMessage, address_verification, article_position, article_record,
     build_preview, canned_reply_record, conversation_record, convert_agent, convert_attributes,
-    convert_fields, identify_customer, list_company_names, named_company_record, priority_minutes,
-    qualify_id, single_record,
+    convert_fields, customer_record, identify_customer, list_company_names, named_company_record,
+    priority_minutes, qualify_id,
 };
 use super::rich_text::{OldText, file_at, picture_address};
 use crate::import::adapter::{OldDeskAdapter, OldDeskResult};
@@ -16,7 +16,6 @@ use async_trait::async_trait;
 use frontdesk_core::html::read_visible_tokens;
 use frontdesk_core::import_jobs::{ImportKind, OldDeskFailure};
 use frontdesk_proto::v1;
-use frontdesk_proto::v1::import_record::Record;
 use frontdesk_rpc::{OldDeskCredential, OldDeskPage, OldDeskRecords};
 use serde_json::Value;
 
@@ -294,14 +293,15 @@ async fn read_contact(client: &OldDeskClient, contact: &Value) -> OldDeskResult<
     let details = &contact["additional_attributes"];
     let standard_keys = ["city", "country", "description"];
 
-    Ok(single_record(Record::Customer(v1::ImportedCustomer {
-        customer: Some(identify_customer(login, &contact["id"], refer_to_contact(contact, None))),
+    let record = v1::ImportedCustomer {
+        customer: Some(refer_to_contact(contact, None)),
         phone: contact["phone_number"].text(),
         attributes: convert_attributes(&contact["custom_attributes"], details, &standard_keys),
         note: Vec::from_iter(notes.items().iter().map(|note| note["content"].text())).join("\n\n"),
         company_external_id: qualify_id(login, &details["company_name"]),
         ..Default::default()
-    })))
+    };
+    Ok(customer_record(login, &contact["id"], record))
 }
 
 fn convert_article(login: &v1::ImportLogin, article: &Value, portal: &Value) -> OldArticle {

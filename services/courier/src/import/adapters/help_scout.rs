@@ -5,8 +5,8 @@ use super::paging::{PagedList, default_if_missing, next_numbered_page, read_nest
 use super::records::{
     OldArticle, OldArticleText, OldMessage, address_verification, article_position, article_record,
     build_preview, canned_reply_record, conversation_record, convert_agent, convert_attributes,
-    convert_file, identify_customer, left_out, list_company_names, name_other_writer,
-    named_company_record, qualify_id, single_record,
+    convert_file, customer_record, identify_customer, left_out, list_company_names,
+    name_other_writer, named_company_record, qualify_id,
 };
 use super::rich_text::{HELP_SCOUT_FILES, OldText};
 use super::{basic_credential, bearer_credential};
@@ -17,7 +17,6 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use frontdesk_core::import_jobs::{ImportKind, OldDeskFailure};
 use frontdesk_proto::v1;
-use frontdesk_proto::v1::import_record::Record;
 use frontdesk_rpc::{OldDeskCredential, OldDeskPage, OldDeskRecords};
 use mail_parser::MessageParser;
 use serde_json::{Value, json};
@@ -361,7 +360,7 @@ fn convert_customer(login: &v1::ImportLogin, customer: &Value) -> OldDeskRecords
     let properties = details["properties"].items().iter();
     let properties = properties.map(|one| (one["slug"].text(), one["text"].text_or(&one["value"])));
 
-    single_record(Record::Customer(v1::ImportedCustomer {
+    let record = v1::ImportedCustomer {
         customer: Some(refer_to_customer(login, customer, None)),
         addresses: addresses.collect(),
         phone: details["phones"][0]["value"].text(),
@@ -373,7 +372,8 @@ fn convert_customer(login: &v1::ImportLogin, customer: &Value) -> OldDeskRecords
         note: customer["background"].text(),
         company_external_id: qualify_id(login, &customer["organization"]),
         ..Default::default()
-    }))
+    };
+    customer_record(login, &customer["id"], record)
 }
 
 async fn read_article(

@@ -7,8 +7,8 @@ use super::paging::{
 use super::records::{
     OldArticle, OldArticleText, OldMessage, address_verification, article_position, article_record,
     build_preview, canned_reply_record, conversation_record, convert_agent, convert_attributes,
-    convert_fields, convert_file, identify_customer, name_other_writer, priority_minutes,
-    qualify_id, single_record,
+    convert_fields, convert_file, customer_record, identify_customer, name_other_writer,
+    priority_minutes, qualify_id, single_record,
 };
 use super::rich_text::OldText;
 use super::{bearer_credential, header_credential};
@@ -265,7 +265,7 @@ async fn read_contact(client: &OldDeskClient, contact: &Value) -> OldDeskResult<
         notes = default_if_missing(list.read_all(client).await)?;
     }
 
-    Ok(single_record(Record::Customer(v1::ImportedCustomer {
+    let record = v1::ImportedCustomer {
         customer: Some(refer_to_contact(&client.login, contact, None)),
         phone: contact["phone"].text(),
         attributes: convert_attributes(
@@ -276,7 +276,8 @@ async fn read_contact(client: &OldDeskClient, contact: &Value) -> OldDeskResult<
         note: join_notes(&notes),
         company_external_id: qualify_id(&client.login, &contact["companies"]["data"][0]["id"]),
         ..Default::default()
-    })))
+    };
+    Ok(customer_record(&client.login, &contact["id"], record))
 }
 
 fn convert_company(login: &v1::ImportLogin, company: &Value) -> OldDeskRecords {

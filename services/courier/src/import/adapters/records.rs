@@ -56,11 +56,31 @@ pub(super) fn identify_customer(
 ) -> v1::CustomerReference {
     let owns_address = !customer.email.is_empty() && customer.email_verified != Some(false);
     if !owns_address && customer.external_id.is_empty() && !contact_id.is_null() {
-        let mut bytes = [0; 16];
-        bytes.copy_from_slice(&Sha256::digest(qualify_id(login, contact_id))[..16]);
-        customer.customer_id = uuid::Builder::from_custom_bytes(bytes).into_uuid().to_string();
+        customer.customer_id = contact_visitor_id(login, contact_id);
     }
     customer
+}
+
+fn contact_visitor_id(login: &v1::ImportLogin, contact_id: &Value) -> String {
+    let mut bytes = [0; 16];
+    bytes.copy_from_slice(&Sha256::digest(qualify_id(login, contact_id))[..16]);
+    uuid::Builder::from_custom_bytes(bytes).into_uuid().to_string()
+}
+
+/// The record also takes the visitor of the contact's unverified chats. Like a merge, this changes
+/// only what the staff sees and erases. An account never gains an unverified address's emails.
+pub(super) fn customer_record(
+    login: &v1::ImportLogin,
+    contact_id: &Value,
+    mut record: v1::ImportedCustomer,
+) -> OldDeskRecords {
+    if let Some(customer) = &mut record.customer
+        && !contact_id.is_null()
+    {
+        customer.customer_id = contact_visitor_id(login, contact_id);
+        customer.email_verified.get_or_insert(customer.external_id.is_empty());
+    }
+    single_record(Record::Customer(record))
 }
 
 /// Outside an email, a visitor may only have typed the address.

@@ -5,8 +5,8 @@ use super::paging::{PagedList, default_if_missing, encode_cursor, get_or_null, w
 use super::records::{
     OldArticle, OldArticleText, OldMessage, address_verification, article_position, article_record,
     build_preview, canned_reply_record, conversation_record, convert_agent, convert_attributes,
-    convert_fields, convert_file, identify_customer, left_out, name_other_writer, priority_minutes,
-    qualify_id, single_record,
+    convert_fields, convert_file, customer_record, identify_customer, left_out, name_other_writer,
+    priority_minutes, qualify_id, single_record,
 };
 use super::rich_text::{OldText, ZENDESK_ARTICLE_FILES};
 use super::{basic_credential, bearer_credential};
@@ -283,14 +283,15 @@ fn join_notes(record: &Value) -> String {
 }
 
 fn convert_user(login: &v1::ImportLogin, user: &Value) -> OldDeskRecords {
-    single_record(Record::Customer(v1::ImportedCustomer {
+    let record = v1::ImportedCustomer {
         customer: Some(refer_to_user(login, user, None)),
         phone: user["phone"].text(),
         attributes: convert_attributes(&user["user_fields"], user, &["tags"]),
         note: join_notes(user),
         company_external_id: qualify_id(login, &user["organization_id"]),
         ..Default::default()
-    }))
+    };
+    customer_record(login, &user["id"], record)
 }
 
 fn convert_organization(login: &v1::ImportLogin, company: &Value) -> OldDeskRecords {
