@@ -114,7 +114,8 @@ fn new_article_request() -> Value {
 }
 
 fn new_import_request() -> Value {
-    json!({ "login": { "source": 2, "url": "http://127.0.0.1:1", "token": "secret" } })
+    let url = format!("http://127.0.0.1:1/{}", new_uuid());
+    json!({ "login": { "source": 2, "url": url, "token": "secret" } })
 }
 
 fn new_key_request() -> Value {
