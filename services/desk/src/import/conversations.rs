@@ -4,8 +4,7 @@
 use super::repair::repair_conversation;
 use super::store::ImportedIds;
 use super::{
-    CONCURRENT_IMPORTS, EXPORTED_ID_PREFIX, Importer, derive_uuid, import_result,
-    imported_message_id, reject_record,
+    CONCURRENT_IMPORTS, EXPORTED_ID_PREFIX, Importer, derive_uuid, import_result, reject_record,
 };
 use crate::api::DeskContext;
 use crate::customers::{read_customer_reference, store_referenced_customer};
@@ -17,11 +16,10 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
-use frontdesk_proto::v1::{self, ImportOutcome, event::Body};
+use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_proto::v1::{self, ImportOutcome};
 use frontdesk_rpc::ApiError;
 use futures::future::{join_all, try_join_all};
-use std::collections::HashSet;
 use uuid::Uuid;
 
 const MAX_EXTERNAL_ID_BYTES: usize = 255;
@@ -150,7 +148,8 @@ impl Importer<'_> {
                 plan.warnings.extend(compare_customer(&existing, &customer)?);
                 plan.visitor.id = existing.visitor.id;
                 plan.history.previous_mark = last_mark(Some(existing));
-                self.drop_known_messages(id, &mut plan.new_messages).await?;
+                plan.history.messages =
+                    self.drop_known_messages(id, &mut plan.new_messages).await?;
                 return Ok(ImportPlan::Append(plan.into()));
             }
             None => {}
@@ -204,36 +203,6 @@ impl Importer<'_> {
         let origin = Origin::Client(plan.visitor.clone());
         let (trial, _) = outline.to_conversation(plan.ids.1, Default::default(), &origin, now)?;
         Ok(self.site.privacy.retention.requires_erasure(&trial.summary(), now))
-    }
-
-    /// A removed message keeps its id, and so does not come back.
-    async fn drop_known_messages(
-        &self,
-        id: ConversationId,
-        messages: &mut Vec<v1::ImportedMessage>,
-    ) -> Result<(), DeskError> {
-        let mut known = HashSet::new();
-        let mut next_page = Some(Seq::ZERO);
-        while let Some(after) = next_page {
-            let page = self.context.sessions.scan_event_page(id, Audience::Internal, after).await?;
-            next_page = page.next_page;
-            known.extend(page.events.into_iter().filter_map(|event| match event.body? {
-                Body::Message(message) => Some(message.client_msg_id),
-                Body::Note(note) => Some(note.client_msg_id),
-                _ => None,
-            }));
-        }
-
-        let count = messages.len();
-        messages
-            .retain(|message| !known.contains(imported_message_id(&message.external_id).as_str()));
-        // Two systems may have used the id, and one customer must not get the messages of another.
-        if messages.len() == count {
-            return Err(DeskError::Invalid(
-                "this external_id was already imported with other messages".into(),
-            ));
-        }
-        Ok(())
     }
 
     /// An address that nobody vouches for must not join a shop's account with the address's owner.
@@ -336,7 +305,9 @@ impl Importer<'_> {
         outcome: ImportOutcome,
     ) -> Result<v1::ImportResult, ApiError> {
         let PlannedImport { ids: (_, id), visitor, mut history, new_messages, warnings, .. } = plan;
-        let mut result = v1::ImportResult { warnings, ..import_result(outcome, id) };
+        // So far, it has only a note for each file that was missing.
+        let files = history.messages.len() as u32;
+        let mut result = v1::ImportResult { warnings, files, ..import_result(outcome, id) };
         let submit = |history: ConversationHistory| {
             let origin = Origin::Client(visitor.clone());
             let command = Command::Import(history.into());

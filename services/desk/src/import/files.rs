@@ -9,10 +9,11 @@ use bytes::Bytes;
 use frontdesk_core::conversation::{Attachment, HistoricMessage, MAX_ATTACHMENTS, MAX_TEXT_BYTES};
 use frontdesk_core::files::file_name::clean_file_name;
 use frontdesk_core::files::file_type::FileTypeDetector;
-use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId};
+use frontdesk_core::ids::{AttachmentId, ClientMsgId, ConversationId, SiteId};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::site::{AttachmentRecord, AttachmentState};
 use frontdesk_core::text::cut_to_bytes;
+use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::attachments::measure_file_operation;
@@ -50,7 +51,8 @@ impl Importer<'_> {
                 }
                 Err(error) => {
                     warnings.push(describe_missing_file(error)?);
-                    text = format!("{text}\n\n[{name}: not imported]").trim_start().to_owned();
+                    text =
+                        format!("{text}\n\n{}", missing_file_line(&name)).trim_start().to_owned();
                 }
             }
         }
@@ -74,6 +76,11 @@ impl Importer<'_> {
         Ok(spread_attachments(message, &attachments))
     }
 
+    pub(super) fn is_file_expired(&self, sent_at: Timestamp) -> bool {
+        self.site.privacy.retention.attachment_retention_cutoff(self.context.clock.now())
+            > Some(sent_at)
+    }
+
     /// Does not await `content` if an earlier attempt has stored the file.
     async fn store_attachment(
         &self,
@@ -83,15 +90,13 @@ impl Importer<'_> {
         name: &str,
         content: impl Future<Output = Result<Bytes, ApiError>>,
     ) -> Result<Attachment, DeskError> {
-        let retention = &self.site.privacy.retention;
-        if retention.attachment_retention_cutoff(self.context.clock.now()) > Some(message.at) {
+        if self.is_file_expired(message.at) {
             return Err(DeskError::Invalid("the site's retention period for it is over".into()));
         }
 
         let store = &self.context.desk.store;
         let site = &self.site.id;
-        let key = format!("{conversation} {} {index}", message.id.as_str());
-        let id = AttachmentId::from_uuid(derive_uuid(site, "file", &key));
+        let id = imported_file_id(site, conversation, &message.id, index);
         let earlier = store.find_attachment_record(site, id).await?;
         if let Some(record) = earlier.filter(|record| record.state == AttachmentState::Sent) {
             return Ok(record_to_attachment(record));
@@ -111,6 +116,20 @@ impl Importer<'_> {
         sent.map_err(|error| DeskError::Unavailable(error.to_string()))?;
         Ok(record_to_attachment(record))
     }
+}
+
+pub(super) fn imported_file_id(
+    site: &SiteId,
+    conversation: ConversationId,
+    message: &ClientMsgId,
+    index: usize,
+) -> AttachmentId {
+    let key = format!("{conversation} {} {index}", message.as_str());
+    AttachmentId::from_uuid(derive_uuid(site, "file", &key))
+}
+
+pub(super) fn missing_file_line(name: &str) -> String {
+    format!("[{name}: not imported]")
 }
 
 /// The record comes first, so the sweep finds the bytes of an interrupted attempt.

@@ -9,6 +9,7 @@ mod conversations;
 mod customers;
 mod files;
 mod history;
+mod known_messages;
 mod repair;
 mod store;
 #[cfg(test)]

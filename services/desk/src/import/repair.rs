@@ -50,19 +50,21 @@ pub(super) fn repair_conversation(
 
     if let Some(last) = given.messages.last().filter(|_| !repair.leftovers.is_empty()) {
         let text = repair.leftovers.join("\n");
-        let agent = v1::ImportedAgent { name: "Import".into(), bot: true, ..Default::default() };
         let note = v1::ImportedMessage {
             // Only a checksum, because the id outlasts an erasure.
             external_id: format!("leftovers {}", text.bytes().map(u64::from).sum::<u64>()),
             at: last.at,
             text,
-            agent: Some(agent),
-            note: true,
-            ..Default::default()
+            ..empty_import_note()
         };
         given.messages.push(note);
     }
     repair.warnings.into_iter().collect()
+}
+
+pub(super) fn empty_import_note() -> v1::ImportedMessage {
+    let agent = v1::ImportedAgent { name: "Import".into(), bot: true, ..Default::default() };
+    v1::ImportedMessage { agent: Some(agent), note: true, ..Default::default() }
 }
 
 fn name_messages(messages: &mut Vec<v1::ImportedMessage>) {

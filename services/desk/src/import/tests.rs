@@ -126,6 +126,18 @@ async fn files_are_joined_from_parts_and_spread_over_messages() {
 }
 
 #[tokio::test]
+async fn later_run_brings_a_missing_file_once() {
+    let api = TestApi::start().await;
+    let upload = v1::UploadImportPartRequest { content: "late".into() };
+    let part = api.call(upload).await.unwrap().part_id;
+
+    for (part, stored) in [("lost", 0), ("lost", 0), (part.as_str(), 1), (part.as_str(), 0)] {
+        let messages = json!([{ "files": [{ "name": "a.txt", "partIds": [part] }] }]);
+        assert_eq!(import(&api, "demo", json!({ "messages": messages })).await.files, stored);
+    }
+}
+
+#[tokio::test]
 async fn second_run_appends_in_silence_and_spares_our_changes() {
     for (is_touched, tag) in [(false, "theirs"), (true, "ours")] {
         let api = TestApi::start().await;
