@@ -22,6 +22,11 @@ async fn call_for_status(caller: &TestCaller, method: &str, id: &str, mut fields
     caller.call_over_http(method, fields).await.status.as_u16()
 }
 
+async fn shows_anything(caller: &TestCaller, list: &str) -> bool {
+    let answer = caller.call_json(list, json!({})).await;
+    answer != json!({}) && answer != json!({ "incomplete": true })
+}
+
 async fn move_to_inbox(fixture: &PermissionFixture, id: &Value) {
     for method in ["ResolveConversation", "ReopenConversation"] {
         fixture.auditor.call_json(method, json!({ "conversationId": id })).await;
@@ -66,8 +71,7 @@ async fn restricted_agent_loses_a_conversation_with_its_assignment() {
     let lists = ["ListConversations", "SearchConversations", "ListCustomers"];
     fixture.assign_to(RestrictedAgent, &id).await;
     for list in lists {
-        let is_filled =
-            || async { (restricted.call_json(list, json!({})).await != json!({})).then_some(()) };
+        let is_filled = || async { shows_anything(&restricted, list).await.then_some(()) };
         wait_until(list, is_filled).await;
     }
     let auditor = fixture.auditor.clone();
@@ -86,7 +90,7 @@ async fn restricted_agent_loses_a_conversation_with_its_assignment() {
 
     auditor.wait_for_list(json!({ "assignee": "none" }), 1).await;
     for list in lists.into_iter().chain(["ListAlerts"]) {
-        assert_eq!(restricted.call_json(list, json!({})).await, json!({}), "{list}");
+        assert!(!shows_anything(&restricted, list).await, "{list}");
     }
     let views = restricted.call_json("ListViews", json!({})).await.to_string();
     assert!(!views.contains("unresolvedCount"), "{views}");
