@@ -61,13 +61,7 @@ fn fuzz_site_configuration(bytes: &[u8]) -> bool {
 fn guide_configurations() -> Vec<&'static str> {
     let guide = concat!(
         include_str!("../../../services/docs/start/configure-in-a-file.md"),
-        include_str!("../../../services/docs/guides/agents.md"),
-        include_str!("../../../services/docs/guides/alarms.md"),
-        include_str!("../../../services/docs/guides/assignment.md"),
-        include_str!("../../../services/docs/guides/privacy.md"),
-        include_str!("../../../services/docs/guides/queues.md"),
-        include_str!("../../../services/docs/guides/routing.md"),
-        include_str!("../../../services/docs/guides/rules.md"),
+        include_str!("../../../services/docs/start/example-documents.md"),
         include_str!("../../../services/docs/api/customers.md")
     );
     let blocks = guide.split("```yaml\n").skip(1).filter_map(|rest| rest.split("```").next());

@@ -216,12 +216,11 @@ fn numbers_of_rules_and_times_are_limited() {
 
 #[test]
 fn documented_examples_are_accepted() {
-    let pages = concat!(
-        include_str!("../../../../docs/guides/rules.md"),
-        include_str!("../../../../docs/guides/follow-ups.md"),
-        include_str!("../../../../docs/guides/tickets.md")
-    );
-    let examples = pages.split("```yaml").skip(1);
+    let page = include_str!("../../../../docs/start/example-documents.md");
+    let sections =
+        ["Rules and questions", "Follow-ups", "Priorities", "Custom fields", "SLA targets"]
+            .map(|heading| page.split_once(&format!("## {heading}")).unwrap().1);
+    let examples = sections.into_iter().map(|section| section.split_once("```yaml").unwrap().1);
     let to_site = |example: &str| check_text(example.split_once("```").unwrap().0).unwrap();
     let sites: Vec<_> = examples.map(to_site).collect();
     assert!(!sites[0].rules.questions.is_empty());
