@@ -22,7 +22,6 @@ const CTL_COLUMNS = [
   "arrivals",
   "first_response_p50_s",
   "resolution_p50_s",
-  "answered_in_time",
   "sla_met",
   "csat",
   "iqs",
@@ -171,7 +170,7 @@ test("each total leads to the conversations that it counts", async () => {
   for (const [title, value, rows] of [
     ["Conversations", "4", 4],
     ["Abandoned", "1", 1],
-    ["Answered in time", "100%", 1],
+    ["SLA met", "100%", 1],
     ["NPS", "-33", 3],
   ]) {
     await expectTile(title, value);
@@ -219,7 +218,8 @@ test("a staffing plan follows its goal", async () => {
 
 test("a simulation follows its team, and names a wrong setting", async () => {
   const { page } = supervisor;
-  await openReport("/replay");
+  await click(page, "Planning tools");
+  await page.getByRole("menuitem", { name: "What if" }).click();
   await click(page, "Start from today's settings");
   await page.locator("textarea:not(:placeholder-shown)").waitFor();
   await click(page, "Simulate");
@@ -252,6 +252,6 @@ test("a German file has semicolons and decimal commas, and no formula", async ()
   await signIn(user, frontdesk, "supervisor", "#/reports?by=tag");
   const csv = await downloadCsv(user.page);
   assert.match(csv, /^Schlagwort;Unterhaltungen;/);
-  assert.match(csv, /\r\nrefund;2;[\d,]+;[\d,]+;1;1;0,5;;0;0;2;0;[\d,]+;3,5;2;2\r\n/);
+  assert.match(csv, /\r\nrefund;2;[\d,]+;[\d,]+;1;0,5;;0;0;2;0;[\d,]+;3,5;2;2\r\n/);
   assert.ok(csv.includes(`\r\n"'${FORMULA_TAG}";1;`), csv);
 });

@@ -68,7 +68,7 @@ test("an agent finds, saves, pages and reads resolved chats, and each has a link
   assert.equal(await field.inputValue(), "refund");
 });
 
-test("Ctrl-K finds a conversation, a command, a customer and a setting", async (t) => {
+test("Ctrl-K finds a conversation, a command, a customer, a setting and a guide", async (t) => {
   const { page, problems } = await fixture.openWorkspace(t, "supervisor");
   const find = async (text, name) => {
     await page.keyboard.press("Control+k");
@@ -84,6 +84,13 @@ test("Ctrl-K finds a conversation, a command, a customer and a setting", async (
   await page.getByRole("heading", { name: "Zoë Keller", level: 1 }).waitFor();
   await find("opening hours", "Opening hours");
   await page.waitForURL(/#\/settings\/hours/);
+  await find("signature", "Email › Signature");
+  await page.waitForURL(/setting=email.addresses.signature/);
+
+  await page.keyboard.press("Control+k");
+  await page.getByRole("combobox", { name: "Find anything" }).fill("zendesk");
+  const [guide] = await Promise.all([page.waitForEvent("popup"), page.getByRole("option", { name: "Move from Zendesk" }).click()]);
+  await guide.getByRole("heading", { name: "Move from Zendesk", level: 1 }).waitFor();
   assert.deepEqual(problems, []);
 });
 

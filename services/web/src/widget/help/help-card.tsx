@@ -1,4 +1,4 @@
-// The card of the home screen that searches articles. Without a search it has those for the page.
+// The card of the home screen that searches articles.
 
 import { type HelpArticle, methods } from "@frontdesk/client/api";
 import { useEffect, useState } from "preact/hooks";
@@ -7,12 +7,14 @@ import { HomeRow } from "../home/home-row";
 import type { PanelStore } from "../panel-store";
 import { postAnonymously } from "../post-anonymously";
 
-export function HelpCard({ store }: { store: PanelStore }) {
+/** If it `suggests`, it lists the articles for the page until the visitor searches. */
+export function HelpCard({ store, suggests }: { store: PanelStore; suggests: boolean }) {
   const { texts, language, host, visit } = store;
   const [typed, setTyped] = useState("");
   const [found, setFound] = useState<{ articles: HelpArticle[]; notice: string }>();
   const query = typed.trim();
   useEffect(() => {
+    if (!query && !suggests) return setFound(undefined);
     let isCurrent = true;
     let timer = setTimeout(
       async () => {
@@ -35,7 +37,7 @@ export function HelpCard({ store }: { store: PanelStore }) {
       isCurrent = false;
       clearTimeout(timer);
     };
-  }, [query, language, visit.page]);
+  }, [query, suggests, language, visit.page]);
   return (
     <div class="home-card help-card" part="card">
       <input

@@ -28,6 +28,7 @@ export function HomeScreen({ store }: { store: PanelStore }) {
   const chats = useEarlierChats(store).filter(
     ({ conversationId }) => !store.isChatLive || conversationId === store.chat?.id,
   );
+  const quickReplies = (!store.isChatLive && home?.quickReplies) || [];
   const showCards = (chooseQuickReply: (label: string) => void) => (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: people without a mouse scroll it by keys.
     <div class="home-cards" tabIndex={0}>
@@ -38,11 +39,11 @@ export function HomeScreen({ store }: { store: PanelStore }) {
       {home && <TeamCard store={store} home={home} />}
       {host.invitation && <SiteMessage text={host.invitation.text} />}
       {chats[0] && <EarlierChatsCard store={store} chats={chats} />}
-      {home?.hasArticles && <HelpCard store={store} />}
-      {home?.quickReplies?.[0] && !store.isChatLive && (
+      {home?.hasArticles && <HelpCard store={store} suggests={!quickReplies[0]} />}
+      {quickReplies[0] && (
         <div class="home-card" part="card">
           <h4>{texts.commonQuestions}</h4>
-          {home.quickReplies.map((label) => (
+          {quickReplies.map((label) => (
             <HomeRow key={label} onClick={() => chooseQuickReply(label)}>
               <bdi>{label}</bdi>
             </HomeRow>

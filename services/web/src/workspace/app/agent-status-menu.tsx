@@ -25,7 +25,13 @@ export function AgentStatusMenu() {
   const closeDialog = () => setDialog(undefined);
   const signOut = () => (store.unsavedSettingsCount ? setDialog("signOut") : store.signOut());
   const actions = [
-    { id: "profile", title: t("profile"), Icon: UserRoundIcon, run: () => setDialog("profile") },
+    {
+      id: "profile",
+      title: t("profile"),
+      keywords: t("profileKeywords"),
+      Icon: UserRoundIcon,
+      run: () => setDialog("profile"),
+    },
     { id: "sign-out", title: t("signOut"), Icon: LogOutIcon, run: signOut },
   ];
   const statusCommands = AGENT_STATUSES.filter((other) => other !== status).map((id) => ({

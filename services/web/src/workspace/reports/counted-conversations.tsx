@@ -47,7 +47,7 @@ export const SURVEY_LISTS = [
 const LIST_FAMILIES: (readonly CountedListName[])[] = [
   ["arrivals", "live", "served", "abandoned", "unserved"],
   ["firstResponse", "resolution", "handling"],
-  ["inTime", "late", "slaMet", "slaMissed"],
+  ["slaMet", "slaMissed"],
   SURVEY_LISTS,
   ["reviews"],
   ASSISTANT_FIGURES,

@@ -24,8 +24,6 @@ export const COUNTED_LISTS = {
   firstResponse: ["first_response"],
   resolution: ["resolution"],
   handling: ["handling"],
-  late: ["answers_due", "answers_in_time"],
-  inTime: ["answers_in_time"],
   slaMissed: ["counted_for_sla", "within_sla"],
   slaMet: ["within_sla"],
   ratings: ["rated"],
@@ -69,7 +67,7 @@ function durationFigure(list: CountedListName, part: "p50" | "mean"): ReportFigu
   return { unit: "seconds", list, better: -1, read };
 }
 
-type MeanName = "rating" | "csat" | "iqs" | "nps" | "answeredInTime" | "slaMet";
+type MeanName = "rating" | "csat" | "iqs" | "nps" | "slaMet";
 
 function meanFigure(name: MeanName, unit: FigureUnit, list: CountedListName): ReportFigure {
   return { unit, list, better: 1, read: (row) => row[name] };
@@ -80,7 +78,6 @@ const OVERVIEW_FIGURES = {
   arrivals: countFigure("arrivals"),
   firstResponse: durationFigure("firstResponse", "p50"),
   resolution: durationFigure("resolution", "p50"),
-  inTime: meanFigure("answeredInTime", "share", "inTime"),
   slaMet: meanFigure("slaMet", "share", "slaMet"),
   csat: meanFigure("csat", "share", "ratings"),
   iqs: meanFigure("iqs", "score", "reviews"),

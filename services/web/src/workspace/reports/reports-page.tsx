@@ -2,7 +2,7 @@
 
 import { ChartColumnIcon } from "lucide-preact";
 import { useMemo } from "preact/hooks";
-import { Card, EmptyState, LoadFailure, Loading, Page, Tabs } from "../kit";
+import { Card, EmptyState, LoadFailure, Loading, Menu, Page, Tabs } from "../kit";
 import { usePageTitle, useRoute } from "../navigation/router";
 import { useStaffStore, useTeam } from "../store/use-workspace";
 import { OUTCOMES } from "../tickets/outcomes";
@@ -27,15 +27,9 @@ import { type ComparedReport, useComparedReport, useReport } from "./use-report"
 import { WeekGrid } from "./week-grid";
 import "./reports.css";
 
-const TABS = [
-  "overview",
-  "outcomes",
-  "ratings",
-  "assistant",
-  "goals",
-  "staffing",
-  "replay",
-] as const;
+const TABS = ["overview", "outcomes", "ratings", "assistant", "goals"] as const;
+/** Few people need these, and rarely, so they are in a menu. */
+const TOOLS = ["staffing", "replay"] as const;
 const MEASURED_VIEWS = {
   overview: Overview,
   outcomes: Outcomes,
@@ -57,10 +51,12 @@ export default function ReportsPage() {
     const [page, scope] = [route.path[0], parseScope(route.query, store.serverTimeMs())];
     if (page === "conversations" && scope.request)
       return <CountedConversationsPage scope={scope} />;
-    const tab = TABS.find((tab) => tab === page) ?? "overview";
-    const tabs = TABS.map((id) => ({ id, label: t(`tab.${id}`), href: reportHref(id) }));
+    const tab = [...TABS, ...TOOLS].find((tab) => tab === page) ?? "overview";
+    const describe = (id: typeof tab) => ({ id, label: t(`tab.${id}`), href: reportHref(id) });
+    const tabs = [...new Set([...TABS, tab])].map(describe);
+    const tools = <Menu label={t("planning")} items={TOOLS.map(describe)} />;
     return (
-      <Page wide title={t("title")}>
+      <Page wide title={t("title")} actions={tools}>
         <Tabs label={t("title")} current={tab} tabs={tabs} />
         {isMeasured(tab) && <MeasuredView scope={scope} tab={tab} />}
         {tab === "goals" && <GoalsView query={route.query} nowMs={store.serverTimeMs()} />}

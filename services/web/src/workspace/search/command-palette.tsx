@@ -1,7 +1,7 @@
-// Ctrl-K: one field that finds commands, settings, customers and conversations.
+// Ctrl-K: one field that finds commands, settings, customers, conversations and guides.
 
 import "./search.css";
-import { ArrowRightIcon, SearchIcon } from "lucide-preact";
+import { ArrowRightIcon, BookOpenIcon, SearchIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { addressTitle } from "../channels/site-channels";
 import { Avatar, PickerDialog, type PickerOption } from "../kit";
@@ -14,6 +14,7 @@ import { findCommands, groupCommands } from "./find-commands";
 import { HitExcerpt } from "./hit-excerpt";
 import { MAX_FILTER_LENGTH } from "./search-filter";
 import { t } from "./texts";
+import { useGuides } from "./use-guides";
 
 /** Leaves room for customers and conversations. */
 const MAX_FOUND_COMMANDS = 8;
@@ -23,9 +24,20 @@ export default function CommandPalette({ close }: { close(): void }) {
   const settings = useSettingsCommands();
   const listAll = (): Command[] => [...listCommands(), ...(text ? settings : [])];
   const commands = findCommands(listAll(), text).slice(0, text ? MAX_FOUND_COMMANDS : undefined);
-  const options = [...groupCommands(commands).flat().map(describeCommand), ...useFoundLinks(text)];
+  const guides = useGuides(text).map(({ title, url }) => ({
+    value: url,
+    label: title,
+    group: t("handbook"),
+    leading: <BookOpenIcon />,
+  }));
+  const options = [
+    ...groupCommands(commands).flat().map(describeCommand),
+    ...useFoundLinks(text),
+    ...guides,
+  ];
   const pick = (value: string) => {
     if (value.startsWith("#")) return navigate(value);
+    if (guides.some((guide) => guide.value === value)) return void open(value);
     // A command may move the focus, which the dialog holds until it is gone.
     queueMicrotask(() =>
       listAll()

@@ -7,22 +7,24 @@ import { listPageGroups, pageOfSection } from "./page-list";
 import { openSettings } from "./routing";
 import { t } from "./texts";
 
-/** Each section and its members. Among lists, only the queues have an item to which a link can lead. */
-function listSettingPaths(): string[][] {
-  return Object.entries(schemaAt([]).properties ?? {}).flatMap(([section, schema]) => {
-    const members = Object.keys((section === "queues" ? schema.items : schema)?.properties ?? {});
-    return [[section], ...members.map((member) => [section, member])];
+/** Their members are conditions and actions, which mean nothing outside their item. */
+const UNLISTED_SECTIONS = ["rules", "routes", "questions"];
+
+function listSettingPaths(schema = schemaAt([]), parent: string[] = []): string[][] {
+  return Object.entries((schema.items ?? schema).properties ?? {}).flatMap(([name, member]) => {
+    const path = [...parent, name];
+    return [path, ...(UNLISTED_SECTIONS.includes(name) ? [] : listSettingPaths(member, path))];
   });
 }
 
 export function useSettingsCommands() {
   const staff = useStaffStore();
-  const [paths, setPaths] = useState(listSettingPaths);
+  const [paths, setPaths] = useState(() => listSettingPaths());
   useEffect(() => {
     // Without the schema, the pages are still found.
     if (staff.isAdministrator)
       loadSiteSchema(staff.session.baseUrl).then(
-        () => setPaths(listSettingPaths),
+        () => setPaths(listSettingPaths()),
         () => undefined,
       );
   }, [staff]);
@@ -36,11 +38,12 @@ export function useSettingsCommands() {
       Icon,
       run: () => openSettings(page, setting),
     });
-    const settings = paths
-      .filter(
-        (path) => pageOfSection(path[0] ?? "") === page && settingTexts(path).label !== pageTitle,
-      )
-      .map((path) => command(settingTexts(path).label, settingName(path)));
-    return [command(pageTitle), ...settings];
+
+    const commands = new Map([[pageTitle, command(pageTitle)]]);
+    for (const path of paths.filter(([section = ""]) => pageOfSection(section) === page)) {
+      const { label } = settingTexts(path);
+      if (label && !commands.has(label)) commands.set(label, command(label, settingName(path)));
+    }
+    return [...commands.values()];
   });
 }

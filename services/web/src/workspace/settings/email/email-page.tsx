@@ -1,5 +1,6 @@
 // The site's mailboxes, the sender of its emails, and its templates.
 
+import { useRoute } from "../../navigation/router";
 import { Card, FieldRow, Page, Setting } from "../kit";
 import { CONNECTION_KINDS } from "../mailboxes/connection-draft";
 import { MailboxList } from "../mailboxes/mailbox-list";
@@ -16,10 +17,15 @@ import { t } from "./texts";
 export default function EmailPage({ rest }: { rest: string }) {
   const document = useDocument();
   const mailboxes = useMailboxes();
+  const { addresses = [] } = document.draft.email ?? {};
+  // Ctrl-K names a setting, but no mailbox.
+  const wantsSetting = useRoute().query.get("setting")?.startsWith("email.addresses.");
+  const address = rest || (wantsSetting && addresses[0]?.address) || "";
+
   const kind = CONNECTION_KINDS.find((kind) => rest === `new.${kind}`);
   if (kind) return <NewMailboxPage key={rest} {...{ mailboxes, kind }} />;
-  const index = document.draft.email?.addresses?.findIndex(({ address }) => address === rest) ?? -1;
-  if (index >= 0) return <MailboxPage key={rest} address={rest} {...{ mailboxes, index }} />;
+  const index = addresses.findIndex((one) => one.address === address);
+  if (index >= 0) return <MailboxPage key={address} {...{ address, mailboxes, index }} />;
 
   return (
     <Page title={common("page.email")} description={t("intro")}>
