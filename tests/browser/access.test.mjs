@@ -22,7 +22,7 @@ test("an administrator limits agents to their queues, and a key to 30 days", asy
   assert.match(await frontdesk.ctl("config", "get"), /limit_agents_to_own_queues: true/);
   await openAdminPage(sam, "API keys");
   await click(sam, "Create a key");
-  await sam.page.getByLabel("Name of the program").fill("Importer");
+  await sam.page.getByLabel("Name of the integration").fill("Importer");
   await sam.page.getByLabel("Expires").selectOption("In 30 days");
   await expectGoodPage(sam, "access-new-key");
   await click(sam, "Create");

@@ -62,7 +62,7 @@ test("pictures pass through the relay, and its loss ends the call", async (t) =>
 
 test("a refused password ends the call with its cause", async (t) => {
   await startRelay(t, "another", OWN_PEER);
-  await expectTestResult("refuses the password");
+  await expectTestResult("rejects the password");
   await expectEnd("the relay server", ...(await startCall(t)));
 });
 

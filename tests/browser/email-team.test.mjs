@@ -103,7 +103,7 @@ const findScheduledReply = () => page.getByRole("region", { name: "Scheduled rep
 
 test("the owner creates the desk, and the second step asks for a mailbox", async () => {
   await page.getByLabel("Name of your shop").fill("Lumen");
-  await page.getByLabel("Your web site").fill("www.shop.example");
+  await page.getByLabel("Your website").fill("www.shop.example");
   await page.getByLabel("Your name").fill("Kim");
   await page.getByLabel("Email").fill("kim@shop.example");
   await page.getByLabel("New password").fill("kettle marmot violin");

@@ -109,7 +109,7 @@ test("a cancelled or repeated sign-in shows an error", async () => {
   await page.goto(frontdesk.workspace);
   await page.getByRole("link", { name: "Sign in with Acme" }).click();
   await page.getByRole("link", { name: "[ Cancel ]" }).click();
-  await expectAlert(user, /refused the sign-in/);
+  await expectAlert(user, /rejected the sign-in/);
   const callback = new URL("/auth/oidc/callback?code=x&state=y", frontdesk.workspace);
   await page.goto(callback.href);
   await expectAlert(user, /started on another page/);

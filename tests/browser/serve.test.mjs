@@ -47,7 +47,7 @@ test("the printed link leads to a second factor and to a chat on another origin"
   const [owner, visitor] = [await openPage(browser, options), await openPage(browser, options)];
   const useLink = async ({ page }, password) => {
     await page.getByLabel("Name of your shop").fill("Tea & Co.");
-    await page.getByLabel("Your web site").fill(shop.url);
+    await page.getByLabel("Your website").fill(shop.url);
     await page.getByLabel("Your name").fill("Kim");
     await page.getByLabel("Email").fill(OWNER.email);
     await page.getByLabel("New password").fill(password);

@@ -142,8 +142,8 @@ test("a new queue with skills, its route, consent and retention are set up in fo
   await click(sam, "Add route");
   await fieldOf(sam, "Name").selectText();
   await sam.page.keyboard.type("Gold/VIP");
-  await addFromMenu(sam, "Add condition", "Details of the visitor");
-  await fieldOf(sam, "Details of the visitor").pressSequentially("plan\n");
+  await addFromMenu(sam, "Add condition", "Details of the customer");
+  await fieldOf(sam, "Details of the customer").pressSequentially("plan\n");
   await fieldOf(sam, "Values of plan").pressSequentially("gold\n");
   await sam.page.keyboard.press("Control+k");
   await sam.page.getByRole("dialog").getByRole("combobox").fill("erase resolved");
@@ -178,7 +178,7 @@ test("a new API key works until it is revoked", async () => {
   const dialog = page.getByRole("dialog");
   await openAdminPage(alex, "API keys");
   await page.getByRole("button", { name: "Create a key" }).click();
-  await dialog.getByLabel("Name of the program").fill("Order bot");
+  await dialog.getByLabel("Name of the integration").fill("Order bot");
   await dialog.getByRole("button", { name: "Create" }).click();
   const apiKey = await dialog.getByLabel("API key").inputValue();
   await dialog.getByRole("button", { name: "Done" }).click();

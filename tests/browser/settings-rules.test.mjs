@@ -110,7 +110,7 @@ test("a new rule is tried on past chats, and a problem stands at its field", asy
   await textbox("Name").fill(HANDWRITTEN_RULE.name);
   await page.getByText("This name is already in use.").waitFor();
   await textbox("Name").fill("Refunds");
-  await page.getByLabel("The rule runs when").selectOption("the visitor writes");
+  await page.getByLabel("The rule runs when").selectOption("the customer writes");
   await addFromMenu(owner, "Add condition", "Words in the message");
   await textbox("Words in the message").and(page.locator(":focus")).waitFor();
   await page.keyboard.type("refund\n");
@@ -125,7 +125,7 @@ test("a new rule is tried on past chats, and a problem stands at its field", asy
   await saveDraft(owner);
   await goToPage("Rules");
   await page
-    .getByText(/^When the visitor writes, if the message contains “refund”: send/)
+    .getByText(/^When the customer writes, if the message contains “refund”: send/)
     .waitFor();
 });
 
@@ -135,7 +135,7 @@ test("a follow-up with an email of its own and a macro that snoozes are set up i
   await textbox("Name").fill("Come back");
   await page.getByLabel("The rule runs when").selectOption("the conversation is resolved");
   await page.getByRole("spinbutton", { name: "After", exact: true }).fill("45");
-  await addFromMenu(owner, "Add condition", "Number of the visitor’s conversations");
+  await addFromMenu(owner, "Add condition", "Number of the customer’s conversations");
   await page.getByRole("spinbutton", { name: "At least" }).fill("2");
   await click(/^Remove.*Send a message/);
   await addFromMenu(owner, "Add action", "Send an email");
@@ -165,7 +165,7 @@ test("a follow-up with an email of its own and a macro that snoozes are set up i
   await addFromMenu(owner, "Add action", "Snooze the conversation");
   await page
     .getByRole("combobox", { name: "Snooze the conversation" })
-    .selectOption("Until the visitor answers");
+    .selectOption("Until the customer answers");
   await addFromMenu(owner, "Add action", "Move ahead in the queue");
   await page.getByRole("combobox", { name: "Move ahead in the queue" }).selectOption("Urgent");
   await expectGoodPage(owner, "settings-macro");

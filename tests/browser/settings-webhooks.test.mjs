@@ -50,7 +50,7 @@ test("a supervisor adds a webhook, sees it fail, and repairs it", async (t) => {
   await dialog.getByLabel("Address").fill("http://10.0.0.1/frontdesk");
   await click(dialog, "Add");
   await card.getByText("Chosen events").first().click();
-  await card.getByLabel("Chat ended").check();
+  await card.getByLabel("Conversation resolved").check();
   await saveDraft(owner);
   assert.match(await frontdesk.ctl("config", "get"), /events: \[message, resolved\]/);
   await click(card, "Create secret");

@@ -31,7 +31,7 @@ test("an agent sets up a second factor, ends a sign-in, and turns it off", async
   await signInAsAgent(phone);
   await signInAsAgent(laptop);
   await laptop.page.locator(".status-button").click();
-  for (const button of ["Your profile", "Second factor and sign-ins", "Set up"]) await click(laptop, button);
+  for (const button of ["Your profile", "2FA and sign-ins", "Set up"]) await click(laptop, button);
   await enter(laptop, "Current password", password);
   const codes = await setUpApp(laptop, "profile");
   await waitForSignInForm(phone);
@@ -56,7 +56,7 @@ test("a site requires a second factor, and an administrator resets one", async (
   const { email } = frontdesk.loginOf("agent");
   const signInToSettings = () => signInOnPage(phone, frontdesk, "supervisor", `${frontdesk.listen}/#/settings/general`);
   await signInToSettings();
-  await phone.page.getByLabel("Require a second factor").check();
+  await phone.page.getByLabel("Require two-factor authentication").check();
   await expectGoodPage(phone, "factor-switch");
   await phone.page.getByRole("button", { name: /^Save/ }).click();
   await Promise.all([laptop, phone].map(waitForSignInForm));
@@ -73,8 +73,8 @@ test("a site requires a second factor, and an administrator resets one", async (
 
   await phone.page.getByRole("link", { name: "People" }).click();
   await phone.page.getByRole("link", { name: email }).click();
-  await click(phone, "Reset second factor");
-  await phone.page.getByRole("dialog").getByRole("button", { name: "Reset second factor" }).click();
+  await click(phone, "Reset 2FA");
+  await phone.page.getByRole("dialog").getByRole("button", { name: "Reset 2FA" }).click();
   await waitForSignInForm(laptop);
   const log = await frontdesk.ctl("audit", "--code", codes[1]);
   for (const action of ["set_up", "remove", "reset"]) assert.ok(log.includes(`${action}_two_factor`), log);

@@ -97,7 +97,7 @@ test("contact details are stored, or the form stays and says what is wrong", asy
   const form = findContactForm(page);
   const send = async (email, phone) => {
     await form.getByLabel("Email address").fill(email);
-    await form.getByLabel("Telephone").fill(phone);
+    await form.getByLabel("Phone").fill(phone);
     await form.getByRole("button", { name: "Send" }).click();
   };
   await send("emmy", "");

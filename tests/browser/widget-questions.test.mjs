@@ -82,10 +82,10 @@ test("a visitor gives a code, an address, a number and a text, and corrects mist
   await page.getByRole("alert").getByText("like name@example.com").waitFor();
   await expectGoodPage(visitor, "widget-question-phone");
   await answer("Email address", "ada@example.com");
-  await answer("Telephone", "1".repeat(300));
+  await answer("Phone", "1".repeat(300));
   await page.getByRole("alert").getByText("Please check your answer").waitFor();
-  assert.equal(await page.getByLabel("Telephone").inputValue(), "1".repeat(300));
-  await answer("Telephone", "+41 44 000 00 00");
+  assert.equal(await page.getByLabel("Phone").inputValue(), "1".repeat(300));
+  await answer("Phone", "+41 44 000 00 00");
   await answer("Your answer", "Send it again");
   await findOwnMessage(page, "Send it again").waitFor();
   assert.deepEqual(await page.locator("[data-ours=true] .message-text").allInnerTexts(), [

@@ -1,4 +1,4 @@
-// Fails the build when the widget would slow down the web sites that embed it, or the inbox would
+// Fails the build when the widget would slow down the websites that embed it, or the inbox would
 // keep an agent waiting. The limits follow from the network, not from today's sizes: make the code
 // smaller, or load it later, instead of raising one.
 

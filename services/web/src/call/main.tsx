@@ -80,7 +80,7 @@ function SourceButton({ source }: { source: Source }) {
   const [isOn, isInvited] = [session.ownTracks.has(source), !session.deviceId];
   const Icon = (isOn || isInvited ? ICONS : OFF_ICONS)[source];
   const accepts = isInvited && source === "microphone";
-  // Most telephones cannot share their screen.
+  // Most phones cannot share their screen.
   if (source === "screen" && !navigator.mediaDevices.getDisplayMedia) return null;
   if (source === "camera" && isInvited) return null;
   return (

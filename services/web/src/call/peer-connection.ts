@@ -2,7 +2,7 @@
 
 import type { CallRelay } from "@frontdesk/client/api";
 
-/** A browser whose password the relay refuses would wait for ever. */
+/** A browser whose password the relay rejects would wait for ever. */
 export const CONNECT_TIMEOUT_MS = 20_000;
 
 /** With a relay, everything goes through it, so that neither side learns the other's address. */

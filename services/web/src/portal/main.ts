@@ -1,4 +1,4 @@
-// The page that the link in a mail opens. It shows the widget's own app as a full page. The link's
+// The page that the link in an email opens. It shows the widget's own app as a full page. The link's
 // secret follows the `#`, so it reaches no log of a proxy.
 
 import {

@@ -23,7 +23,7 @@ export function MessageText({ text, by }: { text: string; by: Participant }) {
   return isMarkdown ? <MarkdownText text={text} /> : <LinkedText text={text} />;
 }
 
-/** Shows the source if the lexer is not there, or refuses the text. */
+/** Shows the source if the lexer is not there, or rejects the text. */
 function MarkdownText({ text }: { text: string }) {
   const [isLoaded, setLoaded] = useState(lexer !== undefined);
   const content = useMemo(() => {

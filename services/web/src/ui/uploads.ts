@@ -118,7 +118,7 @@ export class UploadList {
     this.#onChange();
   }
 
-  /** Spares the person an upload that the server would refuse. */
+  /** Spares the person an upload that the server would reject. */
   #findBrokenRule(file: File): Upload["error"] {
     if (file.size > (this.#getRules()?.maxFileBytes || Number.POSITIVE_INFINITY))
       return "too-large";

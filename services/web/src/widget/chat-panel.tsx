@@ -142,7 +142,7 @@ function followArticleLink(store: PanelStore, event: MouseEvent): void {
 }
 
 function ChatView({ store, chat }: ChatViewProps) {
-  // The link to the portal came by mail, so the site has an address.
+  // The link to the portal came by email, so the site has an address.
   const contactReason = !store.host.portal && findContactReason(chat.state);
   return (
     <>

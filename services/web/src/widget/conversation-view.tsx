@@ -103,7 +103,7 @@ function VisitorMessageBubble({ line, store }: { line: MessageLine; store: Panel
   );
 }
 
-/** The time and the delivery status, or the actions for a message that was refused. */
+/** The time and the delivery status, or the actions for a message that was rejected. */
 function VisitorMessageMeta({ line, store }: { line: MessageLine; store: PanelStore }) {
   const { texts, chat } = store;
   const { deliveryStatus, key } = line;

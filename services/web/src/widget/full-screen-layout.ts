@@ -1,4 +1,4 @@
-// On a telephone the panel fills the part of the screen that the keyboard leaves free, and the page
+// On a phone the panel fills the part of the screen that the keyboard leaves free, and the page
 // behind it stands still.
 
 import type { RefObject } from "preact";

@@ -51,12 +51,12 @@ export interface AcceptedInvitation {
   text: string;
 }
 
-/** The link in a mail, which opens one conversation. */
+/** The link in an email, which opens one conversation. */
 export interface PortalLink {
   secret: string;
   conversationId: string;
   siteTitle: string;
-  /** Somebody has only typed the address on the web site, and reads this conversation too. */
+  /** Somebody has only typed the address on the website, and reads this conversation too. */
   isAddressClaimed: boolean;
   /** Starts a conversation that the claimant cannot read, and shows it. */
   replyPrivately(text: string): Promise<void>;

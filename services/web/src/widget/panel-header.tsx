@@ -94,7 +94,7 @@ function ChatMenu({ store, chat, showDialog }: ChatViewProps & MenuProps) {
     toggle.current?.focus();
     action();
   }
-  // The server mails a visitor's words to a typed address only after a person has seen them.
+  // The server emails a visitor's words to a typed address only after a person has seen them.
   const mayEmailTranscript =
     store.customerEmail !== "" ||
     chat.state.events.some(

@@ -328,7 +328,7 @@ export class PanelStore extends ObservableStore {
     this.notifyChange();
   }
 
-  /** Starts again as a new visitor after the server has refused this one for good. */
+  /** Starts again as a new visitor after the server has rejected this one for good. */
   async restartAsNewVisitor(): Promise<void> {
     await this.desk.logout();
     this.checkIdentity();

@@ -1,4 +1,4 @@
-// Asks for the address to which the site mails the transcript.
+// Asks for the address to which the site emails the transcript.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Button } from "../ui/buttons";

@@ -1,4 +1,4 @@
-// Follows a request of a form, so that the form can wait for it and show its refusal.
+// Follows a request of a form, so that the form can wait for it and show its rejection.
 
 import type { Delivery, Rejected } from "@frontdesk/client";
 import { useState } from "preact/hooks";
@@ -25,7 +25,7 @@ export function isVisitorBlocked(rejection: Rejected): boolean {
   return rejection.reason === "visitor_blocked";
 }
 
-/** Empty without a refusal. `invalidText` explains that the server did not accept the input. */
+/** Empty without a rejection. `invalidText` explains that the server did not accept the input. */
 export function rejectionText(
   rejection: Rejected | undefined,
   texts: WidgetTexts,

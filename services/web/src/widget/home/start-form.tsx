@@ -94,7 +94,7 @@ interface FirstMessageProps {
 
 function FirstMessageField({ store, isValid, canStart, submit }: FirstMessageProps) {
   const { texts, draft } = store;
-  // The keyboard of a telephone would cover the cards.
+  // The keyboard of a phone would cover the cards.
   const isTouchScreen = globalThis.matchMedia?.("(pointer: coarse)").matches;
   return (
     <div class="row">

@@ -48,7 +48,7 @@ function AnswerableQuestion({ store, chat }: ChatViewProps) {
     // The controls disappear. From the thread, Tab leads to the next question, and no keyboard opens.
     element.current?.closest<HTMLElement>(".message-scroller")?.focus();
     const sent: Delivery = question ? chat.answer(value, comment) : chat.rate(+value, comment);
-    // The form comes back with its content, so the thread need not keep the refused answer.
+    // The form comes back with its content, so the thread need not keep the rejected answer.
     sent.stored.then(
       () => {
         setAnsweredPrivately(store.repliesPrivately);

@@ -13,7 +13,7 @@ interface QuestionFormProps {
   question: Ask;
   /** Otherwise the prompt stands in the message above. */
   showsPrompt?: boolean;
-  /** An answer is on its way. The form is hidden, and keeps its content for a refusal. */
+  /** An answer is on its way. The form is hidden, and keeps its content for a rejection. */
   isSending?: boolean;
   error?: string;
   onAnswer(value: string, comment?: string): void;

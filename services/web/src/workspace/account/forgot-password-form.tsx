@@ -1,4 +1,4 @@
-// Asks for a mail with a link to choose a new password. It never learns whether the account exists.
+// Asks for an email with a link to choose a new password. It never learns whether the account exists.
 
 import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useRef, useState } from "preact/hooks";

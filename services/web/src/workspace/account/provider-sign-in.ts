@@ -37,7 +37,7 @@ export async function fetchSignInMethods(): Promise<SignInMethods> {
   try {
     const url = `${getBaseUrl()}/auth/methods`;
     const { password, oidc = null } = await fetchJson(url, {}, decodeSignInMethods);
-    // Always show at least one method, even if the gateway then refuses it.
+    // Always show at least one method, even if the gateway then rejects it.
     return { password: password !== false || !oidc, oidc };
   } catch {
     return PASSWORD_SIGN_IN_ONLY;

@@ -1,4 +1,4 @@
-// The dialogs in which people manage their second factor and end their sign-ins.
+// The dialogs in which people manage two-factor authentication and end their sign-ins.
 
 import type { OpenSignIn, TwoFactor } from "@frontdesk/client/api";
 import { useEffect, useState } from "preact/hooks";

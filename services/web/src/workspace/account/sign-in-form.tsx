@@ -1,4 +1,4 @@
-// The sign-in form. It asks for a site only if e-mail address and password fit several.
+// The sign-in form. It asks for a site only if email address and password fit several.
 
 import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useRef, useState } from "preact/hooks";

@@ -1,4 +1,4 @@
-// The steps that the second factor adds to a form: the QR code, the code, and the recovery codes.
+// The steps that two-factor authentication adds to a form: the QR code, the code, and the recovery codes.
 
 import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -14,7 +14,7 @@ export function useSubmissionWithCode(
   describeError: (error: unknown) => string | undefined,
   initialProblem?: string,
 ) {
-  /** Set once the server has asked for a code. It has `secret` and `uri` for a new second factor. */
+  /** Set once the server has asked for a code. It has `secret` and `uri` for the setup of 2FA. */
   const [challenge, setChallenge] = useState<Record<string, string>>();
   const [code, setCode] = useState("");
   const [recoveryCodes, setRecoveryCodes] = useState<string[]>();

@@ -1,4 +1,4 @@
-// The links to the features, with the number of things that wait. On telephones it is a bottom bar.
+// The links to the features, with the number of things that wait. On phones it is a bottom bar.
 
 import { CircleHelpIcon, KeyboardIcon, MenuIcon, SearchIcon } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
@@ -16,7 +16,7 @@ import { FEATURES } from "./features";
 import { t } from "./texts";
 
 const TOOL_PRELOAD_DELAY_MS = 2_000;
-/** A telephone's bar has no room for all features of a supervisor. */
+/** A phone's bar has no room for all features of a supervisor. */
 const FOLDED_FEATURES = ["articles", "reviews", "reports", "settings"];
 
 const CommandPalette = lazyComponent(() => import("../search/command-palette"));

@@ -7,7 +7,7 @@ const RISING_STATES: unknown[] = ["sent", "delivered", "read", "failed"];
 
 export const isMessenger = (channel = "") => !/^(|email|form)$/.test(channel);
 
-/** The channel of the next reply. Undefined for the live chat and for mail. */
+/** The channel of the next reply. Undefined for the live chat and for email. */
 export function findMessenger(events: readonly ConversationEvent[]): string | undefined {
   const last = events.findLast(
     ({ message, by }) =>

@@ -52,7 +52,7 @@ export function StaffComposer(props: ChatProps & ReadersProps & { sendAndResolve
   const macros = useMacroPicker(props, field);
   const copilot = useCopilot(props, (text) => field.insert(text, { isMarkdown: true }));
   const suggestions = mode === "note" ? mentions : macros;
-  // A list and a mail have several lines, and a touch keyboard has no Shift + Enter.
+  // A list and an email have several lines, and a touch keyboard has no Shift + Enter.
   const sendsOnEnter =
     !controls.current?.formats?.isInBlock() &&
     !HAS_TOUCH_KEYBOARD &&

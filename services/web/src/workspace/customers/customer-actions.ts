@@ -15,7 +15,7 @@ export function customerErrorText(error: unknown): string {
   return status === 400 ? t("rejected") : requestErrorText(error);
 }
 
-/** Tells why the server refused, and then gives false. */
+/** Tells why the server rejected, and then gives false. */
 export async function saveCustomer(store: StaffStore, customerId: string, edits: CustomerEdits) {
   try {
     customerCache.add(await store.call("UpdateCustomer", { ...edits, customerId }));

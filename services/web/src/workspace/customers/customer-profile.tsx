@@ -58,7 +58,7 @@ export function CustomerProfile({ id }: { id: string }) {
         <Card title={t("details")}>
           <CustomerDetails id={id} customer={customer} />
         </Card>
-        {/* A merge or a proven address brings further conversations. */}
+        {/* A merge or a verified address brings further conversations. */}
         <div class="stack" key={customer.visitorIds?.join()}>
           <Card title={t("conversations")}>
             <CustomerConversations id={id} />

@@ -12,7 +12,7 @@ export interface InlineFieldProps {
   placeholder?: string;
   maxLength?: number;
   disabled?: boolean;
-  /** Gives a false value if the server refuses. The typed text then stays. */
+  /** Gives a false value if the server rejects. The typed text then stays. */
   save(value: string): Promise<unknown>;
 }
 

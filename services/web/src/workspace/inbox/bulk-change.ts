@@ -1,4 +1,4 @@
-// Makes one change in several conversations. The rows show it at once, and refused ones come back.
+// Makes one change in several conversations. The rows show it at once, and rejected ones come back.
 
 import type { ApiRequest } from "@frontdesk/client/api";
 import type { ConversationState } from "@frontdesk/client/staff";

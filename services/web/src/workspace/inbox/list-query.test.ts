@@ -4,7 +4,7 @@ import { applyAddress, type ListQuery, toggleCondition } from "./list-query";
 const view: ListQuery = { queue: "sales", tags: ["vip"], order: "LIST_ORDER_DUE" };
 
 describe("the address of a list", () => {
-  it("overrides the view, without what the server would refuse", () => {
+  it("overrides the view, without what the server would reject", () => {
     const address = new URLSearchParams(
       "ratings=0&ratings=2&tags=*&state=LISTED_STATE_RESOLVED&x=1&ratings=x&startedFrom=x",
     );

@@ -5,7 +5,7 @@ export async function installServiceWorker(): Promise<ServiceWorkerRegistration>
   return navigator.serviceWorker.ready;
 }
 
-/** Browsers offer no workers without HTTPS, and some refuse them in private windows. */
+/** Browsers offer no workers without HTTPS, and some reject them in private windows. */
 export async function findServiceWorker(): Promise<ServiceWorkerRegistration | undefined> {
   return navigator.serviceWorker?.getRegistration().catch(() => undefined);
 }

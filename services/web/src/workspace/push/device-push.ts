@@ -29,7 +29,7 @@ export async function choosePush(store: StaffStore, choice: PushChoice): Promise
   try {
     if (choice) {
       const permission = await Notification.requestPermission();
-      // The menu explains a refusal, but not a question that the browser has hidden or closed.
+      // The menu explains a rejection, but not a question that the browser has hidden or closed.
       if (permission === "default") store.showToast(t("blocked"));
       if (permission !== "granted") return;
       await subscribeDevice(store);

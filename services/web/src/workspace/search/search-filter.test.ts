@@ -13,7 +13,7 @@ describe("a search filter", () => {
     expect(request.startedBefore).toBe(new Date(2026, 3, 1).toISOString());
   });
 
-  it("leaves out values that the server would refuse", () => {
+  it("leaves out values that the server would reject", () => {
     const request = filterToRequest({ from: "0202-03-01", to: "soon", state: "constructor" });
     expect(request).toEqual(filterToRequest({}));
   });

@@ -1,8 +1,8 @@
 // Finds pages of the handbook with the handbook's own search, so that both give the same results.
 
 import { useEffect, useState } from "preact/hooks";
-import { SEARCH_DELAY_MS } from "../../help/search-times";
 
+const TYPING_PAUSE_MS = 300;
 const MAX_GUIDES = 3;
 const MIN_SEARCH_LENGTH = 3;
 
@@ -13,7 +13,9 @@ interface Guide {
 
 async function searchHandbook(text: string, signal: AbortSignal): Promise<Guide[]> {
   const response = await fetch(`docs/?${new URLSearchParams({ q: text })}`, { signal });
-  const page = new DOMParser().parseFromString(await response.text(), "text/html");
+  // The style in its head would violate this page's content security policy.
+  const [, body = ""] = (await response.text()).split("</head>");
+  const page = new DOMParser().parseFromString(body, "text/html");
   return [...page.querySelectorAll(".results .links a")].slice(0, MAX_GUIDES).map((link) => ({
     title: link.textContent,
     url: new URL(link.getAttribute("href") ?? "", response.url).href,
@@ -29,7 +31,7 @@ export function useGuides(text: string): Guide[] {
     const request = new AbortController();
     const search = async () =>
       setFound({ text, guides: await searchHandbook(text, request.signal) });
-    const timer = setTimeout(() => search().catch(() => {}), SEARCH_DELAY_MS);
+    const timer = setTimeout(() => search().catch(() => {}), TYPING_PAUSE_MS);
     return () => {
       clearTimeout(timer);
       request.abort();

@@ -96,7 +96,7 @@ export async function sendAgain(props: ChatProps, { id, request }: OutboxEntry):
   void props.store.originals.sendWithOriginal(id, props.chat.id, request);
 }
 
-/** Moves the text of a refused reply into the empty composer. */
+/** Moves the text of a rejected reply into the empty composer. */
 export function editAgain(props: ChatProps, entry: OutboxEntry, text: string): void {
   props.chat.chosenMode = "reply";
   changeDraft(props, props.store.originals.takeOriginal(entry.id)?.text ?? text);

@@ -14,7 +14,7 @@ type SearchMethod =
   | "ListConversations";
 
 const TYPING_PAUSE_MS = 200;
-/** The pause grows by this much with each reload, because the search stays behind throughout a rush. */
+/** The pause grows by this much with each reload, because the search stays behind throughout a traffic spike. */
 const INCOMPLETE_RELOAD_MS = 3_000;
 
 export interface PagedAnswer<Page> {

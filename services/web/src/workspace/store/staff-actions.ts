@@ -37,7 +37,7 @@ export class StaffActions {
   }
 
   /**
-   * Repeats a request until the server answers or refuses it for good, which shows an error
+   * Repeats a request until the server answers or rejects it for good, which shows an error
    * message. For requests that a page depends on. Also returns undefined when the connection ends,
    * because the next connection asks again.
    */

@@ -264,7 +264,7 @@ export class StaffChat {
       .length;
   }
 
-  /** A form counts as mail. An imported message has no origin, so its conversation's channel decides. */
+  /** A form counts as email. An imported message has no origin, so its conversation's channel decides. */
   get wroteByEmail(): boolean {
     const origin = this.events.findLast(isVisitorMessage)?.message?.origin;
     return /^(email|form)$/.test(origin?.channel ?? (this.isLive ? "" : this.channel));

@@ -48,7 +48,7 @@ export class StaffSession extends ObservableStore implements TokenSource {
     return new URLSearchParams(location.search).get("site");
   }
 
-  /** The e-mail address of the last sign-in in this browser. */
+  /** The email address of the last sign-in in this browser. */
   get lastEmail(): string {
     return readStoredJson("localStorage", LAST_EMAIL_KEY, decodeString) ?? "";
   }

@@ -97,7 +97,7 @@ describe("loading the agent's chats", () => {
     expect(server.lastSocket.hasFrame("listConversations")).toBe(false);
   });
 
-  it("stops and shows an error when the server refuses the request", async () => {
+  it("stops and shows an error when the server rejects the request", async () => {
     const store = await connectStore({ error: { code: "ERROR_CODE_INTERNAL" } });
     expect(store.toast?.text).toBeDefined();
     await vi.advanceTimersByTimeAsync(60_000);

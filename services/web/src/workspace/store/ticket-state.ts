@@ -10,7 +10,7 @@ import type {
 
 /** The subject may come from this message. */
 const OPENING_MESSAGE_SEQ = 2;
-/** The server mails only to domains in ASCII. */
+/** The server emails only to domains in ASCII. */
 const MAILABLE_ADDRESS = /^[!-?A-~ß-ž\p{Lo}]+@[\w-]+(\.[\w-]+)+$/u;
 
 const GROUPING_LINK = /^(merged_with|continued_in|continued_from)$/;
@@ -29,7 +29,7 @@ export class TicketState {
   snooze: SnoozedEvent | undefined;
   /** The earliest comes first. */
   dueTimes: DueTime[] = [];
-  /** The address to which mails for the visitor go; empty if there is none. */
+  /** The address to which emails for the visitor go; empty if there is none. */
   emailAddress = "";
   /** The filled fields by name. */
   fields: Record<string, string> = {};

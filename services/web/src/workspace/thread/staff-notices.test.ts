@@ -14,10 +14,10 @@ it("does not confuse who acts with who is affected", () => {
   expect(noticeTextOf({ guestLeft: { agent: alex } })).toBe("Alex left");
   expect(noticeTextOf({ guestLeft: { agent: alex, dismissed: true } })).toBe("Sam removed Alex");
   expect(noticeTextOf({ released: { agent: alex, reason: "RELEASED_REASON_TAKEN_OVER" } })).toBe(
-    "Sam took the chat over from Alex",
+    "Sam took the conversation over from Alex",
   );
   expect(noticeTextOf({ released: { agent: alex, reason: "RELEASED_REASON_FORCED" } })).toBe(
-    "Sam took the chat from Alex",
+    "Sam took the conversation from Alex",
   );
 });
 

@@ -54,7 +54,7 @@ export function createThreadItems(
   return foldEvents(arrangeThreadLines(lines.filter((line) => !laterMarks.includes(line))));
 }
 
-/** A person's words, the shop's answer to an action and a lost mail never fold. */
+/** A person's words, the shop's answer to an action and a lost email never fold. */
 export function standsOut(event: ConversationEvent): boolean {
   const { rated, contactProvided, transferred, agentInvited } = event;
   return (

@@ -1,4 +1,4 @@
-// Labels on messages that came by mail or went out by mail.
+// Labels on messages that came by email or went out by email.
 
 import type { MessageOrigin } from "@frontdesk/client";
 import { MailIcon, TriangleAlertIcon } from "lucide-preact";

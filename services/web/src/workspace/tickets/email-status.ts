@@ -1,11 +1,11 @@
-// Finds out what became of the mails of a conversation, and describes activities. Pure.
+// Finds out what became of the emails of a conversation, and describes activities. Pure.
 
 import type { ConversationEvent } from "@frontdesk/client/staff";
 import { t } from "./texts";
 
 export type EmailOutcome = "sent" | "delayed" | "failed";
 
-/** A mail with the staff's messages from `firstSeq` to `seq`. */
+/** An email with the staff's messages from `firstSeq` to `seq`. */
 export interface AnswerEmail {
   firstSeq: number;
   seq: number;
@@ -58,7 +58,7 @@ export function listAnswerEmails(events: readonly ConversationEvent[]): AnswerEm
     const status = getEmailStatus(event);
     if (status?.content !== "answers") continue;
     const seq = Number(status.seq);
-    // A bounce may name only the last message of its mail.
+    // A bounce may name only the last message of its email.
     const firstSeq = emails.get(seq)?.firstSeq ?? Number(status.first_seq);
     emails.set(seq, {
       firstSeq,
@@ -72,7 +72,7 @@ export function listAnswerEmails(events: readonly ConversationEvent[]): AnswerEm
   return [...emails.values()];
 }
 
-/** A delayed mail is replaced by a later one that also carries its messages. */
+/** A delayed email is replaced by a later one that also carries its messages. */
 export function findEmailOfMessage(emails: readonly AnswerEmail[], messageSeq: number) {
   return emails.findLast(({ seq, firstSeq }) => firstSeq <= messageSeq && messageSeq <= seq);
 }

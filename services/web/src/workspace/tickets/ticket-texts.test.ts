@@ -79,7 +79,7 @@ describe("the lines of a conversation", () => {
     const actions = ["tag", "email", "transcript", "webhook"];
     const ruleFired = { rule: "bye", actions, emailTemplate: "come-back", webhook: "crm" };
     expect(staffNoticeText(createEvent({ ruleFired }))).toBe(
-      "The rule “bye” ran: sends an email (“come-back”), emails the transcript, notifies another program (“crm”)",
+      "The rule “bye” ran: sends an email (“come-back”), emails the transcript, calls a webhook (“crm”)",
     );
   });
 });

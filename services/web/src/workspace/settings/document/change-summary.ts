@@ -5,11 +5,11 @@ import { getAtPath, isSameJson, listNestedMembers } from "./document-path";
 import type { SiteDocument } from "./site-document";
 
 export interface SummedChange extends DocumentChange {
-  /** The questions and mails that were added for a new rule, as a template does it. */
+  /** The questions and emails that were added for a new rule, as a template does it. */
   parts: DocumentChange[];
 }
 
-/** The action that uses an added question or mail. */
+/** The action that uses an added question or email. */
 function usingAction({ path, before }: DocumentChange): unknown {
   if (before !== undefined) return undefined;
   if (path[0] === "questions" && path.length === 2) return ["ask", getAtPath(path[1], ["item"])];

@@ -3,7 +3,7 @@ import { expect, it, vi } from "vitest";
 import { DocumentStore, type DocumentStoreHost } from "./document-store";
 import type { SiteDocument } from "./site-document";
 
-/** Refuses stale versions and an empty title, and leaves out the default theme. */
+/** Rejects stale versions and an empty title, and leaves out the default theme. */
 async function openStore(first: SiteDocument) {
   const server = { version: 1, document: first, whileApplying: () => {} };
   const saveAsColleague = (change: SiteDocument) =>

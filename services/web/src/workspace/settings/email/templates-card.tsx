@@ -1,4 +1,4 @@
-// The mails that rules send.
+// The emails that rules send.
 
 import { AddNamedButton, Card, LocalizedTextField, RemoveItemButton } from "../kit";
 import { toUniqueName } from "../queues/queue-edits";

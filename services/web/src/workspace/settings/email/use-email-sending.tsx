@@ -1,4 +1,4 @@
-// Sends one mail at a time, and shows the result. A mail server's reason is shown as it is.
+// Sends one email at a time, and shows the result. A mail server's reason is shown as it is.
 
 import "./email.css";
 import { HttpError } from "@frontdesk/client/staff";

@@ -57,7 +57,7 @@ export function InviteDialog({ onInvited, close }: { onInvited(): void; close():
   );
 }
 
-/** Changes the version in force, so that the draft stays unsaved. Returns why it was refused. */
+/** Changes the version in force, so that the draft stays unsaved. Returns why it was rejected. */
 async function addAccount(settings: SettingsStore, person: DocumentAgent): Promise<string> {
   await settings.document.refresh();
   const { saved, version } = settings.document;

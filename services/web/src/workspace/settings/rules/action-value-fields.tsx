@@ -1,4 +1,4 @@
-// The fields of the actions that have more than one value: mail, snoozing and priority.
+// The fields of the actions that have more than one value: email, snoozing and priority.
 
 import { useState } from "preact/hooks";
 import { DurationField, FieldRow, SelectField, TextField } from "../kit";
@@ -19,7 +19,7 @@ interface ActionValueProps extends FieldLabels {
   site: RuleContext;
 }
 
-/** Returns a function that adds a mail template to the draft, and returns its name. */
+/** Returns a function that adds an email template to the draft, and returns its name. */
 export function useAddEmailTemplate(site: RuleContext): () => string {
   const document = useDocument();
   return () => {

@@ -19,11 +19,11 @@ describe("describeRule", () => {
     ],
     [
       { on: "message", when: { text: ["price", "offer"] }, do: [{ queue: "sales" }] },
-      "When the visitor writes, if the message contains “price” or “offer”: move the conversation to “Sales team”.",
+      "When the customer writes, if the message contains “price” or “offer”: move the conversation to “Sales team”.",
     ],
     [
       { on: "rated", when: { rating: "..2", served: false }, do: [{ tag: "unhappy" }] },
-      "When the visitor rates a conversation, if the rating is 2 or less and no agent has had the conversation: add the tag “unhappy”.",
+      "When the customer rates a conversation, if the rating is 2 or less and no agent has had the conversation: add the tag “unhappy”.",
     ],
     [
       { on: "visit", after: "15s", when: { page: ["*/cart*"] }, do: [{ invite: {} }] },
@@ -31,7 +31,7 @@ describe("describeRule", () => {
     ],
     [
       { on: "resolved", after: "14days", when: { chats: "2.." }, do: [{ email: "back" }] },
-      "14 days after a conversation is resolved, if the visitor’s number of conversations is 2 or more: send the email “Come back”.",
+      "14 days after a conversation is resolved, if the customer’s number of conversations is 2 or more: send the email “Come back”.",
     ],
     [
       { on: "due", when: { target: ["reply"] }, do: [{ priority: "urgent" }, { webhook: "crm" }] },
@@ -39,7 +39,7 @@ describe("describeRule", () => {
     ],
     [
       { on: "hand", do: ["transcript", { snooze: "reply" }] },
-      "When an agent picks this rule: email the transcript and snooze the conversation until the visitor answers.",
+      "When an agent picks this rule: email the transcript and snooze the conversation until the customer answers.",
     ],
     [
       JSON.parse('{ "on": "moon", "when": { "phase": 1 }, "do": [{ "howl": "x" }] }'),

@@ -70,7 +70,7 @@ function createSurveyTemplate(kind: "stars" | "score", name: string, site: RuleS
   return createTemplate(kind, rule, [{ name, kind, text: SAMPLES[kind] }]);
 }
 
-/** A rule that sends a mail of its own some time after the chat. */
+/** A rule that sends an email of its own some time after the chat. */
 function createFollowUpTemplate(
   name: EmailName,
   email: string,

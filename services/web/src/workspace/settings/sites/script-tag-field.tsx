@@ -1,4 +1,4 @@
-// The script tag that puts the chat on a web site.
+// The script tag that puts the chat on a website.
 
 import { CopyField } from "../kit";
 import { useSettings } from "../settings-store";

@@ -1,4 +1,4 @@
-// The live test of the script tag: the web sites that have loaded the widget.
+// The live test of the script tag: the websites that have loaded the widget.
 
 import "./sites.css";
 import type { SeenOrigin } from "@frontdesk/client/api";

@@ -1,4 +1,4 @@
-// The web sites that may show the chat, and how they vouch for their customers.
+// The websites that may show the chat, and how they vouch for their customers.
 
 import { Card, CopyField, LoadFailure, Page, Setting } from "../kit";
 import { t as common } from "../texts";

@@ -1,4 +1,4 @@
-// Downloads the transcript of a conversation, or sends it by mail.
+// Downloads the transcript of a conversation, or sends it by email.
 
 import { useState } from "preact/hooks";
 import { saveBlob } from "../../../ui/save-blob";
