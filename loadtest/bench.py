@@ -235,7 +235,7 @@ def import_history(server):
     started = time.monotonic()
     count = json.loads(server.ctl("import", "-f", file, "-o", "json"))["messages"]
     ended = time.monotonic()
-    while not json.loads(server.ctl("conversations", "order", str(n), "-o", "json")).get("hits"):
+    while not json.loads(server.ctl("call", "SearchConversations", json.dumps({"text": f"order {n}"}))).get("hits"):
         if time.monotonic() > ended + 300:
             raise SystemExit("the search does not find the last imported conversation")
         time.sleep(5)

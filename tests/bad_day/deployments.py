@@ -140,8 +140,14 @@ class Deployment:
     def list_conversations(self):
         account = self.accounts("administrator")[0]
         command = [FRONTDESK, "ctl", "-o", "json", "--target", self.targets[0], "--email", account["email"]]
-        listed = run(*command, "conversations", "--limit", 500, env={"FRONTDESK_PASSWORD": account["password"]})
-        return json.loads(listed.stdout).get("conversations", [])
+        password = {"FRONTDESK_PASSWORD": account["password"]}
+        conversations, token = [], ""
+        while token is not None and len(conversations) < 500:
+            request = json.dumps({"pageSize": 100, "pageToken": token})
+            page = json.loads(run(*command, "call", "ListConversations", request, env=password).stdout)
+            conversations += page.get("conversations", [])
+            token = page.get("nextPageToken")
+        return conversations
 
     def read_events(self, token, conversation):
         url = f"{self.targets[0]}/v1/conversations/{conversation}/transcript?format=json"

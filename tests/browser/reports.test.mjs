@@ -1,4 +1,4 @@
-// Tests that the page Reports and its CSV files have the figures of `frontdesk ctl statistics`,
+// Tests that the page Reports and its CSV files have the figures of the API,
 // that figures lead to their conversations, and that plans follow their forms.
 
 import assert from "node:assert/strict";
@@ -17,8 +17,8 @@ queues: [{ name: general, answer_within: 1h }, { name: orders, title: "Orders, r
 questions: [{ name: nps, kind: score, text: { en: "Would you recommend us?" } }]
 rules: [{ name: survey, on: rated, do: [{ ask: nps }] }]
 `;
-/** The columns of `ctl` in the order of the page's columns. */
-const CTL_COLUMNS = [
+/** The figures of the API in the order of the page's columns. */
+const API_COLUMNS = [
   "arrivals",
   "first_response_p50_s",
   "resolution_p50_s",
@@ -34,12 +34,12 @@ const CTL_COLUMNS = [
   "rated",
   "nps_answers",
 ];
-/** The labels of the page, in the order of its buttons. `row` is a line of `ctl`. */
+/** The labels of the page, in the order of its buttons. */
 const LABELS = {
   queue: (row) => (row.queue === "orders" ? "Orders, returns" : row.queue),
   agent: (row) => row.agent_name || "No agent",
   channel: (row) => (row.channel ? "Live chat" : "Unknown channel"),
-  tag: (row) => row.tag || "No tag",
+  tag: (row) => (row.tag === FORMULA_TAG ? `'${row.tag}` : row.tag || "No tag"),
   day: (row) => row.day,
   hour_of_day: (row) => `${row.hour_of_day}:00`,
 };
@@ -49,7 +49,7 @@ setUpFixture(async (openUsers) => {
   await frontdesk.apply(DOCUMENT);
   await recordChats();
   await retryUntilPassing(async () => {
-    const { rows } = JSON.parse(await frontdesk.ctl("statistics", "--output", "json"));
+    const { rows } = await getStatistics();
     assert.equal(rows?.[0].counts.nps_answers, 3);
   });
   [supervisor] = await openUsers(1, { reducedMotion: "reduce", timezoneId: TIME_ZONE });
@@ -102,20 +102,27 @@ function parseCsv(text, separator) {
   return text.slice(0, -2).split("\r\n").map(parseLine);
 }
 
-/** Rounds to the digits of the page's file, because `ctl` may print 1.1179999999999999 seconds. */
+/** Rounds to the digits of the page's file. */
 const toNumbers = (cells) =>
   cells.map((cell) => (cell === "" ? undefined : Number(Number(cell).toFixed(4))));
 
-/** The figures of `ctl`, by the label that the page gives to their group. */
-async function readCtlFigures(dimension) {
-  const args = ["--from", "1d", "--time-zone", TIME_ZONE, "--by", dimension, "--format", "csv"];
-  // A line that begins with an empty cell would lose it.
-  const csv = (await frontdesk.ctl("statistics", ...args)).slice(1).replaceAll("\n,", '\n"",');
-  const [names, ...lines] = parseCsv(csv, ",");
-  const rows = lines.map((cells) => Object.fromEntries(names.map((name, i) => [name, cells[i]])));
-  return new Map(
-    rows.map((row) => [LABELS[dimension](row), toNumbers(CTL_COLUMNS.map((name) => row[name]))]),
-  );
+function getStatistics(...groupBy) {
+  const from = new Date(Date.now() - 86_400_000).toISOString();
+  return frontdesk.callAs("supervisor", "GetStatistics", { from, timeZone: TIME_ZONE, groupBy });
+}
+
+/** Empty if the row lacks the figure. */
+function readFigure(row, column) {
+  const [, duration, part] = /^(.+)_(p50|mean)_s$/.exec(column) ?? [];
+  if (duration) return row.durations?.[duration]?.[part]?.slice(0, -1) ?? "";
+  return row[column.replace(/_(.)/g, (_, letter) => letter.toUpperCase())] ?? row.counts[column] ?? "";
+}
+
+/** The figures of the API, by the label that the page gives to their group. */
+async function readApiFigures(dimension) {
+  const { rows, agentNames = {} } = await getStatistics(dimension);
+  const labelOf = ({ key: [value] }) => LABELS[dimension]({ [dimension]: value, agent_name: agentNames[value] });
+  return new Map(rows.map((row) => [labelOf(row), toNumbers(API_COLUMNS.map((name) => readFigure(row, name)))]));
 }
 
 async function downloadCsv(page) {
@@ -143,19 +150,19 @@ const expectTile = (title, value) => expectEventually(() => findTile(title).loca
 const openReport = (address) => supervisor.page.goto(`${frontdesk.workspace}#/reports${address}`);
 
 for (const dimension of Object.keys(LABELS)) {
-  test(`table and CSV by ${dimension} have the figures of ctl`, async () => {
+  test(`table and CSV by ${dimension} have the figures of the API`, async () => {
     const { page } = supervisor;
     await groupBy(page, dimension);
     const [, ...lines] = parseCsv(await downloadCsv(page), ",");
     const figures = lines.map(([label, ...cells]) => [label, toNumbers(cells)]);
     const withChats = figures.filter(([, values]) => values.some(Boolean));
-    assert.deepEqual(new Map(withChats), await readCtlFigures(dimension));
+    assert.deepEqual(new Map(withChats), await readApiFigures(dimension));
 
     const shownRows = await page
       .locator(".report-table tbody tr")
       .evaluateAll((rows) => rows.map(({ cells }) => [...cells].map((cell) => cell.textContent)));
     const round = (value, column) =>
-      value && Number(value.toFixed({ rating: 1, csat: 2 }[CTL_COLUMNS[column]] ?? 0));
+      value && Number(value.toFixed({ rating: 1, csat: 2 }[API_COLUMNS[column]] ?? 0));
     assert.deepEqual(
       shownRows.map(([, ...cells]) => cells.map(parseShownFigure)),
       figures.map(([, values]) => values.map(round)),

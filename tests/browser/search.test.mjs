@@ -19,8 +19,8 @@ async function startAndEndChat(visitor, name, text, email) {
 /** A search shows the index as it was, so the tests wait for it before they search. */
 function waitUntilIndexed(text, count) {
   return retryUntilPassing(async () => {
-    const found = await fixture.frontdesk.ctl("-o", "json", "conversations", text, "--state", "resolved");
-    assert.equal(JSON.parse(found).hits?.length, count);
+    const found = await fixture.frontdesk.callAs("supervisor", "SearchConversations", { text, state: "SEARCHED_STATE_RESOLVED", pageSize: 100 });
+    assert.equal(found.hits?.length, count);
   }, 30_000);
 }
 

@@ -67,9 +67,15 @@ async def test_site_wide_key_writes_into_a_live_chat_but_never_gets_it(frontdesk
 def test_ctl_changes_a_conversation(frontdesk):
     form = {"kind": "FIRST_MESSAGE_KIND_FORM", "customer": {"externalId": "1"}, "text": "Hello"}
     id = json.loads(frontdesk.ctl("call", "CreateConversation", json.dumps(form)))["conversationId"]
-    for line in ["assign", "reply Hi", "snooze 2h", "resolve", "note Done", "reopen"]:
-        command, *arguments = line.split()
-        frontdesk.ctl(command, id, *arguments)
+    for method, fields in [
+        ("PickConversation", {}),
+        ("CreateMessage", {"text": "Hi"}),
+        ("SnoozeConversation", {}),
+        ("ResolveConversation", {}),
+        ("CreateNote", {"text": "Done"}),
+        ("ReopenConversation", {}),
+    ]:
+        frontdesk.ctl("call", method, json.dumps({"conversationId": id, **fields}))
     (key := frontdesk.folder / "key").write_text(frontdesk.create_key("conversations_read"))
     events = frontdesk.ctl(
         "--api-key-file", key, "call", "ListEvents", json.dumps({"conversationId": id})

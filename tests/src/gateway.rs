@@ -84,7 +84,7 @@ impl TestGateway {
         self.caller(&self.sign_in(&self.supervisor_account()).await.token)
     }
 
-    /// `frontdesk ctl` or `frontdesk chat`, for this gateway. The first word is the command's name.
+    /// `frontdesk ctl` for this gateway. The first word is the command's name.
     pub fn terminal_command(&self, account: Option<&StaffAccount>, arguments: &[&str]) -> Command {
         let mut command = frontdesk_command();
         command.args([arguments[0], "--target", &self.url]);
@@ -119,6 +119,12 @@ impl TestGateway {
     pub fn run_ctl_json(&self, arguments: &[&str]) -> Value {
         let output = self.run_ctl(&[&["-o", "json"], arguments].concat());
         serde_json::from_str(&output).unwrap_or_else(|e| panic!("not JSON ({e}): {output}"))
+    }
+
+    /// Runs `frontdesk ctl call` as the supervisor.
+    #[track_caller]
+    pub fn run_ctl_call(&self, method: &str, request: Value) -> Value {
+        self.run_ctl_json(&["call", method, &request.to_string()])
     }
 
     /// Applies a configuration document, and keeps what it does not mention.

@@ -108,10 +108,6 @@ impl TestProcess {
         self.stdout.recv().await
     }
 
-    pub fn take_stdin(&mut self) -> std::process::ChildStdin {
-        self.child.stdin.take().expect("standard input was already taken")
-    }
-
     /// Sends SIGKILL, so the program cannot clean up.
     pub fn kill(&mut self) {
         // Fails only when the program has already ended.

@@ -3,7 +3,6 @@
 
 mod allocator;
 mod announcement;
-mod chat;
 mod cli;
 mod clock;
 mod closed_output;
@@ -118,7 +117,6 @@ async fn run_command(command: FrontdeskCommand) -> ExitCode {
                 settings::printable_settings(&settings).map(|text| print!("{text}")),
             ),
         },
-        FrontdeskCommand::Chat(args) => result_to_exit_code("chat", chat::run_chat(args).await),
         FrontdeskCommand::Ctl(args) => match ctl::run_ctl_command(*args).await {
             Err(error) if error.is_usage_error() => {
                 print_error_and_return_code("ctl", &error, EXIT_USAGE)

@@ -1,4 +1,4 @@
-//! Gets a token for the terminal commands.
+//! Gets a token for `frontdesk ctl`.
 
 use crate::cli::GatewaySignInArgs;
 use frontdesk_client::grpc_error::error_of_status;
@@ -26,10 +26,6 @@ pub(crate) enum SignInError {
     NoCode,
     #[error("cannot read the password: {0}")]
     Password(#[from] std::io::Error),
-    #[error(
-        "--site-key is missing: `frontdesk dev` prints it, and the chat's script tag contains it"
-    )]
-    NoSiteKey,
 }
 
 pub(crate) async fn fetch_staff_token(target: &GatewaySignInArgs) -> Result<String, SignInError> {
@@ -64,16 +60,6 @@ pub(crate) async fn sign_out(gateway: &GatewayAddress, token: &str) {
         api.call(EndOwnSignInRequest { sign_in_id: "current".into() }).await.ok()
     };
     let _ = tokio::time::timeout(SIGN_OUT_DEADLINE, end_sign_in).await;
-}
-
-/// Creates an anonymous visitor.
-pub(crate) async fn create_visitor_token(
-    target: &GatewaySignInArgs,
-    site_key: Option<&str>,
-) -> Result<String, SignInError> {
-    let site_key = site_key.ok_or(SignInError::NoSiteKey)?;
-    let tokens = TokenClient::connect(&target.gateway_address()?).await?;
-    Ok(tokens.issue_visitor_token(site_key).await?.token)
 }
 
 /// Reads the password from the file, from `FRONTDESK_PASSWORD`, or from the terminal.

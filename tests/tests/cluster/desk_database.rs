@@ -36,7 +36,10 @@ async fn desk_and_courier_use_their_own_database() {
     request_with_retries(&mut visitor, start_with_text("My parcel is missing")).await;
 
     wait_until("the chat is found", || async {
-        let answer = run_supervisor_command(&cluster, &["conversations", "parcel"])?;
+        let answer = run_supervisor_command(
+            &cluster,
+            &["call", "SearchConversations", r#"{"text": "parcel"}"#],
+        )?;
         answer["hits"][0].is_object().then_some(())
     })
     .await;

@@ -7,7 +7,7 @@ use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::load_test::LoadTest;
 use frontdesk_tests::process::{TestProcess, free_addresses};
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::process::{Command, Output};
 use std::time::Duration;
 
@@ -46,7 +46,9 @@ fn run_ctl_expecting_rejection(cluster: &TestCluster, arguments: &[&str]) -> Str
 
 /// The id of an open conversation, as a supervisor finds it.
 async fn find_open_conversation(cluster: &TestCluster) -> Option<String> {
-    let conversations = cluster.gateway(1).run_ctl_json(&["conversations", "--open"]);
+    let conversations = cluster
+        .gateway(1)
+        .run_ctl_call("ListConversations", json!({ "state": "LISTED_STATE_OPEN" }));
     let id = &conversations["conversations"][0]["conversationId"];
     id.as_str().map(str::to_owned)
 }

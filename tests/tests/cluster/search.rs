@@ -28,7 +28,10 @@ async fn chat_is_found_before_and_after_a_rebuild() {
     };
     let id = request_with_retries(&mut visitor, start).await.conversation_id;
     let find_chat = || async {
-        let answer = run_supervisor_command(&cluster, &["conversations", "packchen"])?;
+        let answer = run_supervisor_command(
+            &cluster,
+            &["call", "SearchConversations", r#"{"text": "packchen"}"#],
+        )?;
         (answer["incomplete"] != true && answer["hits"][0].is_object()).then_some(answer)
     };
     let answer = wait_until("the chat is found", find_chat).await;
@@ -42,7 +45,10 @@ async fn chat_is_found_before_and_after_a_rebuild() {
     supervisor.call_json("RemoveMessage", json!({ "conversationId": id, "seq": 2 })).await;
     assert!(!format!("{:?}", supervisor.read_journal(&id).await).contains("fehlt"));
     wait_until("the removed message is not found", || async {
-        let answer = run_supervisor_command(&cluster, &["conversations", "packchen"])?;
+        let answer = run_supervisor_command(
+            &cluster,
+            &["call", "SearchConversations", r#"{"text": "packchen"}"#],
+        )?;
         answer["hits"][0].is_null().then_some(())
     })
     .await;

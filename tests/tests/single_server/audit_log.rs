@@ -34,7 +34,7 @@ async fn watching_and_configuring_are_logged() {
     supervisor.subscribe_to_conversation(&id).await;
     supervisor.subscribe_to_conversation(&id).await;
     supervisor.wait_for_message("Hello").await;
-    server.run_ctl(&["show", &id]);
+    server.run_ctl_call("GetConversation", json!({ "conversationId": id }));
     let document = "title: Audited\nqueues: [{ name: general }]\n";
     server.run_ctl_with_document(&["apply", "--prune", "--dry-run"], document);
     server.replace_document(document);

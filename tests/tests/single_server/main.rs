@@ -62,7 +62,6 @@ mod supervision;
 mod supervisor_board;
 mod task_panics;
 mod terminal_commands;
-mod terminal_consent;
 mod tickets;
 mod tls;
 mod traces;

@@ -5,6 +5,7 @@ use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{AgentStatus, StartConversation};
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::new_uuid;
+use serde_json::json;
 use std::time::Duration;
 
 fn new_start_request(queue: &str, language: &str) -> StartConversation {
@@ -87,8 +88,7 @@ async fn routing_rules_match_channel_hours_and_attributes() {
          agents:\n  - { email: agent@demo.example, name: Alex, capacity: 1 }\n",
     );
     let explain_queue_choice = |at: &str, channel: &str| {
-        let arguments = ["test-routing", "--channel", channel, "--at", at, "--explain"];
-        server.run_ctl_json(&arguments)
+        server.run_ctl_call("ExplainQueueChoice", json!({ "channel": channel, "at": at }))
     };
     let route_during_hours = explain_queue_choice("2026-11-23T10:00:00+01:00", "app");
     assert_eq!(
@@ -112,7 +112,8 @@ async fn routing_rules_match_channel_hours_and_attributes() {
         ..new_start_request("", "en")
     };
     let gold_id = visitor.request_or_panic(gold_start).await.conversation_id;
-    let gold_conversation = &server.run_ctl_json(&["show", &gold_id])["conversation"];
+    let gold_conversation = &server
+        .run_ctl_call("GetConversation", json!({ "conversationId": gold_id }))["conversation"];
     assert_eq!(
         (&gold_conversation["extraPriorityMinutes"], &gold_conversation["channel"]),
         (&10.into(), &"web".into())

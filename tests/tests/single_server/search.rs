@@ -111,8 +111,6 @@ async fn chats_are_found_by_each_filter_and_page_by_page() {
             "{request}"
         );
     }
-    let table = server.run_ctl(&["conversations", "refund", "--agent", "alex", "--from", "1d"]);
-    assert!(table.contains(first) && table.contains("was refunded"), "{table}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -185,7 +183,7 @@ async fn lost_index_is_rebuilt_without_erased_chats() {
     expect_found(&searcher, request.clone(), &[kept]).await;
     server.run_ctl(&["rebuild"]);
     expect_found(&searcher, json!({ "pageSize": 1 }), &[kept]).await;
-    assert_eq!(hit_ids(&server.run_ctl_json(&["conversations", "--state", "any"])), [kept]);
+    assert_eq!(hit_ids(&server.run_ctl_call("SearchConversations", json!({}))), [kept]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

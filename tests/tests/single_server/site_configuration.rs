@@ -6,6 +6,7 @@ use frontdesk_proto::v1::StartConversation;
 use frontdesk_tests::documented_commands::find_code_blocks;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{new_message, new_uuid};
+use serde_json::json;
 
 /// The complete example with which the handbook begins.
 fn first_guide_example() -> String {
@@ -75,10 +76,10 @@ async fn routing_rules_choose_queue_and_ctl_explains_it() {
         assert_eq!(chat.queue, queue, "{text}");
     }
 
-    let arguments = ["test-routing", "--text", "my vat", "--attribute", "tier=gold"];
-    assert_eq!(server.run_ctl(&arguments).trim(), "tax");
-    let explanation =
-        server.run_ctl_json(&["test-routing", "--explain", "--text", "my vat", "--language", "de"]);
+    let gold = json!({ "firstMessage": "my vat", "attributes": { "tier": "gold" } });
+    assert_eq!(server.run_ctl_call("ExplainQueueChoice", gold)["queue"], "tax");
+    let german = json!({ "firstMessage": "my vat", "language": "de" });
+    let explanation = server.run_ctl_call("ExplainQueueChoice", german);
     assert_eq!(explanation["queue"], "general");
     assert!(explanation["route"].is_null(), "without a matching rule, the default queue is used");
     let rejected_route = |nth: usize| {

@@ -1,4 +1,4 @@
-//! Tests the statistics of `frontdesk ctl statistics`.
+//! Tests reports, staffing plans and replays.
 
 use frontdesk_client::Transport;
 use frontdesk_proto::convert::timestamp_to_proto;
@@ -7,11 +7,17 @@ use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
+use serde_json::json;
 
 /// Waits until the courier has counted a rating.
 pub(crate) async fn wait_for_rated_report(server: &TestServer, by: &str) -> serde_json::Value {
+    let mut from = timestamp_to_proto(SystemClock.now());
+    from.seconds -= 2 * 86_400;
+
     wait_until("a rating in the report", || async {
-        let report = server.run_ctl_json(&["statistics", "--from", "2d", "--workload", "--by", by]);
+        let request =
+            json!({ "from": from, "workload": true, "groupBy": Vec::from_iter(by.split(',')) });
+        let report = server.run_ctl_call("GetStatistics", request);
         let is_rated = report["rows"].as_array()?.iter().any(|row| row["counts"]["rated"] == 1);
         is_rated.then_some(report)
     })
@@ -63,28 +69,13 @@ async fn statistics_count_conversations_and_work() {
         assert_eq!(agent_row["counts"][name], count, "{name}");
     }
     assert_eq!(agent_row["counts"]["outcome_closed_without_reply"], 1);
-    server
-        .supervisor()
-        .await
-        .wait_for_list(serde_json::json!({ "outcome": "OUTCOME_WITHDRAWN" }), 1)
-        .await;
+    server.supervisor().await.wait_for_list(json!({ "outcome": "OUTCOME_WITHDRAWN" }), 1).await;
     assert_eq!(agent_row["durations"]["handling"]["count"], 1);
     assert_eq!((&agent_row["rating"], &agent_row["concurrency"]), (&5.0.into(), &1.0.into()));
     let id = agent_row["key"][1].as_str().expect("the id is missing");
     assert_eq!(statistics["agentNames"][id], "Alex");
+    assert_eq!(agent_row["durations"]["wait"]["count"], 1);
 
-    let csv = server.run_ctl(&["statistics", "--from", "1h", "--by", "agent", "--format", "csv"]);
-    assert!(csv.starts_with("\u{feff}agent,"), "Excel needs the byte-order mark");
-    let mut lines = csv.lines().map(|line| line.split(',').collect::<Vec<_>>());
-    let header = lines.next().expect("the CSV has no heading");
-    let lines: Vec<_> = lines.collect();
-    assert_eq!(lines.len(), 2);
-    assert!(lines.iter().all(|line| line.len() == header.len()), "{csv}");
-    let column = header
-        .iter()
-        .position(|name| *name == "wait_count")
-        .expect("the heading has no such column");
-    assert_eq!((lines[1][1], lines[1][column]), ("Alex", "1"));
     let staffing = server.run_ctl_json(&["staffing", "--from", "1h"]);
     let staffing = staffing.as_array().expect("the staffing report is not a JSON list");
     assert!(staffing.iter().any(|hour| hour["withoutAbandonment"]["agents"] == 1), "{staffing:?}");
@@ -93,8 +84,10 @@ async fn statistics_count_conversations_and_work() {
         "{staffing:?}"
     );
     assert_eq!(agent_row["occupancy"].as_f64(), Some(0.25), "one chat uses one of four slots");
-    let empty_statistics =
-        server.run_ctl_json(&["statistics", "--from", "2000-01-01", "--to", "2000-01-02"]);
+    let empty_statistics = server.run_ctl_call(
+        "GetStatistics",
+        json!({ "from": "2000-01-01T00:00:00Z", "to": "2000-01-02T00:00:00Z" }),
+    );
     assert!(empty_statistics["rows"].is_null());
 }
 
@@ -106,8 +99,7 @@ async fn replay_applies_other_routing_rules() {
     let (_visitor, mut agent, id) = serve_one_of_two_visitors(&server).await;
     agent.resolve_conversation(&id).await;
 
-    let request =
-        |document: &str| serde_json::json!({ "from": from, "document": document }).to_string();
+    let request = |document: &str| json!({ "from": from, "document": document }).to_string();
     let replay = |document| server.run_ctl_json(&["call", "ReplayChats", &request(document)]);
     let report = replay("default_queue: other\nqueues:\n  - name: other\n  - name: general\n");
     let total = &report["total"];

@@ -94,7 +94,8 @@ async fn chat_accepted_at_once_but_answered_late_is_not_in_time() {
     wait_until("the chat is answered", || async { (!is_late().await).then_some(()) }).await;
     agent.resolve_conversation(&id).await;
     let row = wait_until("the chat in the report", || async {
-        let row = server.run_ctl_json(&["statistics"])["rows"][0].clone();
+        let request = json!({ "from": "2020-01-01T00:00:00Z" });
+        let row = server.run_ctl_call("GetStatistics", request)["rows"][0].clone();
         (row["counts"]["resolved"] == 1).then_some(row)
     })
     .await;

@@ -1,90 +1,35 @@
-//! Tests `frontdesk chat` and `frontdesk ctl`.
+//! Tests `frontdesk ctl`.
 
+use frontdesk_client::Transport;
 use frontdesk_tests::deadline::with_step_timeout;
 use frontdesk_tests::process::TestProcess;
 use frontdesk_tests::ready_message::StaffAccount;
 use frontdesk_tests::server::TestServer;
-use serde_json::Value;
-use std::io::Write as _;
-use std::process::{ChildStdin, Command};
+use serde_json::json;
 
-/// One side of a chat in a terminal.
-pub(crate) struct TerminalSession {
-    pub(crate) process: TestProcess,
-    stdin: Option<ChildStdin>,
-}
-
-impl TerminalSession {
-    pub(crate) fn start(command: &mut Command) -> Self {
-        let mut process = TestProcess::start(command);
-        let stdin = Some(process.take_stdin());
-        Self { process, stdin }
-    }
-
-    pub(crate) fn type_line(&mut self, line: &str) {
-        let stdin = self.stdin.as_mut().expect("the terminal's input is closed");
-        writeln!(stdin, "{line}").expect("the program does not read its input");
-    }
-
-    /// Closes the standard input.
-    pub(crate) fn close_stdin(&mut self) {
-        self.stdin = None;
-    }
-
-    /// Waits for an output line with these words.
-    pub(crate) async fn wait_for_line(&mut self, expected_text: &str) -> String {
-        with_step_timeout(format!("the terminal shows {expected_text:?}"), async {
-            loop {
-                let line = self.process.next_stdout_line().await;
-                let line = line.unwrap_or_else(|| {
-                    panic!("the program ended before it showed {expected_text:?}")
-                });
-                if line.contains(expected_text) {
-                    return line;
-                }
-            }
-        })
-        .await
-    }
+async fn wait_for_line(process: &mut TestProcess, words: &str) {
+    with_step_timeout(format!("the terminal shows {words:?}"), async {
+        while !process.next_stdout_line().await.expect("ctl has ended").contains(words) {}
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn visitor_and_agent_chat_in_terminals() {
+async fn ctl_shows_and_follows_a_chat() {
     let server = TestServer::start().await;
-    let agent_account = server.agent_account(0);
-    let mut agent =
-        server.terminal_command(Some(&agent_account), &["chat", "--as", "agent", "--auto-accept"]);
-    let mut agent = TerminalSession::start(&mut agent);
-    let mut visitor = server.terminal_command(None, &["chat", "--as", "visitor", "--name", "Vera"]);
-    visitor.args(["--site-key", &server.ready_message().site_key]);
-    let mut visitor = TerminalSession::start(&mut visitor);
-    let conversation_line = visitor.wait_for_line("conversation ").await;
-    let id = conversation_line.split_whitespace().last().expect("the id is missing").to_owned();
-
-    visitor.wait_for_line("has joined").await;
-    visitor.type_line("Is this thing on? 喂");
-    agent.wait_for_line("Is this thing on? 喂").await;
-    agent.type_line("Loud and clear.");
-    visitor.wait_for_line("Loud and clear.").await;
-    agent.type_line("/note a quiet one");
-    agent.wait_for_line("a quiet one").await;
-
-    server.supervisor().await.wait_for_list(serde_json::json!({}), 1).await;
+    let (_visitor, id) = server.start_chat(Transport::Grpc, "Is this thing on? 喂").await;
+    let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
+    agent.wait_for_offer_and_accept(&id).await;
     check_ctl_output(&server, &id);
-    let supervisor = server.supervisor_account();
-    let mut follower =
-        server.terminal_command(Some(&supervisor), &["ctl", "-o", "json", "follow", &id]);
-    let mut follower = TerminalSession::start(&mut follower);
-    let line = follower.wait_for_line("a quiet one").await;
-    assert!(serde_json::from_str::<Value>(&line).is_ok(), "not a line of JSON: {line}");
 
-    agent.type_line("/resolve");
-    visitor.wait_for_line("resolved the chat").await;
-    follower.wait_for_line("resolved").await;
-    visitor.type_line("/rate 5 fine");
-    follower.wait_for_line("fine").await;
-    visitor.type_line("/quit");
-    assert!(visitor.process.wait_for_exit(std::time::Duration::from_secs(15)).success());
+    let request = json!({ "conversationId": id }).to_string();
+    let arguments = ["ctl", "call", "FollowConversation", &request];
+    let mut command = server.terminal_command(Some(&server.supervisor_account()), &arguments);
+    let mut follower = TestProcess::start(&mut command);
+    wait_for_line(&mut follower, "Is this thing on? 喂").await;
+
+    agent.send_message(&id, "Loud and clear.").await;
+    wait_for_line(&mut follower, "Loud and clear.").await;
 }
 
 fn check_ctl_output(server: &TestServer, id: &str) {
@@ -94,12 +39,7 @@ fn check_ctl_output(server: &TestServer, id: &str) {
     assert!(server.run_ctl(&["queues"]).contains("general"));
     let queues = server.run_ctl_json(&["queues"]);
     assert!(queues["queues"].as_array().is_some_and(|q| q.len() >= 2), "{queues}");
-    let table = server.run_ctl(&["conversations", "--open"]);
-    assert!(table.contains(id) && table.contains("assigned"), "{table}");
-    let list = server.run_ctl_json(&["conversations"]);
-    assert_eq!(list["conversations"][0]["conversationId"], id, "{list}");
-    assert!(server.run_ctl(&["show", id]).contains("Loud and clear."));
-    let conversation = server.run_ctl_json(&["show", id]);
+    let conversation = server.run_ctl_call("GetConversation", json!({ "conversationId": id }));
     assert_eq!(conversation["events"][0]["event"]["seq"], 1, "{conversation}");
 }
 
@@ -109,12 +49,12 @@ async fn ctl_errors_are_one_line() {
     let agent = server.agent_account(0);
     let supervisor = server.supervisor_account();
     let wrong_password = StaffAccount { password: Some("wrong".into()), ..supervisor.clone() };
-    let missing_id = "0190aaaa-0000-7000-8000-000000000000";
+    let missing_id = r#"{"conversationId": "0190aaaa-0000-7000-8000-000000000000"}"#;
     for (account, arguments) in [
         (agent, vec!["ctl", "agents"]),
         (wrong_password, vec!["ctl", "agents"]),
-        (supervisor.clone(), vec!["ctl", "show", missing_id]),
-        (supervisor, vec!["ctl", "show", "not-an-id"]),
+        (supervisor.clone(), vec!["ctl", "call", "GetConversation", missing_id]),
+        (supervisor, vec!["ctl", "call", "GetConversation", r#"{"conversationId": "not-an-id"}"#]),
     ] {
         let output = server.terminal_command(Some(&account), &arguments).output();
         let output = output.expect("cannot run the program");

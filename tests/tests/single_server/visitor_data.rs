@@ -272,6 +272,6 @@ async fn start_requires_consent_to_the_current_version() {
 
     let consent = started.consent.expect("the start event has no consent");
     assert_eq!(consent.accepted_at, events[0].event.as_ref().expect("the push has no event").at);
-    let conversation = server.run_ctl_json(&["show", &id]);
+    let conversation = server.run_ctl_call("GetConversation", json!({ "conversationId": id }));
     assert_eq!(conversation["conversation"]["consent"]["version"], "2");
 }

@@ -2,8 +2,8 @@
 
 use super::{
     AgentsCommand, ApplyArgs, BackupArgs, BotsCommand, ChannelsCommand, ConfigCommand,
-    ConversationsArgs, CustomerCommand, GatewaySignInArgs, IdentityCommand, OutputFormat,
-    RestoreArgs, StaffingArgs, TestsCommand, WebhooksCommand,
+    CustomerCommand, GatewaySignInArgs, IdentityCommand, OutputFormat, RestoreArgs, StaffingArgs,
+    TestsCommand, WebhooksCommand,
 };
 
 use clap::{Args, Subcommand, ValueEnum};
@@ -19,7 +19,7 @@ pub(crate) struct CtlArgs {
     /// Settings file of the cluster. The commands marked with (--config) need it.
     #[arg(long, global = true, value_name = "FILE", env = "FRONTDESK_CONFIG")]
     pub(crate) config: Option<PathBuf>,
-    /// Output format. With `json`, `follow` prints one line for each event.
+    /// Output format.
     #[arg(long, short, value_enum, default_value_t = OutputFormat::Text, global = true)]
     pub(crate) output: OutputFormat,
     /// Run `drain`, `move`, `raft` and `format` even if the audit log is unavailable, because the
@@ -54,8 +54,6 @@ pub(crate) enum CtlCommand {
     Imports(super::ImportsCommand),
     /// List queues with the number of visitors and the estimated wait.
     Queues,
-    /// Search conversations, newest first. Without a filter, list all.
-    Conversations(Box<ConversationsArgs>),
     /// Import an export, or records from another system. After an interruption, run it again.
     Import {
         /// An export's folder, or JSON Lines with one `ImportRecord` in each line.
@@ -72,21 +70,14 @@ pub(crate) enum CtlCommand {
         /// The folder to create.
         folder: PathBuf,
     },
-    /// Show a conversation with its events.
-    Show {
-        /// Id of the conversation.
-        conversation: String,
+    /// Make any call of the API, and print its answer as JSON.
+    Call {
+        /// Name of the call, such as ListCustomers. `frontdesk docs api` lists them.
+        method: String,
+        /// The request, with the fields of its path.
+        #[arg(value_name = "JSON", default_value = "{}")]
+        request: String,
     },
-    /// Print the events of a conversation live, until Ctrl-C.
-    Follow {
-        /// Id of the conversation.
-        conversation: String,
-        /// Skip the events up to this number.
-        #[arg(long, value_name = "NUMBER", default_value_t = 0)]
-        after: u32,
-    },
-    #[command(flatten)]
-    ApiCall(super::ApiCallCommand),
     /// Apply a site's configuration, or a folder of articles.
     Apply(ApplyArgs),
     /// Print the site's configuration or its history.
@@ -97,10 +88,6 @@ pub(crate) enum CtlCommand {
         /// Id of the conversation.
         conversation: String,
     },
-    /// Test which queue the site's rules choose for a new conversation.
-    TestRouting(TestRoutingArgs),
-    /// Print statistics: waits, response times, handling times and service levels.
-    Statistics(StatisticsArgs),
     /// List the entries of the audit log, newest first.
     Audit(AuditArgs),
     /// Calculate how many agents you need, for the measured load or for an expected one.
@@ -197,59 +184,6 @@ pub(crate) struct AgentsArgs {
     pub(crate) command: Option<AgentsCommand>,
 }
 
-/// The facts about a new conversation that rules can check.
-#[derive(Debug, Args)]
-pub(crate) struct TestRoutingArgs {
-    /// Address of the page on which the visitor opens the chat.
-    #[arg(long, value_name = "URL", default_value = "")]
-    pub(crate) page: String,
-    /// Language of the visitor, such as de-AT.
-    #[arg(long, value_name = "TAG", default_value = "")]
-    pub(crate) language: String,
-    /// Attribute of the visitor. Can be repeated.
-    #[arg(long = "attribute", value_name = "NAME=VALUE", value_parser = parse_attribute)]
-    pub(crate) attributes: Vec<(String, String)>,
-    /// First message of the visitor.
-    #[arg(long, default_value = "")]
-    pub(crate) text: String,
-    /// Channel of the chat, such as web.
-    #[arg(long, default_value = "")]
-    pub(crate) channel: String,
-    /// Time of the visit, such as 2026-12-24T20:00:00+01:00. By default, now.
-    #[arg(long, value_name = "TIME")]
-    pub(crate) at: Option<String>,
-    /// Also print the rule that matches, and why the rules before it do not match.
-    #[arg(long)]
-    pub(crate) explain: bool,
-}
-
-/// The period and the groups of the statistics.
-#[derive(Debug, Args)]
-pub(crate) struct StatisticsArgs {
-    /// Start of the period: a date, a time (RFC 3339), or a time before now, such as 7d.
-    #[arg(long, value_name = "TIME", default_value = "1d")]
-    pub(crate) from: String,
-    /// End of the period. By default, now.
-    #[arg(long, value_name = "TIME")]
-    pub(crate) to: Option<String>,
-    /// Group by up to four of: queue, agent, tag, company, language, channel, hour, hour_of_day,
-    /// day, weekday.
-    #[arg(long, value_name = "DIMENSION", value_delimiter = ',')]
-    pub(crate) by: Vec<String>,
-    /// Count times only while the queue is open.
-    #[arg(long)]
-    pub(crate) business_hours: bool,
-    /// Also compute concurrency and occupancy. This takes longer.
-    #[arg(long)]
-    pub(crate) workload: bool,
-    /// Time zone of dates, hours and days.
-    #[arg(long, value_name = "ZONE", default_value = "UTC")]
-    pub(crate) time_zone: String,
-    /// Format to use instead of --output.
-    #[arg(long, value_enum)]
-    pub(crate) format: Option<StatisticsFormat>,
-}
-
 /// Without a command, the entries are listed.
 #[derive(Debug, Args)]
 pub(crate) struct AuditArgs {
@@ -293,17 +227,6 @@ pub(crate) struct AuditFilterArgs {
     /// Time zone of dates.
     #[arg(long, global = true, value_name = "ZONE", default_value = "UTC")]
     pub(crate) time_zone: String,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum StatisticsFormat {
-    /// Comma-separated values, with durations in seconds.
-    Csv,
-}
-
-fn parse_attribute(text: &str) -> Result<(String, String), String> {
-    let (name, value) = text.split_once('=').ok_or("write NAME=VALUE")?;
-    Ok((name.to_owned(), value.to_owned()))
 }
 
 /// Commands for the voters. They need `--config`.

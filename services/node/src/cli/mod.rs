@@ -1,6 +1,5 @@
 //! Defines the command line. Contains no logic.
 
-mod api_calls;
 mod assistant_tests;
 mod channels;
 mod configuration;
@@ -9,12 +8,10 @@ mod ctl;
 mod import_jobs;
 mod installation;
 mod people;
-mod search;
 mod staffing;
 mod stored_data;
 mod webhooks;
 
-pub(crate) use api_calls::ApiCallCommand;
 pub(crate) use assistant_tests::TestsCommand;
 pub(crate) use channels::ChannelsCommand;
 pub(crate) use configuration::{ApplyArgs, ConfigCommand};
@@ -22,13 +19,11 @@ pub(crate) use credentials::{ApiKeyScopeArgument, BotsCommand, IdentityCommand};
 pub(crate) use ctl::{
     AgentsArgs, AuditArgs, AuditCommand, AuditFilterArgs, ConversationCommand, CtlArgs,
     CtlClusterCommand, CtlCommand, DebugPageArgs, FormatCommand, HealthListenerArgs, LogLevelArgs,
-    RaftCommand, SetVotersArgs, ShardedRole, StatisticsArgs, StatisticsFormat, TestRoutingArgs,
-    TopArgs,
+    RaftCommand, SetVotersArgs, ShardedRole, TopArgs,
 };
 pub(crate) use import_jobs::{ImportSourceArgument, ImportsCommand, OldDeskArgs};
 pub(crate) use installation::{CreateSiteArgs, DeleteSiteArgs, EncryptionCommand, SitesCommand};
 pub(crate) use people::AgentsCommand;
-pub(crate) use search::{ConversationsArgs, StateArgument};
 pub(crate) use staffing::StaffingArgs;
 pub(crate) use stored_data::{
     BackupArgs, CustomerCommand, MoveToClusterArgs, RecoverCommand, RestoreArgs,
@@ -80,8 +75,6 @@ pub(crate) enum FrontdeskCommand {
     MoveToCluster(MoveToClusterArgs),
     /// Print the settings in force, with secrets hidden.
     Config(SettingsArgs),
-    /// Chat in the terminal, as a visitor or as an agent.
-    Chat(ChatArgs),
     /// Configure, inspect and operate a running system.
     Ctl(Box<CtlArgs>),
     /// Check one machine (--data) or a cluster (--config), and say how to repair it.
@@ -365,12 +358,6 @@ pub(crate) struct DevArgs {
     pub(crate) accounts: DemoAccountsArgs,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum ChatRole {
-    Visitor,
-    Agent,
-}
-
 /// The address of a server, and the account to sign in with.
 #[derive(Debug, Args, Clone)]
 pub(crate) struct GatewaySignInArgs {
@@ -404,28 +391,4 @@ impl GatewaySignInArgs {
             None => Ok(self.target.clone()),
         }
     }
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct ChatArgs {
-    /// Your role in the chat.
-    #[arg(long = "as", value_enum)]
-    pub(crate) role: ChatRole,
-    #[command(flatten)]
-    pub(crate) target: GatewaySignInArgs,
-    /// Visitor: public key of the site. Required.
-    #[arg(long)]
-    pub(crate) site_key: Option<String>,
-    /// Visitor: name that agents see.
-    #[arg(long, default_value = "")]
-    pub(crate) name: String,
-    /// Visitor: queue to wait in. By default, the site's rules choose one.
-    #[arg(long, default_value = "")]
-    pub(crate) queue: String,
-    /// Visitor: accept the site's consent text without being asked.
-    #[arg(long)]
-    pub(crate) consent: bool,
-    /// Agent: accept every offer at once.
-    #[arg(long)]
-    pub(crate) auto_accept: bool,
 }

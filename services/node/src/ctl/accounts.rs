@@ -2,8 +2,8 @@
 //! disable it, reset its second factor, and unlink it from its identity at the OpenID provider.
 
 use super::credentials::format_time;
+use super::terminal::replace_control_characters;
 use super::{ApiClient, CtlError, print_answer};
-use crate::chat::terminal::replace_control_characters;
 use crate::cli::{AgentsCommand, OutputFormat};
 use frontdesk_client::GatewayAddress;
 use frontdesk_proto::v1::{

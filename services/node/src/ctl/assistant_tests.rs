@@ -2,8 +2,8 @@
 
 use super::articles::call_paced;
 use super::configuration::read_document;
+use super::terminal::replace_control_characters;
 use super::{ApiClient, CtlError, print_answer};
-use crate::chat::terminal::replace_control_characters;
 use crate::cli::{OutputFormat, TestsCommand};
 use crate::plural::format_count;
 use frontdesk_core::articles::make_slug;

@@ -1,8 +1,8 @@
 //! `frontdesk ctl apply` and `frontdesk ctl config`: apply and print a site's configuration.
 
 use super::credentials::format_time;
+use super::terminal::replace_control_characters;
 use super::{ApiClient, CtlError, print_answer};
-use crate::chat::terminal::replace_control_characters;
 use crate::cli::{ApplyArgs, ConfigCommand, OutputFormat};
 use crate::plural::format_count;
 use frontdesk_proto::grpc_error::error_of_status;

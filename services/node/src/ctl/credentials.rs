@@ -2,8 +2,8 @@
 //! standard output, so that a script can store it.
 
 use super::table::print_table;
+use super::terminal::replace_control_characters;
 use super::{ApiClient, CtlError, print_answer};
-use crate::chat::terminal::replace_control_characters;
 use crate::cli::{ApiKeyScopeArgument, BotsCommand, IdentityCommand, OutputFormat};
 use frontdesk_core::time::Millis;
 use frontdesk_proto::convert::{duration_to_proto, timestamp_from_proto, timestamp_to_proto};

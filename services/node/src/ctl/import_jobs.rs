@@ -3,8 +3,8 @@
 use super::articles::call_paced;
 use super::credentials::format_time;
 use super::table::print_table;
+use super::terminal::replace_control_characters;
 use super::{ApiClient, CtlError, print_answer};
-use crate::chat::terminal::replace_control_characters;
 use crate::cli::{ImportSourceArgument, ImportsCommand, OldDeskArgs, OutputFormat};
 use frontdesk_proto::v1::{self, ImportJobState};
 use indicatif::ProgressBar;

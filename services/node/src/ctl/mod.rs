@@ -21,27 +21,23 @@ mod export;
 mod health_requests;
 mod import;
 mod import_jobs;
-mod search;
 mod staffing;
-mod statistics;
 pub(crate) mod table;
+mod terminal;
+mod times;
 mod top;
 mod webhooks;
 
 pub(crate) use cluster::{ClusterLink, join_as_voter};
 pub(crate) use health_requests::request_health_listener;
 
-use crate::chat::terminal;
 use crate::cli::{AgentsArgs, ConversationCommand, CtlArgs, CtlCommand, OutputFormat};
 use crate::settings::SettingsError;
 use crate::sign_in::{SignInError, fetch_staff_token, sign_out};
 use conversation_status::print_conversation_status;
 use frontdesk_client::{ApiClient, ConnectError, GatewayAddressError};
 use frontdesk_core::ids::InvalidId;
-use frontdesk_proto::v1::{
-    FollowConversationRequest, GetConversationRequest, ListAgentsRequest, ListConversationsRequest,
-    ListQueuesRequest,
-};
+use frontdesk_proto::v1::{ListAgentsRequest, ListQueuesRequest, RebuildIndexesRequest};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::tls::TlsError;
 use frontdesk_store::sqlite::backup::BackupError;
@@ -165,27 +161,20 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
             import_jobs::run_imports_command(api, output, command).await
         }
         CtlCommand::Queues => list_queues(api, output).await,
-        CtlCommand::Conversations(args) => {
-            search::list_or_search_conversations(api, output, *args).await
-        }
         CtlCommand::Export { folder } => export::export_site(api, output, &folder).await,
-        CtlCommand::Rebuild => search::rebuild_indexes(api, output).await,
-        CtlCommand::Show { conversation } => show_conversation(api, output, conversation).await,
-        CtlCommand::Follow { conversation, after } => {
-            follow_conversation(api, output, conversation, after).await
+        CtlCommand::Rebuild => rebuild_indexes(api, output).await,
+        CtlCommand::Call { method, request } => {
+            api_calls::call_by_name(api, &method, &request).await
         }
-        CtlCommand::ApiCall(command) => api_calls::run_api_call(api, output, command).await,
         CtlCommand::Import { file, rate } => import::import_file(api, output, &file, rate).await,
         CtlCommand::Apply(args) => configuration::apply_configuration_file(api, output, args).await,
         CtlCommand::Config(command) => {
             configuration::run_config_command(api, output, command).await
         }
         CtlCommand::Audit(args) => audit_log::run_audit_command(api, output, args).await,
-        CtlCommand::Statistics(args) => statistics::print_statistics(api, output, args).await,
         CtlCommand::Staffing(args) => {
             staffing::plan_staffing_for_measured_load(api, output, args).await
         }
-        CtlCommand::TestRouting(args) => explain::explain_queue_choice(api, output, args).await,
         CtlCommand::Explain { conversation } => {
             explain::explain_assignment(api, output, conversation).await
         }
@@ -224,59 +213,9 @@ async fn list_queues(api: &ApiClient, output: OutputFormat) -> Result<(), CtlErr
     print_answer(output, &answer, |answer| table::print_queues(&answer.queues))
 }
 
-async fn list_conversations(
-    api: &ApiClient,
-    output: OutputFormat,
-    limit: u32,
-    only_open: bool,
-) -> Result<(), CtlError> {
-    use frontdesk_proto::v1::ConversationPhase::{Assigned, Inbox, Offered, Snoozed, Waiting};
-    let open_phases = [Waiting, Offered, Assigned, Inbox, Snoozed].map(i32::from);
-    let phases = if only_open { open_phases.to_vec() } else { Vec::new() };
-    let request = |page_token, missing: u32| {
-        let page_size = missing.min(100);
-        let phases = phases.clone();
-        ListConversationsRequest { page_size, page_token, phases, ..Default::default() }
-    };
-    let mut answer = api.call(request(String::new(), limit)).await?;
-    while !answer.next_page_token.is_empty() && answer.conversations.len() < limit as usize {
-        let missing = limit - answer.conversations.len() as u32;
-        let page = api.call(request(answer.next_page_token, missing)).await?;
-        answer.conversations.extend(page.conversations);
-        answer.next_page_token = page.next_page_token;
-    }
-    print_answer(output, &answer, |answer| table::print_conversations(&answer.conversations))
-}
-
-async fn show_conversation(
-    api: &ApiClient,
-    output: OutputFormat,
-    id: String,
-) -> Result<(), CtlError> {
-    let request = GetConversationRequest { conversation_id: id };
-    let answer = api.call(request).await?;
-    print_answer(output, &answer, |answer| {
-        table::print_conversations(answer.conversation.as_slice());
-        for event in answer.events.iter().filter_map(|p| p.event.as_ref()) {
-            println!("{}", terminal::format_event(event, ""));
-        }
+async fn rebuild_indexes(api: &ApiClient, output: OutputFormat) -> Result<(), CtlError> {
+    let answer = api.call(RebuildIndexesRequest {}).await?;
+    print_answer(output, &answer, |_| {
+        println!("The rebuild has begun. Searches are marked as incomplete until it ends.");
     })
-}
-
-async fn follow_conversation(
-    api: &ApiClient,
-    output: OutputFormat,
-    id: String,
-    after_seq: u32,
-) -> Result<(), CtlError> {
-    let request = FollowConversationRequest { conversation_id: id, seq: after_seq, event_at: None };
-    let mut events = api.stream(request).await?;
-    while let Some(push) = events.message().await? {
-        match (output, &push.event) {
-            (OutputFormat::Json, _) => println!("{}", serde_json::to_string(&push)?),
-            (OutputFormat::Text, Some(event)) => println!("{}", terminal::format_event(event, "")),
-            (OutputFormat::Text, None) => {}
-        }
-    }
-    Ok(())
 }

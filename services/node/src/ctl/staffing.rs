@@ -1,13 +1,16 @@
 //! `frontdesk ctl staffing`: calculates how many agents a load needs. The load is measured, or
 //! given on the command line.
 
-use super::statistics::{STATISTICS_TIMEOUT, statistics_request_for_period};
+use super::times::{find_time_zone, parse_date_time_or_age};
 use super::{ApiClient, CtlError, print_json, table};
 use crate::cli::{OutputFormat, StaffingArgs};
 use frontdesk_core::planning::staffing::WebsiteTraffic;
 use frontdesk_desk::{plan_expected_load, simulate_staffing_row};
 use frontdesk_proto::v1::{ExpectedLoad, PlanStaffingRequest, StaffingEstimate, StaffingRow};
 use serde::Serialize;
+use std::time::Duration;
+
+const STATISTICS_TIMEOUT: Duration = Duration::from_secs(70);
 
 #[derive(Debug, Serialize)]
 struct PrintedStaffingRow {
@@ -63,10 +66,10 @@ pub(super) async fn plan_staffing_for_measured_load(
     output: OutputFormat,
     args: StaffingArgs,
 ) -> Result<(), CtlError> {
-    let period = statistics_request_for_period(&args.from, args.to.as_deref(), &args.time_zone)?;
+    let zone = find_time_zone(&args.time_zone)?;
     let request = PlanStaffingRequest {
-        from: period.from,
-        to: period.to,
+        from: Some(parse_date_time_or_age(&args.from, &zone)?),
+        to: args.to.as_deref().map(|to| parse_date_time_or_age(to, &zone)).transpose()?,
         time_zone: args.time_zone.clone(),
         filters: args.queue.iter().map(|queue| format!("queue={queue}")).collect(),
         ..request_with_goal(&args)

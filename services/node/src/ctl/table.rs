@@ -1,8 +1,8 @@
 //! Prints tables for people, with columns as wide as their content.
 
-use crate::chat::terminal;
+use super::terminal;
 use comfy_table::{Table, presets};
-use frontdesk_proto::v1::{AgentState, ConversationState, QueueState};
+use frontdesk_proto::v1::{AgentState, QueueState};
 
 pub(crate) fn print_table(heading: &[&str], rows: Vec<Vec<String>>) {
     println!("{}", format_table(Table::new().set_header(heading).add_rows(rows)));
@@ -15,11 +15,6 @@ pub(super) fn format_table(table: &mut Table) -> String {
         column.set_padding((0, 2));
     }
     table.trim_fmt()
-}
-
-/// A share from 0 to 1 as a whole percentage, or a dash.
-pub(super) fn format_percent(share: Option<f64>) -> String {
-    share.map_or_else(|| "-".to_owned(), |share| format!("{:.0}%", share * 100.0))
 }
 
 fn format_seconds(d: Option<frontdesk_proto::protobuf_time::ProtoDuration>) -> String {
@@ -57,24 +52,6 @@ pub(super) fn print_queues(queue_states: &[QueueState]) {
     });
     print_table(
         &["QUEUE", "WAITING", "OFFERED", "AGENTS ONLINE", "ESTIMATED WAIT"],
-        rows.collect(),
-    );
-}
-
-pub(super) fn print_conversations(conversation_states: &[ConversationState]) {
-    let rows = conversation_states.iter().map(|c| {
-        vec![
-            c.conversation_id.clone(),
-            terminal::enum_value_label(c.phase().as_str_name()),
-            c.queue.clone(),
-            c.visitor.as_ref().map(terminal::participant_name).unwrap_or_default(),
-            c.agent.as_ref().map_or_else(|| "-".into(), terminal::participant_name),
-            c.head_seq.to_string(),
-            c.tags.join(","),
-        ]
-    });
-    print_table(
-        &["CONVERSATION", "PHASE", "QUEUE", "VISITOR", "AGENT", "EVENTS", "TAGS"],
         rows.collect(),
     );
 }

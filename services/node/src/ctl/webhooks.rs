@@ -2,10 +2,10 @@
 //! store it.
 
 use super::credentials::format_time;
-use super::statistics::{duration_in_seconds, parse_date_time_or_age};
 use super::table::print_table;
+use super::terminal::{enum_value_label, replace_control_characters};
+use super::times::{duration_in_seconds, parse_date_time_or_age};
 use super::{ApiClient, CtlError, print_answer};
-use crate::chat::terminal::{enum_value_label, replace_control_characters};
 use crate::cli::{OutputFormat, WebhooksCommand};
 use frontdesk_proto::convert::duration_to_proto;
 use frontdesk_proto::v1::{self, WebhookState};

@@ -5,6 +5,7 @@ use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::documented_commands::{find_documented_command, run_in_shell};
 use frontdesk_tests::gateway::TestGateway;
 use frontdesk_tests::second_cluster::{SecondCluster, read_setting};
+use serde_json::json;
 use std::path::Path;
 use std::process::Command;
 
@@ -26,7 +27,8 @@ pub(super) async fn check_erased_visitor_is_nowhere(
         run_in_shell(&line, folder, &[("URL", url)]);
         path
     };
-    let conversation = access.run_ctl_json(&["show", conversation_id]);
+    let request = json!({ "conversationId": conversation_id }).to_string();
+    let conversation = access.run_ctl_json(&["call", "GetConversation", &request]);
     let visitor =
         conversation["conversation"]["visitor"]["id"].as_str().expect("the id is missing");
     assert_eq!(files_with_mark(&dump_tables("before.sql")).len(), 1);

@@ -103,10 +103,6 @@ impl WebhookConfig {
         format!("headers of webhook {}", self.id)
     }
 
-    pub fn has_secret_or_headers(&self) -> bool {
-        self.secrets.newest_key().is_some() || !self.headers.is_empty()
-    }
-
     /// `named_by_rule` is the webhook that the event names, if it reports a fired rule.
     pub fn selects_event(
         &self,
