@@ -85,3 +85,19 @@ test("the handbook can be searched, and its pages link to each other", async () 
   await page.locator(".article-body").getByRole("link", { name: "a proxy" }).click();
   await page.getByRole("heading", { name: "Run Frontdesk behind a proxy" }).waitFor();
 });
+
+/** The names that other desks give their features, by the page that a buyer should find. */
+const FEATURE_NAMES = {"guides/two-factor": ["2FA"], "operate/openid": ["SSO", "single sign-on"], "guides/privacy": ["GDPR", "data retention"], "guides/phone": ["mobile"], "start/add-the-widget": ["website", "live chat widget"], "guides/inbox": ["shared inbox", "bulk actions", "keyboard shortcuts"], "start/reply": ["collision detection", "private notes"], "guides/rules": ["macros", "canned responses", "workflows", "automation"], "guides/tickets": ["SLA", "ticketing", "custom fields"], "guides/questions": ["CSAT", "NPS"], "guides/reports": ["analytics"], "guides/queues": ["business hours"], "guides/assignment": ["round robin", "skills-based routing"], "guides/agents": ["light agents"], "guides/greetings": ["proactive messages"], "guides/companies": ["organizations"], "guides/audit-log": ["audit log"], "guides/reviews": ["quality assurance"], "guides/import": ["migration"], "assistant/articles": ["knowledge base"], "assistant/help-centre": ["help center", "self-service"], "assistant/switch-on": ["chatbot", "AI agent"], "assistant/help-for-agents": ["copilot"], "channels/README": ["omnichannel"], "channels/whatsapp": ["WhatsApp"], "api/cards": ["Shopify"], "api/webhooks": ["webhooks"], "operate/one-machine": ["self-hosted"], "start/limitations": ["SAML", "HIPAA", "IVR", "Slack", "Salesforce", "community forum", "product tours"]};
+
+test("the handbook finds the features of other desks among its first three results", async () => {
+  const misses = [];
+  for (const [slug, names] of Object.entries(FEATURE_NAMES)) {
+    for (const name of names) {
+      const answer = await fetch(`${frontdesk.listen}/docs/?q=${encodeURIComponent(name)}`);
+      const links = (await answer.text()).matchAll(/<li [^>]*><a href="[./]*docs\/([^"#]+)/g);
+      const found = Array.from(links, (link) => link[1]).slice(0, 3);
+      if (!found.includes(slug)) misses.push({ name, status: answer.status, found });
+    }
+  }
+  assert.deepEqual(misses, []);
+});

@@ -7,9 +7,10 @@ import { posix } from "node:path";
 const CATEGORIES = {
   start: "1. Start",
   guides: "2. Guides",
-  assistant: "3. Articles and the assistant",
-  api: "4. API",
-  operate: "5. Operate",
+  channels: "3. Messengers",
+  assistant: "4. Knowledge base and assistant",
+  api: "5. API",
+  operate: "6. Operate",
 };
 
 export function writeHelpTexts(root) {
@@ -36,7 +37,7 @@ export function writeHandbook(root) {
     .filter((file) => file.endsWith(".md"))
     .map((file) => {
       const [, title, body] = /^# (.*)([\s\S]*)/m.exec(read(file));
-      const category = CATEGORIES[file.split("/")[0]] ?? "6. Reference";
+      const category = CATEGORIES[file.split("/")[0]] ?? "7. Reference";
       return [file.slice(0, -".md".length), category, title, rewriteLinks(file, body)];
     });
   cpSync(`${root}/../docs/pictures`, `${root}/dist/docs/pictures`, { recursive: true });
