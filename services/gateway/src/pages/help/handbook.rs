@@ -20,13 +20,17 @@ use frontdesk_runtime::tasks::spawn_blocking;
 use std::sync::{Arc, LazyLock};
 
 const MAX_PATH_PARTS: usize = 4;
+/// A page's line "Related terms" then counts about as much in a search as its title.
+const RELATED_TERMS_COPIES: usize = 3;
 
 static HANDBOOK: LazyLock<ArticleLibrary> = LazyLock::new(|| {
     let pages: Vec<[String; 4]> = read_built_json("docs/pages.json");
     let articles = pages.into_iter().filter_map(|[slug, category, title, body]| {
         let text = ArticleText::new(Language::from_tag("en")?, &title, &body);
+        let terms = body.lines().find_map(|line| line.strip_prefix("Related terms: "));
+        let examples = vec![terms.unwrap_or_default().to_owned(); RELATED_TERMS_COPIES];
         let id = ArticleId::from_uuid(uuid::Uuid::nil());
-        Some(Arc::new(Article::new(id, &slug, vec![ArticleText { category, ..text }])))
+        Some(Arc::new(Article::new(id, &slug, vec![ArticleText { category, examples, ..text }])))
     });
     let mut library = ArticleLibrary::default();
     library.replace_articles(&Vec::from_iter(articles));
