@@ -167,7 +167,7 @@ redis:
     # -- `true` if the servers ask for a client certificate. The same secret must contain it (`tls.crt`, `tls.key`).
     clientCertificate: false
 
-# @section -- First site, keys, OpenID, mail and files
+# @section -- First site, keys, OpenID, email and files
 setup:
   # -- Id of a site that the first start creates, such as `shop`. Empty: you create the site with the set-up link.
   site: ""
@@ -176,7 +176,7 @@ setup:
     name: ""
     # -- Key of the token, which has 24 characters or more.
     key: token
-    # -- Key of the administrator's e-mail address.
+    # -- Key of the administrator's email address.
     emailKey: email
     # -- Key of the administrator's password.
     passwordKey: password
@@ -211,9 +211,9 @@ oidc:
 # Mail servers. The other settings are in `settings.courier`.
 email:
   existingSecret:
-    # -- Secret with the URLs of the mail servers. Empty: Frontdesk sends and reads no mail.
+    # -- Secret with the URLs of the mail servers. Empty: Frontdesk sends and reads no email.
     name: ""
-    # -- Key of the SMTP server's URL in this secret. Empty: Frontdesk sends no mail.
+    # -- Key of the SMTP server's URL in this secret. Empty: Frontdesk sends no email.
     smtpKey: smtp-url
     # -- Key of the IMAP mailbox's URL in this secret. Empty: Frontdesk reads no mailbox.
     imapKey: ""
@@ -304,10 +304,10 @@ presence:
   priorityClass:
     # -- Create a priority class for the voters, unless `presence.priorityClassName` names one. It is an object outside the namespace.
     create: true
-    # -- Its priority, which must be above that of the other roles. On a full node, a voter displaces any pod with a lower one. Kubernetes refuses to change it later.
+    # -- Its priority, which must be above that of the other roles. On a full node, a voter displaces any pod with a lower one. Kubernetes rejects a later change.
     value: 1000
   scaleGuard:
-    # -- Let the API server refuse changes of the number of voters that do not come from Helm (such as `kubectl scale`), and every change of `initialVoters`. This creates two objects outside the namespace.
+    # -- Let the API server reject changes of the number of voters that do not come from Helm (such as `kubectl scale`), and every change of `initialVoters`. This creates two objects outside the namespace.
     enabled: true
   voterHooks:
     # -- Run a hook before and after each upgrade or rollback. The first removes surplus voters, the second waits for new ones.
@@ -517,7 +517,7 @@ desk:
   extraContainers: []
 
 courier:
-  # -- Number of `courier` processes. They send mail and webhooks, read mail, and keep the search index. One process serves a whole site.
+  # -- Number of `courier` processes. They send email and webhooks, read email, and keep the search index. One process serves a whole site.
   replicas: 2
   # -- Seconds that a process has to stop before Kubernetes kills it.
   gracePeriodSeconds: 45

@@ -18,7 +18,7 @@ pub enum ApiError {
     /// Like `InvalidArgument`, for a person to read. Final.
     #[error("invalid argument: {0}")]
     InvalidValue(Box<Problem>),
-    /// Like `InvalidArgument`, with the fields at fault. Final.
+    /// Like `InvalidArgument`, with the invalid fields. Final.
     #[error("invalid argument: {}", summarize_problems(.0))]
     InvalidFields(Vec<FieldProblem>),
     /// No token, or a bad or expired one.

@@ -93,7 +93,7 @@
 {{- fail "\n\nsettings.gateway.oidc is missing, but oidc.existingSecret.name or oidc.caSecret.name is set. Set the provider in settings.gateway.oidc, or remove the secrets.\n" -}}
 {{- end -}}
 {{- if and .Values.email.existingSecret.name .Values.email.existingSecret.smtpKey (not (include "frontdesk.publicUrl" .)) -}}
-{{- fail "\n\nsettings.courier.public_url is missing, but email.existingSecret.name is set. Mails contain links, so set the address at which people reach Frontdesk, such as https://chat.example.com.\n" -}}
+{{- fail "\n\nsettings.courier.public_url is missing, but email.existingSecret.name is set. Emails contain links, so set the address at which people reach Frontdesk, such as https://chat.example.com.\n" -}}
 {{- end -}}
 {{- $relayUrls := dig "relay" "urls" list .Values.settings.desk -}}
 {{- if and (or .Values.relay.enabled $relayUrls) (not (and $relayUrls .Values.relay.existingSecret.name)) -}}
@@ -145,7 +145,7 @@
 {{- fail (printf "\n\ngateway.autoscaling: minReplicas (%d) must not be higher than maxReplicas (%d).\n" (int .minReplicas) (int .maxReplicas)) -}}
 {{- end -}}
 {{- if and (ne .kind "none") (ge (int .targetConnections) (int $.Values.gateway.connectionsPerPod)) -}}
-{{- fail (printf "\n\ngateway.autoscaling.targetConnections (%d) must be lower than gateway.connectionsPerPod (%d). Otherwise gateways refuse clients before another gateway starts.\n" (int .targetConnections) (int $.Values.gateway.connectionsPerPod)) -}}
+{{- fail (printf "\n\ngateway.autoscaling.targetConnections (%d) must be lower than gateway.connectionsPerPod (%d). Otherwise gateways reject clients before another gateway starts.\n" (int .targetConnections) (int $.Values.gateway.connectionsPerPod)) -}}
 {{- end -}}
 {{- if and (eq .kind "keda") (not .keda.prometheusAddress) -}}
 {{- fail "\n\ngateway.autoscaling.keda.prometheusAddress is missing. KEDA reads the number of connections from Prometheus.\n" -}}

@@ -3,7 +3,7 @@ The settings file. Each pod carries its own in an annotation, so an upgrade neve
 settings of an older pod. Secrets come from the environment instead.
 */}}
 
-{{/* A value as TOML. YAML numbers arrive as floats, which the binary would refuse for counts. */}}
+{{/* A value as TOML. YAML numbers arrive as floats, which the binary would reject for counts. */}}
 {{- define "frontdesk.toml" -}}
 {{- if kindIs "map" . -}}
 { {{- range $i, $key := keys . | sortAlpha }}{{ if $i }},{{ end }} {{ $key }} = {{ include "frontdesk.toml" (index $ $key) }}{{ end }} }
@@ -127,7 +127,7 @@ client_key: /tls/{{ index . 0 }}/tls.key
 {{- if include "frontdesk.usesEngine" (list $role .) }}{{ $_ := set $sections . (get $all .) }}{{ end }}
 {{- end -}}
 {{- if include "frontdesk.usesFiles" $role }}{{ $_ := set $sections "attachments" $all.attachments }}{{ end -}}
-{{- /* Limits for mail are among the settings of the gateways. */ -}}
+{{- /* Limits for email are among the settings of the gateways. */ -}}
 {{- if eq $role "courier" }}{{ $_ := set $sections "gateway" (pick $root.Values.settings.gateway "limits" "attachment_max_bytes") }}{{ end -}}
 {{- if eq $role "assistant" }}{{ $_ := set $sections "courier" (pick $root.Values.settings.courier "webhook_allowed_networks" "webhook_proxy_url") }}{{ end -}}
 data = "/data"

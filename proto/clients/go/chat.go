@@ -23,17 +23,17 @@ import (
 
 type object = map[string]any
 
-type refusal struct {
+type rejection struct {
 	Code, Message, RetryAfter string
 	Retryable                 bool
 }
 
-func (r *refusal) Error() string { return r.Code + ": " + r.Message }
+func (r *rejection) Error() string { return r.Code + ": " + r.Message }
 
 // The fields of a ServerFrame that this program reads. It ignores all others.
 type serverFrame struct {
 	ID                int
-	Error             *refusal
+	Error             *rejection
 	ConnectionClosing *struct{ Code int }
 	Event             *struct {
 		PreviousSeq int
@@ -142,7 +142,7 @@ func (v *visitor) exchange(path string, cursors []object, requests ...object) ([
 			return nil, frame.Error
 		case frame.ConnectionClosing != nil:
 			code := frame.ConnectionClosing.Code
-			return nil, &refusal{Code: "closed", Message: fmt.Sprint(code), RetryAfter: "5s", Retryable: code < 4200}
+			return nil, &rejection{Code: "closed", Message: fmt.Sprint(code), RetryAfter: "5s", Retryable: code < 4200}
 		case frame.ID != 0:
 			replies++
 		}
@@ -167,26 +167,26 @@ func (v *visitor) post(path string, request object) ([]byte, error) {
 	if err != nil || response.StatusCode == http.StatusOK {
 		return body, err
 	}
-	var refused refusal
-	if json.Unmarshal(body, &refused) == nil && refused.Code != "" {
-		return nil, &refused
+	var rejected rejection
+	if json.Unmarshal(body, &rejected) == nil && rejected.Code != "" {
+		return nil, &rejected
 	}
 	return nil, errors.New(response.Status)
 }
 
-// retry repeats an attempt after growing, random pauses. A final refusal ends the program.
+// retry repeats an attempt after growing, random pauses. A final rejection ends the program.
 func retry(attempt func() error) {
 	for attempts := 1; ; attempts++ {
 		err := attempt()
 		if err == nil {
 			return
 		}
-		refused := &refusal{Retryable: true}
-		errors.As(err, &refused)
-		if !refused.Retryable || attempts == maxAttempts {
+		rejected := &rejection{Retryable: true}
+		errors.As(err, &rejected)
+		if !rejected.Retryable || attempts == maxAttempts {
 			log.Fatal(err)
 		}
-		atLeast, _ := time.ParseDuration(refused.RetryAfter)
+		atLeast, _ := time.ParseDuration(rejected.RetryAfter)
 		time.Sleep(atLeast + time.Duration(mathrand.Intn(100<<attempts))*time.Millisecond)
 	}
 }

@@ -88,11 +88,11 @@ public class Chat {
     }
     for (Json frame : frames) {
       if (frame.has("error")) {
-        throw Refusal.from(frame.get("error"));
+        throw Rejection.from(frame.get("error"));
       }
       if (frame.has("connectionClosing")) {
         int code = frame.get("connectionClosing").get("code").number();
-        throw new Refusal("closed: " + code, code < 4200, 5000);
+        throw new Rejection("closed: " + code, code < 4200, 5000);
       }
     }
     int lastId = request == null ? 1 : 2;
@@ -112,7 +112,7 @@ public class Chat {
       return response.body();
     }
     throw response.body().contains("\"ERROR_CODE_")
-        ? Refusal.from(Json.parse(response.body()))
+        ? Rejection.from(Json.parse(response.body()))
         : new IOException("HTTP status " + response.statusCode());
   }
 
@@ -122,10 +122,10 @@ public class Chat {
       try {
         return attempt.call();
       } catch (IOException error) {
-        if (attempts == MAX_ATTEMPTS || error instanceof Refusal refusal && !refusal.retryable) {
+        if (attempts == MAX_ATTEMPTS || error instanceof Rejection rejection && !rejection.retryable) {
           throw error;
         }
-        long atLeastMs = error instanceof Refusal refusal ? refusal.retryAfterMs : 0;
+        long atLeastMs = error instanceof Rejection rejection ? rejection.retryAfterMs : 0;
         Thread.sleep(atLeastMs + ThreadLocalRandom.current().nextInt(100 << attempts));
       }
     }
@@ -137,19 +137,19 @@ public class Chat {
     return new UUID(high, random.getLeastSignificantBits()).toString();
   }
 
-  static class Refusal extends IOException {
+  static class Rejection extends IOException {
     final boolean retryable;
     final long retryAfterMs;
 
-    Refusal(String message, boolean retryable, long retryAfterMs) {
+    Rejection(String message, boolean retryable, long retryAfterMs) {
       super(message);
       this.retryable = retryable;
       this.retryAfterMs = retryAfterMs;
     }
 
-    static Refusal from(Json error) {
+    static Rejection from(Json error) {
       double seconds = Double.parseDouble("0" + error.get("retryAfter").text().replace("s", ""));
-      return new Refusal(
+      return new Rejection(
           error.get("code").text() + ": " + error.get("message").text(),
           error.get("retryable").text().equals("true"),
           (long) (seconds * 1000));

@@ -54,7 +54,7 @@ impl CourierBudgets {
         }
     }
 
-    /// May overdraw the budget, which then refuses the next request.
+    /// May overdraw the budget, which then rejects the next request.
     pub(crate) fn spend_budget_afterwards(
         &self,
         resource: Resource,

@@ -4,7 +4,7 @@
 use frontdesk_core::files::file_name::changes_text_direction;
 use frontdesk_core::text::cut_to_bytes;
 
-/// One of these is in the line with which a mail program introduces a quotation.
+/// One of these is in the line with which an email client introduces a quotation.
 const ATTRIBUTION_WORDS: [&str; 14] = [
     "wrote",
     "schrieb",
@@ -79,7 +79,7 @@ const DEVICE_SIGNATURES: [&str; 9] = [
     "get outlook for android",
 ];
 const MAX_SIGNATURE_LINES: usize = 8;
-/// The header of a quoted mail has at most so many lines, with empty ones.
+/// The header of a quoted email has at most so many lines, with empty ones.
 const MAX_QUOTED_HEADER_LINES: usize = 10;
 
 /// Removes control characters.
@@ -96,7 +96,7 @@ pub(crate) fn clean_email_line(text: &str, max_bytes: usize) -> String {
 }
 
 /// The new words of a reply and the rest, which is empty if no words would remain. `is_marker`
-/// recognises the first line of our own mails.
+/// recognises the first line of our own emails.
 pub(crate) fn split_quoted_history(text: &str, is_marker: fn(&str) -> bool) -> (String, String) {
     let lines: Vec<&str> = text.lines().collect();
     let own_lines = &lines[..find_unprefixed_history(&lines, is_marker).unwrap_or(lines.len())];
@@ -143,7 +143,7 @@ fn has_label(line: &str, labels: &[&str]) -> bool {
     label.is_some_and(|label| labels.contains(&&*label.to_lowercase()))
 }
 
-/// Outlook appends the earlier mail without `>`. Returns its first line.
+/// Outlook appends the earlier email without `>`. Returns its first line.
 fn find_unprefixed_history(lines: &[&str], is_marker: fn(&str) -> bool) -> Option<usize> {
     let marker_at = lines.iter().position(|line| is_marker(line));
     let begins_history = |&at: &usize| {
@@ -155,7 +155,7 @@ fn find_unprefixed_history(lines: &[&str], is_marker: fn(&str) -> bool) -> Optio
     };
     match marker_at {
         Some(at) if is_quoted(lines[at]) => None,
-        // A header far above our marker belongs to a mail that the sender wants to show.
+        // A header far above our marker belongs to an email that the sender wants to show.
         Some(at) => {
             let header_at = (at.saturating_sub(MAX_QUOTED_HEADER_LINES)..at).find(begins_history);
             Some(header_at.unwrap_or_else(|| without_attribution(&lines[..at]).len()))
@@ -179,7 +179,7 @@ fn without_final_quotation<'a>(lines: &'a [&'a str]) -> &'a [&'a str] {
     let is_own = |line: &&str| !is_quoted(line) && !line.trim().is_empty();
     let own_end = lines.iter().rposition(is_own).map_or(0, |last| last + 1);
     let (own_lines, quotation) = lines.split_at(own_end);
-    // Apple Mail quotes its attribution too.
+    // Apple Email quotes its attribution too.
     let is_introduced = quotation.iter().find(|line| is_quoted(line)).map(|l| is_attribution(l));
     match (is_introduced, without_attribution(own_lines)) {
         (Some(false), rest) if rest.len() < own_lines.len() => rest,

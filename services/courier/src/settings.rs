@@ -22,7 +22,7 @@ pub struct CourierSettings {
     /// Seconds between two looks at the page Health, 1–3,600. Administrators get a notice about a
     /// problem that has lasted this long.
     pub health_check_secs: u64,
-    /// The address at which people reach the gateway, for links in mails. A cluster with an SMTP
+    /// The address at which people reach the gateway, for links in emails. A cluster with an SMTP
     /// server needs it.
     pub public_url: String,
     /// `smtps://USER:PASSWORD@HOST` or `smtp://USER:PASSWORD@HOST?tls=required`. Empty: no server.
@@ -31,7 +31,7 @@ pub struct CourierSettings {
     pub smtp_ca_file: Option<PathBuf>,
     /// Emails that one site sends at once. Mail servers limit the connections of one client.
     pub smtp_connections: NonZeroU8,
-    /// The mailbox for incoming mail: `imaps://USER:PASSWORD@HOST/INBOX`. Empty: no mailbox.
+    /// The mailbox for incoming email: `imaps://USER:PASSWORD@HOST/INBOX`. Empty: no mailbox.
     pub imap_url: String,
     /// A PEM file with the authorities that are trusted for the IMAP server, instead of the
     /// system's.
@@ -40,16 +40,16 @@ pub struct CourierSettings {
     pub imap_poll_secs: u64,
     /// OAuth for Gmail and Microsoft 365. It applies to a URL that has a user and no password.
     pub email_oauth: EmailOauthSettings,
-    /// Set it only if the receiving server puts `Authentication-Results` on top of every mail.
+    /// Set it only if the receiving server puts `Authentication-Results` on top of every email.
     /// Senders who pass DMARC then count as verified, except in a site's own IMAP mailbox.
     pub trust_authentication_results: bool,
     /// The largest file that is fetched from a messenger. The default fits every platform's own
     /// limit. Files pass through memory, and those above 25 MiB one at a time.
     pub channel_file_max_bytes: usize,
-    /// A copy of `gateway.limits`, for mail, messengers and pushes.
+    /// A copy of `gateway.limits`, for email, messengers and pushes.
     #[serde(skip)]
     pub limits: LimitSettings,
-    /// A copy of `gateway.attachment_max_bytes`, for incoming mail.
+    /// A copy of `gateway.attachment_max_bytes`, for incoming email.
     #[serde(skip)]
     pub attachment_max_bytes: usize,
     /// Set only by `frontdesk dev`, which learns its own address after the courier has started.

@@ -310,7 +310,8 @@ fn read_link(row: &mut Row) -> StoreResult<PasswordLinkRecord> {
     })
 }
 
-/// Setting up a second factor ends all earlier sign-ins, so the remaining ones have used it.
+/// Setting up two-factor authentication ends all earlier sign-ins, so the remaining ones have used
+/// it.
 pub(crate) fn end_password_only_sign_ins_statement(site: &SiteId) -> Statement {
     sql!(
         "DELETE FROM sign_ins WHERE site = $1 AND NOT with_provider

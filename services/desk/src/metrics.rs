@@ -8,9 +8,9 @@ pub(crate) enum SignInOutcome {
     Ok,
     /// Wrong site, address or password, or a disabled account.
     Rejected,
-    /// Refused because too many sign-ins are in progress.
+    /// Rejected because too many sign-ins are in progress.
     Overloaded,
-    /// Refused because of earlier failures.
+    /// Rejected because of earlier failures.
     Throttled,
 }
 

@@ -12,7 +12,7 @@ pub struct DeskSettings {
     /// Maximum number of passwords that are checked at the same time, at least 1. Each uses a core
     /// for about 20 ms and `password_cost.memory_kib` of memory.
     pub max_concurrent_sign_ins: usize,
-    /// Maximum number of sign-ins that wait for a password check. More are refused and may retry.
+    /// Maximum number of sign-ins that wait for a password check. More are rejected and may retry.
     /// With 2 checks at once and 20 ms each, 64 wait at most 0.64 s.
     pub max_waiting_sign_ins: usize,
     /// The cost of a password hash (argon2id), for new passwords.

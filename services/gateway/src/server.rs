@@ -69,7 +69,7 @@ pub enum GatewayStartError {
 fn listen_advice(error: &io::Error) -> &'static str {
     match error.kind() {
         io::ErrorKind::PermissionDenied => "run as root or with CAP_NET_BIND_SERVICE",
-        io::ErrorKind::AddrInUse => "stop the program that has the port, or change --listen",
+        io::ErrorKind::AddrInUse => "stop the process that has the port, or change --listen",
         _ => "change --listen",
     }
 }
@@ -163,7 +163,7 @@ impl RunningGateway {
         TokenKeyring(self.shared.live.clone())
     }
 
-    /// Prepares a planned stop when clients can connect to another gateway. Refuses new clients and
+    /// Prepares a planned stop when clients can connect to another gateway. Rejects new clients and
     /// asks all others to reconnect elsewhere, at the configured rate. Waits until they have left,
     /// and disconnects the remaining ones `drain_deadline_seconds` after `drain_notice_seconds`.
     pub async fn drain(&self) {

@@ -92,7 +92,7 @@ impl<'a> DevAnnouncement<'a> {
         println!("  Help centre    {}/help/{}/", self.listen, self.site);
         println!("  Handbook       {}/docs/", self.listen);
         if let Some(mailbox) = &self.mailbox {
-            println!("  Mailbox        {mailbox}   (mails end here)");
+            println!("  Mailbox        {mailbox}   (emails end here)");
         }
         println!("  Site           {}   (key {})", self.site, self.site_key);
         println!("  Widget         {}", widget_script_tag(&self.listen, self.site_key));

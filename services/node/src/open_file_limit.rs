@@ -4,7 +4,7 @@ use rustix::process::{Resource, getrlimit, setrlimit};
 
 /// Raises the soft limit to the hard limit. Service managers and container engines often leave the
 /// soft limit at 1,024 for programs that use `select(2)`. Frontdesk does not use it, and a gateway
-/// would refuse clients at that limit. `frontdesk doctor` reports a hard limit that is too low.
+/// would reject clients at that limit. `frontdesk doctor` reports a hard limit that is too low.
 pub(crate) fn raise_open_file_limit() {
     let mut limit = getrlimit(Resource::Nofile);
     limit.current = limit.maximum;

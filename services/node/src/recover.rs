@@ -1,5 +1,5 @@
-//! `frontdesk recover`: repairs the loss of an encryption key or a second factor. It works on the
-//! database itself, so it needs no account, and the server may keep running.
+//! `frontdesk recover`: repairs the loss of an encryption key or two-factor authentication. It
+//! works on the database itself, so it needs no account, and the server may keep running.
 
 use crate::cli::{RecoverCommand, SettingsArgs};
 use crate::desk_schemas::all_desk_schemas;
@@ -111,7 +111,10 @@ async fn recover_secrets(settings: &FrontdeskSettings) -> Result<(), RecoverErro
     }
 
     for account in desk.sign_ins.reset_unreadable_two_factors(current_operator()).await? {
-        println!("{} of the site {} needs a new second factor.", account.email, account.site);
+        println!(
+            "{} of the site {} must set up two-factor authentication again.",
+            account.email, account.site
+        );
     }
 
     if !settings.is_cluster() && reset_token_key_copy(&settings.data, &database)? {
@@ -137,7 +140,7 @@ async fn recover_account(
         (None, _) => return Err(RecoverError::SeveralAccounts),
     };
     desk.sign_ins.reset_two_factor(&site, email, current_operator()).await?;
-    println!("{email} of the site {site} is signed out, and has no second factor now.");
+    println!("{email} of the site {site} is signed out, and has no two-factor authentication now.");
 
     let accounts = desk.list_accounts(&site).await?;
     if accounts.iter().any(|account| account.disabled && account.email.eq_ignore_ascii_case(email))

@@ -139,7 +139,7 @@ impl BackupSchedule {
         last_backup_at: &mut Option<Timestamp>,
     ) -> Result<(), BackupError> {
         let now = self.clock.now();
-        // A target that refuses removals must still get its backups.
+        // A target that rejects removals must still get its backups.
         let pruned = self.prune_backups(target, last_backup_at).await;
         if last_backup_at.is_some_and(|at| now < at + self.interval()) {
             return pruned;

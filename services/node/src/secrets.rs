@@ -1,4 +1,4 @@
-//! Keeps secrets out of everything that the program prints. A setting is either a secret, which is
+//! Keeps secrets out of everything that the binary prints. A setting is either a secret, which is
 //! always hidden, or it must not contain one, because logs and errors may show it.
 
 use clap::error::{ContextKind, ContextValue};

@@ -54,7 +54,7 @@ pub(crate) struct FrontdeskSettings {
     pub(crate) routing: frontdesk_routing::RoutingSettings,
     /// Sites, accounts and passwords.
     pub(crate) desk: frontdesk_desk::DeskSettings,
-    /// Mail, webhooks and search.
+    /// Email, webhooks and search.
     pub(crate) courier: frontdesk_courier::CourierSettings,
     /// The embedding model that runs inside Frontdesk.
     pub(crate) assistant: frontdesk_assistant::AssistantSettings,

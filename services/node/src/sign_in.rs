@@ -22,7 +22,7 @@ pub(crate) enum SignInError {
     Token(#[from] TokenError),
     #[error("cannot sign in: add --email")]
     NoEmail,
-    #[error("cannot sign in: the account has a second factor, add --code")]
+    #[error("cannot sign in: the account has two-factor authentication, add --code")]
     NoCode,
     #[error("cannot read the password: {0}")]
     Password(#[from] std::io::Error),

@@ -105,7 +105,7 @@ async fn propose_action(group: &PresenceGroup, action: PresenceAction) {
             event = "placement.change_rejected",
             action = name,
             %rejection,
-            "presence group refused to place shards, planning again"
+            "presence group failed to place shards, planning again"
         ),
         Ok(_) => {}
         Err(error) => tracing::warn!(

@@ -28,7 +28,7 @@ const RECONCILE_PAUSE_FACTOR: u32 = 5;
 /// Missing conversations that one comparison looks up. The next one continues with the rest.
 const MAX_MISSING_LOOKUPS: usize = 256;
 const SNOOZED_PER_PAGE: u32 = 500;
-/// Pause between attempts at the first listing. Until it succeeds, requests are refused.
+/// Pause between attempts at the first listing. Until it succeeds, requests are rejected.
 const FIRST_LISTING_RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 type KnownOpenConversation = (SiteId, ConversationId, Seq);

@@ -35,7 +35,7 @@ pub struct QueueingService {
 }
 
 /// Starts the role's tasks: the groups and the reconciler. Until the first listing of all
-/// conversations is complete, requests are refused with `Unavailable`.
+/// conversations is complete, requests are rejected with `Unavailable`.
 pub fn start_queueing(
     deps: QueueingDeps,
     settings: &QueueingSettings,
@@ -111,7 +111,7 @@ impl QueueingService {
         mailboxes.map(status_of).collect()
     }
 
-    /// Refuses requests about sites that another node owns.
+    /// Rejects requests about sites that another node owns.
     fn check_site_ownership(&self, site: &SiteId) -> Result<(), ApiError> {
         if self.owned_shards.is_shard_ready(ShardId::of_site(site)) {
             Ok(())
@@ -168,7 +168,7 @@ impl ConversationObserver for QueueingService {
             updates_by_site.entry(summary.site.clone()).or_default().push((summary, config));
         }
 
-        // The refusal of one site's updates must not drop those of the others.
+        // The rejection of one site's updates must not drop those of the others.
         let mut result = Ok(());
         for (site, updates) in updates_by_site {
             let message = SiteGroupMessage::UpdateConversations(updates);

@@ -33,7 +33,7 @@ where
     (|| with_deadline(ATTEMPT_DEADLINE, call_name, call()))
         .retry(pauses)
         .when(ApiError::is_retryable)
-        // The role that refused may ask for a longer pause.
+        // The role that rejected may ask for a longer pause.
         .adjust(|error, pause| pause.map(|pause| pause + retry_pause_of_error(error)))
         .await
 }

@@ -22,7 +22,7 @@ use tokio::sync::{mpsc, oneshot};
 
 pub struct RoutingService {
     mailbox: FairSender<RouterMessage>,
-    /// Apart from the mailbox, because these messages must never be refused.
+    /// Apart from the mailbox, because these messages must never be rejected.
     shard_changes: mpsc::Sender<RouterMessage>,
     owned_shards: ShardOwnership,
 }
@@ -119,7 +119,7 @@ impl ConversationObserver for RoutingService {
         for summary in changed {
             changed_by_site.entry(summary.site.clone()).or_default().push(summary);
         }
-        // The refusal of one site's updates must not drop those of the others.
+        // The rejection of one site's updates must not drop those of the others.
         let mut result = Ok(());
         for (site, changed) in changed_by_site {
             let sent = self.send_to_router(&site, RouterMessage::UpdateConversations(changed));

@@ -21,7 +21,7 @@ pub struct SessionsSettings {
     pub conversations_per_shard: usize,
     /// A snapshot is stored after this many events.
     pub snapshot_events: u32,
-    /// Attempts to append the events of a command, if the journal refuses them.
+    /// Attempts to append the events of a command, if the journal rejects them.
     pub append_attempts: u8,
     /// Whether gateways get the latest sequence numbers of a conversation again, about a second
     /// after its last events. They then notice a lost delivery soon. Always on in a cluster.

@@ -20,9 +20,9 @@ pub(crate) type AnswerSender<T> = oneshot::Sender<Result<T, ApiError>>;
 pub(crate) struct PendingCommand {
     pub(crate) envelope: CommandEnvelope,
     pub(crate) answer: AnswerSender<CommandOutcome>,
-    /// The number of refused appends of this command.
+    /// The number of rejected appends of this command.
     pub(crate) rejected_appends: u8,
-    /// The command is not retried after this time. Set when an append is refused for the first
+    /// The command is not retried after this time. Set when an append is rejected for the first
     /// time.
     pub(crate) retry_until: Option<Instant>,
     /// The trace of the command, when it is recorded.
@@ -149,7 +149,7 @@ impl ShardRequest {
 }
 
 /// An answer that must not be sent before all events it depends on are durable. If their append is
-/// refused, it becomes a request again.
+/// rejected, it becomes a request again.
 pub(crate) enum DeferredReply {
     Command(PendingCommand, Result<CommandOutcome, CommandError>),
     Attach(

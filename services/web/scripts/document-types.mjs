@@ -7,7 +7,7 @@ import { json } from "node:stream/consumers";
 const SCALAR_TYPES = { string: "string", integer: "number", boolean: "boolean" };
 const declarations = new Map();
 
-/** A schema with the title "Mail template" becomes the type `DocumentMailTemplate`. */
+/** A schema with the title "Email template" becomes the type `DocumentEmailTemplate`. */
 function toType(schema) {
   if (!schema.title) return toTypeExpression(schema);
   const words = schema.title.split(" ").map((word) => word[0].toUpperCase() + word.slice(1));

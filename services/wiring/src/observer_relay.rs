@@ -19,7 +19,7 @@ impl ObserverRelay {
         let _ = self.observers.set(observers);
     }
 
-    /// From now on a refused change is no failure: the next start reads all live conversations.
+    /// From now on a rejected change is no failure: the next start reads all live conversations.
     pub(crate) fn expect_observers_to_stop(&self) {
         self.are_observers_stopping.store(true, Ordering::SeqCst);
     }

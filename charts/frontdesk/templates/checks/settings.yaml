@@ -7,7 +7,7 @@
 {{- end }}
 {{- /* Only the class of the running voters is sure to exist. */}}
 {{- $voters := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "frontdesk.name" (list . "presence")) }}
-{{- /* A refused upgrade is a revision too, to which nobody should roll back. */}}
+{{- /* A rejected upgrade is a revision too, to which nobody should roll back. */}}
 {{- $on := ternary "pre-install,pre-upgrade" "pre-upgrade,pre-rollback" .Release.IsInstall }}
 # The new image checks the new settings before anything changes.
 {{ include "frontdesk.hook" (dict "root" $ "name" "check" "component" "check" "is" (dict "frontdesk/peers" "none") "on" $on "weight" -1 "early" true

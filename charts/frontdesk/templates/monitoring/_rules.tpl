@@ -77,7 +77,7 @@ groups:
           long.
   - name: frontdesk.processes
     rules:
-      {{- $effects := dict "sessions" "no message is accepted" "queueing" "waiting visitors get no agent" "routing" "waiting visitors get no agent" "desk" "nobody can sign in" "courier" "no mail and no webhook is sent" "assistant" "people get all questions" "gateway" "nobody can connect" }}
+      {{- $effects := dict "sessions" "no message is accepted" "queueing" "waiting visitors get no agent" "routing" "waiting visitors get no agent" "desk" "nobody can sign in" "courier" "no email and no webhook is sent" "assistant" "people get all questions" "gateway" "nobody can connect" }}
       {{- range $role := list "sessions" "queueing" "routing" "desk" "courier" "assistant" "gateway" }}
       {{- $effect := get $effects $role }}
       - alert: FrontdeskRoleGone
@@ -117,7 +117,7 @@ groups:
         severity: warning
         summary: A process still served chats that another process had taken over
         description: >-
-          The database refused the writes of {{ $pod }} for {{ $count }} shards, so no message is lost. The
+          The database rejected the writes of {{ $pod }} for {{ $count }} shards, so no message is lost. The
           pod was frozen, or it could not reach the voters.
       - alert: FrontdeskCertificateNotRenewed
         expr: sum by (pod) (increase(frontdesk_tls_reloads_total{ {{- $m -}} ,outcome="failed"}[10m])) > 0
@@ -161,7 +161,7 @@ groups:
         expr: sum(rate(frontdesk_journal_group_failures_total{ {{- $m -}} }[5m])) > 0
         for: 5m
         severity: critical
-        summary: The database refuses writes, so messages are not accepted
+        summary: The database rejects writes, so messages are not accepted
         description: >-
           {{ $value }} transactions a second fail. Visitors and agents see their messages wait until the
           database works again.
@@ -176,7 +176,7 @@ groups:
         expr: sum by (pod) (rate(frontdesk_sessions_mailbox_rejected_total{ {{- $m -}} }[5m])) > 0
         for: 5m
         severity: critical
-        summary: A sessions process is overloaded and refuses requests
+        summary: A sessions process is overloaded and rejects requests
         description: >-
           The request queues of {{ $pod }} are full. Visitors and agents see their messages wait. If the
           database is fast, add processes (sessions.replicas).
@@ -187,14 +187,14 @@ groups:
         summary: A sessions process falls behind
         description: >-
           The request queues of {{ $pod }} are {{ $percentage }} full. When they are full, the process
-          refuses requests, and messages have to wait.
+          rejects requests, and messages have to wait.
       - alert: FrontdeskNoWayToOwners
         expr: sum by (pod) (rate(frontdesk_commands_rejected_total{ {{- $m -}} }[5m])) > 0
         for: 2m
         severity: critical
         summary: Requests do not reach the sessions processes
         description: >-
-          {{ $pod }} refuses {{ $value }} requests a second, because a sessions process is missing or does
+          {{ $pod }} rejects {{ $value }} requests a second, because a sessions process is missing or does
           not answer. Visitors and agents see their messages wait.
       - alert: FrontdeskDeliveriesLate
         expr: histogram_quantile(0.99, sum by (le) (rate(frontdesk_gateway_delivery_seconds_bucket{ {{- $m -}} }[10m]))) > 1
@@ -221,14 +221,14 @@ groups:
         summary: A gateway is nearly full
         description: >-
           {{ $pod }} has {{ $count }} of at most {{ int .Values.gateway.connectionsPerPod }} connections.
-          When it is full, it refuses further visitors and agents. Add gateways (gateway.replicas).
+          When it is full, it rejects further visitors and agents. Add gateways (gateway.replicas).
       - alert: FrontdeskTurnsPeopleAway
         expr: sum by (limit) (rate(frontdesk_rejected_total{ {{- $m -}} ,limit!~"(person|conversation)_.*"}[5m])) > 1
         for: 10m
         severity: warning
-        summary: Visitors or agents are refused, because a limit is reached
+        summary: Visitors or agents are rejected, because a limit is reached
         description: >-
-          The gateways refuse {{ $value }} connections or requests a second because of the limit "{{ $limit }}".
+          The gateways reject {{ $value }} connections or requests a second because of the limit "{{ $limit }}".
       - alert: FrontdeskOverloaded
         expr: sum(rate(frontdesk_gateway_turned_away_total{ {{- $m -}} }[2m])) > 0
         for: 5m
@@ -258,14 +258,14 @@ groups:
         severity: warning
         summary: Agents cannot sign in, because too many sign in at once
         description: >-
-          {{ $value }} sign-ins a second are refused, and the agents are asked to try again. Add processes
+          {{ $value }} sign-ins a second are rejected, and the agents are asked to try again. Add processes
           that check passwords (desk.replicas).
       - alert: FrontdeskAuditFails
         expr: sum(increase(frontdesk_gateway_audit_failures_total{ {{- $m -}} }[15m])) > 0
         severity: warning
-        summary: Actions of supervisors are refused, because the audit log cannot be written
+        summary: Actions of supervisors are rejected, because the audit log cannot be written
         description: >-
-          {{ $count }} actions were refused in 15 minutes, such as taking over a chat or changing the
+          {{ $count }} actions were rejected in 15 minutes, such as taking over a chat or changing the
           configuration. Check the database.
       - alert: FrontdeskNobodyServes
         expr: sum(frontdesk_queueing_waiting{ {{- $m -}} }) > 0 and max(frontdesk_presence_slots_capacity{ {{- $m -}} }) == 0
@@ -303,9 +303,9 @@ groups:
         expr: max(frontdesk_courier_failing_seconds{ {{- $m -}} ,kind="email"}) > 900
         for: 1m
         severity: critical
-        summary: Mail has not been delivered for 15 minutes
+        summary: Email has not been delivered for 15 minutes
         description: >-
-          The SMTP server has not accepted a mail for {{ $duration }}. Visitors who have left get no answer.
+          The SMTP server has not accepted an email for {{ $duration }}. Visitors who have left get no answer.
           Check the SMTP server and the log of the couriers.
       - alert: FrontdeskMailboxAway
         expr: max(frontdesk_courier_mailbox_away_seconds{ {{- $m -}} }) > 900
@@ -313,7 +313,7 @@ groups:
         severity: critical
         summary: The mailbox has not been read for 15 minutes
         description: >-
-          Reading the IMAP mailbox has been failing for {{ $duration }}. New mails wait there, and nobody sees them.
+          Reading the IMAP mailbox has been failing for {{ $duration }}. New emails wait there, and nobody sees them.
           Check the IMAP server and the log of the couriers.
       - alert: FrontdeskChannelFails
         expr: max(frontdesk_courier_failing_seconds{ {{- $m -}} ,kind="channel"}) > 900
@@ -329,7 +329,7 @@ groups:
         severity: warning
         summary: A webhook is stuck
         description: >-
-          A receiver has refused events for three days, so Frontdesk no longer retries {{ $count }} conversations.
+          A receiver has rejected events for three days, so Frontdesk no longer retries {{ $count }} conversations.
           Repair the receiver. Then retry or skip these events.
       - alert: FrontdeskCourierBehind
         # A platform that hangs also causes a lag, but has its own alert.
@@ -340,6 +340,6 @@ groups:
         severity: warning
         summary: The courier is behind
         description: >-
-          Events wait {{ $duration }} for mail, search, rules, a channel or a webhook. Check whether a receiver or the
+          Events wait {{ $duration }} for email, search, rules, a channel or a webhook. Check whether a receiver or the
           database is slow.
 {{- end }}

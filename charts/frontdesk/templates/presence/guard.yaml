@@ -2,7 +2,7 @@
 {{- $name := include "frontdesk.name" (list $ "presence") }}
 {{- /* The dot is in no namespace and no release, so no two of them share a name. */ -}}
 {{- $policy := printf "%s.%s" .Release.Namespace $name }}
-# The API server refuses an even number of voters, changes of the number that do not come from Helm
+# The API server rejects an even number of voters, changes of the number that do not come from Helm
 # (kubectl scale, an autoscaler, an edit), and changes of presence.initialVoters.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

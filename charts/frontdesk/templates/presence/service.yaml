@@ -1,4 +1,4 @@
-{{- /* Always five: Helm cannot roll back to an object that a refused upgrade would have removed. */ -}}
+{{- /* Always five: Helm cannot roll back to an object that a rejected upgrade would have removed. */ -}}
 {{- range $ordinal := until 5 }}
 {{- $pod := include "frontdesk.name" (list $ (printf "presence-%d" $ordinal)) }}
 ---

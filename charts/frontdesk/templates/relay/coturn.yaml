@@ -43,7 +43,7 @@ spec:
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
-            # The image's program has this capability, and does not start without it.
+            # The image's binary has this capability, and does not start without it.
             capabilities: { drop: [ALL], add: [NET_BIND_SERVICE] }
           volumeMounts: [{ name: tmp, mountPath: /tmp }]
       volumes: [{ name: tmp, emptyDir: { medium: Memory, sizeLimit: 8Mi } }]

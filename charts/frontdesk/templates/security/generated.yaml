@@ -21,7 +21,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
   {{- end }}
 type: Opaque
-# `helm template` cannot see the secret and makes another one. The API server then refuses that.
+# `helm template` cannot see the secret and makes another one. The API server then rejects that.
 immutable: true
 data:
   {{- if $existing }}

@@ -20,12 +20,12 @@ pub enum UploadError {
     /// The connection could not be opened, or the HTTP exchange failed.
     #[error("cannot connect: {0}")]
     Connect(#[from] std::io::Error),
-    /// The server refused the file with this HTTP status and no `Retry-After` header.
-    #[error("refused with {0}")]
+    /// The server rejected the file with this HTTP status and no `Retry-After` header.
+    #[error("rejected with {0}")]
     Rejected(StatusCode),
     /// A limit is reached, or the server is busy. Holds the HTTP status and the `Retry-After`
     /// delay.
-    #[error("refused with {0}, try again in {1:?}")]
+    #[error("rejected with {0}, try again in {1:?}")]
     TryLater(StatusCode, Duration),
     /// The response body is not an `Attachment` in JSON. Holds the parser's message.
     #[error("unexpected answer: {0}")]

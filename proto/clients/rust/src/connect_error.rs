@@ -17,7 +17,7 @@ pub enum ConnectError {
     #[error("cannot connect: {}", root_cause_message(.0))]
     GrpcTransport(tonic::transport::Error),
     /// The server rejected the handshake, or the address or token cannot be used. Holds the reason.
-    #[error("refused: {0}")]
+    #[error("rejected: {0}")]
     Rejected(String),
     /// The Hello cannot be encoded in the transport's format.
     #[error(transparent)]

@@ -55,8 +55,8 @@ impl Login {
         Self::password_and_code(site, email, password, "")
     }
 
-    /// A person with a second factor. A code works once, so the client cannot sign in again by
-    /// itself when the session ends.
+    /// A person with two-factor authentication. A code works once, so the client cannot sign in
+    /// again by itself when the session ends.
     pub fn password_and_code(
         site: impl Into<String>,
         email: impl Into<String>,

@@ -34,7 +34,7 @@ pub enum TokenError {
     /// The gateway's address is invalid, or cannot be used for gRPC.
     #[error(transparent)]
     Address(#[from] GatewayAddressError),
-    /// The server refused the request or stayed unavailable. HTTP errors are mapped to gRPC codes.
+    /// The server rejected the request or stayed unavailable. HTTP errors are mapped to gRPC codes.
     #[error("cannot sign in: {} ({:?})", .0.message(), .0.code())]
     Rejected(#[from] Status),
     /// The function of [`Login::customer`](crate::Login::customer) has failed with this text.
@@ -116,7 +116,7 @@ impl TokenClient {
             .await
     }
 
-    /// Like [`Self::sign_in`], with all fields of the request, such as the code of a second factor.
+    /// Like [`Self::sign_in`], with all fields of the request, such as a 2FA code.
     ///
     /// # Errors
     /// [`TokenError::Rejected`] if the credentials are wrong.

@@ -7,10 +7,10 @@ use http::HeaderMap;
 use ring::hmac;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// Limits replay attacks: an older request is refused.
+/// Limits replay attacks: an older request is rejected.
 const MAX_AGE_SECONDS: u64 = 300;
 
-/// The reason why a webhook request must be refused.
+/// The reason why a webhook request must be rejected.
 #[derive(Debug, thiserror::Error)]
 pub enum WebhookError {
     /// The secret is not `whsec_` followed by Base64.

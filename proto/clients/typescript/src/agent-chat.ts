@@ -89,7 +89,7 @@ export class AgentChat extends Conversation {
     await this.host.request({ setPriority: { conversationId: this.id, extraPriorityMinutes } });
   }
 
-  /** Mails the public messages to `email`, by default to the visitor. Rejects with `Rejected`. */
+  /** Emails the public messages to `email`, by default to the visitor. Rejects with `Rejected`. */
   async emailTranscript(email = ""): Promise<void> {
     await this.host.request({ emailTranscript: { conversationId: this.id, email } });
   }

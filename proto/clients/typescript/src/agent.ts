@@ -29,7 +29,7 @@ import { applyAlertsPush, applyListPush, applyViewsPush, type PushedList } from 
 import { JsonStore, type StorageChoice } from "./storage.js";
 import type { ClientRequest } from "./wire/client-requests.js";
 
-/** A bot's API key, or the password of a person. `code` is a second factor, and works once. */
+/** A bot's API key, or the password of a person. `code` is a 2FA code, and works once. */
 export type AgentLogin =
   | { key: string }
   | { site: string; email: string; password: string; code?: string };

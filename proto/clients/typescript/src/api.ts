@@ -24,7 +24,7 @@ export type ApiResponse<Name extends MethodName> = NonNullable<
 >;
 
 /**
- * Calls a method. Repeats the call only if the server refused it and named a short wait. Rejects
+ * Calls a method. Repeats the call only if the server rejected it and named a short wait. Rejects
  * with `HttpError`, whose `status` is 0 if there was no readable answer in time.
  */
 export function callApi<Name extends MethodName>(

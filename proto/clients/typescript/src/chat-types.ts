@@ -113,7 +113,7 @@ export interface Delivery {
   readonly id: string;
   /**
    * Resolves when the request is durable, with the `seq` of a message or else 0. Rejects with
-   * `Rejected` when the server refuses it for good or it is discarded. It may be ignored.
+   * `Rejected` when the server rejects it for good or it is discarded. It may be ignored.
    */
   readonly stored: Promise<number>;
 }

@@ -14,8 +14,8 @@ export class Chat extends Conversation {
 
   /**
    * Answers `state.question`: with the `value` of a choice, a text, an address, or a number as text.
-   * Stars and scores may have a comment of at most 2,000 bytes. The server refuses a wrong value with
-   * `ERROR_CODE_INVALID_ARGUMENT`, and a late answer with `ERROR_CODE_FAILED_PRECONDITION`.
+   * Ratings and scores may have a comment of at most 2,000 bytes. The server rejects a wrong value
+   * with `ERROR_CODE_INVALID_ARGUMENT`, and a late answer with `ERROR_CODE_FAILED_PRECONDITION`.
    */
   answer(value: string, comment = ""): Delivery {
     const answer = { askSeq: this.state.question?.seq ?? 0, value, comment };
@@ -29,8 +29,8 @@ export class Chat extends Conversation {
   }
 
   /**
-   * Mails the messages to `email`, by default to the address that the visitor has left. Works at most
-   * 5 times, and only if `welcome.sendsEmail` is true.
+   * Emails the messages to `email`, by default to the address that the visitor has left. Works at
+   * most 5 times, and only if `welcome.sendsEmail` is true.
    */
   emailTranscript(email = ""): Delivery {
     return this.deliver({ emailTranscript: { conversationId: this.id, email } });
@@ -41,7 +41,7 @@ export class Chat extends Conversation {
     this.host.request({ viewPage: { conversationId: this.id, page } }).catch(() => {});
   }
 
-  /** Leaves an e-mail address or a telephone number, and optionally a question. */
+  /** Leaves an email address or a phone number, and optionally a question. */
   provideContact(contact: ContactProvided): Delivery {
     return this.deliver({ provideContact: { ...contact, conversationId: this.id } });
   }

@@ -67,7 +67,7 @@ export class ConversationSet<T extends Conversation>
       onOutboxChanged: (id) => find(id)?.update({}),
       onRequestRejected: (entry, error) => {
         const { id, conversationId, request } = entry;
-        // A refused message stays visible, so that the person can send it again.
+        // A rejected message stays visible, so that the person can send it again.
         const isKept = "start" in request || isMessageRequest(request);
         if (!isKept || !find(conversationId)) this.client.outbox.removeEntry(id, conversationId);
         else owner.onRequestRejected?.(entry, error);

@@ -7,7 +7,7 @@ import { createUuidV7, uuidV7TimeMs } from "./ids.js";
 import type { JsonStore } from "./storage.js";
 import { CHAT_KEY, decodeStoredChat } from "./visitor-storage.js";
 
-/** A conversation's id contains the time, and the server refuses one that is far off. */
+/** A conversation's id contains the time, and the server rejects one that is far off. */
 const MAX_ID_CLOCK_ERROR_MS = 60_000;
 
 export class CurrentChat {

@@ -24,14 +24,14 @@ export class Rejected extends Error {
   }
 }
 
-/** An HTTP call was refused or failed. */
+/** An HTTP call was rejected or failed. */
 export class HttpError extends Rejected {
   override name = "HttpError";
   /** 0 when there was no readable answer. */
   readonly status: number;
   /** Further facts that belong to `reason`, such as the sites for `site_required`. */
   readonly details: Record<string, string>;
-  /** The fields at fault in an invalid request, or in the document that it contains. */
+  /** The invalid fields in an invalid request, or in the document that it contains. */
   readonly problems: FieldProblem[];
 
   constructor(status: number, retryAfterMs = 0, error?: ServerError) {

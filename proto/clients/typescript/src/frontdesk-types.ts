@@ -20,7 +20,7 @@ export interface FrontdeskOptions extends ConnectionOptions {
   /** Without it, the visitor is anonymous unless another open tab has identified them. */
   identity?: Identity | undefined;
   /**
-   * The secret of a mail's link, instead of `identity`. The client can then open only that link's
+   * The secret of an email's link, instead of `identity`. The client can then open only that link's
    * conversation. `siteKey` only names its storage, and must differ from that of other clients.
    */
   conversationLink?: string | undefined;
@@ -77,8 +77,8 @@ export interface StartOptions {
 
 export interface Warning {
   /**
-   * `identity-rejected`: the JWT was refused or could not be fetched. `storage`: the storage is full
-   * or forbidden. `server`: the server has corrected a mistake, such as an unknown queue.
+   * `identity-rejected`: the JWT was rejected or could not be fetched. `storage`: the storage is
+   * full or forbidden. `server`: the server has corrected a mistake, such as an unknown queue.
    */
   readonly code: "identity-rejected" | "storage" | "server";
   /** For developers, in English. */

@@ -228,7 +228,7 @@ export class Frontdesk extends Observable {
 
   /**
    * Signs a customer in. An anonymous chat stays with the customer, and another customer's chat
-   * disappears. If the server refuses the JWT, there is a `warning` and the visitor is anonymous.
+   * disappears. If the server rejects the JWT, there is a `warning` and the visitor is anonymous.
    */
   identify(identity: Identity): Promise<void> {
     this.#ready = this.#identify(identity);

@@ -1,6 +1,6 @@
 // The visitor's identity and token.
 //
-// Stored data belongs to the customer in the page's JWT, even if the server refused that JWT. The
+// Stored data belongs to the customer in the page's JWT, even if the server rejected that JWT. The
 // session uses the data only after this page or an open tab has identified the same customer.
 
 import type { TokenSource } from "./connection/chat-client-types.js";
@@ -203,7 +203,7 @@ export class VisitorSession implements TokenSource {
     throw new HttpError(0);
   }
 
-  /** Resolves with `undefined` if the JWT is refused and no anonymous token is wanted. */
+  /** Resolves with `undefined` if the JWT is rejected and no anonymous token is wanted. */
   async #callServer(
     identityToken: string | undefined,
     acceptsAnonymous: boolean,
@@ -218,7 +218,7 @@ export class VisitorSession implements TokenSource {
       if (reason === "identity_expired" && this.#mayGetNewerJwt(identityToken))
         throw new HttpError(0);
       if (identityToken && reason.startsWith("identity_")) {
-        onIdentityProblem(`the JWT was refused (${reason}): ${message}`);
+        onIdentityProblem(`the JWT was rejected (${reason}): ${message}`);
         return acceptsAnonymous ? this.#callServer(undefined, true) : undefined;
       }
       if (!previousToken || (status !== 400 && status !== 401)) throw error;

@@ -29,7 +29,7 @@ pub(crate) trait Adapter: Send + Sync {
         None
     }
 
-    /// True if the signature can be checked only after parsing. Large requests are then refused.
+    /// True if the signature can be checked only after parsing. Large requests are then rejected.
     fn parses_unsigned_body(&self) -> bool {
         false
     }

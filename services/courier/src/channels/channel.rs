@@ -154,7 +154,7 @@ impl Channel {
         self.write_entry(entry, "", now).await.map(|()| true)
     }
 
-    /// Renews the token if it is due, or if it is the one that the platform has refused.
+    /// Renews the token if it is due, or if it is the one that the platform has rejected.
     async fn load_token(&self, platform: &mut Platform, is_rejected: bool) -> PlatformResult<()> {
         let _only_one = self.memory.token_renewal.lock().await;
         let (stored, renew_at) = self.read_entry(ChannelEntry::Token).await?;

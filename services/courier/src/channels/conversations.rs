@@ -1,4 +1,5 @@
-//! Reads and changes conversations for every channel, mail included. Each change is safe to repeat.
+//! Reads and changes conversations for every channel, email included. Each change is safe to
+//! repeat.
 
 use super::files::StoredFiles;
 use crate::CourierContext;
@@ -52,7 +53,7 @@ pub(crate) struct Arrival<'a> {
 impl Arrival<'_> {
     pub(crate) fn to_start_request(&self, site: &SiteConfig) -> StartRequest {
         let Self { channel, queue, language } = *self;
-        // Few mails name their language, and an unknown one gets English texts.
+        // Few emails name their language, and an unknown one gets English texts.
         let has_english = site.languages.iter().any(|one| one.as_str() == "en");
         let of_site = site.languages.first().filter(|_| language.is_empty() && !has_english);
         let language = of_site.map_or(language, |first| first.as_str());
@@ -131,7 +132,7 @@ impl CourierContext {
         with_deadline(CALL_DEADLINE, "sessions", call).await
     }
 
-    /// Submits a message that names `files`. The sweep removes those of a refused or repeated one.
+    /// Submits a message that names `files`. The sweep removes those of a rejected or repeated one.
     /// Returns false for a repeat.
     pub(crate) async fn append_message(
         &self,

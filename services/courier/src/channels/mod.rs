@@ -1,4 +1,4 @@
-//! The channel engine. Mail shares `conversations` and `files`. The other modules carry
+//! The channel engine. Email shares `conversations` and `files`. The other modules carry
 //! the messengers, each of which is one small file in `adapters`.
 
 mod account_health;

@@ -53,7 +53,7 @@ pub(crate) struct SubscriberCursor {
     pub(crate) head: Seq,
     /// The generation of the subscription for which `seq` is valid. 0 before the first call.
     pub(crate) generation: u32,
-    /// Rises with each change of `seq`, so that an outdated change can be refused.
+    /// Rises with each change of `seq`, so that an outdated change can be rejected.
     pub(crate) revision: u64,
     /// The time of the next call. A failed cursor without one is stuck.
     pub(crate) due_at: Option<Timestamp>,

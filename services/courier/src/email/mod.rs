@@ -1,5 +1,5 @@
-//! Mail to and from visitors and staff. A mail must never contain anything that the visitor may not
-//! see.
+//! Email to and from visitors and staff. An email must never contain anything that the visitor may
+//! not see.
 
 pub(crate) mod incoming;
 mod mailboxes;
@@ -15,7 +15,7 @@ const MAX_MESSAGE_ID_BYTES: usize = 250;
 const REPLY_MARKER_START: &str = "##-";
 const REPLY_MARKER_END: &str = "-##";
 
-/// The first line of a mail that can be answered. A reply is cut where it quotes this line.
+/// The first line of an email that can be answered. A reply is cut where it quotes this line.
 fn reply_marker_line(words: &str) -> String {
     format!("{REPLY_MARKER_START} {words} {REPLY_MARKER_END}")
 }

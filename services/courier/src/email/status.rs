@@ -1,4 +1,4 @@
-//! The status of a mail, as an activity for the staff.
+//! The status of an email, as an activity for the staff.
 
 use super::EMAIL_CHANNEL;
 use crate::channels::conversations::hash_fields;
@@ -24,7 +24,7 @@ pub(crate) enum EmailKind {
     Verification,
     /// A template, sent by the rule action `email`.
     Rule,
-    /// Messages of rules to a visitor who has written by mail.
+    /// Messages of rules to a visitor who has written by email.
     AutoReply,
     Incoming,
 }
@@ -42,7 +42,7 @@ pub(super) enum EmailProblem {
     Removed,
     /// The site's address was removed after the reply was written.
     MailboxRemoved,
-    /// A mail server has refused the mail for good.
+    /// A mail server has rejected the email for good.
     Rejected,
     TooManyEmails,
     Unsubscribed,
@@ -52,13 +52,13 @@ pub(super) enum EmailProblem {
     /// An automatic message was held up, and no longer fits the conversation.
     Outdated,
     TemplateMissing,
-    /// An incoming mail was written by a robot.
+    /// An incoming email was written by a robot.
     AutomaticReply,
-    /// An incoming mail is not from the conversation's visitor.
+    /// An incoming email is not from the conversation's visitor.
     OtherSender,
 }
 
-/// `kind`, `seq` and `copy_to` identify an outgoing mail within its conversation.
+/// `kind`, `seq` and `copy_to` identify an outgoing email within its conversation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct EmailStatus {
     /// A status is recorded only once for each id.
@@ -66,9 +66,9 @@ pub(super) struct EmailStatus {
     pub(super) kind: EmailKind,
     pub(super) state: EmailState,
     pub(super) problem: Option<EmailProblem>,
-    /// The first message in the mail, if known; otherwise `seq`.
+    /// The first message in the email, if known; otherwise `seq`.
     pub(super) first_seq: Seq,
-    /// The last message in the mail, or the event that has caused it. 0 for an incoming mail.
+    /// The last message in the email, or the event that has caused it. 0 for an incoming email.
     pub(super) seq: Seq,
     /// The recipient of a copy, if known.
     pub(super) copy_to: Option<EmailAddress>,
@@ -130,7 +130,7 @@ impl EmailStatus {
     }
 }
 
-/// `None` unless the event is the status of a mail.
+/// `None` unless the event is the status of an email.
 pub(super) fn email_status_activity(event: &Event) -> Option<&Activity> {
     delivery_activity(event, EMAIL_CHANNEL)
 }

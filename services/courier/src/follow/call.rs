@@ -126,7 +126,7 @@ fn pause_after_read_error(cursor: &SubscriberCursor, error: &ApiError) -> Durati
         event = "courier.conversation_unreadable",
         %conversation,
         %error,
-        "cannot read a conversation, its mail, webhooks and search wait; retrying in 10 minutes"
+        "cannot read a conversation, its email, webhooks and search wait; retrying in 10 minutes"
     );
     PAUSE_AFTER_DEFECT
 }

@@ -239,7 +239,7 @@ impl Courier for Follower {
     }
 }
 
-/// Epochs are not needed: the revision of each cursor refuses the changes of a former owner.
+/// Epochs are not needed: the revision of each cursor rejects the changes of a former owner.
 #[async_trait]
 impl ShardHost for Follower {
     async fn acquire_shards(&self, shards: &[(ShardId, Epoch)]) -> Result<(), AcquireError> {

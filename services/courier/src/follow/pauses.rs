@@ -25,7 +25,7 @@ impl FailureStreak {
                 event = "courier.following_failed",
                 step,
                 %error,
-                "failed to follow conversations, lists, mail and webhooks may be late; retrying"
+                "failed to follow conversations, lists, email and webhooks may be late; retrying"
             );
         } else {
             tracing::debug!(step, %error, "failed to follow conversations, retrying");

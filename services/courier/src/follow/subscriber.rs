@@ -66,7 +66,7 @@ pub(crate) enum Pace {
     Prompt,
     /// Called at once when the summary changes, and otherwise with the next check.
     Lazy,
-    /// Like `Lazy`, but only from the moment at which a conversation may concern mail.
+    /// Like `Lazy`, but only from the moment at which a conversation may concern email.
     ForEmail,
     /// Called only when a conversation asks the assistant for a reply.
     ForAssistant,

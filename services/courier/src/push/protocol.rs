@@ -76,7 +76,7 @@ pub(super) fn vapid_authorization(
     Ok(format!("vapid t={signed}.{signature}, k={}", URL_SAFE_NO_PAD.encode(pair.public_key())))
 }
 
-/// The operator's address for the push service. Apple refuses a push if its domain is not public.
+/// The operator's address for the push service. Apple rejects a push if its domain is not public.
 pub(super) fn choose_contact(sender_address: Option<&str>, public_url: &str) -> String {
     let url = Url::parse(public_url).ok();
     let postmaster = url.as_ref().and_then(Url::domain).map(|host| format!("postmaster@{host}"));

@@ -28,7 +28,7 @@ pub(crate) enum DeliveryError {
     Encoding(String),
     #[error("cannot read the customer from the database")]
     CustomerUnavailable,
-    #[error("Shopify has refused the query: {0}")]
+    #[error("Shopify has rejected the query: {0}")]
     ShopifyRejection(String),
     #[error("cannot reach the conversation")]
     ConversationUnavailable,
@@ -38,7 +38,7 @@ pub(crate) enum DeliveryError {
     Secret(#[from] UnreadableSecret),
 }
 
-/// Each token with the secret that has obtained it. It is used until Shopify refuses it.
+/// Each token with the secret that has obtained it. It is used until Shopify rejects it.
 type ShopifyTokens = Mutex<HashMap<(SiteId, WebhookId), (WebhookSecrets, String)>>;
 
 impl DeliveryError {

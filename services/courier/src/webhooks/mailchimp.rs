@@ -105,7 +105,7 @@ impl MailchimpAudience<'_> {
             "pending" => "pending",
             _ => return Ok("rejected"),
         };
-        // A tag can start mails, so a stranger must not put one on a subscriber.
+        // A tag can start emails, so a stranger must not put one on a subscriber.
         if let EventBody::RuleFired(fired) = &cause.body
             && (is_verified || state == "pending")
         {

@@ -21,7 +21,7 @@ use frontdesk_rpc::{API_KEY_PREFIX, AgentAccount, ApiError, encode_hex, hash_sec
 use serde_json::json;
 use std::collections::BTreeSet;
 
-/// No mail reaches this domain (RFC 2606), so no OpenID provider verifies such an address.
+/// No email reaches this domain (RFC 2606), so no OpenID provider verifies such an address.
 const BOT_EMAIL_DOMAIN: &str = "bots.invalid";
 const KEY_SECRET_BYTES: usize = 24;
 

@@ -1,4 +1,4 @@
-//! Lists, reads and changes articles for the staff and for programs.
+//! Lists, reads and changes articles for the staff and for API clients.
 
 use super::{ArticleCache, count_text_bytes};
 use crate::api::{Call, CallTo, Handlers};

@@ -48,8 +48,8 @@ impl DeskStore {
         confirm_if_unanswered(added, is_stored).await
     }
 
-    /// A second change to `Sending` gives `Sent`: two messages name the file, and the refusal of one
-    /// must not leave it to the sweep.
+    /// A second change to `Sending` gives `Sent`: two messages name the file, and the rejection of
+    /// one must not leave it to the sweep.
     ///
     /// # Errors
     /// `Missing` unless the record is in `previous_state`, or already in the new state.

@@ -131,13 +131,13 @@ pub(crate) fn sign_in_audit_entry(
     account_change_audit_entry(account, AuditAction::SIGN_IN, author, method.audit_details())
 }
 
-/// Why a sign-in was refused.
+/// Why a sign-in was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SignInRejectionReason {
     /// Too many earlier failures.
     TooManyFailures,
     AccountDisabled,
-    /// The code of the second factor was wrong or used.
+    /// The code of two-factor authentication was wrong or used.
     WrongCode,
     /// The account is linked to another identity of the same provider.
     BoundToOther,
@@ -157,7 +157,7 @@ impl SignInRejectionReason {
     }
 }
 
-/// The entry for a refused sign-in.
+/// The entry for a rejected sign-in.
 pub(crate) fn rejected_sign_in_audit_entry(
     account: &AgentAccount,
     reason: SignInRejectionReason,

@@ -122,8 +122,8 @@ impl SiteDocuments {
         self.document_worker.run_in_turn(check).await
     }
 
-    /// Two sites that claim an address at the same moment may both get it. The courier then refuses
-    /// new mail to it, and the next change of either site reports the conflict.
+    /// Two sites that claim an address at the same moment may both get it. The courier then rejects
+    /// new email to it, and the next change of either site reports the conflict.
     async fn load_taken_email_addresses(
         &self,
         site: &SiteId,

@@ -28,7 +28,7 @@ pub(crate) struct ApplyOptions {
     pub(crate) prune: bool,
     /// `None` accepts any version.
     pub(crate) expected_version: Option<u32>,
-    /// Refuses a document that gives anybody more access.
+    /// Rejects a document that gives anybody more access.
     pub(crate) is_by_api_key: bool,
 }
 

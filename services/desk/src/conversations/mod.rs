@@ -236,7 +236,7 @@ async fn choose_visitor(
     let name = found.record.name;
     let address = given.or(found.email.map(|e| e.as_str().into()));
     match (kind, found.signed_in) {
-        // An unread message is mailed, so it must not get an address that is only claimed.
+        // An unread message is emailed, so it must not get an address that is only claimed.
         (Widget, Some((id, signed))) => {
             Ok(NewVisitor { id, name, address: None, signed_in: Some(signed) })
         }
@@ -280,7 +280,7 @@ pub(crate) async fn check_site_sends_email(
     site: &SiteConfig,
 ) -> Result<(), DeskError> {
     if !site.email.sends_email() {
-        return Err(cannot_reach("the site sends no mail; set email.sender_address"));
+        return Err(cannot_reach("the site sends no email; set email.sender_address"));
     }
     if site.first_sending_mailbox().is_none()
         && !call.courier.outgoing_email.has_email_transport().await?

@@ -94,7 +94,7 @@ pub(super) fn check_address(added: &CustomerAddress) -> Result<(), ApiError> {
     let problem = if channel.len() > MAX_CHANNEL_BYTES || !channel.bytes().all(is_of_name) {
         "needs channels of 1 to 32 characters of a-z, 0-9 and -"
     } else if added.is_email() && address.parse::<EmailAddress>().is_err() {
-        "needs e-mail addresses such as name@example.com"
+        "needs email addresses such as name@example.com"
     } else if address.is_empty() || address.contains(char::is_control) {
         "needs one line of text for each address"
     } else {

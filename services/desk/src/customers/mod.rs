@@ -338,7 +338,7 @@ pub(crate) async fn find_or_create_customer(
     store_referenced_customer(store, call.site(), &facts).await
 }
 
-/// With `may_vouch`, an address beside an external id counts as proven.
+/// With `may_vouch`, an address beside an external id counts as verified.
 pub(crate) async fn read_customer_reference(
     store: &DeskDatabase,
     site: &SiteId,

@@ -1,5 +1,5 @@
-//! Shows the state of the mail servers and the mails that were kept out, and keeps signatures. The
-//! courier sends and receives the mails.
+//! Shows the state of the mail servers and the emails that were kept out, and keeps signatures. The
+//! courier sends and receives the emails.
 
 pub(crate) mod store;
 

@@ -1,4 +1,4 @@
-//! The tables of the mails that stayed out of the inbox, and of the agents' signatures.
+//! The tables of the emails that stayed out of the inbox, and of the agents' signatures.
 
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId, VisitorId};

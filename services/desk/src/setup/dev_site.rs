@@ -21,7 +21,7 @@ const DEV_SITE_ID: &str = "demo";
 /// The slots of each account.
 const DEV_ACCOUNT_CAPACITY: u32 = 4;
 
-/// The part of the e-mail address before `@`, the name and the role.
+/// The part of the email address before `@`, the name and the role.
 const DEV_ACCOUNTS: [(&str, &str, UserRole); 2] =
     [("agent", "Alex", UserRole::Agent), ("supervisor", "Sam", UserRole::Administrator)];
 
@@ -120,7 +120,7 @@ impl SiteSetup {
 fn new_dev_site_config(id: SiteId) -> Result<SiteConfig, DeskError> {
     let mut site = new_site_config(id)?;
     site.queues.push(QueueConfig { id: "sales".parse()?, ..QueueConfig::default() });
-    // Another site must not send mail under a name that it has not chosen.
+    // Another site must not send email under a name that it has not chosen.
     if site.id.as_str() == DEV_SITE_ID {
         site.title = "Demo shop".into();
         site.email = Arc::new(demo_email_settings());

@@ -1,7 +1,7 @@
-//! Writes refused sign-ins to the audit log.
+//! Writes rejected sign-ins to the audit log.
 //!
-//! Only the first refusal of a series is written, and only for existing accounts. Otherwise anybody
-//! could fill the log, and Frontdesk never deletes its entries. The entry is written in the
+//! Only the first rejection of a series is written, and only for existing accounts. Otherwise
+//! anybody could fill the log, and Frontdesk never deletes its entries. The entry is written in the
 //! background, so that the answer does not take longer for an existing account.
 
 use super::SignIns;
@@ -20,8 +20,8 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-/// A series ends after this time without a refusal. The failures of the login throttle are cleared
-/// after the same time.
+/// A series ends after this time without a rejection. The failures of the login throttle are
+/// cleared after the same time.
 const SERIES_QUIET_PERIOD: Duration = throttle::FORGET_FAILURES_AFTER;
 /// Maximum number of accounts with a series: 400 KB of ids.
 const MAX_REJECTION_SERIES: usize = 10_000;
@@ -61,7 +61,7 @@ impl RejectedSignInLog {
         } else {
             tracing::warn!(
                 event = "sign_in.audit_overloaded",
-                "too many refused sign-ins at once, did not record one of them in the audit log"
+                "too many rejected sign-ins at once, did not record one of them in the audit log"
             );
         }
     }
@@ -75,7 +75,7 @@ impl RejectedSignInLog {
 }
 
 impl SignIns {
-    /// Records a refused sign-in.
+    /// Records a rejected sign-in.
     pub(crate) fn audit_rejected_sign_in(
         &self,
         account: AgentAccount,
@@ -135,7 +135,7 @@ impl RejectionSeries {
             return;
         }
         if let Err(error) = store.add_audit_entry(entry).await {
-            // The next refusal is then written instead.
+            // The next rejection is then written instead.
             self.filter.lock().end_series(&account);
             warn_audit_write_failed(&error);
         }
@@ -146,6 +146,6 @@ fn warn_audit_write_failed(error: &DeskStoreError) {
     tracing::warn!(
         event = "sign_in.audit_failed",
         %error,
-        "failed to record a refused sign-in in the audit log"
+        "failed to record a rejected sign-in in the audit log"
     );
 }

@@ -68,7 +68,7 @@ impl AccountLoginThrottle {
         self.failures.lock().begin_attempt(key.clone(), self.started_at.elapsed())
     }
 
-    /// Returns whether this refusal is the first of its series.
+    /// Returns whether this rejection is the first of its series.
     pub(crate) fn mark_rejection_reported(&self, key: &SignInThrottleKey) -> bool {
         self.failures.lock().mark_rejection_reported(key)
     }

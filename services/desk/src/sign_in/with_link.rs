@@ -7,7 +7,7 @@ use crate::validate;
 use frontdesk_rpc::{PasswordLinkUse, PasswordOutcome, VerifiedAccount};
 
 impl SignIns {
-    /// The link stays usable if the name, the password or the code is refused.
+    /// The link stays usable if the name, the password or the code is rejected.
     pub(crate) async fn set_password_by_link(
         &self,
         PasswordLinkUse { token_hash, password, name, two_factor, origin }: PasswordLinkUse,

@@ -71,12 +71,12 @@ impl SignIns {
                         &origin,
                     );
                 }
-                Err(ApiError::Unauthenticated("wrong site, e-mail address or password".into()))
+                Err(ApiError::Unauthenticated("wrong site, email address or password".into()))
             }
         }
     }
 
-    /// Every correct password leads here, so none skips the second factor.
+    /// Every correct password leads here, so none skips two-factor authentication.
     pub(super) async fn finish_password_sign_in(
         &self,
         mut account: AgentAccount,

@@ -59,7 +59,7 @@ impl SignIns {
         }
         let Some(account) = accounts.pop() else {
             metrics::count_sign_in(SignInOutcome::Rejected);
-            return Err(ApiError::Unauthenticated("wrong site, e-mail address or password".into()));
+            return Err(ApiError::Unauthenticated("wrong site, email address or password".into()));
         };
         Ok(self.finish_password_sign_in(account, &attempt.two_factor, &attempt.origin).await?)
     }

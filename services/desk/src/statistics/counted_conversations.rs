@@ -101,7 +101,7 @@ async fn find_counted_shares(
             && adds_to_figure(row, &request.without).ok_or_else(|| unknown("without"))?;
         Ok::<_, ApiError>(adds && !is_left_out)
     };
-    // This refuses an unknown name also in a period without conversations.
+    // This rejects an unknown name also in a period without conversations.
     is_wanted(&StatisticsRow::default())?;
 
     let mut found = Vec::new();

@@ -92,7 +92,7 @@ impl VisitorDataService {
         Ok(response)
     }
 
-    /// Leaves only the ids, and a mark that refuses merges and lets the erasure outlast a crash.
+    /// Leaves only the ids, and a mark that rejects merges and lets the erasure outlast a crash.
     async fn begin_customer_erasure(
         &self,
         site: &SiteId,

@@ -31,7 +31,7 @@ pub(crate) fn limit_busy_time<F: Future + Unpin>(
     LimitedWork { shared, peer, work, unpaid_micros: 0, pause: None }
 }
 
-/// Refuses a network that is so far over its budget that its connections are being closed.
+/// Rejects a network that is so far over its budget that its connections are being closed.
 pub(crate) fn check_busy_time(
     shared: &AdmissionState,
     peer: PeerAddress,

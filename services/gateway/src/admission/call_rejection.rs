@@ -1,4 +1,4 @@
-//! A refused request, with the reason by which clients tell its causes apart.
+//! A rejected request, with the reason by which clients tell its causes apart.
 
 use frontdesk_proto::client_errors::{error_to_client_error, grpc_status_with_body};
 use frontdesk_proto::v1;

@@ -1,5 +1,5 @@
 //! Parses JSON from clients. JavaScript writes half a surrogate pair when a text was cut within an
-//! emoji. Such a text must not be refused, because its sender would repeat it for ever.
+//! emoji. Such a text must not be rejected, because its sender would repeat it for ever.
 
 use serde::de::DeserializeOwned;
 

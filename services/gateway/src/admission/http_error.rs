@@ -34,7 +34,7 @@ impl IntoResponse for HttpError {
         let Self { status, rejection } = self;
         let mut response = json_response(status, &rejection.to_client_error());
         if let Some(wait) = rejection.error.retry_after() {
-            // Whole seconds, rounded up. An earlier retry would be refused again.
+            // Whole seconds, rounded up. An earlier retry would be rejected again.
             let seconds = wait.as_millis().div_ceil(1_000) as u64;
             response.headers_mut().insert(header::RETRY_AFTER, seconds.into());
         }
@@ -46,7 +46,7 @@ impl IntoResponse for HttpError {
     }
 }
 
-/// The answer to a request that is refused before it reaches a route. Any page may read it.
+/// The answer to a request that is rejected before it reaches a route. Any page may read it.
 pub(crate) fn build_rejection_response(rejection: LimitExceeded) -> Response {
     let headers = [
         (header::ACCESS_CONTROL_ALLOW_ORIGIN, "*"),

@@ -1,5 +1,5 @@
 //! Applies the nested budgets of `frontdesk_core::limits` to this gateway's clients, and counts
-//! refusals. Every limit by person, network or site goes through here.
+//! rejections. Every limit by person, network or site goes through here.
 
 use crate::settings::GatewaySettings;
 use frontdesk_core::ids::ConversationId;
@@ -89,7 +89,7 @@ impl Limiter {
     }
 
     /// Spends an amount of both resources, or of none. The first must have no limit for a site or
-    /// the process, because a refusal by the second takes it back only afterwards.
+    /// the process, because a rejection by the second takes it back only afterwards.
     pub(crate) fn spend_both(
         &self,
         [first, second]: [Resource; 2],

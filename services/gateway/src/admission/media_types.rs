@@ -1,5 +1,5 @@
-//! Serves gRPC and gRPC-Web on the same paths, and refuses other media types there. Any web page can
-//! post a form or plain text without asking the gateway first.
+//! Serves gRPC and gRPC-Web on the same paths, and rejects other media types there. Any web page
+//! can post a form or plain text without asking the gateway first.
 
 use super::http_error::HttpError;
 use axum::body::Body;

@@ -1,4 +1,4 @@
-//! The lowest layer: the listener, the budgets, and the form of refusals.
+//! The lowest layer: the listener, the budgets, and the form of rejections.
 
 pub(crate) mod busy_time;
 pub(crate) mod call_rejection;
@@ -69,12 +69,12 @@ impl AdmissionState {
         self.deps.clock.now()
     }
 
-    /// Refuses new clients from now on.
+    /// Rejects new clients from now on.
     pub(crate) fn begin_draining(&self) {
         self.draining.store(true, Ordering::Relaxed);
     }
 
-    /// Whether new clients are refused.
+    /// Whether new clients are rejected.
     pub(crate) fn is_draining(&self) -> bool {
         self.draining.load(Ordering::Relaxed) || self.stopping.is_cancelled()
     }

@@ -13,7 +13,8 @@ use tokio::time::{Instant, sleep, timeout};
 
 /// The TypeScript client sits out shorter times without telling the visitor.
 const MIN_RETRY_AFTER: Duration = Duration::from_secs(4);
-/// Those who are connected already try again sooner, so none of them waits long after a rush.
+/// Those who are connected already try again sooner, so none of them waits long after a traffic
+/// spike.
 const MAX_WAIT_FOR_START: Duration = Duration::from_secs(10);
 const MAX_WAIT_FOR_QUERY: Duration = Duration::from_secs(5);
 /// At most 50 slowed queries start in a second, so more would wait too long.

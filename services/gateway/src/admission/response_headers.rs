@@ -32,8 +32,8 @@ pub(crate) fn default_header_layers(
     })
 }
 
-/// Any page may call and read the response, because no call uses cookies. Each handler refuses
-/// pages that the site does not allow, and a refused page can read the reason.
+/// Any page may call and read the response, because no call uses cookies. Each handler rejects
+/// pages that the site does not allow, and a rejected page can read the reason.
 pub(crate) fn cors_layer() -> CorsLayer {
     let allowed = [
         "authorization",

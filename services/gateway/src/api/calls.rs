@@ -215,7 +215,7 @@ impl Call {
         action.ok_or_else(|| ApiError::Internal("the method has no audit rule".into()))
     }
 
-    /// Writes the entry of the method's audit rule. An action that cannot be recorded is refused.
+    /// Writes the entry of the method's audit rule. An action that cannot be recorded is rejected.
     pub(super) async fn audit(&self, subject: String, details: Value) -> Result<(), ApiError> {
         let action = self.audit_action()?;
         audit::record_action(self, self.site(), self.author.clone(), action, subject, details).await

@@ -1,5 +1,5 @@
-//! `POST /v1/email`: a mail server hands over one mail. It must get a success only after the mail is
-//! stored, and 413 or 422 only if another attempt cannot help.
+//! `POST /v1/email`: a mail server hands over one email. It must get a success only after the email
+//! is stored, and 413 or 422 only if another attempt cannot help.
 
 use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
@@ -86,7 +86,7 @@ async fn read_email_body(
         shared.limiter.spend(Resource::EmailUploadBytes, requester, chunk.len() as u64)?;
         size += chunk.len();
         if size > MAX_BODY_BYTES {
-            let error = ApiError::InvalidArgument("the mail is larger than 100 MiB".into());
+            let error = ApiError::InvalidArgument("the email is larger than 100 MiB".into());
             return Err(HttpError::with_status(StatusCode::PAYLOAD_TOO_LARGE, error));
         }
         if bytes.len() <= MAX_INCOMING_EMAIL_BYTES {

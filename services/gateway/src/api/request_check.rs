@@ -1,4 +1,4 @@
-//! Refuses requests that Protobuf would read in silence: with unknown fields or enum values, or
+//! Rejects requests that Protobuf would read in silence: with unknown fields or enum values, or
 //! with impossible times. A misspelt `dry_run` must never erase anything.
 
 use frontdesk_proto::api_methods::ApiMethod;

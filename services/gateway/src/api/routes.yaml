@@ -7,7 +7,7 @@ info:
   license: {name: Apache-2.0, identifier: Apache-2.0}
   description: >-
     The HTTP routes of a gateway. Those with a tag are methods of the schema in proto/frontdesk/v1,
-    and also exist over gRPC. Their bodies use the ProtoJSON mapping, and they refuse unknown fields
+    and also exist over gRPC. Their bodies use the ProtoJSON mapping, and they reject unknown fields
     and parameters.
 components:
   securitySchemes:
@@ -63,7 +63,7 @@ paths:
       responses:
         "200":
           description: >-
-            One ServerBatch a line, or an event. A refused Hello, a malformed batch and a draining
+            One ServerBatch a line, or an event. A rejected Hello, a malformed batch and a draining
             gateway also have this status: the last frame is then ConnectionClosing.
           content:
             application/x-ndjson: {schema: {$ref: "#/components/schemas/ServerBatch"}}
@@ -141,17 +141,17 @@ paths:
         "204": {description: "The agent has no picture, is disabled, or does not exist."}
   /v1/email:
     post:
-      summary: Hands one incoming mail to the site of the API key
+      summary: Hands one incoming email to the site of the API key
       description: >-
-        The key needs the scope `email`. Repeating a request is harmless. Return the mail to its
-        sender after 413 and 422, and try again after any other error. If a mail exceeds 25 MiB,
+        The key needs the scope `email`. Repeating a request is harmless. Return the email to its
+        sender after 413 and 422, and try again after any other error. If an email exceeds 25 MiB,
         only its beginning is read.
       security: *bearer
       requestBody:
         content:
           message/rfc822: {schema: {type: string, format: binary}}
       responses:
-        "200": {description: The mail is handled. `outcome` says how., content: *json}
+        "200": {description: The email is handled. `outcome` says how., content: *json}
   /v1/hooks/{site}/{channel}:
     get:
       summary: Answers a platform's check of the address, or a signed link to a file
@@ -185,22 +185,22 @@ paths:
         "410": {description: The link was used or has ended., content: {text/html: {}}}
   /v1/unsubscribe/{site}/{token}:
     get:
-      summary: Asks the recipient of a mail whether to unsubscribe
+      summary: Asks the recipient of an email whether to unsubscribe
       responses:
         "200": {description: A page with a button., content: {text/html: {}}}
     post:
-      summary: Stops automatic mails to the address of the token (RFC 8058)
+      summary: Stops automatic emails to the address of the token (RFC 8058)
       responses:
         "200": {description: The confirmation., content: {text/html: {}}}
   /mailbox/:
     get:
-      summary: Shows the mails of `frontdesk dev` without an SMTP server
+      summary: Shows the emails of `frontdesk dev` without an SMTP server
       responses:
         "200": {description: The mailbox., content: {text/html: {}}}
     post:
-      summary: Takes a customer's mail from a form of the mailbox
+      summary: Takes a customer's email from a form of the mailbox
       responses:
-        "303": {description: The mail was received.}
+        "303": {description: The email was received.}
   /auth/methods:
     get:
       summary: Lists the ways in which agents and supervisors can sign in
@@ -240,7 +240,7 @@ paths:
         "303":
           description: >-
             Redirects to the page that started the sign-in. The fragment is `#sign-in=ok`, or has
-            the reason for the refusal.
+            the reason for the rejection.
   /auth/oidc/token:
     post:
       summary: Issues a token after a sign-in with the OpenID provider
@@ -300,7 +300,7 @@ paths:
   /call/{path}:
     get: *page_file
   /portal/:
-    get: {summary: The page that the link in a mail opens, responses: *page}
+    get: {summary: The page that the link in an email opens, responses: *page}
   /portal/{path}:
     get: *page_file
   /demo/:

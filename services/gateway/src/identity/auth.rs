@@ -87,7 +87,7 @@ fn admit_new_visitor(
     Ok(id)
 }
 
-/// Refuses addresses that must sign in with the OpenID provider.
+/// Rejects addresses that must sign in with the OpenID provider.
 pub(crate) fn check_password_allowed(shared: &IdentityState, email: &str) -> Result<(), ApiError> {
     match &shared.oidc {
         Some(oidc) if !oidc.settings.allows_password_sign_in(email) => Err(ApiError::Forbidden(
@@ -135,7 +135,7 @@ pub(crate) fn principal_of_account(account: &AgentAccount) -> Principal {
     }
 }
 
-/// Checks a token or an API key. Refuses disabled accounts and revoked keys. Counts the call as one
+/// Checks a token or an API key. Rejects disabled accounts and revoked keys. Counts the call as one
 /// request of the caller.
 pub(crate) async fn authenticate_bearer(
     shared: &IdentityState,

@@ -1,4 +1,4 @@
-//! Ties the token of a mail's link to the address to which the mail went.
+//! Ties the token of an email's link to the address to which the email went.
 
 use super::IdentityState;
 use super::session_basis::SessionBasis;

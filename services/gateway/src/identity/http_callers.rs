@@ -39,7 +39,7 @@ pub(crate) fn apply_key_scope(
     token.basis.check_scope(needed)
 }
 
-/// Refuses web pages that may not call for the caller's site.
+/// Rejects web pages that may not call for the caller's site.
 pub(crate) async fn authenticate_request(
     shared: &IdentityState,
     peer: PeerAddress,

@@ -1,4 +1,4 @@
-//! Checks whether a web page may call for a site, and remembers refused pages.
+//! Checks whether a web page may call for a site, and remembers rejected pages.
 
 use crate::identity::IdentityState;
 use axum::http::{HeaderMap, header};
@@ -10,9 +10,9 @@ use std::collections::HashMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// A page that is still refused is logged again after this time.
+/// A page that is still rejected is logged again after this time.
 const LOG_INTERVAL: Duration = Duration::from_secs(3_600);
-/// Maximum number of refused pages that are remembered, at 300 bytes each. Further pages are not
+/// Maximum number of rejected pages that are remembered, at 300 bytes each. Further pages are not
 /// logged, so that invented origins cannot fill the log.
 const MAX_REJECTED_PAGES: usize = 100;
 
@@ -47,7 +47,7 @@ pub(crate) fn is_origin_allowed(
         || site.origins.iter().any(|rule| rule.allows_page(origin))
 }
 
-/// Refuses a page that may not call for the site, and logs it.
+/// Rejects a page that may not call for the site, and logs it.
 pub(crate) fn check_page_origin(
     shared: &IdentityState,
     site: &SiteConfig,
@@ -65,13 +65,13 @@ pub(crate) fn check_page_origin(
             site = %site.id,
             %origin,
             remedy = %origin.how_to_allow(),
-            "refused page whose origin is not in the site's origins"
+            "rejected page whose origin is not in the site's origins"
         );
     }
     Err(page_rejected_error(origin))
 }
 
-/// Refuses pages of other sites before a password or an API key is checked. Otherwise such a page
+/// Rejects pages of other sites before a password or an API key is checked. Otherwise such a page
 /// could use its visitors' browsers to guess passwords, or to use up their network's sign-in
 /// attempts. An unknown site allows no page.
 pub(crate) async fn check_sign_in_origin(
@@ -100,12 +100,12 @@ pub(crate) fn page_rejected_error(page: &PageOrigin) -> ApiError {
     ApiError::Forbidden(format!("{page} is not among the site's origins; {remedy}"))
 }
 
-/// The pages that were refused within the last hour.
+/// The pages that were rejected within the last hour.
 #[derive(Default)]
 pub(crate) struct RejectedPages(Mutex<HashMap<(SiteId, PageOrigin), Instant>>);
 
 impl RejectedPages {
-    /// Remembers a refused page. Returns whether it is new.
+    /// Remembers a rejected page. Returns whether it is new.
     fn remember_if_new(&self, site: &SiteId, page: &PageOrigin) -> bool {
         let mut pages = self.0.lock();
         pages.retain(|_, since| since.elapsed() < LOG_INTERVAL);

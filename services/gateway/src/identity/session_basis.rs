@@ -25,7 +25,7 @@ pub(crate) enum SessionBasis {
         id: ApiKeyId,
         scopes: BTreeSet<ApiKeyScope>,
     },
-    /// The link in a mail. The token is for this conversation only, while it has that address.
+    /// The link in an email. The token is for this conversation only, while it has that address.
     ConversationLink {
         conversation: ConversationId,
         address_hash: [u8; 8],

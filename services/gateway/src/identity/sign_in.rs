@@ -44,13 +44,13 @@ impl ClientDevice {
 #[derive(Clone, Copy)]
 pub(crate) enum SignInProof {
     Provider,
-    /// With the second factor, if the account has one.
+    /// With two-factor authentication, if the account has one.
     Password,
     /// With the token of a session that began at this time. That session gets no longer.
     EarlierSession(Timestamp),
 }
 
-/// Checks a password, and then the second factor.
+/// Checks a password, and then two-factor authentication.
 pub(crate) async fn verify_password(
     shared: &IdentityState,
     address: IpAddr,
@@ -125,12 +125,15 @@ fn explain_two_factor(rejection: TwoFactorRejection) -> CallRejection {
         }
         TwoFactorRejection::Unreadable => (
             "two_factor_unreadable",
-            "the server cannot decrypt your second factor; use a recovery code, or ask the \
+            "the server cannot decrypt your 2FA secret; use a recovery code, or ask the \
              operator to restore the encryption key or to run `frontdesk recover secrets`",
         ),
         TwoFactorRejection::Setup { secret, uri } => {
             details.extend([("secret".into(), secret), ("uri".into(), uri)]);
-            ("two_factor_setup", "set up a second factor first, by signing in with a browser")
+            (
+                "two_factor_setup",
+                "set up two-factor authentication first, by signing in with a browser",
+            )
         }
     };
     CallRejection { error: ApiError::Forbidden(advice.into()), reason: Some(reason), details }

@@ -1,7 +1,7 @@
 //! Tokens: signed statements about the identity of a client.
 //!
 //! The `kid` in the header selects the key, and only the key decides the algorithm. The algorithm
-//! named in the token can only lead to a refusal.
+//! named in the token can only lead to a rejection.
 
 use crate::identity::session_basis::SessionBasis;
 use crate::settings::{TokenAlgorithm, TokenKey};

@@ -1,4 +1,4 @@
-//! Refuses blocked visitors. A block ends the visitor's open conversations, and a resolved one
+//! Rejects blocked visitors. A block ends the visitor's open conversations, and a resolved one
 //! takes no message. Only requests that concern no open conversation must therefore ask the desk.
 
 use crate::admission::AdmissionState;
@@ -30,7 +30,7 @@ pub(super) fn start_block_checks(shared: Arc<AdmissionState>) -> BlockChecks {
     })
 }
 
-/// Refuses a blocked visitor.
+/// Rejects a blocked visitor.
 pub(crate) async fn check_visitor_not_blocked(
     shared: &IdentityState,
     visitor: &Principal,

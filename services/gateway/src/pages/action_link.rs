@@ -1,5 +1,5 @@
 //! The page on which a customer confirms an action, if her channel has no buttons. Only `POST`
-//! changes anything, because mail scanners and messengers open links.
+//! changes anything, because email scanners and messengers open links.
 
 use crate::admission::http_error::HttpError;
 use crate::admission::peer_address::PeerAddress;

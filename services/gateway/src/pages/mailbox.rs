@@ -1,4 +1,4 @@
-//! `/mailbox/`: shows the mails that `frontdesk dev` would have sent, and takes mails from a
+//! `/mailbox/`: shows the emails that `frontdesk dev` would have sent, and takes emails from a
 //! customer. It shows links for new passwords, so every request needs the key that `dev` prints. A
 //! proxy can make a stranger look like a user of this machine, so no address is trusted.
 

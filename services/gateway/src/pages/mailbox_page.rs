@@ -1,4 +1,4 @@
-//! The HTML of `/mailbox/`. A mail is shown in a frame that may run no script.
+//! The HTML of `/mailbox/`. An email is shown in a frame that may run no script.
 
 use crate::pages::plain_page::build_plain_page;
 use axum::http::{HeaderValue, header};
@@ -14,7 +14,7 @@ pub(crate) struct MailboxView<'a> {
     pub(crate) now: Timestamp,
     pub(crate) emails: &'a [DevEmail],
     pub(crate) shown_email: Option<&'a DevEmail>,
-    /// Set while a new mail is written.
+    /// Set while a new email is written.
     pub(crate) incoming_addresses: Option<Vec<&'a str>>,
     pub(crate) notice: Option<&'a str>,
 }

@@ -4,7 +4,7 @@ use axum::http::header;
 use axum::response::{Html, IntoResponse, Response};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
-/// Mails have inline styles, and a frame with `srcdoc` inherits this policy.
+/// Emails have inline styles, and a frame with `srcdoc` inherits this policy.
 const PLAIN_PAGE_CSP: &str = "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; \
     base-uri 'none'; frame-ancestors 'none'";
 

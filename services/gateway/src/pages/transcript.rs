@@ -40,7 +40,7 @@ enum TranscriptFormat {
     Text,
 }
 
-/// Like the calls of the API, this refuses an unknown or repeated parameter by its name.
+/// Like the calls of the API, this rejects an unknown or repeated parameter by its name.
 fn parse_query(
     parameters: Vec<(String, String)>,
 ) -> Result<(TranscriptFormat, NamedTimeZone), ApiError> {

@@ -1,5 +1,5 @@
 //! Answers requests for addresses that do not exist: a redirect if only the last slash is missing,
-//! a page for people, and JSON for programs.
+//! a page for people, and JSON for scripts.
 //!
 //! All links are relative, because a proxy may serve the gateway below a path.
 

@@ -1,5 +1,6 @@
-//! `/v1/unsubscribe/{site}/{token}`: the link to unsubscribe in automatic mails. Only `POST` changes
-//! anything, because mail scanners open links. Mail programs send it with one click (RFC 8058).
+//! `/v1/unsubscribe/{site}/{token}`: the link to unsubscribe in automatic emails. Only `POST`
+//! changes anything, because email scanners open links. Email clients send it with one click (RFC
+//! 8058).
 
 use crate::admission::http_error::HttpError;
 use crate::deps::{CALL_DEADLINE, with_deadline};

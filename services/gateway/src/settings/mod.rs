@@ -54,7 +54,7 @@ pub struct GatewaySettings {
     /// The largest size of an uploaded file.
     pub attachment_max_bytes: usize,
     /// Planned stop: how long `/readyz` reports "not ready" before clients are asked to reconnect,
-    /// so that load balancers notice. The gateway already refuses new clients meanwhile.
+    /// so that load balancers notice. The gateway already rejects new clients meanwhile.
     pub drain_notice_seconds: u64,
     /// Planned stop: clients per second that are asked to reconnect elsewhere.
     pub drain_clients_per_second: u32,

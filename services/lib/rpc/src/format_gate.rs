@@ -29,7 +29,7 @@ pub fn is_format_active(format: DataFormat) -> bool {
     format <= active_format()
 }
 
-/// Refuses a request that needs an inactive format.
+/// Rejects a request that needs an inactive format.
 pub fn check_format_is_active(format: DataFormat) -> Result<(), ApiError> {
     if is_format_active(format) {
         return Ok(());

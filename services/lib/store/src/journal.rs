@@ -266,10 +266,10 @@ pub trait Journal: Send + Sync + 'static {
     async fn claim_shards(&self, claims: &[(ShardId, Epoch)]) -> Result<(), JournalError>;
 
     /// Queues an append before this returns, in the order of the calls. The future resolves when
-    /// the append's group has been committed or refused. Several appends of one conversation may be
-    /// in flight. If one is refused, the later ones are refused, too, because their expected head
-    /// is wrong. Dropping the future does not cancel the append. The queue is bounded. If it is
-    /// full, the answer is `Unavailable` at once.
+    /// the append's group has been committed or rejected. Several appends of one conversation may
+    /// be in flight. If one is rejected, the later ones are rejected, too, because their expected
+    /// head is wrong. Dropping the future does not cancel the append. The queue is bounded. If it
+    /// is full, the answer is `Unavailable` at once.
     fn append(&self, append: Append) -> BoxFuture<'static, AppendOutcome>;
 
     /// Stores that these erasures must be done. An erasure that is already pending stays as it is.

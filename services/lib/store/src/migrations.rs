@@ -31,7 +31,7 @@ pub struct Migration {
     /// Runs in one transaction. If it is a single `CREATE INDEX`, PostgreSQL builds the index
     /// without stopping writes.
     pub sql: &'static str,
-    /// A program that does not know this format refuses the database afterwards.
+    /// A program that does not know this format rejects the database afterwards.
     pub oldest_format: DataFormat,
 }
 
@@ -111,7 +111,7 @@ pub(crate) fn require_known_format(format: i64) -> Result<(), MigrationError> {
     Ok(DataFormat(u32::try_from(format).unwrap_or(u32::MAX)).check_is_known()?)
 }
 
-/// Refuses a missing migration that would break an older program which may still run.
+/// Rejects a missing migration that would break an older program which may still run.
 pub(crate) fn require_active_format(
     active: DataFormat,
     schemas: &[Schema],

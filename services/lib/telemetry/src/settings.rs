@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 #[serde(default, deny_unknown_fields)]
 pub struct TelemetrySettings {
     /// The token that allows its bearer to change the log level and to read the `/debug` pages of
-    /// the health listener. At least 16 characters. If it is empty, these requests are refused.
+    /// the health listener. At least 16 characters. If it is empty, these requests are rejected.
     #[debug(skip)]
     pub admin_token: String,
     /// The OpenTelemetry collector.

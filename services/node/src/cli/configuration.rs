@@ -17,7 +17,7 @@ pub(crate) struct ApplyArgs {
     /// Delete what the document or the folder leaves out. Accounts always stay.
     #[arg(long)]
     pub(crate) prune: bool,
-    /// Refuse the document unless this version is in force.
+    /// Reject the document unless this version is in force.
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) expected_version: Option<u32>,
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 pub(crate) enum BotsCommand {
     /// Print a new API key for a bot. Creates the bot if it does not exist.
     Create {
-        /// Name that visitors see, or the e-mail address of an account with `bot: true`.
+        /// Name that visitors see, or the email address of an account with `bot: true`.
         #[arg(value_name = "NAME|EMAIL")]
         bot: String,
         /// Permissions of the key.
@@ -31,7 +31,7 @@ pub(crate) enum BotsCommand {
     },
     /// List the API keys, with their expiry and last use.
     Keys,
-    /// Revoke an API key. Its connections end, and its tokens are refused.
+    /// Revoke an API key. Its connections end, and its tokens are rejected.
     Revoke {
         /// Id of the key, as `bots keys` lists it.
         key_id: String,
@@ -47,7 +47,7 @@ pub(crate) enum ApiKeyScopeArgument {
     Send,
     /// Apply the site's configuration.
     Configure,
-    /// Hand incoming mail to POST /v1/email.
+    /// Hand incoming email to POST /v1/email.
     Email,
     /// Read all conversations.
     ConversationsRead,
@@ -85,7 +85,7 @@ pub(crate) enum IdentityCommand {
     },
     /// List the secrets, without their values.
     Secrets,
-    /// Remove a secret. JWTs that it has signed are refused afterwards.
+    /// Remove a secret. JWTs that it has signed are rejected afterwards.
     RemoveSecret {
         /// Id of the secret, as `identity secrets` lists it.
         secret_id: String,

@@ -281,7 +281,7 @@ pub(crate) enum CtlClusterCommand {
 pub(crate) enum FormatCommand {
     /// Show the active data format, and the newest one that each process knows.
     Status,
-    /// Turn on the newest data format of this program. Older programs then refuse to start.
+    /// Turn on the newest data format of this binary. Older binaries then do not start.
     Activate {
         /// Wait this many seconds for all processes to know the format.
         #[arg(long, value_name = "SECONDS", default_value_t = 0)]

@@ -64,7 +64,7 @@ pub(crate) enum FrontdeskCommand {
     Queueing(RoleProcessArgs),
     /// Run a desk process: it keeps configuration, accounts and the audit log.
     Desk(RoleProcessArgs),
-    /// Run a courier process: it sends mail and webhooks, reads mail and keeps the search index.
+    /// Run a courier process: it sends email and webhooks, reads email and keeps the search index.
     Courier(RoleProcessArgs),
     /// Run an assistant process: it matches questions with articles, and calls models.
     Assistant(RoleProcessArgs),
@@ -85,7 +85,7 @@ pub(crate) enum FrontdeskCommand {
     /// Rotate and revoke encryption keys. Run it on the server.
     #[command(subcommand)]
     Encryption(EncryptionCommand),
-    /// Recover from a lost encryption key, second factor or password. Run it on the server.
+    /// Recover from a lost encryption key, 2FA device or password. Run it on the server.
     #[command(subcommand)]
     Recover(RecoverCommand),
     /// Print a reference page of the handbook, as Markdown.
@@ -131,7 +131,7 @@ pub(crate) struct SettingsArgs {
 pub(crate) enum OutputFormat {
     /// For people.
     Text,
-    /// For programs.
+    /// For scripts.
     Json,
 }
 
@@ -194,10 +194,10 @@ pub(crate) struct DisconnectArgs {
 pub(crate) struct DemoSiteArgs {
     #[command(flatten)]
     pub(crate) settings: SettingsArgs,
-    /// Web site that may show the chat, such as https://shop.example. Can be repeated.
+    /// Website that may show the chat, such as https://shop.example. Can be repeated.
     #[arg(long, value_name = "ORIGIN")]
     pub(crate) origin: Vec<OriginRule>,
-    /// Name of the site. The e-mail addresses of its accounts end in @NAME.example.
+    /// Name of the site. The email addresses of its accounts end in @NAME.example.
     #[arg(long, value_name = "NAME", default_value = "demo")]
     pub(crate) site: SiteId,
     /// Number of additional agents, for load tests.
@@ -378,7 +378,7 @@ pub(crate) struct GatewaySignInArgs {
     #[arg(long, global = true, value_name = "FILE")]
     pub(crate) password_file: Option<PathBuf>,
     /// Code of the authenticator app, or a recovery code. By default, the command asks for it if
-    /// the account has a second factor.
+    /// the account has two-factor authentication.
     #[arg(long, global = true)]
     pub(crate) code: Option<String>,
 }

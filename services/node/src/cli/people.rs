@@ -17,7 +17,7 @@ pub(crate) enum AgentsCommand {
         #[arg(value_name = "EMAIL|ID")]
         account: String,
     },
-    /// Sign an account out on all devices. Its tokens are refused afterwards.
+    /// Sign an account out on all devices. Its tokens are rejected afterwards.
     SignOut {
         /// Email address or id of the account.
         #[arg(value_name = "EMAIL|ID")]
@@ -29,14 +29,14 @@ pub(crate) enum AgentsCommand {
         #[arg(value_name = "EMAIL|ID")]
         account: String,
     },
-    /// Remove the second factor of a colleague, and sign them out on all devices.
+    /// Remove two-factor authentication for a colleague, and sign them out on all devices.
     ResetTwoFactor {
         /// Email address or id of the account.
         #[arg(value_name = "EMAIL|ID")]
         account: String,
     },
     /// Unlink an account from its identity at the OpenID provider, and sign it out on all
-    /// devices. The next person who signs in with its e-mail address gets the account.
+    /// devices. The next person who signs in with its email address gets the account.
     UnlinkProvider {
         /// Email address or id of the account.
         #[arg(value_name = "EMAIL|ID")]

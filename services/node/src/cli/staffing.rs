@@ -39,7 +39,7 @@ pub(crate) struct StaffingArgs {
     /// Expected number of chats, instead of measuring. Needs --handling-time.
     #[arg(long, value_name = "CHATS", conflicts_with = "visits")]
     pub(crate) arrivals: Option<f64>,
-    /// Expected number of visits to your web site, instead of measuring. Needs --handling-time.
+    /// Expected number of visits to your website, instead of measuring. Needs --handling-time.
     #[arg(long, value_name = "VISITS")]
     pub(crate) visits: Option<f64>,
     /// Share of the visits that reach a page where visitors may have questions.

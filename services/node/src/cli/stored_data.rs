@@ -57,9 +57,9 @@ pub(crate) struct RestoreArgs {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum RecoverCommand {
-    /// Remove the webhook secrets and second factors that the server's encryption key cannot read.
+    /// Remove the webhook secrets and 2FA secrets that the server's encryption key cannot read.
     Secrets(SettingsArgs),
-    /// Remove the second factor of an account.
+    /// Remove two-factor authentication for an account.
     Account {
         /// Email address of the account.
         email: String,
@@ -89,7 +89,7 @@ pub(crate) struct CustomerArgs {
 pub(crate) enum CustomerCommand {
     /// List the newest 100 customers that match.
     List {
-        /// Words of a name, an address, a telephone number or the shop's own id.
+        /// Words of a name, an address, a phone number or the shop's own id.
         query: Option<String>,
     },
     /// Make one customer of two. This cannot be undone.

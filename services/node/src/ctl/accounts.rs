@@ -1,5 +1,6 @@
 //! The commands below `frontdesk ctl agents`: they create links for passwords, sign an account out,
-//! disable it, reset its second factor, and unlink it from its identity at the OpenID provider.
+//! disable it, reset its two-factor authentication, and unlink it from its identity at the OpenID
+//! provider.
 
 use super::credentials::format_time;
 use super::terminal::replace_control_characters;
@@ -37,7 +38,9 @@ pub(super) async fn run_agents_command(
         }
         AgentsCommand::ResetTwoFactor { account } => {
             let answer = api.call(ResetTwoFactorRequest { account: account.clone() }).await?;
-            print_answer(output, &answer, |_| println!("{account} has no second factor now"))
+            print_answer(output, &answer, |_| {
+                println!("{account} has no two-factor authentication now")
+            })
         }
         AgentsCommand::UnlinkProvider { account } => {
             let answer = api.call(UnlinkProviderRequest { account }).await?;

@@ -55,7 +55,7 @@ fn print_applied_changes(answer: &v1::ApplyConfigurationResponse, dry_run: bool)
     }
 }
 
-/// Prints the problems if the server refuses the request's document.
+/// Prints the problems if the server rejects the request's document.
 async fn call_with_document(
     api: &ApiClient,
     output: OutputFormat,

@@ -36,7 +36,7 @@ pub(super) async fn run_bots_command(
             print_answer(output, &api.call(v1::ListApiKeysRequest {}).await?, |list| {
                 let rows = list.keys.iter().map(api_key_row).collect();
                 print_table(
-                    &["ID", "BOT", "E-MAIL", "SCOPES", "CREATED", "EXPIRES", "LAST USED"],
+                    &["ID", "BOT", "EMAIL", "SCOPES", "CREATED", "EXPIRES", "LAST USED"],
                     rows,
                 );
             })
@@ -120,7 +120,8 @@ fn api_key_row(key: &v1::ApiKey) -> Vec<String> {
 }
 
 fn identity_secret_row(secret: &v1::IdentitySecret) -> Vec<String> {
-    let remark = if secret.token_key_removed { " (removed, so the secret is refused)" } else { "" };
+    let remark =
+        if secret.token_key_removed { " (removed, so the secret is rejected)" } else { "" };
     vec![
         secret.id.clone(),
         format_time(secret.created_at.as_ref()),

@@ -75,12 +75,12 @@ pub(crate) enum CtlError {
     Cluster(String),
     #[error("cannot reach {address}: {cause}")]
     Unreachable { address: String, cause: String },
-    #[error("{address} refused the request: {answer}")]
+    #[error("{address} rejected the request: {answer}")]
     Denied { address: String, answer: String },
     #[error("{file}: {source}")]
     File { file: String, source: std::io::Error },
     /// The problems and their positions have already been printed.
-    #[error("{file} was refused and nothing was changed; problems found: {problems}")]
+    #[error("{file} was rejected and nothing was changed; problems found: {problems}")]
     Document { file: String, problems: usize },
 }
 

@@ -152,7 +152,7 @@ pub(super) fn check_configured_token_keys(settings: &FrontdeskSettings) -> Docto
     match gateway.token_keys.len() {
         0 => DoctorFinding::new_failed(
             "gateway.token_keys",
-            "none: without common keys, a gateway refuses the tokens of the others",
+            "none: without common keys, a gateway rejects the tokens of the others",
         ),
         count => DoctorFinding::new_passed("gateway.token_keys", format_count(count, "key")),
     }

@@ -1,4 +1,4 @@
-//! Checks the SMTP server and the IMAP mailbox, if they are set. It sends and reads no mail.
+//! Checks the SMTP server and the IMAP mailbox, if they are set. It sends and reads no email.
 
 use super::finding::DoctorFinding;
 use frontdesk_courier::{CourierSettings, check_smtp_server, examine_mailbox};
@@ -13,7 +13,7 @@ pub(super) async fn check_mail_servers(settings: &CourierSettings) -> Vec<Doctor
 }
 
 pub(super) fn report_missing_smtp_server(settings: &CourierSettings) -> Option<DoctorFinding> {
-    let advice = "no mail server is set, so no mail leaves: set courier.smtp_url";
+    let advice = "no mail server is set, so no email is sent: set courier.smtp_url";
     settings.smtp_url.is_empty().then(|| DoctorFinding::new_warning("email", advice))
 }
 

@@ -153,7 +153,7 @@ fn check_role_processes(view: &ClusterView, role: NodeRole) -> DoctorFinding {
     match names.len() {
         0 if role == NodeRole::Courier => DoctorFinding::new_warning(
             check,
-            "none: chats work, but mail, webhooks and search wait; start one",
+            "none: chats work, but email, webhooks and search wait; start one",
         ),
         0 if role == NodeRole::Assistant => DoctorFinding::new_warning(
             check,

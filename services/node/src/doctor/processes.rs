@@ -187,7 +187,7 @@ fn check_free_disk_space(name: &str, info: &ProcessInfo) -> Option<DoctorFinding
 fn report_rejected_origins(name: &str, info: &ProcessInfo) -> impl Iterator<Item = DoctorFinding> {
     let check = format!("origins {name}");
     info.rejected_pages.iter().map(move |page| {
-        DoctorFinding::new_warning(&*check, format!("the chat was refused on {page}"))
+        DoctorFinding::new_warning(&*check, format!("the chat was rejected on {page}"))
     })
 }
 

@@ -70,7 +70,7 @@ fn limits_page() -> String {
         "# Limits\n\n\
          Change a limit in `[gateway.limits]`, with sizes in bytes. A limit with a burst is an\n\
          average. The others count what is in use at the same time. A client over a limit gets\n\
-         status 429, unless the table names another refusal.\n\n{}",
+         status 429, unless the table names another rejection.\n\n{}",
         table(["limit", "default", "burst", "meaning"], LIMITS.iter().map(row))
     )
 }

@@ -20,7 +20,7 @@ pub(super) fn build_challenge(
     params.custom_extensions = vec![CustomExtension::new_acme_identifier(digest)];
     let chain = vec![params.self_signed(&key)?.into()];
     let key = ring::sign::any_ecdsa_type(&PrivatePkcs8KeyDer::from(key.serialize_der()).into())?;
-    // `with_single_cert` would refuse the critical extension.
+    // `with_single_cert` would reject the critical extension.
     let resolver = SingleCertAndKey::from(CertifiedKey::new(chain, key));
     let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
         .with_safe_default_protocol_versions()?

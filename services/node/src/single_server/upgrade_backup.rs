@@ -15,7 +15,7 @@ const UPGRADE_BACKUPS_FOLDER: &str = "upgrade-backups";
 const BACKUP_LIFETIME: Duration = Duration::from_secs(7 * 24 * 3_600);
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(3_600);
 
-/// Also refuses a folder that is too new. The caller has locked it, and has written nothing yet.
+/// Also rejects a folder that is too new. The caller has locked it, and has written nothing yet.
 pub(super) async fn back_up_before_upgrade(
     settings: &FrontdeskSettings,
 ) -> Result<(), SingleServerError> {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// Why a call to the group failed. A command that the state refused is not an error, but a
+/// Why a call to the group failed. A command that the state rejected is not an error, but a
 /// `PresenceReply::Rejected`.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum GroupError {

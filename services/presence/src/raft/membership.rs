@@ -1,4 +1,4 @@
-//! Changes the group's members one step at a time, and refuses steps that would cost the quorum. If
+//! Changes the group's members one step at a time, and rejects steps that would cost the quorum. If
 //! the leader fails during a change, the next leader completes it.
 
 use super::GroupError;
@@ -235,7 +235,7 @@ fn count_voters(status: &PresenceGroupStatus) -> usize {
     status.voters.iter().filter(|v| v.can_vote).count()
 }
 
-/// Refuses a removal if the available voters would no longer be a majority.
+/// Rejects a removal if the available voters would no longer be a majority.
 fn check_quorum_after_removal(
     status: &PresenceGroupStatus,
     voter: VoterId,

@@ -30,7 +30,7 @@ pub enum RaftTransportError {
     #[error("the voter did not answer within {0:?}")]
     Timeout(Duration),
     /// The voter could not handle the request.
-    #[error("the voter refused the request: {0}")]
+    #[error("the voter rejected the request: {0}")]
     Rejected(String),
 }
 

@@ -1,4 +1,4 @@
-//! Answers the calls of other processes to this voter. A voter that cannot write refuses them, so
+//! Answers the calls of other processes to this voter. A voter that cannot write rejects them, so
 //! that the callers turn to another one.
 
 use super::grpc_service::new_raft_service;

@@ -136,7 +136,7 @@ impl Router {
         }
     }
 
-    /// Waits for running operations. Queued ones are dropped, which refuses them.
+    /// Waits for running operations. Queued ones are dropped, which rejects them.
     async fn wait_for_operations(&mut self) {
         let all_finished = async { while self.operations.next_result().await.is_some() {} };
         if timeout(STOP_TIMEOUT, all_finished).await.is_err() {
@@ -157,7 +157,7 @@ impl Router {
             }
             RouterMessage::ShardsAcquired => self.reconcile_everything_now(),
             RouterMessage::ShardsReleased => self.forget_released_sites(),
-            // On a refusal the caller has already been answered.
+            // On a rejection the caller has already been answered.
             RouterMessage::StartOperation(conversation, operation) => {
                 let _ = self.operations.start_or_queue_operation(conversation, *operation);
             }

@@ -17,7 +17,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 use uuid::Uuid;
 
-/// Pause after a decision that was refused because its data was outdated. Without it the same
+/// Pause after a decision that was rejected because its data was outdated. Without it the same
 /// decision would follow at once.
 const PAUSE_AFTER_REJECTION: Millis = Millis::from_secs(1);
 

@@ -36,7 +36,7 @@ pub(super) struct Uncommitted {
     pub(super) draft: AppendDraft,
     /// Submitted appends, oldest first.
     pub(super) appends: VecDeque<PendingAppend>,
-    /// Set when an append was refused. No request runs until all appends have finished and the
+    /// Set when an append was rejected. No request runs until all appends have finished and the
     /// conversation has been loaded again.
     pub(super) rejection: Option<AppendRejection>,
     /// Requests that wait until all appends have finished.
@@ -70,7 +70,7 @@ impl UncommittedPool {
     }
 }
 
-/// The reason why an append was refused.
+/// The reason why an append was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum AppendRejection {
     /// The state in memory was out of date. A retry may succeed at once.

@@ -1,5 +1,5 @@
 //! Handles the outcome of an append. Durable events are published and their answers sent; after a
-//! refusal the conversation is loaded again.
+//! rejection the conversation is loaded again.
 
 use super::active_conversation::{AppendRejection, EncodedEvent, PendingAppend, Uncommitted};
 use super::submit::{AppendInFlight, FinishedAppend};
@@ -68,7 +68,7 @@ impl Shard {
         debug!(
             conversation = %id,
             ?outcome,
-            "journal refused events, loading the conversation again"
+            "journal rejected events, loading the conversation again"
         );
         Some(rejection)
     }
@@ -175,7 +175,7 @@ impl Shard {
                 shard = self.id.get(),
                 own_epoch = self.epoch.get(),
                 newer_epoch,
-                "another process owns this shard now, refusing requests for it"
+                "another process owns this shard now, rejecting requests for it"
             );
             self.deps.metrics.shards_fenced.increment(1);
             self.fenced = true;

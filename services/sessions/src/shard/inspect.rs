@@ -59,7 +59,7 @@ fn describe_phase(phase: &ConversationPhase, queue: &str) -> (&'static str, Stri
 fn describe_pending_commit(active: &ActiveConversation) -> Option<String> {
     let uncommitted = active.uncommitted.as_ref()?;
     if uncommitted.rejection.is_some() {
-        return Some("the journal, which has refused a commit".into());
+        return Some("the journal, which has rejected a commit".into());
     }
     let waited_ms = uncommitted.appends.front()?.submitted_at.elapsed().as_millis();
     Some(format!("the journal, to confirm a commit that began {waited_ms} ms ago"))

@@ -298,9 +298,9 @@ impl Shard {
         self.statistics.fenced.store(self.fenced, Relaxed);
     }
 
-    /// Waits for appends in flight, stores cursors and snapshots, and refuses all other requests.
+    /// Waits for appends in flight, stores cursors and snapshots, and rejects all other requests.
     async fn finish_pending_work(&mut self) {
-        // Requests that are still waiting after the time limit are refused below.
+        // Requests that are still waiting after the time limit are rejected below.
         let _ = tokio::time::timeout(JOURNAL_TIMEOUT, self.wait_for_appends_and_loads()).await;
         self.save_read_cursors();
         let (conversations, waiting_requests) = self.actors.remove_all_actors();

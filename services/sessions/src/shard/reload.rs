@@ -1,4 +1,4 @@
-//! Loads a conversation into memory, at first use or after a refused append, and then runs the
+//! Loads a conversation into memory, at first use or after a rejected append, and then runs the
 //! requests that waited for it.
 
 use super::active_conversation::{
@@ -94,13 +94,13 @@ impl Shard {
         self.actors.get(id).is_some_and(|active| active.last_durable_seq() > seq)
     }
 
-    /// Loads a conversation again after a refused append. Commands whose events are in the journal
+    /// Loads a conversation again after a rejected append. Commands whose events are in the journal
     /// are then answered; the others run again, in order.
     pub(super) fn reload_after_rejection(&mut self, id: ConversationId, uncommitted: Uncommitted) {
         self.deps.metrics.conversations_reloaded.increment(1);
         let Uncommitted { draft, mut appends, rejection, waiting_requests, is_assumed_new, .. } =
             uncommitted;
-        // No command runs after a refusal, so `draft` should be empty. If it is not, its answers
+        // No command runs after a rejection, so `draft` should be empty. If it is not, its answers
         // depend on the last append.
         if let Some(last) = appends.back_mut() {
             last.deferred_replies.extend(draft.deferred_replies);
@@ -204,7 +204,7 @@ impl Shard {
                     event = "sessions.load_failed",
                     shard,
                     %error,
-                    "failed to load conversations, refusing requests until the journal answers"
+                    "failed to load conversations, rejecting requests until the journal answers"
                 );
             }
         }
@@ -285,7 +285,7 @@ impl Shard {
         {
             self.reject_request(
                 ShardRequest::Command(pending_command),
-                ApiError::unavailable("the journal refused the command repeatedly"),
+                ApiError::unavailable("the journal rejected the command repeatedly"),
             );
         } else {
             self.run_or_queue_request(ShardRequest::Command(pending_command), now);

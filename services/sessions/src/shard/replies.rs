@@ -86,9 +86,9 @@ impl Shard {
         *cursor = seq.max(*cursor);
     }
 
-    /// Returns the key of a refused message that may be in the journal already. Its sender may have
-    /// lost the right to write since then, and the message may be too old for the state in memory.
-    /// A retry of such a message must still succeed.
+    /// Returns the key of a rejected message that may be in the journal already. Its sender may
+    /// have lost the right to write since then, and the message may be too old for the state in
+    /// memory. A retry of such a message must still succeed.
     fn possible_duplicate_key(
         &self,
         id: ConversationId,

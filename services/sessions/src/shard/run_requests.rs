@@ -105,7 +105,7 @@ impl Shard {
             && !self.durable_heads.contains_key(&id)
     }
 
-    /// If the conversation exists after all, the journal refuses the append, which causes a load.
+    /// If the conversation exists after all, the journal rejects the append, which causes a load.
     fn start_without_load(&mut self, id: ConversationId, start: ShardRequest, now: Timestamp) {
         self.actors.finish_load(id, Some(Box::new(ActiveConversation::new(None, Seq::ZERO))));
         self.deps.metrics.conversations_in_memory.increment(1.0);
@@ -209,7 +209,7 @@ impl Shard {
         }
     }
 
-    /// Refuses a request with an error. A request without an answer is carried out or dropped.
+    /// Rejects a request with an error. A request without an answer is carried out or dropped.
     pub(super) fn reject_request(&mut self, request: ShardRequest, error: ApiError) {
         if let (ShardRequest::Command(pending), ApiError::Internal(_)) = (&request, &error)
             && let Origin::Client(client) = &pending.envelope.origin
@@ -236,7 +236,7 @@ fn requires_absent_visitor(pending_command: &PendingCommand) -> bool {
     matches!(command, Command::HandleAbsentVisitor { .. })
 }
 
-/// Only the journal knows the ids of activities, and it refuses an append that has an id twice.
+/// Only the journal knows the ids of activities, and it rejects an append that has an id twice.
 fn repeats_activity_in(events: &[EncodedEvent], request: &ShardRequest) -> bool {
     let ShardRequest::Command(pending_command) = request else { return false };
     let command = &pending_command.envelope.command;

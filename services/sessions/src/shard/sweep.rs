@@ -134,7 +134,7 @@ impl Shard {
     }
 
     /// Finishes a conversation that was removed from memory. Stores a snapshot if everything is
-    /// durable, and refuses requests that still wait.
+    /// durable, and rejects requests that still wait.
     pub(super) fn finish_eviction(&mut self, active: ActiveConversation) {
         if let Some(conversation) = &active.conversation {
             let has_ended = matches!(conversation.phase(), ConversationPhase::Resolved { .. });

@@ -97,7 +97,7 @@ class Agent(Client[AgentChat]):
 
     `url` is the address of Frontdesk, and may have a path. The client signs in again when its
     session is over. A wrong password, a revoked key or a sign-out ends it with `ConnectionEnded`.
-    `code` is the second factor of a person. It works once, so the client ends with its session.
+    `code` is the 2FA code of a person. It works once, so the client ends with its session.
     """
 
     def __init__(

@@ -101,7 +101,7 @@ class Chat:
         return self._enqueue(ClientFrame(resolve=request))
 
     def email_transcript(self, email: str = "") -> asyncio.Future[None]:
-        """Mails the public messages to `email`, by default to the visitor. At most 5 times."""
+        """Emails the public messages to `email`, by default to the visitor. At most 5 times."""
         request = schema.EmailTranscript(conversation_id=self.id, email=email)
         return self._enqueue(ClientFrame(email_transcript=request))
 
@@ -184,7 +184,7 @@ class Chat:
         return self._outbox.add_request(frame, lambda _: None)
 
     def _enqueue_start(self, frame: ClientFrame, key: str | None = None) -> asyncio.Future[None]:
-        """The start subscribes the connection. A subscription before it would be refused."""
+        """The start subscribes the connection. A subscription before it would be rejected."""
 
         def finish_if_rejected(result: asyncio.Future[None]) -> None:
             if isinstance(error := result.exception(), Rejected):

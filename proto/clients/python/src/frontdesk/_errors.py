@@ -12,12 +12,12 @@ class FrontdeskError(Exception):
 
 
 class Rejected(FrontdeskError):
-    """The server has refused a request, and repeating it would not help."""
+    """The server has rejected a request, and repeating it would not help."""
 
     def __init__(self, error: Error) -> None:
         super().__init__(f"{error.code.name}: {error.message}")
         self.code: ErrorCode = error.code
-        """The kind of the refusal."""
+        """The kind of the rejection."""
         self.error: Error = error
         """The server's whole answer."""
 
@@ -28,7 +28,7 @@ class ConnectionEnded(FrontdeskError):
     def __init__(self, close_code: int, reason: str) -> None:
         super().__init__(f"{reason} (close code {close_code})")
         self.close_code: int = close_code
-        """1000 if the program closed the client, 4200 if the server refused its credentials, or
+        """1000 if the program closed the client, 4200 if the server rejected its credentials, or
         another close code of the protocol."""
 
 

@@ -25,7 +25,7 @@ def reconnect_seconds(close_code: int, failures: int) -> float:
 
 
 def retry_seconds(rejection: Rejected, failures: int) -> float | None:
-    """The pause before a refused request is repeated, or None if the refusal is final."""
+    """The pause before a rejected request is repeated, or None if the rejection is final."""
     error = rejection.error
     may_retry = failures == 0 if error.code == ErrorCode.INTERNAL else error.retryable
     if not may_retry:
@@ -35,7 +35,7 @@ def retry_seconds(rejection: Rejected, failures: int) -> float | None:
 
 
 async def retry_rejections(attempt: Callable[[], Awaitable[T]]) -> T:
-    """Repeats an attempt until it succeeds or is refused for good."""
+    """Repeats an attempt until it succeeds or is rejected for good."""
     failures = 0
     while True:
         try:

@@ -29,7 +29,7 @@ class Credentials(ABC):
         self.server_extends_token = True
 
     async def renew_token(self) -> None:
-        """Makes one attempt. Raises Refused."""
+        """Makes one attempt. Raises Rejected."""
         self.replace_token((await self._fetch_token()).token)
 
     def replace_token(self, token: str) -> None:

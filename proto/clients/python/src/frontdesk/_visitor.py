@@ -23,8 +23,8 @@ class VisitorChat(Chat):
     def answer(self, ask_seq: int, value: str, comment: str = "") -> asyncio.Future[schema.Sent]:
         """Answers the question in the message with this `seq`, also after the end of the chat.
 
-        `value` is the value of a choice, a text, an address, or a number as text. Stars and scores
-        may have a comment. The server refuses a wrong value, and a question that is no longer open.
+        `value` is the value of a choice, a text, an address, or a number as text. Ratings and
+        scores may have a comment. The server rejects a wrong value, and a closed question.
         """
         message = schema.SendMessage(
             conversation_id=self.id,
@@ -45,7 +45,7 @@ class VisitorChat(Chat):
     def provide_contact(
         self, *, email: str = "", phone: str = "", text: str = ""
     ) -> asyncio.Future[None]:
-        """Leaves an e-mail address or a phone number, and a question, while no agent answers."""
+        """Leaves an email address or a phone number, and a question, while no agent answers."""
         request = schema.ProvideContact(
             conversation_id=self.id, email=email, phone=phone, text=text
         )
@@ -58,7 +58,7 @@ class Visitor(Client[VisitorChat]):
     `url` is the address of Frontdesk, and may have a path. Without `identity` the visitor is
     anonymous, and solves a proof of work if the site requires one. `identity` is a JWT from your
     back end, or a function (also async) that returns a new one; the client calls it again before
-    the JWT expires. A refused JWT ends the client with `ConnectionEnded`.
+    the JWT expires. A rejected JWT ends the client with `ConnectionEnded`.
     """
 
     def __init__(

@@ -17,9 +17,9 @@ class _Headers(Protocol):
 
 
 def verify_webhook(secret: str, headers: _Headers, body: bytes) -> WebhookPayload | None:
-    """Returns the content of a webhook's request, or None if it must be refused.
+    """Returns the content of a webhook's request, or None if it must be rejected.
 
-    A request is refused if it has no signature of `secret`, or if its time is more than five
+    A request is rejected if it has no signature of `secret`, or if its time is more than five
     minutes from this machine's. `headers` must find names in lower case, as those of web frameworks
     do. `body` must be the bytes as they arrived. A repeated request has the same `webhook-id`.
 

@@ -46,7 +46,7 @@ impl AssignedChats {
     ///
     /// # Errors
     ///
-    /// Refused with `PermissionDenied` for visitors, and for keys without the scope `send`.
+    /// Rejected with `PermissionDenied` for visitors, and for keys without the scope `send`.
     pub async fn next(&mut self) -> Result<Chat, ClientError> {
         loop {
             let Some(step) = self.steps.front().cloned() else {

@@ -61,10 +61,10 @@ impl<'a> StartBuilder<'a> {
     ///
     /// # Errors
     ///
-    /// Refused if the site's consent is missing, or if the visitor has too many open chats.
+    /// Rejected if the site's consent is missing, or if the visitor has too many open chats.
     pub async fn send(self, text: impl Into<String>) -> Result<Chat, ClientError> {
         let Self { client, mut request } = self;
-        // The server refuses an id whose time is far from its own.
+        // The server rejects an id whose time is far from its own.
         let now = client.0.status.borrow().server_time();
         let time = Timestamp::from_unix(NoContext, now.as_secs(), now.subsec_nanos());
         request.conversation_id = Uuid::new_v7(time).to_string();
@@ -151,7 +151,7 @@ impl QueuedMessage {
     ///
     /// # Errors
     ///
-    /// Refused if the chat is resolved or the message exceeds a limit.
+    /// Rejected if the chat is resolved or the message exceeds a limit.
     pub async fn stored(self) -> Result<Sent, ClientError> {
         self.client.receive_answer::<SendMessage>(self.answer).await
     }

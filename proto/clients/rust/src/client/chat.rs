@@ -71,8 +71,8 @@ impl Chat {
     ///
     /// # Errors
     ///
-    /// Fails with [`ClientError::EventsLost`] if the server has lost events, and is refused if this
-    /// person may no longer read the chat.
+    /// Fails with [`ClientError::EventsLost`] if the server has lost events, and is rejected if
+    /// this person may no longer read the chat.
     pub async fn next(&mut self) -> Result<Option<Event>, ClientError> {
         while self.final_seq.is_none_or(|final_seq| self.last_seq < final_seq) {
             match self.events.recv().await {
@@ -123,7 +123,7 @@ impl Chat {
     }
 
     /// For visitors: prepares the answer to the `ask` in the message with this `seq`. `value` is
-    /// the value of a choice, a text, an address, or a number as text. The server refuses a wrong
+    /// the value of a choice, a text, an address, or a number as text. The server rejects a wrong
     /// value, and a question that is no longer open.
     ///
     /// A survey follows the end of the chat. Read it by following the chat again.
@@ -194,7 +194,7 @@ impl Chat {
         self.client.request(request).await.map(drop)
     }
 
-    /// For staff: sets fields by their names. An empty value clears its field. The server refuses
+    /// For staff: sets fields by their names. An empty value clears its field. The server rejects
     /// an unknown field, and a value of another kind.
     pub async fn set_fields(&self, values: &[(&str, &str)]) -> Result<(), ClientError> {
         let values = values.iter().map(|&(name, value)| (name.into(), value.into())).collect();
@@ -217,7 +217,7 @@ impl Chat {
         self.client.request(RateConversation { conversation_id, score, comment }).await.map(drop)
     }
 
-    /// Mails the public messages to `email`, or to the visitor if it is empty; at most 5 times.
+    /// Emails the public messages to `email`, or to the visitor if it is empty; at most 5 times.
     pub async fn email_transcript(&self, email: &str) -> Result<(), ClientError> {
         let conversation_id = self.id().to_owned();
         let email = email.to_owned();

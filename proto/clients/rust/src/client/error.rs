@@ -15,7 +15,7 @@ pub enum ClientError {
     /// The first sign-in has failed.
     #[error(transparent)]
     SignIn(#[from] TokenError),
-    /// This request has failed, but the client remains usable. See also [`ClientError::refusal`].
+    /// This request has failed, but the client remains usable. See also [`ClientError::rejection`].
     #[error(transparent)]
     Request(Box<RequestError>),
     /// The request has this many bytes, which is more than the server accepts. It was not sent.
@@ -40,7 +40,7 @@ pub enum ClientError {
 }
 
 impl ClientError {
-    /// The server's error, if it has refused the request for good.
+    /// The server's error, if it has rejected the request for good.
     pub fn rejection(&self) -> Option<&Error> {
         let Self::Request(error) = self else { return None };
         match &**error {

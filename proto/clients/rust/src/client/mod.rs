@@ -68,7 +68,7 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// Fails if the address is invalid, the login is refused, or the server cannot be reached.
+    /// Fails if the address is invalid, the login is rejected, or the server cannot be reached.
     pub async fn open(url: &str, login: Login) -> Result<Self, ClientError> {
         Self::connect(url.parse()?, login, None).await
     }
@@ -150,7 +150,7 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// Refused with `NotFound` if the chat does not exist or this person may not read it.
+    /// Rejected with `NotFound` if the chat does not exist or this person may not read it.
     pub async fn chat(&self, conversation_id: &str) -> Result<Chat, ClientError> {
         self.chat_after(conversation_id, 0).await
     }
@@ -180,11 +180,11 @@ impl Client {
     }
 
     /// Sends any request of the protocol, such as [`SetTags`](crate::v1::SetTags), and returns its
-    /// answer. The request is repeated after a lost connection and after a temporary refusal.
+    /// answer. The request is repeated after a lost connection and after a temporary rejection.
     ///
     /// # Errors
     ///
-    /// [`ClientError::refusal`] has the server's final refusal.
+    /// [`ClientError::rejection`] has the server's final rejection.
     pub async fn request<R: TypedRequest>(&self, request: R) -> Result<R::Answer, ClientError> {
         let (reply, answer) = oneshot::channel();
         let request = Box::new(request.into_request());

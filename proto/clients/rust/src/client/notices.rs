@@ -16,7 +16,7 @@ pub enum ClientNotice {
     Disconnected(String),
     /// A push, such as an offer, a queue position or a typing hint.
     Push(Box<Frame>),
-    /// The server has refused a message that an earlier process left in the storage.
+    /// The server has rejected a message that an earlier process left in the storage.
     StoredMessageRejected(Box<SendMessage>, ClientError),
     /// The reader fell behind by more than 256 notices, and this many were dropped.
     Missed(u64),

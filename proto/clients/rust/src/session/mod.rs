@@ -1,6 +1,6 @@
 //! A connection that recovers by itself. It reconnects with backoff as the close code advises, and
 //! resumes every conversation from its last seen event. It repeats unanswered and temporarily
-//! refused requests under the same ids, renews its token, and obeys Reconnect frames.
+//! rejected requests under the same ids, renews its token, and obeys Reconnect frames.
 //!
 //! The owner drives a session by calling [`ClientSession::next_update`]; it has no task or channel
 //! of its own. It returns events once and in order, and reports order violations. Concurrent
@@ -49,7 +49,7 @@ pub struct ClientSessionSettings {
     pub transport: Transport,
     /// The visitor or staff token. The session refreshes it over the connection before it expires.
     pub token: String,
-    /// Gets a new token when the server refuses this one or cannot extend it. Without a login, the
+    /// Gets a new token when the server rejects this one or cannot extend it. Without a login, the
     /// session gives up then.
     pub login: Option<Login>,
     /// Name and version of the program, at most 100 bytes.
@@ -103,10 +103,10 @@ pub enum SessionUpdate {
     Answer {
         /// The request id that [`ClientSession::queue_request`] returned.
         id: u32,
-        /// The reply, or a `Frame::Error` if the server refused the request.
+        /// The reply, or a `Frame::Error` if the server rejected the request.
         frame: Box<Frame>,
     },
-    /// The server refused a request temporarily, and the session will repeat it.
+    /// The server rejected a request temporarily, and the session will repeat it.
     RetryScheduled {
         /// The id from [`ClientSession::queue_request`] or of the session's own request. It is 0 if
         /// a conversation could not be resumed.
@@ -114,7 +114,8 @@ pub enum SessionUpdate {
         /// The server's temporary error.
         error: Error,
     },
-    /// The server refused a subscription permanently. The session stops following the conversation.
+    /// The server rejected a subscription permanently. The session stops following the
+    /// conversation.
     SubscriptionRejected {
         /// The conversation's id.
         conversation: String,
@@ -152,8 +153,8 @@ pub enum RequestError {
     /// The session has given up.
     #[error(transparent)]
     Session(#[from] ClientSessionError),
-    /// The server refused the request permanently with this error.
-    #[error("refused: {} ({:?})", .0.message, .0.code())]
+    /// The server rejected the request permanently with this error.
+    #[error("rejected: {} ({:?})", .0.message, .0.code())]
     Rejected(Box<Error>),
     /// The answer has the wrong type. Holds the first 200 characters of the frame's debug output.
     #[error("unexpected answer: {0}")]
@@ -250,7 +251,7 @@ impl ClientSession {
         self.pending_requests.len()
     }
 
-    /// Whether [`ClientSession::queue_request`] would refuse.
+    /// Whether [`ClientSession::queue_request`] would reject a request.
     pub fn has_too_many_requests(&self) -> bool {
         self.pending_requests.len() >= self.settings.max_pending_requests
     }
@@ -332,7 +333,7 @@ impl ClientSession {
         self.updates.pop_front()
     }
 
-    /// Sends a request and waits up to 60 s for its answer, repeating it if needed. A refusal
+    /// Sends a request and waits up to 60 s for its answer, repeating it if needed. A rejection
     /// becomes [`RequestError::Rejected`]. Other updates stay buffered for
     /// [`ClientSession::next_update`].
     pub async fn send_request(&mut self, request: Request) -> Result<Frame, RequestError> {

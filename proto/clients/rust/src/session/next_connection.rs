@@ -121,7 +121,7 @@ impl ClientSession {
     pub(super) fn plan_next_connection(&mut self, reason: &DisconnectReason) {
         let mut advice = reason.reconnect_advice();
         if advice == ReconnectAdvice::WithNewToken {
-            // A new token may expire on a slow network. If it is refused, another would be too.
+            // A new token may expire on a slow network. If it is rejected, another would be too.
             let is_hopeless = self.token_state == SessionTokenState::Untried
                 && matches!(self.next_connection, NextConnection::NotNeeded)
                 && !reason.is_token_expiry();

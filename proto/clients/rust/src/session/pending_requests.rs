@@ -67,8 +67,8 @@ pub(super) struct PendingRequests {
     requests: BTreeMap<u32, PendingRequest>,
     /// The request ids of pending messages, by conversation.
     message_ids_by_conversation: HashMap<String, BTreeSet<u32>>,
-    /// Refused messages whose predecessor is still unanswered. They are repeated after its answer,
-    /// because the server would refuse them again before that.
+    /// Rejected messages whose predecessor is still unanswered. They are repeated after its answer,
+    /// because the server would reject them again before that.
     waiting_for_previous: BTreeSet<u32>,
     scheduled_repeats: BTreeSet<(Instant, u32)>,
     last_request_id: u32,
@@ -172,7 +172,7 @@ impl PendingRequests {
         self.requests.len()
     }
 
-    /// Decides whether to repeat a refused request. `random_fraction` (0–1) sets the jitter.
+    /// Decides whether to repeat a rejected request. `random_fraction` (0–1) sets the jitter.
     pub(super) fn handle_request_error(
         &mut self,
         id: u32,

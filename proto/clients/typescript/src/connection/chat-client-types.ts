@@ -15,7 +15,7 @@ import type { OutboxStore } from "./outbox-store.js";
 export interface TokenSource {
   /** A token for a new connection or an HTTP call. Rejects with `Rejected`. */
   getToken(): Promise<string>;
-  /** Replaces a token that the server refuses or cannot extend. Rejects with `Rejected`. */
+  /** Replaces a token that the server rejects or cannot extend. Rejects with `Rejected`. */
   renewToken(): Promise<string>;
   /** Stores a newer token that the server sent over the connection. */
   storeToken(token: string, expiresAt: string): void;
@@ -36,7 +36,7 @@ export interface ChatClientHandlers {
   /** Typing, reads, queue positions, offers and agent states. */
   onPush(frame: ServerFrame): void;
   onOutboxChanged(conversationId: string): void;
-  /** The server refused an entry for good. */
+  /** The server rejected an entry for good. */
   onRequestRejected(entry: OutboxEntry, error: Rejected): void;
 }
 

@@ -23,7 +23,7 @@ const TOKEN_REFRESH_LEAD_MS = 60_000;
 const MAX_TOKEN_REFRESH_RETRY_MS = 20_000;
 /** Avoids a tight loop when a new token has already expired. */
 const MIN_TOKEN_REFRESH_DELAY_MS = 1_000;
-/** The client stops when the server refuses this many tokens in a row. */
+/** The client stops when the server rejects this many tokens in a row. */
 const MAX_REJECTED_TOKENS = 3;
 /** The site does not allow this page or this visitor to use the chat. */
 const HTTP_FORBIDDEN = 403;

@@ -20,7 +20,7 @@ export interface ConnectionHandlers {
   onPush(frame: ServerFrame): void;
   /**
    * Called once, unless the client has closed the connection. `code` is one of those in chat.proto
-   * or 1006. `helloError` is present when the server refused Hello.
+   * or 1006. `helloError` is present when the server rejected Hello.
    */
   onClose(connection: Connection, code: number, helloError?: Rejected): void;
 }
@@ -169,7 +169,7 @@ export class Connection {
       if (error) request?.reject(error);
       else request?.resolve(frame);
     } else if (error) {
-      // A refusal is followed by ConnectionClosing, which contains the code.
+      // A rejection is followed by ConnectionClosing, which contains the code.
       this.#helloError = error;
     } else if (welcome && id === LISTENING_HELLO_ID) {
       this.#welcome = welcome;

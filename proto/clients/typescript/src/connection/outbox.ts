@@ -40,7 +40,7 @@ export interface StoredOutboxEntry {
 export interface OutboxEntry extends StoredOutboxEntry {
   /**
    * A `sent` entry is durable and waits only for its event, so that the message stays visible until
-   * then. A `failed` entry was refused for good; the person decides whether to try again.
+   * then. A `failed` entry was rejected for good; the person decides whether to try again.
    */
   status: "queued" | "sending" | "sent" | "failed";
   error?: Rejected | undefined;
@@ -128,7 +128,7 @@ export class Outbox {
     return outcome;
   }
 
-  /** Sends a refused entry again with the same id. */
+  /** Sends a rejected entry again with the same id. */
   retryEntry(id: string, conversationId?: string): void {
     const entry = this.#findEntry(id, conversationId);
     if (entry?.status !== "failed") return;
@@ -167,7 +167,7 @@ export class Outbox {
     for (const entry of this.#entries) this.#dropEntry(entry);
   }
 
-  /** Gives another id to a conversation whose start was refused, and sends its entries again. */
+  /** Gives another id to a conversation whose start was rejected, and sends its entries again. */
   renameConversation(oldId: string, conversationId: string): void {
     for (const entry of this.getConversationEntries(oldId)) {
       this.#options.store.deleteEntry(entry);
@@ -221,7 +221,7 @@ export class Outbox {
   #sendNextEntry(conversationId: string): void {
     if (!this.#connection) return;
     const queue = this.getConversationEntries(conversationId);
-    // Nothing can follow a start that was refused.
+    // Nothing can follow a start that was rejected.
     const isBlocked = queue.some(
       ({ status, request }) => status === "sending" || (status === "failed" && "start" in request),
     );
@@ -287,7 +287,7 @@ export class Outbox {
     }
     entry.status = "failed";
     entry.error = error;
-    // The handler may mend the entry or remove it.
+    // The handler may fix the entry or remove it.
     this.#options.onRejected(entry, error);
     if (entry.error) this.#waiters.get(entry)?.reject(error);
   }

@@ -36,7 +36,8 @@ export class FileTransfer {
     const url = `${this.#conversationUrl(conversationId)}/attachments`;
     const fileHeaders = {
       "Content-Type": file.type || "application/octet-stream",
-      // The encoder replaces half a surrogate pair, which `encodeURIComponent` would refuse.
+      // The encoder replaces half a surrogate pair, which `encodeURIComponent` would reject a
+      // request.
       "X-File-Name": encodeURIComponent(
         new TextDecoder().decode(new TextEncoder().encode(file.name)),
       ),

@@ -55,7 +55,7 @@ export function normalizeBaseUrl(url: string | URL): string {
 }
 
 /**
- * Repeats a call when a limit refuses it for a short time. With `defaultWaitMs`, it also repeats a
+ * Repeats a call when a limit rejects it for a short time. With `defaultWaitMs`, it also repeats a
  * call that failed without naming a time.
  */
 export async function withRetries<T>(call: () => Promise<T>, defaultWaitMs = 0): Promise<T> {
@@ -124,7 +124,7 @@ export function fetchJson<T>(
   return fetchAndRead(url, init, read, timeoutMs);
 }
 
-/** Repeats the call only after a refusal with a short wait. Rejects with `HttpError`. */
+/** Repeats the call only after a rejection with a short wait. Rejects with `HttpError`. */
 export async function callMethod<Request extends object, Response>(
   { baseUrl, token }: ApiAccess,
   method: ApiMethod<Request, Response>,
@@ -186,9 +186,9 @@ export async function requestVisitorToken(
 }
 
 /**
- * Looks up the link in a mail by its part after `#`. Rejects with `HttpError`: the status is 404 if
- * the link is unknown or has expired, and 403 on a page that Frontdesk does not serve. The token of
- * the visitor who has claimed the address proves it.
+ * Looks up the link in an email by its part after `#`. Rejects with `HttpError`: the status is 404
+ * if the link is unknown or has expired, and 403 on a page that Frontdesk does not serve. The token
+ * of the visitor who has claimed the address proves it.
  */
 export function openConversationLink(
   baseUrl: string | URL,

@@ -1,5 +1,5 @@
 //! The private chats of a QQ bot. Each reply names a message of the customer and has a number, by
-//! which QQ refuses a repeat.
+//! which QQ rejects a repeat.
 
 use super::json::json_list;
 use super::tencent::{fetch_token, join_lines};

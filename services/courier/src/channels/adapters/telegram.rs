@@ -43,7 +43,7 @@ impl Adapter for Telegram {
     fn limits(&self, _channel: &ChannelSetup) -> ChannelLimits {
         ChannelLimits {
             max_buttons: 100,
-            // A telephone cuts a longer label off.
+            // A phone cuts a longer label off.
             max_label_chars: 40,
             files: &[("", 50_000_000)],
             ..ChannelLimits::of_text(TextLimit::Chars(4_096))
@@ -63,7 +63,7 @@ impl Adapter for Telegram {
         Ok(Hook::of_items(read_update(&update)))
     }
 
-    /// Sets no `parse_mode`, with which Telegram would refuse a single underscore.
+    /// Sets no `parse_mode`, with which Telegram would reject a single underscore.
     async fn send(&self, platform: &Platform, part: &OutgoingPart) -> PlatformResult<String> {
         let chat = &part.recipient;
         let body = match &part.content {
@@ -90,7 +90,7 @@ impl Adapter for Telegram {
             400 if words.contains("file is too big") => {
                 Err(PlatformError::Never(FILE_TOO_LARGE.into()))
             }
-            // The customer has blocked the bot. A refusal without words comes from a proxy.
+            // The customer has blocked the bot. A rejection without words comes from a proxy.
             403 if !words.is_empty() => Err(PlatformError::Never(words)),
             // Another program takes the bot's messages away.
             409 if words.contains("other getUpdates") => Err(PlatformError::Broken(words)),
@@ -187,7 +187,7 @@ async fn send_file(platform: &Platform, chat: &str, file: &OutgoingFile) -> Plat
     let is_photo = matches!(file.media_type.as_str(), "image/png" | "image/jpeg");
     let as_photo = if is_photo { Some(upload("sendPhoto", "photo").await) } else { None };
     let answer = match as_photo {
-        // Telegram refuses a photo that is large or narrow, such as the screenshot of a long page.
+        // Telegram rejects a photo that is large or narrow, such as the screenshot of a long page.
         None | Some(Err(PlatformError::Never(_))) => upload("sendDocument", "document").await?,
         Some(result) => result?,
     };

@@ -1,4 +1,4 @@
-//! Answers a telephone call: forwards it in opening hours, and otherwise takes a voice message.
+//! Answers a phone call: forwards it in opening hours, and otherwise takes a voice message.
 //! The call's state travels in the query of its callbacks, which Twilio signs.
 
 use super::twilio::{callback_url, form_value};
@@ -53,7 +53,7 @@ fn build_missed_call(number: &str, id: String) -> IncomingMessage {
 
 fn forward_call(channel: &ChannelSetup, is_hidden: bool) -> Markup {
     let action = callback_url(channel, &[("step", "dialled")]);
-    // Carriers may refuse a call that has no valid number.
+    // Carriers may reject a call that has no valid number.
     let caller_id = is_hidden.then(|| channel.setting("phone_number"));
     html! {
         Dial action=(action) timeout=(RING_SECONDS) callerId=[caller_id] {

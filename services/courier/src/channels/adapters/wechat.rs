@@ -1,4 +1,4 @@
-//! A service account of WeChat. The platform gives a reply no id, and cannot refuse a repeated one.
+//! A service account of WeChat. The platform gives a reply no id, and cannot reject a repeated one.
 
 use super::tencent::{self, join_lines};
 use super::wechat_envelope::{XmlFields, has_signature, open_envelope};

@@ -223,7 +223,7 @@ fn read_system_event(event: &Value) -> Option<ChannelItem> {
                 4 => "the customer last wrote more than 48 hours ago",
                 5 => "the session is closed",
                 6 => "the customer has already got 5 replies",
-                10 => "the customer refuses messages",
+                10 => "the customer rejects messages",
                 _ => "WeCom could not deliver the message",
             };
             let of = ReceiptTarget::PartId(json_text(&event["fail_msgid"]));

@@ -213,7 +213,7 @@ async fn upload_file(
 
 fn build_question(text: &str, buttons: &[Button], language: &str) -> Value {
     let rows = buttons.iter().map(|button| json!({"id": button.data, "title": button.label}));
-    // WhatsApp refuses two reply buttons with the same label.
+    // WhatsApp rejects two reply buttons with the same label.
     let labels = buttons.iter().map(|button| &button.label);
     let short_labels = BTreeSet::from_iter(labels.filter(|label| REPLY_BUTTON_LABEL.fits(label)));
     if buttons.len() <= MAX_REPLY_BUTTONS && short_labels.len() == buttons.len() {
@@ -234,7 +234,7 @@ fn build_question(text: &str, buttons: &[Button], language: &str) -> Value {
 
 fn build_template(name: &str, language: &str, parameters: &[TemplateParameter]) -> Value {
     let values = parameters.iter().map(|TemplateParameter { name, value }| {
-        // WhatsApp refuses line breaks, tabs and runs of spaces here.
+        // WhatsApp rejects line breaks, tabs and runs of spaces here.
         let text = Vec::from_iter(value.split_whitespace()).join(" ");
         match name.parse::<u32>() {
             Ok(_) => json!({"type": "text", "text": text}),

@@ -62,7 +62,7 @@ pub(super) fn classify_email_author(
     let is_about_delivery = |value: &str| value.to_ascii_lowercase().contains("delivery-status");
     let signs_of_server =
         [from.starts_with("postmaster@"), has_no_path, is_titled(&REPORT_SUBJECTS)];
-    // A group that passes on the mail of a person names that person.
+    // A group that passes on the email of a person names that person.
     let is_bulk =
         (has("list-id") || says("precedence", &["bulk", "list"])) && !has("x-original-sender");
     if is_report && headers.values_of("content-type").any(is_about_delivery)
@@ -101,11 +101,11 @@ fn subject_prefix(subject: &str) -> String {
 }
 
 /// The reason why a delivery has failed for good. `report` is the part `message/delivery-status`,
-/// and empty if the mail has none. `None` for a delay or a success.
+/// and empty if the email has none. `None` for a delay or a success.
 pub(super) fn find_permanent_failure(report: &str, subject: &str, text: &str) -> Option<String> {
     let unfolded = report.replace("\r\n", "\n").replace("\n ", " ").replace("\n\t", " ");
     let fields: EmailHeaders = unfolded.lines().filter_map(|line| line.split_once(':')).collect();
-    // The returned mail may speak of a delay too.
+    // The returned email may speak of a delay too.
     let own_text = text.split("\nSubject:").next().unwrap_or_default();
     let has_failed = if fields.values_of("action").next().is_some() {
         fields.values_of("action").any(|action| first_word(action).starts_with("fail"))
@@ -119,7 +119,7 @@ pub(super) fn find_permanent_failure(report: &str, subject: &str, text: &str) ->
     let is_rejection = |word: &str| word.parse().is_ok_and(|code: u16| (500..560).contains(&code));
     let quoted_rejection = own_text.lines().find(|line| line.split([' ', '-']).any(is_rejection));
     let reason = diagnostic.or(fields.values_of("status").next()).or(quoted_rejection);
-    has_failed.then(|| reason.unwrap_or("the mail was returned").trim().to_owned())
+    has_failed.then(|| reason.unwrap_or("the email was returned").trim().to_owned())
 }
 
 #[cfg(test)]

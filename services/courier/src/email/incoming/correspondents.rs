@@ -1,4 +1,4 @@
-//! Decides who has written a mail: its sender, the person in `Reply-To`, or a colleague in Cc.
+//! Decides who has written an email: its sender, the person in `Reply-To`, or a colleague in Cc.
 //! Anybody can write these fields, so they verify an address only from a trusted relay.
 
 use super::automatic_email::EmailAuthor;
@@ -47,7 +47,7 @@ impl ParsedEmail {
         };
     }
 
-    /// Makes the person in `Reply-To` the sender, unless the mail answers one that went to `From`.
+    /// Makes the person in `Reply-To` the sender, unless the email answers one that went to `From`.
     fn follow_reply_to(&mut self, site: &EmailSettings, threads: &[FoundThread]) {
         let Some((address, name)) = self.reply_to.take() else { return };
         let is_list = self.headers.values_of("list-id").next().is_some()
@@ -111,7 +111,7 @@ impl EmailReceiver {
     }
 
     /// The conversation in which the sender is in Cc. Its customer must be a recipient of this
-    /// mail, because the customer can read the conversation. A side conversation takes nobody
+    /// email, because the customer can read the conversation. A side conversation takes nobody
     /// else, because it is erased with the customer of its parent.
     pub(super) async fn find_thread_of_colleague(
         &self,

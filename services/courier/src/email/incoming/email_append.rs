@@ -1,4 +1,4 @@
-//! Makes a message of a mail, and starts its conversation if that does not exist yet.
+//! Makes a message of an email, and starts its conversation if that does not exist yet.
 
 use super::automatic_email::EmailAuthor;
 use super::correspondents::is_own_address;
@@ -26,7 +26,7 @@ use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApiError, AttachmentRecord, ConversationFilter, EmailReceipt, with_deadline};
 use std::sync::Arc;
 
-/// Mail servers give up after five days, so an older mail comes from an archive.
+/// Mail servers give up after five days, so an older email comes from an archive.
 const OLD_EMAIL_AGE: Millis = Millis::from_mins(7 * 24 * 60);
 
 impl EmailReceiver {
@@ -175,7 +175,7 @@ fn prepare_source_files(
     files
 }
 
-/// A first mail keeps its quotations and its signature, because the staff has not seen them.
+/// A first email keeps its quotations and its signature, because the staff has not seen them.
 fn build_received_message(
     personal: &PersonalEmail<'_>,
     is_reply: bool,

@@ -1,4 +1,4 @@
-//! The header fields of a mail, for the decisions about its author and its sender.
+//! The header fields of an email, for the decisions about its author and its sender.
 
 /// From the top, with names in lower case and undecoded values.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -1,4 +1,4 @@
-//! Derives the ids of a mail and of its sender. A change of a derivation would separate senders
+//! Derives the ids of an email and of its sender. A change of a derivation would separate senders
 //! from their conversations.
 
 use super::parsed_email::ParsedEmail;
@@ -8,14 +8,14 @@ use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::visitor_ids::derive_visitor_id;
 
-/// Includes the sender, so that nobody can suppress a mail by using its Message-ID first.
+/// Includes the sender, so that nobody can suppress an email by using its Message-ID first.
 pub(super) fn email_id_of_sender(from: &str, passed_dmarc: bool, message_id: &[u8]) -> ClientMsgId {
     let kind = if passed_dmarc { "auth" } else { "mail" };
     hashed_message_id(kind, &[from.as_bytes(), message_id])
 }
 
-/// The key of the conversation in which this sender continues another. It equals the id of no mail,
-/// because `link` is no address.
+/// The key of the conversation in which this sender continues another. It equals the id of no
+/// email, because `link` is no address.
 pub(super) fn link_id_of_sender(from: &str, claimed: ConversationId) -> ClientMsgId {
     hashed_message_id("mail", &[b"link", from.as_bytes(), claimed.as_bytes()])
 }

@@ -1,8 +1,8 @@
-//! A connection to an IMAP mailbox. It opens the mailbox read-only, so it cannot mark or delete a
-//! mail. Every step has a deadline.
+//! A connection to an IMAP mailbox. It opens the mailbox read-only, so it cannot mark or delete an
+//! email. Every step has a deadline.
 //!
-//! The library reports a refused or interrupted FETCH as an empty answer. A missing answer
-//! therefore never means that a mail is gone.
+//! The library reports a rejected or interrupted FETCH as an empty answer. A missing answer
+//! therefore never means that an email is gone.
 
 use super::imap_account::ImapAccount;
 use crate::email::oauth::EmailTokens;
@@ -159,7 +159,7 @@ async fn connect_transport(account: &ImapAccount) -> Result<Box<dyn ImapTranspor
     }
 }
 
-/// A refusing server sends a second challenge, whose answer must be empty.
+/// A rejecting server sends a second challenge, whose answer must be empty.
 struct Xoauth2(String);
 
 impl Authenticator for Xoauth2 {
@@ -232,12 +232,12 @@ impl ImapConnection {
     pub(super) async fn list_uids_after(&mut self, last_uid: u32) -> Result<Vec<u32>, ImapError> {
         let searching = async {
             self.session.noop().await?;
-            // The search finds every mail that was announced so far.
+            // The search finds every email that was announced so far.
             while self.session.unsolicited_responses.try_recv().is_ok() {}
             self.session.uid_search(format!("UID {}:*", last_uid.saturating_add(1))).await
         };
-        let found = run_step("search for new mails", STEP_DEADLINE, searching).await?;
-        // `*` matches the newest mail, even if its UID is lower.
+        let found = run_step("search for new emails", STEP_DEADLINE, searching).await?;
+        // `*` matches the newest email, even if its UID is lower.
         let mut uids: Vec<u32> = found.into_iter().filter(|uid| *uid > last_uid).collect();
         uids.sort_unstable();
         Ok(uids)
@@ -246,15 +246,15 @@ impl ImapConnection {
     /// Those of `uids` that somebody has deleted or moved.
     pub(super) async fn find_removed_uids(&mut self, uids: &[u32]) -> Result<Vec<u32>, ImapError> {
         let searching = self.session.uid_search(format!("UID {},*", to_uid_set(uids)));
-        let found = run_step("search for postponed mails", STEP_DEADLINE, searching).await?;
-        // `*` matches the newest mail. Without any match, the server may have refused the search.
+        let found = run_step("search for postponed emails", STEP_DEADLINE, searching).await?;
+        // `*` matches the newest email. Without any match, the server may have rejected the search.
         let is_removed = |uid: &u32| !found.is_empty() && !found.contains(uid);
         Ok(uids.iter().copied().filter(is_removed).collect())
     }
 
     async fn fetch_items(&mut self, uids: &str, items: &str) -> Result<Vec<Fetch>, ImapError> {
         let fetching = async { self.session.uid_fetch(uids, items).await?.try_collect().await };
-        run_step("fetch a mail", FETCH_DEADLINE, fetching).await
+        run_step("fetch an email", FETCH_DEADLINE, fetching).await
     }
 
     pub(super) async fn describe_emails(
@@ -270,7 +270,7 @@ impl ImapConnection {
         Ok(answers.iter().filter_map(describe).collect())
     }
 
-    /// The first `max_bytes` of a mail.
+    /// The first `max_bytes` of an email.
     pub(super) async fn fetch_email(
         &mut self,
         uid: u32,
@@ -279,10 +279,10 @@ impl ImapConnection {
         let items = format!("(UID BODY.PEEK[]<0.{max_bytes}>)");
         let answers = self.fetch_items(&uid.to_string(), &items).await?;
         let body = answers.iter().filter(|answer| answer.uid == Some(uid)).find_map(Fetch::body);
-        body.map(<[u8]>::to_vec).ok_or_else(|| ImapError::new("fetch a mail", "no content"))
+        body.map(<[u8]>::to_vec).ok_or_else(|| ImapError::new("fetch an email", "no content"))
     }
 
-    /// Returns when the mailbox may have a new mail.
+    /// Returns when the mailbox may have a new email.
     pub(super) async fn wait_for_email(self, poll_time: Duration) -> Result<Self, ImapError> {
         if !self.has_idle {
             sleep(poll_time).await;
@@ -291,7 +291,7 @@ impl ImapConnection {
 
         let announcements = self.session.unsolicited_responses.clone();
         let mut idle = self.session.idle();
-        run_step("wait for mail", STEP_DEADLINE, idle.init()).await?;
+        run_step("wait for email", STEP_DEADLINE, idle.init()).await?;
         let mut earlier = std::iter::from_fn(|| announcements.try_recv().ok());
         if !earlier.any(|response| matches!(response, UnsolicitedResponse::Exists(_))) {
             // Dropping the second value would end the wait. The library's own time limit begins
@@ -299,9 +299,9 @@ impl ImapConnection {
             let (waiting, _interrupt) = idle.wait();
             let waited =
                 async { timeout(IDLE_TIME, waiting).await.unwrap_or(Ok(IdleResponse::Timeout)) };
-            run_step("wait for mail", IDLE_TIME + STEP_DEADLINE, waited).await?;
+            run_step("wait for email", IDLE_TIME + STEP_DEADLINE, waited).await?;
         }
-        let session = run_step("wait for mail", STEP_DEADLINE, idle.done()).await?;
+        let session = run_step("wait for email", STEP_DEADLINE, idle.done()).await?;
         Ok(Self { session, ..self })
     }
 }

@@ -1,4 +1,4 @@
-//! Handles the mails that do not become messages. The desk lists each of them for the staff.
+//! Handles the emails that do not become messages. The desk lists each of them for the staff.
 
 use super::automatic_email::EmailAuthor;
 use super::parsed_email::ParsedEmail;
@@ -24,7 +24,7 @@ pub(super) const NO_SENDER: &str = "the email needs a valid From address";
 pub(super) const BLOCKED: &str = "the sender is blocked";
 const MAX_LISTED_TEXT_BYTES: usize = 8 * 1024;
 
-/// `None` if the mail is a message, or will arrive again without anybody's help.
+/// `None` if the email is a message, or will arrive again without anybody's help.
 fn kept_out_reason(
     received: &Result<EmailReceipt, ReceiveError>,
     author: EmailAuthor,
@@ -92,8 +92,8 @@ impl EmailReceiver {
         with_deadline(CALL_DEADLINE, "desk", call).await
     }
 
-    /// A report that names no mail is about the last one to the customer, unless an earlier address
-    /// has sent it.
+    /// A report that names no email is about the last one to the customer, unless an earlier
+    /// address has sent it.
     pub(super) async fn record_bounce(
         &self,
         email: &ParsedEmail,

@@ -88,7 +88,7 @@ impl EmailReceiver {
         }
     }
 
-    /// Returns the first conversation that any mail has proposed for the link.
+    /// Returns the first conversation that any email has proposed for the link.
     pub(super) async fn record_link(
         &self,
         link: &Link<'_>,

@@ -1,6 +1,6 @@
-//! Reads the new mails of an IMAP mailbox, one after another. The cursor moves only behind a mail
-//! that is handled or postponed. An outage makes the mails wait, but no single mail or site may
-//! hold up the others.
+//! Reads the new emails of an IMAP mailbox, one after another. The cursor moves only behind an
+//! email that is handled or postponed. An outage makes the emails wait, but no single email or site
+//! may hold up the others.
 
 use super::imap_account::ImapAccount;
 use super::imap_connection::{ImapConnection, ImapError};
@@ -30,14 +30,14 @@ const ALARM_AFTER: Duration = Duration::from_secs(15 * 60);
 /// After a connection of this age, the next attempt comes at once.
 const STABLE_CONNECTION_AGE: Duration = Duration::from_secs(30);
 const DESCRIBED_AT_ONCE: usize = 200;
-/// For one site in one round, so that new mails get their turn.
+/// For one site in one round, so that new emails get their turn.
 const RETRIED_AT_ONCE: u32 = 200;
-/// The shortest time between two retries of postponed mails. Each retry downloads one mail per site,
-/// even if the site is still at its limit.
+/// The shortest time between two retries of postponed emails. Each retry downloads one email per
+/// site, even if the site is still at its limit.
 const RETRY_INTERVAL: Duration = Duration::from_secs(60);
-/// After so many failures that only this mail explains, the later mails go first.
+/// After so many failures that only this email explains, the later emails go first.
 const FAULTS_BEFORE_POSTPONING: u32 = 3;
-/// Only the beginning is read of a mail that has been stuck this long.
+/// Only the beginning is read of an email that has been stuck this long.
 const SHORTEN_AFTER: Millis = Millis::from_mins(3 * 24 * 60);
 /// About a quarter of an hour.
 const OUTAGES_BEFORE_LEAVING_FILES: u32 = 25;
@@ -48,16 +48,16 @@ enum MailboxError {
     Imap(#[from] ImapError),
     #[error("cannot keep the position in the mailbox: {0}")]
     Cursor(#[from] DeskStoreError),
-    #[error("cannot append a mail: {0}")]
+    #[error("cannot append an email: {0}")]
     Append(ApiError),
     #[error("{0}")]
     UnreadableEmail(String),
 }
 
-/// The failed attempts at one mail.
+/// The failed attempts at one email.
 #[derive(Debug, Clone, Copy, Default)]
 struct EmailAttempts {
-    /// The server does not hand the mail over, or it meets a defect.
+    /// The server does not hand the email over, or it meets a defect.
     faults: u32,
     /// A part of Frontdesk is away.
     outages: u32,
@@ -69,10 +69,10 @@ pub(super) struct MailboxReader<'a> {
     read_at: &'a Mutex<Option<Timestamp>>,
     health: HealthSubject,
     stuck_health: HealthSubject,
-    /// By UID, until the mail is handled or postponed.
+    /// By UID, until the email is handled or postponed.
     attempts: HashMap<u32, EmailAttempts>,
     next_retry_at: Instant,
-    /// The first failure since all mails were last read.
+    /// The first failure since all emails were last read.
     away_since: Option<Instant>,
     has_raised_alarm: bool,
 }
@@ -85,7 +85,7 @@ pub(super) fn report_mailbox_away_time(time: Duration) {
     metric_catalog::COURIER_MAILBOX_AWAY_SECONDS.set(time.as_secs_f64());
 }
 
-/// The UID lets the operator find the mail, which stays in the mailbox.
+/// The UID lets the operator find the email, which stays in the mailbox.
 fn log_rejected_email(uid: u32, reason: &dyn Display) {
     static LOG_LIMIT: LogLimit = LogLimit::new();
     if let Some(skipped_lines) = LOG_LIMIT.admit_line() {
@@ -94,7 +94,7 @@ fn log_rejected_email(uid: u32, reason: &dyn Display) {
             uid,
             %reason,
             skipped_lines,
-            "refused a mail, it stays in the mailbox"
+            "rejected an email, it stays in the mailbox"
         );
     }
 }
@@ -158,7 +158,7 @@ impl<'a> MailboxReader<'a> {
             tracing::error!(
                 event = "email.mailbox_alarm",
                 %error,
-                "no mail was read for 15 minutes, new mails wait in the mailbox"
+                "no email was read for 15 minutes, new emails wait in the mailbox"
             );
         } else if failures == 2 {
             // Servers end connections now and then, so the first failure is no news.
@@ -172,7 +172,7 @@ impl<'a> MailboxReader<'a> {
         let poll_time = Duration::from_secs(self.receiver.context.settings.imap_poll_secs.max(1));
         loop {
             if Instant::now() >= self.next_retry_at {
-                // Set first, so that a failing round does not hold up new mails.
+                // Set first, so that a failing round does not hold up new emails.
                 self.next_retry_at = Instant::now() + RETRY_INTERVAL;
                 self.retry_postponed_emails(&mut connection).await?;
             }
@@ -269,7 +269,7 @@ impl<'a> MailboxReader<'a> {
                     postpone_email(store, &name, &self.stuck_health, email, obstacle, now).await?
                 }
             }
-            // Some servers end the connection over such a mail.
+            // Some servers end the connection over such an email.
             if let Some(EmailObstacle::Unreadable(reason)) = obstacle {
                 return Err(MailboxError::UnreadableEmail(reason));
             }
@@ -332,7 +332,7 @@ impl<'a> MailboxReader<'a> {
         Ok(cursor)
     }
 
-    /// A lost connection looks like an unreadable mail, and should not change the order of mails.
+    /// A lost connection looks like an unreadable email, and should not change the order of emails.
     fn reconnect_after_first_faults(
         &mut self,
         uid: u32,
@@ -348,7 +348,7 @@ impl<'a> MailboxReader<'a> {
         Ok(())
     }
 
-    /// `None` if the mail is handled. An error makes all mails wait.
+    /// `None` if the email is handled. An error makes all emails wait.
     async fn read_email(
         &mut self,
         connection: &mut ImapConnection,
@@ -358,7 +358,7 @@ impl<'a> MailboxReader<'a> {
     ) -> Result<Option<EmailObstacle>, MailboxError> {
         let max_bytes =
             if is_read_whole { MAX_INCOMING_EMAIL_BYTES } else { EMAIL_BEGINNING_BYTES };
-        // One byte more shows whether the mail goes on, whatever size the server has named.
+        // One byte more shows whether the email goes on, whatever size the server has named.
         let raw = match connection.fetch_email(uid, max_bytes + 1).await {
             Ok(bytes) if bytes.len() > max_bytes => RawEmail::from_beginning(bytes),
             Ok(bytes) => RawEmail::from_bytes(bytes),
@@ -377,7 +377,7 @@ impl<'a> MailboxReader<'a> {
         let file_need = if has_waited { FileNeed::Optional } else { FileNeed::Required };
         match self.receiver.receive_raw_email(site, arrival, raw, file_need).await {
             Ok(EmailReceipt::Rejected(reason)) => log_rejected_email(uid, &reason),
-            Ok(EmailReceipt::Robot) => tracing::info!(uid, "skipped the mail of a robot"),
+            Ok(EmailReceipt::Robot) => tracing::info!(uid, "skipped the email of a robot"),
             Ok(_) => {}
             Err(error) => {
                 return to_obstacle(error).map(Some).inspect_err(|_| attempts.outages += 1);

@@ -1,7 +1,7 @@
-//! Splits a mail into its parts, within fixed bounds of depth, count and header size.
+//! Splits an email into its parts, within fixed bounds of depth, count and header size.
 //!
-//! `mail-parser` reads the headers and decodes the bodies. It never gets a whole mail, because it
-//! follows attached mails to any depth, and dropping such a tree overflows the stack.
+//! `mail-parser` reads the headers and decodes the bodies. It never gets a whole email, because it
+//! follows attached emails to any depth, and dropping such a tree overflows the stack.
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use frontdesk_core::html::html_to_text;
@@ -17,12 +17,12 @@ const MAX_DEPTH: usize = 10;
 const MAX_GUESSED_BYTES: usize = 8 * 1024;
 /// Latin script rarely has so many bytes outside ASCII in a row.
 const MIN_NON_LATIN_BYTES: usize = 4;
-/// For each alternative. Apple Mail begins a new text after each file.
+/// For each alternative. Apple Email begins a new text after each file.
 const MAX_COMPARED_TEXTS: usize = 3;
-/// The limit for all texts of a mail together, before quotations are cut.
+/// The limit for all texts of an email together, before quotations are cut.
 pub(super) const MAX_READ_TEXT_BYTES: usize = 512 * 1024;
 
-/// A whole mail, or one part of it.
+/// A whole email, or one part of it.
 pub(super) struct MimePart<'a> {
     /// Has no body. `None` if the part has no header.
     pub(super) header: Option<Message<'a>>,
@@ -110,7 +110,7 @@ impl<'a> MimePart<'a> {
         self.header.as_ref()?.attachment_name()
     }
 
-    /// Whether the part belongs to the mail's text and is no file.
+    /// Whether the part belongs to the email's text and is no file.
     pub(super) fn is_inline_text(&self) -> bool {
         let disposition = self.header.as_ref().and_then(|header| header.content_disposition());
         // A `multipart` without any part is shown as it is.
@@ -179,7 +179,7 @@ impl<'a> MimePart<'a> {
         detector.guess(None, Utf8Detection::Deny).decode_without_bom_handling(bytes).0.into_owned()
     }
 
-    /// The mail inside an opaque signature of S/MIME (RFC 8551). The signature is not checked.
+    /// The email inside an opaque signature of S/MIME (RFC 8551). The signature is not checked.
     pub(super) fn signed_content(&self) -> Option<Vec<u8>> {
         const DATA_OID: &[u8] = b"\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x01";
         let bytes = self.media_type().1.ends_with("pkcs7-mime").then(|| self.decode_bytes())?;
@@ -198,7 +198,7 @@ impl<'a> MimePart<'a> {
         (!content.is_empty()).then_some(content)
     }
 
-    /// At most one more than `MAX_PARTS`. The last part of a mail that was cut off ends with it.
+    /// At most one more than `MAX_PARTS`. The last part of an email that was cut off ends with it.
     fn split_subparts(&self) -> Vec<&'a [u8]> {
         let boundary =
             self.type_parameter("boundary").filter(|_| self.media_type().0 == "multipart");

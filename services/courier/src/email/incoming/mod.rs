@@ -1,5 +1,5 @@
-//! Receives mail from IMAP mailboxes and from gateways, and appends it to conversations. A mail is
-//! appended once, however often it arrives.
+//! Receives email from IMAP mailboxes and from gateways, and appends it to conversations. An email
+//! is appended once, however often it arrives.
 
 mod automatic_email;
 mod correspondents;
@@ -189,7 +189,7 @@ pub async fn examine_mailbox(settings: &CourierSettings) -> Option<Result<String
     };
     let name = account.mailbox_name();
     Some(match ImapConnection::open_mailbox(&account).await {
-        Ok(connection) if connection.has_idle => Ok(format!("{name} announces new mails")),
+        Ok(connection) if connection.has_idle => Ok(format!("{name} announces new emails")),
         Ok(_) => Ok(format!("{name} is asked every {} s", settings.imap_poll_secs)),
         Err(error) => Err(format!("{name}: {error}")),
     })

@@ -1,5 +1,5 @@
-//! Reads everything that Frontdesk uses from the bytes of a mail. It refuses nothing, and its time
-//! and memory are proportional to the mail's size.
+//! Reads everything that Frontdesk uses from the bytes of an email. It rejects nothing, and its
+//! time and memory are proportional to the email's size.
 
 use super::automatic_email::{EmailAuthor, classify_email_author, find_permanent_failure};
 use super::email_headers::EmailHeaders;
@@ -30,12 +30,12 @@ const MAX_RECIPIENTS: usize = 100;
 const MAX_REFERENCES: usize = 100;
 const MAX_ICON_BYTES: usize = 16 * 1024;
 
-/// Why a message has less than its mail.
+/// Why a message has less than its email.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
 pub(super) enum EmailOmission {
     TextShortened,
-    /// Only the beginning of the mail was read.
+    /// Only the beginning of the email was read.
     TooLarge,
     /// It has too many parts, or they are nested too deeply. The others were read.
     TooComplex,
@@ -75,9 +75,9 @@ pub(super) struct ParsedEmail {
     pub(super) language: String,
     /// Empty if it is missing or not fit for a header.
     pub(super) message_id: String,
-    /// The same for each delivery of this mail, also without a Message-ID.
+    /// The same for each delivery of this email, also without a Message-ID.
     pub(super) content_hash: [u8; 32],
-    /// The Message-IDs of the mails that this one answers or returns, the nearest first.
+    /// The Message-IDs of the emails that this one answers or returns, the nearest first.
     pub(super) references: Vec<String>,
     pub(super) whole_text: String,
     /// Without quoted history and signature.
@@ -245,7 +245,7 @@ impl ParsedEmail {
         }
     }
 
-    /// The returned mail is attached, or some servers paste it into their text.
+    /// The returned email is attached, or some servers paste it into their text.
     fn read_delivery_report(&mut self, parts: &[MimePart<'_>]) {
         let is_report = |part: &&MimePart<'_>| part.media_type().1.ends_with("delivery-status");
         let report = parts.iter().find(is_report).map(|part| part.decode_text().0);

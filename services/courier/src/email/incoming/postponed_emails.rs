@@ -1,5 +1,5 @@
-//! Remembers the mails of the IMAP mailbox that cannot become messages yet. The cursor moves past
-//! such a mail only after it is stored here, and a renumbering must not lose it.
+//! Remembers the emails of the IMAP mailbox that cannot become messages yet. The cursor moves past
+//! such an email only after it is stored here, and a renumbering must not lose it.
 
 use super::store::PostponedEmail;
 use crate::store::CourierStore;
@@ -99,8 +99,8 @@ pub(super) async fn clear_health_unless_stuck(
     Ok(())
 }
 
-/// The UIDs of postponed mails mean nothing after a renumbering. This moves the cursor's time back
-/// before these mails, so that they count as new, and only then forgets them.
+/// The UIDs of postponed emails mean nothing after a renumbering. This moves the cursor's time back
+/// before these emails, so that they count as new, and only then forgets them.
 pub(super) async fn rewind_to_postponed_emails(
     store: &CourierStore,
     mailbox: &str,

@@ -1,7 +1,7 @@
-//! Decides what becomes of a mail. An automatic reply never becomes a message, so it cannot fire a
-//! rule, wake a conversation or get an answer.
+//! Decides what becomes of an email. An automatic reply never becomes a message, so it cannot fire
+//! a rule, wake a conversation or get an answer.
 //!
-//! After an error, the same mail may be received again. A refusal is a receipt and is final.
+//! After an error, the same email may be received again. A rejection is a receipt and is final.
 
 use super::automatic_email::{EmailAuthor, is_flagged_as_spam};
 use super::correspondents::is_own_address;
@@ -35,7 +35,7 @@ use uuid::Uuid;
 
 pub(super) use crate::channels::conversations::CALL_DEADLINE;
 
-const UNREADABLE: &str = "this is not a mail that can be read";
+const UNREADABLE: &str = "this is not an email that can be read";
 const MAX_PARSING_THREADS: usize = 2;
 
 pub(super) struct EmailReceiver {
@@ -48,7 +48,7 @@ pub(super) struct EmailReceiver {
     parsing_places: Arc<Semaphore>,
 }
 
-/// A mail of a person to a site.
+/// An email of a person to a site.
 pub(super) struct PersonalEmail<'a> {
     pub(super) site: &'a SiteConfig,
     pub(super) email: &'a ParsedEmail,
@@ -78,10 +78,10 @@ impl PersonalEmail<'_> {
     }
 }
 
-/// The mail is not handled yet.
+/// The email is not handled yet.
 #[derive(derive_more::From)]
 pub(super) enum ReceiveError {
-    /// Only mails to this site must wait.
+    /// Only emails to this site must wait.
     SiteLimit(SiteId, ApiError),
     SenderLimit(SiteId, LimitExceeded),
     /// With the sites that it may be meant for.
@@ -116,7 +116,7 @@ impl EmailReceiver {
         }
     }
 
-    /// Mails that failed their check share no budget with others, not even that of the site.
+    /// Emails that failed their check share no budget with others, not even that of the site.
     pub(super) fn choose_budgets(&self, email: &ParsedEmail) -> &CourierBudgets {
         match email.check {
             SenderCheck::Failed => &self.forged_email_budgets,
@@ -124,7 +124,7 @@ impl EmailReceiver {
         }
     }
 
-    /// Without `site`, the mail's recipients decide.
+    /// Without `site`, the email's recipients decide.
     pub(super) async fn receive_raw_email(
         &self,
         site: Option<&SiteId>,

@@ -1,7 +1,7 @@
-//! The tables that let the courier read each mail once. Repeating a change is harmless.
+//! The tables that let the courier read each email once. Repeating a change is harmless.
 //!
 //! A record has only hashes and a conversation's id, as the erased journal has. It outlasts an
-//! erasure, because a mail that is read again would otherwise bring the erased words back.
+//! erasure, because an email that is read again would otherwise bring the erased words back.
 
 use crate::store::CourierStore;
 use frontdesk_core::conversation::MAX_UNANSWERED_MESSAGES;
@@ -38,17 +38,17 @@ pub(crate) const TABLES: FeatureTables = FeatureTables {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct IncomingEmailRecord {
     pub(crate) conversation: ConversationId,
-    /// Whether the conversation is known to have the mail.
+    /// Whether the conversation is known to have the email.
     pub(crate) is_appended: bool,
 }
 
-/// A mail that the cursor has passed. It waits in the mailbox for another attempt.
+/// An email that the cursor has passed. It waits in the mailbox for another attempt.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct PostponedEmail {
     pub(crate) uid: u32,
-    /// `None` if the mail cannot be read, or belongs to no site.
+    /// `None` if the email cannot be read, or belongs to no site.
     pub(crate) site: Option<SiteId>,
-    /// The cursor's time before this mail. After a renumbering, reading resumes from this time.
+    /// The cursor's time before this email. After a renumbering, reading resumes from this time.
     pub(crate) handled_until: Timestamp,
     pub(crate) waits_since: Timestamp,
     pub(crate) retry_at: Timestamp,
@@ -204,7 +204,7 @@ impl CourierStore {
         self.fetch_one(select, Row::read).await
     }
 
-    /// The mails of each site that have been due the longest. Those without a site come last.
+    /// The emails of each site that have been due the longest. Those without a site come last.
     pub(crate) async fn list_due_emails(
         &self,
         mailbox: &str,

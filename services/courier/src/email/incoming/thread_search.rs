@@ -1,5 +1,5 @@
-//! Finds the site of a mail and the conversations to which it refers. Finding one gives the sender
-//! no right: `threads.rs` decides that.
+//! Finds the site of an email and the conversations to which it refers. Finding one gives the
+//! sender no right: `threads.rs` decides that.
 
 use super::automatic_email::EmailAuthor;
 use super::email_identity::email_id_of_sender;
@@ -124,7 +124,8 @@ impl EmailReceiver {
         self.load_threads(conversations, ThreadEvidence::Imported).await
     }
 
-    /// By the sender's own earlier mails, then by the reference in the subject, then by imported ids.
+    /// By the sender's own earlier emails, then by the reference in the subject, then by imported
+    /// ids.
     pub(super) async fn find_unsigned_threads(
         &self,
         site: &SiteId,
@@ -157,8 +158,8 @@ impl EmailReceiver {
         Ok(threads)
     }
 
-    /// For a mailbox that several sites share. A mail to an address that two sites claim needs a
-    /// signed thread, so that no site can take the mail of another.
+    /// For a mailbox that several sites share. An email to an address that two sites claim needs a
+    /// signed thread, so that no site can take the email of another.
     pub(super) async fn find_addressed_site(
         &self,
         email: &ParsedEmail,

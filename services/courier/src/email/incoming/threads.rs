@@ -1,5 +1,5 @@
-//! Decides whether a mail may continue a conversation. Whatever the mail refers to, it must never
-//! land in the conversation of a stranger, or of somebody who has only claimed its address.
+//! Decides whether an email may continue a conversation. Whatever the email refers to, it must
+//! never land in the conversation of a stranger, or of somebody who has only claimed its address.
 
 use frontdesk_core::addresses::Verification;
 use frontdesk_core::conversation::{ConversationSummary, MAX_UNANSWERED_MESSAGES, SenderCheck};
@@ -10,12 +10,12 @@ use frontdesk_core::visitor_ids::derive_visitor_id;
 /// Conversations that began earlier than this do not make a sender suspicious.
 const UNANSWERED_START_MEMORY: Millis = Millis::from_mins(30 * 24 * 60);
 
-/// How a mail refers to a conversation.
+/// How an email refers to a conversation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum ThreadEvidence {
-    /// A Message-ID or plus-address with our MAC. Only a reader of our mail knows it.
+    /// A Message-ID or plus-address with our MAC. Only a reader of our email knows it.
     Signed,
-    /// The sender's earlier mail, or the reference in the subject. A stranger may know these.
+    /// The sender's earlier email, or the reference in the subject. A stranger may know these.
     Unsigned,
     /// The Message-ID of an imported email. The other system had nothing better.
     Imported,
@@ -31,13 +31,13 @@ pub(super) struct EmailSender<'a> {
     pub(super) visitor: VisitorId,
 }
 
-/// A conversation of the right site to which a mail refers.
+/// A conversation of the right site to which an email refers.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct ThreadCandidate<'a> {
     pub(super) id: ConversationId,
     pub(super) evidence: ThreadEvidence,
     pub(super) visitor: VisitorId,
-    /// The address to which its mails go. An erased conversation has none.
+    /// The address to which its emails go. An erased conversation has none.
     pub(super) email_address: Option<&'a str>,
     /// `None` if that address is only claimed.
     pub(super) verification: Option<Verification>,
@@ -58,7 +58,7 @@ impl EmailSender<'_> {
         }
     }
 
-    /// The check that the message shows. `None` if the mail may not continue the conversation.
+    /// The check that the message shows. `None` if the email may not continue the conversation.
     pub(super) fn check_for_continuing(
         &self,
         candidate: &ThreadCandidate<'_>,
@@ -111,7 +111,7 @@ impl EmailSender<'_> {
 }
 
 /// Whether no agent has taken any of a sender's latest conversations, which come newest first. A
-/// robot that answers each of our mails in a new thread looks like this.
+/// robot that answers each of our emails in a new thread looks like this.
 pub(super) fn has_unanswered_starts(conversations: &[ConversationSummary], now: Timestamp) -> bool {
     let is_unanswered = |summary: &ConversationSummary| {
         summary.last_agent.is_none() && now.since(summary.started_at) < UNANSWERED_START_MEMORY

@@ -1,5 +1,5 @@
-//! Writes the mails of a conversation: unread answers, transcripts and templates of rules. It reads
-//! only messages, which the visitor may see, and never notes.
+//! Writes the emails of a conversation: unread answers, transcripts and templates of rules. It
+//! reads only messages, which the visitor may see, and never notes.
 
 use super::CALL_DEADLINE;
 use super::addressed_mailbox::find_addressed_mailbox;
@@ -144,7 +144,7 @@ impl ConversationEmails<'_> {
             EmailDraft::automatic(texts, format!("{subject} [{}]", self.summary.reference));
         draft.content.messages = events.iter().filter_map(|e| self.show_message(e, None)).collect();
 
-        // No mail has this id. All answers refer to it, so mail programs show one thread.
+        // No email has this id. All answers refer to it, so email clients show one thread.
         // The customer's id is a secret, so copies have another one.
         let thread_id = match email.copy_to {
             Some(_) => self.message_id(EmailKind::Copy, Seq::ZERO, EmailRecipient::ThirdParty),
@@ -165,7 +165,8 @@ impl ConversationEmails<'_> {
             _ => None,
         });
 
-        // A visitor may set the attribute too, and must not choose the subject of a stranger's mail.
+        // A visitor may set the attribute too, and must not choose the subject of a stranger's
+        // email.
         let is_first = earlier.len() == 1 && events.iter().all(is_reply_to_email);
         match self.summary.attributes.get(SUBJECT_ATTRIBUTE) {
             Some(subject) if is_first => draft.subject = subject.to_string(),
@@ -230,7 +231,7 @@ impl ConversationEmails<'_> {
         Ok(Some(if own.is_empty() { escape_markdown(&writer.name) } else { own }))
     }
 
-    /// The link in the mail leads to the files that do not fit.
+    /// The link in the email leads to the files that do not fit.
     async fn read_small_files(
         &self,
         events: &[Event],

@@ -1,5 +1,5 @@
-//! Keeps the newest mails of `frontdesk dev` in memory instead of sending them, and writes the
-//! mails of a customer who answers them.
+//! Keeps the newest emails of `frontdesk dev` in memory instead of sending them, and writes the
+//! emails of a customer who answers them.
 
 use super::mime::{AnswerParts, ComposedEmail, EmailAuthor, reply_subject};
 use frontdesk_core::email_address::EmailAddress;
@@ -68,7 +68,7 @@ impl DevMailbox {
         self.0.lock().newest_first.iter().map(describe).collect()
     }
 
-    /// The site that receives the mail, and its MIME text.
+    /// The site that receives the email, and its MIME text.
     pub(super) fn encode_draft(
         &self,
         draft: DevEmailDraft,
@@ -87,9 +87,9 @@ impl DevMailbox {
         Ok((site, email.to_mime_message().map_err(ApiError::InvalidArgument)?.formatted()))
     }
 
-    /// Quotes the mail, as a mail program does.
+    /// Quotes the email, as an email client does.
     fn compose_reply(&self, number: u64, text: &str) -> Result<(SiteId, ComposedEmail), ApiError> {
-        let no_email = || ApiError::NotFound("this mail".into());
+        let no_email = || ApiError::NotFound("this email".into());
         let kept = self.0.lock();
         let found = kept.newest_first.iter().find(|kept| kept.number == number);
         let KeptEmail { site, email, .. } = found.ok_or_else(no_email)?;

@@ -1,4 +1,4 @@
-//! Makes and verifies the secrets in mails: Message-IDs, reply addresses and links to unsubscribe.
+//! Makes and verifies the secrets in emails: Message-IDs, reply addresses and links to unsubscribe.
 //! All are in lower case, because mail servers may change the case of an address.
 
 use crate::email::status::EmailKind;
@@ -14,7 +14,7 @@ use uuid::Uuid;
 const KEY_PURPOSE: &str = "mail";
 const NOTIFICATION_PREFIX: &str = "fd-staff.";
 const ID_CHARS: usize = 32;
-/// 64 bits. Each guess costs a mail, and a reply address has room for no more.
+/// 64 bits. Each guess costs an email, and a reply address has room for no more.
 const MAC_CHARS: usize = 16;
 /// In a Message-ID or a reply address, the first half of the MAC shows that it is ours. The second
 /// half shows which address has got it, because a conversation's address can change.
@@ -39,7 +39,7 @@ impl EmailRecipient {
     }
 }
 
-/// The mail that one of our Message-IDs names.
+/// The email that one of our Message-IDs names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct EmailReference {
     pub(crate) conversation: ConversationId,

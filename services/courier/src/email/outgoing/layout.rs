@@ -1,4 +1,4 @@
-//! Writes the content of a mail as plain text and as HTML. The HTML loads nothing, and a
+//! Writes the content of an email as plain text and as HTML. The HTML loads nothing, and a
 //! customer's text never becomes markup or a link, unless an agent forwards it.
 
 use super::forwarded_html::{ForwardedHtml, forward_to_html};
@@ -11,7 +11,7 @@ use frontdesk_core::site::SiteConfig;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 const DEFAULT_COLOR: &str = "#0b6b63";
-// Many mail programs ignore style sheets, so each element has its own style.
+// Many email clients ignore style sheets, so each element has its own style.
 const BODY_STYLE: &str = "margin:0;padding:16px 12px 32px;background:#f4f5f7;color:#1c2024;\
     font:15px/1.55 -apple-system,'Segoe UI',Roboto,Helvetica,Arial,sans-serif";
 const SMALL_STYLE: &str = "margin:6px 0;font-size:12px;color:#60646c";
@@ -30,7 +30,7 @@ pub(super) struct EmailContent {
     pub(super) survey: Option<SurveyScale>,
     pub(super) reply_hint: String,
     pub(super) footer_lines: Vec<String>,
-    /// Markdown. A mail with a signature looks like a letter: it has no heading and no frame.
+    /// Markdown. An email with a signature looks like a letter: it has no heading and no frame.
     pub(super) signature: Option<String>,
     /// Only a letter has one.
     pub(super) quotation: Option<EmailQuotation>,
@@ -52,7 +52,7 @@ pub(super) struct EmailLink {
     pub(super) url: String,
 }
 
-/// The parts of a mail that depend on how it is sent.
+/// The parts of an email that depend on how it is sent.
 pub(super) struct EmailLayout<'a> {
     pub(super) site: &'a SiteConfig,
     pub(super) content: &'a EmailContent,

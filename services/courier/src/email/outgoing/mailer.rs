@@ -1,5 +1,5 @@
-//! The one way out for all mails: it checks the limits and the suppression list, adds the layout,
-//! and hands the mail to the SMTP server or to the mailbox of `frontdesk dev`.
+//! The one way out for all emails: it checks the limits and the suppression list, adds the layout,
+//! and hands the email to the SMTP server or to the mailbox of `frontdesk dev`.
 
 use super::dev_mailbox::DevMailbox;
 use super::email_key::EmailKey;
@@ -30,7 +30,7 @@ use frontdesk_telemetry::metric_catalog;
 use std::time::Duration;
 use tokio::sync::{OnceCell, OwnedSemaphorePermit};
 
-/// Nobody waits for the mail of a conversation, and some servers scan a mail before they answer.
+/// Nobody waits for the email of a conversation, and some servers scan an email before they answer.
 const BACKGROUND_DEADLINE: Duration = Duration::from_secs(60);
 const INTERACTIVE_DEADLINE: Duration = Duration::from_secs(10);
 pub(super) const NO_SMTP_SERVER: &str =
@@ -47,7 +47,7 @@ pub(super) enum EmailFailure {
     #[error("{}", problem::site_without_sender())]
     NoSender,
     /// There is nothing to send, or nobody to send it to.
-    #[error("the mail cannot be sent: {0:?}")]
+    #[error("the email cannot be sent: {0:?}")]
     Impossible(EmailProblem),
     #[error("{0}")]
     LimitReached(EmailLimit),
@@ -72,7 +72,7 @@ impl From<DeskStoreError> for EmailFailure {
     }
 }
 
-/// A mail that the limits have counted. Only `Mailer::admit_email` makes one.
+/// An email that the limits have counted. Only `Mailer::admit_email` makes one.
 pub(super) struct AdmittedEmail {
     to: EmailAddress,
     record: SentEmailRecord,
@@ -140,7 +140,7 @@ impl Mailer {
         Ok(format!("{}/{path}", url.trim_end_matches('/')))
     }
 
-    /// Counts a mail against the limits. The same `message_id` counts only once.
+    /// Counts an email against the limits. The same `message_id` counts only once.
     pub(super) async fn admit_email(
         &self,
         site: &SiteConfig,

@@ -1,4 +1,4 @@
-//! Builds the MIME message of a mail. No text from outside can add a header or a recipient.
+//! Builds the MIME message of an email. No text from outside can add a header or a recipient.
 
 use crate::email::is_usable_message_id;
 use frontdesk_core::conversation::Attachment;
@@ -10,11 +10,11 @@ use lettre::{Address, Message};
 
 const MAX_SUBJECT_CHARS: usize = 200;
 
-/// Robots must not answer a mail that no person has written (RFC 3834).
+/// Robots must not answer an email that no person has written (RFC 3834).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum EmailAuthor {
     Person,
-    /// A program, in reply to a mail.
+    /// A program, in reply to an email.
     AutoReply,
     Program,
 }
@@ -28,7 +28,7 @@ pub(super) struct AnswerParts {
     pub(super) files: Vec<(Attachment, Vec<u8>)>,
 }
 
-/// A finished mail. Ids have no angle brackets.
+/// A finished email. Ids have no angle brackets.
 #[derive(Clone)]
 pub(super) struct ComposedEmail {
     pub(super) from_name: String,
@@ -39,12 +39,12 @@ pub(super) struct ComposedEmail {
     pub(super) bounces_to: Option<EmailAddress>,
     pub(super) subject: String,
     pub(super) message_id: String,
-    /// The last one is the mail that this one answers.
+    /// The last one is the email that this one answers.
     pub(super) references: Vec<String>,
     pub(super) author: EmailAuthor,
     pub(super) unsubscribe_url: Option<String>,
     pub(super) text: String,
-    /// `None` for a mail that is plain text only.
+    /// `None` for an email that is plain text only.
     pub(super) html: Option<String>,
     pub(super) answer: AnswerParts,
 }

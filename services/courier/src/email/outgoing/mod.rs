@@ -1,4 +1,4 @@
-//! Sends mail: unread answers, transcripts, mails of rules, and links for the staff. `plan.rs`
+//! Sends email: unread answers, transcripts, emails of rules, and links for the staff. `plan.rs`
 //! decides what is sent.
 
 mod addressed_mailbox;

@@ -1,5 +1,5 @@
-//! Decides which mails the new events of a conversation cause, and when. The same events always
-//! give the same mails, so a repeated mail has the same Message-ID.
+//! Decides which emails the new events of a conversation cause, and when. The same events always
+//! give the same emails, so a repeated email has the same Message-ID.
 
 use super::survey::asked_scale;
 use crate::backoff::Backoff;
@@ -19,11 +19,11 @@ use frontdesk_core::principal::{Participant, ParticipantKind};
 use frontdesk_core::time::{Millis, Timestamp};
 use std::sync::Arc;
 
-/// Collects the lines of one answer to a visitor who has written by mail or in a form.
+/// Collects the lines of one answer to a visitor who has written by email or in a form.
 const REPLY_DELAY: Millis = Millis::from_secs(3);
 const RETRY_BACKOFF: Backoff =
     Backoff { first: Millis::from_secs(5), longest: Millis::from_mins(10) };
-/// A mail fails for good if it cannot be sent for this long.
+/// An email fails for good if it cannot be sent for this long.
 pub(super) const EMAIL_PATIENCE: Millis = Millis::from_mins(3 * 24 * 60);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -111,7 +111,7 @@ impl PlannedEmail {
     }
 }
 
-/// The mails that `events` cause and do not show as finished, ordered by `first_seq`. Copies come
+/// The emails that `events` cause and do not show as finished, ordered by `first_seq`. Copies come
 /// last, so that they hold up nothing else.
 pub(super) fn plan_emails(
     settings: &EmailSettings,
@@ -227,7 +227,7 @@ pub(super) fn email_retry_delay(attempts: u32, jitter: u64) -> Millis {
     Millis::new(delay - jitter % (delay / 4))
 }
 
-/// Whether the event is an answer to a message that came by mail.
+/// Whether the event is an answer to a message that came by email.
 pub(super) fn is_reply_to_email(event: &Event) -> bool {
     matches!(&event.body, EventBody::Message { delivery: Some(d), .. } if &*d.channel == EMAIL_CHANNEL)
 }
@@ -289,7 +289,7 @@ fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Ve
         let is_by_staff = event.by.agent_id().is_some();
         let is_unseen = event.seq > summary.visitor_read_seq || event.body.needs_delivery();
         match &event.body {
-            // Such a rule has its own mail and its own limit.
+            // Such a rule has its own email and its own limit.
             EventBody::RuleFired(f) if f.email_template.is_some() || f.resolved_at.is_some() => {
                 follow_up_time = Some(event.at);
             }
@@ -313,7 +313,7 @@ fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Ve
     messages
 }
 
-/// A mail is due when the first of its messages is, and contains all messages until then.
+/// An email is due when the first of its messages is, and contains all messages until then.
 fn collect_messages(mut messages: &[&Event], unread_after: Millis) -> Vec<PlannedEmail> {
     // A visitor could otherwise make rules write to any address, without a person noticing.
     let may_begin = |event: &&Event| match event.body {

@@ -1,4 +1,4 @@
-//! Starts outgoing mail from the settings, and answers the gateway's calls about it.
+//! Starts outgoing email from the settings, and answers the gateway's calls about it.
 
 use super::CALL_DEADLINE;
 use super::dev_mailbox::DevMailbox;
@@ -34,7 +34,7 @@ const MAX_WAITING_RESETS: usize = 256;
 
 pub(crate) struct OutgoingEmailService {
     mailer: Arc<Mailer>,
-    /// A restart loses these requests. The caller must not wait for the mail, because the delay
+    /// A restart loses these requests. The caller must not wait for the email, because the delay
     /// would reveal whether an account exists.
     waiting_resets: Mutex<VecDeque<PasswordResetRequest>>,
     reset_added: Notify,
@@ -47,7 +47,7 @@ impl CourierSettings {
             return Ok(());
         }
         Err(CourierStartError::InvalidSetting(
-            "courier.public_url: links in mails need an address such as https://chat.example.com"
+            "courier.public_url: links in emails need an address such as https://chat.example.com"
                 .into(),
         ))
     }

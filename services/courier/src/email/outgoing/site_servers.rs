@@ -55,7 +55,7 @@ impl MailboxSender {
     }
 }
 
-/// The mail library takes a single address.
+/// The email library takes a single address.
 async fn choose_reachable_address(addresses: Vec<SocketAddr>) -> Option<SocketAddr> {
     if let [only] = addresses[..] {
         return Some(only);

@@ -1,4 +1,4 @@
-//! Hands mails to an SMTP server. It never sends a password without TLS, except to this machine.
+//! Hands emails to an SMTP server. It never sends a password without TLS, except to this machine.
 
 use super::simulated_smtp::SimulatedSmtp;
 use crate::CourierSettings;
@@ -59,7 +59,7 @@ impl SmtpServer {
     }
 
     fn new(builder: AsyncSmtpTransportBuilder, oauth: Option<(String, Arc<EmailTokens>)>) -> Self {
-        // A connection whose mail was given up halfway must not carry the next mail.
+        // A connection whose email was given up halfway must not carry the next email.
         let no_reuse = PoolConfig::new().max_size(0);
         Self { builder: builder.timeout(Some(CONNECT_TIMEOUT)).pool_config(no_reuse), oauth }
     }

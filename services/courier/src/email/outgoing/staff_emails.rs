@@ -1,5 +1,5 @@
-//! Mails to the staff: invitations, links for a new password, notices and test mails. They are tried
-//! once. A link's token is never stored or logged.
+//! Emails to the staff: invitations, links for a new password, notices and test emails. They are
+//! tried once. A link's token is never stored or logged.
 
 use super::CALL_DEADLINE;
 use super::layout::{EmailLink, ShownMessage};
@@ -173,7 +173,7 @@ impl Mailer {
             tracing::warn!(
                 event = "email.password_reset_failed",
                 %error,
-                "failed to mail a link for a new password, the person must ask again"
+                "failed to email a link for a new password, the person must ask again"
             );
         }
     }

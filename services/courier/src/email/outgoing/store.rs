@@ -1,4 +1,4 @@
-//! The tables of the mail key and of the addresses that have unsubscribed. They contain keyed
+//! The tables of the email key and of the addresses that have unsubscribed. They contain keyed
 //! hashes, never an address or a text.
 
 use crate::store::CourierStore;

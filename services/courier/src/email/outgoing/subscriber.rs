@@ -1,5 +1,6 @@
-//! Follows conversations and sends their mails. Nothing waits outside the journal: the cursor stays
-//! before the first event whose mail is not finished, and each result is recorded as an event.
+//! Follows conversations and sends their emails. Nothing waits outside the journal: the cursor
+//! stays before the first event whose email is not finished, and each result is recorded as an
+//! event.
 
 use super::CALL_DEADLINE;
 use super::conversation_emails::ConversationEmails;
@@ -139,7 +140,7 @@ impl EmailSubscriber {
         let cursor = Seq::new(first_seq.get() - 1).min(batch.last_seq());
         let next = match outage {
             // The server's words may contain the address, so only the event has them.
-            Some(_) => retry_later(batch, "the SMTP server does not accept the mail yet".into()),
+            Some(_) => retry_later(batch, "the SMTP server does not accept the email yet".into()),
             None if batch.has_more && cursor > batch.cursor => NextCall::At(batch.now),
             None => NextCall::At(due_at),
         };
@@ -181,7 +182,8 @@ impl EmailSubscriber {
         with_deadline(CALL_DEADLINE, "desk", self.0.context.desk.record_audit_entry(entry)).await
     }
 
-    /// The batch may lack the visitor's read position, and the status of a mail that was just sent.
+    /// The batch may lack the visitor's read position, and the status of an email that was just
+    /// sent.
     async fn read_current_state(
         &self,
         batch: &EventBatch,
@@ -224,7 +226,7 @@ impl EmailSubscriber {
                 conversation = %summary.id,
                 state = <&str>::from(status.state),
                 ?problem,
-                "failed to send a mail, the conversation shows the reason"
+                "failed to send an email, the conversation shows the reason"
             );
         }
 

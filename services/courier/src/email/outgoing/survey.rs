@@ -1,4 +1,4 @@
-//! The ratings to click in an email. A link only preselects its rating in the portal, because mail
+//! The ratings to click in an email. A link only preselects its rating in the portal, because email
 //! servers open links to scan them.
 
 use super::texts::EmailTexts;

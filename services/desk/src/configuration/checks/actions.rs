@@ -23,7 +23,7 @@ fn find_missing_part(action: &RuleAction, site: &SiteConfig) -> Option<Problem> 
             problem::action_without_sender(action.action_kind().as_str())
         }
         RuleAction::Email(name) if !site.email.templates.contains_key(name) => {
-            problem::unknown_name("mail template", name)
+            problem::unknown_name("email template", name)
         }
         RuleAction::Webhook(name) if site.webhooks.iter().all(|w| w.id.as_str() != &**name) => {
             problem::unknown_name("webhook", name)

@@ -1,4 +1,4 @@
-//! Refuses conditions of a rule that can never hold.
+//! Rejects conditions of a rule that can never hold.
 
 use super::{Problems, check_calendar_exists, check_queue_exists};
 use frontdesk_core::ids::QuestionId;

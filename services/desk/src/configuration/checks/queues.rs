@@ -1,4 +1,4 @@
-//! Refuses limits of a queue that cannot take effect, and chains of queues that lead back
+//! Rejects limits of a queue that cannot take effect, and chains of queues that lead back
 //! to the start.
 
 use super::{Problems, check_calendar_exists, check_queue_exists};

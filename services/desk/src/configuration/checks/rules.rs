@@ -1,4 +1,4 @@
-//! Refuses a rule that can never fire, a question that would never end, and more of them than the
+//! Rejects a rule that can never fire, a question that would never end, and more of them than the
 //! other roles can bear.
 
 use super::actions::check_action;

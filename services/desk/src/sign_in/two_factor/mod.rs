@@ -1,4 +1,4 @@
-//! Sets up, checks and resets second factors. An attempt is stored before its answer, so parallel
+//! Sets up, checks and resets 2FA secrets. An attempt is stored before its answer, so parallel
 //! calls to several desks can neither use a code twice nor make further guesses.
 
 mod store;
@@ -32,7 +32,7 @@ const RECOVERY_CODES: usize = 10;
 /// 80 bits are too many to search, so a fast hash is enough.
 const RECOVERY_CODE_BYTES: usize = 10;
 
-/// On success, the recovery codes if the call has set up the second factor.
+/// On success, the recovery codes if the call has set up two-factor authentication.
 type TwoFactorVerdict = Result<Vec<String>, TwoFactorRejection>;
 
 pub(crate) fn add_handlers(handlers: &mut Handlers<SignIns>) {
@@ -57,14 +57,17 @@ async fn reset_two_factor_of_colleague(
     let account =
         call.feature.accounts.find_account_by_id_or_email(call.site(), &request.account).await?;
     if account.id == call.author.id {
-        return Err(DeskError::Invalid("remove your own second factor in your profile".into()));
+        return Err(DeskError::Invalid(
+            "remove your own two-factor authentication in your profile".into(),
+        ));
     }
     call.feature.reset_two_factor(call.site(), &account.email, call.author.clone()).await?;
     Ok(v1::TwoFactor::default())
 }
 
 impl SignIns {
-    /// Removes an account's second factor and ends its tokens. Writes to the audit log first.
+    /// Removes an account's two-factor authentication and ends its tokens. Writes to the audit log
+    /// first.
     pub async fn reset_two_factor(
         &self,
         site: &SiteId,
@@ -78,7 +81,7 @@ impl SignIns {
         Ok(())
     }
 
-    /// Resets the second factors that the encryption key does not open. Returns their accounts.
+    /// Resets the 2FA secrets that the encryption key does not open. Returns their accounts.
     pub async fn reset_unreadable_two_factors(
         &self,
         author: AuditAuthor,
@@ -164,7 +167,7 @@ impl SignIns {
             tracing::error!(
                 event = "sign_in.two_factor_unreadable",
                 account = %account.id,
-                "cannot decrypt a second factor; restore the key or run `frontdesk recover secrets`"
+                "cannot decrypt a 2FA secret; restore the key or run `frontdesk recover secrets`"
             );
             return Ok(Err(TwoFactorRejection::Unreadable));
         }

@@ -1,4 +1,4 @@
-//! The table of second factors.
+//! The table of 2FA secrets.
 
 use crate::account_store::{SELECT_ACCOUNTS, read_account};
 use crate::store::DeskStore;

@@ -230,7 +230,7 @@ impl SignIns {
         };
         validate::check_account_role(role)?;
 
-        // The site's version refuses the change if another demotion is stored meanwhile.
+        // The site's version rejects the change if another demotion is stored meanwhile.
         let site = self.store.find_site(&sign_in.site).await?.ok_or(DeskError::NotFound("site"))?;
         let accounts = self.store.list_accounts(&sign_in.site).await?;
         if is_last_administrator(&accounts, account.id) {

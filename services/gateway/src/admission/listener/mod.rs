@@ -89,7 +89,7 @@ pub(crate) async fn accept_sockets(
     while let Some(accepted) = shared.stopping.run_until_cancelled(listener.accept()).await {
         match accepted {
             Ok((stream, address)) => {
-                // The limiter counts a refusal, and dropping the stream closes it.
+                // The limiter counts a rejection, and dropping the stream closes it.
                 let Ok(permits) = context.admit_socket(PeerAddress::from(address)) else {
                     continue;
                 };
@@ -124,7 +124,7 @@ async fn serve_limited_socket(
     if peer.is_in_networks(&shared.settings.trusted_proxies) {
         return serving.await;
     }
-    // The limiter counts a refusal, and dropping the future closes the socket.
+    // The limiter counts a rejection, and dropping the future closes the socket.
     let _ = limit_busy_time(&shared, peer, serving).await;
 }
 

@@ -30,8 +30,8 @@ use tonic::codegen::Service as _;
 
 /// The gRPC method of live connections.
 pub(crate) const CHAT_METHOD_PATH: &str = "/frontdesk.v1.ChatService/Chat";
-/// A socket is closed after so many refusals in a row. Even a refusal costs time, and HTTP/2 lets
-/// a client open and reset streams without waiting for answers.
+/// A socket is closed after so many rejections in a row. Even a rejection costs time, and HTTP/2
+/// lets a client open and reset streams without waiting for answers.
 const MAX_REJECTIONS_IN_A_ROW: u32 = 20;
 
 /// Serves the requests of one socket.

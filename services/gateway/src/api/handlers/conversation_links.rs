@@ -1,5 +1,5 @@
-//! Exchanges the secret of a mail's link for a token. A mail may be forwarded, so the token opens
-//! none of the visitor's other conversations.
+//! Exchanges the secret of an email's link for a token. An email may be forwarded, so the token
+//! opens none of the visitor's other conversations.
 
 use super::Handlers;
 use crate::api::ApiState;

@@ -1,4 +1,4 @@
-//! Sets passwords and second factors, by a link or with the password. It also mails links, because
+//! Sets passwords and 2FA secrets, by a link or with the password. It also emails links, because
 //! only the gateway knows who must sign in with an OpenID provider instead.
 
 use super::Handlers;
@@ -52,7 +52,7 @@ async fn use_password_link(
 ) -> Result<v1::Token, CallRejection> {
     let address = call.peer.0;
     let _check_permit = admit_password_check(&call, address)?;
-    // Nobody can guess a token, so a refusal need not delay the network's sign-ins.
+    // Nobody can guess a token, so a rejection need not delay the network's sign-ins.
     call.login_throttle.forgive_attempt(address);
     let found = load_usable_link(&call, &request.token).await?;
     check_password_allowed(&call, &found.account.email)?;
@@ -109,7 +109,8 @@ async fn change_own_password(
     let mut verified =
         verify_own_password(&call, request.old_password, String::new(), TwoFactorStep::Skip)
             .await?;
-    // The token stands in for the second factor, and so far only a cached account has accepted it.
+    // The token stands in for two-factor authentication, and so far only a cached account has
+    // accepted it.
     let token = &call.token;
     if !account_accepts_token(&verified.account, &token.principal, token.generation, &token.basis) {
         return Err(ApiError::Unauthenticated("the sign-in has ended".into()).into());

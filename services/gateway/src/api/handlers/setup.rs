@@ -27,7 +27,7 @@ async fn set_up_site(
 ) -> Result<v1::SetUpSiteResponse, ApiError> {
     let address = call.peer.0;
     let _check_permit = admit_password_check(&call, address)?;
-    // Nobody can guess the token, so a refusal need not delay the network's sign-ins.
+    // Nobody can guess the token, so a rejection need not delay the network's sign-ins.
     call.login_throttle.forgive_attempt(address);
     let origin = SignInTimeAndAddress { at: call.now(), client_address: address.to_string() };
     let administrator = AgentId::from_uuid(uuid::Uuid::now_v7());

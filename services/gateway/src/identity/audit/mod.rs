@@ -21,7 +21,7 @@ use frontdesk_telemetry::metric_catalog;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-/// Enough for a mail address.
+/// Enough for an email address.
 const MAX_DETAIL_TEXT_BYTES: usize = 256;
 
 /// Something that a caller is about to do with a conversation.
@@ -91,7 +91,7 @@ async fn store_entry(shared: &IdentityState, entry: AuditEntry) -> Result<(), Ap
             %site,
             %by,
             %error,
-            "failed to write audit log, refusing the request"
+            "failed to write audit log, rejecting the request"
         );
         ApiError::unavailable(format!("the audit log cannot be written: {error}"))
     })

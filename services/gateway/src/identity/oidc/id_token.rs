@@ -2,7 +2,7 @@
 //! expired. This is pure logic: callers pass the keys and the time in.
 //!
 //! The key decides which algorithm verifies a token. The algorithm named in the token can only lead
-//! to a refusal. Algorithms with a shared secret are not supported.
+//! to a rejection. Algorithms with a shared secret are not supported.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -129,7 +129,7 @@ pub(super) fn verify_id_token(
 
 fn decode_allowed_header(token: &str) -> Option<jsonwebtoken::Header> {
     let header = (token.len() <= MAX_TOKEN_BYTES).then(|| jsonwebtoken::decode_header(token).ok());
-    // A token with critical extensions must be refused, because none are supported here.
+    // A token with critical extensions must be rejected, because none are supported here.
     header.flatten().filter(|h| ALLOWED_ALGORITHMS.contains(&h.alg) && h.crit.is_none())
 }
 

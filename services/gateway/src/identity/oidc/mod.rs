@@ -256,9 +256,10 @@ impl OidcClient {
                 SignInProblem::Unavailable,
                 "the provider reports that it is unavailable",
             )),
-            (Some(_), _) => {
-                Err(SignInRejection::new(SignInProblem::Denied, "the provider refused the sign-in"))
-            }
+            (Some(_), _) => Err(SignInRejection::new(
+                SignInProblem::Denied,
+                "the provider rejected the sign-in",
+            )),
             (None, Some(code)) if !code.is_empty() && code.len() <= MAX_CODE_BYTES => Ok(code),
             (None, _) => Err(SignInRejection::untrusted_answer("the answer contains no code")),
         }
@@ -299,7 +300,7 @@ impl OidcClient {
             // The code was already used, has expired or is not ours, or our secret is wrong.
             provider_http::ProviderHttpError::Status(status @ 400..500) => {
                 SignInRejection::untrusted_answer(format!(
-                    "the provider refused the code: {status}"
+                    "the provider rejected the code: {status}"
                 ))
             }
             error => provider_unavailable_rejection("token", &error),

@@ -14,7 +14,7 @@ pub(crate) enum SignInProblem {
     Busy,
     /// This browser has not started the sign-in, has already completed it, or took too long.
     Expired,
-    /// The provider refused the person, or the person cancelled.
+    /// The provider rejected the person, or the person cancelled.
     Denied,
     /// The provider's response cannot be trusted.
     #[strum(serialize = "rejected")]

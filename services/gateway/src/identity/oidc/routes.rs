@@ -265,7 +265,7 @@ fn log_rejection(rejection: &SignInRejection) {
             "sign-in through the OpenID provider failed"
         );
     } else {
-        tracing::info!(problem, %reason, "sign-in through the OpenID provider was refused");
+        tracing::info!(problem, %reason, "sign-in through the OpenID provider was rejected");
     }
 }
 

@@ -22,7 +22,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 use uuid::Uuid;
 
-/// How long a person stays present after a request. It covers the pause after a refusal.
+/// How long a person stays present after a request. It covers the pause after a rejection.
 pub(crate) const POLLER_LINGER: Duration = Duration::from_secs(10);
 
 type PollerKey = (SiteId, Uuid);

@@ -1,8 +1,8 @@
 //! Applies the limits to a connection: to the connection itself, to each batch of requests, and to
 //! a batch that has arrived only in part.
 //!
-//! A batch draws once on each budget, however many requests it has. A client whose batch is refused
-//! is not read for a while, so a flood costs the gateway little.
+//! A batch draws once on each budget, however many requests it has. A client whose batch is
+//! rejected is not read for a while, so a flood costs the gateway little.
 
 use super::{ClientConnection, ConnectionOrigin, ConnectionStage};
 use crate::admission::limiter::LimitPermit;
@@ -16,7 +16,7 @@ use frontdesk_rpc::ApiError;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long a client is not read after a refusal.
+/// How long a client is not read after a rejection.
 const READ_PAUSE: Duration = Duration::from_secs(1);
 /// The protocol tells clients to wait at least this long after the close codes 4100 and 4101.
 const MIN_RECONNECT_SECONDS: u128 = 5;
@@ -54,7 +54,7 @@ pub(super) fn rejection_close_reason(rejection: &LimitExceeded) -> String {
 }
 
 impl<C: ClientTransport> ClientConnection<C> {
-    /// Draws on the budgets for the requests in the backlog, and removes those that are refused.
+    /// Draws on the budgets for the requests in the backlog, and removes those that are rejected.
     /// Input without requests, such as a WebSocket ping, counts as one request.
     pub(super) fn admit_backlog(&mut self) {
         let limiter = &self.shared.limiter;

@@ -36,12 +36,12 @@ pub(super) enum OrderedRequestResult {
     AnswerPending(BoxFuture<'static, RequestReply>),
     HelloAccepted(Box<AuthenticatedConnection>),
     HelloRejected(u32, HelloError),
-    /// The id of a `RefreshToken`, and its token unless the site refuses the client.
+    /// The id of a `RefreshToken`, and its token unless the site rejects the client.
     RefreshChecked(u32, Result<String, ApiError>),
 }
 
 /// The conversation that the error of this request names. An error with the id 0 and a conversation
-/// means that the subscription has ended, so a refused hint without an id names none.
+/// means that the subscription has ended, so a rejected hint without an id names none.
 fn conversation_for_error(id: u32, request: &Request) -> Option<String> {
     if id == 0 && matches!(request, Request::Typing(_) | Request::Viewing(_) | Request::MarkRead(_))
     {

@@ -23,7 +23,7 @@ const MAX_PARALLEL_ATTACHES: usize = 256;
 const MAX_CHECKED_SUBSCRIPTIONS: usize = 32;
 
 /// Makes the reader follow a conversation after `cursor`. The owner checks whether it may. A reader
-/// that follows already continues from `cursor`; if the owner refuses, nothing changes.
+/// that follows already continues from `cursor`; if the owner rejects, nothing changes.
 pub(crate) async fn follow_conversation(
     shared: &Arc<LiveState>,
     reader: &Arc<ReaderConnection>,
@@ -222,7 +222,7 @@ async fn reattach_conversation(
             Err(error) => tracing::debug!(
                 conversation = %id,
                 %error,
-                "conversation's new owner refused this reader, trying another connection"
+                "conversation's new owner rejected this reader, trying another connection"
             ),
         }
     }

@@ -36,7 +36,7 @@ pub(crate) enum WireFormat {
     Json,
 }
 
-/// The reason why a batch was refused. Each of them ends the connection.
+/// The reason why a batch was rejected. Each of them ends the connection.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum BatchDecodeError {
     #[error("a batch is at most 65536 bytes")]

@@ -97,7 +97,7 @@ impl ConnectionInspector {
         self.0.limiter.busiest_requesters(limit)
     }
 
-    /// Pages that were refused within the last hour: one sentence per page, with the setting that
+    /// Pages that were rejected within the last hour: one sentence per page, with the setting that
     /// would allow it.
     pub fn rejected_pages(&self) -> Vec<String> {
         self.0.rejected_pages.describe_rejected_pages()

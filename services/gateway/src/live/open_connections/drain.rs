@@ -42,12 +42,12 @@ impl DrainRate {
     }
 }
 
-/// Refuses new clients, asks all others to reconnect elsewhere, and waits until they have left.
+/// Rejects new clients, asks all others to reconnect elsewhere, and waits until they have left.
 /// Disconnects the remaining ones at the deadline.
 pub(crate) async fn drain_clients(shared: &LiveState) {
     let settings = &shared.settings;
     shared.begin_draining();
-    // Load balancers need time to notice before new connections are refused.
+    // Load balancers need time to notice before new connections are rejected.
     sleep(Duration::from_secs(settings.drain_notice_seconds)).await;
     let deadline = Instant::now() + Duration::from_secs(settings.drain_deadline_seconds);
     let clients = shared.connection_table.outboxes();

@@ -90,7 +90,7 @@ async fn close_revoked_keys(shared: &LiveState, site: &SiteId) -> Result<(), Api
     Ok(())
 }
 
-/// The connection of a mail's link asks `sessions` instead, in a task that ends soon after it.
+/// The connection of an email's link asks `sessions` instead, in a task that ends soon after it.
 pub(crate) fn close_when_link_ends(
     live: &Arc<LiveState>,
     basis: &SessionBasis,

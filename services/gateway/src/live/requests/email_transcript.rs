@@ -1,4 +1,4 @@
-//! The request to mail a conversation's transcript. The courier sends the mail, and limits how
+//! The request to email a conversation's transcript. The courier sends the email, and limits how
 //! many an address gets.
 
 use super::conversation_editor::ConversationEditor;
@@ -59,7 +59,7 @@ async fn submit_transcript_request(
 
     let site = shared.deps.find_site(&principal.site).await?;
     if !site.is_some_and(|site| site.email.sends_email()) {
-        return Err(ApiError::InvalidState("the site sends no mail".into()));
+        return Err(ApiError::InvalidState("the site sends no email".into()));
     }
 
     if let Some(request) = decide_transcript_request(&summary, &earlier, principal.role, email)? {

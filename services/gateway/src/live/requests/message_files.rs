@@ -1,6 +1,6 @@
 //! Records whether a message names a file. The sweep must never remove a file of a stored message,
-//! so a file is marked before its message is submitted, and unmarked only after a refusal. The desk
-//! turns the mark of a second message into `Sent`, which no refusal undoes.
+//! so a file is marked before its message is submitted, and unmarked only after a rejection. The
+//! desk turns the mark of a second message into `Sent`, which no rejection undoes.
 
 use crate::deps::{CALL_DEADLINE, GatewayDeps, with_deadline};
 use frontdesk_core::conversation::{Attachment, MAX_ATTACHMENTS};
@@ -75,11 +75,11 @@ impl MessageFiles {
         }
     }
 
-    /// After this, the refusal of another message no longer unmarks the files.
+    /// After this, the rejection of another message no longer unmarks the files.
     async fn mark_as_sent(&self, deps: &GatewayDeps) {
         for record in self.0.iter().filter(|record| record.state != Sent) {
             let result = match change_file_state(deps, record, Sending, Sent).await {
-                // Another message with this file was refused meanwhile.
+                // Another message with this file was rejected meanwhile.
                 Err(ApiError::NotFound(_)) => change_file_state(deps, record, Uploaded, Sent).await,
                 result => result,
             };

@@ -46,7 +46,7 @@ use futures::future::BoxFuture;
 use std::sync::Arc;
 
 pub(crate) type RequestAnswer = Result<Option<Frame>, ApiError>;
-/// An error refuses the request before it starts.
+/// An error rejects the request before it starts.
 type RequestResult = Result<RequestExecution, ApiError>;
 pub(crate) type PendingAnswer = BoxFuture<'static, RequestAnswer>;
 

@@ -80,7 +80,7 @@ fn is_harmless_in_claim(request: &Request) -> bool {
     }
 }
 
-/// The holder of a forwarded link would get all further mails.
+/// The holder of a forwarded link would get all further emails.
 pub(super) fn address_change_by_link_error() -> ApiError {
     ApiError::Forbidden("a link does not allow changing the address".into())
 }

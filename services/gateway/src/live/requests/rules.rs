@@ -109,7 +109,7 @@ async fn check_answer_through_link(
     }
 }
 
-/// Fails if the event does not exist yet, because it could later become an e-mail question.
+/// Fails if the event does not exist yet, because it could later become an email question.
 async fn load_question(
     client: &ConnectedClient,
     conversation: ConversationId,

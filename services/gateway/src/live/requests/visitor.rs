@@ -82,7 +82,7 @@ pub(super) fn record_page_view(
     let client = client.clone();
     let conversation = request.conversation_id.parse()?;
     Ok(RequestExecution::ordered(async move {
-        // The system is the author, so only this call refuses a stranger.
+        // The system is the author, so only this call rejects a stranger.
         client.load_conversation_summary(conversation).await?;
         let site = client.shared.deps.load_site(&client.principal().site).await?;
         if let Some(activity) = visited_pages_activity(&site, Uuid::now_v7(), &[request.page]) {

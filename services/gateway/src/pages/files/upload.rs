@@ -126,7 +126,7 @@ impl FileUpload {
                     Ok(chunk) => Ok(chunk.map(|chunk| (chunk, (body, rejection)))),
                     Err(error) => {
                         *rejection = Some(error);
-                        Err(io::Error::other("the upload was refused"))
+                        Err(io::Error::other("the upload was rejected"))
                     }
                 }
             });

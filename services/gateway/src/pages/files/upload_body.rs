@@ -49,7 +49,7 @@ impl UploadBody {
         }
     }
 
-    /// Refuses a file before any of it is stored, if its declared size is too much.
+    /// Rejects a file before any of it is stored, if its declared size is too much.
     pub(crate) fn admit_declared_size(&mut self) -> Result<(), HttpError> {
         self.admit_size(self.declared_bytes.unwrap_or(0).max(1))
     }
@@ -103,7 +103,8 @@ impl UploadBody {
         }
     }
 
-    /// Reads the rest of a refused file. Many clients see the answer only after they have sent all.
+    /// Reads the rest of a rejected file. Many clients see the answer only after they have sent
+    /// all.
     pub(crate) async fn skip_remaining_chunks(&mut self) {
         while self.received_bytes <= self.shared.settings.attachment_max_bytes
             && let Ok(Some(_)) = self.receive_chunk().await

@@ -155,7 +155,7 @@ impl GatewayQueues {
         queue
     }
 
-    /// Queues a batch, or returns the reason for refusing it. The flag is `true` when a sleeping
+    /// Queues a batch, or returns the reason for rejecting it. The flag is `true` when a sleeping
     /// publisher must be woken.
     pub(super) fn queue_batch(
         &mut self,

@@ -54,7 +54,7 @@ impl AuditAction {
     pub const CHANGE_PASSWORD: Self = Self::new("change_password");
     pub const SET_UP_TWO_FACTOR: Self = Self::new("set_up_two_factor");
     pub const REMOVE_TWO_FACTOR: Self = Self::new("remove_two_factor");
-    /// Removed the second factor of another person.
+    /// Removed two-factor authentication for another person.
     pub const RESET_TWO_FACTOR: Self = Self::new("reset_two_factor");
     /// Changed the name or the picture of one's own account.
     pub const CHANGE_PROFILE: Self = Self::new("change_profile");
@@ -63,7 +63,7 @@ impl AuditAction {
     /// Linked an account to a person's identity at an OpenID provider.
     pub const LINK_PROVIDER: Self = Self::new("link_provider");
     pub const SIGN_IN: Self = Self::new("sign_in");
-    /// Refused the sign-in to an existing account. Only the first of a series is recorded.
+    /// Rejected the sign-in to an existing account. Only the first of a series is recorded.
     pub const REJECTED_SIGN_IN: Self = Self::new("rejected_sign_in");
     pub const RESOLVE: Self = Self::new("resolve");
     pub const ADD_NOTE: Self = Self::new("add_note");

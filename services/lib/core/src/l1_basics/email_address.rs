@@ -1,4 +1,4 @@
-//! An e-mail address that is safe in a header and in an SMTP command.
+//! An email address that is safe in a header and in an SMTP command.
 
 use crate::problem;
 use crate::protocol_limits::MAX_EMAIL_BYTES;
@@ -122,7 +122,7 @@ impl From<EmailAddress> for String {
     }
 }
 
-/// Whether the whole text is one e-mail address.
+/// Whether the whole text is one email address.
 pub(crate) fn is_address_text(text: &str) -> bool {
     let is_plain = |c: char| !c.is_whitespace() && !c.is_control() && !"/<>,;".contains(c);
     text.len() <= MAX_EMAIL_BYTES

@@ -25,7 +25,7 @@ impl DataFormat {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the data has format {0}, but this program supports up to {newest}: update Frontdesk",
+    "the data has format {0}, but this binary supports up to {newest}: update Frontdesk",
     newest = DataFormat::NEWEST
 )]
 pub struct BinaryTooOld(DataFormat);

@@ -219,7 +219,7 @@ impl Seq {
     }
 
     /// The next position. Panics past `u32::MAX`, which 30 events a second reach in four and a half
-    /// years. The conversation refuses commands long before.
+    /// years. The conversation rejects commands long before.
     #[must_use]
     pub const fn next(self) -> Self {
         Self(self.0 + 1)

@@ -12,7 +12,7 @@ pub enum ParticipantKind {
     Visitor,
     Agent,
     Supervisor,
-    /// An agent that is a program.
+    /// An automated agent.
     Bot,
     /// Frontdesk itself.
     System,
@@ -129,7 +129,7 @@ pub struct Principal {
     pub id: Uuid,
     /// Display name.
     pub name: Arc<str>,
-    /// Marks an agent as a program. It changes no rights.
+    /// Marks an agent as a bot. It changes no rights.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_bot: bool,
 }

@@ -42,7 +42,7 @@ fn mask_numbers(text: &mut Arc<str>, min_digits: usize, count_secret: fn(&[u8]) 
     let places: Vec<_> = (0..original.len()).filter(|at| original[*at].is_ascii_digit()).collect();
     for run in places.chunk_by(|a, b| a + 1 == *b || SEPARATORS.contains(&&text[a + 1..*b])) {
         let is_gap = |index: usize| run.get(index).is_none_or(|at| run[index - 1] + 1 != *at);
-        // A telephone number, or an IBAN with its country and two check digits.
+        // A phone number, or an IBAN with its country and two check digits.
         let is_other_number = match original[..run[0]] {
             [.., b'+'] => true,
             [.., b'A'..=b'Z', b'A'..=b'Z'] => is_gap(2),

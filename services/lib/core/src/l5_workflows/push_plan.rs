@@ -18,7 +18,7 @@ use serde::Serialize;
 use std::sync::Arc;
 
 /// A connected agent has this long to react in the workspace. A connection alone proves nothing,
-/// because that of a locked telephone may stay open for longer than an offer lasts.
+/// because that of a locked phone may stay open for longer than an offer lasts.
 const TIME_TO_REACT: Millis = Millis::from_secs(5);
 /// A device that was off gets nothing older.
 pub const PUSH_LIFETIME: Millis = Millis::from_mins(10);
@@ -131,7 +131,7 @@ impl PushPlanner<'_> {
             EventBody::Message { .. } if event.by.kind == ParticipantKind::Visitor => {
                 Vec::from_iter(self.message_push(event))
             }
-            // A new mail gets its assignee after its message.
+            // A new email gets its assignee after its message.
             EventBody::Assigned { agent }
             | EventBody::AssigneeChanged { assignee: Some(agent), .. }
                 if agent.id != event.by.id =>

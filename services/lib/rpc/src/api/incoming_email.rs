@@ -1,4 +1,4 @@
-//! The courier's calls for incoming mail.
+//! The courier's calls for incoming email.
 
 use super::ChannelProblem;
 use super::courier::{any_courier_route, courier_owner_route, courier_singleton_route};
@@ -17,13 +17,13 @@ use std::time::Duration;
 /// Storing ten large files may take long.
 pub const RECEIVE_EMAIL_DEADLINE: Duration = Duration::from_secs(120);
 
-/// A mail as its sender wrote it, of at most `MAX_INCOMING_EMAIL_BYTES`.
+/// An email as its sender wrote it, of at most `MAX_INCOMING_EMAIL_BYTES`.
 #[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[debug("RawEmail {{ size: {}, .. }}", bytes.len())]
 pub struct RawEmail {
     #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
     pub bytes: Vec<u8>,
-    /// Whether `bytes` are only the beginning of the mail.
+    /// Whether `bytes` are only the beginning of the email.
     pub is_cut_off: bool,
 }
 
@@ -38,7 +38,7 @@ pub(super) fn decode_base64<'de, D: Deserializer<'de>>(
 }
 
 impl RawEmail {
-    /// Keeps only the beginning of a mail that is too large.
+    /// Keeps only the beginning of an email that is too large.
     pub fn from_bytes(bytes: Vec<u8>) -> Self {
         if bytes.len() > MAX_INCOMING_EMAIL_BYTES {
             return Self::from_beginning(bytes);
@@ -74,18 +74,18 @@ pub struct LinkReply {
     pub text: String,
 }
 
-/// The final result of receiving a mail. Its names appear in metrics and in the HTTP API.
+/// The final result of receiving an email. Its names appear in metrics and in the HTTP API.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum EmailReceipt {
     Started(ConversationId),
     Continued(ConversationId),
-    /// The mail was received before.
+    /// The email was received before.
     Duplicate,
-    /// One of our mails has come back.
+    /// One of our emails has come back.
     Bounce,
-    /// An automatic reply, a report of a mail server, or our own mail. It became no message.
+    /// An automatic reply, a report of a mail server, or our own email. It became no message.
     Robot,
     /// The mail server has flagged it. It must not bounce, because its sender may be forged.
     Spam,
@@ -96,7 +96,7 @@ pub enum EmailReceipt {
 role_calls! {
     "frontdesk.internal.v1.IncomingEmail", ToCluster;
     pub trait IncomingEmail {
-        /// Gives a mail to a site, whatever its recipients are. Repeating it is harmless.
+        /// Gives an email to a site, whatever its recipients are. Repeating it is harmless.
         async fn receive_email(&site: SiteId, email: RawEmail) -> EmailReceipt
             => courier_owner_route(site).with_deadline(RECEIVE_EMAIL_DEADLINE);
 

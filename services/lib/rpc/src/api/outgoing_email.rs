@@ -1,5 +1,5 @@
-//! The courier's calls about outgoing mail. A mail that was not sent is `InvalidState`, so that no
-//! caller repeats it by itself.
+//! The courier's calls about outgoing email. An email that was not sent is `InvalidState`, so that
+//! no caller repeats it by itself.
 
 use super::SignInTimeAndAddress;
 use super::courier::{any_courier_route, courier_owner_route, courier_singleton_route};
@@ -26,7 +26,7 @@ pub struct PasswordLinkEmail {
     pub language: String,
 }
 
-/// A mail that `frontdesk dev` would have sent.
+/// An email that `frontdesk dev` would have sent.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct DevEmail {
     /// 1, 2, 3 … since the start of the process.
@@ -39,7 +39,7 @@ pub struct DevEmail {
     pub can_be_answered: bool,
 }
 
-/// A mail from a customer, written in the mailbox of `frontdesk dev`.
+/// An email from a customer, written in the mailbox of `frontdesk dev`.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum DevEmailDraft {
@@ -73,7 +73,7 @@ role_calls! {
             origin: SignInTimeAndAddress,
         ) -> () => courier_singleton_route().with_deadline(EMAIL_CALL_DEADLINE);
 
-        /// `NotFound` unless the token is from a mail of this site.
+        /// `NotFound` unless the token is from an email of this site.
         async fn check_unsubscribe_token(&site: SiteId, &token: str) -> () => any_courier_route();
 
         /// Checks the token too. Repeating it is harmless.
@@ -82,7 +82,7 @@ role_calls! {
         /// Newest first. `NotFound` unless this is `frontdesk dev` without an SMTP server.
         async fn list_dev_emails() -> Vec<DevEmail> => any_courier_route();
 
-        /// The site that receives the mail, and its MIME text.
+        /// The site that receives the email, and its MIME text.
         async fn encode_dev_email(draft: DevEmailDraft) -> (SiteId, Vec<u8>) => any_courier_route();
     }
 }

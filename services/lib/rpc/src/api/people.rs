@@ -26,7 +26,7 @@ pub enum PasswordOutcome {
 #[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VerifiedAccount {
     pub account: AgentAccount,
-    /// Empty unless this call has set up a second factor.
+    /// Empty unless this call has set up two-factor authentication.
     #[debug(skip)]
     pub recovery_codes: Vec<String>,
 }

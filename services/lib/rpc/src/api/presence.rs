@@ -46,16 +46,16 @@ pub struct PresenceChange {
 /// The role that knows which agents are online and have free capacity.
 #[async_trait]
 pub trait Presence: Send + Sync + 'static {
-    /// Returns the group's reply to a command, which may be a refusal. After an error the command
+    /// Returns the group's reply to a command, which may be a rejection. After an error the command
     /// may still have been carried out.
     async fn propose_action(&self, action: PresenceAction) -> Result<PresenceReply, ApiError>;
 
-    /// Converts a refusal into the error for the caller.
+    /// Converts a rejection into the error for the caller.
     fn rejection_to_error(&self, rejection: PresenceRejection) -> ApiError {
         rejection_to_default_error(rejection)
     }
 
-    /// Sends a command to the group. A refusal is returned as an error.
+    /// Sends a command to the group. A rejection is returned as an error.
     async fn propose_action_or_fail(
         &self,
         action: PresenceAction,
@@ -192,7 +192,7 @@ pub trait Presence: Send + Sync + 'static {
     fn subscribe_presence_changes(&self) -> broadcast::Receiver<PresenceChange>;
 }
 
-/// The default conversion of a refusal into an error.
+/// The default conversion of a rejection into an error.
 pub fn rejection_to_default_error(rejection: PresenceRejection) -> ApiError {
     let message = rejection.to_string();
     match rejection {

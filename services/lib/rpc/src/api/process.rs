@@ -28,7 +28,7 @@ pub struct ProcessInfo {
     pub max_connections: Option<u64>,
     /// Free bytes on the disk of a voter.
     pub data_free_bytes: Option<u64>,
-    /// Web pages whose connections a gateway has refused recently, one sentence each.
+    /// Web pages whose connections a gateway has rejected recently, one sentence each.
     pub rejected_pages: Vec<String>,
 }
 

@@ -72,7 +72,7 @@ pub struct GatewayAttachRequest {
     /// The owner checks that this reader has access.
     pub principal: Principal,
     pub gateway: NodeId,
-    /// The last event that the reader has seen. A cursor beyond the head is refused.
+    /// The last event that the reader has seen. A cursor beyond the head is rejected.
     pub cursor: Seq,
 }
 
@@ -333,7 +333,7 @@ pub trait Sessions: ConversationOwner + Send + Sync + 'static {
         opening: &ConversationOpening,
     ) -> Result<(), ApiError>;
 
-    /// Reports that the command of an opening was committed or refused.
+    /// Reports that the command of an opening was committed or rejected.
     async fn end_conversation_opening(&self, opening: &ConversationOpening)
     -> Result<(), ApiError>;
 

@@ -45,7 +45,7 @@ impl TwoFactorProof {
     }
 }
 
-/// The step for the second factor after a correct password.
+/// The step for two-factor authentication after a correct password.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum TwoFactorStep {
@@ -94,7 +94,7 @@ pub struct TokenRevocations {
 #[debug("ProviderSignIn {{ site: {site:?}, .. }}")]
 pub struct ProviderSignIn {
     pub site: SiteId,
-    /// Identifies the person even if the e-mail address changes.
+    /// Identifies the person even if the email address changes.
     pub identity: OidcIdentity,
     pub email: String,
     pub email_trust: ProviderEmailTrust,

@@ -137,7 +137,7 @@ impl ShardQueues {
         self.calls_waiting.notify_one();
     }
 
-    /// Sends waiting calls along the route that `find_route` returns, and refuses those that have
+    /// Sends waiting calls along the route that `find_route` returns, and rejects those that have
     /// waited too long. Without a route the calls keep waiting. Returns when to try again, if any
     /// calls still wait.
     pub(super) fn send_waiting_calls(
@@ -161,7 +161,7 @@ impl ShardQueues {
         }
         if queue.recalled_from.is_some() {
             // The link notifies when it has returned its calls. Until then only expired calls are
-            // refused.
+            // rejected.
             return (!queue.waiting_calls.is_empty()).then(|| now + RETRY_PAUSE);
         }
         queue.pause_until = None;
@@ -207,7 +207,7 @@ impl ShardQueues {
         self.calls_waiting.notify_one();
     }
 
-    /// Refuses all waiting calls, because the dispatcher has stopped.
+    /// Rejects all waiting calls, because the dispatcher has stopped.
     pub(super) fn fail_waiting_calls(&self) {
         for shard in ShardId::all() {
             let mut queue = self.lock_queue(shard);

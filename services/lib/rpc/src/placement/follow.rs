@@ -16,9 +16,9 @@ use tokio::time::timeout;
 const RETRY_PAUSE: Duration = Duration::from_millis(300);
 /// Longest wait for a change of the placement. Without changes there is nothing to do.
 const IDLE_WAIT: Duration = Duration::from_secs(60);
-/// After this many refusals in a row (3 s) the cause is no longer a delayed update.
+/// After this many rejections in a row (3 s) the cause is no longer a delayed update.
 const REJECTIONS_BEFORE_ERROR: u32 = 10;
-/// Refusals between two log entries: one entry a minute.
+/// Rejections between two log entries: one entry a minute.
 const REJECTIONS_PER_LOG_ENTRY: u32 = 200;
 
 /// Runs until the task is aborted. Aborting releases no shards.
@@ -45,10 +45,10 @@ struct PlacementFollower {
     host: Arc<dyn ShardHost>,
     /// Owned shards and their epochs.
     owned_shards: BTreeMap<ShardId, Epoch>,
-    /// Assigned shards that were refused because of an outdated epoch. They are tried again after
+    /// Assigned shards that were rejected because of an outdated epoch. They are tried again after
     /// all others, because one such shard prevents the acquisition of all.
     rejected_shards: BTreeMap<ShardId, Epoch>,
-    /// Consecutive acquisitions that were refused because of an outdated epoch.
+    /// Consecutive acquisitions that were rejected because of an outdated epoch.
     outdated_rejections: u32,
 }
 

@@ -30,7 +30,7 @@ pub fn load_trusted_roots(ca_file: Option<&Path>) -> Result<RootCertStore, Certi
                 roots.add(certificate).map_err(|e| CertificateFileError::new(path, e))?;
             }
         }
-        // An unreadable authority counts as missing, so certificates that it signed are refused.
+        // An unreadable authority counts as missing, so certificates that it signed are rejected.
         None => {
             roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
         }

@@ -1,5 +1,5 @@
 //! Starts all tasks of the process and measures them by name: how many are alive, how often they
-//! are polled, and how long they run. This shows tasks that are stuck or never idle. A lint refuses
+//! are polled, and how long they run. This shows tasks that are stuck or never idle. A lint rejects
 //! `tokio::spawn` elsewhere.
 //!
 //! Only heartbeats may depend on these measurements, and no lock may be held while a task runs.

@@ -3,7 +3,7 @@
 //! defined here.
 //!
 //! The store does not validate values. Text with NUL must be stored as JSON, because PostgreSQL
-//! refuses it. A search for such text finds nothing.
+//! rejects it. A search for such text finds nothing.
 
 mod change_attempts;
 mod changes;

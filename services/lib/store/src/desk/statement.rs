@@ -1,4 +1,4 @@
-//! A statement with its parameters, and the refusals that it may end with.
+//! A statement with its parameters, and the rejections that it may end with.
 
 use super::{DeskStoreError, Row, SqlText, StoreResult, Value};
 use frontdesk_core::ids::SiteId;

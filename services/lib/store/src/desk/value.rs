@@ -40,7 +40,7 @@ pub trait FromValue: Sized {
     fn from_value(value: Value) -> StoreResult<Self>;
 }
 
-/// A value that has no JSON becomes NULL, which the column refuses.
+/// A value that has no JSON becomes NULL, which the column rejects.
 pub fn as_json(value: &impl Serialize) -> Value {
     serde_json::to_string(value).map_or(Value::Null, Value::Text)
 }

@@ -42,8 +42,8 @@ pub enum PostgresOpenError {
     /// No server accepts writes. Another attempt may help.
     #[error("the database cannot be reached: {0}")]
     Unreachable(String),
-    /// The server refuses this login or database.
-    #[error("the database refuses the login: {0}")]
+    /// The server rejects this login or database.
+    #[error("the database rejects the login: {0}")]
     LoginRejected(String),
     #[error(
         "postgres.url leads to a connection pooler in transaction mode, but Frontdesk keeps \
@@ -115,7 +115,7 @@ impl From<Error> for HostFailure {
 pub(super) fn describe_postgres_error(error: &Error) -> String {
     match error.as_db_error() {
         Some(db_error) => db_error.message().to_owned(),
-        // For example the reason why a certificate was refused.
+        // For example the reason why a certificate was rejected.
         None => match std::error::Error::source(error) {
             Some(cause) => format!("{error}: {cause}"),
             None => error.to_string(),
@@ -126,11 +126,11 @@ pub(super) fn describe_postgres_error(error: &Error) -> String {
 /// Why a statement failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(super) enum StatementError {
-    /// Nothing was changed: there was no connection, or the server has refused the statement and
+    /// Nothing was changed: there was no connection, or the server has rejected the statement and
     /// rolled it back.
     #[error("{0}")]
     NotApplied(String),
-    /// The server has refused a value of the statement, and would refuse it again. Nothing was
+    /// The server has rejected a value of the statement, and would reject it again. Nothing was
     /// changed.
     #[error("{0}")]
     ValueRejected(String),

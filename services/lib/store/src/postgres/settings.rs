@@ -49,7 +49,7 @@ pub struct PostgresSettings {
     pub connect_timeout_seconds: u64,
     /// How long the server may work on one statement.
     pub statement_timeout_ms: u64,
-    /// All running processes know this format. A migration that needs a newer one is refused.
+    /// All running processes know this format. A migration that needs a newer one is rejected.
     #[serde(skip)]
     pub active_format: DataFormat,
     /// Only the move itself sets this.

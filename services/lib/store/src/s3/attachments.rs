@@ -109,7 +109,7 @@ pub(super) fn is_missing_object_error(error: &Error) -> bool {
     matches!(error, Error::NotFound { .. }) && s3_error_code(error).as_deref() == Some("NoSuchKey")
 }
 
-/// The store's code for a refusal, such as `AccessDenied`.
+/// The store's code for a rejection, such as `AccessDenied`.
 pub(super) fn s3_error_code(error: &Error) -> Option<String> {
     let text = error.to_string();
     let (_, rest) = text.split_once("<Code>")?;

@@ -22,7 +22,7 @@ const PROBE_CONTENT: &[u8] = b"frontdesk doctor";
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum BucketStepResult {
     Succeeded,
-    /// The store refuses. Contains its error code, such as `AccessDenied`, or its message.
+    /// The store rejects. Contains its error code, such as `AccessDenied`, or its message.
     Rejected(String),
     /// The store does not answer, or does not answer like an object store.
     Unavailable(String),

@@ -97,7 +97,7 @@ pub enum S3SettingsError {
     /// A file cannot be used.
     #[error("attachments.s3: {0}")]
     UnusableFile(String),
-    /// The library refuses the settings.
+    /// The library rejects the settings.
     #[error("attachments.s3: {0}")]
     RejectedByLibrary(String),
 }

@@ -111,7 +111,7 @@ impl DeskDriver for SqliteDesk {
     }
 }
 
-/// SQLite's errors are separate from refusals.
+/// SQLite's errors are separate from rejections.
 fn run_transaction(
     connection: &mut Connection,
     statements: &[Statement],

@@ -1,5 +1,5 @@
 //! Runs blocking work on a few threads, each with a connection of its own. The queue is bounded. If
-//! it is full, more work is refused at once.
+//! it is full, more work is rejected at once.
 
 use frontdesk_runtime::simulation::{simulated_surroundings, wait_for_simulated_work};
 use frontdesk_runtime::supervision::spawn_vital_thread;
@@ -71,7 +71,7 @@ impl DatabaseThreadPool {
             .map(|(n, connection)| {
                 let receiver = receiver.clone();
                 spawn_vital_thread(&format!("{name}-{n}"), move || {
-                    // Only Linux has a nice value for each thread. A refusal costs only speed.
+                    // Only Linux has a nice value for each thread. A rejection costs only speed.
                     if cfg!(target_os = "linux") && priority == ThreadPriority::Background {
                         let _ = rustix::process::nice(5);
                     }

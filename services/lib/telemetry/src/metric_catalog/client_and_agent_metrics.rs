@@ -17,7 +17,7 @@ declare_metrics! {
     GATEWAY_DELIVERED_FRAMES: Counter = "frontdesk_gateway_delivered_frames_total";
     /// Typing notices, read marks and other live updates skipped because a client reads too slowly.
     GATEWAY_HINTS_DROPPED: Counter = "frontdesk_gateway_hints_dropped_total";
-    /// Connections and requests refused because a limit was reached, by limit.
+    /// Connections and requests rejected because a limit was reached, by limit.
     REJECTED: Counter = "frontdesk_rejected_total", labels [LIMIT];
     /// Requests whose `X-Forwarded-For` named a client behind an address that is not in
     /// `gateway.trusted_proxies`.
@@ -32,7 +32,7 @@ declare_metrics! {
     /// attempts.
     GATEWAY_SIGN_INS: Counter =
         "frontdesk_gateway_sign_ins_total", labels [GATEWAY_SIGN_IN_OUTCOME];
-    /// Supervisor actions refused because the audit log could not be written.
+    /// Supervisor actions rejected because the audit log could not be written.
     GATEWAY_AUDIT_FAILURES: Counter = "frontdesk_gateway_audit_failures_total";
     /// Frames waiting to be sent to a client, measured on each connection at every ping.
     GATEWAY_OUTBOX_DEPTH: Histogram = "frontdesk_gateway_outbox_depth";
@@ -65,7 +65,7 @@ declare_metrics! {
     QUEUEING_POSITION_UPDATES: Counter = "frontdesk_queueing_position_updates_total";
     /// Conversation updates processed by the queueing role.
     QUEUEING_CONVERSATION_UPDATES: Counter = "frontdesk_queueing_conversation_updates_total";
-    /// Requests and conversation updates refused because the queueing role was overloaded or
+    /// Requests and conversation updates rejected because the queueing role was overloaded or
     /// stopping.
     QUEUEING_REJECTED: Counter = "frontdesk_queueing_rejected_total";
     /// Failed comparisons of the queues with all open conversations. They are retried.
@@ -98,7 +98,7 @@ declare_metrics! {
     ROUTING_NOTICES_DROPPED: Counter = "frontdesk_routing_notices_dropped_total";
     /// Conversations with a routing operation in progress, such as making or accepting an offer.
     ROUTING_RUNNING_OPERATIONS: Gauge = "frontdesk_routing_running_operations";
-    /// Routing operations refused because too many were in progress or waiting.
+    /// Routing operations rejected because too many were in progress or waiting.
     ROUTING_REJECTED: Counter = "frontdesk_routing_rejected_total";
     /// Agents, by status.
     PRESENCE_AGENTS: Gauge = "frontdesk_presence_agents", labels [AGENT_STATUS];

@@ -5,7 +5,7 @@ declare_metrics! {
     /// unreadable: the events could not be read, the courier retries.
     COURIER_BATCHES: Counter =
         "frontdesk_courier_batches_total", labels [SUBSCRIBER_KIND, BATCH_OUTCOME];
-    /// Attempts to send a mail, by content and result. delayed: the courier tries again.
+    /// Attempts to send an email, by content and result. delayed: the courier tries again.
     COURIER_EMAILS: Counter = "frontdesk_courier_emails_total", labels [EMAIL_KIND, EMAIL_STATE];
     /// Messages and receipts from messengers, by result. forged: a request with a wrong signature.
     COURIER_CHANNEL_ITEMS: Counter =
@@ -15,10 +15,11 @@ declare_metrics! {
         "frontdesk_courier_channel_deliveries_total", labels [DELIVERY_STATE];
     /// Pushes to the staff's devices, by result. gone: the browser has ended its subscription.
     COURIER_PUSHES: Counter = "frontdesk_courier_pushes_total", labels [PUSH_OUTCOME];
-    /// Incoming mails, by result. postponed: the mail is received again later.
+    /// Incoming emails, by result. postponed: the email is received again later.
     COURIER_INCOMING_EMAILS: Counter =
         "frontdesk_courier_incoming_emails_total", labels [INCOMING_EMAIL_OUTCOME];
-    /// Checks that found no unread mail in the IMAP mailbox. There is one at least every 3 minutes.
+    /// Checks that found no unread email in the IMAP mailbox. There is one at least every 3
+    /// minutes.
     COURIER_MAILBOX_CHECKS: Counter = "frontdesk_courier_mailbox_checks_total";
     /// Time for which reading the IMAP mailbox has been failing; 0 while it works.
     COURIER_MAILBOX_AWAY_SECONDS: Gauge = "frontdesk_courier_mailbox_away_seconds";

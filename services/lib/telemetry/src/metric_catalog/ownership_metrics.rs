@@ -6,7 +6,7 @@ declare_metrics! {
     SESSIONS_COMMANDS: Counter = "frontdesk_sessions_commands_total", labels [COMMAND_OUTCOME];
     /// Requests that a conversation rejected as not allowed or invalid, by reason.
     SESSIONS_REJECTIONS: Counter = "frontdesk_sessions_rejections_total", labels [REJECTION_REASON];
-    /// Requests refused because a shard's request queue was full. Any increase means overload.
+    /// Requests rejected because a shard's request queue was full. Any increase means overload.
     SESSIONS_MAILBOX_REJECTED: Counter = "frontdesk_sessions_mailbox_rejected_total";
     /// Requests waiting in the queues of this process's shards.
     SESSIONS_MAILBOX_DEPTH: Gauge = "frontdesk_sessions_mailbox_depth";
@@ -25,7 +25,7 @@ declare_metrics! {
     SESSIONS_EVENTS_LOST: Counter = "frontdesk_sessions_events_lost_total";
     /// Readers who had received events that the database has lost, and must read again.
     GATEWAY_READERS_RESTARTED: Counter = "frontdesk_gateway_readers_restarted_total";
-    /// Writes refused because the journal already held these or newer events.
+    /// Writes rejected because the journal already held these or newer events.
     SESSIONS_CONFLICTS: Counter = "frontdesk_sessions_conflicts_total";
     /// Shards that this process still served after another process had taken them over.
     SESSIONS_SHARDS_FENCED: Counter = "frontdesk_sessions_shards_fenced_total";
@@ -36,7 +36,7 @@ declare_metrics! {
     SESSIONS_NOTIFICATIONS_DROPPED: Counter = "frontdesk_sessions_notifications_dropped_total";
     /// Time until the journal confirms a write, including the wait for its turn.
     SESSIONS_COMMIT_SECONDS: Histogram = "frontdesk_sessions_commit_seconds";
-    /// Requests refused on the way to a shard's owner. owner_queue_full: too many wait for this
+    /// Requests rejected on the way to a shard's owner. owner_queue_full: too many wait for this
     /// owner. no_owner: too many wait because the shard has no owner.
     COMMANDS_REJECTED: Counter = "frontdesk_commands_rejected_total", labels [COMMAND_REJECTION_REASON];
     /// Shards that this process owns, by role.

@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 const MAX_BATCH_SPANS: usize = 512;
 const EXPORT_INTERVAL: Duration = Duration::from_secs(1);
 const EXPORT_DEADLINE: Duration = Duration::from_secs(5);
-/// Failures of unrecorded work that are traced per second. This keeps a flood of refused requests
+/// Failures of unrecorded work that are traced per second. This keeps a flood of rejected requests
 /// from becoming a flood of spans.
 const FAILURES_PER_SECOND: u64 = 100;
 /// Requests and calls that are recorded per second because a client asks for it. Strangers must not

@@ -1,5 +1,5 @@
 //! Writes operators' actions on the cluster to the audit log before they are carried out. An action
-//! that cannot be recorded is refused.
+//! that cannot be recorded is rejected.
 //!
 //! Operators have no account, so an entry names the certificate, the user and the machine. The
 //! action affects every site, so each site's log gets an entry. Entries must never contain text of

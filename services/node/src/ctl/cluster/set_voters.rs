@@ -166,7 +166,7 @@ fn plan_next_step(
     addition.or_else(removal).unwrap_or(VoterChangeStep::Done)
 }
 
-/// Adds the first missing address, or promotes the first learner. The group refuses a promotion
+/// Adds the first missing address, or promotes the first learner. The group rejects a promotion
 /// until the learner has caught up.
 fn plan_voter_addition(
     group_status: &PresenceGroupStatus,

@@ -44,7 +44,7 @@ impl StateMachine {
         Ok((machine, applied_state))
     }
 
-    /// Marks the file, so that an older program refuses it, and opens the gate of this process.
+    /// Marks the file, so that an older program rejects it, and opens the gate of this process.
     async fn record_active_format(&mut self, format: DataFormat) -> io::Result<()> {
         if format > self.recorded_format {
             self.writer.write_durably(StorageChange::Format(format)).await?;

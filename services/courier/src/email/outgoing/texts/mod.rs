@@ -1,4 +1,4 @@
-//! The words that Frontdesk adds to mails. `{site}` stands for the site's title.
+//! The words that Frontdesk adds to emails. `{site}` stands for the site's title.
 
 mod arabic;
 mod chinese;

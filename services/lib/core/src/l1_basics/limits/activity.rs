@@ -1,5 +1,5 @@
 //! Finds the busiest people, conversations, networks and sites of the last minute, in bounded
-//! memory. Operators use this to see who causes a load. It never refuses anything.
+//! memory. Operators use this to see who causes a load. It never rejects anything.
 
 use super::requester::BudgetOwner;
 use super::{LimitScope, Requester};
@@ -17,7 +17,7 @@ const MAX_SLICE_ENTRIES: usize = 4_096;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RequestCounts {
     pub accepted: u64,
-    /// Refusals by any limit.
+    /// Rejections by any limit.
     pub rejected: u64,
 }
 

@@ -1,7 +1,7 @@
 //! Counts how much of one resource each person, conversation, network, site and process has used.
 //!
 //! An untouched budget admits any one request, even a request that is larger than the budget.
-//! Otherwise a small limit could refuse a valid request for ever.
+//! Otherwise a small limit could reject a valid request for ever.
 
 use super::requester::BudgetOwner;
 use super::{Counting, Limit, LimitScope, Requester, ResourceRate, budgets_for_team};
@@ -18,7 +18,7 @@ const HELD_RETRY_AFTER: Duration = Duration::from_secs(1);
 /// whole /48, with 65,536 networks.
 pub(super) const NETWORKS_PER_IPV6_BLOCK: u64 = 4;
 
-/// A refusal. The request has drawn on no budget.
+/// A rejection. The request has drawn on no budget.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("limit {} reached", limit.name)]
 pub struct LimitExceeded {
@@ -146,7 +146,7 @@ impl RateBudgets {
             let Some(cost) = refill_time(amount, limit.amount, self.rate.period) else {
                 return Err(LimitExceeded { limit, retry_after: burst_time });
             };
-            // A refused request also counts as use, so the table remembers those who keep trying.
+            // A rejected request also counts as use, so the table remembers those who keep trying.
             let full_at = self.full_at.to_back(&owner).map_or(now, |full_at| *full_at);
             let until_full = full_at.saturating_sub(now);
             let retry_after = until_full.saturating_sub(burst_time.saturating_sub(cost));
@@ -180,7 +180,7 @@ impl RateBudgets {
     }
 
     /// Replaces an estimate that `spend` has granted by the true amount. A budget that this
-    /// overdraws refuses until it has recovered.
+    /// overdraws rejects requests until it has recovered.
     pub fn correct_spending(&mut self, requester: &Requester, estimate: u64, amount: u64) {
         for (limit, owner) in applicable_budgets(&self.limits, requester) {
             let cost_of =

@@ -9,41 +9,41 @@ use std::time::Duration;
 /// Something that clients use, and that is limited. `frontdesk docs limits` prints these comments.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, JsonSchema)]
 pub enum Resource {
-    /// New TCP connections. Refusal: closed at once.
+    /// New TCP connections. Rejection: closed at once.
     NewSockets,
-    /// TCP connections for HTTP and gRPC, without WebSockets. Refusal: closed at once.
+    /// TCP connections for HTTP and gRPC, without WebSockets. Rejection: closed at once.
     Sockets,
-    /// Unfinished TLS handshakes. Refusal: closed at once.
+    /// Unfinished TLS handshakes. Rejection: closed at once.
     TlsHandshakes,
     /// All HTTP requests and gRPC calls, pages included, counted before the caller is known.
     HttpRequests,
     /// HTTP requests and gRPC calls whose answer has not been sent completely.
     OpenHttpRequests,
-    /// Memory for batches and request bodies that have arrived only in part. Refusal: 4100, or 429
-    /// for a network and 503 for the process.
+    /// Memory for batches and request bodies that have arrived only in part. Rejection: 4100, or
+    /// 429 for a network and 503 for the process.
     IncomingBytes,
     /// Time in which the gateway works for sockets, connections and requests. The client waits.
-    /// Refusal if it would wait over 2 s: 4101, 429, or closed at once.
+    /// Rejection if it would wait over 2 s: 4101, 429, or closed at once.
     BusyTime,
-    /// New chat connections. Refusal: 4101.
+    /// New chat connections. Rejection: 4101.
     NewConnections,
-    /// Chat connections and streams, counted before the Hello. Refusal: 4100.
+    /// Chat connections and streams, counted before the Hello. Rejection: 4100.
     Connections,
-    /// Chat connections and streams, counted after the Hello. Refusal: 4100.
+    /// Chat connections and streams, counted after the Hello. Rejection: 4100.
     SignedInConnections,
-    /// Requests in a chat connection, and calls with a token. Refusal: 429, but 503 for the process
-    /// and 4101 for a Hello.
+    /// Requests in a chat connection, and calls with a token. Rejection: 429, but 503 for the
+    /// process and 4101 for a Hello.
     Requests,
     /// Tokens for new visitors. Renewals do not count. Tokens with a proof of work do not count for
     /// the site.
     VisitorTokens,
-    /// Reports of goals, and that an invitation was shown or clicked, or led to a chat.
+    /// Reports of goals, and that a greeting was shown or clicked, or led to a chat.
     InvitationCounts,
     /// Pages and searches of a help centre or the handbook, also in the widget. A sitemap counts 20.
     HelpRequests,
     /// Answers to "Did this help?", and reports of searches without a result.
     HelpOutcomes,
-    /// Requests for a transcript or for a new password by mail.
+    /// Requests for a transcript or for a new password by email.
     EmailRequests,
     /// Started and reopened chats.
     ChatStarts,
@@ -55,33 +55,34 @@ pub enum Resource {
     /// Stored texts over a short time, so that nobody writes the budget of an hour at once.
     MessageBurstBytes,
     /// Stored events that a client reads: missed events, history and transcripts. The client waits
-    /// and is not refused.
+    /// and is not rejected.
     HistoryBytes,
     /// Attempts to sign in.
     SignInAttempts,
-    /// Passwords that are being checked. Refusal: 429, but 503 for the process.
+    /// Passwords that are being checked. Rejection: 429, but 503 for the process.
     PasswordChecks,
-    /// Steps of sign-ins with OpenID; a sign-in has three. Refusal: 429, or the message `busy`.
+    /// Steps of sign-ins with OpenID; a sign-in has three. Rejection: 429, or the message `busy`.
     ProviderSignInSteps,
 
-    /// Running uploads. Refusal: 429, but 503 for the process.
+    /// Running uploads. Rejection: 429, but 503 for the process.
     Uploads,
     /// Uploaded files.
     UploadBytes,
-    /// Running downloads of files, transcripts and exports. Refusal: 429, but 503 for the process.
+    /// Running downloads of files, transcripts and exports. Rejection: 429, but 503 for the
+    /// process.
     Downloads,
     /// Downloaded files.
     DownloadBytes,
 
-    /// Mails that are being posted to `/v1/email`. Each is kept in memory.
+    /// Emails that are being posted to `/v1/email`. Each is kept in memory.
     EmailUploads,
-    /// Mails that are posted to `/v1/email`.
+    /// Emails that are posted to `/v1/email`.
     EmailUploadBytes,
-    /// Conversations that mails start. Further mails get 429, or wait in the IMAP mailbox.
+    /// Conversations that emails start. Further emails get 429, or wait in the IMAP mailbox.
     DailyEmailStarts,
-    /// Mails that continue a conversation. Further mails get 429, or wait in the IMAP mailbox.
+    /// Emails that continue a conversation. Further emails get 429, or wait in the IMAP mailbox.
     EmailReplies,
-    /// Notices that tell the staff about a refused mail. Further notices are left out.
+    /// Notices that tell the staff about a rejected email. Further notices are left out.
     EmailRejectionNotices,
 
     /// Running requests of messengers' platforms. Each channel counts as a person.
@@ -193,7 +194,7 @@ pub struct Limit {
     pub name: &'static str,
     pub resource: Resource,
     pub scope: LimitScope,
-    /// 0 refuses everything.
+    /// 0 rejects everything.
     pub amount: u64,
 }
 
@@ -263,7 +264,7 @@ pub const LIMITS: &[Limit] = &[
     limit("process_downloads", Resource::Downloads, Process, 512),
     limit("person_download_bytes_per_hour", Resource::DownloadBytes, Person, 2_048 * MIB),
     limit("network_download_bytes_per_hour", Resource::DownloadBytes, Network, 20_480 * MIB),
-    // Incoming mail.
+    // Incoming email.
     limit("site_email_uploads", Resource::EmailUploads, Site, 4),
     limit("process_email_uploads", Resource::EmailUploads, Process, 8),
     limit("site_email_upload_bytes_per_hour", Resource::EmailUploadBytes, Site, 10_240 * MIB),

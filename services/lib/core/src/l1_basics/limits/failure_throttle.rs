@@ -68,7 +68,7 @@ impl<K: Eq + Hash + Clone> FailureThrottle<K> {
     }
 
     /// Returns whether this is the first call for the key since it last had no failures. With it,
-    /// the caller can report a series of refusals only once.
+    /// the caller can report a series of rejections only once.
     pub fn mark_rejection_reported(&mut self, key: &K) -> bool {
         let Some(failures) = self.failures.get_mut(key) else { return false };
         !std::mem::replace(&mut failures.rejection_reported, true)

@@ -66,7 +66,7 @@ impl Requester {
         }
     }
 
-    /// The sender of a mail has no known network.
+    /// The sender of an email has no known network.
     pub fn of_email(site: SiteId) -> Self {
         Self::from_proxy(Ipv6Addr::UNSPECIFIED.into()).with_site(site)
     }

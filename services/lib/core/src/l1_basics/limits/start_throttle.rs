@@ -1,4 +1,4 @@
-//! Decides from a gateway's own delays how many new chats it lets start. Nobody is turned away
+//! Decides from a gateway's own delays how many new chats it lets start. Nobody is rejected
 //! while answers come in time, however many arrive. Lists and reports slow down first.
 
 use crate::ids::SiteId;
@@ -19,12 +19,12 @@ const SLOW_QUERY_TIME: Duration = Duration::from_secs(2);
 /// The time between two of them at the allowed delay. It grows with the delay, up to fourfold.
 const QUERY_INTERVAL: Duration = Duration::from_millis(50);
 /// Throttling begins at the rate of this time. A chat costs most after its start, so the first
-/// second of a rush says too little about what fits.
+/// second of a traffic spike says too little about what fits.
 const RECENT_SECONDS: f64 = 8.0;
-/// Throttling ends when nobody has been turned away for this long.
+/// Throttling ends when nobody has been rejected for this long.
 const CALM_TIME_TO_END: Duration = Duration::from_secs(3);
 /// Each site may always start chats at this rate, and `FREE_STARTS` at once. So few are not the
-/// cause of a delay, and one site's rush must not close the others.
+/// cause of a delay, and one site's traffic spike must not close the others.
 const FREE_STARTS_PER_SECOND: f64 = 2.0;
 const FREE_STARTS: f64 = 50.0;
 /// A longer delay is never taken for the normal speed of a slow disk.
@@ -44,7 +44,7 @@ const DELAY_FACTORS: [u32; 3] = [1, 4, 4];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ArrivalStep {
-    /// A new visitor asks for a token. A refusal is cheapest here.
+    /// A new visitor asks for a token. A rejection is cheapest here.
     Token,
     Start,
 }
@@ -72,7 +72,7 @@ pub struct StartThrottle {
     /// Starts that may follow now. Visitors who have a token may overdraw it.
     credit: f64,
     last_rejection_at: Duration,
-    /// When there is room for all who were turned away.
+    /// When there is room for all who were rejected.
     backlog_ends_at: Duration,
     /// An entry lasts at most 25 s after its site's last start.
     used_free_starts: BTreeMap<SiteId, f64>,

@@ -1,5 +1,5 @@
 //! Opening hours: a week of shifts, and dates that differ from it, in one time zone. This module
-//! reads no clock and no file, because the time zones are compiled into the program.
+//! reads no clock and no file, because the time zones are compiled into the binary.
 
 mod local_day;
 mod named_time_zone;

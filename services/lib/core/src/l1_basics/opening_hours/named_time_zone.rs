@@ -1,4 +1,4 @@
-//! A time zone of the database that is compiled into the program.
+//! A time zone of the database that is compiled into the binary.
 
 use super::TIME_ZONES;
 use crate::time::Timestamp;

@@ -90,6 +90,6 @@ problems! {
         import_being_undone() = "the previous import is still being taken back";
     }
     shopify_access_denied() {
-        shopify_access_denied() = "Shopify has refused the query: ACCESS_DENIED";
+        shopify_access_denied() = "Shopify has rejected the query: ACCESS_DENIED";
     }
 }

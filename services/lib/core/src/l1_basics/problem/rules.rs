@@ -27,7 +27,7 @@ problems! {
         webhook_is_card(name) = "the webhook {name} is a card, which gets no events";
     }
     name_in_greeting() {
-        name_in_greeting() = "an invitation cannot use {{name}}: the visitor is not known yet";
+        name_in_greeting() = "a greeting cannot use {{name}}: the visitor is not known yet";
     }
     variants_need_one_message() {
         variants_need_one_message() = "variants need an automatic rule with one message";
@@ -62,7 +62,7 @@ problems! {
         stars_without_rating() = "a chat without a rating has no stars";
         tags_at_start() = "a new chat has no tags";
         served_at_start() = "a new chat has had no agent";
-        score_without_survey() = "only questions for stars or a score have a score";
+        score_without_survey() = "only questions for a rating or a score have a score";
     }
     no_agreeing_choice() {
         no_agreeing_choice(name, choice) = "the question {name} has no choice {choice}";

@@ -6,7 +6,7 @@ problems! {
     }
     texts_too_long() {
         long_widget_texts(most) = "the texts together have more than {most} bytes";
-        long_greetings() = "all invitations together exceed 8 KiB: shorten or disable some";
+        long_greetings() = "all greetings together exceed 8 KiB: shorten or disable some";
         long_rules() = "all rules and questions together exceed 1 MiB";
     }
     no_effect() {
@@ -51,7 +51,7 @@ problems! {
         plus_in_address() = "an incoming address must not contain +";
     }
     needs_sender_address() {
-        action_without_sender(action) = "{action} needs a sender_address in the section mail";
+        action_without_sender(action) = "{action} needs a sender_address in the section email";
         site_without_sender() = "the site has no sender address";
     }
     needs_first_letter() {

@@ -39,7 +39,7 @@ problems! {
     too_long() {
         long_text(most) = "is longer than {most} bytes";
         long_document(most) = "the document is longer than {most} bytes";
-        long_email(most) = "the e-mail address is longer than {most} bytes";
+        long_email(most) = "the email address is longer than {most} bytes";
         long_name(most) = "the name is longer than {most} characters";
         long_url(most) = "url has more than {most} bytes";
     }
@@ -78,8 +78,8 @@ problems! {
             "the text must be an approved template with all values filled in, and without files";
     }
     invalid_email() {
-        invalid_email() = "this is not an e-mail address such as name@example.com";
-        invalid_account_email() = "the e-mail address must have the form name@host";
+        invalid_email() = "this is not an email address such as name@example.com";
+        invalid_account_email() = "the email address must have the form name@host";
     }
     invalid_url() {
         invalid_link() = "must begin with https:// or http:// and have at most 500 bytes";

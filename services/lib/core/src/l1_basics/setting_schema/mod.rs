@@ -65,7 +65,7 @@ impl Transform for Format {
 }
 
 impl Format {
-    /// Also stands in for a refused value, so that the rest of a document can be checked.
+    /// Also stands in for a rejected value, so that the rest of a document can be checked.
     pub fn example(self) -> Option<Value> {
         Some(match self {
             Self::Color => json!("#7a1fa2"),

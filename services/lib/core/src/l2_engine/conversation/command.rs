@@ -431,7 +431,7 @@ pub enum CommandOutcome {
     },
 }
 
-/// Why a command was refused. Nothing was changed.
+/// Why a command was rejected. Nothing was changed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CommandError {
     /// The conversation does not exist, or the caller may not know of it.

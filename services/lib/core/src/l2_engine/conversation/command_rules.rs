@@ -289,7 +289,7 @@ impl Conversation {
         Some(CommandOutcome::Sent { seq, at, duplicate: true })
     }
 
-    /// Refuses a message that arrives before the message that it follows.
+    /// Rejects a message that arrives before the message that it follows.
     fn check_message_order(
         &self,
         by: &Participant,

@@ -1,4 +1,5 @@
-//! The keys of a mail's `MessageOrigin::data`, and the facts that rules and search take from them.
+//! The keys of an email's `MessageOrigin::data`, and the facts that rules and search take from
+//! them.
 
 use super::{EventBody, MessageOrigin};
 use crate::addresses::VerifiedAddress;
@@ -10,7 +11,7 @@ pub const SUBJECT: &str = "subject";
 pub const FOLDED: &str = "folded";
 /// `true` if a reply has a folded line that nobody has written before.
 pub const FOLDS_NEW_WORDS: &str = "folds_new_words";
-/// The id of the file with the mail's source.
+/// The id of the file with the email's source.
 pub const ORIGINAL: &str = "original";
 /// The id of the file with the email's sanitised HTML.
 pub const HTML: &str = "html";
@@ -34,7 +35,7 @@ pub const PROMPTED: &str = "prompted";
 pub(super) const PROMPT_FACTS: [&str; 2] = [MACHINE, PROMPTED];
 /// The address in From, if the sender comes from Reply-To.
 pub const SENT_BY: &str = "sent_by";
-/// Milliseconds since 1970. Set only for a mail that is too old for rules.
+/// Milliseconds since 1970. Set only for an email that is too old for rules.
 pub const SENT_AT: &str = "sent_at";
 
 /// The names under which rules find the sender of a first email, and its domain.
@@ -64,7 +65,7 @@ pub(crate) fn subject_with_text<'t>(subject: &str, text: &'t str) -> Cow<'t, str
     if subject.is_empty() { text.into() } else { format!("{subject}\n{text}").into() }
 }
 
-/// The attributes by which rules know the sender of a first mail.
+/// The attributes by which rules know the sender of a first email.
 pub(crate) fn sender_attributes(sender: &VerifiedAddress) -> Option<[(Arc<str>, Arc<str>); 2]> {
     let sender = sender.as_str();
     let (_, domain) = sender.split_once('@')?;

@@ -71,11 +71,11 @@ pub(super) fn check_contact_details(contact: &ContactDetails) -> Result<(), Comm
         is_plain && !name.is_empty() && !host.is_empty() && !host.starts_with('.')
     };
     let problem = if email.is_empty() && phone.is_empty() {
-        "an e-mail address or a telephone number is required"
+        "an email address or a phone number is required"
     } else if email.len() > MAX_EMAIL_BYTES || !email.is_empty() && !is_address(email) {
-        "the e-mail address is invalid"
+        "the email address is invalid"
     } else if phone.len() > MAX_PHONE_BYTES || phone.contains(char::is_control) {
-        "the telephone number is longer than 200 bytes or has control characters"
+        "the phone number is longer than 200 bytes or has control characters"
     } else if text.len() > MAX_CONTACT_TEXT_BYTES {
         "the text is longer than 4 KiB"
     } else {

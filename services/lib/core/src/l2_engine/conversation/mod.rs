@@ -1,7 +1,7 @@
 //! One conversation as a state machine. It is responsible for promises P2, P3 and P6 of the README.
 //!
 //! `Conversation::apply_command` checks a command and applies the resulting events. It must never
-//! refuse the repetition of an accepted message with the same `client_msg_id`. It must never show
+//! reject the repetition of an accepted message with the same `client_msg_id`. It must never show
 //! an event to an audience that may not see it.
 
 mod absent_visitor;

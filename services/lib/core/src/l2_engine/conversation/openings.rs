@@ -50,7 +50,7 @@ impl PendingOpenings {
         of_visitor.map(|(_, conversation)| *conversation).collect()
     }
 
-    /// Ends an opening that was committed or refused.
+    /// Ends an opening that was committed or rejected.
     pub fn end_opening(&mut self, opening: &ConversationOpening) {
         self.openings.remove(&(opening.visitor, opening.attempt));
     }

@@ -258,7 +258,7 @@ impl Conversation {
             EventBody::Activity(activity) => self.count_activity(activity),
             // An activity will report the fate of a reply to a removed address.
             EventBody::RecipientsChanged(_) => self.has_activities = true,
-            // An activity will report the fate of the rule's mail.
+            // An activity will report the fate of the rule's email.
             EventBody::RuleFired(fired) => {
                 self.has_activities |= fired.email_template.is_some() || fired.sends_transcript();
             }

@@ -37,7 +37,7 @@ pub struct ConversationSummary {
     pub arrival: QueueArrival,
     /// Whether its visitor can be reached after leaving.
     pub contact_status: ContactStatus,
-    /// The visitor's e-mail address, as it was given. It can be parsed as a `EmailAddress`.
+    /// The visitor's email address, as it was given. It can be parsed as a `EmailAddress`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub email_address: Option<Arc<str>>,
     /// Each address of the visitor once. The account in a messenger comes first, then `email_address`.
@@ -199,7 +199,7 @@ impl ConversationSummary {
         }
     }
 
-    /// False if no event so far can cause a mail. A request for a transcript is an activity.
+    /// False if no event so far can cause an email. A request for a transcript is an activity.
     pub fn may_concern_email(&self) -> bool {
         let may_call_for_assignee = self.assignee.is_some()
             && (self.phase.is_open_and_not_live() || self.request.clocks().is_overdue());

@@ -35,7 +35,7 @@ pub struct AgentProfile {
     /// Queues that the agent serves, preferred ones first. Empty: all queues of the site.
     pub queues: Vec<QueueId>,
     pub supervisor: bool,
-    /// The agent is a program. Its work does not count as the staff's in statistics.
+    /// The agent is a bot. Its work does not count as the staff's in statistics.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub bot: bool,
     #[serde(default, skip_serializing_if = "Skills::is_empty")]

@@ -55,7 +55,7 @@ pub enum NodeRole {
     Routing,
     /// Stores configuration and accounts.
     Desk,
-    /// Follows conversations for search, mail and webhooks, for shards of sites.
+    /// Follows conversations for search, email and webhooks, for shards of sites.
     Courier,
     /// Matches questions with articles, and calls models.
     Assistant,

@@ -173,7 +173,7 @@ impl PresenceAction {
     }
 }
 
-/// Why a command was refused. A repetition gets the same answer.
+/// Why a command was rejected. A repetition gets the same answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "snake_case")]
 pub enum PresenceRejection {
@@ -224,7 +224,7 @@ pub enum PresenceReply {
     /// Done; this is the new placement of the shards.
     #[display("{} shards", _0.len())]
     Shards(Vec<(RoleShard, ShardPlacement)>),
-    #[display("refused: {_0}")]
+    #[display("rejected: {_0}")]
     Rejected(PresenceRejection),
 }
 

@@ -96,7 +96,7 @@ impl QueueLimits {
         self.max_waiting.is_none() && self.max_wait.is_none()
     }
 
-    /// Queues to which refused conversations may move.
+    /// Queues to which rejected conversations may move.
     pub fn fallback_queues(&self) -> impl Iterator<Item = &QueueId> {
         let policies = [&self.when_closed, &self.when_full, &self.when_max_wait_reached];
         policies.into_iter().filter_map(|policy| match policy {
@@ -137,7 +137,7 @@ impl QueueLimits {
             {
                 Some(UnservedAction::MoveToQueue(queue.clone()))
             }
-            // A visitor who was turned away does not get past the limit by writing again.
+            // A visitor who was rejected does not get past the limit by writing again.
             UnservedPolicy::Form if was_snoozed => (entry.contact_status
                 == ContactStatus::Requested)
                 .then_some(UnservedAction::MoveToInbox),

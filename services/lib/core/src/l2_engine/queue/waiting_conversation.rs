@@ -22,7 +22,7 @@ pub struct WaitingConversation {
     pub extra_priority_minutes: i32,
     /// Slots that it will take.
     pub weight: u32,
-    /// Agents who are asked only after the others, oldest refusal first.
+    /// Agents who are asked only after the others, the earliest to decline first.
     pub excluded_agents: Vec<AgentId>,
     /// The target agent of a transfer, and the time until which no other agent may take it.
     pub reserved_for: Option<(AgentId, Timestamp)>,

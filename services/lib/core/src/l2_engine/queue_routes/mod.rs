@@ -213,7 +213,7 @@ impl RouteConditions {
 
 /// Checks the rules in their order.
 pub fn choose_route<'r>(routes: &'r [QueueRoute], visit: &VisitContext<'_>) -> RouteDecision<'r> {
-    // A start with longer texts is refused later. It must not cost more than a valid one here.
+    // A start with longer texts is rejected later. It must not cost more than a valid one here.
     let page = &visit.page[..visit.page.floor_char_boundary(MAX_PAGE_URL_BYTES)];
     let message = WordIndex::new(&visit.text[..visit.text.floor_char_boundary(MAX_TEXT_BYTES)]);
     let visit = VisitContext { page, ..*visit };

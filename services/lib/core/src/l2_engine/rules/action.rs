@@ -35,9 +35,9 @@ pub enum RuleAction {
     Tag(#[schemars(transform = MaxBytes(MAX_TAG_BYTES))] Arc<str>),
     /// The widget shows a greeting. Only on `visit` and `event`.
     Invite(Box<Invitation>),
-    /// Sends the visitor the mail template with this name.
+    /// Sends the visitor the email template with this name.
     Email(Arc<str>),
-    /// Mails the visitor the conversation.
+    /// Emails the visitor the conversation.
     Transcript,
     /// Delivers the event `rule_fired` to the webhook with this name.
     Webhook(Arc<str>),
@@ -104,7 +104,7 @@ pub enum RuleActionKind {
     Resolve,
     Ask,
     Tag,
-    /// The widget has shown an invitation.
+    /// The widget has shown a greeting.
     Invite,
     Email,
     Transcript,

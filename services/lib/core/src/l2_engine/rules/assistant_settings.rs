@@ -18,7 +18,7 @@ pub struct AssistantSettings {
     /// The queues whose conversations it takes. All queues if absent.
     #[schemars(length(max = 256), extend("uniqueItems" = true))]
     pub queues: Vec<QueueId>,
-    /// Mails and forms go straight to the team.
+    /// Emails and forms go straight to the team.
     pub chat_only: bool,
     /// The share of right answers, in per cent, that the site's sorted questions must show before
     /// the assistant answers outright. Until then it only offers articles.

@@ -32,7 +32,7 @@ pub struct RuleConditions {
     pub served: Option<bool>,
     /// The SLA target that was missed.
     pub target: Vec<Target>,
-    /// The number of the visit to the web site, such as `2..`, `..3`, `2..4` or `5`.
+    /// The number of the visit to the website, such as `2..`, `..3`, `2..4` or `5`.
     pub visits: Option<NumberRange>,
     /// The name of the event that the page reports.
     #[schemars(transform = alternatives)]
@@ -42,7 +42,7 @@ pub struct RuleConditions {
     /// The name of the visitor's choice.
     #[schemars(transform = alternatives)]
     pub answer: Vec<String>,
-    /// The answer to a question for stars or a score.
+    /// The answer to a question for a rating or a score.
     pub score: Option<NumberRange>,
     /// The person who has ended the conversation.
     pub by: Option<ResolvingSide>,

@@ -39,7 +39,7 @@ pub struct Invitation {
     pub control_percent: u32,
 }
 
-/// An invitation in the widget's public document.
+/// A greeting in the widget's public document.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct PublicInvitation {
     pub rule: Arc<str>,
@@ -65,7 +65,7 @@ pub struct PublicInvitation {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct PublicVariant {
     pub name: Arc<str>,
-    /// In percent. The weights of an invitation add up to 100.
+    /// In percent. The weights of a greeting add up to 100.
     pub weight: u32,
     /// `None` for the control group.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -94,7 +94,7 @@ pub struct AnswerInput {
     /// The event with the question.
     pub ask_seq: Seq,
     pub value: Arc<str>,
-    /// Only for stars and scores.
+    /// Only for ratings and scores.
     pub comment: Arc<str>,
 }
 
@@ -112,7 +112,7 @@ impl GivenAnswer {
         (self.kind == QuestionKind::Choice).then_some(&*self.input.value)
     }
 
-    /// The stars or the score.
+    /// The rating or the score.
     pub fn survey_number(&self) -> Option<u8> {
         self.input.value.parse().ok().filter(|_| self.kind.is_survey())
     }

@@ -26,7 +26,7 @@ impl ConversationReference {
         Self(bits & ((1 << (DIGITS * BITS_PER_DIGIT)) - 1))
     }
 
-    /// The references in a text such as a mail's subject. Each must have its hyphen there.
+    /// The references in a text such as an email's subject. Each must have its hyphen there.
     pub fn find_in_text(text: &str) -> impl Iterator<Item = Self> {
         let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
         words.filter(|word| word.contains('-')).filter_map(|word| word.parse().ok())

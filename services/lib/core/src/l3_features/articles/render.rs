@@ -34,7 +34,7 @@ pub fn render_article(markdown: &str, resolve: impl Fn(&str) -> String) -> Strin
             safe.map(Event::Start)
         }
         Event::End(TagEnd::Link | TagEnd::Image) => link_ends.pop()?.map(Event::End),
-        // An alignment would be an inline style, which the content security policy refuses.
+        // An alignment would be an inline style, which the content security policy rejects.
         Event::Start(Tag::Table(columns)) => {
             Some(Event::Start(Tag::Table(vec![Alignment::None; columns.len()])))
         }

@@ -53,7 +53,7 @@ impl AssistantOutcome {
 }
 
 /// The conversation's language, unless the question is much more like another translation. A page
-/// tells only its own language, and most mails tell none.
+/// tells only its own language, and most emails tell none.
 pub fn choose_answer_language<'a>(article: &'a Article, question: &str, own: &'a str) -> &'a str {
     // A short word, or two Chinese characters.
     const RUN_BYTES: usize = 5;

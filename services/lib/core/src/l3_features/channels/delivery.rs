@@ -1,4 +1,4 @@
-//! Whether a message has arrived, as activities for the staff. Mail and messengers share them.
+//! Whether a message has arrived, as activities for the staff. Email and messengers share them.
 
 use crate::conversation::{
     Activity, DELIVERY_ACTIVITY, DeliveryOutcome, DeliveryResult, Event, EventBody,
@@ -37,9 +37,9 @@ pub enum DeliveryState {
     Read,
     /// Frontdesk does not try again.
     Failed,
-    /// A mail was sent and has come back.
+    /// An email was sent and has come back.
     Bounced,
-    /// An incoming mail did not become a message.
+    /// An incoming email did not become a message.
     Rejected,
 }
 

@@ -162,7 +162,7 @@ impl ChannelHistory {
         let may_try_late = self.limits.tries_after_window && record.is_by_person;
         let (state, afterwards) = match problem {
             "" if self.limits.allowance.is_none() => return DeliveryStep::Send(part.into()),
-            // Such platforms refuse a repeated id, so a retry must have the same content.
+            // Such platforms reject a repeated id, so a retry must have the same content.
             "" => (Sending, DeliveryStep::Send(part.into())),
             "window_closed" if may_try_late && waiting.is_none() => {
                 return DeliveryStep::Send(PlannedPart { is_late: true, ..part }.into());

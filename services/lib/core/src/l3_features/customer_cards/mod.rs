@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 #[serde(rename_all = "camelCase")]
 pub struct CustomerCardIdentity {
     pub external_id: Option<String>,
-    /// The first of the mail addresses.
+    /// The first of the email addresses.
     pub email: Option<String>,
     /// By channel.
     pub addresses: BTreeMap<String, Vec<String>>,

@@ -29,7 +29,7 @@ pub struct CustomerRecord {
     pub version: u64,
     pub created_at: Timestamp,
     pub changed_at: Timestamp,
-    /// Such a record refuses every change.
+    /// Such a record rejects every change.
     pub is_being_erased: bool,
     pub name: String,
     /// The shop's own id.

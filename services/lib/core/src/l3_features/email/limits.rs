@@ -1,4 +1,4 @@
-//! Limits how many mails an address, a conversation and a site get. A visitor can type any
+//! Limits how many emails an address, a conversation and a site get. A visitor can type any
 //! address, so these limits protect strangers. They count in the database and outlast a restart.
 
 use crate::limits::budgets_for_team;
@@ -9,10 +9,10 @@ const DAY: Millis = Millis::from_mins(24 * 60);
 /// The longest period of a limit.
 pub const SENT_EMAIL_RETENTION: Millis = Millis::from_mins(7 * 24 * 60);
 
-/// A keyed hash of a site and an address. The tables about mail contain no address.
+/// A keyed hash of a site and an address. The tables about email contain no address.
 pub type EmailAddressHash = [u8; 16];
 
-/// Mails of one class share their limits.
+/// Emails of one class share their limits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, strum::IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
 pub enum EmailClass {
@@ -24,13 +24,13 @@ pub enum EmailClass {
     Requested,
     /// Transcripts and templates that an agent sends.
     ByAgent,
-    /// Other mails of rules.
+    /// Other emails of rules.
     Unrequested,
-    /// Invitations and test mails, which a supervisor sends.
+    /// Invitations and test emails, which a supervisor sends.
     Staff,
     /// Tells an agent of a conversation.
     Notification,
-    /// Anybody can ask for this mail on the sign-in page.
+    /// Anybody can ask for this email on the sign-in page.
     PasswordReset,
 }
 
@@ -48,7 +48,7 @@ pub struct EmailLimit {
     pub period: Millis,
 }
 
-/// Other mails of the same class and site, within the period of each scope's limit.
+/// Other emails of the same class and site, within the period of each scope's limit.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct SentEmailCounts {
     pub to_address: u32,
@@ -61,7 +61,7 @@ impl EmailClass {
         self.into()
     }
 
-    /// Whether the mail has a link to unsubscribe, and is not sent after that was used.
+    /// Whether the email has a link to unsubscribe, and is not sent after that was used.
     pub const fn allows_unsubscribing(self) -> bool {
         !matches!(self, Self::Answer | Self::Staff | Self::Notification | Self::PasswordReset)
     }
@@ -94,7 +94,7 @@ impl EmailClass {
         ]
     }
 
-    /// The limit that forbids one more mail, if any. The site's limit grows with its `staff`.
+    /// The limit that forbids one more email, if any. The site's limit grows with its `staff`.
     pub fn find_reached_limit(self, counts: SentEmailCounts, staff: u32) -> Option<EmailLimit> {
         let [to_address, in_conversation, mut of_site] = self.email_limits();
         of_site.emails = of_site.emails.saturating_mul(budgets_for_team(staff));
@@ -114,7 +114,7 @@ impl std::fmt::Display for EmailLimit {
         };
         let emails = self.emails;
         let hours = self.period.get() / HOUR.get();
-        write!(f, "the limit for such mails is {emails} per {scope} in {hours} h")
+        write!(f, "the limit for such emails is {emails} per {scope} in {hours} h")
     }
 }
 

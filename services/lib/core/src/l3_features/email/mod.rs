@@ -1,5 +1,5 @@
-//! The types of mail that several roles share: addresses, settings, limits and requests for a
-//! transcript. The courier makes all other decisions about mail.
+//! The types of email that several roles share: addresses, settings, limits and requests for a
+//! transcript. The courier makes all other decisions about email.
 
 pub mod copies;
 pub mod incoming;

@@ -12,9 +12,9 @@ use std::sync::Arc;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
-#[schemars(title = "Mail")]
+#[schemars(title = "Email")]
 pub struct EmailSettings {
-    /// The address from which mails come. The site sends no mail if it is absent.
+    /// The address from which emails come. The site sends no email if it is absent.
     pub sender_address: Option<EmailAddress>,
     /// The site's title if absent.
     #[schemars(transform = Format::DisplayName)]
@@ -22,7 +22,7 @@ pub struct EmailSettings {
     /// Answers come from `sender_address`, and not from the address to which the customer has
     /// written. Some SMTP servers allow only one sender.
     pub only_sender_address: bool,
-    /// An answer is mailed if the visitor has not read it after this time.
+    /// An answer is emailed if the visitor has not read it after this time.
     #[serde(with = "DurationText")]
     #[schemars(extend("x-range" = ["1s", "1day"]))]
     pub unread_after: Millis,
@@ -31,14 +31,14 @@ pub struct EmailSettings {
     #[serde(with = "DurationText")]
     #[schemars(extend("x-range" = ["1s", "1day"]))]
     pub notify_agents_after: Millis,
-    /// The addresses at which the site receives mail.
+    /// The addresses at which the site receives email.
     #[schemars(length(max = 64))]
     pub addresses: Vec<IncomingAddress>,
     /// Senders such as a contact form, whose `Reply-To` files an email under that customer's record.
     /// From any other sender, `Reply-To` is only a claim.
     #[schemars(length(max = 32))]
     pub trusted_relays: Vec<EmailAddress>,
-    /// The mails that the action `email` sends, by name.
+    /// The emails that the action `email` sends, by name.
     #[schemars(transform = MapKeys(Format::Id, 64))]
     pub templates: BTreeMap<Arc<str>, EmailTemplate>,
 }
@@ -48,7 +48,7 @@ pub struct EmailSettings {
 pub struct IncomingAddress {
     /// Must not contain `+`.
     pub address: EmailAddress,
-    /// The queue for mail to this address. The routes choose it if absent.
+    /// The queue for email to this address. The routes choose it if absent.
     pub queue: Option<QueueId>,
     /// The name in emails from this address. The site's sender name if absent.
     #[schemars(transform = Format::DisplayName)]
@@ -65,7 +65,7 @@ impl From<EmailAddress> for IncomingAddress {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(title = "Mail template")]
+#[schemars(title = "Email template")]
 pub struct EmailTemplate {
     /// By language.
     #[schemars(transform = MaxBytes(200))]
@@ -101,7 +101,7 @@ impl EmailSettings {
         self.addresses.iter().find(|incoming| incoming.address == mailbox)
     }
 
-    /// The address for replies to a conversation of this queue. `None`: the site receives no mail.
+    /// The address for replies to a conversation of this queue. `None`: the site receives no email.
     pub fn reply_address_for_queue(&self, queue: &QueueId) -> Option<&EmailAddress> {
         let of_queue = self.addresses.iter().find(|a| a.queue.as_ref() == Some(queue));
         of_queue.or(self.addresses.first()).map(|incoming| &incoming.address)

@@ -1,5 +1,5 @@
-//! Requests to mail a transcript. The gateway records each as an activity, and the courier sends
-//! the mail.
+//! Requests to email a transcript. The gateway records each as an activity, and the courier sends
+//! the email.
 
 use crate::conversation::{
     Activity, CommandError, ConversationSummary, Event, EventBody, TRANSCRIPT_ACTIVITY,
@@ -18,7 +18,7 @@ pub fn transcript_recipient(event: &Event) -> Option<&str> {
 }
 
 /// A transcript contains the visitor's own words. It goes to an address that no JWT has named only
-/// if a person has had the conversation, so that nobody can mail advertising unseen.
+/// if a person has had the conversation, so that nobody can email advertising unseen.
 pub fn may_email_transcript(summary: &ConversationSummary, to: &str) -> bool {
     let last_agent = summary.last_agent.as_ref().map(|agent| agent.kind);
     matches!(last_agent, Some(ParticipantKind::Agent | ParticipantKind::Supervisor))
@@ -34,9 +34,9 @@ pub fn decide_transcript_request(
     email: &str,
 ) -> Result<Option<Activity>, CommandError> {
     let given = if email.is_empty() { summary.email_address.as_deref() } else { Some(email) };
-    let given = given.ok_or(CommandError::Invalid("an e-mail address is required"))?;
+    let given = given.ok_or(CommandError::Invalid("an email address is required"))?;
     let address: EmailAddress =
-        given.parse().map_err(|_| CommandError::Invalid("the e-mail address is invalid"))?;
+        given.parse().map_err(|_| CommandError::Invalid("the email address is invalid"))?;
     let to = address.as_str();
     if requester == UserRole::Visitor && !may_email_transcript(summary, to) {
         return Err(CommandError::InvalidState("no agent has had the conversation yet"));

@@ -1,14 +1,14 @@
-//! Links in mails, which open one conversation without an account. Only a hash of a link's secret
+//! Links in emails, which open one conversation without an account. Only a hash of a link's secret
 //! is stored.
 
 use crate::ids::{ConversationId, SiteId};
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 
-/// Each mail has a new link, so this time counts from the last mail.
+/// Each email has a new link, so this time counts from the last email.
 pub const CONVERSATION_LINK_LIFETIME: Millis = Millis::from_mins(90 * 24 * 60);
 
-/// It names no person. An erased conversation refuses its links.
+/// It names no person. An erased conversation rejects its links.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConversationLink {
     pub site: SiteId,

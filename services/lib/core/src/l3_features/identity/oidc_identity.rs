@@ -1,7 +1,7 @@
 //! Decides to which account a person signs in through an OpenID provider.
 //!
 //! Only the issuer and the subject together identify a person for good (OpenID Connect Core,
-//! section 5.7). An e-mail address finds an account only once, and never an account that is linked
+//! section 5.7). An email address finds an account only once, and never an account that is linked
 //! to somebody else.
 
 use crate::ids::AgentId;

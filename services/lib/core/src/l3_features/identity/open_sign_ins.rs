@@ -23,7 +23,7 @@ pub struct OpenSignIns {
 }
 
 impl OpenSignIns {
-    /// A cached value does not refuse a sign-in that is newer than itself.
+    /// A cached value does not reject a sign-in that is newer than itself.
     pub fn has_ended(&self, id: SignInId) -> bool {
         id <= self.last_id && !self.open_ids.contains(&id)
     }

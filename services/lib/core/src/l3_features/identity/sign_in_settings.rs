@@ -126,7 +126,7 @@ pub enum ApiKeyScope {
     Read,
     Send,
     Configure,
-    /// Only hands over incoming mail.
+    /// Only hands over incoming email.
     Email,
     ConversationsRead,
     ConversationsWrite,

@@ -1,4 +1,5 @@
-//! Decides whether a code of a second factor counts: each works once, and wrong ones cause delays.
+//! Decides whether a code of two-factor authentication counts: each works once, and wrong ones
+//! cause delays.
 
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};

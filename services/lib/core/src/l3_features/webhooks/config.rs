@@ -39,7 +39,7 @@ impl WebhookFormat {
     }
 }
 
-/// A program that gets the events of conversations, or that answers with a card.
+/// A service that gets the events of conversations, or that answers with a card.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(title = "Webhook", extend("x-key" = "name"))]
 pub struct WebhookConfig {
@@ -49,7 +49,7 @@ pub struct WebhookConfig {
     /// The address to which Frontdesk posts the events.
     #[schemars(transform = Format::WebhookUrl)]
     pub url: String,
-    /// The kind of program at the address.
+    /// The kind of service at the address.
     #[serde(default)]
     pub format: WebhookFormat,
     /// The heading of a card. `name` if absent.

@@ -46,7 +46,7 @@ pub struct AgentSettings {
     /// The account cannot sign in.
     #[serde(default)]
     pub disabled: bool,
-    /// The account belongs to a program.
+    /// The account belongs to a bot.
     #[serde(default)]
     pub bot: bool,
 }

@@ -87,7 +87,7 @@ pub struct SiteConfig {
     /// The time at which each address left `email.addresses`, while an earlier reply may be unsent.
     #[schemars(skip)]
     pub removed_addresses: BTreeMap<String, Timestamp>,
-    /// The name of the site in mails and pages. Stays as it is if absent.
+    /// The name of the site in emails and pages. Stays as it is if absent.
     #[schemars(extend("default" = null))]
     pub title: String,
     /// The languages in which the site writes to customers. The templates of the settings pages add
@@ -110,7 +110,7 @@ pub struct SiteConfig {
     pub widget: WidgetSettings,
     /// The pages that show the public articles. They take the colour and the logo of the widget.
     pub help_centre: HelpCentreSettings,
-    /// The sender of mails, the incoming addresses and the templates.
+    /// The sender of emails, the incoming addresses and the templates.
     pub email: Arc<EmailSettings>,
     /// Opening hours to which queues, routes and rules can refer.
     #[serde(with = "CalendarList")]
@@ -123,7 +123,7 @@ pub struct SiteConfig {
     pub tickets: Arc<TicketSettings>,
     #[serde(flatten)]
     pub rules: Arc<SiteRules>,
-    /// Programs that get the events of conversations.
+    /// Services that get the events of conversations.
     #[schemars(length(max = MAX_WEBHOOKS))]
     pub webhooks: Vec<WebhookConfig>,
     /// The calls to the shop that the assistant may make.
@@ -142,8 +142,8 @@ pub struct SiteConfig {
     // 24 bits take 17 million hashes on average.
     #[schemars(range(min = 1, max = 24))]
     pub proof_of_work_bits: Option<u32>,
-    /// A sign-in with a password needs a second factor. People without one are signed out, and set
-    /// it up at their next sign-in.
+    /// A sign-in with a password needs two-factor authentication. People without it are signed out,
+    /// and set it up at their next sign-in.
     pub require_two_factor: bool,
     #[serde(flatten)]
     pub privacy: PrivacySettings,
@@ -329,11 +329,12 @@ pub struct AgentAccount {
     /// Never `Visitor`.
     pub role: UserRole,
     pub profile: AgentProfile,
-    /// A disabled account cannot sign in, and its tokens are refused.
+    /// A disabled account cannot sign in, and its tokens are rejected.
     pub disabled: bool,
-    /// Tokens of an earlier generation are refused. 0 for a new account. Only the store changes it.
+    /// Tokens of an earlier generation are rejected. 0 for a new account. Only the store changes
+    /// it.
     pub token_generation: u32,
-    /// Tokens of an ended sign-in are refused. Only the store changes it.
+    /// Tokens of an ended sign-in are rejected. Only the store changes it.
     pub sign_ins: OpenSignIns,
 }
 

@@ -1,4 +1,4 @@
-//! The mails that count against the limits. The courier adds them, and the desk erases them.
+//! The emails that count against the limits. The courier adds them, and the desk erases them.
 
 #[cfg(test)]
 mod tests;
@@ -24,7 +24,7 @@ pub(super) const TABLES: FeatureTables = FeatureTables {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SentEmailRecord {
     pub site: SiteId,
-    /// The same when a mail is sent again.
+    /// The same when an email is sent again.
     pub message_id: String,
     pub class: EmailClass,
     pub address: EmailAddressHash,
@@ -33,7 +33,7 @@ pub struct SentEmailRecord {
 }
 
 impl DeskDatabase {
-    /// Counts the other mails that share a limit with this one.
+    /// Counts the other emails that share a limit with this one.
     /// `known_of_site` replaces the site's count, which reads all emails of an hour.
     pub async fn count_sent_emails(
         &self,

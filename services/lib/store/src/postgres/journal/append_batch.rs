@@ -14,7 +14,7 @@ pub(super) struct ConversationBatch<'a> {
     pub(super) keys: Vec<(KeyHash, Seq)>,
     /// With its JSON.
     pub(super) latest_summary: Option<(&'a ConversationSummary, &'a str)>,
-    /// Set before the statement runs, which then refuses the batch.
+    /// Set before the statement runs, which then rejects the batch.
     pub(super) key_conflict: Option<KeyConflict>,
 }
 
@@ -49,7 +49,8 @@ impl<'a> ConversationBatch<'a> {
         self.rows.last().map_or(self.position.head, |row| row.last_seq)
     }
 
-    /// The reason for a refusal, given the shard's epoch and the conversation's head in the database.
+    /// The reason for a rejection, given the shard's epoch and the conversation's head in the
+    /// database.
     pub(super) fn explain_rejection(&self, epoch: Epoch, head: Seq) -> AppendOutcome {
         match self.key_conflict {
             _ if epoch > self.position.epoch => AppendOutcome::Fenced { epoch },

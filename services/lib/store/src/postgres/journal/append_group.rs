@@ -73,8 +73,8 @@ impl AppendGroup {
         self.batches.into_iter().flatten()
     }
 
-    /// Returns the group without its refused batches, and answers those with a single append. The
-    /// other refused appends go to `appends_to_retry`, in order. Each must be tried alone.
+    /// Returns the group without its rejected batches, and answers those with a single append. The
+    /// other rejected appends go to `appends_to_retry`, in order. Each must be tried alone.
     pub(super) fn remove_rejected_batches(
         self,
         rejected: Vec<RejectedBatch>,

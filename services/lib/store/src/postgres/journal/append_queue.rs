@@ -59,7 +59,7 @@ impl AppendQueue {
         Ok(())
     }
 
-    /// Refuses new appends. Waiting appends are still processed.
+    /// Rejects new appends. Waiting appends are still processed.
     pub(super) fn close(&self) {
         self.state.lock().is_closed = true;
         self.changed.notify_one();

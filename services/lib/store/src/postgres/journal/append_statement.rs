@@ -36,7 +36,7 @@ pub(super) struct RejectedBatch {
     pub(super) outcome: Option<AppendOutcome>,
 }
 
-/// Logs failures of the database itself. A refused row concerns only its own append.
+/// Logs failures of the database itself. A rejected row concerns only its own append.
 fn log_database_failure(error: &StatementError) {
     if matches!(error, StatementError::NotApplied(_) | StatementError::OutcomeUnknown(_))
         && let Some(skipped_lines) = FAILURE_LOG_LIMIT.admit_line()
@@ -45,7 +45,7 @@ fn log_database_failure(error: &StatementError) {
             event = "journal.commit_failed",
             %error,
             skipped_lines,
-            "cannot write to journal, refusing messages until it can: check PostgreSQL"
+            "cannot write to journal, rejecting messages until it can: check PostgreSQL"
         );
     }
 }
@@ -62,7 +62,7 @@ impl BatchAppender {
         Self { pool, connection_index, key_index: KeyIndex::default() }
     }
 
-    /// Appends all batches, or none and returns those that were refused. An error applies to all
+    /// Appends all batches, or none and returns those that were rejected. An error applies to all
     /// batches.
     pub(super) async fn append_batches(
         &mut self,
@@ -84,7 +84,7 @@ impl BatchAppender {
                 | StatementError::MissingReference(_)
                 | StatementError::ValueRejected(_),
             ) if !is_single => {
-                // Each append is tried alone, so that only the one with the refused row fails.
+                // Each append is tried alone, so that only the one with the rejected row fails.
                 Ok((0..batches.len())
                     .map(|batch_index| RejectedBatch { batch_index, outcome: None })
                     .collect())
@@ -112,7 +112,7 @@ impl BatchAppender {
         batches: &mut [ConversationBatch<'_>],
     ) -> Result<Vec<RejectedBatch>, StatementError> {
         let connection = self.pool.get_or_open_slot_connection(self.connection_index).await?;
-        // After a failure, only the batches that need these keys are refused.
+        // After a failure, only the batches that need these keys are rejected.
         if let Err(error) = self.load_missing_keys(&connection, batches).await {
             log_database_failure(&error);
         }

@@ -45,7 +45,7 @@ impl BatchAppender {
         }
     }
 
-    /// Appends a group without its refused batches. Then it tries each of their appends alone,
+    /// Appends a group without its rejected batches. Then it tries each of their appends alone,
     /// because its result depends on the appends before it.
     async fn commit_group(&mut self, mut group: AppendGroup) {
         let started_at = Instant::now();

@@ -15,7 +15,7 @@ const MAX_ROW_BYTES: usize = 3_900;
 const KEY_HASH_BYTES: usize = size_of::<KeyHash>();
 
 /// The first 8 bytes of the SHA-256 of a key. A new key has the hash of one of `n` others with a
-/// probability of n / 2⁶⁴. Its message is then refused, not lost.
+/// probability of n / 2⁶⁴. Its message is then rejected, not lost.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(in crate::postgres) struct KeyHash([u8; 8]);
 

@@ -66,7 +66,7 @@ const UPSERT_READ_CURSORS: &str =
     ON CONFLICT (conversation, shard) DO UPDATE SET
         visitor = greatest(c.visitor, excluded.visitor), agent = greatest(c.agent, excluded.agent)";
 
-/// Dropping it without `close` refuses all waiting appends.
+/// Dropping it without `close` rejects all waiting appends.
 pub struct PostgresJournal {
     pool: PostgresPool,
     /// For long queries and the steps of erasures.

@@ -39,7 +39,7 @@ pub enum BackupError {
         reason: &'static str,
     },
     /// The backup was made by a newer version of Frontdesk.
-    #[error("{path} has format {found}, this program supports up to {supported}: update Frontdesk")]
+    #[error("{path} has format {found}, this binary supports up to {supported}: update Frontdesk")]
     NewerFormat {
         /// The backup, or a file in it.
         path: PathBuf,

@@ -1,6 +1,6 @@
 //! Applies the jobs of one group inside the open transaction.
 //!
-//! A refused job changes nothing and does not affect the others. After any error from this module,
+//! A rejected job changes nothing and does not affect the others. After any error from this module,
 //! the whole transaction must be rolled back.
 
 use super::dedup_filter::{DedupKeyFilter, KeyFingerprints};

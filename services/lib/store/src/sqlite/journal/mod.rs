@@ -71,7 +71,7 @@ const WAL_TRUNCATE_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// The journal in `journal.db` of the data folder.
 ///
-/// Dropping it is like a crash: waiting calls are refused, and committed data is kept. Use `close`
+/// Dropping it is like a crash: waiting calls are rejected, and committed data is kept. Use `close`
 /// for an orderly end.
 #[derive(Debug)]
 pub struct SqliteJournal {

@@ -130,13 +130,13 @@ impl WriteQueue {
         Some(state.waiting_jobs.len())
     }
 
-    /// Refuses new jobs. Waiting jobs are still processed.
+    /// Rejects new jobs. Waiting jobs are still processed.
     pub(super) fn close(&self) {
         self.state.lock().closed = true;
         self.job_available.notify_one();
     }
 
-    /// Refuses new jobs and returns the waiting ones.
+    /// Rejects new jobs and returns the waiting ones.
     pub(super) fn close_and_take_jobs(&self) -> Vec<WriterJob> {
         let mut state = self.state.lock();
         state.closed = true;

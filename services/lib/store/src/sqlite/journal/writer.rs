@@ -250,7 +250,7 @@ fn roll_back_transaction(connection: &Connection) {
         tracing::error!(
             event = "journal.rollback_failed",
             error = %e,
-            "failed to roll back journal transaction, refusing messages until a retry succeeds"
+            "failed to roll back journal transaction, rejecting messages until a retry succeeds"
         );
     }
 }
@@ -313,7 +313,7 @@ fn log_health_change(healthy: &mut bool, failure: Option<&GroupCommitError>) {
             tracing::error!(
                 event = "journal.commit_failed",
                 ?failure,
-                "cannot write to journal, refusing messages until it can: check the disk"
+                "cannot write to journal, rejecting messages until it can: check the disk"
             );
         }
         None if !*healthy => {

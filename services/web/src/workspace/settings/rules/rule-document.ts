@@ -4,8 +4,8 @@
 import type {
   DocumentAction,
   DocumentChoice,
+  DocumentEmailTemplate,
   DocumentLocalizedText,
-  DocumentMailTemplate,
   DocumentQuestion,
   DocumentQueue,
   DocumentRule,
@@ -17,7 +17,7 @@ export type RuleAction = DocumentAction;
 export type Rule = DocumentRule;
 export type Choice = DocumentChoice;
 export type Question = DocumentQuestion;
-export type EmailTemplate = DocumentMailTemplate;
+export type EmailTemplate = DocumentEmailTemplate;
 
 export type RuleSections = Required<Pick<SiteDocument, "rules" | "questions">>;
 

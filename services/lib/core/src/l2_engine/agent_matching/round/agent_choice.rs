@@ -35,7 +35,7 @@ impl<'a> MatchingRound<'a> {
             return AgentChoice { agent: Some(found), has_other_candidates: true };
         }
 
-        // Only agents who refused are left. The one who refused first is asked again, but not at
+        // Only agents who rejected are left. The one who rejected first is asked again, but not at
         // once.
         AgentChoice {
             agent: rejected_candidate.filter(|_| !constraints.is_too_soon_to_repeat),
@@ -43,7 +43,7 @@ impl<'a> MatchingRound<'a> {
         }
     }
 
-    /// The best-ranked agent who is suitable for the conversation and has not refused it.
+    /// The best-ranked agent who is suitable for the conversation and has not rejected it.
     fn best_candidate_of_class(
         &mut self,
         constraints: &RequestConstraints<'a>,

@@ -67,7 +67,7 @@ impl<'r> RequestConstraints<'r> {
 /// The agent who gets a conversation.
 struct AgentChoice {
     agent: Option<CandidateIndex>,
-    /// Whether an agent who has not refused the conversation can be asked.
+    /// Whether an agent who has not rejected the conversation can be asked.
     has_other_candidates: bool,
 }
 

@@ -67,7 +67,7 @@ impl Conversation {
         if self.request.assistant_turn() != Some(turn) {
             return vec![];
         }
-        // An agent may already be writing the answer to such a mail.
+        // An agent may already be writing the answer to such an email.
         let is_late = !self.phase.is_live() && !self.waits_for_assistant(now);
         if is_late {
             return vec![self.assistant_step(ASSISTANT_HANDED_OVER, &[])];
@@ -309,8 +309,8 @@ impl RuleReaction<'_> {
         self.append_as_system(closing);
     }
 
-    /// A mail gets one reply at most, so no robot can keep the assistant writing. It has no button
-    /// that confirms the answer, so the team gets it in any case.
+    /// An email gets one reply at most, so no robot can keep the assistant writing. It has no
+    /// button that confirms the answer, so the team gets it in any case.
     fn reply_by_email(&mut self, reply: &AssistantReply) {
         if let Some(AssistantReply::ProposeAction(proposal)) = reply.parts().last() {
             for answer in reply.parts().filter(|part| matches!(part, AssistantReply::Answer { .. }))

@@ -47,7 +47,7 @@ impl QuestionPart {
         matches!(self, Self::Answer(answer) if answer.kind == QuestionKind::Choice)
     }
 
-    /// Stars and scores remain for the statistics.
+    /// Ratings and scores remain for the statistics.
     pub(in crate::l2_engine::conversation) fn erase_texts(&mut self) {
         match self {
             Self::Ask(ask) => (ask.prompt, ask.choices) = (Arc::from(""), Vec::new()),
@@ -103,7 +103,7 @@ impl AskedQuestion {
             return Err(CommandError::Invalid("the comment is too long"));
         }
         if !comment.is_empty() && !self.kind.is_survey() {
-            return Err(CommandError::Invalid("only stars and scores can have a comment"));
+            return Err(CommandError::Invalid("only ratings and scores can have a comment"));
         }
 
         let number_text = |range: RangeInclusive<u8>| {

@@ -283,7 +283,7 @@ impl<'a> RuleReaction<'a> {
         rule.actions.contains(&RuleAction::Resolve) && self.conversation.request.has_open_question()
     }
 
-    /// A mail has no buttons. A visitor who starts with a question needs none, unless the rule is
+    /// An email has no buttons. A visitor who starts with a question needs none, unless the rule is
     /// about its words.
     fn is_needless_menu(&self, rule: &Rule, action: &RuleAction) -> bool {
         let conversation = &*self.conversation;

@@ -15,7 +15,7 @@ use crate::tickets::ConversationReference;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// The attribute with the subject of a form, or of a mail that the staff has written first.
+/// The attribute with the subject of a form, or of an email that the staff has written first.
 pub const SUBJECT_ATTRIBUTE: &str = "subject";
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,4 +1,4 @@
-//! Daily counts of goals, invitations and canned replies. A count names a rule and a
+//! Daily counts of goals, greetings and canned replies. A count names a rule and a
 //! day, never a person.
 
 mod comparison;
@@ -34,7 +34,7 @@ impl UtcDay {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum CountedStep {
-    /// An invitation appeared. In the control group it would have appeared.
+    /// A greeting appeared. In the control group it would have appeared.
     Shown,
     Clicked,
     /// The visitor started a chat afterwards, with or without a click.

@@ -1,20 +1,20 @@
-//! The position up to which an IMAP mailbox was read. It must neither skip a new mail nor import
-//! the mails that were there before Frontdesk, unless the site asks for them.
+//! The position up to which an IMAP mailbox was read. It must neither skip a new email nor import
+//! the emails that were there before Frontdesk, unless the site asks for them.
 
 use crate::time::{Millis, Timestamp};
 
-/// Mails are not stored exactly in the order of their arrival times, and clocks differ.
+/// Emails are not stored exactly in the order of their arrival times, and clocks differ.
 const ARRIVAL_TOLERANCE: Millis = Millis::from_mins(60);
 const MAX_RECONNECT_DELAY: Millis = Millis::from_secs(60);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct MailboxCursor {
     pub uid_validity: u32,
-    /// All mails up to this UID are handled.
+    /// All emails up to this UID are handled.
     pub last_uid: u32,
-    /// After the server has renumbered its mails, those up to this UID are old or new.
+    /// After the server has renumbered its emails, those up to this UID are old or new.
     pub renumbered_until_uid: u32,
-    /// A renumbered mail that arrived before this time is old.
+    /// A renumbered email that arrived before this time is old.
     pub handled_until: Timestamp,
 }
 
@@ -59,7 +59,7 @@ impl MailboxCursor {
     #[must_use]
     pub fn after_email(self, uid: u32, arrived_at: Timestamp, now: Timestamp) -> Self {
         let mut handled_until = self.handled_until;
-        // Renumbered mails may come in any order.
+        // Renumbered emails may come in any order.
         if uid > self.renumbered_until_uid {
             let arrival = arrived_at.min(now).as_millis().saturating_sub(ARRIVAL_TOLERANCE.get());
             handled_until = handled_until.max(Timestamp::from_millis(arrival));

@@ -5,7 +5,7 @@
 //!
 //! The same input always gives the same result: arrivals were recorded, or were drawn from a seed.
 //! The simulation is simplified. Offers are accepted at once, no agent leaves during a chat, and
-//! refused visitors do not come back.
+//! rejected visitors do not come back.
 
 mod centre;
 #[cfg(test)]

@@ -73,7 +73,7 @@ pub(super) struct Simulation<'c> {
     agent_chats: Vec<AgentChats>,
     progress: Vec<ArrivalProgress>,
     waiting: Vec<MatchRequest>,
-    /// Queues that may have conversations to refuse.
+    /// Queues that may have conversations to reject.
     unchecked_queues: BTreeSet<QueueId>,
     next_recheck: Option<Timestamp>,
     result: SimulationResult,
@@ -218,7 +218,7 @@ impl<'c> Simulation<'c> {
         });
     }
 
-    /// Refuses the conversations that their queue does not serve. A conversation may pass through
+    /// Rejects the conversations that their queue does not serve. A conversation may pass through
     /// several queues.
     fn turn_away_unserved(&mut self, now: Timestamp) {
         let mut moves = self.centre.queues.len();

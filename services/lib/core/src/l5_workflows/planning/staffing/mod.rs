@@ -5,7 +5,7 @@
 //! `StaffingGoal::plan_staff_by_simulation` uses the module `simulator` instead of formulas.
 //!
 //! `ChatLoad::predict_outcome` treats patience as endless (M/M/N, Erlang C) or as exponential
-//! (M/M/N+M, Erlang A, also called Palm). See Gans, Koole, Mandelbaum: *Telephone Call Centers*,
+//! (M/M/N+M, Erlang A, also called Palm). See Gans, Koole, Mandelbaum: *Phone Call Centers*,
 //! M&SOM 5(2), 2003, sections 3.1 and 4.2.1.
 
 mod erlang;
