@@ -116,7 +116,7 @@ def test_shopify_card_has_the_orders_and_outlasts_its_token(frontdesk, ada):
         assert Visitor(frontdesk, email="bob@customer.example", sub="b").load_card(shop) == {}
         assert sum("oauth" in call.path for call in shop.calls) == 2
         shop.errors = [{"message": ADA, "extensions": {"code": "THROTTLED"}}]
-        assert ada.load_card(shop) == {"error": "Shopify has refused the query: THROTTLED"}
+        assert ada.load_card(shop) == {"error": "Shopify has rejected the query: THROTTLED"}
 
 
 def test_assistant_reads_out_an_order_only_to_its_verified_owner(frontdesk):

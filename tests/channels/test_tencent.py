@@ -88,7 +88,7 @@ def test_wecom_reports_late_failures_recalls_and_replies_from_its_app(connect):
     announce("text", 5, content="From the app")
     id = customer.sent()[0].raw["msgid"]
     announce("event", 4, event_type="msg_send_fail", fail_msgid=id, fail_type=10)
-    assert "refuses messages" in customer.wait_for_delivery(seq, "failed")["reason"]
+    assert "rejects messages" in customer.wait_for_delivery(seq, "failed")["reason"]
     announce("event", 4, event_type="user_recall_msg", recall_msgid=str(customer.greeting.number))
     customer.wait_until(lambda: not customer.find_message(customer.greeting.text))
     assert customer.find_message("From the app") and customer.sent_text() == "Ours"

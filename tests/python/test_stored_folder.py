@@ -94,7 +94,7 @@ def test_too_old_binary_touches_nothing(tmp_path, change):
     for command, code in ((serve, 2), (["dev", *listen], 1), (["recover", "secrets"], 1)):
         rejection = run(data, *command)
         assert rejection.returncode == code
-        assert "has format 99, but this program supports up to" in rejection.stderr
+        assert "has format 99, but this binary supports up to" in rejection.stderr
         assert "--data" not in rejection.stderr
     assert read_files() == before
 

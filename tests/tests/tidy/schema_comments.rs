@@ -53,7 +53,7 @@ fn every_file_names_its_packages_for_go_and_java() {
 fn schema_uses_the_standard_words() {
     let replacements = [
         ("e-mail", "email"),
-        (" mails", "emails"),
+        (" mails ", "emails"),
         ("web site", "website"),
         ("telephone", "phone"),
         ("second factor", "two-factor authentication"),

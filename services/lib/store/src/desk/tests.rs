@@ -87,7 +87,7 @@ async fn older_binary_runs_until_a_migration_excludes_it(desk: &mut TestDatabase
     desk.reopen_with_schemas(&[NOTES.with_migrations(&[ADD_TITLE, DROP_BODY])]).await.unwrap();
     let tags = Schema::new("tags", "CREATE TABLE tags (id bigint);");
     let rejection = desk.reopen_with_schemas(&[tags, NOTES]).await.unwrap_err();
-    assert!(rejection.contains("has format 99, but this program supports up to"), "{rejection}");
+    assert!(rejection.contains("has format 99, but this binary supports up to"), "{rejection}");
     assert!(desk.execute_sql("DELETE FROM tags").await.is_err());
 }
 

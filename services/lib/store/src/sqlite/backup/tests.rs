@@ -124,7 +124,7 @@ async fn damaged_backup_is_rejected() {
             |b| change_manifest(b, "\"events\": 1", "\"events\": 2"),
             "its counts or formats differ from the databases",
         ),
-        (|b| change_manifest(b, "1", "2"), "has format 2, this program supports up to 1"),
+        (|b| change_manifest(b, "1", "2"), "has format 2, this binary supports up to 1"),
     ];
 
     for (damage, expected_error) in damages {
