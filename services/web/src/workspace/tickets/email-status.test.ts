@@ -40,7 +40,7 @@ it("describes known activities in its own words, and others in the server's", ()
     { activity: { kind: "call", text: "a call began" } },
   ).map(activityText);
   expect(texts).toEqual([
-    "An incoming email was refused: it was an automatic reply",
+    "An incoming email was rejected: it was an automatic reply",
     "The email with the answer is not delivered yet: the mail server does not answer",
     "The transcript was requested for a@b.example",
     "a call began",
