@@ -44,12 +44,16 @@ export function JobCard(props: JobProps) {
       description={started}
       actions={<JobActions {...props} />}
     >
-      <Notice tone={TONES[state] ?? "info"}>
+      <Notice tone={counts.some((count) => count.rejected) ? "warning" : TONES[state]}>
         {sentences.filter(Boolean).join(" ")}
         {job.problem && state !== "NEEDS_TOKEN" && <p lang="en">{job.problem}</p>}
       </Notice>
       {state === "RUNNING" && <ProgressBar counts={counts} />}
-      {!state.startsWith("UNDO") && <CountTable counts={counts} />}
+      {!state.startsWith("UNDO") && (
+        <div class="import-counts">
+          <CountTable counts={counts} />
+        </div>
+      )}
       {job.reportLines ? <ReportDownload job={job} /> : null}
     </Card>
   );
