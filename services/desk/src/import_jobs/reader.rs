@@ -85,8 +85,8 @@ impl<'a> OldDeskReader<'a> {
     /// One broken record must not stop the run, and an outage must not cost any record.
     async fn check_failure_is_isolated(&self, failure: &OldDeskFailure) -> ReadResult<()> {
         match failure {
-            OldDeskFailure::TokenRejected => Err(failure.clone()),
-            OldDeskFailure::Status(403)
+            OldDeskFailure::TokenRejected
+            | OldDeskFailure::Status(403)
             | OldDeskFailure::Busy { .. }
             | OldDeskFailure::Unreachable(_) => self.read_preview().await.map(drop),
             _ => Ok(()),

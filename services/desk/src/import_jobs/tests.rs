@@ -20,7 +20,7 @@ use uuid::Uuid;
 
 type Answer<T> = Result<Result<T, OldDeskFailure>, ApiError>;
 
-/// Has two pages of conversations. The second needs the token `fresh`, and one of its items is gone.
+/// Has two pages of conversations. The second needs the token `fresh`, and two of its items fail.
 struct TwoPageDesk;
 
 #[async_trait]
@@ -43,7 +43,9 @@ impl OldDesks for TwoPageDesk {
             _ if kind != ImportKind::Conversations => (vec![], None),
             None => (vec![json!({ "id": 1 })], Some("2".into())),
             _ if access.login.token != "fresh" => return Ok(Err(OldDeskFailure::TokenRejected)),
-            _ => (vec![json!({ "id": "gone" }), json!({ "id": 2 })], None),
+            _ => {
+                (vec![json!({ "id": "gone" }), json!({ "id": "locked" }), json!({ "id": 2 })], None)
+            }
         };
         Ok(Ok(OldDeskPage { items, next_cursor, context: Value::Null }))
     }
@@ -55,6 +57,9 @@ impl OldDesks for TwoPageDesk {
         item: &Value,
         _: &Value,
     ) -> Answer<OldDeskRecords> {
+        if item["id"] == "locked" {
+            return Ok(Err(OldDeskFailure::TokenRejected));
+        }
         let Some(id) = item["id"].as_u64() else { return Ok(Err(OldDeskFailure::Status(404))) };
         let at = Some(timestamp_to_proto(at_minute(1)));
         let conversation = v1::ImportedConversation {
@@ -113,7 +118,7 @@ async fn expired_token_pauses_the_import_and_the_end_deletes_the_new_one() {
     let job = run_due_job(&api).await;
 
     assert_eq!(job.state(), ImportJobState::Finished);
-    assert_eq!((job.counts[2].imported, job.counts[2].rejected), (2, 1));
+    assert_eq!((job.counts[2].imported, job.counts[2].rejected), (2, 2));
     let report = v1::GetImportReportRequest { import_id: job.import_id, ..Default::default() };
     assert!(api.call(report).await.unwrap().lines.iter().any(|line| line.external_id == "gone"));
     assert!(!has_token(&api).await);
