@@ -21,6 +21,7 @@ pub(crate) struct ImportedValues<'a> {
     given: &'a v1::ImportedCustomer,
     reference: v1::CustomerReference,
     pub(crate) addresses: Vec<CustomerAddress>,
+    invalid_addresses: usize,
     pub(crate) warnings: Vec<String>,
 }
 
@@ -41,7 +42,7 @@ impl<'a> ImportedValues<'a> {
             .map(address_from_proto)
             .partition(|address| check_address(address).is_ok());
         let warnings = vec!["an address is not valid, and was left out".to_owned(); invalid.len()];
-        Self { site, given, reference, addresses, warnings }
+        Self { site, given, reference, addresses, invalid_addresses: invalid.len(), warnings }
     }
 
     /// The visitors that find the customer's record, the surest first. Never empty.
@@ -54,6 +55,11 @@ impl<'a> ImportedValues<'a> {
         let identities = Vec::from_iter(id.into_iter().chain(self.account()).chain(owners));
         if !identities.is_empty() {
             return Ok(identities);
+        }
+
+        // The corrected row would not find this record, and would make a second one.
+        if self.invalid_addresses > 0 {
+            return Err(ApiError::invalid_field("email", "is not a valid address"));
         }
 
         // This visitor never writes. A second import finds the record by it.

@@ -45,7 +45,9 @@ async fn odd_values_and_a_taken_address_cost_no_customer() {
     assert_eq!((result.outcome(), result.warnings.len()), (Imported, 3));
     let stored = api.call(v1::GetCustomerRequest { customer_id: result.id }).await.unwrap();
     assert!(!stored.addresses[0].verified);
-    assert_eq!(import(&api, "customer", &json!({})).await.outcome(), Rejected);
+    for unidentified in [json!({}), json!({ "customer": { "name": "Al", "email": "al@" } })] {
+        assert_eq!(import(&api, "customer", &unidentified).await.outcome(), Rejected);
+    }
 }
 
 #[tokio::test]

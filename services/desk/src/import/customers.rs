@@ -99,7 +99,7 @@ impl Importer<'_> {
         let company =
             store.find_company_by_reference(&self.site.id, &given.company_external_id).await?;
         if company.is_none() {
-            warnings.push("the company does not exist: import it first".into());
+            warnings.push("imported without the company, which does not exist".into());
         }
         Ok(company.map(|company| Membership::Chosen(company.id)))
     }

@@ -21,6 +21,7 @@ import { importRecords } from "./record-calls";
 import { t } from "./texts";
 
 const SHOWN_PROBLEMS = 10;
+const MAX_ROW_LENGTH = 80;
 const MAX_EXAMPLE_LENGTH = 40;
 
 export default function CsvImportDialog({ kind, close }: { kind: CsvKind; close(): void }) {
@@ -151,10 +152,13 @@ function CsvResults({
         <Notice>{t("counts", counts)}</Notice>
         {problems.length > 0 && (
           <Table label={t("problem")} columns={[t("row"), t("problem")]}>
-            {problems.slice(0, SHOWN_PROBLEMS).map(({ number, text }) => (
+            {problems.slice(0, SHOWN_PROBLEMS).map(({ number, text, cells }) => (
               <tr key={number}>
                 <th scope="row">{number}</th>
-                <td>{text}</td>
+                <td>
+                  {text}
+                  <p class="muted">{cells.filter(Boolean).join(" · ").slice(0, MAX_ROW_LENGTH)}</p>
+                </td>
               </tr>
             ))}
           </Table>
