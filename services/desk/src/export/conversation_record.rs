@@ -1,6 +1,6 @@
 //! Turns a conversation's events into its record. A note must stay a note, and a claim a claim.
 
-use crate::import::{EXPORTED_ID_PREFIX, imported_message_id};
+use crate::import::{EXPORTED_ID_PREFIX, exported_message_id, imported_message_id};
 use frontdesk_core::addresses::EMAIL_CHANNEL;
 use frontdesk_core::conversation::email_facts::FOLDED;
 use frontdesk_core::conversation::{
@@ -143,10 +143,10 @@ impl ConversationExport<'_> {
                 continue;
             };
             let own_id = event.body.client_msg_id().map(ClientMsgId::as_str);
-            let seq = event.seq.get().to_string();
-            let id = imported_message_id(
-                own_id.filter(|id| id.starts_with(IMPORTED_MESSAGE_PREFIX)).unwrap_or(&seq),
-            );
+            let id = match own_id.filter(|id| id.starts_with(IMPORTED_MESSAGE_PREFIX)) {
+                Some(imported) => imported_message_id(imported),
+                None => exported_message_id(self.summary.id, event.seq),
+            };
             let files = self.list_files(&format!("{conversation} {}", id.as_str()), attachments);
             if text.trim().is_empty() && files.is_empty() {
                 continue;

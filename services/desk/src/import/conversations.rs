@@ -1,6 +1,7 @@
 //! Stores conversations. Their ids follow from the site and the other system's id, so a later run
 //! finds them. A rejected or erased conversation must never create a customer.
 
+use super::known_messages::turn_into_notes;
 use super::repair::repair_conversation;
 use super::store::ImportedIds;
 use super::{
@@ -62,23 +63,6 @@ pub(super) async fn find_summary(
         Err(ApiError::NotFound(_)) => Ok(None),
         found => found.map(Some),
     }
-}
-
-/// The other system may have given the conversation to somebody else. Returns a warning.
-fn compare_customer(
-    existing: &ConversationSummary,
-    given: &v1::CustomerReference,
-) -> Result<Option<String>, DeskError> {
-    let has_address = existing.addresses.iter().any(|known| known.equals_email(&given.email));
-    let has_other_account =
-        existing.customer.as_ref().is_some_and(|own| *own.id != *given.external_id);
-    // The account's owner would read the new messages in the widget.
-    if has_other_account && !has_address && given.customer_id.is_empty() {
-        return Err(DeskError::Invalid("it was imported before with another customer".into()));
-    }
-
-    let has_changed = !has_address && !given.email.is_empty();
-    Ok(has_changed.then(|| "customer.email: has changed, and replies go to the earlier one".into()))
 }
 
 fn last_mark(summary: Option<ConversationSummary>) -> Seq {
@@ -145,11 +129,15 @@ impl Importer<'_> {
         match find_summary(self.context, id).await? {
             Some(existing) if existing.erased => return Ok(erased),
             Some(existing) => {
-                plan.warnings.extend(compare_customer(&existing, &customer)?);
-                plan.visitor.id = existing.visitor.id;
-                plan.history.previous_mark = last_mark(Some(existing));
-                plan.history.messages =
-                    self.drop_known_messages(id, &mut plan.new_messages).await?;
+                let PlannedImport { new_messages, warnings, history, visitor, .. } = &mut plan;
+                history.messages = self.drop_known_messages(id, new_messages, warnings).await?;
+                if !self.is_same_customer(&existing, &customer).await? {
+                    turn_into_notes(new_messages, &customer);
+                    history.rating = None;
+                    warnings.push("customer: has changed, so new messages became notes".into());
+                }
+                visitor.id = existing.visitor.id;
+                history.previous_mark = last_mark(Some(existing));
                 return Ok(ImportPlan::Append(plan.into()));
             }
             None => {}

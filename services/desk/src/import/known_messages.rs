@@ -3,25 +3,70 @@
 
 use super::files::{imported_file_id, missing_file_line};
 use super::repair::empty_import_note;
-use super::{Importer, imported_message_id};
+use super::{Importer, exported_message_id, imported_message_id};
+use crate::customers::resolve_customer_id;
 use crate::error::DeskError;
-use frontdesk_core::conversation::HistoricMessage;
+use frontdesk_core::conversation::{ConversationSummary, HistoricMessage};
 use frontdesk_core::files::file_name::clean_file_name;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
+use frontdesk_core::visitor_ids::customer_visitor_id;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1::{self, event::Body};
 use std::collections::HashMap;
 
-/// The text and the files of each message and note, by its id.
-type KnownMessages = HashMap<String, (String, Vec<v1::Attachment>)>;
+/// By their ids.
+type KnownMessages = HashMap<String, KnownMessage>;
+
+#[derive(Default)]
+struct KnownMessage {
+    text: String,
+    attachments: Vec<v1::Attachment>,
+    is_public: bool,
+}
+
+/// The conversation's customer must not read what another one has written or received.
+pub(super) fn turn_into_notes(messages: &mut [v1::ImportedMessage], other: &v1::CustomerReference) {
+    for message in messages.iter_mut().filter(|message| !message.note) {
+        let direction = if message.agent.is_some() { "To" } else { "From" };
+        let heading = format!("{direction} another customer: {} {}", other.name, other.email);
+        message.text = format!("{heading}\n\n{}", message.text);
+        message.agent = message.agent.take().or(empty_import_note().agent);
+        message.note = true;
+    }
+}
 
 impl Importer<'_> {
+    /// The other system may have given the conversation to somebody else.
+    pub(super) async fn is_same_customer(
+        &self,
+        existing: &ConversationSummary,
+        given: &v1::CustomerReference,
+    ) -> Result<bool, DeskError> {
+        let store = &self.context.desk.store;
+        let site = &self.site.id;
+        let is_signed_in = existing.customer.is_some();
+        let named = if !given.customer_id.is_empty() {
+            resolve_customer_id(store, site, &given.customer_id).await?
+        } else if !given.external_id.is_empty() && (is_signed_in || given.email.is_empty()) {
+            customer_visitor_id(site, &given.external_id)
+        } else {
+            let has_no_reader = !is_signed_in && existing.addresses.is_empty();
+            return Ok(has_no_reader
+                || existing.addresses.iter().any(|own| own.equals_email(&given.email)));
+        };
+
+        let record = store.find_customer(site, named).await?;
+        let mut visitors = record.into_iter().flat_map(|record| record.visitors).chain([named]);
+        Ok(visitors.any(|visitor| visitor.as_uuid() == existing.visitor.id))
+    }
+
     /// Returns a note for each file that an earlier run has left out, and that can be read now.
     pub(super) async fn drop_known_messages(
         &self,
         id: ConversationId,
         messages: &mut Vec<v1::ImportedMessage>,
+        warnings: &mut Vec<String>,
     ) -> Result<Vec<HistoricMessage>, DeskError> {
         let known = self.read_known_messages(id).await?;
         let is_known = |message: &v1::ImportedMessage| {
@@ -38,7 +83,11 @@ impl Importer<'_> {
 
         let mut notes: Vec<HistoricMessage> = Vec::new();
         for message in &old {
-            for (external_id, file) in self.list_missing_files(id, message, &known) {
+            let stored = &known[imported_message_id(&message.external_id).as_str()];
+            if message.note && stored.is_public && !stored.text.is_empty() {
+                warnings.push("note: a message has become private; remove it here by hand".into());
+            }
+            for (external_id, file) in self.list_missing_files(id, message, stored) {
                 let note = v1::ImportedMessage {
                     external_id,
                     at: last.at,
@@ -61,11 +110,21 @@ impl Importer<'_> {
         while let Some(after) = next_page {
             let page = self.context.sessions.scan_event_page(id, Audience::Internal, after).await?;
             next_page = page.next_page;
-            known.extend(page.events.into_iter().filter_map(|event| match event.body? {
-                Body::Message(one) => Some((one.client_msg_id, (one.text, one.attachments))),
-                Body::Note(one) => Some((one.client_msg_id, (one.text, one.attachments))),
-                _ => None,
-            }));
+            for event in page.events {
+                let (key, text, attachments, is_public) = match event.body {
+                    Some(Body::Message(one)) => {
+                        (one.client_msg_id, one.text, one.attachments, true)
+                    }
+                    Some(Body::Note(one)) => (one.client_msg_id, one.text, one.attachments, false),
+                    _ => Default::default(),
+                };
+                known.insert(key, KnownMessage { text, attachments, is_public });
+                // The site's own export must not double what was written here.
+                known.insert(
+                    exported_message_id(id, Seq::new(event.seq)).as_str().into(),
+                    KnownMessage::default(),
+                );
+            }
         }
         Ok(known)
     }
@@ -75,10 +134,9 @@ impl Importer<'_> {
         &self,
         conversation: ConversationId,
         given: &v1::ImportedMessage,
-        known: &KnownMessages,
+        stored: &KnownMessage,
     ) -> Vec<(String, v1::ImportedFile)> {
         let message = imported_message_id(&given.external_id);
-        let Some((text, stored)) = known.get(message.as_str()) else { return Vec::new() };
         if given
             .at
             .as_ref()
@@ -90,8 +148,9 @@ impl Importer<'_> {
 
         let missing = given.files.iter().enumerate().filter_map(|(index, file)| {
             let id = imported_file_id(&self.site.id, conversation, &message, index).to_string();
-            let is_named = text.contains(&missing_file_line(&clean_file_name(&file.name)));
-            (is_named && stored.iter().all(|other| other.id != id)).then(|| (id, file.clone()))
+            let is_named = stored.text.contains(&missing_file_line(&clean_file_name(&file.name)));
+            (is_named && stored.attachments.iter().all(|other| other.id != id))
+                .then(|| (id, file.clone()))
         });
         missing.collect()
     }

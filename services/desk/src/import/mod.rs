@@ -29,7 +29,7 @@ use crate::feature::Feature;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::conversation::IMPORTED_MESSAGE_PREFIX;
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::ids::{ClientMsgId, SiteId, VisitorId};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::visitor_ids::customer_visitor_id;
 use frontdesk_proto::v1::import_record::Record;
 use frontdesk_proto::v1::{self, ImportOutcome};
@@ -165,6 +165,11 @@ pub(crate) fn imported_message_id(external_id: &str) -> ClientMsgId {
     let own = external_id.strip_prefix(IMPORTED_MESSAGE_PREFIX).and_then(|id| id.parse().ok());
     let id: Uuid = own.unwrap_or_else(|| hash_to_uuid(external_id));
     format!("{IMPORTED_MESSAGE_PREFIX}{id}").parse().expect("it has 43 bytes")
+}
+
+/// For an event that no import has written.
+pub(crate) fn exported_message_id(conversation: ConversationId, seq: Seq) -> ClientMsgId {
+    imported_message_id(&format!("{conversation} {}", seq.get()))
 }
 
 fn hash_to_uuid(text: &str) -> Uuid {

@@ -1,6 +1,7 @@
 //! Makes an imported conversation fit our limits, so that one odd field does not cost all of it.
 //! A warning must never quote a value, because reports outlast an erasure.
 
+use super::hash_to_uuid;
 use super::history::{read_assistant_step, read_outcome};
 use frontdesk_core::conversation::{
     MAX_ALL_ATTRIBUTES_BYTES, MAX_ATTRIBUTE_KEY_BYTES, MAX_ATTRIBUTE_VALUE_BYTES, MAX_ATTRIBUTES,
@@ -52,7 +53,7 @@ pub(super) fn repair_conversation(
         let text = repair.leftovers.join("\n");
         let note = v1::ImportedMessage {
             // Only a checksum, because the id outlasts an erasure.
-            external_id: format!("leftovers {}", text.bytes().map(u64::from).sum::<u64>()),
+            external_id: format!("leftovers {}", hash_to_uuid(&text).as_u128() as u16),
             at: last.at,
             text,
             ..empty_import_note()

@@ -138,6 +138,26 @@ async fn later_run_brings_a_missing_file_once() {
 }
 
 #[tokio::test]
+async fn messages_of_another_customer_become_notes() {
+    let account = |id: &str| json!({ "externalId": id, "email": "ada@customer.test" });
+    for (first, second, public) in [
+        (account("a"), account("a"), 2),
+        (account("a"), account("b"), 1),
+        (account("a"), json!({ "customerId": uuid::Uuid::now_v7().to_string() }), 1),
+        (json!({ "email": "ada@customer.test" }), json!({ "email": "bob@customer.test" }), 1),
+    ] {
+        let api = TestApi::start().await;
+        import(&api, "demo", json!({ "customer": first })).await;
+        let mut later = answered_and_resolved();
+        later["customer"] = second;
+
+        let result = import(&api, "demo", later).await;
+
+        assert_eq!((result.messages, read_messages(&api, &result.id).await.len()), (2, public));
+    }
+}
+
+#[tokio::test]
 async fn second_run_appends_in_silence_and_spares_our_changes() {
     for (is_touched, tag) in [(false, "theirs"), (true, "ours")] {
         let api = TestApi::start().await;
