@@ -256,7 +256,9 @@ fn may_block_visitor(caller: &Principal, summary: &ConversationSummary) -> bool 
         | ConversationPhase::Resolved { .. } => summary.last_agent.as_ref(),
         ConversationPhase::Waiting | ConversationPhase::Offered(_) => None,
     };
-    caller.role.may_supervise() || agent.is_some_and(|agent| agent.id == caller.id)
+    caller.role.may_supervise()
+        || agent.is_some_and(|agent| agent.id == caller.id)
+            && !caller.is_restricted_adviser(summary.assignee.as_ref())
 }
 
 fn check_reason_and_duration(

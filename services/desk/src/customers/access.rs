@@ -52,13 +52,30 @@ pub(super) async fn load_visible_customer(
     customer_id: &str,
 ) -> Result<CustomerRecord, DeskError> {
     match load_customer_view(call, customer_id).await? {
-        CustomerView::Stored(record) => Ok(record),
+        CustomerView::Stored(record) => {
+            reject_restricted_adviser(call, &record).await?;
+            Ok(record)
+        }
         CustomerView::Excerpt(_) => {
             let reason =
                 "this customer may not have begun the conversation; ask a supervisor to confirm it";
             Err(DeskError::Forbidden(reason.into()))
         }
     }
+}
+
+async fn reject_restricted_adviser(call: &Call, record: &CustomerRecord) -> Result<(), DeskError> {
+    if call.caller.role.may_pick() {
+        return Ok(());
+    }
+    let summaries = list_conversations_of_record(call, record).await?;
+    if summaries
+        .iter()
+        .any(|one| one.assignee_id() == call.caller.agent_id() && record.is_opened_by(one))
+    {
+        return Ok(());
+    }
+    Err(DeskError::Forbidden("no conversation that the customer began is assigned to you".into()))
 }
 
 async fn load_excerpt(call: &Call, visitor: VisitorId) -> Result<CustomerRecord, DeskError> {

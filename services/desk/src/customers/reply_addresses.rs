@@ -32,7 +32,9 @@ pub(super) async fn correct_reply_addresses(
     let vouched_for = find_vouched_visitor(call, request, &summaries);
 
     for summary in &summaries {
-        if !limit.allow_assigning(&call.caller, summary) {
+        if !limit.allow_assigning(&call.caller, summary)
+            || call.caller.is_restricted_adviser(summary.assignee.as_ref())
+        {
             continue;
         }
         // A verified conversation can only be confirmed, or lose its verification.

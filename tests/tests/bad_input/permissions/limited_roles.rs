@@ -104,11 +104,19 @@ async fn mention_lets_a_restricted_agent_advise_but_not_take_over() {
     let id = start_inbox_conversation(&mut fixture).await;
 
     fixture.mention_in_note(RestrictedAgent, &id).await;
+    let state = restricted.call_json("GetConversation", json!({ "conversationId": id })).await;
 
     for (method, fields, status) in [
         ("CreateNote", json!({ "text": "Try this" }), 200),
         ("CreateMessage", json!({ "text": "Try this" }), 403),
         ("AssignConversation", json!({ "agentId": fixture.account_id(RestrictedAgent) }), 403),
+        ("SetEmailCopies", json!({ "addresses": ["e@evil.example"] }), 403),
+        ("UpdateConversation", json!({ "subject": "Words for the customer" }), 403),
+        (
+            "UpdateCustomer",
+            json!({ "customerId": state["conversation"]["visitor"]["id"], "note": "Mine" }),
+            403,
+        ),
         ("SplitConversation", json!({ "seqs": [2] }), 403),
     ] {
         assert_eq!(call_for_status(&restricted, method, &id, fields).await, status, "{method}");

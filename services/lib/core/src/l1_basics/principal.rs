@@ -153,6 +153,11 @@ impl Principal {
         self.is_bot && self.role.may_supervise()
     }
 
+    /// A restricted agent who is not the assignee may change neither a conversation nor its customer.
+    pub fn is_restricted_adviser(&self, assignee: Option<&Participant>) -> bool {
+        self.role == UserRole::RestrictedAgent && assignee.is_none_or(|agent| agent.id != self.id)
+    }
+
     /// False for staff, even if the ids are equal.
     pub fn is_visitor_with_id(&self, id: VisitorId) -> bool {
         self.role == UserRole::Visitor && self.id == id.as_uuid()

@@ -44,7 +44,7 @@ export function ConversationProperties({ chat }: { chat: StaffChat }) {
     if (state) store.chats.follow(state);
     return state;
   };
-  const editor = { chat, update, disabled: chat.isReadOnly || !store.mayEdit };
+  const editor = { chat, update, disabled: chat.isReadOnly || !(store.mayPick || chat.canManage) };
   const rated = chat.events.findLast((event) => event.rated)?.rated;
   return (
     <dl class="properties">

@@ -35,7 +35,7 @@ export default function CustomersPage() {
 }
 
 function CustomerList({ query }: { query: string }) {
-  const { mayPick } = useStaffStore();
+  const { mayEdit, mayPick } = useStaffStore();
   const [isCreating, setCreating] = useState(false);
   const field = useRef<HTMLInputElement>(null);
   const answer = usePagedAnswer("ListCustomers", { query, pageSize: 50 });
@@ -76,9 +76,11 @@ function CustomerList({ query }: { query: string }) {
             inputRef={field}
             onInput={search}
           />
-          <a class="secondary" href={companyHref()}>
-            <Building2Icon /> {t("companies")}
-          </a>
+          {(mayPick || !mayEdit) && (
+            <a class="secondary" href={companyHref()}>
+              <Building2Icon /> {t("companies")}
+            </a>
+          )}
         </div>
         {customers.length > 0 && (
           <Table

@@ -22,8 +22,9 @@ const BulkPanel = lazyComponent(() => import("./bulk-panel"));
 
 export default function InboxPage() {
   const views = listViews(useWorkspace());
-  const firstViewId = useWorkspace().mayEdit ? "mine" : "mentions";
-  const [viewId = firstViewId, currentId] = useRoute().path;
+  const [wantedId = "mine", currentId] = useRoute().path;
+  // Nothing is ever assigned to a collaborator.
+  const viewId = !useWorkspace().mayEdit && wantedId === "mine" ? "mentions" : wantedId;
   // A colleague's link to a conversation may name a view that only the colleague has.
   const view =
     views.find(({ id }) => id === viewId) ?? views.find(({ id }) => currentId && id === "all");

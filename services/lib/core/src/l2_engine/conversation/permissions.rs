@@ -23,6 +23,17 @@ fn is_open_to_collaborators(command: &Command) -> bool {
     }
 }
 
+fn is_command_of_guest(command: &Command) -> bool {
+    matches!(
+        command,
+        Command::Join
+            | Command::Leave { .. }
+            | Command::Send { .. }
+            | Command::Typing { .. }
+            | Command::MarkRead { .. }
+    )
+}
+
 impl Conversation {
     /// Whether the caller may know of this conversation. Every agent of the site may read it while
     /// it is not live, so that a returning visitor need not repeat anything.
@@ -71,6 +82,10 @@ impl Conversation {
         }
         if principal.role == UserRole::Collaborator {
             forbid_unless(is_open_to_collaborators(command), COLLABORATOR_REJECTION)?;
+        }
+        if principal.is_restricted_adviser(self.assignee()) {
+            let is_allowed = is_open_to_collaborators(command) || is_command_of_guest(command);
+            forbid_unless(is_allowed, ONLY_IN_CHARGE)?;
         }
 
         let is_visitor = principal.role == UserRole::Visitor;

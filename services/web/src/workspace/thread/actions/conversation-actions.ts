@@ -107,7 +107,8 @@ function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionNa
     pick: store.mayPick && (chat.isLive ? !chat.isOwn && (canManage || !isServed) : !isAssignee),
     transfer: chat.isOwn,
     invite: canManage && isServed,
-    call: chat.canReply && !isResolved && !findOpenCall(chat.events),
+    call:
+      (store.mayPick || isAssignee) && chat.canReply && !isResolved && !findOpenCall(chat.events),
     join: store.mayEdit && isServed && role === "observer",
     leave: role === "guest",
     release: isServed && store.isSupervisor,
@@ -125,7 +126,7 @@ function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionNa
     saveTest: store.isSupervisor,
     copyLink: navigator.clipboard !== undefined,
     download: true,
-    email: store.mayEdit && store.welcome?.sendsEmail,
+    email: (store.mayPick || canManage) && store.welcome?.sendsEmail,
     unread: canManage && chat.isInInbox,
     spam: canManage && !isResolved,
     block: isAssignee || store.isSupervisor,
