@@ -1,7 +1,7 @@
 //! Checks who may see a converted message, and what remains of its text. The browser tests run the
 //! adapters against stand-in servers.
 
-use super::records::{OldMessage, conversation_record};
+use super::records::{OldMessage, conversation_record, customer_record, identify_customer};
 use super::rich_text::{OldText, convert_placeholders, file_at, prepare_article, prepare_message};
 use super::{chatwoot, help_scout, intercom, zendesk};
 use frontdesk_proto::v1;
@@ -168,5 +168,30 @@ fn only_placeholders_for_the_customer_are_converted() {
         ("{{agent.name}} {ä} } {", "{{agent.name}} {ä} } {"),
     ] {
         assert_eq!(convert_placeholders(old), new);
+    }
+}
+
+#[test]
+fn contact_keeps_the_visitor_of_its_chats_whatever_its_address() {
+    let typed = v1::CustomerReference {
+        email: "old@a.example".into(),
+        email_verified: Some(false),
+        ..Default::default()
+    };
+    let chat = identify_customer(&login(), &json!(7), typed);
+    assert!(!chat.customer_id.is_empty());
+
+    for (account, owns_address) in [("", true), ("4711", false)] {
+        let contact = v1::CustomerReference {
+            email: "new@a.example".into(),
+            external_id: account.into(),
+            ..Default::default()
+        };
+        let given = v1::ImportedCustomer { customer: Some(contact), ..Default::default() };
+
+        let record = json!(customer_record(&login(), &json!(7), given).records[0]);
+
+        assert_eq!(record["customer"]["customer"]["customerId"], chat.customer_id);
+        assert_eq!(record["customer"]["customer"]["emailVerified"], owns_address);
     }
 }
