@@ -89,3 +89,23 @@ async fn export_of_an_imported_export_has_the_same_data() {
     assert!(files == read_files(&first), "the files differ");
     assert!(files.len() >= 2 && files.values().any(|content| *content == attachment));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn own_export_doubles_no_message() {
+    let server = TestServer::start().await;
+    let supervisor = server.supervisor().await;
+    let old =
+        json!({ "externalId": "1", "messages": [{ "at": "2025-03-01T09:00:00Z", "text": "Old" }] });
+    let imported = supervisor
+        .call_json("ImportRecords", json!({ "records": [{ "conversation": old }] }))
+        .await;
+    let note = json!({ "conversationId": imported["results"][0]["id"], "text": "New" });
+    supervisor.call_json("CreateNote", note).await;
+
+    let page =
+        supervisor.call_json("ExportRecords", json!({ "kind": "RECORD_KIND_CONVERSATIONS" })).await;
+    let again = supervisor.call_json("ImportRecords", json!({ "records": page["records"] })).await;
+
+    assert_eq!(page["records"][0]["conversation"]["messages"][1]["text"], "New");
+    assert_eq!(again["results"][0]["outcome"], "IMPORT_OUTCOME_EXISTS");
+}
