@@ -163,6 +163,13 @@ test("an expired token pauses a run, its report is downloaded, and the import is
   const [report] = await Promise.all([sam.page.waitForEvent("download"), click(sam, "Download report")]);
   assert.match(await readFile(await report.path(), "utf8"), /^Canned replies,.*404/m);
 
+  const [{ conversationId }] = await listConversations(move);
+  await sam.page.goto(`${move.frontdesk.workspace}#/inbox/any/${conversationId}`);
+  await sam.page.locator(".properties", { hasText: /Old number\s*7000\d/ }).waitFor();
+  await sam.page.goBack();
+  await sam.page.setViewportSize({ width: 390, height: 800 });
+  assert.equal(await sam.page.locator(".import-counts .table").evaluate((box) => box.scrollWidth - box.clientWidth), 0);
+
   await click(sam, "Take back");
   await click(sam.page.getByRole("dialog"), "Take back");
   await sam.page.getByText("was taken back. Conversations removed: 3.").waitFor();

@@ -127,6 +127,11 @@ function CompanyDetails({ company, reload }: { company: Company; reload(): unkno
         <EditableProperty {...bind("externalId")} />
         <AttributeRows record={company} save={save} />
       </dl>
+      {priorities.length === 0 && store.isAdministrator && (
+        <a class="caption" href={routeHref(["settings", "fields"])}>
+          {t("createPriorities")}
+        </a>
+      )}
       <AddAttribute save={save} />
       <InlineField {...bind("note")} type="lines" placeholder={t("noteHint")} />
     </fieldset>

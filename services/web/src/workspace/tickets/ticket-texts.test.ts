@@ -2,6 +2,7 @@ import type { ConversationEvent, DueTime } from "@frontdesk/client/staff";
 import { describe, expect, it } from "vitest";
 import { isShownAsNotice, staffNoticeText } from "../thread/staff-notices";
 import {
+  formatMoment,
   getDueTone,
   priorityText,
   remainingTimeText,
@@ -82,4 +83,9 @@ describe("the lines of a conversation", () => {
       "The rule “bye” ran: sends an email (“come-back”), emails the transcript, calls a webhook (“crm”)",
     );
   });
+});
+
+it("names the year only of a distant moment", () => {
+  expect(formatMoment(Date.parse("2024-01-06"), NOW)).toContain("2024");
+  expect(formatMoment(Date.parse("2026-01-06"), NOW)).not.toContain("2026");
 });

@@ -24,10 +24,12 @@ const createFormat = (options: Intl.DateTimeFormatOptions) =>
   new Intl.DateTimeFormat(PAGE_LANGUAGE, options).format;
 const formatWeekdayAndTime = createFormat({ weekday: "short", ...TIME_OF_DAY });
 const formatDateAndTime = createFormat({ day: "numeric", month: "short", ...TIME_OF_DAY });
+const formatWithYear = createFormat({ dateStyle: "medium", timeStyle: "short" });
 const formatDate = createFormat({ dateStyle: "medium", timeZone: "UTC" });
 
-/** "Mon 09:00" within six days, otherwise "4 Jan, 09:00". */
+/** "Mon 09:00" within six days, otherwise "4 Jan, 09:00". Beyond half a year, it has the year too. */
 export function formatMoment(timeMs: number, now: number): string {
+  if (Math.abs(timeMs - now) > 183 * DAY_MS) return formatWithYear(timeMs);
   const isNear = Math.abs(timeMs - now) < 6 * DAY_MS;
   return (isNear ? formatWeekdayAndTime : formatDateAndTime)(timeMs);
 }
