@@ -59,7 +59,10 @@ async fn assistant_offers_an_article_and_a_person_is_called_without_a_courier() 
 #[tokio::test(flavor = "multi_thread")]
 async fn crawled_page_answers_with_the_built_in_model() {
     let folder = repository_path().join("tests/models/tiny-bert");
-    let settings = [("assistant.model_folder".into(), folder.display().to_string())];
+    let settings = [
+        ("assistant.model_folder".into(), folder.display().to_string()),
+        ("courier.webhook_allowed_networks".into(), r#"["127.0.0.1"]"#.into()),
+    ];
     let arguments: Vec<&str> = CLUSTER_ARGUMENTS.split(' ').collect();
     let cluster = TestCluster::start_with_settings(&arguments, &settings).await;
     let staff = &cluster.gateway(0).supervisor().await;
