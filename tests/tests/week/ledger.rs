@@ -73,8 +73,8 @@ pub(crate) struct Ledger {
     pub(crate) customers: Vec<SimulatedCustomer>,
     pub(crate) questions: Vec<AskedQuestion>,
     pub(crate) replies: Vec<WrittenReply>,
-    /// When an agent has replied to the impostor.
-    pub(crate) impostor_replies: Vec<Seconds>,
+    /// The times of replies to the impostor, of imported ones, and of first messages.
+    pub(crate) other_replies: Vec<Seconds>,
     /// When an agent has resolved a conversation.
     pub(crate) resolves: Vec<(Seconds, CustomerNumber)>,
     /// The customers who have confirmed a write.

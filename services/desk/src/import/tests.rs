@@ -29,13 +29,23 @@ async fn read_summary(api: &TestApi, id: &str) -> ConversationSummary {
 }
 
 async fn read_messages(api: &TestApi, id: &str) -> Vec<v1::Message> {
-    let page =
-        api.context.sessions.scan_event_page(id.parse().unwrap(), Audience::Public, Seq::ZERO);
     let to_message = |event: v1::Event| match event.body? {
         v1::event::Body::Message(message) => Some(message),
         _ => None,
     };
-    page.await.unwrap().events.into_iter().filter_map(to_message).collect()
+    let mut messages = Vec::new();
+    let mut next_page = Some(Seq::ZERO);
+    while let Some(after) = next_page {
+        let page = api
+            .context
+            .sessions
+            .scan_event_page(id.parse().unwrap(), Audience::Public, after)
+            .await
+            .unwrap();
+        next_page = page.next_page;
+        messages.extend(page.events.into_iter().filter_map(to_message));
+    }
+    messages
 }
 
 async fn touch(api: &TestApi, id: &str) {
@@ -155,6 +165,31 @@ async fn messages_of_another_customer_become_notes() {
 
         assert_eq!((result.messages, read_messages(&api, &result.id).await.len()), (2, public));
     }
+}
+
+#[tokio::test]
+async fn second_run_notices_a_changed_value_and_a_message_that_became_private() {
+    let api = TestApi::start().await;
+    import(&api, "demo", json!({ "fields": { "注文": "12" } })).await;
+    let messages = json!([{ "at": "2025-03-01T09:00:00Z", "text": "Hello", "note": true }]);
+
+    let result =
+        import(&api, "demo", json!({ "fields": { "注文": "21" }, "messages": messages })).await;
+
+    assert_eq!(result.messages, 1);
+    assert!(result.warnings.concat().contains("has become private"));
+}
+
+#[tokio::test]
+async fn imported_email_is_split_off_without_gaining_evidence() {
+    let api = TestApi::start().await;
+    let conversation_id = import(&api, "demo", json!({ "channel": "email" })).await.id;
+
+    let request =
+        v1::SplitConversationRequest { conversation_id, seqs: vec![2], ..Default::default() };
+    let split = read_summary(&api, &api.call(request).await.unwrap().conversation_id).await;
+
+    assert!(split.is_read_only_by_email && split.reader_history.is_unconfirmed);
 }
 
 #[tokio::test]

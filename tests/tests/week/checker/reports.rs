@@ -62,7 +62,7 @@ impl Week {
             self.threads.values().filter(|one| one.linked_ids("FORWARDED_FROM").is_empty());
         let starts = counted.clone().map(|thread| text_of(&thread.state["startedAt"]));
         let replies =
-            self.ledger.replies.iter().map(|reply| &reply.at).chain(&self.ledger.impostor_replies);
+            self.ledger.replies.iter().map(|reply| &reply.at).chain(&self.ledger.other_replies);
         let resolves = counted.flat_map(list_lasting_resolves);
 
         for (figure, by_hand) in [

@@ -211,7 +211,7 @@ impl Week {
         let record = thread.visitor_id().to_owned();
         let route = format!("POST /v1/conversations/{id}/messages");
         self.api.call(&self.shop.agents[0], &route, json!({ "text": REPLY_TO_IMPOSTOR })).await;
-        self.ledger.impostor_replies.push(now());
+        self.ledger.other_replies.push(now());
 
         let victim = &self.ledger.customers[attempt.victim];
         (!victim.channel.is_messenger()).then_some(())?;

@@ -7,6 +7,7 @@ use serde_json::json;
 impl Week {
     pub(super) async fn import_twice(&mut self) {
         let at = to_rfc3339(now());
+        self.ledger.other_replies.push(now());
         let address = format!("moved{}@customer.example", now());
         let messages = [
             json!({ "at": at, "text": "Is the old shop closed?" }),

@@ -1,6 +1,7 @@
 //! An agent writes first on WhatsApp. The reply must find that conversation, and an opt-out holds.
 
 use crate::api::text_of;
+use crate::calendar::now;
 use crate::ledger::Channel;
 use crate::outside::post_whatsapp_event;
 use crate::week::Week;
@@ -19,6 +20,7 @@ impl Week {
         });
         self.ledger.tell(customer, "gets a template");
         let started = self.api.call(&self.shop.agents[0], route, request.clone()).await;
+        self.ledger.other_replies.push(now());
         self.wait(10).await;
 
         self.ask(customer, "Can my brother collect it?", false).await;

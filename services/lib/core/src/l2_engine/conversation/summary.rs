@@ -212,7 +212,8 @@ impl ConversationSummary {
 
     /// The current agents and the last assignee.
     pub fn involved_agents(&self) -> impl Iterator<Item = AgentId> {
-        self.last_agent.iter().filter_map(Participant::agent_id).chain(self.current_agents())
+        let former = self.last_agent.iter().filter(|last| last.agent_id() != self.assignee_id());
+        former.filter_map(Participant::agent_id).chain(self.current_agents())
     }
 
     /// The assignee, the guests, and those who have an offer or are invited or mentioned.

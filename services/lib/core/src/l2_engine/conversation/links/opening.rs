@@ -55,6 +55,22 @@ pub fn copy_message_id(original: Seq) -> ClientMsgId {
     format!("copy:{}", original.get()).parse().expect("a word and a number are a valid id")
 }
 
+/// An import does not know how the sender was checked, so the copy counts as unconfirmed.
+fn origin_of_imported_email(source: &ConversationSummary, seq: Seq) -> Option<MessageOrigin> {
+    let is_imported = source.ticket.import.as_ref()?.is_silent(seq);
+    Some(MessageOrigin {
+        channel: EMAIL_CHANNEL.into(),
+        external_id: "".into(),
+        sender: source
+            .email_address
+            .clone()
+            .filter(|_| is_imported && source.is_read_only_by_email)?,
+        sender_check: SenderCheck::Unverified,
+        may_be_robot: false,
+        data: [(PROMPTED.into(), "true".into())].into(),
+    })
+}
+
 /// Keeps only the named facts.
 fn copy_customer_messages(
     originals: &[Event],
@@ -127,6 +143,11 @@ impl LinkedOpening {
     ) -> Result<Self, CommandError> {
         let mut messages = copy_customer_messages(originals, &FACTS_OF_SPLIT)?;
         let email = source.email_address.clone();
+        for (copy, original) in messages.iter_mut().zip(originals) {
+            copy.origin =
+                copy.origin.take().or_else(|| origin_of_imported_email(source, original.seq));
+        }
+
         // The first message decides who the reader is.
         let is_from_reader = match messages.first().and_then(|first| first.origin.as_ref()) {
             Some(origin) if !origin.sender.is_empty() => {
