@@ -231,7 +231,8 @@ def import_history(server):
             text = f"Order {n} has not arrived, although the tracking page says that it has left the depot."
             messages = [{"at": at, "text": text, "agent": kim if m % 2 else None} for m, at in enumerate(times)]
             line = {"externalId": str(n), "customer": {"email": f"{n}@customer.example"}, "assignee": kim}
-            print(json.dumps(line | {"messages": messages, "resolvedAt": times[-1]}), file=lines)
+            line |= {"messages": messages, "resolvedAt": times[-1]}
+            print(json.dumps({"conversation": line}), file=lines)
     started = time.monotonic()
     count = json.loads(server.ctl("import", "-f", file, "-o", "json"))["messages"]
     ended = time.monotonic()
