@@ -34,8 +34,12 @@ mod viewing;
 
 use frontdesk_loadtest::results::{RunResult, RunVerdict};
 use frontdesk_tests::cluster::TestCluster;
+use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::load_test::LoadTest;
+use frontdesk_tests::process::expect_success;
+use frontdesk_tests::second_cluster::read_setting;
 use std::path::Path;
+use std::process::Command;
 use std::time::Duration;
 
 /// Agents that the scenarios here need.
@@ -73,6 +77,20 @@ messages_per_second = 2.0
 message_bytes = "real-messages"
 "#
     )
+}
+
+/// Waits until all twenty chats of [`steady_scenario`] have started.
+async fn wait_for_steady_chats(cluster: &TestCluster) {
+    let twentieth = "events GROUP BY conversation OFFSET 19";
+    wait_until("all chats have started", || async { has_rows(cluster, twentieth).then_some(()) })
+        .await;
+}
+
+fn has_rows(cluster: &TestCluster, source: &str) -> bool {
+    let url = read_setting(&cluster.ready_message().settings, "url");
+    let query = format!("SELECT EXISTS (SELECT FROM {source})");
+    let output = Command::new("psql").args([&url, "-Atc", &query]).output();
+    expect_success(output.expect("cannot run psql")).trim() == "t"
 }
 
 fn run_scenario(cluster: &TestCluster, scenario: &str, seconds: u64) -> RunResult {

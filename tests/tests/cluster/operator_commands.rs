@@ -1,7 +1,10 @@
 //! Tests the operators' commands `frontdesk ctl` and `frontdesk doctor` on a cluster, while the
 //! load-test program checks running conversations.
 
-use crate::{EXTRA_AGENT_COUNT, TIME_BESIDE_PHASES, assert_passed, start_cluster, steady_scenario};
+use crate::{
+    EXTRA_AGENT_COUNT, TIME_BESIDE_PHASES, assert_passed, start_cluster, steady_scenario,
+    wait_for_steady_chats,
+};
 use frontdesk_tests::binary_paths;
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::wait_until;
@@ -92,8 +95,7 @@ async fn operators_move_shards_clients_and_voters_under_load() {
         &cluster.gateway_urls(),
         &steady_scenario("operators-at-work", RUN_SECONDS),
     );
-    // By then the conversations have started.
-    tokio::time::sleep(Duration::from_secs(6)).await;
+    wait_for_steady_chats(&cluster).await;
 
     assert_eq!(expect_list(&run_ctl_json(&cluster, &["nodes"])).len(), 10);
     let has_chat = || async { run_ctl(&cluster, &["reservations"]).contains("chat").then_some(()) };

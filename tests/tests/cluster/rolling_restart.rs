@@ -1,6 +1,8 @@
 //! Tests a deployment: every process is replaced in turn, under load.
 
-use crate::{TIME_BESIDE_PHASES, assert_passed, start_cluster, steady_scenario};
+use crate::{
+    TIME_BESIDE_PHASES, assert_passed, start_cluster, steady_scenario, wait_for_steady_chats,
+};
 use frontdesk_tests::load_test::LoadTest;
 use std::time::Duration;
 
@@ -16,8 +18,7 @@ async fn every_process_may_be_replaced_under_load() {
             .replace("[agents]", "[agents]\nwork_in_inbox = true"),
     );
 
-    // By then the conversations have started.
-    tokio::time::sleep(Duration::from_secs(8)).await;
+    wait_for_steady_chats(&cluster).await;
     let databases = ["postgres", "redis"];
     for process in cluster.processes().iter().filter(|m| !databases.contains(&m.kind.as_str())) {
         cluster.send_signal("term", &[&process.name]);

@@ -1,17 +1,17 @@
 //! Tests upgrades and rollbacks with two programs. The new one knows a made-up data format with an
 //! event, a setting, a Raft action and a table. `make upgrade-test` builds both.
 
-use crate::{EXTRA_AGENT_COUNT, TIME_BESIDE_PHASES, steady_scenario};
+use crate::{
+    EXTRA_AGENT_COUNT, TIME_BESIDE_PHASES, has_rows, steady_scenario, wait_for_steady_chats,
+};
 use frontdesk_tests::binary_paths::{frontdesk_binary_path, frontdesk_command};
 use frontdesk_tests::cluster::{ClusterProcess, TestCluster};
 use frontdesk_tests::deadline::{STEP_TIMEOUT, wait_until};
 use frontdesk_tests::load_test::LoadTest;
-use frontdesk_tests::process::{TestProcess, expect_success};
-use frontdesk_tests::second_cluster::read_setting;
+use frontdesk_tests::process::TestProcess;
 use frontdesk_tests::server::{TestServer, frontdesk_dev_command};
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -28,8 +28,7 @@ async fn cluster_is_upgraded_rolled_back_and_upgraded_under_load() {
     let scenario =
         steady_scenario("upgrade", 900).replace("[agents]", "[agents]\nwork_in_inbox = true");
     let load = LoadTest::start_scenario(cluster.ready_json(), &cluster.gateway_urls(), &scenario);
-    // By then the conversations have started.
-    sleep(Duration::from_secs(8)).await;
+    wait_for_steady_chats(&cluster).await;
 
     for (program, change) in [("new", "weekly_reviews: 4"), ("old", "weekly_reviews: 5")] {
         install_binary(program);
@@ -155,13 +154,6 @@ fn list_new_data(cluster: &TestCluster) -> Vec<&'static str> {
         ("Raft action", ["raft.sqlite-wal", "raft.sqlite"].iter().any(has_action)),
     ];
     found.into_iter().filter(|(_, is_found)| *is_found).map(|(name, _)| name).collect()
-}
-
-fn has_rows(cluster: &TestCluster, source: &str) -> bool {
-    let url = read_setting(&cluster.ready_message().settings, "url");
-    let query = format!("SELECT EXISTS (SELECT FROM {source})");
-    let output = Command::new("psql").args([&url, "-Atc", &query]).output();
-    expect_success(output.expect("cannot run psql")).trim() == "t"
 }
 
 fn read_as_text(file: &Path) -> String {
