@@ -6,7 +6,7 @@ import pytest
 from fake_platform import Incoming, next_number
 from harness import Customer
 from platforms.telegram import Telegram
-from platforms.twilio import Twilio
+from platforms.twilio import OWN_NUMBER, Twilio
 from platforms.whatsapp import WhatsApp, build_change, build_event
 
 TEXT = "Your sofa is ready."
@@ -87,6 +87,34 @@ def test_stop_outlasts_an_erasure_and_only_start_ends_it(connect, frontdesk):
 
     channel.deliver(channel.platform.build_request(Incoming(customer.sender, "start")))
     write_first(other, customer.sender)
+
+
+def test_repeated_request_with_an_old_opt_in_ends_no_opt_out(connect):
+    channel = connect(Twilio)
+    number = "+15550200011"
+
+    def sign_keyword(kind):
+        fields = {"MessageSid": f"SM{next_number()}", "From": number, "Body": "Our own keyword"}
+        return channel.platform.sign(fields | {"To": OWN_NUMBER, "OptOutType": kind})
+
+    old_start = sign_keyword("START")
+    for request in [old_start, sign_keyword("STOP"), old_start]:
+        channel.deliver(request)
+    assert b"recipient_opted_out" in try_writing(channel, number).body
+
+    channel.deliver(sign_keyword("START"))
+    assert b"recipient_has_conversation" in try_writing(channel, number).body
+
+
+def test_stop_does_not_wait_behind_a_flood(connect):
+    channel = connect(Twilio)
+    customer = write_first(channel, "+15550200012")
+    for _ in range(80):
+        customer.write("Leave me alone")
+
+    customer.write("STOP")
+
+    assert b"recipient_opted_out" in try_writing(channel, customer.sender).body
 
 
 def test_user_id_replaces_the_number_once(whatsapp, frontdesk):

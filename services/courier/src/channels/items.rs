@@ -66,6 +66,9 @@ pub(crate) struct IncomingMessage {
     /// The platform's id of the message that this one quotes, or reacts to.
     pub(crate) quoted_id: String,
     pub(crate) referral: Option<Box<Referral>>,
+    /// Set if the platform knows the text as a keyword. An account can add its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) keyword: Option<OptChoice>,
 }
 
 /// The product or advertisement from which a customer writes.

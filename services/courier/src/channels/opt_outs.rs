@@ -20,7 +20,7 @@ impl Channel {
         let is_keyword = self.adapter.number_prefix().is_some()
             && message.button.is_empty()
             && self.adapter.limits(&self.setup()).read_opt_keyword(&message.text) == Some(choice);
-        if is_keyword {
+        if is_keyword || message.keyword == Some(choice) {
             self.store_opt_choice(&message.sender, choice, message.sent_at).await?;
             self.store_opt_choice(&message.phone, choice, message.sent_at).await?;
         }

@@ -254,24 +254,21 @@ pub(super) fn read_events(
     let item = if part.is_empty() {
         let urls = (0..MAX_FILES).map(|index| field(&format!("MediaUrl{index}")));
         let urls = urls.take_while(|url| !url.is_empty());
-        Some(ChannelItem::Message(build_sms(field("From"), id, field("Body"), urls)))
+        let sms = build_sms(field("From"), id, field("Body"), urls);
+        let keyword = match field("OptOutType").as_str() {
+            "STOP" => Some(OptChoice::OptOut),
+            "START" => Some(OptChoice::OptIn),
+            _ => None,
+        };
+        Some(ChannelItem::Message(IncomingMessage { keyword, ..sms }))
     } else {
         let customer = field("To");
         let of = ReceiptTarget::PartId(part);
         read_state(request).map(|state| ChannelItem::Receipt { customer, of, state })
     };
 
-    // Twilio marks the keywords that the account has added.
-    let choice = match field("OptOutType").as_str() {
-        "STOP" => Some(OptChoice::OptOut),
-        "START" => Some(OptChoice::OptIn),
-        _ => None,
-    };
-    let preference =
-        choice.map(|choice| ChannelItem::Preference { customer: field("From"), choice, at: None });
-    let items = preference.into_iter().chain(item).collect();
     // Twilio would send an answer in plain text to the customer.
-    Ok(Hook::of_items(items).with_answer("text/xml", "<Response/>"))
+    Ok(Hook::of_items(Vec::from_iter(item)).with_answer("text/xml", "<Response/>"))
 }
 
 fn read_state(request: &HookRequest) -> Option<ReceiptState> {

@@ -9,6 +9,7 @@ use super::conversations::{hashed_message_id, record_activity};
 use super::incoming::PLATFORM_TIME;
 use crate::follow::FailureStreak;
 use crate::store::store_error_to_api_error;
+use frontdesk_core::channels::OptChoice;
 use frontdesk_core::conversation::{Activity, MAX_TEXT_BYTES};
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::payment_cards::mask_card_numbers;
@@ -42,6 +43,9 @@ impl Channel {
                 result => return result,
             }
         }
+
+        // An opt-out must not wait, or be cut off with a flood.
+        self.obey_keyword(&message, OptChoice::OptOut).await?;
 
         let thread = self.find_thread(&message.sender).await?;
         let thread =

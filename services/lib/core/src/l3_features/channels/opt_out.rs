@@ -2,6 +2,7 @@
 
 use super::{ChannelHistory, ChannelLimits};
 use crate::conversation::EventBody;
+use serde::{Deserialize, Serialize};
 
 /// In lower case, without spaces and punctuation.
 const STOP_WORDS: &str = "stop stopall pleasestop stopplease stoppromotions unsubscribe optout \
@@ -12,7 +13,8 @@ const SMS_STOP_WORDS: &str = "cancel end quit revoke";
 const START_WORDS: &str = "start unstop resumepromotions";
 
 /// A customer's wish about further messages.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum OptChoice {
     OptIn,
     OptOut,

@@ -1,6 +1,12 @@
 //! Reads the phone numbers that people type. It never guesses a country, because a wrong guess
 //! would reach a stranger.
 
+/// The other country codes have three digits.
+const SHORT_COUNTRY_CODES: &str = "1 7 20 27 30 31 32 33 34 36 39 40 41 43 44 45 46 47 48 49 51 52 \
+    53 54 55 56 57 58 60 61 62 63 64 65 66 81 82 84 86 90 91 92 93 94 95 98";
+/// A zero after these country codes is part of the number, as in Italy.
+const CODES_BEFORE_ZERO: [&str; 8] = ["39", "225", "226", "229", "241", "242", "250", "378"];
+
 /// The digits of an international number, beginning with its country code.
 pub fn parse_phone_number(text: &str) -> Option<String> {
     let mut compact = text.replace("(0)", "");
@@ -15,7 +21,17 @@ pub fn parse_phone_number(text: &str) -> Option<String> {
     let is_valid = (7..=15).contains(&digits.len())
         && !digits.starts_with('0')
         && digits.bytes().all(|byte| byte.is_ascii_digit());
-    is_valid.then(|| digits.to_owned())
+    is_valid.then(|| remove_trunk_zero(digits))
+}
+
+/// People type +44 07700… for +44 7700…. That spelling would miss the number's opt-out and replies.
+fn remove_trunk_zero(digits: &str) -> String {
+    let short_code = SHORT_COUNTRY_CODES.split(' ').find(|code| digits.starts_with(code));
+    let (code, national) = digits.split_at(short_code.map_or(3, str::len));
+    match national.strip_prefix('0') {
+        Some(rest) if !CODES_BEFORE_ZERO.contains(&code) => format!("{code}{rest}"),
+        _ => digits.to_owned(),
+    }
 }
 
 /// The same for all spellings of a number, and never a recipient. WhatsApp adds or drops the digit
@@ -42,6 +58,19 @@ mod tests {
         for text in ["", "0151234567", "+0151234567", "+49110", "+15550100 x2", "+1555010,+1555011"]
         {
             assert_eq!(parse_phone_number(text), None, "{text}");
+        }
+    }
+
+    #[test]
+    fn trunk_zero_is_no_part_of_a_number() {
+        for (typed, digits) in [
+            ("+44 07700 900123", "447700900123"),
+            ("+353 085 1234567", "353851234567"),
+            ("+39 06 1234567", "39061234567"),
+            ("+420 601 123456", "420601123456"),
+            ("+1 202 555 0100", "12025550100"),
+        ] {
+            assert_eq!(parse_phone_number(typed).as_deref(), Some(digits));
         }
     }
 
