@@ -4,7 +4,7 @@ import time
 
 import pytest
 from fake_platform import Incoming, next_number
-from harness import Customer
+from harness import Channel, Customer, Frontdesk
 from platforms.telegram import Telegram
 from platforms.twilio import OWN_NUMBER, Twilio
 from platforms.whatsapp import WhatsApp, build_change, build_event
@@ -106,15 +106,15 @@ def test_repeated_request_with_an_old_opt_in_ends_no_opt_out(connect):
     assert b"recipient_has_conversation" in try_writing(channel, number).body
 
 
-def test_stop_does_not_wait_behind_a_flood(connect):
-    channel = connect(Twilio)
-    customer = write_first(channel, "+15550200012")
-    for _ in range(80):
-        customer.write("Leave me alone")
+def test_stop_does_not_wait_behind_a_flood(tmp_path):
+    limit = {"GATEWAY__LIMITS__PERSON_CHANNEL_MESSAGES_PER_HOUR": "1"}
+    with Frontdesk(tmp_path, **limit) as server, Channel(server, Twilio) as channel:
+        customer = write_first(channel, "+15550200012")
+        for text in ["Leave me alone"] * 4 + ["STOP"]:
+            customer.write(text)
 
-    customer.write("STOP")
-
-    assert b"recipient_opted_out" in try_writing(channel, customer.sender).body
+        assert not customer.find_message("STOP")
+        assert b"recipient_opted_out" in try_writing(channel, customer.sender).body
 
 
 def test_user_id_replaces_the_number_once(whatsapp, frontdesk):

@@ -217,6 +217,32 @@ async fn second_run_appends_in_silence_and_spares_our_changes() {
 }
 
 #[tokio::test]
+async fn reply_of_a_second_run_stops_the_timer() {
+    let api = TestApi::start().await;
+    let id = import(&api, "demo", json!({ "answerDueAt": "2100-01-01T00:00:00Z" })).await.id;
+    assert!(read_summary(&api, &id).await.next_timer_at().is_some());
+
+    import(&api, "demo", json!({ "messages": answered_and_resolved()["messages"] })).await;
+
+    assert_eq!(read_summary(&api, &id).await.next_timer_at(), None);
+}
+
+#[tokio::test]
+async fn question_of_a_second_run_starts_no_alarm_in_a_touched_conversation() {
+    let api = TestApi::start().await;
+    let id = import(&api, "demo", json!({})).await.id;
+    touch(&api, &id).await;
+    let messages = json!([
+        { "at": "2025-03-01T09:00:00Z", "text": "Hello" },
+        { "at": "2025-03-02T09:00:00Z", "text": "Where is my order?" },
+    ]);
+
+    assert_eq!(import(&api, "demo", json!({ "messages": messages })).await.messages, 1);
+
+    assert!(read_summary(&api, &id).await.alarm_tracker.is_wait_inherited);
+}
+
+#[tokio::test]
 async fn taking_back_spares_touched_conversations_and_allows_a_new_import() {
     let api = TestApi::start().await;
     let site = "demo".parse().unwrap();

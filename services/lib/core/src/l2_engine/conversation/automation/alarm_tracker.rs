@@ -46,7 +46,7 @@ pub struct AlarmTracker {
     /// Set only in the inbox.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_alarm_at: Option<Timestamp>,
-    /// The customer's last message was imported, or lay in a mailbox before it was connected.
+    /// The customer's last message came before an import, or before its mailbox was connected.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_wait_inherited: bool,
     /// Set until an agent takes the transfer.

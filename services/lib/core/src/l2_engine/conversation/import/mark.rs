@@ -106,6 +106,7 @@ impl Conversation {
             self.channel_state.get_or_insert_default().reply_channel = Some(channel.clone());
         }
 
+        self.alarm_tracker.is_wait_inherited = true;
         let after = end.id.as_str().trim_start_matches(MARK_ID_PREFIX);
         let after = after.parse().map_or(Seq::ZERO, Seq::new);
         let mark = self.ticket.import.get_or_insert_default();
@@ -124,7 +125,6 @@ impl Conversation {
         }
         // No delayed rule follows an end in the other system.
         self.rule_state = None;
-        self.alarm_tracker.is_wait_inherited = true;
     }
 
     /// No rule may react to such a command.

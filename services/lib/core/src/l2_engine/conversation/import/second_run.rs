@@ -6,6 +6,7 @@ use crate::conversation::{
     AppliedCommand, CommandError, CommandOutcome, Conversation, ConversationPhase, Event, EventBody,
 };
 use crate::principal::Participant;
+use crate::tickets::Target;
 use crate::time::Timestamp;
 
 impl Conversation {
@@ -45,6 +46,9 @@ impl Conversation {
         for message in &history.messages {
             let by = message.agent.as_ref().unwrap_or(&self.visitor).clone();
             events.push(self.apply_next_event(by, message.to_event_body()?, message.at));
+            if message.agent.is_some() && !message.is_note {
+                self.stop_reply_timers(&mut events, message.at);
+            }
         }
 
         if is_untouched {
@@ -57,6 +61,22 @@ impl Conversation {
             events.push(self.apply_next_event(system, mark, now));
         }
         Ok(events)
+    }
+
+    /// Otherwise rules would report a late reply that the customer has had in the other system.
+    fn stop_reply_timers(&mut self, events: &mut Vec<Event>, at: Timestamp) {
+        let clocks = self.request.clocks();
+        let mut due_times = clocks.due_times.clone();
+        due_times.retain(|due| due.target == Target::Resolve);
+
+        let mut bodies = Vec::new();
+        if due_times != clocks.due_times {
+            bodies.push(EventBody::DueTimesChanged { due_times, paused_for: clocks.paused_for });
+        }
+        if self.alarm_tracker.next_alarm_at.is_some() {
+            bodies.push(EventBody::AlarmScheduled { due_at: None });
+        }
+        self.append_system_events(bodies, events, at);
     }
 
     fn is_reopened_by(&self, history: &ConversationHistory, now: Timestamp) -> bool {
