@@ -145,7 +145,7 @@ impl ConversationExport<'_> {
             let own_id = event.body.client_msg_id().map(ClientMsgId::as_str);
             let id = match own_id.filter(|id| id.starts_with(IMPORTED_MESSAGE_PREFIX)) {
                 Some(imported) => imported_message_id(imported),
-                None => exported_message_id(self.summary.id, event.seq),
+                None => exported_message_id(event.at, event.seq),
             };
             let files = self.list_files(&format!("{conversation} {}", id.as_str()), attachments);
             if text.trim().is_empty() && files.is_empty() {

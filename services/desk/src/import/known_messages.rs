@@ -119,9 +119,10 @@ impl Importer<'_> {
                     _ => Default::default(),
                 };
                 known.insert(key, KnownMessage { text, attachments, is_public });
+                let at = event.at.as_ref().and_then(timestamp_from_proto).unwrap_or_default();
                 // The site's own export must not double what was written here.
                 known.insert(
-                    exported_message_id(id, Seq::new(event.seq)).as_str().into(),
+                    exported_message_id(at, Seq::new(event.seq)).as_str().into(),
                     KnownMessage::default(),
                 );
             }

@@ -29,7 +29,8 @@ use crate::feature::Feature;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::conversation::IMPORTED_MESSAGE_PREFIX;
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, SiteId, VisitorId};
+use frontdesk_core::ids::{ClientMsgId, Seq, SiteId, VisitorId};
+use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::customer_visitor_id;
 use frontdesk_proto::v1::import_record::Record;
 use frontdesk_proto::v1::{self, ImportOutcome};
@@ -168,8 +169,8 @@ pub(crate) fn imported_message_id(external_id: &str) -> ClientMsgId {
 }
 
 /// For an event that no import has written.
-pub(crate) fn exported_message_id(conversation: ConversationId, seq: Seq) -> ClientMsgId {
-    imported_message_id(&format!("{conversation} {}", seq.get()))
+pub(crate) fn exported_message_id(at: Timestamp, seq: Seq) -> ClientMsgId {
+    imported_message_id(&format!("{} {}", at.as_millis(), seq.get()))
 }
 
 fn hash_to_uuid(text: &str) -> Uuid {
