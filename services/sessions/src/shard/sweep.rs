@@ -86,7 +86,17 @@ impl Shard {
             },
         );
 
-        for id in evicted {
+        // An import passes hundreds a second, and needs none of them again.
+        let imported = self.actors.select_actors_to_evict(
+            self.turn_started_at,
+            SWEEP_INTERVAL,
+            usize::MAX,
+            |active, _| {
+                active.is_durable() && active.conversation.as_ref().is_some_and(is_untouched_import)
+            },
+        );
+
+        for id in evicted.into_iter().chain(imported) {
             if let Some(active) = self.actors.remove_actor(id) {
                 if self.attached_gateways.contains_key(&id) {
                     self.durable_heads.insert(id, active.last_durable_seq());
@@ -174,6 +184,12 @@ impl Shard {
             .increment(depth as f64 - self.reported_mailbox_depth as f64);
         self.reported_mailbox_depth = depth;
     }
+}
+
+/// Only a derived id can be imported, which saves the summary of every chat.
+fn is_untouched_import(conversation: &Conversation) -> bool {
+    conversation.id().as_uuid().get_version_num() == 8
+        && conversation.summary().ticket.is_untouched_import()
 }
 
 fn snapshot_save_task(

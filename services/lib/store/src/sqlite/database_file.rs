@@ -12,10 +12,10 @@ use std::time::Duration;
 const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Prepared statements that each connection keeps. This is more than the code contains.
 const MAX_CACHED_STATEMENTS: usize = 256;
-/// Page cache of the connection that writes.
-const WRITER_CACHE_KIB: i64 = 64 * 1024;
+/// Page cache of the connection that writes. The operating system caches the files too.
+const WRITER_CACHE_KIB: i64 = 16 * 1024;
 /// Page cache of each connection that reads.
-const READER_CACHE_KIB: i64 = 16 * 1024;
+const READER_CACHE_KIB: i64 = 4 * 1024;
 /// Page cache of a connection that makes checkpoints.
 const CHECKPOINTER_CACHE_KIB: i64 = 64;
 /// A checkpoint truncates the log to this size, so that one long read does not leave a huge file
