@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from datetime import datetime
 from pathlib import Path
 
-from bench import ONE_PROCESS, run_scenario, running_server
+from bench import CHEAP_PASSWORDS, ONE_PROCESS, run_scenario, running_server
 from desk_bench import Caller
 
 # Ten minutes for 100,000 conversations.
@@ -46,7 +46,9 @@ def count_conversations(job):
 
 def main(build, conversations="100000", kind="zendesk"):
     total, beside = int(conversations), []
-    with running_server(Path(build), ONE_PROCESS) as server, running_old_desk(kind, total) as login:
+    # The agents sign in again for each round, and a real password check takes 19 MiB.
+    frontdesk = running_server(Path(build), ONE_PROCESS, settings=CHEAP_PASSWORDS)
+    with frontdesk as server, running_old_desk(kind, total) as login:
         api = Caller(server, server.administrator())
         alone = statistics.median(measure_chats(server) for _ in range(3))
 

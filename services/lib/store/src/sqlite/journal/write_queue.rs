@@ -124,7 +124,7 @@ impl WriteQueue {
         }
 
         if state.waiting_jobs.is_empty() {
-            let appends = group.iter().filter(|job| matches!(job, WriterJob::Append(_))).count();
+            let appends = group.iter().filter(|job| job.is_live_append()).count();
             state.next_group_at = Instant::now() + interval_after_group(appends);
         }
         Some(state.waiting_jobs.len())

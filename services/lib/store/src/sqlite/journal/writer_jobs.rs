@@ -80,6 +80,13 @@ pub(super) enum GroupCommitError {
 }
 
 impl WriterJob {
+    /// An import sends its appends in bursts. A pause after them would only delay the chats.
+    pub(super) fn is_live_append(&self) -> bool {
+        let Self::Append(AppendJob { append, .. }) = self else { return false };
+        let mark = append.summary.as_ref().and_then(|summary| summary.ticket.import.as_ref());
+        mark.is_none_or(|mark| mark.seq <= append.expected_head)
+    }
+
     /// An append, and the receiver of its outcome. Fails if the append is malformed, which is a
     /// defect of the caller.
     pub(super) fn new_append(
