@@ -93,7 +93,7 @@ fn actions_need_their_template_webhook_and_sender() {
     };
     for (sections, rule, reason) in [
         ("", "do: [transcript]", "needs a sender_address"),
-        (EMAIL_AND_WEBHOOKS, "do: [{ email: bye }]", "no mail template bye"),
+        (EMAIL_AND_WEBHOOKS, "do: [{ email: bye }]", "no email template bye"),
         (EMAIL_AND_WEBHOOKS, "do: [{ webhook: erp }]", "no webhook erp"),
     ] {
         assert_rejected(&document(sections, rule), "rules[0].do[0]", reason);

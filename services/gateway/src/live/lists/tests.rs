@@ -45,7 +45,8 @@ fn add_row(index: &mut ListIndex, n: u32) {
 
 /// 300 of them are beyond the hard limit of an outbox.
 fn load_large_row(id: ConversationId) -> (ConversationId, LoadedRow) {
-    let audience = json!({ "queue": "general", "is_private": false, "involved": [] });
+    let audience =
+        json!({ "queue": "general", "is_private": false, "involved": [], "current": [] });
     let state = v1::ConversationState {
         conversation_id: id.to_string(),
         preview: "x".repeat(10_000),
