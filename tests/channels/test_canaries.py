@@ -12,6 +12,7 @@ import pytest
 from canaries import FRAMES, ROUTES, Canaries, list_entrances
 from harness import CLUSTER, Channel, Frontdesk
 from platforms.generic import Generic
+from platforms.twilio import Twilio
 from shop_fixtures import new_conversation_id, send_frame
 
 SETTINGS = {
@@ -133,7 +134,7 @@ class Person:
         self.call("SearchConversationsRequest", reference=None, page_token=None)
 
         claim = fill("CustomerReference", email=self.address, external_id=None)
-        form = self.call("CreateConversationRequest", customer=claim, kind=1)
+        form = self.call("CreateConversationRequest", customer=claim, kind=1, channel=None, to=None)
         self.records.append(form["visitor"]["id"])
 
         at = "2020-01-01T00:00:00Z"
@@ -148,6 +149,17 @@ class Person:
         customer = channel.new_customer(self.words.new_word("messenger address"))
         customer.write(self.words.new_word("messenger text"))
         self.records.append(self.server.call("GET", customer.path)["conversation"]["visitor"]["id"])
+
+    def get_first_sms(self, channel):
+        """A word is no number, but the staff may also write to a sender whom the channel knows."""
+        known = channel.new_customer(self.words.new_word("CreateConversationRequest.to"))
+        self.server.call("POST", f"{known.path}:resolve", {})
+
+        first = {"kind": "FIRST_MESSAGE_KIND_MESSENGER", "channel": channel.name, "to": known.sender}
+        first["text"] = self.words.new_word("first SMS")
+        self.records.append(self.server.call("POST", "/v1/conversations", first)["visitor"]["id"])
+        known.wait_for_sent(1)
+        known.write("STOP")
 
     def select(self, action, **fields):
         path = f"/v1/customers/email={self.address}:{action}"
@@ -186,6 +198,7 @@ def test_every_word_is_exported_and_erased(cluster_folder, command):
         Frontdesk(cluster_folder, command, **settings) as server,
         server.configured(SETTINGS),
         Channel(server, Generic) as channel,
+        Channel(server, Twilio) as sms,
     ):
         ada, ben = Person(server, "ada"), Person(server, "ben")
         for person in [ada, ben]:
@@ -193,6 +206,7 @@ def test_every_word_is_exported_and_erased(cluster_folder, command):
             person.write_emails()
             person.enter_by_api()
             person.write_in_messenger(channel)
+            person.get_first_sms(sms)
         assert list_entrances() - ada.words.messages == NOT_ENTERED.keys()
         check_export(ada, ben)
         assert "SendMessage.text" in ada.words.find_places(
