@@ -40,6 +40,7 @@ const LABELS = {
   agent: (row) => row.agent_name || "No agent",
   channel: (row) => (row.channel ? "Live chat" : "Unknown channel"),
   tag: (row) => (row.tag === FORMULA_TAG ? `'${row.tag}` : row.tag || "No tag"),
+  company: () => "No company",
   day: (row) => row.day,
   hour_of_day: (row) => `${row.hour_of_day}:00`,
 };
