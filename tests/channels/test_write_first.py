@@ -184,5 +184,5 @@ def test_mistyped_numbers_come_back_and_leave_the_account_working(connect, front
 
         customer.wait_for_delivery(2, "failed")
 
-        assert "INBOX" in frontdesk.call("GET", customer.path)["phase"]
+        assert "INBOX" in frontdesk.call("GET", customer.path)["conversation"]["phase"]
     assert not channel.state().get("error")
