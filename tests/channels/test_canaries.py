@@ -141,7 +141,9 @@ class Person:
         history = {"messages": [fill("ImportedMessage", at=at)], "rating": 3, "resolved_at": at}
         customer = fill("CustomerReference", email_verified=True)
         imported = fill("ImportedConversation", customer=customer, channel="email", **history)
-        [result] = self.call("ImportRecordsRequest", records=[{"conversation": imported}])["results"]
+        [result] = self.call("ImportRecordsRequest", records=[{"conversation": imported}])[
+            "results"
+        ]
         assert "problem" not in result
         self.records.append(f"external_id={customer['external_id']}")
 
@@ -155,7 +157,11 @@ class Person:
         known = channel.new_customer(self.words.new_word("CreateConversationRequest.to"))
         self.server.call("POST", f"{known.path}:resolve", {})
 
-        first = {"kind": "FIRST_MESSAGE_KIND_MESSENGER", "channel": channel.name, "to": known.sender}
+        first = {
+            "kind": "FIRST_MESSAGE_KIND_MESSENGER",
+            "channel": channel.name,
+            "to": known.sender,
+        }
         first["text"] = self.words.new_word("first SMS")
         self.records.append(self.server.call("POST", "/v1/conversations", first)["visitor"]["id"])
         known.wait_for_sent(1)

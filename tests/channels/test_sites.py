@@ -130,9 +130,9 @@ def import_conversations(site, count):
         names = [{"externalId": str(number)} for number in range(start, start + 50)]
         conversations = [history | name | {"customer": name} for name in names]
         batch = {"records": [{"conversation": one} for one in conversations]}
-        assert "problem" not in str(
-            answer := site.call("POST", "/v1/records:import", batch)
-        ), answer
+        assert "problem" not in str(answer := site.call("POST", "/v1/records:import", batch)), (
+            answer
+        )
 
 
 @on_both_databases

@@ -147,7 +147,9 @@ def test_number_finds_the_customer_behind_a_user_id(whatsapp, frontdesk):
         replied = write_with_number(whatsapp, "US.5", "15550200005", text)
 
         assert replied.conversation_id == first.conversation_id
-        assert frontdesk.call("GET", record_path(first)) == frontdesk.call("GET", record_path(known))
+        assert frontdesk.call("GET", record_path(first)) == frontdesk.call(
+            "GET", record_path(known)
+        )
         known = replied
 
 
