@@ -42,6 +42,7 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.CorrectionService
 - frontdesk.v1.CustomerCardService
 - frontdesk.v1.CustomerService
+- frontdesk.v1.ExportService
 - frontdesk.v1.HealthService
 - frontdesk.v1.HelpService
 - frontdesk.v1.IdentitySecretService
