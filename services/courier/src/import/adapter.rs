@@ -1,4 +1,4 @@
-//! What Frontdesk needs to know about an old desk. An adapter keeps no state and repeats no request.
+//! The interface to an old desk. An adapter keeps no state and repeats no request.
 
 use super::client::OldDeskClient;
 use async_trait::async_trait;

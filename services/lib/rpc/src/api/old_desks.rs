@@ -31,7 +31,7 @@ pub struct OldDeskAccess {
 pub struct OldDeskPage {
     /// In the old desk's own form. The report names an item by its `id`.
     pub items: Vec<Value>,
-    /// What all items need, such as the names of fields.
+    /// Data that all items need, such as the names of fields.
     pub context: Value,
     /// It is stored, so it must name no customer.
     pub next_cursor: Option<String>,

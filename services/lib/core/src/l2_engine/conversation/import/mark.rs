@@ -15,7 +15,7 @@ pub const IMPORT_ACTIVITY: &str = "imported";
 pub const IMPORTED_MESSAGE_PREFIX: &str = "import-";
 /// The last `seq` before the run follows. It is in the id because an erasure removes the data.
 const MARK_ID_PREFIX: &str = "imported-after:";
-/// Of one run. Replies cite the newest.
+/// The limit applies to each run. Replies cite the newest.
 const MAX_MESSAGE_IDS: usize = 100;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
