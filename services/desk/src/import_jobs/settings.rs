@@ -90,7 +90,7 @@ pub(super) fn parse_token(field: &str, pasted: &str) -> Result<String, ApiError>
     Ok(token.into())
 }
 
-/// The same for all runs, whoever's token they use.
+/// All runs get the same name, also if they use different tokens.
 pub(super) fn name_old_desk(login: &v1::ImportLogin) -> String {
     match login.source() {
         v1::ImportSource::Chatwoot if !login.user.is_empty() => {

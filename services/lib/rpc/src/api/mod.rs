@@ -8,7 +8,6 @@
 
 mod api_keys;
 mod assistant;
-mod assistant_trials;
 mod channels;
 mod cluster_view;
 mod courier;
@@ -38,8 +37,8 @@ mod webhooks;
 mod websites;
 
 pub use api_keys::{API_KEY_PREFIX, ApiKeyWithAccount, SentApiKey, encode_hex, hash_secret};
+pub use assistant::trials::{AssistantTrials, TRIAL_DEADLINE};
 pub use assistant::{AbsentAssistant, Assistant};
-pub use assistant_trials::{AssistantTrials, TRIAL_DEADLINE};
 pub use channels::{
     CHANNEL_DEADLINE, ChannelProblem, ChannelValues, Channels, HookAnswer, HookRequest,
 };

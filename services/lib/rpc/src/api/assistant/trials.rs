@@ -1,6 +1,6 @@
 //! The RPC by which the desk lets the courier play a test of the assistant.
 
-use super::courier::any_courier_route;
+use crate::api::courier::any_courier_route;
 use crate::calls::role_calls;
 use frontdesk_core::assistant_trial::{TrialReply, TrialScript};
 use frontdesk_core::site::SiteConfig;

@@ -1,5 +1,7 @@
 //! The role `assistant`: it matches questions with articles, and calls models.
 
+pub(super) mod trials;
+
 use crate::calls::{CallRoute, CallTarget, role_calls};
 use frontdesk_core::article_matcher::{ArticleMatch, FoundSections};
 use frontdesk_core::assistant::MessageReading;
