@@ -1,7 +1,6 @@
 //! Stores conversations. Their ids follow from the site and the other system's id, so a later run
 //! finds them. A rejected or erased conversation must never create a customer.
 
-use super::known_messages::turn_into_notes;
 use super::repair::repair_conversation;
 use super::store::ImportedIds;
 use super::{
@@ -92,7 +91,7 @@ impl Importer<'_> {
         &self,
         group: Vec<v1::ImportedConversation>,
     ) -> Result<Vec<v1::ImportResult>, DeskError> {
-        let plans = Vec::from_iter(group.into_iter().map(|given| self.plan_import(given)));
+        let plans = Vec::from_iter(group.into_iter().map(|given| self.plan_import(given, vec![])));
         let plans = join_all(plans).await;
 
         let mut ids = Vec::new();
@@ -111,7 +110,11 @@ impl Importer<'_> {
         Ok(try_join_all(imports).await?)
     }
 
-    async fn plan_import(&self, given: v1::ImportedConversation) -> Result<ImportPlan, DeskError> {
+    async fn plan_import(
+        &self,
+        mut given: v1::ImportedConversation,
+        earlier_warnings: Vec<String>,
+    ) -> Result<ImportPlan, DeskError> {
         // A site's own export must not double its conversations.
         if let Some(Ok(id)) = given.external_id.strip_prefix(EXPORTED_ID_PREFIX).map(str::parse)
             && find_summary(self.context, id).await?.is_some_and(|own| own.site == self.site.id)
@@ -119,7 +122,8 @@ impl Importer<'_> {
             return Ok(ImportPlan::Skip(import_result(ImportOutcome::Exists, id)));
         }
 
-        let (mut plan, customer) = self.read_conversation(given).await?;
+        let mut plan = self.read_conversation(&mut given, earlier_warnings).await?;
+        let customer = given.customer.clone().unwrap_or_default();
         let (_, id) = plan.ids;
         let erased = ImportPlan::Skip(import_result(ImportOutcome::Erased, id));
         if self.is_customer_erased(&customer).await? {
@@ -128,18 +132,7 @@ impl Importer<'_> {
 
         match find_summary(self.context, id).await? {
             Some(existing) if existing.erased => return Ok(erased),
-            Some(existing) => {
-                let PlannedImport { new_messages, warnings, history, visitor, .. } = &mut plan;
-                history.messages = self.drop_known_messages(id, new_messages, warnings).await?;
-                if !self.is_same_customer(&existing, &customer).await? {
-                    turn_into_notes(new_messages, &customer);
-                    history.rating = None;
-                    warnings.push("customer: has changed, so new messages became notes".into());
-                }
-                visitor.id = existing.visitor.id;
-                history.previous_mark = last_mark(Some(existing));
-                return Ok(ImportPlan::Append(plan.into()));
-            }
+            Some(existing) => return Box::pin(self.plan_later_run(plan, given, existing)).await,
             None => {}
         }
 
@@ -150,10 +143,41 @@ impl Importer<'_> {
         Ok(ImportPlan::Start(plan.into()))
     }
 
+    /// A conversation has one customer. The messages of a later one go into a successor.
+    async fn plan_later_run(
+        &self,
+        mut plan: PlannedImport,
+        given: v1::ImportedConversation,
+        existing: ConversationSummary,
+    ) -> Result<ImportPlan, DeskError> {
+        let (key, id) = plan.ids;
+        plan.history.messages =
+            self.drop_known_messages(id, &mut plan.new_messages, &mut plan.warnings).await?;
+
+        let customer = given.customer.clone().unwrap_or_default();
+        if !self.is_same_customer(&existing, &customer).await? {
+            if !plan.has_only_notes() {
+                plan.warnings.push("customer: has changed, and got a new conversation".into());
+                let external_id = format!("after {key}");
+                let messages = plan.new_messages;
+                let successor = v1::ImportedConversation { external_id, messages, ..given };
+                return self.plan_import(successor, plan.warnings).await;
+            }
+            plan.warnings.push("customer: has changed; change it here by hand".into());
+            plan.history.rating = None;
+        }
+
+        plan.visitor.id = existing.visitor.id;
+        plan.history.previous_mark = last_mark(Some(existing));
+        Ok(ImportPlan::Append(plan.into()))
+    }
+
+    /// Repairs `given`, and takes its messages.
     async fn read_conversation(
         &self,
-        mut given: v1::ImportedConversation,
-    ) -> Result<(PlannedImport, v1::CustomerReference), DeskError> {
+        given: &mut v1::ImportedConversation,
+        mut warnings: Vec<String>,
+    ) -> Result<PlannedImport, DeskError> {
         if !(1..=MAX_EXTERNAL_ID_BYTES).contains(&given.external_id.len()) {
             return Err(ApiError::invalid_field("external_id", "must have 1 to 255 bytes").into());
         }
@@ -162,21 +186,17 @@ impl Importer<'_> {
         let id = self.context.desk.store.find_imported_conversation(site, key).await?;
         let ids = (key, id.unwrap_or(ConversationId::from_uuid(key)));
 
-        let warnings = repair_conversation(&mut given, &self.site, self.context.clock.now());
-        let history = self.read_history(&given)?;
-        let customer = given.customer.unwrap_or_default();
+        warnings.extend(repair_conversation(given, &self.site, self.context.clock.now()));
+        let history = self.read_history(given)?;
         let visitor = Principal {
             site: site.clone(),
             role: UserRole::Visitor,
             id: derive_uuid(site, "visitor", &given.external_id),
-            name: customer.name.as_str().into(),
+            name: given.customer.as_ref().map_or("", |customer| &customer.name).into(),
             is_bot: false,
         };
-        let new_messages = given.messages;
-        Ok((
-            PlannedImport { ids, visitor, customer: None, history, new_messages, warnings },
-            customer,
-        ))
+        let new_messages = std::mem::take(&mut given.messages);
+        Ok(PlannedImport { ids, visitor, customer: None, history, new_messages, warnings })
     }
 
     /// Builds the conversation from its first and last message, and so also fails for an invalid one.

@@ -25,17 +25,6 @@ struct KnownMessage {
     is_public: bool,
 }
 
-/// The conversation's customer must not read what another one has written or received.
-pub(super) fn turn_into_notes(messages: &mut [v1::ImportedMessage], other: &v1::CustomerReference) {
-    for message in messages.iter_mut().filter(|message| !message.note) {
-        let direction = if message.agent.is_some() { "To" } else { "From" };
-        let heading = format!("{direction} another customer: {} {}", other.name, other.email);
-        message.text = format!("{heading}\n\n{}", message.text);
-        message.agent = message.agent.take().or(empty_import_note().agent);
-        message.note = true;
-    }
-}
-
 impl Importer<'_> {
     /// The other system may have given the conversation to somebody else.
     pub(super) async fn is_same_customer(

@@ -148,22 +148,32 @@ async fn later_run_brings_a_missing_file_once() {
 }
 
 #[tokio::test]
-async fn messages_of_another_customer_become_notes() {
+async fn question_of_another_customer_waits_in_a_conversation_of_its_own() {
     let account = |id: &str| json!({ "externalId": id, "email": "ada@customer.test" });
-    for (first, second, public) in [
-        (account("a"), account("a"), 2),
-        (account("a"), account("b"), 1),
-        (account("a"), json!({ "customerId": uuid::Uuid::now_v7().to_string() }), 1),
-        (json!({ "email": "ada@customer.test" }), json!({ "email": "bob@customer.test" }), 1),
+    let messages = json!([
+        { "at": "2025-03-01T09:00:00Z", "text": "Hello" },
+        { "at": "2025-03-02T09:00:00Z", "text": "Where is my order?" },
+    ]);
+    for (first, second, is_same_customer) in [
+        (account("a"), account("a"), true),
+        (account("a"), account("b"), false),
+        (account("a"), json!({ "customerId": uuid::Uuid::now_v7().to_string() }), false),
+        (json!({ "email": "ada@customer.test" }), json!({ "email": "bob@customer.test" }), false),
     ] {
         let api = TestApi::start().await;
-        import(&api, "demo", json!({ "customer": first })).await;
-        let mut later = answered_and_resolved();
-        later["customer"] = second;
+        let old = import(&api, "demo", json!({ "customer": first })).await.id;
+        let later = json!({ "customer": second, "messages": messages });
 
-        let result = import(&api, "demo", later).await;
+        let new = import(&api, "demo", later.clone()).await.id;
+        let third_run = import(&api, "demo", later).await;
 
-        assert_eq!((result.messages, read_messages(&api, &result.id).await.len()), (2, public));
+        assert_eq!((third_run.outcome(), &third_run.id), (ImportOutcome::Exists, &new));
+        assert_eq!(new == old, is_same_customer);
+        for id in [&old, &new] {
+            assert_eq!(read_messages(&api, id).await.len(), 1 + usize::from(is_same_customer));
+        }
+        assert_eq!(read_messages(&api, &new).await.last().unwrap().text, "Where is my order?");
+        assert!(read_summary(&api, &new).await.request.unanswered_since().is_some());
     }
 }
 
