@@ -3,10 +3,10 @@
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{AgentStatus, StartConversation};
+use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::new_uuid;
 use serde_json::json;
-use std::time::Duration;
 
 fn new_start_request(queue: &str, language: &str) -> StartConversation {
     StartConversation {
@@ -23,7 +23,7 @@ async fn auto_accepted_conversations_respect_the_queue_limit() {
     let server = TestServer::start().await;
     let email = server.agent_account(0).email;
     server.replace_document(&format!(
-            "queues:\n  - {{ name: given, acceptance: auto }}\nagents:\n  - {{ email: {email}, name: Alex, queues: [{{ name: given, max: 1 }}] }}\n"
+            "queues:\n  - {{ name: given, acceptance: auto, wrap_up: 1s }}\nagents:\n  - {{ email: {email}, name: Alex, queues: [{{ name: given, max: 1 }}] }}\n"
         ),
     );
 
@@ -35,13 +35,15 @@ async fn auto_accepted_conversations_respect_the_queue_limit() {
     agent.send_message(&id, "It is.").await;
     visitor.wait_for_message("It is.").await;
     let second_id = visitor.start_conversation("And me?").await.conversation_id;
-    tokio::time::sleep(Duration::from_secs(2)).await;
+    wait_until("routing has decided about the second conversation", || async {
+        server.try_ctl(&server.supervisor_account(), &["explain", &second_id]).ok()
+    })
+    .await;
     let explanation = server.run_ctl_json(&["explain", &second_id]);
     assert_eq!(explanation["candidates"][0]["verdict"], "agent_limit_reached");
 
     // The second conversation is assigned after the wrap-up time of the first.
     visitor.resolve_conversation(&id).await;
-    agent.set_timeout(Duration::from_secs(30));
     agent.wait_for_message("And me?").await;
 }
 
