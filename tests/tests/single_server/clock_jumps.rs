@@ -1,13 +1,23 @@
 //! Tests a server whose machine's clock is wrong for a while.
 
 use frontdesk_client::Transport;
+use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::fake_clock::FakeClock;
-use frontdesk_tests::server::ServerOptions;
+use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::TestConnection;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 
-/// The process reads the fake clock's file again after a second.
-const CLOCK_CHANGE_DELAY: Duration = Duration::from_millis(2_100);
+/// Waits until the server has found its machine's clock this many hours ahead of its own time.
+async fn wait_for_clock_offset(server: &TestServer, hours: i32) {
+    wait_until(format!("the server measures a clock offset of {hours} h"), || async {
+        let metrics = server.operator_http_client().get("/metrics").await.expect_ok().body_text();
+        let seconds = metrics.lines().find_map(|line| {
+            line.strip_prefix("frontdesk_clock_offset_seconds")?.trim().parse::<f64>().ok()
+        })?;
+        ((seconds - f64::from(hours * 3_600)).abs() < 60.0).then_some(())
+    })
+    .await;
+}
 
 /// Sends a message, which must get the right time.
 async fn check_message_time(sender: &mut TestConnection, conversation: &str) {
@@ -45,10 +55,10 @@ async fn short_jump_of_the_clock_changes_nothing() {
     let options = ServerOptions::default().with_clock(&clock);
     let server = options.expect_log_event("clock.system_time_ignored").start_server().await;
     clock.set_error(2);
-    tokio::time::sleep(CLOCK_CHANGE_DELAY).await;
+    wait_for_clock_offset(&server, 2).await;
     let mut agent = server.connect_online_agent(Transport::WebSocketJson, 0).await;
     clock.set_error(0);
-    tokio::time::sleep(CLOCK_CHANGE_DELAY).await;
+    wait_for_clock_offset(&server, 0).await;
     let (_visitor, id) = server.start_chat(Transport::WebSocketProtobuf, "Hello").await;
     agent.wait_for_offer_and_accept(&id).await;
     check_message_time(&mut agent, &id).await;
