@@ -80,8 +80,16 @@ async fn conversation_of_absent_visitor_is_snoozed_until_a_return() {
     let is_unanswered_alarm = |e: &Event| is_alarm_event(e, AlarmKind::Unanswered);
     agent.wait_for_event("the alarm about the unanswered message", is_unanswered_alarm).await;
     agent.send_message(&id, "I am here.").await;
-    // Longer than the allowed absence, but the visitor stays connected.
-    visitor.read_frames_until(tokio::time::sleep(Duration::from_secs(12))).await;
+
+    // A later chat is snoozed for its visitor's absence. The first has been quiet for even longer.
+    let (leaving_visitor, later_id) = server.start_chat(Transport::WebSocketJson, "Bye").await;
+    agent.wait_for_offer_and_accept(&later_id).await;
+    agent.send_message(&later_id, "Anything else?").await;
+    drop(leaving_visitor);
+    visitor.read_frames_until(agent.wait_for_event_type("snoozed")).await;
+    let answer = server.run_ctl_call("GetConversation", json!({ "conversationId": id }));
+    assert_eq!(answer["conversation"]["phase"], "CONVERSATION_PHASE_ASSIGNED");
+
     drop(visitor);
     agent.wait_for_event_type("snoozed").await;
 
