@@ -9,7 +9,6 @@ use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
-use std::time::Duration;
 use tempfile::TempDir;
 
 /// Only voters, which need neither a database nor a broker.
@@ -88,13 +87,21 @@ fn has_presence_file(data_folder: &Path, name: &str) -> bool {
     data_folder.join("presence").join(name).exists()
 }
 
+/// A founder logs this list after it has asked the others and has decided to wait.
+async fn wait_for_missing_founders(voter: &TestProcess, names: &str) {
+    let field = format!("missing_founders={names}");
+    let has_logged = || async { voter.recent_output().contains(&field).then_some(()) };
+    wait_until(format!("the voter logs {field}"), has_logged).await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn presence_group_is_founded_once_by_all_founders() {
     let voters = VoterProcesses::new(3);
-    let _first = voters.start_voter(1);
+    let first = voters.start_voter(1);
+    wait_for_missing_founders(&first, r#"["voter-2", "voter-3"]"#).await;
     let mut second = voters.start_voter(2);
     // A majority is enough to elect a leader but not to create the group.
-    tokio::time::sleep(Duration::from_secs(2)).await;
+    wait_for_missing_founders(&second, r#"["voter-3"]"#).await;
     assert!(!voters.run_ctl(&["raft", "status"]).status.success());
     assert!(
         !has_presence_file(&voters.voter_data_folder(1), "founding")
