@@ -87,7 +87,51 @@ test("the handbook can be searched, and its pages link to each other", async () 
 });
 
 /** The names that other desks give their features, by the page that a buyer should find. */
-const FEATURE_NAMES = {"guides/two-factor": ["2FA"], "operate/openid": ["SSO", "single sign-on"], "guides/privacy": ["GDPR", "data retention"], "guides/phone": ["mobile"], "start/add-the-widget": ["website", "live chat widget"], "guides/inbox": ["shared inbox", "bulk actions", "keyboard shortcuts"], "start/reply": ["collision detection", "private notes"], "guides/rules": ["macros", "snippets", "canned responses", "workflows", "automation"], "guides/tickets": ["SLA", "ticketing", "custom fields"], "guides/questions": ["CSAT", "NPS"], "guides/reports": ["analytics"], "guides/queues": ["business hours"], "guides/assignment": ["round robin", "skills-based routing"], "guides/agents": ["light agents"], "guides/greetings": ["proactive messages"], "guides/companies": ["organizations"], "guides/audit-log": ["audit log"], "guides/reviews": ["quality assurance"], "guides/import": ["migration"], "assistant/articles": ["knowledge base"], "assistant/help-centre": ["help center", "self-service"], "assistant/switch-on": ["chatbot", "AI agent"], "assistant/help-for-agents": ["copilot"], "channels/README": ["omnichannel"], "channels/whatsapp": ["WhatsApp"], "api/cards": ["Shopify"], "api/webhooks": ["webhooks"], "operate/one-machine": ["self-hosted"], "start/limitations": ["SAML", "HIPAA", "IVR", "Slack", "Salesforce", "community forum", "product tours", "Freshdesk", "Twitter"]};
+const FEATURE_NAMES = {
+  "api/bots": ["agent bots"],
+  "api/cards": ["Shopify"],
+  "api/mobile-app": ["React Native"],
+  "api/webhooks": ["webhooks"],
+  "assistant/articles": ["knowledge base"],
+  "assistant/help-centre": ["help center", "self-service", "self-service portal"],
+  "assistant/help-for-agents": ["copilot", "AI copilot"],
+  "assistant/switch-on": ["chatbot", "AI agent"],
+  "channels/README": ["omnichannel"],
+  "channels/whatsapp": ["WhatsApp"],
+  "guides/agents": ["light agents", "role-based permissions"],
+  "guides/assignment": ["round robin", "skills-based routing", "auto assignment", "workload management"],
+  "guides/audit-log": ["audit log"],
+  "guides/companies": ["organizations"],
+  "guides/customers": ["custom attributes"],
+  "guides/greetings": ["proactive messages"],
+  "guides/import": ["migration"],
+  "guides/inbox": ["shared inbox", "bulk actions", "keyboard shortcuts", "conversation labels"],
+  "guides/phone": ["mobile", "push notifications"],
+  "guides/privacy": ["GDPR", "data retention"],
+  "guides/questions": ["CSAT", "NPS"],
+  "guides/queues": ["business hours"],
+  "guides/reports": ["analytics"],
+  "guides/reviews": ["quality assurance"],
+  "guides/rules": [
+    "macros", "snippets", "canned responses", "workflows", "automation", "saved replies", "text modules", "auto reply",
+  ],
+  "guides/send-email": ["conversation continuity"],
+  "guides/tickets": ["SLA", "ticketing", "custom fields"],
+  "guides/two-factor": ["2FA"],
+  "guides/widget-look": ["disable branding"],
+  "operate/one-machine": ["self-hosted"],
+  "operate/openid": ["SSO", "single sign-on"],
+  "operate/sites": ["multi-brand inboxes"],
+  "start/add-the-widget": ["website", "live chat widget"],
+  "start/limitations": [
+    "SAML", "HIPAA", "IVR", "Slack", "Salesforce", "community forum", "product tours", "Freshdesk", "Twitter",
+    "campaigns", "custom roles", "IP lookup", "starred conversations", "open tracking", "screen readers", "Zapier",
+    "Slack integration", "time accounting", "shared drafts", "custom reporting", "status page",
+    "auto resolve conversations",
+  ],
+  "start/merge-and-forward": ["merging conversations", "side conversations"],
+  "start/reply": ["collision detection", "private notes"],
+};
 
 test("the handbook finds the features of other desks among its first three results", async () => {
   const misses = [];
