@@ -137,7 +137,7 @@ rust_suites=() light_suites=() stages=()
 for suite in "${suites[@]}"; do
   if [[ ${filters[$suite]:-} && " ${usual_suites[*]} " == *" $suite "* ]]; then
     rust_suites+=("$suite")
-  elif [[ $suite =~ ^(pages|chart|python|channels)$ ]]; then
+  elif [[ $suite =~ ^(pages|chart|python|channels|on-call)$ ]]; then
     light_suites+=("$suite")
   else
     stages+=("$suite")
