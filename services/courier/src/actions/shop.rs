@@ -8,7 +8,7 @@ use frontdesk_core::customer_cards::shopify::{ShopifyOrders, build_order_queries
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_core::webhooks::{WebhookFormat, parse_webhook_url};
-use frontdesk_runtime::outbound::OutboundError;
+use frontdesk_runtime::outbound::{OutboundError, read_limited_body};
 use reqwest::{Response, StatusCode};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -59,19 +59,13 @@ pub(super) async fn call_shop(
     Ok(read_outcome(sender.client.fetch_response(request).await?).await?)
 }
 
-async fn read_outcome(mut answer: Response) -> Result<ActionOutcome, OutboundError> {
+async fn read_outcome(answer: Response) -> Result<ActionOutcome, OutboundError> {
     let status = answer.status();
     if !status.is_success() && status != StatusCode::UNPROCESSABLE_ENTITY {
         return Err(OutboundError::Status(status.as_u16()));
     }
 
-    let mut body = Vec::new();
-    while let Some(chunk) = answer.chunk().await? {
-        if body.len() + chunk.len() > MAX_RESULT_BYTES {
-            return Err(OutboundError::UnusableAnswer);
-        }
-        body.extend_from_slice(&chunk);
-    }
+    let body = read_limited_body(answer, MAX_RESULT_BYTES).await?;
     // A receiver of events answers an empty 200 to anything, which must not pass as a success.
     let result: Value = serde_json::from_slice(&body).map_err(|_| OutboundError::UnusableAnswer)?;
 

@@ -8,7 +8,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::Bytes;
 use derive_more::Deref;
 use frontdesk_core::time::Millis;
-use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
+use frontdesk_runtime::outbound::{OutboundClient, OutboundError, read_limited_body};
 use reqwest::Method;
 use reqwest::header::HeaderMap;
 use serde_json::Value;
@@ -91,17 +91,11 @@ impl Platform {
         }
 
         let builder = builder.timeout(request.timeout).body(request.body.clone());
-        let mut answer = self.client.fetch_response(builder).await?;
-        let mut body = Vec::new();
-        while let Some(chunk) = answer.chunk().await? {
-            if body.len() + chunk.len() > max_bytes {
-                return Err(OutboundError::UnusableAnswer);
-            }
-            body.extend_from_slice(&chunk);
-        }
+        let answer = self.client.fetch_response(builder).await?;
 
         let status = answer.status().as_u16();
         let headers = answer.headers().clone();
+        let body = read_limited_body(answer, max_bytes).await?;
         Ok(PlatformAnswer { status, headers, body: body.into(), json: Value::Null })
     }
 }
