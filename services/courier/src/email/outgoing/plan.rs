@@ -15,7 +15,7 @@ use frontdesk_core::email::verification::verification_recipient;
 use frontdesk_core::email::{EmailClass, EmailLimitScope, EmailSettings};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::Seq;
-use frontdesk_core::principal::{Participant, ParticipantKind};
+use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::time::{Millis, Timestamp};
 use std::sync::Arc;
 
@@ -232,10 +232,6 @@ pub(super) fn is_reply_to_email(event: &Event) -> bool {
     matches!(&event.body, EventBody::Message { delivery: Some(d), .. } if &*d.channel == EMAIL_CHANNEL)
 }
 
-fn is_person_of_staff(participant: &Participant) -> bool {
-    matches!(participant.kind, ParticipantKind::Agent | ParticipantKind::Supervisor)
-}
-
 fn plan_emails_of_event(summary: &ConversationSummary, event: &Event) -> Vec<PlannedEmail> {
     let seq = event.seq;
     let due_at = event.at;
@@ -250,7 +246,7 @@ fn plan_emails_of_event(summary: &ConversationSummary, event: &Event) -> Vec<Pla
         copy_number: 0,
         is_cancelled: false,
     };
-    let is_by_agent = is_person_of_staff(&event.by);
+    let is_by_agent = event.by.is_human_staff();
     let class_unless_by_agent = |class| if is_by_agent { EmailClass::ByAgent } else { class };
     let transcript = |to| {
         let class = class_unless_by_agent(EmailClass::Requested);
@@ -337,12 +333,12 @@ fn collect_messages(mut messages: &[&Event], unread_after: Millis) -> Vec<Planne
         let rest = &messages[start..];
         let due_at = rest.iter().copied().map(due_time).fold(due_time(first), Timestamp::min);
         // A letter has no room for a survey, which therefore gets an email of its own.
-        let is_letter = is_person_of_staff(&first.by) && first.body.needs_delivery();
+        let is_letter = first.by.is_human_staff() && first.body.needs_delivery();
         let fits =
             |event: &Event| event.at <= due_at && !(is_letter && asked_scale(event).is_some());
         let count = rest.iter().take_while(|event| fits(event)).count().max(1);
         let (collected, later) = rest.split_at(count);
-        let (kind, class) = if collected.iter().any(|event| is_person_of_staff(&event.by)) {
+        let (kind, class) = if collected.iter().any(|event| event.by.is_human_staff()) {
             (EmailKind::Answers, EmailClass::Answer)
         } else if collected.iter().any(|event| event.by.kind == ParticipantKind::Bot) {
             (EmailKind::Answers, EmailClass::BotAnswer)

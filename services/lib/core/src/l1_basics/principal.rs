@@ -45,6 +45,10 @@ impl Participant {
         self.kind == ParticipantKind::Bot && self.id == ASSISTANT_ID
     }
 
+    pub fn is_human_staff(&self) -> bool {
+        matches!(self.kind, ParticipantKind::Agent | ParticipantKind::Supervisor)
+    }
+
     pub fn agent_participant(id: AgentId, name: impl Into<Arc<str>>) -> Self {
         Self { kind: ParticipantKind::Agent, id: id.as_uuid(), name: name.into() }
     }

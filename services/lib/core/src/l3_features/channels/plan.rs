@@ -5,7 +5,6 @@ use super::DeliveryState::{Failed, Overdue, Sending, Sent, Waiting};
 use super::{CHANNEL_PATIENCE, ChannelHistory, DeliveryRecord, PlannedPartContent};
 use crate::conversation::{Event, EventBody, SENDING_PATIENCE};
 use crate::ids::Seq;
-use crate::principal::ParticipantKind;
 use crate::time::Timestamp;
 
 /// Each further answer parses the joined ones again, and long Markdown can give a short text.
@@ -40,10 +39,6 @@ impl PlannedPart {
         let external_id = super::clean_reason(external_id);
         DeliveryRecord { sent_at: Some(at), external_id, ..self.record.clone() }
     }
-}
-
-fn is_by_person(event: &Event) -> bool {
-    matches!(event.by.kind, ParticipantKind::Agent | ParticipantKind::Supervisor)
 }
 
 fn are_cheap_to_join(answers: &[&Event]) -> bool {
@@ -129,7 +124,7 @@ impl ChannelHistory {
             (None, EventBody::Message { attachments, question: None, .. }) => {
                 self.limits.allowance.is_some()
                     && attachments.is_empty()
-                    && is_by_person(answers[0]) == is_by_person(answers[*next])
+                    && answers[0].by.is_human_staff() == answers[*next].by.is_human_staff()
                     && are_cheap_to_join(&answers[..=*next])
                     && self.limits.cut_into_parts(&answers[..=*next]).len() == 1
             }
@@ -203,7 +198,7 @@ impl ChannelHistory {
         let own = || records.iter().filter(|r| r.first_seq == first.seq && r.state == Sending);
         let part = own().filter(|record| record.sent_at.is_some()).count();
         let parts = self.limits.cut_into_parts(messages);
-        let is_by_person = is_by_person(first);
+        let is_by_person = first.by.is_human_staff();
 
         let attempted = own().rfind(|record| record.part as usize == part).and_then(|record| {
             let answered = self.customer_messages().find(|one| one.seq == record.reply_to)?;

@@ -5,7 +5,7 @@ use crate::conversation::{
     Activity, CommandError, ConversationSummary, Event, EventBody, TRANSCRIPT_ACTIVITY,
 };
 use crate::email_address::EmailAddress;
-use crate::principal::{ParticipantKind, UserRole};
+use crate::principal::{Participant, UserRole};
 
 const RECIPIENT_KEY: &str = "email";
 /// For one conversation.
@@ -20,8 +20,7 @@ pub fn transcript_recipient(event: &Event) -> Option<&str> {
 /// A transcript contains the visitor's own words. It goes to an address that no JWT has named only
 /// if a person has had the conversation, so that nobody can email advertising unseen.
 pub fn may_email_transcript(summary: &ConversationSummary, to: &str) -> bool {
-    let last_agent = summary.last_agent.as_ref().map(|agent| agent.kind);
-    matches!(last_agent, Some(ParticipantKind::Agent | ParticipantKind::Supervisor))
+    summary.last_agent.as_ref().is_some_and(Participant::is_human_staff)
         || summary.customer.as_ref().is_some_and(|c| c.email.eq_ignore_ascii_case(to))
 }
 

@@ -4,7 +4,7 @@ use crate::conversation::automation::rule_reaction::find_macro;
 use crate::conversation::command::{Command, CommandError};
 use crate::conversation::event::EventBody;
 use crate::conversation::state::Conversation;
-use crate::principal::{Origin, Participant, ParticipantKind};
+use crate::principal::{Origin, Participant};
 use crate::protocol_limits::MAX_EXTRA_PRIORITY_MINUTES;
 use crate::rules::{RuleAction, RuleEngine};
 use crate::tickets::{FieldValues, MAX_FIELDS};
@@ -86,8 +86,7 @@ impl Conversation {
         };
 
         // A bot cannot know what a new field means, and must be able to end its chats.
-        let is_person = matches!(by.kind, ParticipantKind::Agent | ParticipantKind::Supervisor);
-        if !resolves || !is_person || self.is_resolved() {
+        if !resolves || !by.is_human_staff() || self.is_resolved() {
             return Ok(());
         }
 
