@@ -2,7 +2,7 @@
 //! servers open links to scan them.
 
 use super::texts::EmailTexts;
-use frontdesk_core::conversation::{Event, EventBody, QuestionPart};
+use frontdesk_core::conversation::Event;
 use frontdesk_core::rules::{QuestionKind, RuleAction, SiteRules};
 use maud::{Markup, html};
 use std::ops::RangeInclusive;
@@ -17,9 +17,7 @@ pub(super) enum SurveyScale {
 }
 
 pub(super) fn asked_scale(event: &Event) -> Option<SurveyScale> {
-    let EventBody::Message { question: Some(part), .. } = &event.body else { return None };
-    let QuestionPart::Ask(ask) = &**part else { return None };
-    SurveyScale::of_question(ask.kind)
+    SurveyScale::of_question(event.body.asked_question()?.kind)
 }
 
 impl SurveyScale {

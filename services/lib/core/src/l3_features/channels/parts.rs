@@ -1,7 +1,7 @@
 //! Cuts answers into the parts that a platform takes. The same messages always give the same parts.
 
 use super::ChannelLimits;
-use crate::conversation::{AskedQuestion, Attachment, Event, EventBody, QuestionPart};
+use crate::conversation::{Attachment, Event, EventBody};
 use crate::ids::Seq;
 use crate::messages::markdown_to_text;
 use crate::rules::QuestionKind;
@@ -33,14 +33,8 @@ pub struct QuestionButton {
     pub value: String,
 }
 
-fn asked_question(event: &Event) -> Option<&AskedQuestion> {
-    let EventBody::Message { question: Some(part), .. } = &event.body else { return None };
-    let QuestionPart::Ask(ask) = &**part else { return None };
-    Some(ask)
-}
-
 pub(super) fn question_buttons(event: &Event) -> Vec<QuestionButton> {
-    let Some(ask) = asked_question(event) else { return Vec::new() };
+    let Some(ask) = event.body.asked_question() else { return Vec::new() };
     let choices: Vec<(String, String)> = match ask.kind {
         QuestionKind::Stars => (1..=5).map(|n| (n.to_string(), "★".repeat(n))).collect(),
         QuestionKind::Score => (0..=10).map(|n| (n.to_string(), n.to_string())).collect(),
@@ -82,7 +76,7 @@ impl ChannelLimits {
                 buttons.clear();
             }
 
-            texts.push(markdown_to_text(&match asked_question(event) {
+            texts.push(markdown_to_text(&match event.body.asked_question() {
                 Some(ask) if !buttons.is_empty() => ask.prompt.to_string(),
                 Some(ask) if ask.asks_to_confirm_action() => {
                     linked_ask = Some(event.seq);

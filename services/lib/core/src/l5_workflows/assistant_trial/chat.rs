@@ -5,7 +5,7 @@ use crate::assistant::Transcript;
 use crate::conversation::{
     ANSWERED_ARTICLES, ASSISTANT_ACTION, ASSISTANT_STEP, ActionOutcome, Activity, AskedQuestion,
     AssistantReply, Command, CommandError, Conversation, ConversationSummary, Event, EventBody,
-    OFFERED_ARTICLES, QuestionPart, SignedCustomer, StartRequest,
+    OFFERED_ARTICLES, SignedCustomer, StartRequest,
 };
 use crate::ids::{ActionId, ClientMsgId, ConversationId, Seq};
 use crate::principal::{Origin, Principal, UserRole};
@@ -164,7 +164,7 @@ impl TrialChat {
             .activities()
             .flat_map(|step| [ANSWERED_ARTICLES, OFFERED_ARTICLES].map(|key| step.value(key)));
         let own = self.events[self.turn_start..].iter().filter(|event| event.by.is_assistant());
-        let messages = own.filter_map(|event| match (&event.body, question_in(event)) {
+        let messages = own.filter_map(|event| match (&event.body, event.body.asked_question()) {
             (_, Some(ask)) => Some(ask.prompt.to_string()),
             (EventBody::Message { text, .. }, None) => Some(text.to_string()),
             _ => None,
@@ -212,7 +212,7 @@ impl TrialChat {
 
     fn latest_question(&self) -> Option<(Seq, &AskedQuestion)> {
         let last = self.events[self.turn_start..].iter().rfind(|event| event.by.is_assistant())?;
-        Some((last.seq, question_in(last)?))
+        Some((last.seq, last.body.asked_question()?))
     }
 
     fn find_button(&self, label: &str) -> Option<AnswerInput> {
@@ -224,12 +224,6 @@ impl TrialChat {
 
 fn message_id(number: usize) -> ClientMsgId {
     format!("trial-{number}").parse().expect("a word and a number are a valid id")
-}
-
-fn question_in(event: &Event) -> Option<&AskedQuestion> {
-    let EventBody::Message { question, .. } = &event.body else { return None };
-    let QuestionPart::Ask(ask) = question.as_deref()? else { return None };
-    Some(ask)
 }
 
 fn shown_step_data(step: &Activity) -> BTreeMap<String, String> {

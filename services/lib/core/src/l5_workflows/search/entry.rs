@@ -4,7 +4,7 @@ use super::query::SearchedState;
 use super::term::{Mark, Term, TermKind};
 use super::tokenizer::{MinPrefixChars, for_each_indexed_word};
 use crate::conversation::email_facts::{CC, COLLEAGUE, FOLDED, SUBJECT};
-use crate::conversation::{ConversationSummary, Event, EventBody, IMPORT_ACTIVITY, QuestionPart};
+use crate::conversation::{ConversationSummary, Event, EventBody, IMPORT_ACTIVITY};
 use crate::ids::{AgentId, ConversationId, QueueId, SiteId};
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -49,12 +49,7 @@ pub struct IndexEntry {
 /// assistant offers or quotes.
 pub fn searchable_text(event: &Event) -> Option<&str> {
     match &event.body {
-        _ if event.by.is_assistant() => None,
-        EventBody::Message { question: Some(part), .. }
-            if matches!(**part, QuestionPart::Ask(_)) =>
-        {
-            None
-        }
+        _ if event.by.is_assistant() || event.body.asked_question().is_some() => None,
         EventBody::Message { text, .. }
         | EventBody::Note { text, .. }
         | EventBody::Whisper { text, .. }

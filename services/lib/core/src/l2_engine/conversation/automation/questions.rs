@@ -61,6 +61,14 @@ impl QuestionPart {
     }
 }
 
+impl EventBody {
+    pub fn asked_question(&self) -> Option<&AskedQuestion> {
+        let Self::Message { question, .. } = self else { return None };
+        let QuestionPart::Ask(ask) = question.as_deref()? else { return None };
+        Some(ask)
+    }
+}
+
 impl AskedQuestion {
     /// The prompt, followed by the numbered choices.
     pub(in crate::l2_engine::conversation) fn plain_text(&self) -> Arc<str> {
