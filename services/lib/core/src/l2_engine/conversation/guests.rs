@@ -328,7 +328,7 @@ impl Conversation {
             return Err(CommandError::Invalid("the note is longer than 1,000 bytes"));
         }
         let takes_part =
-            self.is_assigned_to_id(invited.id) || self.involved_staff().is_guest(invited.id);
+            self.is_assigned_to(invited.id) || self.involved_staff().is_guest(invited.id);
         if takes_part || self.involved_staff().has_unanswered_invitation(invited.id) {
             return Ok(vec![]);
         }
@@ -340,7 +340,7 @@ impl Conversation {
         if by.agent_id().is_none() {
             return Err(CommandError::Invalid("only agents can join"));
         }
-        if self.is_assigned_to_id(by.id) || self.involved_staff().is_guest(by.id) {
+        if self.is_assigned_to(by.id) || self.involved_staff().is_guest(by.id) {
             return Ok(vec![]);
         }
         if self.involved_staff().guests().len() >= MAX_GUESTS {
@@ -385,7 +385,7 @@ impl Conversation {
         }
     }
 
-    fn is_assigned_to_id(&self, id: Uuid) -> bool {
+    pub(super) fn is_assigned_to(&self, id: Uuid) -> bool {
         matches!(&self.phase, ConversationPhase::Assigned { agent, .. } if agent.id == id)
     }
 }

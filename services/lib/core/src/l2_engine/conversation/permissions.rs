@@ -174,7 +174,7 @@ impl Conversation {
             Command::Invite { .. } => forbid_unless(may_manage, ONLY_IN_CHARGE),
             Command::Join => {
                 forbid_unless(!is_visitor, "only the staff may do this")?;
-                let may_join = self.is_assigned_to(principal)
+                let may_join = self.is_assigned_to(principal.id)
                     || self.involved_staff().is_staff_reader(principal.id);
                 forbid_unless(
                     is_supervisor || may_join,
@@ -184,7 +184,7 @@ impl Conversation {
             Command::Leave { agent } => {
                 forbid_unless(!is_visitor, "only the staff may do this")?;
                 let is_sender = agent.is_none_or(|agent| agent.as_uuid() == principal.id);
-                let may_remove_others = self.is_assigned_to(principal) || is_supervisor;
+                let may_remove_others = self.is_assigned_to(principal.id) || is_supervisor;
                 forbid_unless(
                     is_sender || may_remove_others,
                     "only the assigned agent or a supervisor may remove others",
@@ -225,10 +225,6 @@ impl Conversation {
 
     pub(super) fn is_resolved(&self) -> bool {
         matches!(self.phase, ConversationPhase::Resolved { .. })
-    }
-
-    fn is_assigned_to(&self, principal: &Principal) -> bool {
-        matches!(&self.phase, ConversationPhase::Assigned { agent, .. } if agent.id == principal.id)
     }
 
     /// Whether the caller is the assignee, and the conversation is not on its way to a colleague.
