@@ -3,7 +3,6 @@
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::queue::WaitEstimate;
 use frontdesk_core::time::Millis;
-use frontdesk_proto::convert::{millis_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::QueuePosition;
 use prost::Message as _;
@@ -113,14 +112,7 @@ pub(crate) fn encode_position_update(
     conversation: ConversationId,
     position: &QueuePosition,
 ) -> bytes::Bytes {
-    let push = v1::QueuePosition {
-        conversation_id: conversation.to_string(),
-        position: position.position,
-        estimated_wait: position.estimated_wait.map(millis_to_proto),
-        has_agents_online: position.has_agents_online,
-        opens_at: position.opens_at.map(timestamp_to_proto),
-        estimated_wait_p90: position.estimated_wait_p90.map(millis_to_proto),
-    };
+    let push = position.to_push(conversation);
     let frame =
         v1::ServerFrame { id: 0, frame: Some(v1::server_frame::Frame::QueuePosition(push)) };
     frame.encode_to_vec().into()

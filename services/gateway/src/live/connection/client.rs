@@ -17,9 +17,7 @@ use frontdesk_core::ids::{AgentId, ConversationId};
 use frontdesk_core::limits::Requester;
 use frontdesk_core::presence::{AgentProfile, AgentView};
 use frontdesk_core::principal::{Principal, UserRole};
-use frontdesk_proto::convert::{
-    build_offer_push, millis_to_proto, summary_to_conversation_state, timestamp_to_proto,
-};
+use frontdesk_proto::convert::{build_offer_push, summary_to_conversation_state};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use std::sync::{Arc, OnceLock};
@@ -132,14 +130,7 @@ impl ConnectedClient {
     ) -> Option<v1::QueuePosition> {
         let call = self.shared.deps.queueing.find_queue_position(&summary.site, summary.id);
         let position = with_deadline(CALL_DEADLINE, "queueing", call).await.ok()??;
-        Some(v1::QueuePosition {
-            conversation_id: summary.id.to_string(),
-            position: position.position,
-            estimated_wait: position.estimated_wait.map(millis_to_proto),
-            has_agents_online: position.has_agents_online,
-            opens_at: position.opens_at.map(timestamp_to_proto),
-            estimated_wait_p90: position.estimated_wait_p90.map(millis_to_proto),
-        })
+        Some(position.to_push(summary.id))
     }
 
     /// The current state from the conversation's owner.

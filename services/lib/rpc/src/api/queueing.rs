@@ -5,6 +5,8 @@ use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, QueueId, SiteId};
 use frontdesk_core::queue::WaitingConversation;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_proto::convert::{millis_to_proto, timestamp_to_proto};
+use frontdesk_proto::v1;
 use tokio::sync::broadcast;
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -30,6 +32,19 @@ pub struct QueuePosition {
     pub opens_at: Option<Timestamp>,
     /// Nine of ten conversations wait no longer than this.
     pub estimated_wait_p90: Option<Millis>,
+}
+
+impl QueuePosition {
+    pub fn to_push(&self, conversation: ConversationId) -> v1::QueuePosition {
+        v1::QueuePosition {
+            conversation_id: conversation.to_string(),
+            position: self.position,
+            estimated_wait: self.estimated_wait.map(millis_to_proto),
+            has_agents_online: self.has_agents_online,
+            opens_at: self.opens_at.map(timestamp_to_proto),
+            estimated_wait_p90: self.estimated_wait_p90.map(millis_to_proto),
+        }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
