@@ -26,9 +26,7 @@ struct VoterAnswer {
 pub(super) async fn check_presence_group(
     link: &ClusterLink,
 ) -> (Vec<DoctorFinding>, Option<ClusterView>) {
-    let voters = link.settings.cluster.voters.iter();
-    let answers =
-        join_all(voters.map(|voter| fetch_voter_status(link, voter.address.clone()))).await;
+    let answers = fetch_voter_answers(link).await;
     let mut findings: Vec<DoctorFinding> = answers.iter().flat_map(check_voter_answer).collect();
     findings.push(check_quorum(&answers));
 
@@ -58,11 +56,14 @@ pub(super) async fn check_presence_group(
 /// The highest log index reported by a voter that follows a leader. `None` if there is no such
 /// voter.
 pub(super) async fn fetch_highest_log_index(link: &ClusterLink) -> Option<u64> {
-    let voters = link.settings.cluster.voters.iter();
-    let answers =
-        join_all(voters.map(|voter| fetch_voter_status(link, voter.address.clone()))).await;
+    let answers = fetch_voter_answers(link).await;
     let statuses = answers.iter().filter_map(|answer| answer.status.as_ref().ok());
     statuses.filter(|status| status.leader.is_some()).map(|status| status.last_log_index).max()
+}
+
+async fn fetch_voter_answers(link: &ClusterLink) -> Vec<VoterAnswer> {
+    let voters = link.settings.cluster.voters.iter();
+    join_all(voters.map(|voter| fetch_voter_status(link, voter.address.clone()))).await
 }
 
 async fn fetch_voter_status(link: &ClusterLink, address: String) -> VoterAnswer {
