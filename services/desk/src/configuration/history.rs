@@ -3,6 +3,7 @@
 //! The site and its accounts are the truth. If they differ from the newest stored document, reading
 //! them adds a version. So a version never stands for two different documents.
 
+use super::outcome::ApplyOptions;
 use super::{SiteDocuments, change_lines, export};
 use crate::config_history::store::{ConfigChange, StoredConfigVersion};
 use crate::error::DeskError;
@@ -14,6 +15,7 @@ use frontdesk_proto::v1;
 use frontdesk_rpc::{AgentAccount, SiteConfig};
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use frontdesk_store::desk::{ChangeAttempts, DeskStoreError, Versioned};
+use serde_json::Value;
 
 /// Limits for the history of a site.
 const MAX_VERSIONS: u32 = 500;
@@ -41,6 +43,19 @@ impl SiteDocuments {
                 "failed to add a change to the history, it will appear without its author"
             );
         }
+    }
+
+    /// The document in force, and options that apply an edit only while it stays in force.
+    pub(super) async fn load_document_to_edit(
+        &self,
+        site: &SiteId,
+    ) -> Result<(Value, ApplyOptions), DeskError> {
+        let current = self.load_current_config(site, None).await?.history_entry;
+        let document = current.document.parse::<Value>();
+        let document = document.map_err(|e| DeskError::Internal(e.to_string()))?;
+
+        let expected_version = Some(current.version.number);
+        Ok((document, ApplyOptions { prune: false, expected_version, is_by_api_key: false }))
     }
 
     /// `author` is recorded if a version must be added.

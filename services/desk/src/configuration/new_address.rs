@@ -1,13 +1,12 @@
 //! Adds the address of a new mailbox to a site's document, with all checks of a document.
 
-use super::outcome::ApplyOptions;
 use super::{MailboxServers, SiteDocuments};
 use crate::error::DeskError;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_rpc::ApiError;
-use serde_json::{Value, json};
+use serde_json::json;
 
 impl SiteDocuments {
     /// It also becomes the sender of a site that has none. Without `author`, this only checks.
@@ -18,9 +17,8 @@ impl SiteDocuments {
         servers: MailboxServers,
         author: Option<AuditAuthor>,
     ) -> Result<(), DeskError> {
-        let current = self.load_current_config(site, None).await?.history_entry;
-        let document = current.document.parse::<Value>();
-        let mut email = document.map_err(|e| DeskError::Internal(e.to_string()))?["email"].take();
+        let (mut document, options) = self.load_document_to_edit(site).await?;
+        let mut email = document["email"].take();
 
         let mut addresses = email["addresses"].as_array().cloned().unwrap_or_default();
         if addresses.iter().all(|listed| listed["address"] != address.as_str()) {
@@ -32,8 +30,6 @@ impl SiteDocuments {
         }
 
         let text = json!({ "email": email }).to_string();
-        let expected_version = Some(current.version.number);
-        let options = ApplyOptions { prune: false, expected_version, is_by_api_key: false };
         let applying =
             self.apply_with_mailbox(site, &text, options, author, Some((address, servers)));
         match applying.await?.problems.first() {

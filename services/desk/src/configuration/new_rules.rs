@@ -1,7 +1,7 @@
 //! Adds rules to a site's document, with all checks of a document.
 
 use super::SiteDocuments;
-use super::outcome::{ApplyOptions, SiteConfigProblem};
+use super::outcome::SiteConfigProblem;
 use crate::error::DeskError;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::ids::SiteId;
@@ -15,17 +15,13 @@ impl SiteDocuments {
         mut added: Vec<Value>,
         author: AuditAuthor,
     ) -> Result<Vec<SiteConfigProblem>, DeskError> {
-        let current = self.load_current_config(site, None).await?.history_entry;
-        let document = current.document.parse::<Value>();
-        let document = document.map_err(|e| DeskError::Internal(e.to_string()))?;
+        let (document, options) = self.load_document_to_edit(site).await?;
 
         let mut rules = document["rules"].as_array().cloned().unwrap_or_default();
         added.retain(|new| rules.iter().all(|old| old["name"] != new["name"]));
         rules.extend(added);
 
         let text = json!({ "rules": rules }).to_string();
-        let expected_version = Some(current.version.number);
-        let options = ApplyOptions { prune: false, expected_version, is_by_api_key: false };
         match self.apply_site_config(site, &text, options, Some(author)).await {
             Err(error @ DeskError::StaleVersion { .. }) => {
                 Err(DeskError::Unavailable(error.to_string()))

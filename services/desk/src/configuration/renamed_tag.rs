@@ -1,7 +1,6 @@
 //! Renames a tag in a site's rules and questions, with all checks of a document.
 
 use super::SiteDocuments;
-use super::outcome::ApplyOptions;
 use crate::error::DeskError;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::ids::SiteId;
@@ -16,9 +15,7 @@ impl SiteDocuments {
         new: &str,
         author: Option<AuditAuthor>,
     ) -> Result<Vec<String>, DeskError> {
-        let current = self.load_current_config(site, None).await?.history_entry;
-        let document = current.document.parse::<Value>();
-        let document = document.map_err(|e| DeskError::Internal(e.to_string()))?;
+        let (document, options) = self.load_document_to_edit(site).await?;
 
         let mut changed = json!({});
         let mut names = Vec::new();
@@ -35,8 +32,6 @@ impl SiteDocuments {
             return Ok(names);
         }
 
-        let expected_version = Some(current.version.number);
-        let options = ApplyOptions { prune: false, expected_version, is_by_api_key: false };
         let applied = self.apply_site_config(site, &changed.to_string(), options, author).await?;
         Ok(if applied.problems.is_empty() { Vec::new() } else { names })
     }
