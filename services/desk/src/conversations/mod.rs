@@ -96,7 +96,7 @@ async fn start_conversation(
     conversation: ConversationId,
     request: &CreateConversationRequest,
 ) -> Result<(), DeskError> {
-    let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
+    let site = call.desk.load_site_config(call.site()).await?;
     let mut start = build_start_request(&site, request)?;
     if request.kind() == FirstMessageKind::Email {
         check_site_sends_email(call, &site).await?;

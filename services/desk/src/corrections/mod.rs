@@ -137,7 +137,7 @@ async fn change_customer(call: Call, request: v1::ChangeCustomerRequest) -> Stat
 }
 
 async fn parse_recipient(call: &Call, field: &str, text: &str) -> Result<EmailAddress, DeskError> {
-    let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
+    let site = call.desk.load_site_config(call.site()).await?;
     let address = EmailAddress::from_header(text.trim());
     let address = address.filter(|to| site.email.find_incoming_address(to).is_none());
     let reason = "must be an email address other than the site's own";

@@ -23,7 +23,7 @@ async fn get_card(call: Call, request: v1::GetCardRequest) -> Result<v1::Custome
         return Err(ApiError::invalid_field("language", "must be a tag such as pt-BR").into());
     }
     let view = load_customer_view(&call, &request.customer_id).await?;
-    let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
+    let site = call.desk.load_site_config(call.site()).await?;
     let card = site.active_customer_cards().find(|card| card.id.as_str() == request.name);
     call.audit(view.shown_record().id, json!({ "card": card.map(|card| &card.id) })).await?;
     let card = card.ok_or(DeskError::NotFound("card"))?.clone();

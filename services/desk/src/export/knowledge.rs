@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 /// Their translations and other actions are in the site's document.
 pub(super) async fn export_canned_replies(call: &Call) -> Result<ExportRecordsResponse, DeskError> {
-    let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
+    let site = call.desk.load_site_config(call.site()).await?;
     let language = site.languages.first().map_or("en", Language::as_str);
 
     let mut page = ExportPage::default();

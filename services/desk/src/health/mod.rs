@@ -32,7 +32,7 @@ async fn get_health(
     call: Call,
     _: v1::GetHealthRequest,
 ) -> Result<v1::GetHealthResponse, DeskError> {
-    let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
+    let site = call.desk.load_site_config(call.site()).await?;
     let stored = call.desk.store.list_health_entries(call.site()).await?;
 
     let current = stored.into_iter().filter_map(|entry| entry.into_current(call.author.at));

@@ -130,7 +130,7 @@ async fn search_articles(
     call: CallTo<HelpLibraries>,
     request: v1::SearchArticlesRequest,
 ) -> Result<v1::SearchArticlesResponse, DeskError> {
-    let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
+    let site = call.desk.load_site_config(call.site()).await?;
     let v1::SearchArticlesRequest { query, language, page_size } = request;
     let limit = if page_size == 0 { 10 } else { page_size.min(50) as usize };
 

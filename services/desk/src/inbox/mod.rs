@@ -138,7 +138,7 @@ async fn open_list<'a>(
 ) -> Result<InboxList<'a>, DeskError> {
     let site = call.site();
     let agent = AgentId::from_uuid(call.caller.id);
-    let config = call.desk.find_site_config(site).await?.ok_or(DeskError::NotFound("site"))?;
+    let config = call.desk.load_site_config(site).await?;
     let mut filter = parse_list_filter(request, &config, agent)?;
     if !request.customer_id.is_empty() {
         filter.visitors = Some(visitors_of_customer(call, &request.customer_id).await?);

@@ -74,7 +74,7 @@ async fn get_mailbox_status(
 
 /// A filtered email has no queue, so limited and restricted agents see none.
 async fn may_see_kept_out_emails(call: &Call) -> Result<bool, DeskError> {
-    let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
+    let site = call.desk.load_site_config(call.site()).await?;
     let role = call.caller.role;
     Ok(role.may_supervise() || role.may_pick() && !site.privacy.limit_agents_to_own_queues)
 }

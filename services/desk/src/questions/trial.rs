@@ -9,7 +9,7 @@ use frontdesk_proto::v1;
 
 /// Also returns the precision that the site asks for.
 pub(super) async fn measure_accuracy(call: &Call) -> Result<(Accuracy, u8), DeskError> {
-    let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
+    let site = call.desk.load_site_config(call.site()).await?;
     let wanted_percent = site.rules.assistant.precision;
     Ok((call.assistant.measure_accuracy(call.site(), wanted_percent).await?, wanted_percent))
 }
