@@ -1,5 +1,5 @@
-//! Compiles the public schema with protox, so that no protoc is needed, into prost types, tonic
-//! services and the canonical JSON mapping.
+//! Compiles the public schema with protox, so that no protoc is needed, into prost types, their
+//! methods and the canonical JSON mapping.
 
 use std::{env, error::Error, fs, path::PathBuf};
 
@@ -7,6 +7,10 @@ use prost::Message as _;
 use protox::prost_reflect::DescriptorPool;
 
 const SCHEMA_FOLDER: &str = "frontdesk/v1";
+/// Server and client find a method by its request, so only tests use tonic's generated services.
+/// Those of the other files would only make the build slower.
+const FILES_WITH_SERVICES: [&str; 4] =
+    ["/auth.proto", "/chat.proto", "/configuration.proto", "/conversations.proto"];
 
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo:rerun-if-changed={SCHEMA_FOLDER}");
@@ -18,7 +22,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     files.sort();
     let mut compiler = protox::Compiler::new(["."])?;
     compiler.include_source_info(true).include_imports(true).open_files(files)?;
-    let descriptors = compiler.file_descriptor_set();
+    let mut descriptors = compiler.file_descriptor_set();
     let out = PathBuf::from(env::var("OUT_DIR")?);
     // Unlike `descriptors`, this encoding keeps the options of the methods.
     fs::write(out.join("frontdesk.bin"), compiler.encode_file_descriptor_set())?;
@@ -36,6 +40,11 @@ fn main() -> Result<(), Box<dyn Error>> {
         .ignore_unknown_enum_variants()
         .build(&[".frontdesk.v1"])?;
 
+    for file in &mut descriptors.file {
+        if !FILES_WITH_SERVICES.iter().any(|name| file.name().ends_with(name)) {
+            file.service.clear();
+        }
+    }
     tonic_prost_build::configure()
         .compile_well_known_types(true)
         .extern_path(".google.protobuf.Timestamp", "crate::protobuf_time::ProtoTimestamp")
