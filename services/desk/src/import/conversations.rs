@@ -3,9 +3,7 @@
 
 use super::repair::repair_conversation;
 use super::store::ImportedIds;
-use super::{
-    CONCURRENT_IMPORTS, EXPORTED_ID_PREFIX, Importer, derive_uuid, import_result, reject_record,
-};
+use super::{EXPORTED_ID_PREFIX, Importer, derive_uuid, import_result, reject_record};
 use crate::api::DeskContext;
 use crate::customers::{read_customer_reference, store_referenced_customer};
 use crate::error::DeskError;
@@ -19,10 +17,14 @@ use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_proto::v1::{self, ImportOutcome};
 use frontdesk_rpc::ApiError;
-use futures::future::{join_all, try_join_all};
+use futures::future::join_all;
+use futures::{StreamExt as _, TryStreamExt as _};
 use uuid::Uuid;
 
 const MAX_EXTERNAL_ID_BYTES: usize = 255;
+const CONVERSATIONS_PER_GROUP: usize = 50;
+/// A live message waits for the journal's current commit, which must therefore stay small.
+const CONCURRENT_APPENDS: usize = 4;
 /// A longer conversation takes several commands.
 const TEXT_BYTES_PER_COMMAND: usize = 1024 * 1024;
 
@@ -77,7 +79,7 @@ impl Importer<'_> {
         let mut group: Vec<v1::ImportedConversation> = Vec::new();
         for given in conversations {
             let is_repeated = group.iter().any(|other| other.external_id == given.external_id);
-            if is_repeated || group.len() == CONCURRENT_IMPORTS {
+            if is_repeated || group.len() == CONVERSATIONS_PER_GROUP {
                 results.extend(self.import_group(std::mem::take(&mut group)).await?);
             }
             group.push(given);
@@ -86,7 +88,7 @@ impl Importer<'_> {
         Ok(results)
     }
 
-    /// The conversations of a group share their commits.
+    /// The conversations of a group share their commits in the desk's database.
     async fn import_group(
         &self,
         group: Vec<v1::ImportedConversation>,
@@ -107,7 +109,7 @@ impl Importer<'_> {
         store.add_unknown_customers(&self.site.id, &customers).await?;
 
         let imports = Vec::from_iter(plans.into_iter().map(|plan| self.carry_out_plan(plan)));
-        Ok(try_join_all(imports).await?)
+        Ok(futures::stream::iter(imports).buffered(CONCURRENT_APPENDS).try_collect().await?)
     }
 
     async fn plan_import(

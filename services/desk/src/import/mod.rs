@@ -49,7 +49,7 @@ pub(crate) const FEATURE: Feature<ImportTargets> =
 pub(crate) const EXPORTED_ID_PREFIX: &str = "frontdesk:";
 
 /// Leaves room in the databases' queues for the calls of live chats.
-const CONCURRENT_IMPORTS: usize = 20;
+const CONCURRENT_CUSTOMERS: usize = 20;
 /// Each is in memory as a whole.
 const CONCURRENT_FILES: usize = 2;
 
@@ -111,7 +111,7 @@ impl<'a> Importer<'a> {
             }
         }
 
-        for group in customers.chunks(CONCURRENT_IMPORTS) {
+        for group in customers.chunks(CONCURRENT_CUSTOMERS) {
             let imports =
                 Vec::from_iter(group.iter().map(|(_, given)| self.import_customer(given.clone())));
             for (result, (index, _)) in join_all(imports).await.into_iter().zip(group) {

@@ -25,16 +25,18 @@ pub(super) struct CheckpointLimits {
     pub(super) writer_waits_at_pages: u32,
 }
 
-/// 16 MiB, 1 MiB and 128 MiB of log.
+/// 4 MiB, 256 KiB and 128 MiB of log. Commits wait while the disk syncs what a checkpoint has copied.
 pub(super) const CHECKPOINT_LIMITS: CheckpointLimits = CheckpointLimits {
-    start_at_pages: 4 * 1024,
-    max_remaining_pages: 256,
+    start_at_pages: 1024,
+    max_remaining_pages: 64,
     writer_waits_at_pages: 32 * 1024,
 };
 
 /// How often the thread copies the log for one checkpoint. During a pass, the log grows by about a
 /// tenth of the amount that the pass copies.
 const MAX_COPY_PASSES: usize = 4;
+/// 1 MiB. An erasure waits for a moment with so few pages left to copy.
+const MAX_PAGES_BEFORE_TRUNCATION: i64 = 256;
 /// How often a writer without jobs looks whether it must end a checkpoint.
 const IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -240,7 +242,7 @@ pub(super) fn copy_wal_before_truncation(connection: &Connection) -> rusqlite::R
             let is_busy: bool = row.get(0)?;
             let pages: i64 = row.get(1)?;
             let copied: i64 = row.get(2)?;
-            Ok(!is_busy && pages - copied <= i64::from(CHECKPOINT_LIMITS.max_remaining_pages))
+            Ok(!is_busy && pages - copied <= MAX_PAGES_BEFORE_TRUNCATION)
         })
     };
     // The second pass copies what was written during the first.

@@ -18,7 +18,7 @@ const MIN_JOB_BYTES: usize = MAX_WAITING_BYTES / MAX_WAITING_JOBS;
 /// Records of one group. A larger group would gain less than 5 %, and every caller waits for the
 /// whole group.
 pub(super) const MAX_GROUP_RECORDS: usize = 1024;
-/// Bytes of one group. This keeps its changed pages within a quarter of the page cache.
+/// Bytes of one group. This keeps its changed pages within the page cache.
 pub(super) const MAX_GROUP_BYTES: usize = 8 * 1024 * 1024;
 
 /// Why a job was not queued.
