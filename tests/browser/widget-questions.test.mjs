@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectAccessible, expectGoodPage, expectMessages, saveScreenshot } from "./support/browser.mjs";
 import { PIXEL } from "./support/samples.mjs";
-import { chooseAction, endChat } from "./support/user-actions.mjs";
-import { findComposer, openPanel, setUpWidgetFixture, startChat } from "./support/widget-fixture.mjs";
+import { chooseAction, click, endChat, sendAgentMessage } from "./support/user-actions.mjs";
+import { findComposer, findFirstMessageField, openPanel, setUpWidgetFixture, startChat } from "./support/widget-fixture.mjs";
 
 const DESK = `
 widget: { show_typing_text: true }
@@ -148,4 +148,22 @@ test("a blocked visitor reads why the chat ends and does not start", async (t) =
   await page.getByRole("button", { name: "New chat" }).click();
   await startChat(page, "Once more");
   await page.locator(".start-form").getByRole("alert").and(blocked).waitFor();
+});
+
+test("a survey does not interrupt a visitor who types on the home screen", async (t) => {
+  const { page } = await visitWithOpenPanel(t, 'data-queue="plain"');
+  await fixture.startAcceptedChat(page, "Do you sell kettles?");
+  await click(page, "Back");
+  await sendAgentMessage(fixture.agent, "Yes, we do.");
+  await expectMessages(page, ["Do you sell kettles?", "Yes, we do."]);
+  await click(page, "Back");
+  await findFirstMessageField(page).fill("And cups");
+
+  await click(fixture.agent, "Resolve");
+
+  await page.getByRole("button", { name: /Do you sell kettles.*Resolved/ }).waitFor();
+  assert.equal(await findFirstMessageField(page).inputValue(), "And cups");
+  await click(page, "Minimise chat");
+  await page.getByRole("button", { name: "How was the chat?" }).click();
+  await page.getByRole("group", { name: "How was the chat?" }).waitFor();
 });

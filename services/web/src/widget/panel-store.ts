@@ -195,6 +195,7 @@ export class PanelStore extends ObservableStore {
     const hasOpenOne = this.chat && this.chat.state.phase !== "resolved";
     if (this.#leftChatId && !hasOpenOne) void this.desk.openChat(this.#leftChatId);
     this.#leftChatId = undefined;
+    this.#leaveHomeForAnswer();
   }
 
   findImageUrl(name: "logo" | "team_picture"): string | undefined {
@@ -345,6 +346,14 @@ export class PanelStore extends ObservableStore {
     this.connectionWarning.hide();
   }
 
+  /** A survey can come long after the end, and must not interrupt the visitor's next question. */
+  #leaveHomeForAnswer(): void {
+    if (!this.chat?.state.unread) return;
+    const isAutomatic = this.previewedAnswer?.by.kind === "PARTICIPANT_KIND_SYSTEM";
+    const canWait = isAutomatic && this.chat.state.phase === "resolved" && this.host.isOpen;
+    if (!canWait) this.#isAtHome = false;
+  }
+
   #returnToForm(text: string): void {
     this.desk.forgetChat();
     if (text) this.setDraft(text);
@@ -381,7 +390,7 @@ export class PanelStore extends ObservableStore {
     if (chat !== this.chat) {
       this.#unsubscribeFromChat?.();
       this.#unsubscribeFromChat = chat?.subscribe(() => {
-        if (chat.state.unread > 0) this.#isAtHome = false;
+        this.#leaveHomeForAnswer();
         this.notifyChange();
       });
       this.#isAtHome = false;
