@@ -16,6 +16,7 @@ pub use speech::request_transcription;
 use crate::simulation::simulated_surroundings;
 use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::webhooks::{MAX_WEBHOOK_CONCURRENCY, is_public_address};
+use futures::future::BoxFuture;
 use name_lookups::NameLookups;
 use proxy_variables::{ProxyVariables, parse_proxy_url};
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
@@ -23,6 +24,7 @@ use reqwest::redirect::Policy;
 use reqwest::{Client, ClientBuilder, Method, Proxy, RequestBuilder, Response};
 use rustls::ClientConfig;
 use rustls::crypto::ring;
+use std::borrow::Borrow;
 use std::error::Error;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
@@ -163,7 +165,8 @@ fn direct_client_builder(ca_file: Option<&Path>) -> Result<ClientBuilder, Certif
 /// addresses and to the networks that the operator allows.
 #[derive(Clone)]
 pub struct OutboundClient {
-    client: Client,
+    /// Without `dyn`, the compiler checks reqwest's deep types for `Send` again in each caller.
+    client: Arc<dyn Borrow<Client> + Send + Sync>,
     filter: AddressFilter,
 }
 
@@ -198,14 +201,18 @@ impl OutboundClient {
                 builder = builder.proxy(proxy);
             }
         }
-        Ok(Self { client: builder.build()?, filter })
+        Ok(Self { client: Arc::new(builder.build()?), filter })
+    }
+
+    fn http_client(&self) -> &Client {
+        (*self.client).borrow()
     }
 
     pub fn start_request(&self, method: Method, url: Url) -> Result<RequestBuilder, OutboundError> {
         if !self.filter.allows_host_of(&url) {
             return Err(OutboundError::RejectedAddress);
         }
-        Ok(self.client.request(method, url))
+        Ok(self.http_client().request(method, url))
     }
 
     /// For other protocols than HTTP. The caller must connect to these addresses, not to the name.
@@ -223,12 +230,19 @@ impl OutboundClient {
         Ok(found.iter().map(|address| SocketAddr::new(address.ip(), port)).collect())
     }
 
-    /// Any status is a success.
-    pub async fn fetch_response(&self, request: RequestBuilder) -> Result<Response, OutboundError> {
+    /// Any status is a success. The future is boxed for the same reason as `client`.
+    pub fn fetch_response(
+        &self,
+        request: RequestBuilder,
+    ) -> BoxFuture<'_, Result<Response, OutboundError>> {
+        Box::pin(self.send_or_simulate(request))
+    }
+
+    async fn send_or_simulate(&self, request: RequestBuilder) -> Result<Response, OutboundError> {
         let request = request.build()?;
         let Some(surroundings) = simulated_surroundings() else {
             self.check_name_before_proxy(request.url()).await?;
-            return Ok(self.client.execute(request).await?);
+            return Ok(self.http_client().execute(request).await?);
         };
 
         let limit = request.timeout().copied().unwrap_or(REQUEST_TIMEOUT);

@@ -10,6 +10,7 @@ use super::{
 };
 use crate::sql;
 use frontdesk_runtime::changes::{Change, ChangeFeed, ChangeLogTail, ChangeVersion};
+use futures::future::BoxFuture;
 use std::collections::BTreeSet;
 
 pub(super) const TABLES: FeatureTables =
@@ -46,15 +47,15 @@ impl DeskDatabase {
         Ok(ChangeLogTail::Changes(changes.collect()))
     }
 
-    pub(super) async fn run_statements(
+    /// Without the box, the future of every query would be larger, and slower to compile.
+    pub(super) fn run_statements(
         &self,
         statements: Vec<Statement>,
-    ) -> StoreResult<StatementOutcome> {
+    ) -> BoxFuture<'_, StoreResult<StatementOutcome>> {
         if statements.iter().all(|statement| statement.changed_topic.is_none()) {
-            return self.driver.run_statements(statements).await;
+            return self.driver.run_statements(statements);
         }
-        // Boxed, or the future of every query would have its size.
-        Box::pin(self.commit_and_announce(statements)).await
+        Box::pin(self.commit_and_announce(statements))
     }
 
     async fn commit_and_announce(
