@@ -61,17 +61,22 @@ filters[server]="not ($(join_filters "${!filters[@]}"))"
 # Property tests get the same inputs in each run, so that a commit's result can be repeated.
 export FUZZ_SEED=${FUZZ_SEED:-1}
 export PROPTEST_RNG_SEED=$FUZZ_SEED
+# The default generator is slow without optimisation.
+export PROPTEST_RNG_ALGORITHM=xs
 
 # As in tests/build.sh, so that nothing is compiled again.
 export RUSTC_WORKSPACE_WRAPPER=clippy-driver
 
 # Most tests of whole processes wait for timers, so more of them run at once than there are cores.
 nextest() { # report, arguments…
-  local code=0
-  POSTGRES_TEMPLATE=$reports/postgres target/tools/cargo/bin/cargo-nextest nextest run --config-file tests/nextest.toml \
+  # Suites run side by side, so each needs a folder of its own.
+  local folder=${1%.xml} code=0
+  mkdir -p "$folder"
+  sed "s|^dir = .*|dir = \"$folder\"|" tests/nextest.toml >"$folder/nextest.toml"
+  POSTGRES_TEMPLATE=$folder/postgres target/tools/cargo/bin/cargo-nextest nextest run --config-file "$folder/nextest.toml" \
     --test-threads $(($(nproc) * 2 + 1)) --locked --bins --tests "${@:2}" || code=$?
-  rm -rf "$reports/postgres"
-  mv "$reports/default/junit.xml" "$1"
+  mv "$folder/default/junit.xml" "$1"
+  rm -rf "$folder"
   return $code
 }
 
@@ -107,7 +112,7 @@ run_suite() {
     sso) browser "$report" keycloak-sign-in.mjs ;;
     relay) browser "$report" call-relay.mjs ;;
     models)
-      export -f nextest && reports=$reports tests/models/with-models.sh bash -c 'nextest "$@"' - \
+      export -f nextest && tests/models/with-models.sh bash -c 'nextest "$@"' - \
         "$report" -E "${filters[models]}"
       ;;
     recipes) browser "$report" framework-recipes.mjs wordpress-recipe.mjs ;;
@@ -117,6 +122,7 @@ run_suite() {
         nextest "$report" --workspace -E 'package(frontdesk-rivals)'
       ;;
     seeds)
+      renice -n 10 $BASHPID >/dev/null
       SIM_FIRST_SEED=2 SIM_SEED_COUNT=6 PROPTEST_CASES=256 PROPTEST_RNG_SEED=$RANDOM FUZZ_SEED=2 FUZZ_ROUNDS=1500 \
         nextest "$report" \
         -E 'binary(sim) | binary(week) | package(frontdesk-core) | test(/^seeded_fuzzing::|^tests::(proptests|crashes)::/)'
@@ -131,28 +137,39 @@ run_suite() {
   esac
 }
 
-# The usual Rust suites share one stage, so that simulations use the CPU while clusters wait.
-# The light suites each use one core at most, so they run side by side.
-rust_suites=() light_suites=() stages=()
+run_in_turn() { for name in "$@"; do stage "$name" run_suite "$name"; done; }
+start_together() { for name in "$@"; do stage "$name" run_suite "$name" &>"$reports/$name.log" & done; }
+wait_and_print_logs() { wait && for name in "$@"; do cat "$reports/$name.log"; done; }
+
+rust_suites=() light_suites=() long_suites=() small_suites=() busy_suites=()
 for suite in "${suites[@]}"; do
-  if [[ ${filters[$suite]:-} && " ${usual_suites[*]} " == *" $suite "* ]]; then
-    rust_suites+=("$suite")
-  elif [[ $suite =~ ^(pages|chart|python|channels|on-call)$ ]]; then
-    light_suites+=("$suite")
-  else
-    stages+=("$suite")
-  fi
+  case $suite in
+    # They share one stage, so that simulations use the CPU while clusters wait.
+    unit | server | simulation | cluster) rust_suites+=("$suite") ;;
+    # Each uses one core at most, so they run side by side.
+    pages | chart | python | channels | on-call) light_suites+=("$suite") ;;
+    # One mostly waits and the other has no deadlines, so the small suites run beside them.
+    failover | seeds) long_suites+=("$suite") ;;
+    mail-servers | full-disk | api | move | sso | relay | manuals | recipes | examples | grpcurl | packages)
+      small_suites+=("$suite")
+      ;;
+    *) busy_suites+=("$suite") ;;
+  esac
 done
-[ ${#rust_suites[@]} -eq 0 ] || stages=(rust "${stages[@]}")
+[ ${#rust_suites[@]} -eq 0 ] || busy_suites=(rust "${busy_suites[@]}")
 
 stage setup tests/setup.sh "${suites[@]}" &
 stage build tests/build.sh
 built=$?
 if wait $! && [ $built -eq 0 ]; then
-  for name in "${light_suites[@]}"; do stage "$name" run_suite "$name" &>"$reports/$name.log" & done
-  wait
-  for name in "${light_suites[@]}"; do cat "$reports/$name.log"; done
-  for name in "${stages[@]}"; do stage "$name" run_suite "$name"; done
+  start_together "${light_suites[@]}"
+  wait_and_print_logs "${light_suites[@]}"
+
+  run_in_turn "${busy_suites[@]}"
+
+  start_together "${long_suites[@]}"
+  run_in_turn "${small_suites[@]}"
+  wait_and_print_logs "${long_suites[@]}"
 fi
 skipped=$(printf '%s\n' "${ci_suites[@]}" "${slow_suites[@]}" | grep -vxF "${suites[@]/#/-e}")
 [ -z "$skipped" ] || printf '\nskipped suites: %s\n' "${skipped//$'\n'/ }"
