@@ -47,7 +47,7 @@ impl DeskDatabase {
         Ok(ChangeLogTail::Changes(changes.collect()))
     }
 
-    /// Without the box, the future of every query would be larger, and slower to compile.
+    /// Without the box, the future of every query would contain `commit_and_announce`.
     pub(super) fn run_statements(
         &self,
         statements: Vec<Statement>,
