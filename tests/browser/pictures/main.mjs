@@ -30,7 +30,7 @@ const callAsSam = (method, request) => frontdesk.callAs("supervisor", method, re
 const browser = await launchBrowser();
 try {
   await frontdesk.ctl("apply", "-f", QUESTIONS);
-  await frontdesk.apply("assistant: { enabled: false }");
+  await callAsSam("ApplyConfiguration", { document: "assistant: { enabled: false }" });
   await saveAppIcons(await browser.newPage());
   const sam = await openScreen(SCREEN);
   const visitor = await openScreen({ width: 380, height: 640 });
