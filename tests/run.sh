@@ -75,7 +75,7 @@ nextest() { # report, arguments…
   sed "s|^dir = .*|dir = \"$folder\"|" tests/nextest.toml >"$folder/nextest.toml"
   POSTGRES_TEMPLATE=$folder/postgres target/tools/cargo/bin/cargo-nextest nextest run --config-file "$folder/nextest.toml" \
     --test-threads $(($(nproc) * 2 + 1)) --locked --bins --tests "${@:2}" || code=$?
-  mv "$folder/default/junit.xml" "$1"
+  mv "$folder"/*/junit.xml "$1"
   rm -rf "$folder"
   return $code
 }
@@ -124,7 +124,7 @@ run_suite() {
     seeds)
       renice -n 10 $BASHPID >/dev/null
       SIM_FIRST_SEED=2 SIM_SEED_COUNT=6 PROPTEST_CASES=256 PROPTEST_RNG_SEED=$RANDOM FUZZ_SEED=2 FUZZ_ROUNDS=1500 \
-        nextest "$report" \
+        nextest "$report" --profile seeds \
         -E 'binary(sim) | binary(week) | package(frontdesk-core) | test(/^seeded_fuzzing::|^tests::(proptests|crashes)::/)'
       ;;
     upgrade)
