@@ -24,11 +24,11 @@ pub(super) async fn send_bombs(attacker: &Attacker) -> Result<(), Rejection> {
         let gzip_request =
             |path| client.build_json_request(path).header("content-encoding", "gzip");
         let upload = client.build_upload_request(&chat.id, &chat.token);
+        let upload = upload.header("content-encoding", "deflate");
+        // Counted at once: the rounds whose upload was rejected get ahead in the slow line for YAML.
+        attacker.count(client.call(upload, zip_file.clone()).await.map(drop));
+
         let results = vec![
-            client
-                .call(upload.header("content-encoding", "deflate"), zip_file.clone())
-                .await
-                .map(drop),
             client.call(gzip_request("/v1/auth:issueVisitorToken"), gzip_of(30)).await.map(drop),
             client.call(gzip_request("/v1/auth:signIn"), gzip_of(30)).await.map(drop),
             send_compressed_grpc_message(attacker, &gzip_of(1_024)).await,
