@@ -111,7 +111,14 @@ wire_oneof!(Exchange in exchange {
     Sending { since, seq, reply },
     Replied { since, seq },
 });
-wire_struct!(AutomationHold { step, until, turns, has_skipped_question, may_skip_question });
+wire_struct!(AutomationHold {
+    step,
+    until,
+    turns,
+    has_skipped_question,
+    may_skip_question,
+    has_asked_for_detail
+});
 wire_oneof!(AutomationStep in automation_step {
     QuickReplies,
     Thinking { turn },

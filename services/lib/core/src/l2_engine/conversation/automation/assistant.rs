@@ -3,7 +3,8 @@
 //! beginning, and must never speak after a hand-over, except about an action that it has proposed.
 
 use super::assistant_reply::{
-    ANSWERED_ARTICLES, ASKS_CUSTOMER, NEEDS_NO_ACTION, OFFERED_ARTICLES, SAME_QUESTION,
+    ANSWERED_ARTICLES, ASKS_CUSTOMER, ASKS_FOR_DETAIL, NEEDS_NO_ACTION, OFFERED_ARTICLES,
+    SAME_QUESTION,
 };
 use super::assistant_texts;
 use super::questions::{AskedQuestion, OfferedChoice, QuestionPart};
@@ -84,8 +85,9 @@ impl Conversation {
         data.retain(|(_, ids)| !ids.is_empty());
         data.extend(needs_no_action.then_some((NEEDS_NO_ACTION, "true")));
         match reply {
-            AssistantReply::AskForQuestion | AssistantReply::Ask(_) => {
-                data.push((ASKS_CUSTOMER, "true"))
+            AssistantReply::AskForQuestion => data.push((ASKS_CUSTOMER, "true")),
+            AssistantReply::Ask(_) => {
+                data.extend([(ASKS_CUSTOMER, "true"), (ASKS_FOR_DETAIL, "true")])
             }
             AssistantReply::AskIfSolved
             | AssistantReply::AcceptThanks

@@ -23,6 +23,8 @@ pub(crate) const ASSISTANT_ACTIVITIES: [&str; 5] = [
 pub(in crate::l2_engine::conversation) const NEEDS_NO_ACTION: &str = "needs_no_action";
 /// In the data of `ASSISTANT_REPLIED`: the customer's next message belongs to the open question.
 pub(in crate::l2_engine::conversation) const ASKS_CUSTOMER: &str = "asks_customer";
+/// In the data of `ASSISTANT_REPLIED`: the assistant has asked back instead of answering.
+pub(in crate::l2_engine::conversation) const ASKS_FOR_DETAIL: &str = "asks_for_detail";
 /// In the data of `ASSISTANT_REPLIED`: the customer's last message has asked nothing new.
 pub(in crate::l2_engine::conversation) const SAME_QUESTION: &str = "same_question";
 /// In the data of `ASSISTANT_REPLIED`: ids with spaces between them.

@@ -5,7 +5,7 @@ use super::{
     AutomationHold, AutomationStep, Exchange, Outcome, Request, RequestClocks, RequestParts, Turn,
 };
 use crate::conversation::automation::assistant_reply::{
-    ASKS_CUSTOMER, NEEDS_NO_ACTION, SAME_QUESTION,
+    ASKS_CUSTOMER, ASKS_FOR_DETAIL, NEEDS_NO_ACTION, SAME_QUESTION,
 };
 use crate::conversation::import::IMPORT_ACTIVITY;
 use crate::conversation::links::{ANSWERED_ELSEWHERE, FORWARD_ANSWERED, WAITS_SINCE};
@@ -218,8 +218,12 @@ impl Request {
                 hold.until = until;
                 hold.has_skipped_question |= std::mem::take(&mut hold.may_skip_question)
                     && activity.value(SAME_QUESTION).is_empty();
+                hold.has_asked_for_detail |= activity.value(ASKS_FOR_DETAIL) == "true";
+
+                let may_have_other_question =
+                    hold.has_skipped_question || hold.has_asked_for_detail;
                 hold.step = match activity.value(NEEDS_NO_ACTION) {
-                    "true" if !hold.has_skipped_question => AutomationStep::Settled,
+                    "true" if !may_have_other_question => AutomationStep::Settled,
                     _ if activity.value(ASKS_CUSTOMER) == "true" => AutomationStep::Inquired,
                     _ => AutomationStep::Suggested,
                 };

@@ -83,6 +83,9 @@ pub struct AutomationHold {
     /// The next reply tells whether the customer has gone on, or has only thanked.
     #[serde(default)]
     pub may_skip_question: bool,
+    /// The customer may have asked something else instead, so silence no longer ends the request.
+    #[serde(default)]
+    pub has_asked_for_detail: bool,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -201,6 +201,27 @@ fn answer_to_a_second_question_does_not_end_the_first() {
 }
 
 #[test]
+fn only_a_confirmation_ends_a_request_after_the_assistant_asked_back() {
+    let ask_back_and_answer = || {
+        let mut chat = start_chat(vec![]);
+        let ask = AssistantReply::Ask("Could you tell me more?".into());
+        chat.run_command(&Origin::System, &reply_command(&chat, ask));
+        chat.send_as_visitor("When are you open?");
+        chat.run_command(&Origin::System, &answer_from_article(&chat, true));
+        chat
+    };
+    let mut silent = ask_back_and_answer();
+    let mut thankful = ask_back_and_answer();
+
+    silent.now_secs += 240;
+    silent.run_command(&Origin::System, &Command::CheckTimers);
+    let events = thankful.run_command(&visitor_origin(), &send_command("t", "Thanks!"));
+
+    assert!(matches!(silent.conversation.request.turn(), Turn::Team { .. }));
+    assert_eq!(events.last().unwrap(), "resolved Confirmed");
+}
+
+#[test]
 fn neither_a_greeting_nor_thanks_count_as_a_skipped_question() {
     let mut chat = ChatWithRules::start_with_assistant(vec![], Some("Hi, I have a question"));
     chat.run_command(&Origin::System, &reply_command(&chat, AssistantReply::AskForQuestion));
