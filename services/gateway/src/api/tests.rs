@@ -279,7 +279,8 @@ async fn pages_of_other_sites_can_call_no_method() {
 
 #[tokio::test]
 async fn expensive_queries_are_limited_per_person_and_site() {
-    let fixture = GatewayFixture::start().await;
+    // The test makes more calls than a person's usual burst, and that limit also answers 429.
+    let fixture = GatewayFixture::start_with_limit("person_requests_per_second", 1_000).await;
     let token = fixture.supervisor_token();
     let begin_query = |person| {
         let person = test_principal(UserRole::Administrator, person);
