@@ -251,6 +251,8 @@ impl<'de> Visitor<'de> for DocumentTreeVisitor {
         } {
             items.push(item);
         }
+        // The spare room of many short lists and maps would take most of a document's memory.
+        items.shrink_to_fit();
         Ok(DocumentTree::List(items))
     }
 
@@ -271,6 +273,7 @@ impl<'de> Visitor<'de> for DocumentTreeVisitor {
             }
             fields.push((key.value, field));
         }
+        fields.shrink_to_fit();
         Ok(DocumentTree::Map(fields))
     }
 }

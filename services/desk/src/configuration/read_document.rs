@@ -15,6 +15,9 @@ use serde_saphyr::{NonFiniteFloatPolicy, UserMessageFormatter};
 pub(super) const MAX_DOCUMENT_BYTES: usize = 3 * 1024 * 1024;
 /// A valid document has at most 9 levels. Each level takes much of the stack.
 const MAX_DEPTH: usize = 12;
+/// What anchors may hold, and what aliases may repeat, in the parser's events: one for each key and
+/// value, and two for each list and map. With its default, 700 bytes of aliases take 270 MiB.
+const MAX_REPEATED_EVENTS: usize = 50_000;
 
 /// The state to which a document is applied.
 pub(super) struct DocumentBase<'b> {
@@ -72,6 +75,10 @@ fn parse_yaml(source: &str) -> Result<DocumentNode, SiteConfigProblem> {
         budget: serde_saphyr::budget! {
             max_depth: MAX_DEPTH,
             max_total_scalar_bytes: 2 * MAX_DOCUMENT_BYTES,
+            max_recorded_anchor_events: MAX_REPEATED_EVENTS,
+        },
+        alias_limits: serde_saphyr::alias_limits! {
+            max_total_replayed_events: MAX_REPEATED_EVENTS,
         },
         non_finite_float_policy: NonFiniteFloatPolicy::AsString,
     };

@@ -37,6 +37,19 @@ fn huge_deep_and_recursive_documents_are_rejected() {
 }
 
 #[test]
+fn anchors_hold_and_aliases_repeat_only_a_limited_number_of_values() {
+    for (values, aliases, is_too_large) in
+        [(1_000, 40, false), (1_000, 60, true), (60_000, 0, true)]
+    {
+        let text = format!("a: &a [{}]\nb: [{}]", "x, ".repeat(values), "*a, ".repeat(aliases));
+
+        let reason = &check_text(&text).unwrap_err()[0].reason;
+
+        assert_eq!(reason.contains("too large"), is_too_large, "{values}, {aliases}: {reason}");
+    }
+}
+
+#[test]
 fn errors_give_no_advice_about_the_parser() {
     for text in ["queues: []\nqueues: []", "queues: []\n---\ntitle: a", "queues: &a [*a]"] {
         let problems = check_text(text).err().unwrap_or_default();
