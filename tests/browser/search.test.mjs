@@ -102,3 +102,22 @@ test("the page says when the results are incomplete", async () => {
   // The page asks again by itself.
   await page.locator(".conversation-row").first().waitFor();
 });
+
+test("Ctrl-K opens a field of the only queue or mailbox, and lets the person choose among several", async (t) => {
+  for (const names of [["general"], ["general", "sales"]]) {
+    const addresses = names.map((name) => ({ address: `${name}@demo.example` }));
+    const email = { sender_address: "general@demo.example", addresses };
+    await fixture.frontdesk.apply(JSON.stringify({ queues: names.map((name) => ({ name })), email }));
+    const { page } = await fixture.openWorkspace(t, "supervisor");
+
+    for (const [list, field] of [["Queues", "Longest wait"], ["Email", "Signature"]]) {
+      await page.keyboard.press("Control+k");
+      await page.getByRole("combobox", { name: "Find anything" }).fill(field);
+      await page.getByRole("option", { name: `${list} › ${field}` }).first().click();
+      if (names.length > 1) await page.getByRole("link", { name: "sales" }).click();
+
+      await page.getByLabel(field, { exact: true }).and(page.locator(":focus")).waitFor();
+      assert.match(page.url(), names.length > 1 ? /sales/ : /setting=/);
+    }
+  }
+});

@@ -12,6 +12,16 @@ export function openSettings(path: string, setting?: string): void {
   navigate(settingsHref(path, setting));
 }
 
+/** The setting that a link or Ctrl-K has pointed to. */
+export function useWantedSetting(): string | undefined {
+  return useRoute().query.get("setting") ?? undefined;
+}
+
+/** Ctrl-K names a setting, but no item. Among several items, the person must choose. */
+export function useOnlyItemWithSetting<Item>(list: string, items: Item[] = []): Item | undefined {
+  return useWantedSetting()?.startsWith(`${list}.`) && items.length === 1 ? items[0] : undefined;
+}
+
 const namesBeforeRenaming = new WeakMap<Route, string>();
 
 /** `rest` stays while its item is being renamed, so that the form keeps the focus. */

@@ -1,11 +1,11 @@
 // The site's mailboxes, the sender of its emails, and its templates.
 
-import { useRoute } from "../../navigation/router";
 import { Card, FieldRow, Page, Setting } from "../kit";
 import { CONNECTION_KINDS } from "../mailboxes/connection-draft";
 import { MailboxList } from "../mailboxes/mailbox-list";
 import { MailboxPage, NewMailboxPage } from "../mailboxes/mailbox-page";
 import { useMailboxes } from "../mailboxes/use-mailboxes";
+import { useOnlyItemWithSetting } from "../routing";
 import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
 import { MailboxCard } from "./mailbox-card";
@@ -18,9 +18,8 @@ export default function EmailPage({ rest }: { rest: string }) {
   const document = useDocument();
   const mailboxes = useMailboxes();
   const { addresses = [] } = document.draft.email ?? {};
-  // Ctrl-K names a setting, but no mailbox.
-  const wantsSetting = useRoute().query.get("setting")?.startsWith("email.addresses.");
-  const address = rest || (wantsSetting && addresses[0]?.address) || "";
+  const onlyMailbox = useOnlyItemWithSetting("email.addresses", addresses);
+  const address = rest || onlyMailbox?.address || "";
 
   const kind = CONNECTION_KINDS.find((kind) => rest === `new.${kind}`);
   if (kind) return <NewMailboxPage key={rest} {...{ mailboxes, kind }} />;

@@ -3,10 +3,11 @@
 import type { ComponentProps } from "preact";
 import { useEffect } from "preact/hooks";
 import { Page as PlainPage } from "../../kit";
-import { usePageTitle, useRoute } from "../../navigation/router";
+import { usePageTitle } from "../../navigation/router";
+import { useWantedSetting } from "../routing";
 
 /** Moves to the field of the setting, or to the first one with a problem. */
-export function focusField(setting?: string | null): void {
+export function focusField(setting?: string): void {
   const named = setting ? `[data-setting^="${CSS.escape(setting)}"]` : undefined;
   const field = document.querySelector(named ?? ".page .field-problem")?.closest(".field, .card");
   field?.closest("details")?.setAttribute("open", "");
@@ -16,7 +17,7 @@ export function focusField(setting?: string | null): void {
 }
 
 export function Page(props: ComponentProps<typeof PlainPage> & { title: string }) {
-  const setting = useRoute().query.get("setting");
+  const setting = useWantedSetting();
   usePageTitle(props.title);
   useEffect(() => focusField(setting), [setting]);
   return <PlainPage {...props} />;

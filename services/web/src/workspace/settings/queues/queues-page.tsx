@@ -1,23 +1,21 @@
 // The list of the queues.
 
-import { useRoute } from "../../navigation/router";
 import { describeValue } from "../document/change-texts";
 import { type DocumentQueue, queueTitle } from "../document/site-document";
 import { AddNamedButton, Card, Page, SelectField, useQueueOptions, useSetting } from "../kit";
-import { openSettings } from "../routing";
+import { openSettings, useOnlyItemWithSetting } from "../routing";
 import { ItemRow } from "../rules/list-parts";
 import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
 import { calendarTitle } from "./calendar-title";
-import { defaultQueueName, toUniqueName } from "./queue-edits";
+import { toUniqueName } from "./queue-edits";
 import { QueuePage } from "./queue-page";
 import { t } from "./texts";
 
 export default function QueuesPage({ rest }: { rest: string }) {
   const { draft } = useDocument();
-  // Ctrl-K names a setting, but no queue.
-  const wantsSetting = useRoute().query.get("setting")?.startsWith("queues.");
-  const name = rest || (wantsSetting && defaultQueueName(draft));
+  const onlyQueue = useOnlyItemWithSetting("queues", draft.queues);
+  const name = rest || onlyQueue?.name;
   const index = draft.queues?.findIndex((queue) => queue.name === name) ?? -1;
   const queue = draft.queues?.[index];
   return queue ? <QueuePage key={name} queue={queue} path={["queues", index]} /> : <QueueList />;

@@ -5,7 +5,7 @@ import type { ComponentChildren, ComponentType } from "preact";
 import type { DocumentPath } from "../document/document-path";
 import { findOutdatedMarks } from "../document/translations";
 import { Badge, Button, Card, EmptyState, IconButton, Page } from "../kit";
-import { settingsHref } from "../routing";
+import { settingsHref, useWantedSetting } from "../routing";
 import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
 import type { Rule, RulePage, RuleSections } from "./rule-document";
@@ -71,6 +71,7 @@ interface ItemRowProps {
 
 export function ItemRow({ route, path, title, summary, figure, leading, children }: ItemRowProps) {
   const document = useDocument();
+  const setting = useWantedSetting();
   const hasProblem = document.problemsAt(path).length > 0;
   const marks = findOutdatedMarks(document.get(path), document.draft.outdated_translations);
   return (
@@ -78,7 +79,7 @@ export function ItemRow({ route, path, title, summary, figure, leading, children
       {leading}
       <div class="rule-row-text">
         <div class="rule-row-title cluster">
-          <a class="row-link" href={settingsHref(route)}>
+          <a class="row-link" href={settingsHref(route, setting)}>
             {title}
           </a>
           {hasProblem && <Badge tone="bad">{t("hasProblem")}</Badge>}
