@@ -29,6 +29,8 @@ pub(super) struct ReportAggregator {
     scenario: Scenario,
     latest_reports: Vec<WorkerTotals>,
     pub(super) measured_part: MeasurementBucket,
+    /// Includes the warm-up, and the wait for answers after the last phase.
+    pub(super) whole_run: MeasurementBucket,
     pub(super) phase_measurements: Vec<MeasurementBucket>,
     open_seconds: BTreeMap<u32, MeasurementBucket>,
     /// Gauges and the server's resource usage by second.
@@ -51,6 +53,7 @@ impl ReportAggregator {
             scenario,
             latest_reports: vec![WorkerTotals::default(); worker_count],
             measured_part: MeasurementBucket::default(),
+            whole_run: MeasurementBucket::default(),
             open_seconds: BTreeMap::new(),
             second_samples: BTreeMap::new(),
             series: ResultTimeSeries::default(),
@@ -85,7 +88,11 @@ impl ReportAggregator {
         }
     }
 
-    fn add_second_measurements(&mut self, second_number: u32, bucket: &MeasurementBucket) {
+    pub(super) fn add_second_measurements(
+        &mut self,
+        second_number: u32,
+        bucket: &MeasurementBucket,
+    ) {
         let phases = self.scenario.phases_with_start_second();
         for ((start, phase), phase_measurements) in phases.zip(&mut self.phase_measurements) {
             if (start..start + phase.seconds).contains(&second_number) {
@@ -95,6 +102,7 @@ impl ReportAggregator {
                 }
             }
         }
+        self.whole_run.add_measurements(bucket);
         self.open_seconds.entry(second_number).or_default().add_measurements(bucket);
     }
 

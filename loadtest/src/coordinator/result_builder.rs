@@ -48,7 +48,7 @@ pub(super) fn build_run_result(
         text: format!("the audit is incomplete: {error}"),
     });
     let audit = build_audit_result(&reports, read_back.unwrap_or_default());
-    let missing_visitors = reason_for_missing_visitors(scenario, &reports.phase_measurements);
+    let missing_visitors = reason_for_missing_visitors(scenario, &reports);
     let mut problems = find_problems_without_threshold(scenario, &reports, stopped, &faults);
     problems.extend(missing_visitors.filter(|_| stopped.is_none()));
     problems.extend(failed_read_back);
@@ -119,22 +119,19 @@ fn build_audit_result(reports: &ReportAggregator, read_back: ReadBackResult) -> 
 /// Reports planned visitors who never connected.
 fn reason_for_missing_visitors(
     scenario: &Scenario,
-    phases: &[MeasurementBucket],
+    reports: &ReportAggregator,
 ) -> Option<VerdictReason> {
+    let count = |event| reports.whole_run.event_count(event);
     let plan = LoadPlan::from_scenario(scenario);
     let mut planned_visitors = (plan.arrival_times.len()
         + plan.population_slots.len()
         + plan.idle_connections.len()) as u64;
     if scenario.load.turned_away_visitors_leave {
-        let turned_away = phases.iter().map(|p| p.event_count(CountedEvent::VisitorTurnedAway));
-        planned_visitors = planned_visitors.saturating_sub(turned_away.sum());
+        planned_visitors = planned_visitors.saturating_sub(count(CountedEvent::VisitorTurnedAway));
     }
 
-    let first_connections = |bucket: &MeasurementBucket| {
-        bucket.event_count(CountedEvent::ConnectionOpened)
-            - bucket.event_count(CountedEvent::ConnectionReopened)
-    };
-    let connected_visitors: u64 = phases.iter().map(first_connections).sum();
+    let connected_visitors =
+        count(CountedEvent::ConnectionOpened) - count(CountedEvent::ConnectionReopened);
     // Visitors who were planned for the last moment may not have connected in time.
     (connected_visitors < planned_visitors - planned_visitors / 100).then(|| VerdictReason {
         verdict: RunVerdict::Failed,
@@ -256,4 +253,31 @@ fn find_problems_without_threshold(
         );
     }
     reasons
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::measurements::MeasurementRecorder;
+    use std::time::Duration;
+
+    #[test]
+    fn visitor_is_missing_only_without_a_connection_until_the_end_of_the_run() {
+        let text = include_str!("../../scenarios/smoke.toml");
+        let scenario = Scenario::parse_scenario("smoke.toml", text).unwrap();
+        let planned_visitors = LoadPlan::from_scenario(&scenario).arrival_times.len();
+        let recorder = MeasurementRecorder::default();
+        recorder.count_event(0, CountedEvent::ConnectionOpened, Duration::ZERO);
+        let connection = &recorder.take_all_buckets()[&0];
+        let mut reports = ReportAggregator::new(scenario.clone(), 1);
+
+        for _ in 1..planned_visitors {
+            reports.add_second_measurements(0, connection);
+        }
+        assert!(reason_for_missing_visitors(&scenario, &reports).is_some());
+
+        let after_last_phase = scenario.phases.iter().map(|phase| phase.seconds).sum();
+        reports.add_second_measurements(after_last_phase, connection);
+        assert!(reason_for_missing_visitors(&scenario, &reports).is_none());
+    }
 }
