@@ -41,6 +41,10 @@ pub enum TimedRequest {
 
 /// How many times the delay of a message each `TimedRequest` may take.
 const DELAY_FACTORS: [u32; 3] = [1, 4, 4];
+/// A gateway without running chats cannot see how its starts delay those of other gateways.
+const DELAY_FACTORS_WITHOUT_MESSAGES: [u32; 3] = [1, 2, 4];
+/// A gateway has running chats for this long after a message.
+const RUNNING_CHAT_TIME: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ArrivalStep {
@@ -55,6 +59,7 @@ pub struct StartThrottle {
     allowed_delay: Duration,
     /// The delay of a message while few visitors arrive.
     quiet_delay: Duration,
+    has_running_chats_until: Duration,
     window_began_at: Duration,
     delays: [Vec<Duration>; 3],
     /// Each median of the last window, divided by what is allowed for it.
@@ -149,12 +154,12 @@ impl StartThrottle {
             *used -= FREE_STARTS_PER_SECOND * length.as_secs_f64();
             *used > 0.0
         });
-        self.measure_lateness(length);
+        self.measure_lateness(length, now);
         self.slow_down_queries_if_late(now);
         self.adjust_allowed_rate(now);
     }
 
-    fn measure_lateness(&mut self, window: Duration) {
+    fn measure_lateness(&mut self, window: Duration, now: Duration) {
         let medians = std::mem::take(&mut self.delays).map(|mut delays| {
             delays.sort_unstable();
             delays.get(delays.len() / 2).copied()
@@ -163,12 +168,16 @@ impl StartThrottle {
             let is_quiet = self.recent_rate < 3.0 * FREE_STARTS_PER_SECOND;
             let raised = self.quiet_delay + Duration::from_millis(is_quiet.into());
             self.quiet_delay = median.min(raised).min(MAX_QUIET_DELAY);
+            self.has_running_chats_until = now + RUNNING_CHAT_TIME;
         }
 
+        let has_running_chats = now < self.has_running_chats_until;
+        let factors =
+            if has_running_chats { DELAY_FACTORS } else { DELAY_FACTORS_WITHOUT_MESSAGES };
         let allowed = self.allowed_delay_on_this_disk();
         for (kind, lateness) in self.lateness.iter_mut().enumerate() {
             *lateness = match medians[kind].filter(|_| window < CALM_TIME_TO_END) {
-                Some(median) => median.div_duration_f64(allowed * DELAY_FACTORS[kind]),
+                Some(median) => median.div_duration_f64(allowed * factors[kind]),
                 // Without recent answers nothing is known, and the last finding fades.
                 None => *lateness * (-window.as_secs_f64()).exp(),
             };
@@ -298,6 +307,24 @@ mod tests {
         server.disk_ms = 5;
         server.run_arrivals("shop", 28, 3);
         assert_eq!(server.throttle.find_query_interval(server.now), None);
+    }
+
+    #[test]
+    fn gateway_without_running_chats_allows_starts_less_delay() {
+        for has_running_chats in [true, false] {
+            let mut throttle = StartThrottle::new(Duration::from_millis(100));
+            let site = "shop".parse().unwrap();
+
+            for now in (0..2_000).step_by(5).map(Duration::from_millis) {
+                if has_running_chats {
+                    throttle.record_delay(TimedRequest::Message, Duration::from_millis(5), now);
+                }
+                throttle.record_delay(TimedRequest::Start, Duration::from_millis(300), now);
+                throttle.count_start(&site);
+            }
+
+            assert_eq!(throttle.allowed_rate.is_none(), has_running_chats);
+        }
     }
 
     #[test]
