@@ -12,6 +12,8 @@ pub fn frontdesk_command() -> Command {
             command.env_remove(name);
         }
     }
+    // Any call may switch the built-in model on, and tests must download nothing.
+    command.env("HF_ENDPOINT", "http://127.0.0.1:1");
     command
 }
 

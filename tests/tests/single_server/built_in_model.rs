@@ -16,9 +16,7 @@ async fn wait_for_phase(server: &TestServer, phase: &str) -> Value {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn unreachable_hub_shows_in_health_until_the_model_is_turned_off() {
-    let options = ServerOptions::default()
-        .with_env_variable("HF_ENDPOINT", "http://127.0.0.1:1")
-        .expect_log_event("assistant.built_in_model_failed");
+    let options = ServerOptions::default().expect_log_event("assistant.built_in_model_failed");
     let server = options.start_server().await;
     let owner = &server.supervisor().await;
     let is_in_health = || async move {

@@ -53,7 +53,6 @@ impl PermissionFixture {
         std::fs::create_dir(&data_folder).expect("cannot create the folder");
         let site_keys = create_sites_with_accounts(&data_folder).await;
         let server = ServerOptions::default()
-            .with_env_variable("HF_ENDPOINT", "http://127.0.0.1:1")
             .expect_log_event("assistant.built_in_model_failed")
             .with_data_folder(&data_folder)
             .start_server()
