@@ -15,8 +15,8 @@ use serde_saphyr::{NonFiniteFloatPolicy, UserMessageFormatter};
 pub(super) const MAX_DOCUMENT_BYTES: usize = 3 * 1024 * 1024;
 /// A valid document has at most 9 levels. Each level takes much of the stack.
 const MAX_DEPTH: usize = 12;
-/// What anchors may hold, and what aliases may repeat, in the parser's events: one for each key and
-/// value, and two for each list and map. With its default, 700 bytes of aliases take 270 MiB.
+/// Limits YAML anchors and alias expansion. The parser counts one event for each key or scalar, and
+/// two for each list or map. Its default limit lets 700 bytes of aliases use 270 MiB.
 const MAX_REPEATED_EVENTS: usize = 50_000;
 
 /// The state to which a document is applied.
