@@ -10,11 +10,12 @@ use frontdesk_fuzz::FuzzTarget;
 use frontdesk_fuzz::{all_fuzz_targets, escape_input, read_saved_inputs, unescape_input};
 use frontdesk_tests::dialogue_corpus::repository_path;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// Inputs for each decoder. The suite `seeds` tries five times as many.
 const DEFAULT_ROUNDS: u64 = 300;
-/// A decoder must handle an input of a few kilobytes within this time.
+/// A decoder must handle an input of a few kilobytes within this CPU time. Time on the clock
+/// says nothing here, because the suite `seeds` waits while other suites use the CPU.
 const MAX_DECODE_TIME: Duration = Duration::from_secs(1);
 
 fn number_from_env(variable_name: &str, default_value: u64) -> u64 {
@@ -77,14 +78,22 @@ fn saved_inputs_can_be_escaped_and_unescaped() {
 }
 
 fn assert_decoder_handles_input(target: &FuzzTarget, input_description: &str, input: &[u8]) {
-    let started_at = Instant::now();
+    let cpu_time_before = thread_cpu_time();
     let result = catch_unwind(AssertUnwindSafe(|| (target.decode)(input)));
-    let duration = started_at.elapsed();
+    let duration = thread_cpu_time() - cpu_time_before;
     let description = format!("{} with {input_description}", target.name);
     assert!(result.is_ok(), "{description}: the decoder panicked on {}", escape_input(input));
     assert!(
         duration < MAX_DECODE_TIME,
-        "{description}: the decoder took {duration:?} for {}",
+        "{description}: the decoder took {duration:?} of CPU time for {}",
         escape_input(input)
     );
+}
+
+fn thread_cpu_time() -> Duration {
+    let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
+    // SAFETY: The call writes only to `time`.
+    let code = unsafe { libc::clock_gettime(libc::CLOCK_THREAD_CPUTIME_ID, &raw mut time) };
+    assert_eq!(code, 0, "cannot read the CPU time");
+    Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
 }
