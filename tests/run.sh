@@ -80,6 +80,21 @@ nextest() { # report, arguments…
   return $code
 }
 
+# Runs a function with the CPU time that all other processes leave. Linux first shares the CPU among
+# sessions and cgroups, and `nice` only counts within each, so the function gets a session of its own.
+in_spare_time() { # function, arguments…
+  export -f "${1?}"
+  setsid --wait nice -n 19 bash -c '
+    echo $$ >"$0"
+    [ ! -e /proc/self/autogroup ] || echo 19 >/proc/self/autogroup
+    "$@"
+    code=$?
+    rm "$0"
+    exit $code' "$reports/session" "$@"
+}
+# Ctrl-C does not reach that session.
+trap '[ ! -e "$reports/session" ] || kill -- "-$(<"$reports/session")"' EXIT
+
 # The files of the suite `browser`. The suite `features` takes all others.
 daily_work='/(access|accessibility|assistant|chat|composer|conversation|inbox|reconnect|settings-first-chat|widget-chat|widget-page|workspace)\.'
 
@@ -122,9 +137,8 @@ run_suite() {
         nextest "$report" --workspace -E 'package(frontdesk-rivals)'
       ;;
     seeds)
-      renice -n 10 $BASHPID >/dev/null
       SIM_FIRST_SEED=2 SIM_SEED_COUNT=6 PROPTEST_CASES=256 PROPTEST_RNG_SEED=$RANDOM FUZZ_SEED=2 FUZZ_ROUNDS=1500 \
-        nextest "$report" --profile seeds \
+        in_spare_time nextest "$report" --profile seeds \
         -E 'binary(sim) | binary(week) | package(frontdesk-core) | test(/^seeded_fuzzing::|^tests::(proptests|crashes)::/)'
       ;;
     upgrade)
@@ -141,15 +155,17 @@ run_in_turn() { for name in "$@"; do stage "$name" run_suite "$name"; done; }
 start_together() { for name in "$@"; do stage "$name" run_suite "$name" &>"$reports/$name.log" & done; }
 wait_and_print_logs() { wait && for name in "$@"; do cat "$reports/$name.log"; done; }
 
-rust_suites=() light_suites=() long_suites=() small_suites=() busy_suites=()
+rust_suites=() light_suites=() spare_suites=() waiting_suites=() small_suites=() busy_suites=()
 for suite in "${suites[@]}"; do
   case $suite in
     # They share one stage, so that simulations use the CPU while clusters wait.
     unit | server | simulation | cluster) rust_suites+=("$suite") ;;
     # Each uses one core at most, so they run side by side.
     pages | chart | python | channels | on-call) light_suites+=("$suite") ;;
-    # One mostly waits and the other has no deadlines, so the small suites run beside them.
-    failover | seeds) long_suites+=("$suite") ;;
+    # It has no deadlines, so it takes the CPU time that all later suites leave.
+    seeds) spare_suites+=("$suite") ;;
+    # It mostly waits, so the small suites run beside it.
+    failover) waiting_suites+=("$suite") ;;
     mail-servers | full-disk | api | move | sso | relay | manuals | recipes | examples | grpcurl | packages)
       small_suites+=("$suite")
       ;;
@@ -165,11 +181,12 @@ if wait $! && [ $built -eq 0 ]; then
   start_together "${light_suites[@]}"
   wait_and_print_logs "${light_suites[@]}"
 
+  start_together "${spare_suites[@]}"
   run_in_turn "${busy_suites[@]}"
 
-  start_together "${long_suites[@]}"
+  start_together "${waiting_suites[@]}"
   run_in_turn "${small_suites[@]}"
-  wait_and_print_logs "${long_suites[@]}"
+  wait_and_print_logs "${waiting_suites[@]}" "${spare_suites[@]}"
 fi
 skipped=$(printf '%s\n' "${ci_suites[@]}" "${slow_suites[@]}" | grep -vxF "${suites[@]/#/-e}")
 [ -z "$skipped" ] || printf '\nskipped suites: %s\n' "${skipped//$'\n'/ }"
