@@ -2,6 +2,7 @@
 //! files, forbidden words, links, and the documentation of the schema.
 
 mod address_evidence;
+mod audit_actions;
 mod claims;
 mod crate_dependencies;
 mod document_links;
