@@ -19,7 +19,7 @@ const PAGES = {
   reports: "#/reports",
   settings: "#/settings/widget",
 };
-const LOOK = { deviceScaleFactor: 1.5, reducedMotion: "reduce", permissions: ["notifications"] };
+const LOOK = { deviceScaleFactor: 1.5, reducedMotion: "reduce" };
 const FRAME_STYLE = `body { display: flex; gap: 24px; align-items: end; width: max-content; margin: 0 }
   img { outline: 1px solid #8885; outline-offset: -1px; border-radius: 12px }`;
 /** Parts of a page load after each other, and lists follow a change within a second. */
@@ -54,14 +54,16 @@ try {
   await frontdesk.stop();
 }
 
-/** The widget uses the system's font, which differs between machines. */
 async function openScreen(viewport) {
   const user = await openPage(browser, { ...LOOK, viewport });
-  await user.context.addInitScript(() =>
+  await user.context.addInitScript(() => {
+    // The widget uses the system's font, which differs between machines.
     addEventListener("DOMContentLoaded", () =>
       document.documentElement.style.setProperty("--frontdesk-font", "Inter"),
-    ),
-  );
+    );
+    // The headless browser reports "denied" even after a grant, and the workspace would warn of it.
+    Object.defineProperty(Notification, "permission", { value: "granted" });
+  });
   return user;
 }
 
