@@ -1,4 +1,4 @@
-// The staff finds conversations with the search, and anything with Ctrl-K.
+// The staff finds conversations with the search, and anything with Ctrl+K.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -68,7 +68,7 @@ test("an agent finds, saves, pages and reads resolved chats, and each has a link
   assert.equal(await field.inputValue(), "refund");
 });
 
-test("Ctrl-K finds a conversation, a command, a customer, a setting and a guide", async (t) => {
+test("Ctrl+K finds a conversation, a command, a customer, a setting and a guide", async (t) => {
   const { page, problems } = await fixture.openWorkspace(t, "supervisor");
   const find = async (text, name) => {
     await page.keyboard.press("Control+k");
@@ -103,7 +103,7 @@ test("the page says when the results are incomplete", async () => {
   await page.locator(".conversation-row").first().waitFor();
 });
 
-test("Ctrl-K opens a field of the only queue or mailbox, and lets the person choose among several", async (t) => {
+test("Ctrl+K opens a field of the only queue or mailbox, and lets the person choose among several", async (t) => {
   for (const names of [["general"], ["general", "sales"]]) {
     const addresses = names.map((name) => ({ address: `${name}@demo.example` }));
     const email = { sender_address: "general@demo.example", addresses };

@@ -28,7 +28,7 @@ export async function clickInInbox(page, click, round) {
   await click("resolve and go on", { key: "e", shows: `main:has([href="${href}"][aria-current=true]) ${MESSAGE}` });
   for (const [name, key, shows] of [
     ["open Snooze", "s", DIALOG],
-    ["open Ctrl-K", "Control+k", DIALOG],
+    ["open Ctrl+K", "Control+k", DIALOG],
     ["open the filter", "f", ".option-list"],
     ["select a row", "x", ".bulk-panel"],
   ]) {

@@ -149,7 +149,7 @@ function RailTool({ id, keys, Icon, Dialog }: RailToolProps) {
     { id, title: t(id), Icon, keys: [keys], hidden: id === "palette", run },
   ]);
   useLayoutEffect(() => {
-    // Letters that are typed right after Ctrl-K must find the dialog open.
+    // Letters that are typed right after Ctrl+K must find the dialog open.
     const timer = setTimeout(Dialog.preload, TOOL_PRELOAD_DELAY_MS);
     return () => clearTimeout(timer);
   }, []);

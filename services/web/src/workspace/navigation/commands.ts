@@ -1,4 +1,4 @@
-// The commands that the visible parts of the workspace offer, for shortcuts and for Ctrl-K. A key
+// The commands that the visible parts of the workspace offer, for shortcuts and for Ctrl+K. A key
 // that types a character in a field is never a shortcut there.
 
 import type { ComponentType } from "preact";
@@ -12,7 +12,7 @@ export interface Command {
   /** Such as "e", "shift+e", "g i", "mod+k" or "alt+arrowup". The last two also work in fields. */
   keys?: readonly string[];
   Icon?: ComponentType;
-  /** Further words by which Ctrl-K finds it. */
+  /** Further words by which Ctrl+K finds it. */
   keywords?: string;
   /** Listed only among the shortcuts. */
   hidden?: boolean;

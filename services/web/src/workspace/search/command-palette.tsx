@@ -1,4 +1,4 @@
-// Ctrl-K: one field that finds commands, settings, customers, conversations and guides.
+// Ctrl+K: one field that finds commands, settings, customers, conversations and guides.
 
 import "./search.css";
 import { ArrowRightIcon, BookOpenIcon, SearchIcon } from "lucide-preact";

@@ -12,12 +12,12 @@ export function openSettings(path: string, setting?: string): void {
   navigate(settingsHref(path, setting));
 }
 
-/** The setting that a link or Ctrl-K has pointed to. */
+/** The setting that a link or Ctrl+K has pointed to. */
 export function useWantedSetting(): string | undefined {
   return useRoute().query.get("setting") ?? undefined;
 }
 
-/** Ctrl-K names a setting, but no item. Among several items, the person must choose. */
+/** Ctrl+K names a setting, but no item. Among several items, the person must choose. */
 export function useOnlyItemWithSetting<Item>(list: string, items: Item[] = []): Item | undefined {
   return useWantedSetting()?.startsWith(`${list}.`) && items.length === 1 ? items[0] : undefined;
 }

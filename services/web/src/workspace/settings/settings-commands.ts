@@ -1,4 +1,4 @@
-// The entries of Ctrl-K for the settings: each page, and each setting that the schema names.
+// The entries of Ctrl+K for the settings: each page, and each setting that the schema names.
 
 import { useEffect, useState } from "preact/hooks";
 import { useStaffStore } from "../store/use-workspace";

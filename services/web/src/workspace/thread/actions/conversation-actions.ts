@@ -1,5 +1,5 @@
 // All that the reader may do with a conversation now. The header's buttons, its menu, the keys and
-// Ctrl-K come from this one list.
+// Ctrl+K come from this one list.
 
 import { findMissingFields } from "@frontdesk/client/staff";
 import {
