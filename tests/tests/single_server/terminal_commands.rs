@@ -1,6 +1,7 @@
 //! Tests `frontdesk ctl`.
 
 use frontdesk_client::Transport;
+use frontdesk_tests::binary_paths::frontdesk_command;
 use frontdesk_tests::deadline::with_step_timeout;
 use frontdesk_tests::process::TestProcess;
 use frontdesk_tests::ready_message::StaffAccount;
@@ -74,4 +75,16 @@ async fn ctl_ends_quietly_when_nobody_reads_its_output() {
     let output = command.stdout(writer).output().expect("cannot run the program");
     assert_eq!(String::from_utf8_lossy(&output.stderr), "");
     assert_eq!(output.status.code(), Some(141));
+}
+
+#[test]
+fn command_reports_a_full_disk_at_its_output() {
+    let full_disk = std::fs::File::create("/dev/full").expect("cannot open the device");
+
+    let output = frontdesk_command().arg("schema").stdout(full_disk).output();
+    let output = output.expect("cannot run the program");
+
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(error.starts_with("frontdesk: cannot write the output: No space left"), "{error}");
+    assert_eq!(output.status.code(), Some(1));
 }
