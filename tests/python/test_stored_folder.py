@@ -99,6 +99,41 @@ def test_too_old_binary_touches_nothing(tmp_path, change):
     assert read_files() == before
 
 
+def stop_in_order(frontdesk):
+    frontdesk.process.terminate()
+    assert frontdesk.process.wait(timeout=60) == 0
+    return frontdesk.folder / "data"
+
+
+@pytest.mark.parametrize("name", ["journal.db", "desk.db"])
+@pytest.mark.parametrize(
+    ("damage", "reason"),
+    [
+        (os.unlink, "is missing or empty"),
+        (lambda file: os.truncate(file, 0), "is missing or empty"),
+        (lambda file: os.truncate(file, file.stat().st_size - 100), "is cut off"),
+    ],
+    ids=["removed", "emptied", "cut"],
+)
+def test_folder_that_lost_data_is_rejected(frontdesk, name, damage, reason):
+    data = stop_in_order(frontdesk)
+    damage(data / name)
+    before = {file: file.read_bytes() for file in data.glob("*.db")}
+
+    for command in (["doctor"], ["dev", "--listen", "127.0.0.1:0"]):
+        rejection = run(data, *command)
+        assert rejection.returncode == 1
+        assert f"{name} {reason}" in rejection.stdout + rejection.stderr
+    assert {file: file.read_bytes() for file in data.glob("*.db")} == before
+
+
+def test_stopped_server_leaves_nothing_in_the_logs(frontdesk):
+    data = stop_in_order(frontdesk)
+
+    assert (data / "journal.db-wal").stat().st_size == 0
+    assert (data / "desk.db-wal").stat().st_size == 0
+
+
 def test_migration_comes_after_a_backup_that_expires(frontdesk):
     frontdesk.kill()
     data = frontdesk.folder / "data"

@@ -7,7 +7,7 @@ use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk::{DESK_SCHEMAS, DeskService, DeskSettings, NewAgent, PasswordCost};
+use frontdesk_desk::{DeskService, DeskSettings, NewAgent, PasswordCost};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{
     AgentStatus, ApiKeyScope, CreateApiKeyRequest, ListAuditEntriesRequest, SignInRequest,
@@ -15,12 +15,13 @@ use frontdesk_proto::v1::{
 };
 use frontdesk_rpc::{Desk as _, ProviderSignIn};
 use frontdesk_store::desk::DeskDatabase;
-use frontdesk_store::sqlite::DataFolder;
+use frontdesk_store::sqlite::{DataFolder, SqliteJournal};
 use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::gateway::TestGateway;
 use frontdesk_tests::ready_message::StaffAccount;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_uuid};
+use frontdesk_wiring::schemas_of_roles;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -241,7 +242,10 @@ async fn sign_in(site: &TestGateway, email: &str) -> Token {
 /// Creates two sites with accounts. Returns their names and public keys.
 async fn create_sites_with_accounts(data: &Path) -> [(String, String); 2] {
     let folder = DataFolder::lock(data).expect("cannot lock the data folder");
-    let store = DeskDatabase::open_sqlite(&folder, DESK_SCHEMAS).expect("cannot create the tables");
+    let store =
+        DeskDatabase::open_sqlite(&folder, &schemas_of_roles()).expect("cannot create the tables");
+    // A server rejects a folder that has sites but no journal.
+    SqliteJournal::open(&folder).expect("cannot create the journal").close();
     let settings = DeskSettings {
         password_cost: PasswordCost { memory_kib: 64, passes: 1 },
         ..DeskSettings::default()

@@ -8,6 +8,8 @@ use rusqlite::{Connection, OpenFlags};
 use std::path::Path;
 use std::time::Duration;
 
+/// The page size of every file.
+pub(super) const PAGE_SIZE_BYTES: u32 = 4 * 1024;
 /// Longest wait for a lock of SQLite. Only a checkpoint holds one.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Prepared statements that each connection keeps. This is more than the code contains.
@@ -32,8 +34,6 @@ const WAL_TRUNCATE_PAUSE_FACTOR: u32 = 100;
 /// The format of a file.
 #[derive(Debug)]
 pub(super) struct DatabaseFormat<'a> {
-    /// Page size in bytes. Applies only to a new file.
-    pub(super) page_size_bytes: u32,
     /// Pages in the log that start a checkpoint; 0: never automatically.
     pub(super) auto_checkpoint_pages: u32,
     pub(super) schemas: &'a [Schema],
@@ -150,7 +150,7 @@ fn configure_writer_connection(
     format: &DatabaseFormat<'_>,
 ) -> rusqlite::Result<()> {
     configure_connection(connection, WRITER_CACHE_KIB)?;
-    connection.pragma_update(None, "page_size", format.page_size_bytes)?;
+    connection.pragma_update(None, "page_size", PAGE_SIZE_BYTES)?;
     if connection.pragma_query_value(None, "page_count", |row| row.get::<_, i64>(0))? == 0 {
         // Allows the file to shrink in small steps.
         connection.pragma_update(None, "auto_vacuum", "incremental")?;
@@ -175,7 +175,6 @@ mod tests {
     use super::*;
 
     const TEST_FORMAT: DatabaseFormat = DatabaseFormat {
-        page_size_bytes: 4096,
         auto_checkpoint_pages: 100,
         schemas: &[Schema::untranslated("a", "CREATE TABLE a (x INTEGER)")],
     };

@@ -49,12 +49,8 @@ impl SqliteDesk {
     pub(crate) fn open(folder: &DataFolder, schemas: &[Schema]) -> Result<Self, SqliteOpenError> {
         let path = folder.path().join(DESK_FILE_NAME);
         let schemas = [SHARED_SCHEMAS, schemas].concat();
-        // The usual page size, and a checkpoint after 1 MiB of log.
-        let format = DatabaseFormat {
-            page_size_bytes: 4 * 1024,
-            auto_checkpoint_pages: 256,
-            schemas: &schemas,
-        };
+        // A checkpoint after 1 MiB of log.
+        let format = DatabaseFormat { auto_checkpoint_pages: 256, schemas: &schemas };
         let connection = open_writer_connection(&path, &format)?;
         connection
             .pragma_update(None, "foreign_keys", true)
@@ -105,8 +101,10 @@ impl DeskDriver for SqliteDesk {
     }
 
     fn close(&self) {
-        self.database_thread.finish_tasks_and_stop();
         self.long_read_threads.finish_tasks_and_stop();
+        // The file is then complete without its log. If this fails, the next start reads the log.
+        drop(self.database_thread.run_task(|connection| truncate_wal(connection, Duration::ZERO)));
+        self.database_thread.finish_tasks_and_stop();
         self.search_file.close();
     }
 }

@@ -27,6 +27,8 @@ pub enum SqliteOpenError {
         "another version has written {path}: use that version, or run the server once with this one"
     )]
     OtherVersion { path: PathBuf },
+    #[error("{path} {reason}: restore a backup")]
+    LostData { path: PathBuf, reason: &'static str },
     /// SQLite cannot use the file.
     #[error("cannot use database {path}: {source}")]
     Sqlite {

@@ -5,6 +5,7 @@ use super::database_file::open_reader_connection;
 use super::desk::DESK_FILE_NAME;
 use super::error::SqliteOpenError;
 use super::journal::{JOURNAL_FILE_NAME, JOURNAL_FORMAT};
+use super::lost_data::require_no_lost_data;
 use crate::desk::SHARED_SCHEMAS;
 use crate::dialect::Dialect;
 use crate::migrations::{
@@ -21,6 +22,7 @@ pub fn find_outdated_state(
     data: &Path,
     desk_schemas: &[Schema],
 ) -> Result<Option<String>, SqliteOpenError> {
+    require_no_lost_data(data)?;
     if !super::backup::is_data_folder(data) {
         return Ok(None);
     }

@@ -7,6 +7,7 @@ mod database_file;
 pub(crate) mod desk;
 mod error;
 mod journal;
+mod lost_data;
 mod migration;
 mod search_index;
 mod stopped_folder;

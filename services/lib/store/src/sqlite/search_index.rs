@@ -24,7 +24,6 @@ use uuid::Uuid;
 pub(super) const SEARCH_FILE_NAME: &str = "search.db";
 
 pub(super) const SEARCH_FORMAT: DatabaseFormat = DatabaseFormat {
-    page_size_bytes: 4 * 1024,
     auto_checkpoint_pages: 1024,
     schemas: &[Schema::untranslated("search", CREATE_SEARCH_TABLES)],
 };

@@ -84,7 +84,7 @@ impl StoppedFolder {
     }
 }
 
-fn log_path(database: &Path) -> PathBuf {
+pub(super) fn log_path(database: &Path) -> PathBuf {
     database.with_extension("db-wal")
 }
 

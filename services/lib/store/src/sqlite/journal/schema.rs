@@ -8,7 +8,6 @@ pub(in crate::sqlite) const JOURNAL_FILE_NAME: &str = "journal.db";
 
 /// The module `checkpoint` makes the checkpoints, not the connection that writes.
 pub(in crate::sqlite) const JOURNAL_FORMAT: DatabaseFormat = DatabaseFormat {
-    page_size_bytes: 4 * 1024,
     auto_checkpoint_pages: 0,
     schemas: &[Schema::untranslated("journal", CREATE_JOURNAL_TABLES)],
 };
