@@ -3,6 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use frontdesk_client::Transport;
+use frontdesk_gateway::encode_jwt;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{ErrorCode, Hello};
 use frontdesk_tests::server::TestServer;
@@ -44,12 +45,8 @@ impl TokenForge {
         for (name, value) in changed_claims.as_object().into_iter().flatten() {
             claims[name] = value.clone();
         }
-        jsonwebtoken::encode(
-            header,
-            &claims,
-            &EncodingKey::from_secret(key).expect("the key is empty"),
-        )
-        .expect("cannot sign the token")
+        encode_jwt(header, &claims, &EncodingKey::from_secret(key).expect("the key is empty"))
+            .expect("cannot sign the token")
     }
 
     fn issued_at(&self) -> u64 {

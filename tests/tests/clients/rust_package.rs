@@ -3,6 +3,7 @@
 use crate::site::ConformanceSite;
 use frontdesk_client::v1::{AgentStatus, ErrorCode, Event, SetStatus, TestWebhookRequest};
 use frontdesk_client::{Chat, Client, ClientError, Login};
+use frontdesk_gateway::encode_jwt;
 use frontdesk_tests::binary_paths::path_beside_test_binary;
 use frontdesk_tests::deadline::{with_step_timeout, with_timeout};
 use frontdesk_tests::dialogue_corpus::repository_path;
@@ -126,7 +127,7 @@ async fn customer_stays_signed_in_with_new_jwts() {
             let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs();
             let claims = json!({ "sub": "ada", "exp": now + lifetime });
             let key = EncodingKey::from_secret(secret.as_bytes()).expect("the secret is empty");
-            std::future::ready(jsonwebtoken::encode(&Header::default(), &claims, &key))
+            std::future::ready(encode_jwt(&Header::default(), &claims, &key))
         }
     });
 

@@ -1,6 +1,7 @@
 //! Tests customers who sign in with a JWT from the site's back end.
 
 use frontdesk_client::Transport;
+use frontdesk_gateway::encode_jwt;
 use frontdesk_proto::grpc_error::error_of_status;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
@@ -27,7 +28,7 @@ pub(crate) fn create_secret(server: &TestServer, options: &[&str]) -> String {
 
 fn sign_claims(secret: &str, claims: &Value) -> String {
     let key = EncodingKey::from_secret(secret.as_bytes()).expect("the secret is empty");
-    jsonwebtoken::encode(&Header::default(), claims, &key).expect("cannot sign the JWT")
+    encode_jwt(&Header::default(), claims, &key).expect("cannot sign the JWT")
 }
 
 pub(crate) fn customer_jwt(secret: &str, sub: &str) -> String {
@@ -237,7 +238,7 @@ async fn site_with_a_public_key_can_reject_anonymous_visitors() {
     assert_eq!(reason, "anonymous_not_allowed");
     let claims = json!({ "sub": 4711, "exp": seconds_from_now(600), "aud": "demo" });
     let key = EncodingKey::from_ed_der(&pair.serialize_der());
-    let jwt = jsonwebtoken::encode(&Header::new(Algorithm::EdDSA), &claims, &key);
+    let jwt = encode_jwt(&Header::new(Algorithm::EdDSA), &claims, &key);
     request.identity_token = jwt.expect("cannot sign the JWT");
     let token = api.call(request).await.expect("the JWT was refused");
     assert_eq!(token.customer.expect("the token has no customer").id, "4711");

@@ -6,6 +6,7 @@ use crate::ledger::{Channel, CustomerNumber};
 use crate::outside::{post_telegram_update, post_whatsapp_event};
 use crate::shop::SUPPORT_ADDRESS;
 use crate::week::Week;
+use frontdesk_gateway::encode_jwt;
 use jsonwebtoken::{EncodingKey, Header};
 use serde_json::{Value, json};
 
@@ -134,7 +135,7 @@ impl Week {
     pub(crate) async fn sign_in_to_widget(&self, mut claims: Value) -> String {
         claims["exp"] = (now() + 50 * MINUTE).into();
         let key = EncodingKey::from_secret(self.shop.identity_secret.as_bytes()).expect("bad key");
-        let jwt = jsonwebtoken::encode(&Header::default(), &claims, &key);
+        let jwt = encode_jwt(&Header::default(), &claims, &key);
         self.issue_visitor_token("identityToken", &jwt.expect("cannot sign the JWT")).await
     }
 

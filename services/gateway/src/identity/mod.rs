@@ -11,6 +11,7 @@ pub(crate) mod fuzzing_keys;
 pub(crate) mod http_callers;
 pub(crate) mod identity_secrets;
 pub(crate) mod identity_token;
+pub(crate) mod jwt_signatures;
 pub(crate) mod oidc;
 pub(crate) mod page_origins;
 pub(crate) mod proof_of_work;

@@ -3,6 +3,7 @@
 //! The `kid` in the header selects the key, and only the key decides the algorithm. The algorithm
 //! named in the token can only lead to a rejection.
 
+use crate::identity::jwt_signatures::{decode_jwt, encode_jwt};
 use crate::identity::session_basis::SessionBasis;
 use crate::settings::{TokenAlgorithm, TokenKey};
 use base64::Engine as _;
@@ -212,7 +213,7 @@ impl TokenIssuer {
         let key = keys.first().ok_or(ClientTokenError::UnknownKey)?;
         let mut header = Header::new(key.algorithm);
         header.kid = Some(key.kid.to_string());
-        let token = jsonwebtoken::encode(&header, claims, &key.signing_key)
+        let token = encode_jwt(&header, claims, &key.signing_key)
             .map_err(|_| ClientTokenError::Malformed)?;
         Ok((token, key.kid.clone()))
     }
@@ -272,9 +273,8 @@ impl TokenIssuer {
         rules.set_audience(&[audience]);
         rules.set_required_spec_claims(&["exp", "aud", "sub"]);
         rules.validate_exp = false;
-        let claims = jsonwebtoken::decode::<Claims>(token, &key.verifying_key, &rules)
-            .map_err(|_| ClientTokenError::Untrusted)?
-            .claims;
+        let claims = decode_jwt(token, &key.verifying_key, &rules)
+            .map_err(|_| ClientTokenError::Untrusted)?;
         Ok((claims, key.kid.clone()))
     }
 }

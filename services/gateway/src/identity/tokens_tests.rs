@@ -32,7 +32,7 @@ fn sign_with_secret(kid: &str, secret: &[u8], audience: &str) -> String {
         "aud": audience, "exp": 9_999_999_999_u64, "iat": 0, "sub": Uuid::from_u128(1),
         "site": "demo", "role": "supervisor", "name": "",
     });
-    jsonwebtoken::encode(&header, &claims, &EncodingKey::from_secret(secret).unwrap()).unwrap()
+    encode_jwt(&header, &claims, &EncodingKey::from_secret(secret).unwrap()).unwrap()
 }
 
 #[test]

@@ -5,10 +5,8 @@ use crate::api::{Api, text_of};
 use crate::articles::WRITE_ACTION;
 use crate::calendar::now;
 use crate::shop::FIRST_AGENT_ADDRESS;
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use frontdesk_rpc::encode_hex;
-use jsonwebtoken::{Algorithm, EncodingKey};
+use ring::hmac;
 use serde_json::{Value, json};
 
 pub(crate) const OLD_DESK_COMPANIES: u32 = 150;
@@ -137,10 +135,9 @@ pub(crate) async fn post_whatsapp_event(api: &Api, kind: &str, event: Value) {
     let change = json!({ "metadata": { "phone_number_id": PHONE_NUMBER_ID }, kind: [event] });
     let body = json!({ "entry": [{ "changes": [{ "value": change }] }] });
 
-    let key = EncodingKey::from_secret(APP_SECRET.as_bytes()).expect("bad key");
-    let mac = jsonwebtoken::crypto::sign(body.to_string().as_bytes(), &key, Algorithm::HS256);
-    let mac = URL_SAFE_NO_PAD.decode(mac.expect("cannot sign")).expect("not Base64");
-    let signature = format!("sha256={}", encode_hex(&mac));
+    let key = hmac::Key::new(hmac::HMAC_SHA256, APP_SECRET.as_bytes());
+    let mac = hmac::sign(&key, body.to_string().as_bytes());
+    let signature = format!("sha256={}", encode_hex(mac.as_ref()));
 
     let header = ("x-hub-signature-256", &*signature);
     api.exchange("POST /v1/hooks/shop/whatsapp", header, &body).await.expect("hook rejected");

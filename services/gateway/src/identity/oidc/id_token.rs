@@ -4,6 +4,7 @@
 //! The key decides which algorithm verifies a token. The algorithm named in the token can only lead
 //! to a rejection. Algorithms with a shared secret are not supported.
 
+use crate::identity::jwt_signatures::decode_jwt;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use frontdesk_core::time::Timestamp;
@@ -113,11 +114,10 @@ pub(super) fn verify_id_token(
     rules.validate_aud = false;
     rules.required_spec_claims.clear();
 
-    let claims = jsonwebtoken::decode::<IdTokenClaims>(token, &key, &rules).map_err(|e| {
+    let claims = decode_jwt::<IdTokenClaims>(token, &key, &rules).map_err(|e| {
         let malformed = matches!(e.kind(), jsonwebtoken::errors::ErrorKind::Json(_));
         if malformed { IdTokenError::Malformed } else { IdTokenError::WrongSignature }
     })?;
-    let claims = claims.claims;
     check_issuer_and_audience(&claims, expected)?;
     check_time_claims(&claims, now)?;
     check_nonce_and_access_token(&claims, expected, header.alg)?;
@@ -150,7 +150,7 @@ fn key_fits_algorithm(key: &Jwk, algorithm: Algorithm) -> bool {
     let same_algorithm = declared.is_none_or(|declared| declared == KeyAlgorithm::from(algorithm));
     let matches_algorithm = |key: DecodingKey| {
         let family = key.family() == algorithm.family();
-        // The library panics when the key has another length.
+        // A key of another length belongs to another curve, such as Ed448.
         let bytes = || key.try_get_as_bytes().map_or(0, <[u8]>::len);
         family && (algorithm != Algorithm::EdDSA || bytes() == ED25519_BYTES)
     };

@@ -1,5 +1,6 @@
 //! A test provider that can be told to misbehave.
 
+use crate::identity::jwt_signatures::encode_jwt;
 use crate::identity::oidc::provider_http::encode_form;
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, StatusCode, header};
@@ -229,14 +230,14 @@ fn sign_claims(behaviour: &ProviderBehaviour, claims: &Value) -> String {
         |algorithm| Header { kid: Some(behaviour.key.kid.clone()), ..Header::new(algorithm) };
     let sign_with = |key: &ProviderKeyPair| {
         let key = EncodingKey::from_ec_der(&key.pkcs8);
-        jsonwebtoken::encode(&named(Algorithm::ES256), claims, &key).unwrap()
+        encode_jwt(&named(Algorithm::ES256), claims, &key).unwrap()
     };
     match behaviour.signing {
         SigningMode::Valid => sign_with(&behaviour.key),
         SigningMode::OtherKey => sign_with(&ProviderKeyPair::new("other")),
         SigningMode::SharedSecret => {
             let key = EncodingKey::from_secret(&behaviour.key.public).unwrap();
-            jsonwebtoken::encode(&named(Algorithm::HS256), claims, &key).unwrap()
+            encode_jwt(&named(Algorithm::HS256), claims, &key).unwrap()
         }
         SigningMode::Unsigned => {
             let part = |value: &Value| URL_SAFE_NO_PAD.encode(value.to_string());
