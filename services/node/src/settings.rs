@@ -7,11 +7,12 @@ use crate::secrets::{find_misplaced_secret, hide_secrets, is_secret_key, seems_t
 use crate::server_mode::{IgnoredSettings, ServerMode};
 use figment::Figment;
 use figment::error::{Actual, Kind};
-use figment::providers::{Env, Format as _, Serialized, Toml};
+use figment::providers::{Env, Format, Serialized};
 use figment::value::Dict;
 use frontdesk_store::erasure_log::ErasureLog;
 use frontdesk_telemetry::{LogSettings, TelemetrySettings};
 use schemars::JsonSchema;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -148,6 +149,19 @@ pub(crate) enum SettingsError {
     Print(#[from] toml::ser::Error),
 }
 
+/// Replaces figment's own format for TOML, which would bring a second, older version of `toml`.
+struct TomlFormat;
+
+impl Format for TomlFormat {
+    type Error = toml::de::Error;
+
+    const NAME: &'static str = "TOML";
+
+    fn from_str<T: DeserializeOwned>(text: &str) -> Result<T, Self::Error> {
+        toml::from_str(text)
+    }
+}
+
 pub(crate) fn load_settings(args: &SettingsArgs) -> Result<FrontdeskSettings, SettingsError> {
     load_settings_over(FrontdeskSettings::default(), args)
 }
@@ -161,7 +175,7 @@ pub(crate) fn load_settings_over(
         if !file.is_file() {
             return Err(SettingsError::NoFile(file.display().to_string()));
         }
-        figment = figment.merge(Toml::file_exact(file));
+        figment = figment.merge(TomlFormat::file_exact(file));
         // Checks each source separately, because a value that a later source replaces would not be
         // checked.
         extract_settings(&figment)?;
@@ -199,7 +213,7 @@ pub(crate) fn load_settings_over(
 fn list_given_keys(args: &SettingsArgs, env: &Env) -> Result<BTreeSet<String>, SettingsError> {
     let mut given = Figment::from(env);
     if let Some(file) = &args.config {
-        given = given.merge(Toml::file_exact(file));
+        given = given.merge(TomlFormat::file_exact(file));
     }
     let sections: Dict = given
         .extract()
