@@ -12,6 +12,8 @@ image=${REGISTRY:?name the registry, such as images.example/shop}/frontdesk:$ver
 [ "$tag" = "v$version" ] || { echo "the tag is $tag, but Cargo.toml has the version $version" >&2; exit 1; }
 sed -n "/^## $version ([0-9]/,/^## /{/^## /!p}" CHANGELOG.md >"$scratch/notes.md"
 [ -s "$scratch/notes.md" ] || { echo "CHANGELOG.md needs the heading '## $version (DATE)'" >&2; exit 1; }
+# `make verify` passes without the database of security advisories, but a release must not.
+tests/deny.sh --strict
 .ci/release/tools.sh
 
 for platform in amd64 arm64; do

@@ -48,6 +48,8 @@ jobs:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }
       - uses: mamba-org/setup-micromamba@v2
+      # The check of security advisories in `make publish` needs Cargo.
+      - run: rustup toolchain install
       # One after the other, because both have the chart and the clients.
       - uses: actions/download-artifact@v5
         with: { name: arm64, path: target/packages }
