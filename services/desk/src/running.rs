@@ -10,13 +10,13 @@ use crate::statistics::StatisticsService;
 use crate::visitor_data::VisitorDataService;
 use crate::voice_calls::VoiceCallKeeper;
 use crate::websites::WebsiteCrawler;
-use async_trait::async_trait;
 use frontdesk_core::help::{HelpContent, HelpQuery};
 use frontdesk_core::identity::open_sign_ins::TokenOrigin;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::inbox::{ListChanges, ListCursor};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::voice_calls::VoiceCallState;
+use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
     AgentsListViews, ApiError, ApiHandlers, Assistant, CourierCalls, DeskApi, ForwardedAnswer,
@@ -82,7 +82,7 @@ impl DeskApiService {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl DeskApi for DeskApiService {
     async fn answer_forwarded_call(
         &self,

@@ -11,7 +11,6 @@ use crate::inbox::build_inbox_push;
 use crate::service_parts::DeskService;
 use crate::sign_in::without_site::MAX_TRIED_ACCOUNTS;
 use crate::validate;
-use async_trait::async_trait;
 use frontdesk_core::article_matcher::{SitePassages, StoredVector, VectorChange, VectorKey};
 use frontdesk_core::articles::Article;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry};
@@ -29,6 +28,7 @@ use frontdesk_core::models::{ModelAccess, ModelCaller, ModelJob, ModelUsage};
 use frontdesk_core::notifications::NotificationState;
 use frontdesk_core::push::{PushRecipients, PushSubscription};
 use frontdesk_core::time::Timestamp;
+use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
     AgentAccount, ApiError, ApiKeyWithAccount, AttachmentFilter, AttachmentRecord, AttachmentState,
@@ -53,7 +53,7 @@ impl HasChangeFeed for DeskService {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl Desk for DeskService {
     async fn find_site_by_widget_key(
         &self,

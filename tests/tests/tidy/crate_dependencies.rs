@@ -5,7 +5,8 @@ use frontdesk_tests::dialogue_corpus::repository_path;
 use serde::Deserialize;
 
 /// Crates that all roles may import.
-const SHARED_CRATES: [&str; 7] = ["bus", "core", "proto", "rpc", "runtime", "store", "telemetry"];
+const SHARED_CRATES: [&str; 8] =
+    ["bus", "core", "macros", "proto", "rpc", "runtime", "store", "telemetry"];
 /// No role may import another.
 const ROLE_CRATES: [&str; 8] =
     ["assistant", "courier", "desk", "gateway", "presence", "queueing", "routing", "sessions"];
@@ -56,7 +57,7 @@ struct CargoDependency {
 /// The crates of this repository that this one may import.
 fn allowed_imports(package: &str) -> Vec<&'static str> {
     match package {
-        "core" | "embeddings" | "schema" | "web" => vec![],
+        "core" | "embeddings" | "macros" | "schema" | "web" => vec![],
         "telemetry" => vec!["core"],
         "proto" => vec!["core", "schema"],
         "runtime" => vec!["core", "telemetry"],

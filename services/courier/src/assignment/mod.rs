@@ -4,11 +4,11 @@
 use crate::CourierContext;
 use crate::follow::{FailureStreak, Subject};
 use crate::store::store_error_to_api_error;
-use async_trait::async_trait;
 use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::inbox_assignment::{InboxAssigner, InboxTeam};
 use frontdesk_core::principal::Origin;
+use frontdesk_macros::async_impl;
 use frontdesk_rpc::{ApiError, ConversationFilter, SiteConfig, with_deadline};
 use frontdesk_runtime::changes::{ChangeTopic, FeedRevision};
 use frontdesk_store::desk::{Row, StoreResult, Versioned};
@@ -29,7 +29,7 @@ const FLOOD_WORDS: &str =
 
 pub(crate) struct AssignmentSubject(pub(crate) CourierContext);
 
-#[async_trait]
+#[async_impl]
 impl Subject for AssignmentSubject {
     async fn run_for_site(&self, site: &SiteId) {
         let mut rounds = AssignmentRounds {

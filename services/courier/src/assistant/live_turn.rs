@@ -6,7 +6,6 @@ use crate::CourierContext;
 use crate::actions::{ActionRunner, has_released_address};
 use crate::event_pages::read_events_before;
 use crate::signed_requests::WebhookSender;
-use async_trait::async_trait;
 use frontdesk_core::actions::{ActionCall, ActionCustomer, ActionOutcome};
 use frontdesk_core::assistant::Transcript;
 use frontdesk_core::conversation::{
@@ -15,6 +14,7 @@ use frontdesk_core::conversation::{
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::{Origin, ParticipantKind};
 use frontdesk_core::site::SiteConfig;
+use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
 use uuid::Uuid;
 
@@ -95,7 +95,7 @@ impl LiveTurn<'_> {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl TurnEffects for LiveTurn<'_> {
     async fn run_action(&self, call: &ActionCall) -> ActionOutcome {
         let Self { context, sender, site, summary, .. } = *self;

@@ -16,10 +16,10 @@ use crate::follow::{
     BatchOutcome, EventBatch, Pace, Subject, Subscriber, SubscriberProfile, SubscriberStart,
 };
 use crate::signed_requests::WebhookSender;
-use async_trait::async_trait;
 use frontdesk_core::conversation::{AssistantReply, Command, CommandEnvelope};
 use frontdesk_core::principal::Origin;
 use frontdesk_core::site::SiteConfig;
+use frontdesk_macros::async_impl;
 use frontdesk_rpc::with_deadline;
 use live_turn::LiveTurn;
 use matching::SharedMatching;
@@ -55,7 +55,7 @@ struct AssistantSubscriber {
     matching: SharedMatching,
 }
 
-#[async_trait]
+#[async_impl]
 impl Subscriber for AssistantSubscriber {
     fn profile(&self) -> SubscriberProfile {
         SubscriberProfile {

@@ -4,12 +4,12 @@ use super::matching::SharedMatching;
 use super::turn::{AssistantTurn, TurnEffects};
 use crate::CourierContext;
 use crate::actions::build_action_report;
-use async_trait::async_trait;
 use frontdesk_core::actions::{ActionCall, ActionCustomer, ActionOutcome};
 use frontdesk_core::assistant_trial::{TrialChat, TrialReply, TrialScript};
 use frontdesk_core::conversation::{Command, ModelStepRecord};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::site::SiteConfig;
+use frontdesk_macros::async_impl;
 use frontdesk_rpc::{ApiError, AssistantTrials, TRIAL_DEADLINE, with_deadline};
 use parking_lot::Mutex;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use uuid::Uuid;
 
 pub(crate) struct TrialService(pub(crate) CourierContext);
 
-#[async_trait]
+#[async_impl]
 impl AssistantTrials for TrialService {
     async fn play_trial(
         &self,
@@ -88,7 +88,7 @@ impl RunningTrial<'_> {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl TurnEffects for RunningTrial<'_> {
     async fn run_action(&self, call: &ActionCall) -> ActionOutcome {
         let outcome = self.chat.lock().run_read(call.name(), &call.arguments());

@@ -17,7 +17,6 @@ use crate::event_pages::read_events;
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
-use async_trait::async_trait;
 use frontdesk_core::channels::{
     ChannelConfig, ChannelHistory, DeliveryRecord, DeliveryState, DeliveryStep, PlannedPart,
     PlannedPartContent, match_template,
@@ -29,6 +28,7 @@ use frontdesk_core::messages::markdown_to_text;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::problem::Problem;
 use frontdesk_core::time::Millis;
+use frontdesk_macros::async_impl;
 use frontdesk_rpc::{ApiError, EventPageQuery};
 use frontdesk_telemetry::metric_catalog;
 
@@ -43,7 +43,7 @@ const NO_TEMPLATE: &str = "the text fits no approved template";
 
 pub(super) struct ChannelSubscriber(pub(super) ChannelEngine, pub(super) ChannelConfig);
 
-#[async_trait]
+#[async_impl]
 impl Subscriber for ChannelSubscriber {
     fn profile(&self) -> SubscriberProfile {
         SubscriberProfile {

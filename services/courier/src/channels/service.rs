@@ -8,10 +8,10 @@ use super::{ChannelTemplate, HookAnswer, HookRejection, HookRequest, TextLimit, 
 use crate::follow::{FailureStreak, Subject, Subscriber};
 use crate::store::store_error_to_api_error;
 use crate::{CourierContext, CourierStartError};
-use async_trait::async_trait;
 use frontdesk_core::channels::ChannelConfig;
 use frontdesk_core::conversation::StaffOpening;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_macros::async_impl;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, ChannelProblem, ChannelValues, Channels, SiteConfig};
@@ -108,7 +108,7 @@ impl ChannelEngine {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl Subject for ChannelEngine {
     /// Each channel has its own subscriber, so a slow platform delays no other.
     fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
@@ -132,7 +132,7 @@ impl Subject for ChannelEngine {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl Channels for ChannelEngine {
     async fn answer_hook(
         &self,

@@ -9,7 +9,6 @@ use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
     SubscriberStart,
 };
-use async_trait::async_trait;
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationPhase, ConversationSummary,
 };
@@ -18,6 +17,7 @@ use frontdesk_core::problem::Problem;
 use frontdesk_core::rules::{DelayState, Rule, RuleTrigger, SiteRules};
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
+use frontdesk_macros::async_impl;
 use frontdesk_rpc::{ApiError, Sessions, count_visitor_chats, with_deadline};
 use std::sync::Arc;
 use std::time::Duration;
@@ -141,7 +141,7 @@ fn retry_after_failure(
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl Subscriber for DelayedRuleSubscriber {
     fn profile(&self) -> SubscriberProfile {
         SubscriberProfile {

@@ -7,10 +7,10 @@ use super::pauses::FailureStreak;
 use super::subscriptions::{STOP_GRACE, follow_site, stop_all};
 use crate::CourierContext;
 use crate::store::store_error_to_api_error;
-use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, SiteId};
 use frontdesk_core::site::SiteConfig;
+use frontdesk_macros::async_impl;
 use frontdesk_rpc::{
     AcquireError, ApiError, COURIER_SINGLETON_SHARD, Courier, HeadNotice, ShardHost, ShardOwnership,
 };
@@ -220,7 +220,7 @@ impl Follower {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl Courier for Follower {
     async fn notice_new_heads(
         &self,
@@ -240,7 +240,7 @@ impl Courier for Follower {
 }
 
 /// Epochs are not needed: the revision of each cursor rejects the changes of a former owner.
-#[async_trait]
+#[async_impl]
 impl ShardHost for Follower {
     async fn acquire_shards(&self, shards: &[(ShardId, Epoch)]) -> Result<(), AcquireError> {
         self.add_shards(shards);

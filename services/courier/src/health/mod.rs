@@ -8,10 +8,10 @@ use crate::email::outgoing::OutgoingEmailService;
 use crate::follow::{FailureStreak, Subject};
 use crate::store::store_error_to_api_error;
 use crate::webhooks::WebhookService;
-use async_trait::async_trait;
 use frontdesk_core::health::HealthEntry;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_macros::async_impl;
 use frontdesk_rpc::{AgentAccount, ApiError, SiteConfig, StaffAlert, StaffPushes, with_deadline};
 use frontdesk_store::desk::StoreResult;
 use frontdesk_telemetry::metric_catalog;
@@ -30,7 +30,7 @@ pub(crate) struct HealthMonitor {
     pub(crate) outgoing_email: Arc<OutgoingEmailService>,
 }
 
-#[async_trait]
+#[async_impl]
 impl Subject for HealthMonitor {
     async fn run_singleton(&self, stop: CancellationToken) {
         publish_broken_counts(&[]);

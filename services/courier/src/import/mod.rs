@@ -8,11 +8,11 @@ mod client_tests;
 mod rate_limits;
 
 use adapter::{OldDeskAdapter, OldDeskResult};
-use async_trait::async_trait;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use client::OldDeskClient;
 use frontdesk_core::import_jobs::{ImportKind, OldDeskFailure};
+use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, OldDeskAccess, OldDeskFile, OldDeskPage, OldDeskRecords, OldDesks};
 use frontdesk_runtime::outbound::OutboundClient;
@@ -39,7 +39,7 @@ impl OldDeskService {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl OldDesks for OldDeskService {
     async fn authorize_at_old_desk(
         &self,

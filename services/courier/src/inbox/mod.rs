@@ -10,12 +10,12 @@ use crate::follow::{
     SubscriberStart,
 };
 use crate::store::store_error_to_api_error;
-use async_trait::async_trait;
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::inbox::{InboxRow, customer_waiting_since};
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::work_alerts::next_alert_at;
+use frontdesk_macros::async_impl;
 use frontdesk_rpc::{ApiError, ConversationFilter};
 use frontdesk_store::desk::{ReportShare, inbox_row_statements, report_share_statements};
 use linked_rows::{bring_linked_in_step, write_linked_rows};
@@ -132,7 +132,7 @@ impl InboxWriter {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl Subscriber for InboxWriter {
     fn profile(&self) -> SubscriberProfile {
         SubscriberProfile {

@@ -12,13 +12,13 @@ use crate::follow::{
     SubscriberStart,
 };
 use crate::signed_requests::WebhookSender;
-use async_trait::async_trait;
 use frontdesk_core::ids::{AgentId, QueueId, Seq, SiteId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::push::{PushKey, PushRecipients};
 use frontdesk_core::push_plan::{PlannedPush, PushOccasion, PushPlanner};
 use frontdesk_core::visitor_ids::derive_visitor_id;
+use frontdesk_macros::async_impl;
 use frontdesk_rpc::{ApiError, SiteConfig, with_deadline};
 use parking_lot::Mutex;
 use std::collections::HashMap;
@@ -73,7 +73,7 @@ struct PushSubscriber {
     last_queue_pushes: Mutex<HashMap<(QueueId, PushOccasion), Instant>>,
 }
 
-#[async_trait]
+#[async_impl]
 impl Subscriber for PushSubscriber {
     fn profile(&self) -> SubscriberProfile {
         SubscriberProfile {

@@ -6,7 +6,6 @@ use super::{CALL_DEADLINE, PushSubject, PushSubscriber};
 use crate::follow::EventBatch;
 use crate::signed_requests::DeliveryError;
 use crate::store::store_error_to_api_error;
-use async_trait::async_trait;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::health::{HealthKind, HealthSubject};
@@ -15,6 +14,7 @@ use frontdesk_core::push::{PushKey, PushRecipients, PushSubscription};
 use frontdesk_core::push_plan::{PUSH_LIFETIME, PlannedPush};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::parse_webhook_url;
+use frontdesk_macros::async_impl;
 use frontdesk_rpc::{
     ApiError, EMAIL_CALL_DEADLINE, SiteConfig, StaffAlert, StaffPushes, with_deadline,
 };
@@ -97,7 +97,7 @@ impl PushSubscriber {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl StaffPushes for PushSubject {
     async fn push_staff_alert(
         &self,

@@ -2,10 +2,10 @@
 
 use crate::CourierContext;
 use crate::follow::{EventBatch, Subject};
-use async_trait::async_trait;
 use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::statistics::FigureCounter;
+use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::{DeskStoreError, ReportShare, StoreResult};
 use std::time::Duration;
@@ -94,7 +94,7 @@ impl ReportSumRenewal {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl Subject for ReportSumRenewal {
     async fn run_singleton(&self, stop: CancellationToken) {
         let mut due_at = Instant::now();

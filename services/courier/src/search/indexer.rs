@@ -5,12 +5,12 @@ use crate::follow::{
     BatchOutcome, CallGroup, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
 use crate::store::store_error_to_api_error;
-use async_trait::async_trait;
 use frontdesk_core::conversation::EventBody;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::search::{EntryTerms, IndexEntry, MAX_WORD_TERMS, Term};
 use frontdesk_core::time::Timestamp;
+use frontdesk_macros::async_impl;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::ApiError;
 use std::collections::BTreeMap;
@@ -113,7 +113,7 @@ impl SearchIndexer {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl Subscriber for SearchIndexer {
     fn profile(&self) -> SubscriberProfile {
         SubscriberProfile {

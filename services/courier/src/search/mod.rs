@@ -8,11 +8,11 @@ mod indexer;
 use crate::CourierContext;
 use crate::follow::{Subject, Subscriber};
 use crate::store::store_error_to_api_error;
-use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::search::{IndexQuery, SearchFilter};
 use frontdesk_core::site::SiteConfig;
+use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, Search, SearchPageRequest};
 use hits::HitReader;
@@ -39,7 +39,7 @@ impl Subject for SearchService {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl Search for SearchService {
     async fn search_conversations(
         &self,

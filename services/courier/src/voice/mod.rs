@@ -7,7 +7,6 @@ use crate::channels::files::read_file;
 use crate::follow::{
     BatchOutcome, EventBatch, Pace, Subject, Subscriber, SubscriberProfile, SubscriberStart,
 };
-use async_trait::async_trait;
 use frontdesk_core::conversation::{Activity, Attachment, Event, EventBody};
 use frontdesk_core::health::HealthSubject;
 use frontdesk_core::ids::Seq;
@@ -15,6 +14,7 @@ use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::models::{ModelCaller, ModelJob};
 use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::site::SiteConfig;
+use frontdesk_macros::async_impl;
 use frontdesk_rpc::{ApiError, with_deadline};
 use frontdesk_runtime::outbound::{
     OutboundClient, OutboundError, measure_model_call, request_transcription,
@@ -42,7 +42,7 @@ impl Subject for VoiceSubject {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl Subscriber for VoiceSubject {
     fn profile(&self) -> SubscriberProfile {
         SubscriberProfile {

@@ -13,13 +13,13 @@ use crate::follow::{Subject, Subscriber};
 use crate::signed_requests::DeliveryError;
 use crate::signed_requests::{WebhookRequest, WebhookSender};
 use crate::{CourierContext, CourierStartError};
-use async_trait::async_trait;
 use frontdesk_core::actions::{ActionForm, ActionPage};
 use frontdesk_core::customer_cards::CustomerCardIdentity;
 use frontdesk_core::health::{HealthKind, HealthSubject};
 use frontdesk_core::ids::{ConversationId, SiteId, WebhookId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{WebhookConfig, WebhookFormat};
+use frontdesk_macros::async_impl;
 use frontdesk_proto::convert::{duration_to_proto, problem_to_cause};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, SiteConfig, WebhookBacklog, Webhooks};
@@ -96,7 +96,7 @@ impl Subject for WebhookService {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl Webhooks for WebhookService {
     async fn read_webhook_backlogs(
         &self,

@@ -10,7 +10,6 @@ use crate::follow::{
 };
 use crate::signed_requests::{DeliveryError, WebhookRequest, WebhookSender};
 use crate::store::store_error_to_api_error;
-use async_trait::async_trait;
 use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::ids::{ConversationId, Seq, WebhookId};
@@ -20,6 +19,7 @@ use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_core::webhooks::{
     FailurePacer, MAX_WEBHOOK_CONCURRENCY, WebhookConfig, WebhookFormat, next_webhook_attempt,
 };
+use frontdesk_macros::async_impl;
 use frontdesk_proto::convert::{
     customer_record_to_proto, event_to_proto, summary_to_conversation_state,
 };
@@ -212,7 +212,7 @@ impl WebhookSubscriber {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl Subscriber for WebhookSubscriber {
     fn profile(&self) -> SubscriberProfile {
         SubscriberProfile {

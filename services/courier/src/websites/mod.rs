@@ -6,9 +6,9 @@ pub(crate) mod markdown;
 #[cfg(test)]
 mod tests;
 
-use async_trait::async_trait;
 use frontdesk_core::images::MAX_IMAGE_BYTES;
 use frontdesk_core::websites::{PageOutcome, WebFailure, WebResource, WebResourceKind};
+use frontdesk_macros::async_impl;
 use frontdesk_rpc::{ApiError, Websites};
 use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
 use frontdesk_runtime::tasks::spawn_blocking;
@@ -29,7 +29,7 @@ pub(crate) struct WebsiteFetcher {
     parser_turn: Arc<Semaphore>,
 }
 
-#[async_trait]
+#[async_impl]
 impl Websites for WebsiteFetcher {
     async fn fetch_web_resource(
         &self,

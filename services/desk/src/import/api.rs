@@ -4,10 +4,10 @@ use super::files::store_pending_file;
 use super::{FileSource, ImportTargets, Importer, MAX_FILE_BYTES, derive_uuid};
 use crate::api::{Call, CallTo, Handlers};
 use crate::error::DeskError;
-use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::conversation::{MAX_IMPORTED_MESSAGES, MAX_IMPORTS_PER_REQUEST};
 use frontdesk_core::ids::{AttachmentId, AuditId, ConversationId, SiteId};
+use frontdesk_macros::async_impl;
 use frontdesk_proto::v1::{self, import_record::Record};
 use frontdesk_rpc::ApiError;
 use futures::TryStreamExt as _;
@@ -86,7 +86,7 @@ pub(crate) async fn audit_once_an_hour(call: &Call, kind: &str) -> Result<(), De
 
 struct UploadedParts<'a>(&'a Call);
 
-#[async_trait]
+#[async_impl]
 impl FileSource for UploadedParts<'_> {
     async fn read_file(&self, file: &v1::ImportedFile) -> Result<Bytes, ApiError> {
         let missing = || ApiError::invalid_field("part_ids", "must name uploads of the last hour");

@@ -4,10 +4,10 @@
 use super::store::ImportClaim;
 use crate::api::DeskContext;
 use crate::import::{FileSource, MAX_FILE_BYTES};
-use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::import_jobs::{ImportFileHosts, ImportHost, ImportKind, OldDeskFailure};
 use frontdesk_core::time::Millis;
+use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
     ApiError, OLD_DESK_DEADLINE, OldDeskAccess, OldDeskPage, OldDeskRecords, OldDesks,
@@ -158,7 +158,7 @@ async fn await_courier<T>(answer: CourierAnswer<'_, T>) -> ReadResult<T> {
     answer.map_err(|error| OldDeskFailure::Unreachable(error.to_string()))?
 }
 
-#[async_trait]
+#[async_impl]
 impl FileSource for OldDeskReader<'_> {
     async fn read_file(&self, file: &v1::ImportedFile) -> Result<Bytes, ApiError> {
         if self.file_hosts.lock().is_gone(&file.url) {

@@ -20,10 +20,10 @@ use crate::configuration::SiteDocuments;
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::state::DeskState;
-use async_trait::async_trait;
 use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::rules::counts::{RuleCount, UtcDay};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_macros::async_impl;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::protobuf_time;
 use frontdesk_rpc::{ApiError, QueueDayCounts, Sessions, Statistics};
@@ -73,7 +73,7 @@ impl StatisticsService {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl Statistics for StatisticsService {
     async fn read_today_queue_counts(
         &self,

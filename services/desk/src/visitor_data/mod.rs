@@ -19,11 +19,11 @@ use crate::customers::customer_with_company_name;
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::state::DeskState;
-use async_trait::async_trait;
 use frontdesk_core::conversation::CompanyFacts;
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::time::Timestamp;
+use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, Sessions, VisitorData};
 use frontdesk_runtime::clock::Clock;
@@ -105,7 +105,7 @@ impl VisitorDataService {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl VisitorData for VisitorDataService {
     async fn begin_customer_export(
         &self,

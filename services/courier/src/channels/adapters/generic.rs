@@ -8,10 +8,10 @@ use crate::channels::{
     TextLimit, is_same_secret, json_text, unsupported_text,
 };
 use crate::signed_requests::sign_request;
-use async_trait::async_trait;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_macros::async_impl;
 use serde_json::{Value, json};
 
 const TOLERANCE_SECONDS: u64 = 300;
@@ -20,7 +20,7 @@ const NUMBERS: [&str; 4] = ["max_text_chars", "max_buttons", "window_minutes", "
 
 pub(super) struct Generic;
 
-#[async_trait]
+#[async_impl]
 impl Adapter for Generic {
     fn profile(&self) -> AdapterProfile {
         let settings = &[

@@ -8,8 +8,8 @@ use crate::channels::{
     OutgoingPart, PartContent, Platform, PlatformAnswer, PlatformError, PlatformRequest,
     PlatformResult, PlatformToken, SettingType, TextLimit, json_text,
 };
-use async_trait::async_trait;
 use frontdesk_core::time::Millis;
+use frontdesk_macros::async_impl;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ pub(super) enum MetaMessenger {
     Instagram,
 }
 
-#[async_trait]
+#[async_impl]
 impl Adapter for MetaMessenger {
     fn profile(&self) -> AdapterProfile {
         use SettingType::{Optional, Secret, Switch};

@@ -10,10 +10,10 @@ use crate::channels::{
     PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, PlatformToken, TextLimit,
     is_same_secret, json_text, unsupported_text,
 };
-use async_trait::async_trait;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_macros::async_impl;
 use frontdesk_rpc::encode_hex;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use ring::signature::Ed25519KeyPair;
@@ -30,7 +30,7 @@ const UPLOAD_TIMEOUT: Duration = Duration::from_secs(40);
 
 pub(super) struct Qq;
 
-#[async_trait]
+#[async_impl]
 impl Adapter for Qq {
     fn profile(&self) -> AdapterProfile {
         AdapterProfile {

@@ -8,8 +8,8 @@ use crate::channels::{
     PartContent, Platform, PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, Pull,
     SettingType, TextLimit, is_same_secret, json_text, unsupported_text,
 };
-use async_trait::async_trait;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_macros::async_impl;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -34,7 +34,7 @@ const POLL_SECONDS: u64 = 25;
 
 pub(super) struct Telegram;
 
-#[async_trait]
+#[async_impl]
 impl Adapter for Telegram {
     fn profile(&self) -> AdapterProfile {
         AdapterProfile { kind: "telegram", title: "Telegram", settings: SETTINGS }

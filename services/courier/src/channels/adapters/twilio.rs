@@ -9,11 +9,11 @@ use crate::channels::{
     PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, Pull, ReceiptState,
     ReceiptTarget, SettingType, TextLimit, is_same_secret, json_text, unsupported_text,
 };
-use async_trait::async_trait;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use frontdesk_core::channels::OptChoice;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_macros::async_impl;
 use mail_parser::DateTime;
 use ring::hmac;
 use serde_json::{Value, json};
@@ -29,7 +29,7 @@ const FIRST_PULL_REACH: Millis = Millis::from_mins(24 * 60);
 
 pub(super) struct Twilio;
 
-#[async_trait]
+#[async_impl]
 impl Adapter for Twilio {
     fn profile(&self) -> AdapterProfile {
         use SettingType::{Optional, OptionalSecret, Required, Secret, Switch};

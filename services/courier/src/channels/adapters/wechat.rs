@@ -9,8 +9,8 @@ use crate::channels::{
     PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, PlatformToken, TextLimit,
     unsupported_text,
 };
-use async_trait::async_trait;
 use frontdesk_core::time::Millis;
+use frontdesk_macros::async_impl;
 use serde_json::json;
 
 const MAX_PICTURE_BYTES: u32 = 10_000_000;
@@ -19,7 +19,7 @@ const BROKEN_CODES: &[i64] = &[40164, 48001, 48004, 50001, 50002];
 
 pub(super) struct WeChat;
 
-#[async_trait]
+#[async_impl]
 impl Adapter for WeChat {
     fn profile(&self) -> AdapterProfile {
         AdapterProfile {

@@ -10,8 +10,8 @@ use crate::channels::{
     PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, PlatformToken, Pull,
     ReceiptState, ReceiptTarget, TextLimit, json_text, unsupported_text,
 };
-use async_trait::async_trait;
 use frontdesk_core::time::Millis;
+use frontdesk_macros::async_impl;
 use serde_json::{Value, json};
 
 /// A larger picture goes as a document.
@@ -26,7 +26,7 @@ const FROM_STAFF_IN_WECOM: u64 = 5;
 
 pub(super) struct WeCom;
 
-#[async_trait]
+#[async_impl]
 impl Adapter for WeCom {
     fn profile(&self) -> AdapterProfile {
         AdapterProfile {

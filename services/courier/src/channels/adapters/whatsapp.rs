@@ -9,7 +9,7 @@ use crate::channels::{
     PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, SettingType, TemplateParameter,
     TextLimit, json_text,
 };
-use async_trait::async_trait;
+use frontdesk_macros::async_impl;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -23,7 +23,7 @@ const PAYMENT_METHOD_ERROR: u32 = 141_006;
 
 pub(super) struct WhatsApp;
 
-#[async_trait]
+#[async_impl]
 impl Adapter for WhatsApp {
     fn profile(&self) -> AdapterProfile {
         use SettingType::{Required, Secret};

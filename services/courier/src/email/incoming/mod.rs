@@ -42,11 +42,11 @@ use crate::email::mailboxes::round_trip::RoundTrip;
 use crate::follow::Subject;
 use crate::store::store_error_to_api_error;
 use crate::{CourierContext, CourierSettings, CourierStartError};
-use async_trait::async_trait;
 use frontdesk_core::email::mailbox::MailboxConnection;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
+use frontdesk_macros::async_impl;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::{ConnectMailboxRequest, KeptOutEmail, MailboxStatus};
 use frontdesk_rpc::{
@@ -88,7 +88,7 @@ impl IncomingEmailService {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl Subject for IncomingEmailService {
     async fn follow_site_config(&self, config: watch::Receiver<Arc<SiteConfig>>) {
         self.read_site_mailboxes(config).await;
@@ -110,7 +110,7 @@ impl Subject for IncomingEmailService {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl IncomingEmail for IncomingEmailService {
     async fn receive_email(
         &self,

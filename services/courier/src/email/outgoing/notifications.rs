@@ -9,7 +9,6 @@ use super::texts::texts_for_language;
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
-use async_trait::async_trait;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::email::EmailClass;
 use frontdesk_core::email_address::EmailAddress;
@@ -21,6 +20,7 @@ use frontdesk_core::notifications::{
 };
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_macros::async_impl;
 use frontdesk_rpc::{ApiError, with_deadline};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ const LONG_WAIT: Millis = Millis::from_mins(6 * 60);
 
 pub(super) struct NotificationSubscriber(pub(super) Arc<Mailer>);
 
-#[async_trait]
+#[async_impl]
 impl Subscriber for NotificationSubscriber {
     fn profile(&self) -> SubscriberProfile {
         SubscriberProfile {

@@ -10,13 +10,13 @@ use super::subscriber::EmailSubscriber;
 use crate::follow::{Subject, Subscriber};
 use crate::store::store_error_to_api_error;
 use crate::{CourierContext, CourierSettings, CourierStartError};
-use async_trait::async_trait;
 use frontdesk_core::email::EmailAddressHash;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::health::HealthEntry;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::problem;
 use frontdesk_core::site::SiteConfig;
+use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
     ApiError, DevEmail, DevEmailDraft, OutgoingEmail, PasswordLinkEmail, SignInTimeAndAddress,
@@ -148,7 +148,7 @@ fn failure_to_api_error(failure: EmailFailure) -> ApiError {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl Subject for OutgoingEmailService {
     /// Also without a sender address, because a reply that cannot leave must come back.
     fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
@@ -165,7 +165,7 @@ impl Subject for OutgoingEmailService {
     }
 }
 
-#[async_trait]
+#[async_impl]
 impl OutgoingEmail for OutgoingEmailService {
     async fn check_mail_server(&self) -> Result<v1::GetMailServerStatusResponse, ApiError> {
         let mut status = v1::GetMailServerStatusResponse::default();

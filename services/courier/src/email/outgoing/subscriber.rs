@@ -18,7 +18,6 @@ use crate::event_pages::read_events_before;
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
-use async_trait::async_trait;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
 use frontdesk_core::conversation::{
     ConversationSummary, Event, EventBody, Exchange, SENDING_PATIENCE, is_messenger,
@@ -27,6 +26,7 @@ use frontdesk_core::email::EmailSettings;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::problem::Problem;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_macros::async_impl;
 use frontdesk_rpc::{ApiError, with_deadline};
 use std::sync::Arc;
 
@@ -38,7 +38,7 @@ const CONVERSATIONS_AT_ONCE: usize = 256;
 
 pub(super) struct EmailSubscriber(pub(super) Arc<Mailer>);
 
-#[async_trait]
+#[async_impl]
 impl Subscriber for EmailSubscriber {
     fn profile(&self) -> SubscriberProfile {
         SubscriberProfile {

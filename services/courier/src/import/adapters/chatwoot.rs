@@ -12,9 +12,9 @@ use super::records::{
 use super::rich_text::{OldText, file_at, picture_address};
 use crate::import::adapter::{OldDeskAdapter, OldDeskResult};
 use crate::import::client::OldDeskClient;
-use async_trait::async_trait;
 use frontdesk_core::html::read_visible_tokens;
 use frontdesk_core::import_jobs::{ImportKind, OldDeskFailure};
+use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{OldDeskCredential, OldDeskPage, OldDeskRecords};
 use serde_json::Value;
@@ -31,7 +31,7 @@ const TEMPLATE: u32 = 3;
 
 pub(super) struct ChatwootAdapter;
 
-#[async_trait]
+#[async_impl]
 impl OldDeskAdapter for ChatwootAdapter {
     async fn authorize(&self, client: &OldDeskClient) -> OldDeskResult<Vec<OldDeskCredential>> {
         let login = &client.login;

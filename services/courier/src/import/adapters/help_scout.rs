@@ -12,10 +12,10 @@ use super::rich_text::{HELP_SCOUT_FILES, OldText};
 use super::{basic_credential, bearer_credential};
 use crate::import::adapter::{OldDeskAdapter, OldDeskResult};
 use crate::import::client::OldDeskClient;
-use async_trait::async_trait;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use frontdesk_core::import_jobs::{ImportKind, OldDeskFailure};
+use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{OldDeskCredential, OldDeskPage, OldDeskRecords};
 use mail_parser::MessageParser;
@@ -29,7 +29,7 @@ const PUBLIC_THREADS: [&str; 5] = ["customer", "message", "reply", "chat", "beac
 
 pub(super) struct HelpScoutAdapter;
 
-#[async_trait]
+#[async_impl]
 impl OldDeskAdapter for HelpScoutAdapter {
     async fn authorize(&self, client: &OldDeskClient) -> OldDeskResult<Vec<OldDeskCredential>> {
         let login = &client.login;

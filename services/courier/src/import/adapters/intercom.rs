@@ -14,9 +14,9 @@ use super::rich_text::OldText;
 use super::{bearer_credential, header_credential};
 use crate::import::adapter::{OldDeskAdapter, OldDeskResult};
 use crate::import::client::OldDeskClient;
-use async_trait::async_trait;
 use frontdesk_core::html::html_to_text;
 use frontdesk_core::import_jobs::ImportKind;
+use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::import_record::Record;
 use frontdesk_rpc::{OldDeskCredential, OldDeskPage, OldDeskRecords};
@@ -39,7 +39,7 @@ const PUBLIC_PARTS: [&str; 8] = [
 
 pub(super) struct IntercomAdapter;
 
-#[async_trait]
+#[async_impl]
 impl OldDeskAdapter for IntercomAdapter {
     async fn authorize(&self, client: &OldDeskClient) -> OldDeskResult<Vec<OldDeskCredential>> {
         let login = &client.login;

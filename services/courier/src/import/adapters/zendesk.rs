@@ -12,8 +12,8 @@ use super::rich_text::{OldText, ZENDESK_ARTICLE_FILES};
 use super::{basic_credential, bearer_credential};
 use crate::import::adapter::{OldDeskAdapter, OldDeskResult};
 use crate::import::client::OldDeskClient;
-use async_trait::async_trait;
 use frontdesk_core::import_jobs::ImportKind;
+use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::import_record::Record;
 use frontdesk_rpc::{OldDeskCredential, OldDeskPage, OldDeskRecords};
@@ -28,7 +28,7 @@ const TICKETS: &str = "incremental/tickets/cursor.json?per_page=200&include=user
 
 pub(super) struct ZendeskAdapter;
 
-#[async_trait]
+#[async_impl]
 impl OldDeskAdapter for ZendeskAdapter {
     async fn authorize(&self, client: &OldDeskClient) -> OldDeskResult<Vec<OldDeskCredential>> {
         let login = &client.login;
