@@ -50,14 +50,24 @@ impl LocalRoles {
         self
     }
 
-    pub fn add_queueing(mut self, role: Arc<impl Queueing + ConversationObserver>) -> Self {
-        let server = QueueingServiceServer::new(QueueingServer { observer: role.clone(), role });
+    pub fn add_queueing(self, role: Arc<impl Queueing + ConversationObserver>) -> Self {
+        self.add_queueing_server(QueueingServer { observer: role.clone(), role })
+    }
+
+    /// Not generic, so that the caller's crate does not compile the gRPC server.
+    fn add_queueing_server(mut self, server: QueueingServer) -> Self {
+        let server = QueueingServiceServer::new(server);
         self.routes = self.routes.add_service(server.max_decoding_message_size(MAX_MESSAGE_BYTES));
         self
     }
 
-    pub fn add_routing(mut self, role: Arc<impl Routing + ConversationObserver>) -> Self {
-        let server = RoutingServiceServer::new(RoutingServer { observer: role.clone(), role });
+    pub fn add_routing(self, role: Arc<impl Routing + ConversationObserver>) -> Self {
+        self.add_routing_server(RoutingServer { observer: role.clone(), role })
+    }
+
+    /// Not generic, so that the caller's crate does not compile the gRPC server.
+    fn add_routing_server(mut self, server: RoutingServer) -> Self {
+        let server = RoutingServiceServer::new(server);
         self.routes = self.routes.add_service(server.max_decoding_message_size(MAX_MESSAGE_BYTES));
         self
     }

@@ -20,7 +20,8 @@ pub(crate) use declare::role_calls;
 pub(crate) use method::{CallEncoding, RpcMethod};
 pub(crate) use route::{CallRoute, CallTarget};
 pub(crate) use senders::{
-    CallSender, JsonCallSender, ToCluster, ToDesk, ToProcess, send_protobuf_call,
+    CallSender, EncodedAnswerFuture, JsonCallSender, ToCluster, ToDesk, ToProcess,
+    send_protobuf_call,
 };
 pub(crate) use service::RoleService;
 pub(crate) use shared_stream::{SharedStreams, answer_batches, answer_in_time};

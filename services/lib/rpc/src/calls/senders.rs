@@ -5,8 +5,13 @@ use super::{CallRoute, RpcMethod};
 use crate::wire::{Wire, decoding_error};
 use bytes::Bytes;
 use frontdesk_proto::{ApiError, RoleRequest};
+use futures::future::BoxFuture;
 use prost::Message as _;
 use serde::de::DeserializeOwned;
+
+/// The path of a call is a deeply nested future. The box hides it from the function of each RPC,
+/// where the compiler would otherwise prove once more that all of it is `Send`.
+pub(crate) type EncodedAnswerFuture<'a> = BoxFuture<'a, Result<Bytes, ApiError>>;
 
 pub(crate) trait CallSender {
     /// Sends a request to the processes that its route selects.
@@ -15,7 +20,7 @@ pub(crate) trait CallSender {
         route: CallRoute,
         method: RpcMethod,
         request: Bytes,
-    ) -> impl Future<Output = Result<Bytes, ApiError>> + Send;
+    ) -> EncodedAnswerFuture<'_>;
 }
 
 pub(crate) async fn send_protobuf_call<R: RoleRequest, A: Wire<R::Response>>(

@@ -1,6 +1,6 @@
 //! A client for the calls that every process answers.
 
-use crate::calls::{CallRoute, RpcMethod, call_once, decode_json};
+use crate::calls::{CallRoute, CallSender, EncodedAnswerFuture, RpcMethod, call_once, decode_json};
 use bytes::Bytes;
 use frontdesk_proto::ApiError;
 use serde::de::DeserializeOwned;
@@ -20,6 +20,17 @@ impl ProcessClient {
         method: RpcMethod,
         request: Bytes,
     ) -> Result<T, ApiError> {
-        decode_json(&call_once(self.0.clone(), method, request, route.deadline).await?)
+        decode_json(&self.send_encoded_call(route, method, request).await?)
+    }
+}
+
+impl CallSender for ProcessClient {
+    fn send_encoded_call(
+        &self,
+        route: CallRoute,
+        method: RpcMethod,
+        request: Bytes,
+    ) -> EncodedAnswerFuture<'_> {
+        Box::pin(call_once(self.0.clone(), method, request, route.deadline))
     }
 }

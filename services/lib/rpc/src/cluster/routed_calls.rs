@@ -2,7 +2,9 @@
 //! moves. Every call between roles must therefore be safe to repeat.
 
 use super::ClusterClient;
-use crate::calls::{CallRoute, CallSender, CallTarget, RpcMethod, call_once, decode_json};
+use crate::calls::{
+    CallRoute, CallSender, CallTarget, EncodedAnswerFuture, RpcMethod, call_once, decode_json,
+};
 use bytes::Bytes;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_proto::ApiError;
@@ -48,10 +50,8 @@ impl ClusterClient {
         // Protobuf reads a sequence of messages as one, with their lists joined.
         Ok(answers.concat().into())
     }
-}
 
-impl CallSender for ClusterClient {
-    async fn send_encoded_call(
+    async fn send_routed_call(
         &self,
         route: CallRoute,
         method: RpcMethod,
@@ -80,6 +80,17 @@ impl CallSender for ClusterClient {
             self.channel_pool().call_process(address, method, request.clone(), left).await
         });
         answer.await
+    }
+}
+
+impl CallSender for ClusterClient {
+    fn send_encoded_call(
+        &self,
+        route: CallRoute,
+        method: RpcMethod,
+        request: Bytes,
+    ) -> EncodedAnswerFuture<'_> {
+        Box::pin(self.send_routed_call(route, method, request))
     }
 }
 

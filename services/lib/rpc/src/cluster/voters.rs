@@ -1,7 +1,7 @@
 //! A client for the presence group. It calls any voter, and another one if that does not answer.
 
 use super::channels::ChannelPool;
-use crate::calls::{CallRoute, CallSender, RpcMethod, call_once};
+use crate::calls::{CallRoute, CallSender, EncodedAnswerFuture, RpcMethod, call_once};
 use bytes::Bytes;
 use frontdesk_proto::ApiError;
 use futures::stream::{FuturesUnordered, StreamExt as _};
@@ -136,16 +136,18 @@ impl VoterClient {
 }
 
 impl CallSender for VoterClient {
-    async fn send_encoded_call(
+    fn send_encoded_call(
         &self,
         route: CallRoute,
         method: RpcMethod,
         request: Bytes,
-    ) -> Result<Bytes, ApiError> {
+    ) -> EncodedAnswerFuture<'_> {
         match &self.0 {
-            VoterTarget::Any(voters) => voters.send_call(method, &request, route.deadline).await,
+            VoterTarget::Any(voters) => {
+                Box::pin(async move { voters.send_call(method, &request, route.deadline).await })
+            }
             VoterTarget::One(channel) => {
-                call_once(channel.clone(), method, request, route.deadline).await
+                Box::pin(call_once(channel.clone(), method, request, route.deadline))
             }
         }
     }

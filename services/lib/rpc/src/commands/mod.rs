@@ -14,7 +14,7 @@ mod shard_queue;
 
 pub(crate) use link_server::accept_link;
 
-use crate::calls::{CallRoute, CallSender, RpcMethod, send_protobuf_call};
+use crate::calls::{CallRoute, CallSender, EncodedAnswerFuture, RpcMethod, send_protobuf_call};
 use crate::wire::{Wire, decoding_error};
 use crate::{
     ApiError, ClusterClient, CommandEnvelope, CommandReplyFuture, ConversationOwner, EventPage,
@@ -93,13 +93,13 @@ impl RemoteSessions {
 }
 
 impl CallSender for RemoteSessions {
-    async fn send_encoded_call(
+    fn send_encoded_call(
         &self,
         route: CallRoute,
         method: RpcMethod,
         request: Bytes,
-    ) -> Result<Bytes, ApiError> {
-        self.cluster.send_encoded_call(route, method, request).await
+    ) -> EncodedAnswerFuture<'_> {
+        self.cluster.send_encoded_call(route, method, request)
     }
 }
 

@@ -3,7 +3,7 @@
 //! Sites and accounts are cached until they change, because chats need them all the time. While no
 //! desk answers, outdated ones are used, so that chats continue.
 
-use crate::calls::{CallRoute, RpcMethod, decode_json};
+use crate::calls::{CallRoute, CallSender as _, RpcMethod, decode_json};
 use crate::{ApiError, ApiKeyWithAccount, ClusterClient, Desk, SiteConfig};
 use bytes::Bytes;
 use frontdesk_core::ids::SiteId;
@@ -32,6 +32,7 @@ const MAX_CACHED: u64 = 50_000;
 /// The name of a call and its encoded request.
 type DeskCallKey = (&'static str, Bytes);
 type DecodedAnswer = Arc<dyn Any + Send + Sync>;
+type DecodeAnswerFn = fn(&[u8]) -> Result<DecodedAnswer, ApiError>;
 type DeskAnswerCache = ChangeCache<DeskCallKey, DecodedAnswer>;
 type AnswerFetch = BoxFuture<'static, Result<DecodedAnswer, ApiError>>;
 
@@ -94,24 +95,43 @@ impl RemoteDesk {
     where
         T: DeserializeOwned + Clone + Send + Sync + 'static,
     {
-        let cache = match method.name {
-            name if SITE_CALLS.contains(&name) => &self.sites,
-            name if ACCOUNT_CALLS.contains(&name) => &self.accounts,
-            API_KEY_CALL => &self.api_keys,
-            _ => return self.cluster.send_call(route, method, request).await,
+        let Some(cache) = self.cache_of_call(method.name) else {
+            return self.cluster.send_call(route, method, request).await;
         };
 
+        let decode: DecodeAnswerFn = |bytes| Ok(Arc::new(decode_json::<T>(bytes)?));
+        let answer = self.send_cached_call(cache, route, method, request, decode).await?;
+        let answer = answer.downcast_ref().cloned();
+        answer.ok_or_else(|| ApiError::Internal(format!("two RPCs are named {}", method.name)))
+    }
+
+    fn cache_of_call(&self, name: &str) -> Option<&DeskAnswerCache> {
+        match name {
+            name if SITE_CALLS.contains(&name) => Some(&self.sites),
+            name if ACCOUNT_CALLS.contains(&name) => Some(&self.accounts),
+            API_KEY_CALL => Some(&self.api_keys),
+            _ => None,
+        }
+    }
+
+    /// Only `decode` knows the answer's type, so this is compiled once and not for each RPC.
+    fn send_cached_call<'a>(
+        &'a self,
+        cache: &'a DeskAnswerCache,
+        route: CallRoute,
+        method: RpcMethod,
+        request: Bytes,
+        decode: DecodeAnswerFn,
+    ) -> BoxFuture<'a, Result<DecodedAnswer, ApiError>> {
         let key = (method.name, request.clone());
         let fetch = async move {
             let key = (method.name, request.clone());
             let cluster = self.cluster.clone();
-            let call = async move {
-                let answer: T = cluster.send_call(route, method, request).await?;
-                Ok::<_, ApiError>(Arc::new(answer) as DecodedAnswer)
-            };
+            let call =
+                async move { decode(&cluster.send_encoded_call(route, method, request).await?) };
             self.fetches.join_or_start(&self.feed, key, call.boxed()).await
         };
-        get_or_fetch_answer(cache, key, fetch).await
+        get_or_fetch_answer(cache, key, fetch).boxed()
     }
 }
 
@@ -129,28 +149,25 @@ pub(crate) async fn answer_desk_call(
 }
 
 /// If no desk answers, returns the outdated answer.
-async fn get_or_fetch_answer<T: Clone + Send + Sync + 'static>(
+async fn get_or_fetch_answer(
     cache: &DeskAnswerCache,
     key: DeskCallKey,
     fetch: impl Future<Output = Result<DecodedAnswer, ApiError>>,
-) -> Result<T, ApiError> {
+) -> Result<DecodedAnswer, ApiError> {
     let site_of = |answer: &DecodedAnswer| site_of_call(&key.1, &**answer);
-    let answer = match cache.get_or_load(key.clone(), site_of, fetch).await {
-        Ok(answer) => answer,
+    match cache.get_or_load(key.clone(), site_of, fetch).await {
+        Ok(answer) => Ok(answer),
         Err(error @ (ApiError::Unavailable { .. } | ApiError::OwnedByOtherNode)) => {
-            cache.get_stale(&key, MAX_STALE_AGE).ok_or(error)?
+            cache.get_stale(&key, MAX_STALE_AGE).ok_or(error)
         }
         Err(error) => {
             // Otherwise a rejected key would work again while no desk answers.
             if !error.is_retryable() {
                 cache.remove(&key);
             }
-            return Err(error);
+            Err(error)
         }
-    };
-
-    let answer = answer.downcast_ref().cloned();
-    answer.ok_or_else(|| ApiError::Internal(format!("two RPCs are named {}", key.0)))
+    }
 }
 
 /// `None` for a call about all sites, or about a widget key that no site has.
@@ -177,7 +194,8 @@ mod tests {
     async fn ask(cache: &DeskAnswerCache, answer: Result<u32, ApiError>) -> Result<u32, ApiError> {
         let key = ("find_site_config", Bytes::from_static(br#"{"site":"shop"}"#));
         let answer = answer.map(|number| Arc::new(number) as DecodedAnswer);
-        get_or_fetch_answer(cache, key, async { answer }).await
+        let answer = get_or_fetch_answer(cache, key, async { answer }).await?;
+        Ok(*answer.downcast_ref().unwrap())
     }
 
     fn unavailable() -> Result<u32, ApiError> {

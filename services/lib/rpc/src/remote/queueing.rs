@@ -1,7 +1,7 @@
 //! A client for queueing. Calls go to the owner of the site; routing receives the changes of every
 //! node of the role.
 
-use crate::calls::{CallRoute, CallSender, RpcMethod, receive_updates};
+use crate::calls::{CallRoute, CallSender, EncodedAnswerFuture, RpcMethod, receive_updates};
 use crate::{ApiError, ClusterClient, QueueChange, QueueChangeSource, QueueKey, Queueing};
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
@@ -90,13 +90,13 @@ async fn receive_changes_from_node(channel: Channel, changes: broadcast::Sender<
 }
 
 impl CallSender for RemoteQueueing {
-    async fn send_encoded_call(
+    fn send_encoded_call(
         &self,
         route: CallRoute,
         method: RpcMethod,
         request: Bytes,
-    ) -> Result<Bytes, ApiError> {
-        self.cluster.send_encoded_call(route, method, request).await
+    ) -> EncodedAnswerFuture<'_> {
+        self.cluster.send_encoded_call(route, method, request)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Tests that a typed RPC gets the same answer alone and in a batch.
 
 use crate::api::*;
-use crate::calls::{CallRoute, CallSender, RpcMethod, send_protobuf_call};
+use crate::calls::{CallRoute, CallSender, EncodedAnswerFuture, RpcMethod, send_protobuf_call};
 use crate::{ApiError, ChannelPool, LocalRoles};
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -77,13 +77,13 @@ struct DirectSender {
 }
 
 impl CallSender for DirectSender {
-    async fn send_encoded_call(
+    fn send_encoded_call(
         &self,
         route: CallRoute,
         method: RpcMethod,
         request: Bytes,
-    ) -> Result<Bytes, ApiError> {
-        self.pool.call_process(&self.address, method, request, route.deadline).await
+    ) -> EncodedAnswerFuture<'_> {
+        Box::pin(self.pool.call_process(&self.address, method, request, route.deadline))
     }
 }
 
