@@ -5,11 +5,11 @@ cd "$(dirname "$0")/../.."
 
 # Unlike glibc, musl resolves host names without loading a library.
 target=$(uname -m)-unknown-linux-musl
-tests/need.sh musl-gcc=musl-tools
+tests/tools/need.sh musl-gcc=musl-tools
 rustup target add "$target"
 # cargo-auditable writes the list of crates into each binary, for the SBOM and for scanners.
 export PATH=$PWD/target/tools/auditable/bin:$PATH
-cargo install --quiet --locked --debug --root target/tools/auditable cargo-auditable@0.7.7
+tests/tools/install.sh auditable
 
 # Without mimalloc/override, SQLite would use the allocator of musl, which has one lock for all threads.
 TARGET_CC=musl-gcc CARGO_PROFILE_DIST_DEBUG=false cargo auditable build --profile dist --locked \

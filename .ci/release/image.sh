@@ -5,7 +5,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source .ci/release/common.sh
-tests/need.sh umoci=umoci strip=binutils /etc/ssl/certs/ca-certificates.crt=ca-certificates
+require_embedded_pages "$1/frontdesk"
+tests/tools/need.sh umoci=umoci strip=binutils /etc/ssl/certs/ca-certificates.crt=ca-certificates
 
 files=$scratch/files
 mkdir -p "$files"/{usr/local/bin,usr/share/{frontdesk,doc/frontdesk},etc/{frontdesk,ssl/certs},data,tmp}

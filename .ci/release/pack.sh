@@ -4,8 +4,9 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source .ci/release/common.sh
-.ci/release/tools.sh
-tests/need.sh strip=binutils
+require_embedded_pages "$1/frontdesk"
+tests/tools/install.sh release
+tests/tools/need.sh strip=binutils
 
 binaries=$1
 packages=$(realpath -m "$2")
@@ -40,7 +41,7 @@ pack_chart() {
 
 pack_clients() {
   npm pack --silent --workspace proto/clients/typescript --pack-destination "$packages"
-  tests/python/build.sh
+  tests/tools/python-client.sh
   cp target/python/dist/*.whl "$packages"
   cargo package --quiet --locked --no-verify --allow-dirty --target-dir "$scratch/crates" \
     -p frontdesk-schema -p frontdesk-client

@@ -13,8 +13,8 @@ image=${REGISTRY:?name the registry, such as images.example/shop}/frontdesk:$ver
 sed -n "/^## $version ([0-9]/,/^## /{/^## /!p}" CHANGELOG.md >"$scratch/notes.md"
 [ -s "$scratch/notes.md" ] || { echo "CHANGELOG.md needs the heading '## $version (DATE)'" >&2; exit 1; }
 # `make verify` passes without the database of security advisories, but a release must not.
-tests/deny.sh --strict
-.ci/release/tools.sh
+tests/lint/deny.sh --strict
+tests/tools/install.sh release
 
 for platform in amd64 arm64; do
   mkdir "$scratch/$platform"

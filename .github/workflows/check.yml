@@ -36,4 +36,4 @@ jobs:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }
       - uses: mamba-org/setup-micromamba@v2
-      - run: make dist-lint
+      - run: .ci/release/lint.sh

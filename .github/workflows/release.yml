@@ -32,7 +32,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - run: rustup toolchain install
       - run: make dist
-      - run: sudo env "PATH=$PATH" "REGISTRY=$REGISTRY" make dist-test
+      - run: sudo env "PATH=$PATH" "REGISTRY=$REGISTRY" make test SUITES=slow/packages PACKAGES=target/packages
       - uses: actions/upload-artifact@v5
         with: { name: "${{ matrix.architecture }}", path: target/packages }
 
@@ -48,7 +48,7 @@ jobs:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }
       - uses: mamba-org/setup-micromamba@v2
-      # The check of security advisories in `make publish` needs Cargo.
+      # The check of security advisories in publish.sh needs Cargo.
       - run: rustup toolchain install
       # One after the other, because both have the chart and the clients.
       - uses: actions/download-artifact@v5
@@ -60,4 +60,4 @@ jobs:
         run: |
           : "${REGISTRY:?set this variable of the repository}"
           docker login "${REGISTRY%%/*}" --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          make publish TAG="$GITHUB_REF_NAME"
+          .ci/release/publish.sh "$GITHUB_REF_NAME" target/packages

@@ -9,10 +9,10 @@ cd "$(dirname "$0")/../.."
 seconds=${1:-60}
 shift || true
 
-tests/need.sh g++=g++ && tests/install.sh cargo || exit 1
+tests/tools/need.sh g++=g++ && tests/tools/install.sh cargo || exit 1
 # RUSTC_BOOTSTRAP lets the stable compiler use the address sanitizer. Without optimisation, only a
 # fifth of the inputs would run.
-(cd tests && RUSTC_BOOTSTRAP=1 CARGO_PROFILE_DEV_OPT_LEVEL=1 CARGO_INCREMENTAL=0 \
+(cd tests && RUSTC_WORKSPACE_WRAPPER= RUSTC_BOOTSTRAP=1 CARGO_PROFILE_DEV_OPT_LEVEL=1 CARGO_INCREMENTAL=0 \
   ../target/tools/cargo/bin/cargo-fuzz fuzz build --dev --features libfuzzer \
   --target-dir "$PWD/../target/fuzz" decoders) || exit 1
 program=$(echo target/fuzz/*/debug/decoders)

@@ -4,7 +4,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-folder=$PWD/target/tools/encoders/${1#*/}
+tests/tools/install.sh models
+folder=$PWD/target/tools/models/encoders/${1#*/}
 url=${HF_ENDPOINT:-https://huggingface.co}/$1/resolve/main
 mkdir -p "${folder%/*}"
 exec 9>"$folder.lock" && flock 9

@@ -1,4 +1,4 @@
-//! The made-up kind of event for `make upgrade-test`. It is stored in a field that the schema does
+//! The made-up kind of event for the upgrade test. It is stored in a field that the schema does
 //! not have, so other builds cannot read it. In memory it is an activity, which needs no rules.
 
 use super::activity::activity_to_proto;

@@ -1,4 +1,4 @@
-//! The suite `models`: tests against the servers that `tests/models/with-models.sh` starts.
+//! The suite `slow/models`: tests against the servers that its `with-models.sh` starts.
 
 use crate::AssistantService;
 use crate::matcher::tests::{article, shop_examples};
@@ -14,7 +14,7 @@ use std::sync::Arc;
 /// Its site has only English examples.
 fn start_assistant() -> AssistantService {
     let endpoint = |variable| {
-        let url = std::env::var(variable).expect("run `make test SUITES=models`");
+        let url = std::env::var(variable).expect("run `make test SUITES=slow/models`");
         Some(ModelEndpoint { url, model: "local".into(), encrypted_key: None })
     };
     let desk = FakeDesk::default();

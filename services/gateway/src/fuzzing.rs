@@ -1,6 +1,5 @@
 //! Entry points for fuzzing everything that a gateway decodes. Each function returns whether the
-//! bytes were accepted, and panics when accepted bytes break a rule. Exists only with the feature
-//! `fuzzing`; the server never calls it.
+//! bytes were accepted, and panics when accepted bytes break a rule. The server never calls them.
 
 pub use crate::identity::oidc::fuzzing::{
     fuzz_discovery_document, fuzz_id_token, fuzz_id_token_claims, fuzz_pending_sign_in,

@@ -15,7 +15,6 @@
 mod admission;
 mod api;
 mod deps;
-#[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 mod identity;
 mod live;

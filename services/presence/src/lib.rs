@@ -19,9 +19,7 @@ mod service;
 mod settings;
 
 pub use error::PresenceStartError;
-#[cfg(feature = "simulation")]
 pub use raft::MemoryDisk;
-#[cfg(feature = "fuzzing")]
 pub use raft::fuzzing;
 pub use raft::{
     GroupError, GroupSettings, GrpcTransport, LocalRouter, PlacementChange, PresenceGroup,

@@ -1,37 +1,41 @@
 // Starts Chromium, opens pages that record every console error, and waits for conditions.
 
 import assert from "node:assert/strict";
-import { mkdir } from "node:fs/promises";
+import { mkdir, readFile } from "node:fs/promises";
+import { createRequire } from "node:module";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import axe from "axe-core/axe.min.js";
-import { chromium } from "playwright-core";
+import { BROWSER_FLAGS, CPU_SAVING_FLAGS } from "./browser-flags.mjs";
+
+const require = createRequire(import.meta.url);
 
 const WAIT_MS = Number(process.env.WAIT_MS ?? 20_000);
 const POLL_MS = 50;
 /** Messages of the browser itself when the network is down. */
 const NETWORK_ERROR = /net::ERR_|WebSocket connection to/;
 
-export function launchBrowser() {
+/** A benchmark turns `savesCpu` off, because it must measure the browser that people use. */
+export function launchBrowser({ savesCpu = true } = {}) {
+  // An `import` would first search megabytes of Playwright's code for the names of its exports, and
+  // tests without Chromium would pay for it too.
+  const { chromium } = require("playwright-core");
   return chromium.launch({
     // The full browser draws its own window for each user, and needs nearly twice the CPU time.
     executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium-headless-shell",
-    args: [
-      "--headless",
-      "--no-sandbox",
-      "--disable-gpu",
-      "--disable-quic",
-      "--no-first-run",
-      "--disable-background-networking",
-      "--disable-component-update",
-      "--disable-sync",
-      "--use-fake-device-for-media-stream",
-      "--use-fake-ui-for-media-stream",
-      "--allow-loopback-in-peer-connection",
-      // Pages of other sites are also served by this machine.
-      "--host-resolver-rules=MAP *.example 127.0.0.1",
-    ],
+    args: [...BROWSER_FLAGS, ...(savesCpu ? CPU_SAVING_FLAGS : [])],
   });
+}
+
+/**
+ * A page that has played a tone goes on computing silence, a hundred times a second. Nobody listens
+ * to a test, so its pages get few samples in large blocks.
+ */
+function makeAudioCheap() {
+  window.AudioContext = class extends AudioContext {
+    constructor(options) {
+      super({ sampleRate: 8_000, latencyHint: 0.2, sinkId: { type: "none" }, ...options });
+    }
+  };
 }
 
 /** Stores nothing, because some tests expect an empty storage. */
@@ -42,13 +46,18 @@ function turnUndoSendOff() {
   };
 }
 
+export const WITH_ANIMATIONS = { reducedMotion: "no-preference" };
+
 /**
  * Opens a page in its own context. `problems` collects console errors, exceptions and violations of
  * the content security policy. Network errors are only added while `recordsNetworkErrors` is true.
  * A reply by email waits for an Undo only with `undoSend`.
+ *
+ * Animations are off, because drawing them costs CPU time, and because axe cannot measure the
+ * contrast of a colour that is changing. The option `WITH_ANIMATIONS` turns them on.
  */
 export async function openPage(browser, { undoSend = false, ...options } = {}) {
-  const context = await browser.newContext({ locale: "en-GB", ...options });
+  const context = await browser.newContext({ locale: "en-GB", reducedMotion: "reduce", ...options });
   context.setDefaultTimeout(WAIT_MS);
   const user = { context, page: undefined, problems: [], recordsNetworkErrors: true };
   await context.addInitScript(() => {
@@ -56,6 +65,7 @@ export async function openPage(browser, { undoSend = false, ...options } = {}) {
       console.error(`CSP: ${event.violatedDirective} ${event.blockedURI}`);
     });
   });
+  await context.addInitScript(makeAudioCheap);
   if (!undoSend) await context.addInitScript(turnUndoSendOff);
   user.page = await context.newPage();
   user.page.on("pageerror", (error) => user.problems.push(String(error)));
@@ -106,7 +116,9 @@ export const ONLY_COLOURS = { runOnly: ["color-contrast", "link-in-text-block"] 
 
 /** Accessibility problems found by axe-core, with rule and element. */
 export async function findAccessibilityProblems(page, options = {}) {
-  if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(axe.source);
+  if (!(await page.evaluate(() => "axe" in globalThis))) {
+    await page.evaluate(`${await readFile(require.resolve("axe-core/axe.min.js"), "utf8")}\n;undefined`);
+  }
   // The content security policy does not apply to code that the test evaluates.
   const violations = await page.evaluate(async (options) => {
     // The other results are large, and slow to copy out of the page.

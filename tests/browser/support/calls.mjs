@@ -16,7 +16,7 @@ function recordTracks() {
 }
 
 export async function openCallPage(t, browser, url) {
-  const user = await openPage(browser, { reducedMotion: "reduce" });
+  const user = await openPage(browser);
   t.after(() => user.context.close());
   await user.context.addInitScript(recordTracks);
   await user.page.goto(url);

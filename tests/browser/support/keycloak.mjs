@@ -1,4 +1,4 @@
-// Runs the real Keycloak that tests/setup.sh has installed, with TLS and a database in memory.
+// Runs the real Keycloak in target/tools, with TLS and a database in memory.
 
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";

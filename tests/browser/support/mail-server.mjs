@@ -13,7 +13,7 @@ import { stopProcess } from "./frontdesk.mjs";
 
 export const SMTP_PORT = 2525;
 export const IMAP_PORT = 1143;
-const TEMPLATES = new URL("../../src/mail_server/", import.meta.url);
+const TEMPLATES = new URL("../../support/mail_server/", import.meta.url);
 const CLIENT = fileURLToPath(new URL("mail_client.py", import.meta.url));
 /** The servers end by themselves if their test was killed. */
 const LIFETIME_SECONDS = "900";

@@ -25,7 +25,7 @@ export function setUpWidgetFixture(desk, prepare, { hasAgent = true } = {}) {
   const fixture = {
     /** Opens the address in a new browser profile, which closes with the test. */
     async visit(t, address, { initScript, ...options } = {}) {
-      const visitor = await openPage(fixture.browser, { reducedMotion: "reduce", ...options });
+      const visitor = await openPage(fixture.browser, options);
       t.after(async () => {
         fixture.shop.intercept = undefined;
         await visitor.context.close();

@@ -22,12 +22,15 @@ function instrumentPage(clockErrorMs) {
   };
 }
 
-/** Returns an object that has `frontdesk`, `browser` and the signed-in `agent` once the tests run. */
-export function setUpWorkspaceFixture(desk) {
+/**
+ * Returns an object that has `frontdesk`, `browser` and the signed-in `agent` once the tests run.
+ * Tests that open their own pages turn `hasAgent` off, because even an unused page draws every change.
+ */
+export function setUpWorkspaceFixture(desk, { hasAgent = true } = {}) {
   const fixture = {
     /** Opens a page that closes with the test. */
     async openPage(t, { clockErrorMs = 0, initScript, ...options } = {}) {
-      const user = await openPage(fixture.browser, { reducedMotion: "reduce", ...options });
+      const user = await openPage(fixture.browser, options);
       t.after(() => user.context.close());
       await user.context.addInitScript(instrumentPage, clockErrorMs);
       if (initScript) await user.context.addInitScript(initScript);
@@ -61,10 +64,11 @@ export function setUpWorkspaceFixture(desk) {
   };
   setUpFixture(async (openUsers) => {
     const [[agent]] = await Promise.all([
-      openUsers(1, { reducedMotion: "reduce", timezoneId: "Europe/Berlin" }),
+      openUsers(hasAgent ? 1 : 0, { timezoneId: "Europe/Berlin" }),
       frontdesk.apply(desk),
     ]);
     Object.assign(fixture, { frontdesk, browser, agent });
+    if (!hasAgent) return;
     await agent.context.addInitScript(instrumentPage, 0);
     await signIn(agent, frontdesk, "agent");
   });

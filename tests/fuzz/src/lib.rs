@@ -1,6 +1,6 @@
 //! All decoders for data from clients, other processes, files and operators, with valid samples and
-//! the rules for decoded values. The test in `tests/tests/bad_input/seeded_fuzzing` runs the same
-//! inputs each time; libFuzzer (`make fuzz`) searches for new ones.
+//! the rules for decoded values. The test in `tests/fuzz/tests/seeded_fuzzing` runs the same
+//! inputs each time; libFuzzer (`make bench WHAT=fuzz`) searches for new ones.
 
 mod channel_decoders;
 mod client_decoders;

@@ -1,7 +1,7 @@
 {{/*
 The alerts. The summary says what is broken, the description what it means for visitors and agents.
 services/docs/operate/runbook has a page for each group, with a section for each alert.
-tests/chart makes each alert fire, on the series of a real cluster.
+tests/cluster/chart makes each alert fire, on the series of a real cluster.
 */}}
 
 {{/* The share of requests that failed with "unavailable, retry": (list matchers "5m"). */}}

@@ -22,7 +22,7 @@ demo shop is not unless it is asked for.
 {{- end }}
 {{- end }}
 
-{{/* The services of the protocol over gRPC; reflection is not for the outside. tests/chart compares them with the schema. */}}
+{{/* The services of the protocol over gRPC; reflection is not for the outside. tests/cluster/chart compares them with the schema. */}}
 {{- define "frontdesk.grpcServices" -}}
 - frontdesk.v1.AccountService
 - frontdesk.v1.ApiKeyService

@@ -1,4 +1,4 @@
-//! `make assistant-bench DATA=FOLDER`: measures the assistant on questions that others have collected,
+//! `make bench WHAT=assistant`: measures the assistant on questions that others have collected,
 //! and fails if a figure misses its target. The handbook's "How often the assistant is right"
 //! describes the folder.
 

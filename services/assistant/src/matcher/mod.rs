@@ -2,7 +2,7 @@
 //! scores by its nearest passage. Where the team has given examples, classifiers learn from them.
 //!
 //! This code is pure. It is outside `core` so that debug builds can optimise it alone. Check each
-//! change of a parameter with `make assistant-bench`.
+//! change of a parameter with `make bench WHAT=assistant`.
 
 mod classifier;
 pub(crate) mod groups;

@@ -6,7 +6,6 @@ pub(crate) mod auth;
 pub(crate) mod browser_tokens;
 pub(crate) mod conversation_links;
 pub(crate) mod customers;
-#[cfg(feature = "fuzzing")]
 pub(crate) mod fuzzing_keys;
 pub(crate) mod http_callers;
 pub(crate) mod identity_secrets;

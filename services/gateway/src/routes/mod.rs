@@ -1,6 +1,5 @@
 //! Assembles the HTTP routes of all layers.
 
-#[cfg(feature = "fuzzing")]
 pub(crate) mod fuzzing;
 #[cfg(test)]
 mod tests;

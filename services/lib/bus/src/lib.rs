@@ -11,10 +11,9 @@ mod local_bus;
 mod redis_bus;
 mod route_status;
 mod subscription_queue;
-#[cfg(any(test, feature = "testing"))]
-pub mod testing;
+#[cfg(test)]
+mod testing;
 
-#[cfg(feature = "fuzzing")]
 pub use redis_bus::fuzzing;
 
 pub use fallback::{FallbackBus, SendDirectlyFn};

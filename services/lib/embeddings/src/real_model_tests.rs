@@ -1,4 +1,4 @@
-//! The suite `models`: compares the vectors of real models with those of sentence-transformers.
+//! The suite `slow/models`: compares the vectors of real models with those of sentence-transformers.
 
 use crate::tests::{assert_matches_reference, test_data};
 use std::path::Path;

@@ -1,5 +1,5 @@
 //! Entry points for fuzzing the messages between roles. Each function takes bytes and returns
-//! whether they were valid. Only available with the feature `fuzzing`.
+//! whether they were valid.
 
 use crate::calls::{decode_json, encode_json};
 use crate::wire::Wire;

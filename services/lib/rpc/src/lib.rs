@@ -17,7 +17,6 @@ mod deadline;
 mod direct_deliveries;
 mod fair_channel;
 mod format_gate;
-#[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 mod local_roles;
 mod metrics;

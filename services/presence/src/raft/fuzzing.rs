@@ -1,6 +1,5 @@
 //! Entry points for fuzzing the voters' messages. Each function takes bytes and returns whether
-//! they were valid. It panics if valid input breaks an invariant. Only available with the feature
-//! `fuzzing`.
+//! they were valid. It panics if valid input breaks an invariant.
 
 use crate::raft::network::{decode_json, decode_snapshot, encode_json, encode_snapshot};
 use crate::raft::types::{LogEntry, RaftSnapshotMeta, TypeConfig, Vote};

@@ -21,7 +21,6 @@ mod types;
 mod update_stream;
 mod voter_calls;
 
-#[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 
 pub use applied_state::PlacementChange;
@@ -30,7 +29,6 @@ pub use grpc_transport::GrpcTransport;
 pub use local_router::LocalRouter;
 pub use presence_group::PresenceGroup;
 pub use settings::GroupSettings;
-#[cfg(feature = "simulation")]
 pub use storage::MemoryDisk;
 pub use storage::{VoterDisk, has_raft_log};
 pub use transport::{

@@ -1,4 +1,4 @@
-//! Writes the made-up event of `make upgrade-test` after each message, once its format is active.
+//! Writes the made-up event of the upgrade test after each message, once its format is active.
 
 use frontdesk_core::conversation::{AppliedCommand, Command, CommandOutcome, Conversation};
 use frontdesk_core::format::DataFormat;

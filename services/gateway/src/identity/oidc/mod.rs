@@ -8,7 +8,6 @@
 
 mod account_proof;
 mod admission;
-#[cfg(feature = "fuzzing")]
 pub(crate) mod fuzzing;
 mod id_token;
 mod provider;

@@ -3,7 +3,6 @@
 pub(crate) mod frames_route;
 #[cfg(test)]
 mod frames_route_tests;
-#[cfg(feature = "fuzzing")]
 pub(crate) mod fuzzing;
 pub(crate) mod grpc;
 pub(crate) mod http;

@@ -1,6 +1,7 @@
 //! Frontdesk's own handbook at `/docs/`. It is part of the built pages, so it needs no other role.
 
-use super::layout::{HelpPage, read_built_json};
+use super::built_json::BuiltJson;
+use super::layout::HelpPage;
 use super::{HelpParameters, split_path};
 use crate::admission::http_error::HttpError;
 use crate::admission::peer_address::PeerAddress;
@@ -17,14 +18,16 @@ use frontdesk_core::language::Language;
 use frontdesk_core::limits::Resource;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::tasks::spawn_blocking;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 const MAX_PATH_PARTS: usize = 4;
 /// A page's line "Related terms" then counts about as much in a search as its title.
 const RELATED_TERMS_COPIES: usize = 3;
 
-static HANDBOOK: LazyLock<ArticleLibrary> = LazyLock::new(|| {
-    let pages: Vec<[String; 4]> = read_built_json("docs/pages.json");
+static HANDBOOK: BuiltJson<Vec<[String; 4]>, ArticleLibrary> =
+    BuiltJson::new("docs/pages.json", index_handbook);
+
+fn index_handbook(pages: Vec<[String; 4]>) -> ArticleLibrary {
     let articles = pages.into_iter().filter_map(|[slug, category, title, body]| {
         let text = ArticleText::new(Language::from_tag("en")?, &title, &body);
         let terms = body.lines().find_map(|line| line.strip_prefix("Related terms: "));
@@ -35,7 +38,7 @@ static HANDBOOK: LazyLock<ArticleLibrary> = LazyLock::new(|| {
     let mut library = ArticleLibrary::default();
     library.replace_articles(&Vec::from_iter(articles));
     library
-});
+}
 
 pub(crate) async fn serve_handbook_page(
     State(shared): State<Arc<PagesState>>,
@@ -53,7 +56,7 @@ pub(crate) async fn serve_handbook_page(
     let query = parameters.choose_query(&path.join("/"));
     let root = "../".repeat(path.len());
     let page = spawn_blocking(move || {
-        let content = HANDBOOK.answer_visitor(&query, "en");
+        let content = HANDBOOK.current().answer_visitor(&query, "en");
         let home = &format!("{root}docs/");
         let site = None;
         let language = "en";

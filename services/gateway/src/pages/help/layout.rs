@@ -1,6 +1,7 @@
 //! The HTML of help centres and of the handbook. Their style and script are in `web/src/help`.
 
 use super::HelpParameters;
+use super::built_json::BuiltJson;
 use crate::pages::built_pages::PAGE_CSP;
 use axum::http::{StatusCode, header};
 use axum::response::{Html, IntoResponse, Response};
@@ -15,18 +16,10 @@ use frontdesk_rpc::SiteConfig;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use ring::digest::{SHA256, digest};
-use serde::de::DeserializeOwned;
 use serde_json::Value;
-use std::sync::LazyLock;
 
 /// The widget's texts by language and key, and `languageName`.
-static PAGE_TEXTS: LazyLock<Value> = LazyLock::new(|| read_built_json("widget/help-texts.json"));
-
-/// Empty in a binary that was built without its pages.
-pub(super) fn read_built_json<T: DeserializeOwned + Default>(path: &str) -> T {
-    let file = frontdesk_web::find_web_file(path);
-    file.and_then(|file| serde_json::from_slice(&file.bytes).ok()).unwrap_or_default()
-}
+static PAGE_TEXTS: BuiltJson<Value, Value> = BuiltJson::new("widget/help-texts.json", |json| json);
 
 pub(super) struct HelpPage<'p> {
     /// `None` in the handbook.
@@ -71,7 +64,7 @@ impl HelpPage<'_> {
     }
 
     fn text(&self, key: &str) -> &'static str {
-        let find = |language: &str| PAGE_TEXTS[language][key].as_str();
+        let find = |language: &str| PAGE_TEXTS.current()[language][key].as_str();
         find(self.language).or_else(|| find("en")).unwrap_or_default()
     }
 
@@ -147,7 +140,7 @@ impl HelpPage<'_> {
                         @for tag in self.content.languages.iter().map(|one| one.as_str()) {
                             a href={ "../" (tag) "/" (self.shown_slug()) } lang=(tag)
                                 aria-current=[(tag == self.language).then_some("true")] {
-                                (PAGE_TEXTS[tag]["languageName"].as_str().unwrap_or(tag))
+                                (PAGE_TEXTS.current()[tag]["languageName"].as_str().unwrap_or(tag))
                             }
                         }
                     }

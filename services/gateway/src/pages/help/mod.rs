@@ -1,6 +1,7 @@
 //! The help centre of each site, at `/help/SITE/LANGUAGE/SLUG`. It works without scripts. Its links
 //! are relative, because a proxy may serve the gateway below a path.
 
+mod built_json;
 pub(crate) mod handbook;
 mod layout;
 

@@ -5,7 +5,6 @@
 mod bus_message;
 mod bus_metrics;
 mod connection;
-#[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 mod gateway_queues;
 mod message_mac;

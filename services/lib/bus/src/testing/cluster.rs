@@ -11,13 +11,13 @@ const NODE_ARGUMENTS: &[&str] = &["--cluster-enabled", "yes", "--cluster-node-ti
 /// A cluster of three masters, each with a third of the slots. It has no replicas until
 /// `promote_new_replica` adds one.
 #[derive(Debug)]
-pub struct RedisCluster {
+pub(crate) struct RedisCluster {
     nodes: Vec<RedisServer>,
 }
 
 impl RedisCluster {
     /// Starts a cluster and waits until all nodes agree.
-    pub fn start() -> Self {
+    pub(crate) fn start() -> Self {
         let nodes: Vec<_> =
             (0..3).map(|_| RedisServer::start_with_arguments(NODE_ARGUMENTS)).collect();
         for ((first, last), node) in SLOT_RANGES.into_iter().zip(&nodes) {
@@ -50,13 +50,13 @@ impl RedisCluster {
     }
 
     /// Settings to connect without a login.
-    pub fn settings(&self) -> RedisSettings {
+    pub(crate) fn settings(&self) -> RedisSettings {
         let cluster = self.nodes.iter().map(RedisServer::address).collect();
         RedisSettings { cluster, ..settings_with_short_timeouts() }
     }
 
     /// Lets the cluster serve its remaining slots while other nodes are down.
-    pub fn allow_partial_coverage(&self) {
+    pub(crate) fn allow_partial_coverage(&self) {
         let set = ["CONFIG", "SET", "cluster-require-full-coverage", "no"];
         for node in &self.nodes {
             node.run_command::<()>(&set).expect("a node does not answer");
@@ -64,7 +64,7 @@ impl RedisCluster {
     }
 
     /// The node that was the first master of a key or channel.
-    pub fn first_master_of_key(&mut self, key: &str) -> &mut RedisServer {
+    pub(crate) fn first_master_of_key(&mut self, key: &str) -> &mut RedisServer {
         let keyslot = ["CLUSTER", "KEYSLOT", key];
         let slot: u16 = self.nodes[0].run_command(&keyslot).expect("a node does not answer");
         let third = usize::from(slot > 5_460) + usize::from(slot > 10_922);
@@ -72,7 +72,7 @@ impl RedisCluster {
     }
 
     /// Adds a replica of the master of a key or channel, and promotes it.
-    pub fn promote_new_replica(&mut self, key: &str) {
+    pub(crate) fn promote_new_replica(&mut self, key: &str) {
         let master: String = self
             .first_master_of_key(key)
             .run_command(&["CLUSTER", "MYID"])

@@ -5,9 +5,9 @@ mod cluster;
 mod sentinel;
 mod server;
 
-pub use cluster::RedisCluster;
-pub use sentinel::RedisSentinels;
-pub use server::RedisServer;
+pub(crate) use cluster::RedisCluster;
+pub(crate) use sentinel::RedisSentinels;
+pub(crate) use server::RedisServer;
 
 use crate::RedisSettings;
 use std::time::{Duration, Instant};

@@ -9,7 +9,7 @@ const MASTER: &str = "main";
 
 /// Two servers and their sentinels. A server that is silent for half a second counts as failed.
 #[derive(Debug)]
-pub struct RedisSentinels {
+pub(crate) struct RedisSentinels {
     servers: Vec<RedisServer>,
     sentinels: Vec<RedisServer>,
     _configurations: TempDir,
@@ -17,7 +17,7 @@ pub struct RedisSentinels {
 
 impl RedisSentinels {
     /// Starts all five processes. Waits until the sentinels know each other and the replica.
-    pub fn start() -> Self {
+    pub(crate) fn start() -> Self {
         let master = RedisServer::start();
         let port = master.port().to_string();
         let replica = RedisServer::start_with_arguments(&["--replicaof", "127.0.0.1", &port]);
@@ -32,7 +32,7 @@ impl RedisSentinels {
     }
 
     /// Settings to connect to the current master.
-    pub fn settings(&self) -> RedisSettings {
+    pub(crate) fn settings(&self) -> RedisSettings {
         let sentinels = self.sentinels.iter().map(RedisServer::address).collect();
         RedisSettings {
             sentinels,
@@ -42,7 +42,7 @@ impl RedisSentinels {
     }
 
     /// Makes the sentinels require a password from now on.
-    pub fn require_password(&self, password: &str) {
+    pub(crate) fn require_password(&self, password: &str) {
         let user = ["ACL", "SETUSER", "default", "resetpass", &format!(">{password}")];
         for sentinel in &self.sentinels {
             sentinel.run_command::<()>(&user).expect("a sentinel does not answer");
@@ -50,7 +50,7 @@ impl RedisSentinels {
     }
 
     /// The server that was the first master.
-    pub fn first_master(&mut self) -> &mut RedisServer {
+    pub(crate) fn first_master(&mut self) -> &mut RedisServer {
         &mut self.servers[0]
     }
 }

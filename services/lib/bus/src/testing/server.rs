@@ -16,7 +16,7 @@ const ANSWER_DEADLINE: Duration = Duration::from_secs(5);
 
 /// A `redis-server` without persistence.
 #[derive(Debug)]
-pub struct RedisServer {
+pub(crate) struct RedisServer {
     port: u16,
     folder: TempDir,
     arguments: Vec<String>,
@@ -26,12 +26,12 @@ pub struct RedisServer {
 
 impl RedisServer {
     /// Starts a server and waits until it answers.
-    pub fn start() -> Self {
+    pub(crate) fn start() -> Self {
         Self::start_with_arguments(&[])
     }
 
     /// Starts a server with more arguments, such as `--requirepass`.
-    pub fn start_with_arguments(arguments: &[&str]) -> Self {
+    pub(crate) fn start_with_arguments(arguments: &[&str]) -> Self {
         // No persistence, and no delay before a replica is synchronized.
         let always = ["--save", "", "--appendonly", "no", "--repl-diskless-sync-delay", "0"];
         Self::start_on_free_port(&[always.as_slice(), arguments].concat())
@@ -58,7 +58,7 @@ impl RedisServer {
     }
 
     /// Starts the server again on the same port, after [`Self::kill`].
-    pub fn restart(&mut self) {
+    pub(crate) fn restart(&mut self) {
         assert!(self.process.is_none(), "the server is still running");
         assert!(self.try_start(), "redis-server did not start on port {}", self.port);
     }
@@ -98,14 +98,17 @@ impl RedisServer {
     }
 
     /// Runs a command as the default user without a password.
-    pub fn run_command<T: FromRedisValue>(&self, command: &[impl ToRedisArgs]) -> RedisResult<T> {
+    pub(crate) fn run_command<T: FromRedisValue>(
+        &self,
+        command: &[impl ToRedisArgs],
+    ) -> RedisResult<T> {
         let client = Client::open(("127.0.0.1", self.port))?;
         let mut connection = client.get_connection_with_timeout(ANSWER_DEADLINE)?;
         connection.set_read_timeout(Some(ANSWER_DEADLINE))?;
         Cmd::new().arg(command).query(&mut connection)
     }
 
-    pub fn port(&self) -> u16 {
+    pub(crate) fn port(&self) -> u16 {
         self.port
     }
 
@@ -114,17 +117,17 @@ impl RedisServer {
     }
 
     /// Settings to connect without a login.
-    pub fn settings(&self) -> RedisSettings {
+    pub(crate) fn settings(&self) -> RedisSettings {
         RedisSettings { port: self.port, ..settings_with_short_timeouts() }
     }
 
     /// Freezes the process. Its connections stay open, but nothing is answered.
-    pub fn pause(&self) {
+    pub(crate) fn pause(&self) {
         self.send_signal(Signal::STOP);
     }
 
     /// Resumes the process after [`Self::pause`].
-    pub fn resume(&self) {
+    pub(crate) fn resume(&self) {
         self.send_signal(Signal::CONT);
     }
 
@@ -135,7 +138,7 @@ impl RedisServer {
     }
 
     /// Ends the process at once, even when it is frozen.
-    pub fn kill(&mut self) {
+    pub(crate) fn kill(&mut self) {
         if let Some(mut process) = self.process.take() {
             process.kill().expect("cannot end the process");
             process.wait().expect("cannot wait for the process");

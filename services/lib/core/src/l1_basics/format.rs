@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The feature `next-format` adds a made-up format after this one, for `make upgrade-test`.
+/// The feature `next-format` adds a made-up format after this one, for the upgrade test.
 const NEWEST_REAL_FORMAT: u32 = 1;
 
 /// A version of the data format. A program reads every format up to [`DataFormat::NEWEST`].

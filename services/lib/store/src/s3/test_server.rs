@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 /// The longest time that a start may take on a busy machine.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
-/// `tests/install.sh s3` installs the server there, within the repository.
+/// `tests/tools/install.sh s3` installs the server there, within the repository.
 const SERVER_BINARY_FOLDER: &str = "target/tools/s3";
 const PID_FILE: &str = "pid";
 const TEST_BUCKET: &str = "frontdesk-files";
@@ -79,7 +79,9 @@ impl TestS3Server {
         let repository = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
         let binary_folder = repository.join(SERVER_BINARY_FOLDER);
         if !binary_folder.is_dir() {
-            return Err(io::Error::other("no object store for tests: run tests/install.sh s3"));
+            return Err(io::Error::other(
+                "no object store for tests: run tests/tools/install.sh s3",
+            ));
         }
 
         let server_process = Command::new("python3")

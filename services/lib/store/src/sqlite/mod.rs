@@ -20,7 +20,6 @@ pub(crate) use journal::{JOURNAL_SCHEMAS, RECORD_TABLES, RecordScan, count_event
 pub use migration::find_outdated_state;
 pub use stopped_folder::StoppedFolder;
 
-#[cfg(feature = "fuzzing")]
 pub mod fuzzing {
     //! Functions for fuzzing the files of the embedded store. Each takes bytes and returns whether
     //! they were accepted. It panics if accepted bytes break a rule. The server does not use them.

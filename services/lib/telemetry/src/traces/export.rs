@@ -50,7 +50,6 @@ impl SpanQueue {
     }
 
     /// Sends spans to a receiver other than the exporter, without counting them.
-    #[cfg(any(test, feature = "capture"))]
     pub(super) fn without_drop_metrics(spans: mpsc::Sender<SpanData>) -> Self {
         Self::new(spans, |_| Counter::noop())
     }

@@ -6,7 +6,6 @@
 //! work follow that decision. Unrecorded work costs one atomic read and one random number; it
 //! allocates nothing and passes no context on.
 
-#[cfg(feature = "capture")]
 mod capture;
 mod current;
 mod export;
@@ -15,7 +14,6 @@ mod per_second_limit;
 mod settings;
 mod span;
 
-#[cfg(feature = "capture")]
 pub use capture::{CapturedSpans, EndedSpan, capture_spans};
 pub use current::{
     begin_child_span, current_trace_context, run_in_trace_context, run_sync_in_trace_context,

@@ -11,10 +11,8 @@ use crate::raft::types::{LogEntry, RaftSnapshotMeta, TypeConfig};
 use frontdesk_runtime::supervision::spawn_vital_thread;
 use frontdesk_telemetry::metric_catalog;
 use openraft::storage::IOFlushed;
-#[cfg(feature = "simulation")]
 use parking_lot::Mutex;
 use std::io;
-#[cfg(feature = "simulation")]
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot, watch};
@@ -65,7 +63,6 @@ pub(crate) struct RaftFileWriter {
 enum JobExecutor {
     WriterThread(mpsc::Sender<StorageJob>),
     /// In the calling task, immediately.
-    #[cfg(feature = "simulation")]
     CallingTask(Arc<Mutex<RaftFile>>),
 }
 
@@ -85,7 +82,6 @@ impl RaftFileWriter {
     }
 
     /// Works without a thread: each call carries out its own job.
-    #[cfg(feature = "simulation")]
     pub(super) fn without_thread(file: Arc<Mutex<RaftFile>>) -> Self {
         Self { executor: JobExecutor::CallingTask(file), can_write: watch::Sender::new(true) }
     }
@@ -163,7 +159,6 @@ impl RaftFileWriter {
             JobExecutor::WriterThread(jobs) => {
                 jobs.send(job).await.map_err(|_| thread_ended_error())
             }
-            #[cfg(feature = "simulation")]
             JobExecutor::CallingTask(file) => {
                 run_job_now(&mut file.lock(), job);
                 Ok(())
@@ -173,7 +168,6 @@ impl RaftFileWriter {
 }
 
 /// Carries out a job immediately, without combining it with others.
-#[cfg(feature = "simulation")]
 fn run_job_now(file: &mut RaftFile, job: StorageJob) {
     match job {
         StorageJob::Read(read) => read(file),

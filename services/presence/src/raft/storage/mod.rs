@@ -13,7 +13,6 @@ pub(crate) use log_store::LogStore;
 pub(crate) use state_machine::StateMachine;
 
 use crate::raft::applied_state::AppliedState;
-#[cfg(feature = "simulation")]
 use parking_lot::Mutex;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -43,16 +42,13 @@ pub(crate) struct VoterStorage {
 pub enum VoterDisk {
     Folder(PathBuf),
     /// In memory, without a writer thread. Simulated voters keep it across a crash.
-    #[cfg(feature = "simulation")]
     Memory(MemoryDisk),
 }
 
 /// A voter's file in memory. Clones share it.
-#[cfg(feature = "simulation")]
 #[derive(Clone)]
 pub struct MemoryDisk(Arc<Mutex<sqlite_file::RaftFile>>);
 
-#[cfg(feature = "simulation")]
 impl MemoryDisk {
     pub fn new() -> io::Result<Self> {
         sqlite_file::RaftFile::open(std::path::Path::new(":memory:"))
@@ -68,7 +64,6 @@ pub(crate) async fn open_storage(disk: VoterDisk) -> io::Result<VoterStorage> {
                 .await
                 .map_err(io::Error::other)?
         }
-        #[cfg(feature = "simulation")]
         VoterDisk::Memory(MemoryDisk(file)) => {
             let (cached_log, snapshot) = {
                 let mut file = file.lock();

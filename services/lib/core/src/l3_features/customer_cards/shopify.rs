@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-/// tests/channels/run.sh fetches the schema of this version.
+/// tests/tools/install.sh fetches the schema of this version.
 pub const SHOPIFY_QUERY_PATH: &str = "/admin/api/2026-10/graphql.json";
 
 static TEXTS: LazyLock<BTreeMap<String, LocalizedText>> = LazyLock::new(|| {

@@ -7,7 +7,6 @@
 
 mod check;
 mod files;
-#[cfg(feature = "fuzzing")]
 pub(in crate::sqlite) mod fuzzing;
 mod make;
 mod manifest;

@@ -10,7 +10,6 @@ mod erase;
 mod erase_tests;
 mod file_shrinking;
 mod full_scan;
-#[cfg(feature = "fuzzing")]
 pub(in crate::sqlite) mod fuzzing;
 mod group_transaction;
 mod read_queries;

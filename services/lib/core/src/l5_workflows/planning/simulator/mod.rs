@@ -17,6 +17,8 @@ mod results;
 mod seeded_random;
 mod simulation;
 #[cfg(test)]
+mod strategy_tests;
+#[cfg(test)]
 mod tests;
 
 pub use centre::{

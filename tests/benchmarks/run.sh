@@ -1,0 +1,96 @@
+#!/usr/bin/env bash
+# make bench WHAT=NAME [ARGS="…"] measures one of these. loadtest/README.md explains them.
+#
+#   load         CPU time, latency and memory; ARGS="--only saturate", BASELINE=../old/target/release
+#   micro        single parts, with criterion; ARGS="--bench search"
+#   clicks       clicks in the browser, with 10,000 open and 1,000,000 resolved conversations
+#   shift        2,000 agents sign in while 20,000 conversations wait and the Raft leader dies
+#   import       100,000 conversations are imported beside live chats; ARGS="20000 intercom"
+#   move         100,000 conversations and 20,000 files move to a cluster; needs root
+#   assistant    how often the assistant is right; DATA=FOLDER
+#   rivals       Frontdesk beside Socket.IO, Centrifugo, NATS JetStream and a minimal relay
+#
+# These search for bugs, for as long as you like:
+#
+#   attack       attacks on a local server, a minute each; ARGS="--seconds 10 --cluster bombs"
+#   bad-day      full disks, failovers and moved clocks, all under load; ARGS=failover
+#   soak         simulated clusters, and weeks at the desk; SEEDS=200 FIRST_SEED=1
+#   fuzz         the decoders, under libFuzzer; ARGS="60 token voter-request" gives each 60 s
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+
+name=$1
+shift
+binaries=$(realpath -m "${BINARIES:-target/release}")
+
+install() { python3 -B tests/tools/runner --install "$@"; }
+build() { if [ -z "${BINARIES:-}" ]; then make --no-print-directory build; fi; }
+# Each chat has its own connection.
+allow_many_files() { ulimit -n "$(ulimit -Hn)"; }
+
+measure_assistant() {
+  : "${DATA:?name the folder with the questions: make bench WHAT=assistant DATA=FOLDER}"
+  MODEL=${MODEL-$(tests/models/fetch-encoder.sh ibm-granite/granite-embedding-107m-multilingual)}
+  read -ra sets <<<"${SETS:-}"
+  MODEL=$MODEL cargo run --release --locked -p frontdesk-assistant --example assistant_bench -- "$DATA" "${sets[@]}"
+  [ -z "${SETS:-}" ] || return 0
+
+  build
+  install node-packages
+  FRONTDESK_BIN=$binaries/frontdesk node tests/benchmarks/assistant/bench.mjs "$DATA"
+}
+
+compare_with_rivals() {
+  install databases rivals
+  make --no-print-directory pages
+  (cd loadtest/rivals/node && npm ci --no-audit --no-fund)
+  cargo build --profile dist --locked -p frontdesk-node -p frontdesk-rivals
+  target/dist/frontdesk-rivals --centrifugo target/tools/rivals/centrifugo \
+    --nats-server target/tools/rivals/nats-server ${RESULTS:+--results "$RESULTS"} "$@"
+}
+
+case $name in
+  load)
+    build
+    python3 -B loadtest/bench.py "$@" ${BASELINE:+"$BASELINE"} "$binaries"
+    ;;
+  micro)
+    build
+    cargo bench --locked -p frontdesk-microbench "$@"
+    ;;
+  clicks)
+    build
+    install chromium
+    allow_many_files
+    FRONTDESK_BIN=${FRONTDESK_BIN:-$binaries/frontdesk} node --experimental-websocket tests/benchmarks/clicks/main.mjs "$@"
+    ;;
+  shift | attack)
+    build
+    allow_many_files
+    cargo run --release --locked -p frontdesk-tests --example "$name" -- "$@"
+    ;;
+  import)
+    build
+    python3 -B loadtest/import_bench.py "$binaries" "$@"
+    ;;
+  move)
+    build
+    install chromium databases mail-servers
+    CONVERSATIONS=${CONVERSATIONS:-100000} FRONTDESK_BIN=$binaries/frontdesk node tests/slow/move/move-to-cluster.test.mjs
+    ;;
+  assistant) measure_assistant ;;
+  rivals) compare_with_rivals "$@" ;;
+  bad-day)
+    build
+    install databases
+    python3 -B tests/benchmarks/bad_day "$@"
+    ;;
+  soak)
+    SIM_SEED_COUNT=${SEEDS:-200} SIM_FIRST_SEED=${FIRST_SEED:-$(date +%s)} cargo test --locked --test simulation
+    ;;
+  fuzz) tests/fuzz/run.sh "$@" ;;
+  *)
+    sed -nE '2,/^set/s/^# ?//p' "$0"
+    [ "$name" = --help ] || exit 2
+    ;;
+esac

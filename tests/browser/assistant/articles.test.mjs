@@ -1,0 +1,118 @@
+// A supervisor writes, translates and restores an article. An agent only reads it.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { expectEventually, expectGoodPage, expectOnlyRejection, saveScreenshot } from "../support/browser.mjs";
+import { frontdesk, setUpFixture } from "../support/fixture.mjs";
+import { PICTURE } from "../support/samples.mjs";
+import { click, signIn } from "../support/user-actions.mjs";
+
+let sam;
+let agent;
+
+setUpFixture(async (openUsers) => {
+  [sam, agent] = await openUsers(2);
+  await signIn(sam, frontdesk, "supervisor", "#/articles");
+});
+
+const findField = (name) => sam.page.getByRole("textbox", { name, exact: true });
+const findLink = (name) => sam.page.getByRole("link", { name, exact: true });
+
+test("an unsaved article with a picture outlasts a reload, and is published", async () => {
+  await click(sam, "New article");
+  await findField("Title").fill("Refunds");
+  await findField("Text").fill("In 5 days.");
+  await sam.page.getByRole("switch", { name: "Needs no action" }).click();
+  const picture = { name: "box.png", mimeType: "image/png", buffer: PICTURE };
+  await sam.page.locator("[type=file]").setInputFiles(picture);
+  const readWidth = () => sam.page.locator(".article-preview img").evaluate((img) => img.naturalWidth);
+  await expectEventually(readWidth, 1);
+  sam.page.once("dialog", (dialog) => dialog.accept());
+  await sam.page.reload();
+  await click(sam, "Publish");
+  await findLink("English").waitFor();
+  const { articles } = await frontdesk.callAs("supervisor", "ListArticles", {});
+  assert.equal(articles[0].needsNoAction, true);
+  await expectEventually(readWidth, 1);
+});
+
+test("a translation goes out of date when its original changes", async () => {
+  await click(sam, "Add translation");
+  await sam.page.getByRole("option", { name: "German" }).click();
+  await findField("Title").fill("Rückerstattung");
+  await click(sam, "Publish");
+  await findLink("German").waitFor();
+  await findLink("English").click();
+  await sam.page.locator("h1", { hasText: "Refunds" }).waitFor();
+  await findField("Text").fill("In 3 days.");
+  await click(sam, "Save");
+  await findLink("German · out of date").click();
+  await expectGoodPage(sam, "article-translation");
+});
+
+test("an earlier version is restored, after a warning about a colleague's change", async () => {
+  await click(sam, "More actions");
+  await sam.page.getByRole("menuitem", { name: "Versions" }).click();
+  await sam.page.getByRole("option", { name: "Version 1" }).click();
+  const [article] = (await frontdesk.callAs("supervisor", "ListArticles", {})).articles;
+  await frontdesk.callAs("supervisor", "UpdateArticle", { articleId: article.articleId, article });
+  await click(sam, "Save");
+  const warning = sam.page.getByText("has saved a newer version");
+  await warning.waitFor();
+  expectOnlyRejection(sam, 409);
+  await click(sam, "Save");
+  await warning.waitFor({ state: "detached" });
+  await signIn(agent, frontdesk, "agent", `#/articles/edit/${article.articleId}`);
+  await agent.page.getByText("In 5 days.").waitFor();
+  assert.equal(await agent.page.locator("textarea, [contenteditable]").count(), 0);
+});
+
+test("pasted text keeps its formatting, and its article moves to the top of the help centre", async () => {
+  const wordItem = (level, bullet, text) =>
+    `<p style="mso-list:l0 level${level}"><span style="mso-list:Ignore">${bullet}</span>${text}</p>`;
+  const html = `<h2>Prices</h2><p><span style="font-weight:700;font-style:italic">Free</span> <a href="javascript:a()">today</a></p>
+    ${wordItem(1, "1.", "Pack")}${wordItem(2, "o", "Tape")}${wordItem(1, "2.", "Send")}
+    <table><tr><th colspan=2>Zone<th>EUR<tr><td rowspan=2><p>EU</p><td>S<td>4<tr><td>L<td>9</table>
+    <img alt="Box" src="data:image/png;base64,${PICTURE.toString("base64")}">`;
+  await sam.page.goto(`${frontdesk.workspace}#/articles/new`);
+  await sam.page.locator("h1", { hasText: "New article" }).waitFor();
+  await findField("Title").fill("Shipping");
+
+  await findField("Text").evaluate((field, html) => {
+    const clipboardData = new DataTransfer();
+    clipboardData.setData("text/html", html);
+    field.dispatchEvent(new ClipboardEvent("paste", { clipboardData, cancelable: true }));
+  }, html);
+  await findField("Text").getByAltText("Box").click();
+  await findField("Description of the picture").fill("Parcel");
+  await saveScreenshot(sam.page, "article-pasted");
+  await click(sam, "Edit as Markdown");
+  assert.deepEqual((await findField("Text").inputValue()).replace(/\w{32}/, "ID").split("\n\n"), [
+    "## Prices",
+    "***Free*** today",
+    "1. Pack\n   - Tape\n2. Send",
+    "| Zone |  | EUR |\n| --- | --- | --- |\n| EU | S | 4 |\n|  | L | 9 |",
+    "![Parcel](/v1/images/ID)",
+  ]);
+
+  await click(sam, "Publish");
+  await findLink("English").waitFor();
+  await sam.page.locator(".back-link").click();
+  await click(sam, "Change order");
+  const dialog = sam.page.getByRole("dialog");
+  await dialog.getByText("Shipping").dragTo(dialog.getByText("Refunds"));
+  await saveScreenshot(sam.page, "article-order");
+  await click(dialog, "Save");
+  const readHelp = async () => (await fetch(new URL(`help/${frontdesk.site}/en/`, frontdesk.workspace))).text();
+  await expectEventually(async () => (await readHelp()).match(/Shipping|Refunds/g), ["Shipping", "Refunds"]);
+});
+
+test("the old path of an imported article redirects to its language", async () => {
+  const texts = [{ language: "en", title: "Warranty" }, { language: "de", title: "Garantie" }];
+  const article = { externalId: "1", oldPaths: ["/hc/de/articles/1-Garantie"], article: { texts } };
+  await frontdesk.callAs("supervisor", "ImportRecords", { records: [{ article }] });
+
+  const answer = await fetch(new URL("/hc/de/articles/1", frontdesk.workspace));
+
+  assert.equal(new URL(answer.url).pathname, "/help/demo/de/warranty");
+});

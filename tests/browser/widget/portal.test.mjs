@@ -1,0 +1,153 @@
+// The link in an email opens the conversation as a full page, in a browser that has never seen it.
+
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+import { expectGoodPage, retryUntilPassing, saveScreenshot } from "../support/browser.mjs";
+import { frontdesk, setUpFixture } from "../support/fixture.mjs";
+import { startShop } from "../support/shop.mjs";
+import {
+  click,
+  endChat,
+  sendAgentMessage,
+  sendVisitorMessage,
+  signInAndGoOnline,
+  startAcceptedChat,
+} from "../support/user-actions.mjs";
+
+let visitor;
+let customer;
+let agent;
+let link;
+let shop;
+
+after(() => shop?.stop());
+
+setUpFixture(async (openUsers) => {
+  [visitor, customer, agent] = await openUsers(3);
+  await frontdesk.apply(`
+queues: [{ name: general }]
+questions: [{ name: address, kind: email, text: { en: "What is your address?" } }]
+rules: [{ name: ask first, on: started, do: [{ ask: address }] }]
+email: { sender_address: support@demo.example, unread_after: 1s }
+`);
+  await signInAndGoOnline(agent, frontdesk, "agent");
+  shop = await startShop(frontdesk);
+  await startAcceptedChat(visitor, agent, { demo: shop.addPage() }, "Emmy", "My invoice is wrong");
+  await visitor.page.getByLabel("Email address").fill("emmy@customer.example");
+  await click(visitor, "Send answer");
+  await agent.page.getByRole("log").getByText("emmy@customer.example").first().waitFor();
+});
+
+const waitForState = (text) => customer.page.locator(".ticket-status").getByText(text).waitFor();
+
+/** Waits until the newest email contains the text, and returns the email's link to the portal. */
+async function waitForEmail(text) {
+  return retryUntilPassing(async () => {
+    const mailbox = await (await fetch(frontdesk.mailbox)).text();
+    assert.ok(mailbox.includes(text), mailbox);
+    return mailbox.match(/http:[\w.:/]+\/portal\/(\?verify)?#\w+/)[0];
+  });
+}
+
+test("the visitor asks for the transcript by email", async () => {
+  await click(visitor, "Options");
+  await click(visitor, "Send transcript by email");
+  const form = visitor.page.getByRole("form", { name: "Send transcript by email" });
+  assert.equal(await form.getByLabel("Email address").inputValue(), "emmy@customer.example");
+  await saveScreenshot(visitor.page, "widget-email-transcript");
+  await form.getByRole("button", { name: "Send" }).click();
+  await form.getByText("We will send the transcript to emmy@customer.example.").waitFor();
+  await click(visitor, "Done");
+  await waitForEmail("My invoice is wrong");
+  await visitor.page.goto("about:blank");
+});
+
+test("the link opens the conversation, also after a reload", async () => {
+  await sendAgentMessage(agent, "Which order is it?");
+  link = await waitForEmail("Which order is it?");
+  await customer.page.goto(link);
+  await waitForState("We are on it");
+  await waitForState(/^Reference \w{5}-\w{5}$/);
+  await customer.page.reload();
+  await customer.page.getByRole("log").getByText("Which order is it?").waitFor();
+  await customer.page.getByText("Your reply starts a private conversation").waitFor();
+  await expectGoodPage(customer, "portal");
+});
+
+test("a link verifies nothing in another browser, or with a token that it did not ask for", async () => {
+  const { page } = customer;
+  const failure = page.getByText("Your address is not verified.");
+  await page.getByRole("button", { name: "It was me" }).click();
+  await failure.waitFor();
+
+  await visitor.page.goto(shop.addPage());
+  const stored = await visitor.page.evaluate(
+    () => Object.entries(localStorage).find(([key]) => key.endsWith("token"))[1],
+  );
+  await page.goto(shop.addPage());
+  await page.goto(link.replace(/#.*/, `#visitor=${encodeURIComponent(stored)}`), {
+    referer: new URL("/", page.url()).href,
+  });
+  await failure.waitFor();
+});
+
+test("one click of the agent and one of the customer verify an address everywhere", async () => {
+  const places = [".conversation-row", ".conversation-header", ".reply-readers", ".customer-address"];
+  const waitForMarks = async (name) => {
+    for (const place of places) await agent.page.locator(place).getByRole("img", { name }).waitFor();
+  };
+  await waitForMarks("Not verified");
+  assert.deepEqual(await agent.page.locator(".reply-readers li").allTextContents(), [
+    "the visitor on your website",
+    "emmy@customer.example",
+    "anybody with the email’s link",
+  ]);
+  await saveScreenshot(agent.page, "address-claimed");
+
+  await click(agent, "Ask to verify");
+  await visitor.page.goto(await waitForEmail("Verify my address"), { waitUntil: "commit" });
+
+  await visitor.page.getByText("Your address is verified.").waitFor();
+  await waitForMarks("Verified with a link");
+  await expectGoodPage(agent, "address-verified");
+});
+
+test("the customer sees when the conversation is resolved, and can continue it", async () => {
+  await customer.page.reload();
+  await sendVisitorMessage(customer, "It is order 4711.");
+  await agent.page.getByRole("log").getByText("It is order 4711.").waitFor();
+  await endChat(customer);
+  await waitForState("Resolved");
+  assert.equal(await customer.page.getByRole("button", { name: "New chat" }).count(), 0);
+  await customer.page.setViewportSize({ width: 390, height: 760 });
+  await customer.page.emulateMedia({ colorScheme: "dark" });
+  await saveScreenshot(customer.page, "portal-phone");
+  await click(customer, "Continue chat");
+  await waitForState("We are on it");
+  assert.deepEqual(customer.problems, []);
+});
+
+test("an unknown link explains what to do", async () => {
+  await customer.page.goto(link.slice(0, -1));
+  await customer.page.getByRole("heading", { name: "This link no longer works" }).waitFor();
+  await expectGoodPage(customer, "portal-unknown-link");
+});
+
+test("removing an address warns first, and the one that its owner has verified stays", async () => {
+  const { page } = agent;
+  const findMenu = (address) => page.getByRole("button", { name: `Actions for ${address}` });
+  const remove = async (address) => {
+    await findMenu(address).click();
+    await page.getByRole("menuitem", { name: "Remove the address" }).click();
+    await page.getByRole("dialog").getByText("can read the whole conversation").waitFor();
+    await click(agent, "Remove the address");
+  };
+  await page.getByLabel("Add an address").fill("typo@customer.example");
+  await page.keyboard.press("Enter");
+
+  await remove("typo@customer.example");
+  await findMenu("typo@customer.example").waitFor({ state: "detached" });
+
+  await remove("emmy@customer.example");
+  await page.getByText("This could show a customer’s data to another person.").waitFor();
+});

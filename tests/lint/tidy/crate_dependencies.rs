@@ -1,0 +1,194 @@
+//! Checks which crate may import which others. The table matches the one in ARCHITECTURE.md.
+
+use crate::repository_path;
+use crate::{assert_no_violations, run_program};
+use serde::Deserialize;
+
+/// Crates that all roles may import.
+const SHARED_CRATES: [&str; 8] =
+    ["bus", "core", "macros", "proto", "rpc", "runtime", "store", "telemetry"];
+/// The tests of every crate may import these.
+const TEST_SUPPORT_CRATES: [&str; 2] = ["frontdesk-fakes", "frontdesk-workspace-hack"];
+/// No role may import another.
+const ROLE_CRATES: [&str; 8] =
+    ["assistant", "courier", "desk", "gateway", "presence", "queueing", "routing", "sessions"];
+
+/// Dependencies that `core` may have. They only process data, without waiting, clocks, random
+/// numbers or input and output. `jiff` is built with its own time zones and without access to those
+/// of the machine. `boon` gets a loader that reads nothing.
+const PURE_DEPENDENCIES: [&str; 19] = [
+    "base64",
+    "boon",
+    "derive_more",
+    "hashlink",
+    "html5gum",
+    "humantime",
+    "jiff",
+    "pulldown-cmark",
+    "schemars",
+    "serde",
+    "serde_json",
+    "sha2",
+    "strum",
+    "texting_robots",
+    "thiserror",
+    "unicode-normalization",
+    "unicode-segmentation",
+    "url",
+    "uuid",
+];
+
+#[derive(Deserialize)]
+struct CargoMetadata {
+    packages: Vec<CargoPackage>,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct CargoPackage {
+    pub(crate) name: String,
+    dependencies: Vec<CargoDependency>,
+}
+
+#[derive(Deserialize)]
+struct CargoDependency {
+    name: String,
+    /// `None` for normal dependencies, otherwise `dev` or `build`.
+    kind: Option<String>,
+}
+
+/// The crates of this repository that this one may import.
+fn allowed_imports(package: &str) -> Vec<&'static str> {
+    match package {
+        "core" | "embeddings" | "macros" | "schema" | "web" | "tidy" | "workspace-hack" => vec![],
+        "telemetry" => vec!["core"],
+        "proto" => vec!["core", "schema"],
+        "runtime" => vec!["core", "telemetry"],
+        "store" | "bus" => vec!["core", "runtime", "telemetry"],
+        "rpc" => vec!["core", "proto", "runtime", "telemetry"],
+        // The gateway serves the web pages.
+        "gateway" => [SHARED_CRATES.as_slice(), &["web"]].concat(),
+        "assistant" => [SHARED_CRATES.as_slice(), &["embeddings"]].concat(),
+        role if ROLE_CRATES.contains(&role) => SHARED_CRATES.to_vec(),
+        "wiring" => [SHARED_CRATES.as_slice(), &ROLE_CRATES].concat(),
+        "node" => [SHARED_CRATES.as_slice(), &ROLE_CRATES, &["client", "web", "wiring"]].concat(),
+        "fakes" => vec!["bus", "core", "proto", "rpc", "runtime"],
+        "client" => vec!["schema"],
+        "loadtest" => vec!["client", "proto"],
+        "rivals" => vec!["client", "loadtest", "proto", "store"],
+        "microbench" => {
+            [SHARED_CRATES.as_slice(), &["client", "loadtest", "presence", "tests"]].concat()
+        }
+        "fuzz" => [SHARED_CRATES.as_slice(), &ROLE_CRATES, &["client", "loadtest"]].concat(),
+        "tests" => [SHARED_CRATES.as_slice(), &["client", "loadtest", "presence"]].concat(),
+        "permissions" | "simulation" => {
+            [SHARED_CRATES.as_slice(), &ROLE_CRATES, &["client", "tests", "wiring"]].concat()
+        }
+        unknown => {
+            panic!("add the crate {unknown} to the table in ARCHITECTURE.md and to this function")
+        }
+    }
+}
+
+pub(crate) fn read_workspace_packages() -> Vec<CargoPackage> {
+    let cargo_output = run_program(
+        env!("CARGO"),
+        &["metadata", "--no-deps", "--offline", "--format-version", "1"],
+    );
+    let metadata: CargoMetadata =
+        serde_json::from_str(&cargo_output).expect("cargo metadata did not print JSON");
+    metadata.packages
+}
+
+fn crate_short_name(name: &str) -> Option<&str> {
+    name.strip_prefix("frontdesk-")
+}
+
+#[test]
+fn crates_have_only_allowed_imports() {
+    let mut violations = Vec::new();
+    for package in read_workspace_packages() {
+        let name = crate_short_name(&package.name)
+            .expect("the crate's name does not begin with frontdesk-");
+        let allowed = allowed_imports(name);
+        let is_test_support = |d: &&CargoDependency| {
+            TEST_SUPPORT_CRATES.contains(&d.name.as_str()) && d.kind.as_deref() == Some("dev")
+        };
+        let dependencies = package.dependencies.iter().filter(|d| !is_test_support(d));
+        for dependency in dependencies.filter_map(|d| crate_short_name(&d.name)) {
+            if !allowed.contains(&dependency) {
+                violations.push(format!("{name} imports {dependency}"));
+            }
+        }
+    }
+    assert_no_violations("forbidden imports", violations);
+}
+
+#[test]
+fn core_has_no_async_clock_or_io() {
+    let packages = read_workspace_packages();
+    let core = packages
+        .iter()
+        .find(|p| p.name == "frontdesk-core")
+        .expect("cargo metadata lists no frontdesk-core");
+    let runtime_dependencies =
+        core.dependencies.iter().filter(|d| d.kind.as_deref() != Some("dev"));
+    let forbidden_dependencies = runtime_dependencies
+        .map(|d| d.name.clone())
+        .filter(|name| !PURE_DEPENDENCIES.contains(&name.as_str()));
+    assert_no_violations(
+        "core must not use clocks, I/O, async code or randomness; forbidden dependencies",
+        forbidden_dependencies.collect(),
+    );
+
+    let forbidden_words = [
+        "async fn",
+        ".await",
+        "std::fs",
+        "std::net",
+        "std::io",
+        "std::env",
+        "std::thread",
+        "SystemTime::now",
+        "Instant::now",
+        "Timestamp::now",
+        "ZonedDateTime::now",
+        "tz::db()",
+        "now_v7",
+        "new_v4",
+        "println!",
+    ];
+    let mut violations = Vec::new();
+    for file in crate::read_files_with_endings(&[".rs"]) {
+        if !file.path.starts_with("services/lib/core/src/") || file.path.contains("tests") {
+            continue;
+        }
+        // A name such as `awaits_argument` is no keyword.
+        let code = file.text.replace(".awaits_", ".");
+        let found = forbidden_words.iter().filter(|word| code.contains(**word));
+        violations.extend(found.map(|word| format!("{}: {word}", file.path)));
+    }
+    assert_no_violations(
+        "core must not use clocks, I/O, async code or randomness; forbidden code",
+        violations,
+    );
+}
+
+#[test]
+fn every_crate_takes_its_versions_and_lints_from_the_workspace() {
+    let mut violations = Vec::new();
+    for file in crate::read_files_with_endings(&["Cargo.toml"]) {
+        if file.path == "Cargo.toml" {
+            continue;
+        }
+        for line in ["version.workspace = true", "[lints]\nworkspace = true"] {
+            if !file.text.contains(line) {
+                violations.push(format!("{}: no `{}`", file.path, line.replace('\n', " ")));
+            }
+        }
+    }
+    assert_no_violations(
+        "each Cargo.toml must take its version and lints from the workspace",
+        violations,
+    );
+    assert!(repository_path().join("Cargo.lock").is_file(), "Cargo.lock is missing");
+}

@@ -1,0 +1,133 @@
+"""Deletes a busy site beside another one, and then searches all storage for its data."""
+
+import asyncio
+import json
+import re
+import sqlite3
+from contextlib import closing
+
+import aiohttp
+from fake_platform import Incoming
+from harness import Channel, Frontdesk
+from operator_commands import on_both_databases, operate
+from platforms.generic import Generic
+from shop_fixtures import new_conversation_id, send_frame
+from test_canaries import SETTINGS, Person, check_export, read_all_storage
+
+NAME = "doomed"
+KEPT_TABLES = {"audit", "change_log", "deleted_sites", "deleted_conversations"}
+
+
+def create_site(server):
+    """Returns a client that acts as the new site's administrator."""
+    options = ["--admin-email", "kim@tea.example", "--output", "json"]
+    created = json.loads(operate(server, "sites", "create", NAME, *options))
+    site = Frontdesk(server.folder)
+    site.url, site.ready = server.url, created
+    site.login = {field: created[field] for field in ["site", "email", "password"]}
+    site.token = site.call("POST", "/v1/auth:signIn", site.login)["token"]
+    return site
+
+
+def fill_site(site, name, channel):
+    person = Person(site, name)
+    person.chat()
+    person.write_emails()
+    person.enter_by_api()
+    person.write_in_messenger(channel)
+    return person
+
+
+def configure_with_agent(site):
+    email = "sam@tea.example"
+    document = SETTINGS | {"email": {"sender_address": "support@tea.example"}}
+    document["agents"] = [{"email": email, "name": "Sam"}]
+    site.call("POST", "/v1/configuration:apply", {"document": json.dumps(document)})
+    return email
+
+
+def list_tables_with(server, words):
+    if "settings" in server.ready:
+        tables = {name: data for name, data in read_all_storage(server).items() if "/" not in name}
+        rows = [(name.split(".")[-1], data.decode()) for name, data in tables.items()]
+    else:
+        rows = [row for file in server.folder.glob("data/*.db") for row in read_sqlite_rows(file)]
+    return {table for table, row in rows if re.search("|".join(words).replace("-", "-?"), row)}
+
+
+def read_sqlite_rows(file):
+    with closing(sqlite3.connect(f"file:{file}?mode=ro", uri=True)) as database:
+        select = "SELECT name FROM sqlite_schema WHERE sql LIKE 'CREATE TABLE%'"
+        for (table,) in database.execute(select).fetchall():
+            for row in database.execute(f"SELECT * FROM {table}"):
+                yield table, str([one.hex() if isinstance(one, bytes) else one for one in row])
+
+
+async def expect_disconnects(url, tokens, action):
+    async with aiohttp.ClientSession() as http, asyncio.timeout(120):
+        sockets = [
+            await http.ws_connect(f"{url}/v1/ws", protocols=["frontdesk.v1.json"]) for _ in tokens
+        ]
+        for socket, token in zip(sockets, tokens, strict=True):
+            await socket.send_json({"frames": [{"id": 1, "hello": {"token": token}}]})
+            assert "welcome" in await socket.receive_str()
+
+        acting = asyncio.create_task(asyncio.to_thread(action))
+        for socket in sockets:
+            while (message := await socket.receive()).type == aiohttp.WSMsgType.TEXT:
+                pass
+            # `close_code` becomes 1006 if the server has left before the client's own close frame.
+            assert message.type == aiohttp.WSMsgType.CLOSE and message.data in (4200, 4205), message
+        await acting
+
+
+@on_both_databases
+def test_deleted_site_leaves_nothing_and_spares_its_neighbour(cluster_folder, command):
+    with (
+        Frontdesk(cluster_folder, command, SESSIONS__SNAPSHOT_EVENTS="3") as server,
+        server.configured(SETTINGS),
+        Channel(server, Generic) as kept_channel,
+    ):
+        site = create_site(server)
+        email = configure_with_agent(site)
+        password = operate(server, "recover", "account", email, "--password").split()[-1]
+        site.ready["agents"] = [{"role": "agent", "email": email, "password": password}]
+        channel = Channel(site, Generic).__enter__()
+        ada, ben = fill_site(site, "ada", channel), fill_site(server, "ben", kept_channel)
+        old_key = {"siteKey": site.ready["siteKey"]}
+        visitor = site.call("POST", "/v1/auth:issueVisitorToken", old_key)["token"]
+        send_frame(site, visitor, "start", {"conversationId": (chat := new_conversation_id())})
+        listed = site.call("GET", "/v1/conversations")["conversations"]
+        traces = [NAME, chat, *(one["conversationId"] for one in listed)]
+        tokens = [visitor, site.token, site.api_key]
+
+        def delete_site():
+            operate(server, "sites", "delete", NAME, typed=f"{NAME}\n")
+
+        asyncio.run(expect_disconnects(server.url, tokens[:2], delete_site))
+
+        assert list_tables_with(server, traces) == KEPT_TABLES
+        assert not ada.words.find_places(b"".join(read_all_storage(server).values()))
+        check_export(ben, ada)
+
+        successor = create_site(server)
+        assert successor.ready["site"] == f"{NAME}-2"
+        configure_with_agent(successor)
+        for token in tokens:
+            headers = {"Authorization": f"Bearer {token}"}
+            assert site.send("GET", f"/v1/conversations/{chat}", None, headers).status == 401
+        assert site.send("POST", "/v1/auth:issueVisitorToken", old_key).status == 401
+        assert channel.post(channel.platform.build_request(Incoming("a", "Hi"))).status == 404
+        channel.platform.close()
+
+
+def import_conversations(site, count):
+    at = "2020-01-01T00:00:00Z"
+    history = {"messages": [{"text": "Hello", "at": at}], "resolvedAt": at, "channel": "email"}
+    for start in range(0, count, 50):
+        names = [{"externalId": str(number)} for number in range(start, start + 50)]
+        conversations = [history | name | {"customer": name} for name in names]
+        batch = {"records": [{"conversation": one} for one in conversations]}
+        assert "problem" not in str(answer := site.call("POST", "/v1/records:import", batch)), (
+            answer
+        )

@@ -1,0 +1,4 @@
+//! The simulations that only the suite `slow/seeds` runs.
+
+mod cluster;
+mod week;

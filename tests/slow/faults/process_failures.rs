@@ -1,0 +1,54 @@
+//! Tests the behaviour of a cluster when a process fails.
+
+use crate::cluster::{assert_passed, read_shipped_scenario, run_scenario, start_cluster};
+
+/// Runs the shipped scenario: owners, gateways, the leader, the broker and the database fail in
+/// turn. No message is lost and no client receives an error.
+#[tokio::test(flavor = "multi_thread")]
+async fn cluster_survives_the_failure_of_every_part() {
+    let cluster = start_cluster().await.allow_fault_warnings();
+    let result = run_scenario(&cluster, &read_shipped_scenario("cluster-faults.toml"), 120);
+    assert_passed(&result);
+    assert_eq!(result.faults.len(), 8, "the run must cause all faults");
+    cluster.stop();
+}
+
+/// Without a quorum no new chats are assigned, but open ones continue. Afterwards all waiting
+/// visitors are served.
+#[tokio::test(flavor = "multi_thread")]
+async fn open_chats_continue_without_quorum() {
+    let cluster = start_cluster().await.allow_fault_warnings();
+    let result = run_scenario(&cluster, QUORUM_LOSS_SCENARIO, 45);
+    assert_passed(&result);
+    let started = result.counters["started"];
+    let assigned = result.counters["assigned"];
+    assert!(assigned >= started, "only {assigned} of {started} conversations were assigned");
+    cluster.stop();
+}
+
+const QUORUM_LOSS_SCENARIO: &str = r#"
+name = "quorum-lost"
+description = "Two of three voters freeze while conversations continue."
+purpose = "function"
+seed = 1
+new_connections_per_second = 50
+thresholds = ["rejected.count == 0", "reopened.count >= 4"]
+
+[[phases]]
+kind = "steady"
+seconds = 45
+conversations = 20
+
+[agents]
+count = 4
+work_in_inbox = true
+
+[conversation]
+messages_per_second = 2.0
+message_bytes = 100
+
+[[faults]]
+name = "no-quorum"
+at_seconds = 12
+command = "$LOADTEST_SIGNAL stop presence-1 presence-2; sleep 12; $LOADTEST_SIGNAL cont presence-1 presence-2"
+"#;

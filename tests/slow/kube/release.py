@@ -1,0 +1,121 @@
+"""Runs commands against the release, and lets people chat meanwhile."""
+
+import contextlib
+import json
+import re
+import subprocess
+import time
+from pathlib import Path
+
+import yaml
+
+HERE = Path(__file__).resolve().parent
+README = (HERE.parents[2] / "charts/frontdesk/README.md").read_text()
+KUBECTL, HELM = "kubectl -n frontdesk", "helm -n frontdesk"
+UPGRADE = f"{HELM} upgrade frontdesk charts/frontdesk --reset-then-reuse-values"
+PRINT_HOOKS = f"{HELM} get hooks frontdesk"
+TABLE_ROWS = []
+
+
+def run(command, stdin=None, fails=False):
+    """Returns the output. That of a command which must fail includes its errors."""
+    print(time.strftime("%T"), "$", command)
+    result = subprocess.run(["bash", "-ec", command], input=stdin, capture_output=True, text=True, timeout=400)
+    assert (result.returncode != 0) == fails, f"{command}\n{result.stdout}{result.stderr}"
+    return result.stdout + result.stderr * fails
+
+
+def printed_blocks(heading, language="sh", page=README):
+    """The code blocks in a section of the chart's README, or of another page."""
+    section = page.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    return re.findall(rf"```{language}\n(.*?)```", section, re.S)
+
+
+def wait_until(what, condition):
+    deadline = time.monotonic() + 180
+    while not condition():
+        assert time.monotonic() < deadline, f"gave up waiting until {what}"
+        time.sleep(1)
+
+
+def list_objects(selection):
+    return json.loads(run(f"{KUBECTL} get {selection} -o json"))["items"]
+
+
+def pod_names(role=None):
+    label = f"app.kubernetes.io/component={role}" if role else "frontdesk/peers=serve"
+    return [pod["metadata"]["name"] for pod in list_objects(f"pods -l {label}")]
+
+
+def pod_ids():
+    pods = list_objects("pods -l frontdesk/peers=serve")
+    return {(pod["spec"]["containers"][0]["name"], pod["metadata"]["uid"]) for pod in pods}
+
+
+def wait_for_rollout():
+    def is_complete(item):
+        status, wanted = item["status"], item["spec"].get("replicas")
+        if item["kind"] == "Pod":
+            return "deletionTimestamp" not in item["metadata"]
+        if status.get("observedGeneration") != item["metadata"]["generation"]:
+            return False
+        return all(status.get(count) == wanted for count in ("replicas", "updatedReplicas", "readyReplicas"))
+
+    wait_until("all pods are new and ready", lambda: all(map(is_complete, list_objects("deploy,sts,pods"))))
+
+
+def voter_pods():
+    """The pods that may vote, the leader first."""
+    status = json.loads(run(f"{KUBECTL} exec frontdesk-presence-0 -- frontdesk ctl -o json raft status"))
+    voters = sorted(status["voters"], key=lambda voter: voter["id"] != status["leader"])
+    return [voter["address"].split(".")[0] for voter in voters if voter["canVote"]]
+
+
+def copy_test_pod(name, print_hooks=PRINT_HOOKS):
+    [pod] = [hook for hook in yaml.safe_load_all(run(print_hooks)) if hook and hook["kind"] == "Pod"]
+    pod["metadata"]["name"] = name
+    del pod["spec"]["activeDeadlineSeconds"]
+    return pod, pod["spec"]["containers"][0]
+
+
+@contextlib.contextmanager
+def in_background(command, first_output):
+    """Waits until the command has printed a pattern. Yields its process and the file with its output."""
+    log = Path(f"{time.monotonic_ns()}.log")
+    with log.open("w") as file, subprocess.Popen(f"exec {command}", shell=True, stdout=file, stderr=file) as process:
+        try:
+            wait_until(first_output, lambda: process.poll() is not None or re.search(first_output, log.read_text()))
+            assert process.poll() is None, log.read_text()
+            yield process, log
+        finally:
+            process.terminate()
+
+
+@contextlib.contextmanager
+def chatting(step, print_hooks=PRINT_HOOKS):
+    """Runs the harness through the gateways' service. Its audit must find nothing."""
+    pod, container = copy_test_pod(name := f"chats-{len(TABLE_ROWS)}", print_hooks)
+    container["args"][container["args"].index("run") + 1 :] = [
+        "/scenario/chats.toml", "--target=http://frontdesk-gateway", "--allow-remote", "--plain",
+        "--accounts=/accounts/accounts.json", "--json=/dev/stdout",
+    ]
+    container["volumeMounts"].append({"name": "scenario", "mountPath": "/scenario"})
+    pod["spec"]["volumes"].append({"name": "scenario", "configMap": {"name": "scenario"}})
+    run(f"{KUBECTL} create -f - && {KUBECTL} wait --for=condition=Ready pod/{name} --timeout=2m", json.dumps(pod))
+    with in_background(f"{KUBECTL} logs -f {name}", r"(?m)^ +0:05 ") as (process, log):
+        yield
+        wait_for_rollout()
+        # At least one chat starts afterwards.
+        time.sleep(4)
+        run(f"{KUBECTL} delete pod {name} --wait=false")
+        process.wait(90)
+    text = log.read_text()
+    assert "\n{" in text, text
+    result, _ = json.JSONDecoder().raw_decode(text, text.index("\n{") + 1)
+    audit, counters = result["audit"], result["counters"]
+    pause, wait = (result["latencies"][kind]["max_us"] / 1e6 for kind in ("receipt", "assignment"))
+    lost = sum(audit["violations"].get(kind, 0) for kind in ("lost", "undelivered"))
+    TABLE_ROWS.append(f"| {step} | {audit['messages_acknowledged']:,} | {lost} | {pause:.1f} s | {wait:.1f} s |")
+    assert [reason for reason in result["reasons"] if "was stopped" not in reason["text"]] == [], text[-3000:]
+    assert audit["messages_read"] >= audit["messages_acknowledged"] > 0
+    assert counters["assigned"] >= counters["started"] - 1, counters

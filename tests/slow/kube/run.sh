@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# Tests the chart on a real Kubernetes. tests/README.md lists the variables. Arguments go to pytest.
+set -euo pipefail
+cd "$(dirname "$0")/../../.."
+
+# A named cluster is tested with the user's own programs.
+if [ -z "${KUBE_CONTEXT:-}" ] || ! hash kubectl helm 2>/dev/null; then tests/tools/install.sh kube; fi
+export PATH=$PATH:$PWD/target/tools/kube/bin
+steps=${STEPS:-test}
+tests=(tests/tools/pytest.sh --exitfirst --verbose --tb=short -k "${steps// / or }" "$@")
+if [ -z "${KUBE_CONTEXT:-}" ]; then
+  if [ "${PACKAGES:-}" ]; then
+    cp "$PACKAGES"/*-"$(dpkg --print-architecture)".oci.tar target/image.oci.tar
+  else
+    [ "${BINARIES:-}" ] || tests/tools/build-variant.sh frontdesk-web/embed target/embedded
+    .ci/release/image.sh "${BINARIES:-target/embedded}" target/image.oci.tar
+  fi
+  exec tests/slow/kube/node/isolate.sh "${tests[@]}"
+fi
+
+# The printed commands name no context, so they get a file with only this one.
+config=$(mktemp)
+trap 'rm "$config"' EXIT
+kubectl config view --minify --flatten --context "$KUBE_CONTEXT" >"$config"
+KUBECONFIG=$config "${tests[@]}"
