@@ -25,7 +25,7 @@ run: pages ## Build without optimisation and start a whole Frontdesk on this mac
 pages: node_modules/.pages ## Build the web pages and the handbook. A running `make run` shows them at the next reload.
 
 test: ## Run the tests: all usual ones, some (SUITES="unit browser") or one (ONLY=name).
-	@$(RUNNER) $(SUITES) --only "$$ONLY"
+	@$(RUNNER) $(SUITES) --only="$$ONLY"
 
 verify: ## Check format, lints, dependencies and the rules of the repository.
 	@$(RUNNER) lint

@@ -22,6 +22,8 @@ cd "$(dirname "$0")/../.."
 name=$1
 shift
 binaries=$(realpath -m "${BINARIES:-target/release}")
+export FRONTDESK_TEST_BINARY=${FRONTDESK_TEST_BINARY:-$binaries/frontdesk}
+export LOADTEST_TEST_BINARY=${LOADTEST_TEST_BINARY:-$binaries/frontdesk-loadtest}
 
 install() { python3 -B tests/tools/runner --install "$@"; }
 build() { if [ -z "${BINARIES:-}" ]; then make --no-print-directory build; fi; }
@@ -75,7 +77,7 @@ case $name in
     ;;
   move)
     build
-    install chromium databases mail-servers
+    install chromium databases s3 mail-servers
     CONVERSATIONS=${CONVERSATIONS:-100000} FRONTDESK_BIN=$binaries/frontdesk node tests/slow/move/move-to-cluster.test.mjs
     ;;
   assistant) measure_assistant ;;

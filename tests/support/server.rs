@@ -121,9 +121,21 @@ impl ServerOptions {
     }
 }
 
+/// The command `frontdesk dev`, without the week of samples. Making those takes so much CPU time
+/// that a test would miss its deadline on a busy machine.
+pub fn frontdesk_dev_command(
+    data_folder: &Path,
+    listen_address: &str,
+    settings: &[(String, String)],
+) -> Command {
+    let mut command = dev_command_with_samples(data_folder, listen_address, settings);
+    command.arg("--empty");
+    command
+}
+
 /// The command `frontdesk dev` with these settings, lifted limits, and nothing from the
 /// environment.
-pub fn frontdesk_dev_command(
+fn dev_command_with_samples(
     data_folder: &Path,
     listen_address: &str,
     settings: &[(String, String)],
@@ -161,7 +173,7 @@ impl TestServer {
         assert!(self.process.is_none(), "the server is already running");
         let listen_address = self.url.split_once("://").map_or("127.0.0.1:0", |(_, rest)| rest);
         let mut command =
-            frontdesk_dev_command(&self.data_folder, listen_address, &self.options.settings);
+            dev_command_with_samples(&self.data_folder, listen_address, &self.options.settings);
         command.envs(self.options.env_variables.iter().cloned());
         command.args((!self.options.has_sample_week).then_some("--empty"));
         if self.options.extra_agents > 0 {

@@ -9,6 +9,7 @@ export PATH=$PATH:$PWD/target/tools/kube/bin
 steps=${STEPS:-test}
 tests=(tests/tools/pytest.sh --exitfirst --verbose --tb=short -k "${steps// / or }" "$@")
 if [ -z "${KUBE_CONTEXT:-}" ]; then
+  python3 tests/tools/runner --install kubernetes-node
   if [ "${PACKAGES:-}" ]; then
     cp "$PACKAGES"/*-"$(dpkg --print-architecture)".oci.tar target/image.oci.tar
   else

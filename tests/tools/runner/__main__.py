@@ -1,6 +1,8 @@
 """Installs, builds and runs what tests/suites.toml declares. `make test` calls it."""
 
 import argparse
+import fcntl
+import importlib.util
 import os
 import shutil
 import signal
@@ -57,6 +59,29 @@ def set_environment():
     os.environ["PATH"] += ":/usr/sbin"
 
 
+def claim_report_folder():
+    """Empties the folder. The lock keeps other runs out of it until this process ends."""
+    REPORTS.parent.mkdir(exist_ok=True)
+    try:
+        fcntl.flock(os.open(REPORTS.parent, os.O_RDONLY), fcntl.LOCK_EX | fcntl.LOCK_NB)
+        if REPORTS.exists():
+            shutil.rmtree(REPORTS)
+        REPORTS.mkdir()
+    except BlockingIOError:
+        raise UsageError("tests are running in this checkout already; wait for them") from None
+    except PermissionError as error:
+        advice = "After a run as root, give the checkout back with `sudo chown -R $USER .`"
+        raise UsageError(f"cannot write {error.filename}. {advice}") from None
+
+
+def prepare_for_all_stages():
+    # Several stages install tools with pip, and apt cannot install it for two of them at once.
+    if not importlib.util.find_spec("pip"):
+        subprocess.run(["tests/tools/need.sh", "pip3=python3-pip"], cwd=REPOSITORY, check=True)
+    # The first call of Cargo would begin an empty build folder instead.
+    subprocess.run(["tests/tools/cargo-build.sh", "--restore", "dev"], cwd=REPOSITORY, check=True)
+
+
 def run_suites(table, arguments):
     selected = select_runs(table, arguments)
     skipped = [run for run in selected if is_skipped_without_root(run.suite, arguments)]
@@ -64,11 +89,9 @@ def run_suites(table, arguments):
     if not runs:
         raise UsageError(f"the suite {skipped[0].suite.name} needs root")
 
-    shutil.rmtree(REPORTS, ignore_errors=True)
-    REPORTS.mkdir(parents=True)
+    claim_report_folder()
     set_environment()
-    # This must happen before any stage calls Cargo, which would begin an empty build folder.
-    subprocess.run(["tests/tools/cargo-build.sh", "--restore", "dev"], cwd=REPOSITORY, check=True)
+    prepare_for_all_stages()
 
     stages = plan_stages(table, runs, is_partial=bool(arguments.only))
     outcomes = run_stages(stages, print_end_of_stage)
@@ -100,5 +123,8 @@ try:
 except UsageError as error:
     print(f"error: {error}", file=sys.stderr)
     sys.exit(2)
+except subprocess.CalledProcessError as error:
+    # The command has printed its own reason.
+    sys.exit(error.returncode)
 except KeyboardInterrupt:
     sys.exit(128 + signal.SIGINT)

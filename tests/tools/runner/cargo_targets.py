@@ -57,6 +57,7 @@ def list_targets():
     ]
 
 
+@cache
 def find_target_of(path):
     """The target that this file or folder is a part of, or None."""
     around = [target for target in list_targets() if is_inside(path, target.folder)]

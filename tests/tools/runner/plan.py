@@ -67,6 +67,7 @@ def plan_suite(table, run, preparations, is_partial):
         f"{suite.command.strip()} {shlex.join(run.arguments)}",
         suite.load,
         budget=None if is_partial else suite.budget,
+        has_tests=bool(run.arguments),
         after=[stage.name for stage in preparations if waits_for[stage.name]],
     )
     tools = [str(REPOSITORY / "target/tools" / tool) for need in needs for tool in need.tools]
@@ -79,4 +80,7 @@ def plan_stages(table, runs, is_partial):
     suites = [plan_suite(table, run, preparations, is_partial) for run in runs]
     if len(suites) == 1:
         suites[0].uses_terminal = True
-    return preparations + suites
+
+    # The build is the longest stage, so it and all that it waits for must get the first places.
+    urgent = {name for stage in preparations if stage.name == "build" for name in stage.after}
+    return sorted(preparations + suites, key=lambda stage: stage.name not in urgent)

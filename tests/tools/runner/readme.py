@@ -5,7 +5,7 @@ import re
 from table import REPOSITORY
 
 README = REPOSITORY / "tests/README.md"
-HEADER = "| suite | proves | needs |\n|---|---|---|\n"
+HEADER = "| suite | proves | needs, besides small tools |\n|---|---|---|\n"
 
 
 def with_current_table(table, text):

@@ -4,8 +4,9 @@ import os
 import re
 from collections import defaultdict
 from dataclasses import dataclass
+from functools import cache
 
-from cargo_targets import Target, filter_for_paths, find_target_of, select_targets
+from cargo_targets import Target, filter_for_paths, find_target_of, list_targets, select_targets
 from sources import Framework, list_test_files
 from table import REPOSITORY, Suite, UsageError, is_inside
 
@@ -28,11 +29,13 @@ def select_whole_suite(table, suite):
 
     own = filter_for_paths(suite.paths + suite.repeats)
     foreign = filter_for_paths(table.list_foreign_paths(suite))
-    return run_rust_tests(suite, files, f"({own}) - ({foreign})")
-
-
-def run_rust_tests(suite, files, nextest_filter):
     targets = {find_target_of(file.path) for file in files}
+    # A target counts even if none of its tests was found in the source, so that none can get lost.
+    targets |= {one for one in list_targets() if table.find_suite_of(one.root_file) is suite}
+    return run_rust_tests(suite, targets, f"({own}) - ({foreign})")
+
+
+def run_rust_tests(suite, targets, nextest_filter):
     return SuiteRun(suite, [*select_targets(targets), "-E", nextest_filter], targets)
 
 
@@ -54,31 +57,35 @@ def select_only(table, query):
 
 def find_tests(files, query):
     """For each matching file, the names of its matching tests, or None if all of them are meant."""
-    if os.path.exists(REPOSITORY / query) and "/" in query:
-        path = os.path.relpath(REPOSITORY / query, REPOSITORY)
-        return {file: None for file in files if is_inside(file.path, path)}
+    path = os.path.relpath(REPOSITORY / query, REPOSITORY)
+    by_path = [file for file in files if is_inside(file.path, path)]
+    by_file_name = [file for file in files if file.path.endswith(f"/{query}")]
+    if by_path or by_file_name:
+        return dict.fromkeys(by_path or by_file_name)
 
-    # A name that was copied from a failure has its modules or its file in front.
-    last_part = re.sub(r"\[.*\]$", "", query.split("::")[-1])
-    exact = {file: [last_part] for file in files if last_part in file.test_names}
-    if exact:
-        located = {file: names for file, names in exact.items() if is_located_by(query, file)}
-        return located or exact
+    def search(matches):
+        found = {file: [n for n in file.test_names if matches(file, n)] for file in files}
+        return {file: names for file, names in found.items() if names}
 
-    partial = {
-        file: [name for name in file.test_names if query in full_name_of(file, name)]
-        for file in files
-    }
-    return {file: names for file, names in partial.items() if names}
+    return (
+        search(lambda file, name: query in module_of(file) + name)
+        or search(lambda file, name: is_pasted_name(query, name) and is_located_by(query, file))
+        or search(lambda _, name: is_pasted_name(query, name))
+    )
 
 
+@cache
 def module_of(file):
     target = find_target_of(file.path) if file.framework is Framework.RUST else None
     return target.module_of(file.path) if target else ""
 
 
-def full_name_of(file, name):
-    return module_of(file) + name
+def is_pasted_name(query, name):
+    """A failure prints modules or a file before the name, and fills in a table's parameters."""
+    pattern = pattern_for_title(name)
+    # A title that is nothing but a placeholder would match every query.
+    has_words = any(map(str.isalpha, pattern))
+    return has_words and re.search(rf"(^|::| > ){pattern}(\[.*\])?$", query)
 
 
 def is_located_by(query, file):
@@ -90,7 +97,7 @@ def run_named_tests(suite, found):
     framework = next(iter(found)).framework
     if framework is Framework.RUST:
         terms = [filter_for_names(file, names) for file, names in found.items()]
-        return run_rust_tests(suite, found, " | ".join(terms))
+        return run_rust_tests(suite, set(map(find_target_of, paths)), " | ".join(terms))
 
     # The tests of a browser file continue where the previous one ends, so the file runs as a whole.
     if framework is Framework.NODE or None in found.values():

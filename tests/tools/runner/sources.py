@@ -12,8 +12,10 @@ from functools import cache
 from table import REPOSITORY
 
 RUST_TEST = re.compile(r"#\[(?:tokio::)?test\b[^\n]*\n(?:\s*(?:#\[|//).*\n)*\s*(?:async )?fn (\w+)")
-# The macros of the stores' conformance suites make tests of functions without an attribute.
-CONFORMANCE_TEST = re.compile(r"^ *(?:pub )?async fn (\w+)", re.M)
+# Three kinds of macros make tests that have no attribute in the source.
+CONFORMANCE_TEST = re.compile(r"^pub async fn (\w+)", re.M)
+DATABASE_TESTS = re.compile(r"test_on_both_databases! ?[({][^;]*;([\w\s,]+)[)}]")
+STORED_SAMPLE_TESTS = re.compile(r"test_stored_samples! ?[({]([^;}]+)")
 PYTHON_TEST = re.compile(r"^ *(?:async )?def (test_\w+)", re.M)
 SCRIPT_TEST = re.compile(r"""(?:\b(?:test|it)|\))\(\s*(?:"(.+?)"|'(.+?)'|`(.+?)`),""")
 
@@ -39,8 +41,15 @@ def find_test_names(path, framework, text):
         return PYTHON_TEST.findall(text)
     if framework is not Framework.RUST:
         return ["".join(titles) for titles in SCRIPT_TEST.findall(text)]
-    has_conformance_tests = "/conformance/" in path or "test_on_both_databases!" in text
-    return RUST_TEST.findall(text) + CONFORMANCE_TEST.findall(text) * has_conformance_tests
+
+    names = RUST_TEST.findall(text)
+    if "/conformance/" in path:
+        names += CONFORMANCE_TEST.findall(text)
+    for listed in DATABASE_TESTS.findall(text):
+        names += re.findall(r"\w+", listed)
+    for listed in STORED_SAMPLE_TESTS.findall(text):
+        names += [f"stored_samples::{name}" for name in re.findall(r"(\w+): ", listed)]
+    return names
 
 
 @cache

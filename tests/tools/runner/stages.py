@@ -2,8 +2,8 @@
 
 A busy stage fills all cores, so only one runs at a time. A cluster mostly waits for its timers, so
 it runs beside the busy one and costs almost no time. A simulation has no deadlines, so it gets only
-the CPU time that all others leave. The machine is therefore rarely idle, and never so crowded that
-a test misses a deadline.
+the CPU time that all others leave. The machine is therefore rarely idle. A third suite with
+deadlines would gain little, and would make the tests of the busy one miss theirs.
 """
 
 import contextlib
@@ -20,8 +20,8 @@ from pathlib import Path
 from table import REPOSITORY, Budget, Load
 
 REPORTS = REPOSITORY / "target/test-reports"
-# How many stages of each load run at once.
-PLACES = {Load.BUSY: 1, Load.WAITS: 2, Load.SPARE: 1, Load.ALONE: 1}
+# The loads that may run together. One spare stage may always run beside them.
+ALLOWED_PAIRS = [{Load.BUSY, Load.WAITS}, {Load.WAITS}]
 # From <linux/prctl.h>.
 PR_SET_CHILD_SUBREAPER = 36
 # How long a stage waits for processes that are still ending after its command.
@@ -39,6 +39,8 @@ class Stage:
     environment: dict[str, str] = field(default_factory=dict)
     # It prints to the terminal instead of its log, and may ask for a password there.
     uses_terminal: bool = False
+    # It fails unless its report lists a test.
+    has_tests: bool = False
 
     def report_file(self, ending):
         return REPORTS / f"{self.name.replace('/', '-')}.{ending}"
@@ -55,18 +57,18 @@ class Outcome:
     cpu: float
 
 
+def may_run_together(loads):
+    others = [load for load in loads if load is not Load.SPARE]
+    if loads.count(Load.SPARE) > 1:
+        return False
+    return len(others) < 2 or (len(others) == 2 and set(others) in ALLOWED_PAIRS)
+
+
 def choose_next(pending, running, passed_names):
     """The first pending stage that may start now, or None."""
     loads = [stage.load for stage in running]
     for stage in pending:
-        if stage.load is Load.SPARE:
-            is_excluded = False
-        elif stage.load is Load.ALONE:
-            is_excluded = any(load is not Load.SPARE for load in loads)
-        else:
-            is_excluded = Load.ALONE in loads
-        has_place = loads.count(stage.load) < PLACES[stage.load]
-        if has_place and not is_excluded and passed_names.issuperset(stage.after):
+        if may_run_together([*loads, stage.load]) and passed_names.issuperset(stage.after):
             return stage
     return None
 

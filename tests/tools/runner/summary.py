@@ -46,6 +46,13 @@ def read_cases(stage):
     return cases
 
 
+def report_missing_tests(outcome):
+    """Some frameworks exit with 0 although their filter has matched nothing."""
+    if outcome.has_passed and outcome.stage.has_tests:
+        return [CaseResult(outcome.stage.name, 0, "the suite ran no test")]
+    return []
+
+
 def read_log_lines(stage):
     log = stage.report_file("log")
     return log.read_text(errors="replace").splitlines() if log.exists() else []
@@ -96,7 +103,7 @@ def print_times(outcomes, counts):
 def print_summary(outcomes, notes):
     """Returns whether everything passed. Going over a budget is only a warning."""
     outcomes = sorted(outcomes, key=lambda outcome: outcome.started)
-    cases = [read_cases(outcome.stage) for outcome in outcomes]
+    cases = [read_cases(outcome.stage) or report_missing_tests(outcome) for outcome in outcomes]
     counts = list(map(count_results, outcomes, cases))
     all_cases = [case for stage_cases in cases for case in stage_cases]
     print_times(outcomes, counts)

@@ -8,8 +8,8 @@ import stages
 from cargo_targets import find_target_of
 from plan import plan_stages
 from readme import README, with_current_table
-from selection import select_only, select_whole_suite
-from sources import Framework, find_test_names, list_test_files
+from selection import find_tests, select_only, select_whole_suite
+from sources import Framework, SourceFile, find_test_names, list_test_files
 from stages import Outcome, Stage, choose_next, run_stages
 from summary import print_summary
 from table import REPOSITORY, Budget, Load, Table, UsageError
@@ -79,7 +79,8 @@ def test_suite_leaves_out_the_folders_of_deeper_suites():
     [
         (Framework.RUST, "fn helper() {}\n#[test]\n#[should_panic]\nfn a() {}", ["a"]),
         (Framework.RUST, '  #[tokio::test(flavor = "x")]\n  async fn b() {}', ["b"]),
-        (Framework.RUST, "test_on_both_databases!(S; c);\n    async fn c(d: &mut D) {}", ["c"]),
+        (Framework.RUST, "test_on_both_databases!(S; c, d);\nasync fn helper() {}", ["c", "d"]),
+        (Framework.RUST, "test_stored_samples! {\n  a: b::C,\n}", ["stored_samples::a"]),
         (Framework.PYTEST, "def helper(): ...\nclass A:\n    async def test_d(self):", ["test_d"]),
         (Framework.NODE, 'test("e f", async () => {});\nsubmit("g", 1);', ["e f"]),
         (Framework.VITEST, 'it.each([1])(\n  "h %s", () => {});', ["h %s"]),
@@ -87,6 +88,24 @@ def test_suite_leaves_out_the_folders_of_deeper_suites():
 )
 def test_names_are_read_from_the_source(framework, source, names):
     assert find_test_names("file", framework, source) == names
+
+
+@pytest.mark.parametrize(
+    ("query", "names"),
+    [
+        ("sign_in", ["test_sign_in", "test_sign_in_fails"]),
+        ("a/test_b.py::Accounts::test_sign_in[fast]", ["test_sign_in"]),
+        ("a/c.test.ts > prices > 7 costs $5 (net)", ["%s costs $price (net)"]),
+        ("test_b.py", None),
+        ("./a/test_b.py", None),
+    ],
+)
+def test_query_is_a_part_of_a_name_a_pasted_name_or_a_path(query, names):
+    files = [
+        SourceFile("a/test_b.py", Framework.PYTEST, ("test_sign_in", "test_sign_in_fails")),
+        SourceFile("a/c.test.ts", Framework.VITEST, ("%s costs $price (net)", "%s")),
+    ]
+    assert list(find_tests(files, query).values()) == [names]
 
 
 def test_one_unit_test_builds_only_its_crate():
@@ -112,8 +131,10 @@ def test_unknown_test_is_an_error():
     ("running", "startable"),
     [
         ([], {Load.BUSY, Load.WAITS, Load.SPARE, Load.ALONE}),
-        ([Load.BUSY, Load.WAITS], {Load.WAITS, Load.SPARE}),
-        ([Load.WAITS, Load.WAITS], {Load.BUSY, Load.SPARE}),
+        ([Load.BUSY], {Load.WAITS, Load.SPARE}),
+        ([Load.WAITS], {Load.BUSY, Load.WAITS, Load.SPARE}),
+        ([Load.BUSY, Load.WAITS], {Load.SPARE}),
+        ([Load.WAITS, Load.WAITS], {Load.SPARE}),
         ([Load.SPARE], {Load.BUSY, Load.WAITS, Load.ALONE}),
         ([Load.ALONE], {Load.SPARE}),
     ],
@@ -152,6 +173,11 @@ def test_going_over_a_budget_is_only_a_warning(capsys):
 
     output = capsys.readouterr().out
     assert "warning: build took 11 s of CPU time" in output and "of wall time" not in output
+
+
+def test_suite_that_ran_no_test_fails(capsys):
+    assert not print_summary([Outcome(make_stage("web", has_tests=True), True, 0, 1, 1)], notes=[])
+    assert "the suite ran no test" in capsys.readouterr().out
 
 
 def test_failed_test_and_failed_stage_both_count(capsys):
