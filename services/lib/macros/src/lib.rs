@@ -2,7 +2,7 @@
 //! change what a method does.
 //!
 //! `#[async_trait]` gives each method bounds such as `where 'life0: 'async_trait`. Under such
-//! bounds, rustc does not reuse its proofs that a type is `Send`. So each method proves it anew for
+//! bounds, rustc does not reuse its proofs that a type is `Send`. So each method proves it again for
 //! every future and every type that it reaches, down to the insides of the HTTP client. In the
 //! courier, that took longer than all other checks together.
 //!
