@@ -108,7 +108,7 @@ test("one click of the agent and one of the customer verify an address everywher
   await visitor.page.goto(await waitForEmail("Verify my address"), { waitUntil: "commit" });
 
   await visitor.page.getByText("Your address is verified.").waitFor();
-  await waitForMarks("Verified with a link");
+  await waitForMarks(/Verified$/);
   await expectGoodPage(agent, "address-verified");
 });
 

@@ -144,7 +144,7 @@ test("an email is answered by email, and the workspace shows what became of it",
   await click(page.getByRole("main"), "Assign to me");
   const message = page.locator(".message-bubble", { hasText: "three legs" });
   await page.getByRole("heading", { name: "Order A-77" }).waitFor();
-  await message.getByText("Wrote from here, not checked further").waitFor();
+  await message.getByText("Sender not checked").waitFor();
   await page.getByText("By email to grace@customer.example").waitFor();
   await page.keyboard.type("rDear Grace,\nthe fourth is on its way.");
   await page.keyboard.press("Control+Enter");

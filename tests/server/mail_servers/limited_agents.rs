@@ -1,9 +1,10 @@
-//! Tests that an agent of one queue gains no customer by writing to their address, or in its name.
+//! Tests that an agent of one queue sees a record only through a verified message, and that such a
+//! limit changes no thread.
 
 use super::impostors::{sign_in_agent_limited_to_sales, start_server_with_relay};
 use crate::server::email::outgoing::{ReadEmail, start_server_with_document};
 use crate::server::email::over_http::EmailPoster;
-use crate::server::email::{ADA, compose_email};
+use crate::server::email::{ADA, SUPPORT, bracketed_value, compose_email, start_servers};
 use crate::server::features::staff_accounts::call;
 use frontdesk_client::Transport;
 use frontdesk_tests::caller::TestCaller;
@@ -27,7 +28,7 @@ async fn sees_note_of_ada(agent: &TestCaller) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn limited_agent_gains_no_record_by_making_its_customer_reply() {
+async fn limited_agent_sees_no_record_without_a_verified_message() {
     let mail_server = MailServer::start().await;
     let options = ServerOptions::default().with_setting("courier.smtp_url", mail_server.smtp_url());
     let server = start_server_with_document(options, DOCUMENT).await;
@@ -78,49 +79,41 @@ async fn limited_agent_gains_no_record_by_making_its_customer_reply() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn cited_forgery_gets_no_email_and_an_answer_opens_no_record() {
-    let server = start_server_with_relay().await;
+async fn verified_reply_opens_the_record_to_a_limited_agent() {
+    let (mail_server, server) = start_servers("").await;
     let supervisor = server.supervisor().await;
     let token = sign_in_agent_limited_to_sales(&server).await;
     let alex = server.caller(&token);
     let poster = EmailPoster::new(&server);
-    let start_in_sales = async |message_id: &str, headers: &str| {
-        let id =
-            poster.expect_outcome("started", &compose_email(ADA, message_id, headers, "Hi")).await;
-        supervisor
-            .call_json("UpdateConversation", json!({ "conversationId": id, "queue": "sales" }))
-            .await;
-        id
+    // Any other recipient than this shop's address would count as a person in Cc.
+    let email_of_ada = |message_id: &str, headers: &str| {
+        compose_email(ADA, message_id, headers, "Hi").replace(SUPPORT, "support@example.com")
     };
-
-    start_in_sales("bait@x", "").await;
+    let id = poster.expect_outcome("started", &email_of_ada("1@x", "")).await;
+    let to_sales = json!({ "conversationId": id, "queue": "sales" });
+    supervisor.call_json("UpdateConversation", to_sales).await;
+    supervisor.call_json("CreateMessage", json!({ "conversationId": id, "text": "Yes?" })).await;
     add_note_to_ada(&supervisor).await;
-    start_in_sales("1@x", "In-Reply-To: <bait@x>\n").await;
-    let answer = start_in_sales("2@x", &format!("{PASSED}In-Reply-To: <bait@x>\n")).await;
-    alex.call_json("SplitConversation", json!({ "conversationId": answer, "seqs": [2] })).await;
     assert!(!sees_note_of_ada(&alex).await);
 
-    start_in_sales("3@x", PASSED).await;
+    let ours = mail_server.wait_for_emails("ada", 1).await.remove(0);
+    let signed = format!("In-Reply-To: <{}>\n", bracketed_value(&ours, "Message-ID"));
+    poster.expect_outcome("continued", &email_of_ada("2@x", &signed)).await;
+
     assert!(sees_note_of_ada(&alex).await);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn robot_of_a_hidden_customer_gives_a_limited_agent_no_record_and_no_block() {
+async fn limited_agents_change_no_thread() {
     let server = start_server_with_relay().await;
-    let supervisor = server.supervisor().await;
-    let token = sign_in_agent_limited_to_sales(&server).await;
+    sign_in_agent_limited_to_sales(&server).await;
     let poster = EmailPoster::new(&server);
-    let own = poster.expect_outcome("started", &compose_email(ADA, "1@x", PASSED, "Mine")).await;
-    supervisor.call_json("ResolveConversation", json!({ "conversationId": own })).await;
+    let id = poster.expect_outcome("started", &compose_email(ADA, "1@x", "", "Where is it?")).await;
 
-    let headers = format!("{PASSED}Auto-Submitted: auto-generated\n");
-    let id = poster.expect_outcome("started", &compose_email(ADA, "2@x", &headers, "Noted")).await;
-    let to_sales = json!({ "conversationId": id, "queue": "sales" });
-    supervisor.call_json("UpdateConversation", to_sales).await;
-    server.caller(&token).call_json("PickConversation", json!({ "conversationId": id })).await;
+    let follow_up = compose_email(ADA, "2@x", "In-Reply-To: <1@x>\n", "Any news?");
+    assert_eq!(poster.expect_outcome("continued", &follow_up).await, id);
 
-    add_note_to_ada(&supervisor).await;
-    assert!(!sees_note_of_ada(&server.caller(&token)).await);
-    let block = json!({ "conversationId": id, "reason": "rude", "duration": "86400s" });
-    assert_eq!(call(&server, &token, "BlockVisitor", block).await.0, 403);
+    // For a sender who passes DMARC, the unchecked emails may be a forger's.
+    let verified = compose_email(ADA, "3@x", &format!("{PASSED}In-Reply-To: <1@x>\n"), "Who?");
+    poster.expect_outcome("started", &verified).await;
 }

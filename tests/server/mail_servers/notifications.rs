@@ -11,30 +11,18 @@ use serde_json::json;
 
 const DOCUMENT: &str = "email: { sender_address: support@shop.test, notify_agents_after: 1s }";
 
-/// At a site with limited agents, an unchecked email continues no thread by its sender's own ids.
-fn checked_email(message_id: &str, headers: &str, text: &str) -> String {
-    compose_email(
-        ADA,
-        message_id,
-        &format!("Authentication-Results: mx; dmarc=pass\n{headers}"),
-        text,
-    )
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn follower_gets_emails_only_with_access_and_a_reply_reaches_nobody() {
     let mail_server = MailServer::start().await;
-    let options = ServerOptions::default()
-        .with_setting("courier.smtp_url", mail_server.smtp_url())
-        .with_setting("courier.trust_authentication_results", true);
+    let options = ServerOptions::default().with_setting("courier.smtp_url", mail_server.smtp_url());
     let server = start_server_with_document(options, DOCUMENT).await;
     let alex = server.caller(&sign_in_agent_limited_to_sales(&server).await);
     let sam = server.supervisor().await;
     let poster = EmailPoster::new(&server);
-    let id = poster.expect_outcome("started", &checked_email("1@x", "", "Lamp")).await;
+    let id = poster.expect_outcome("started", &compose_email(ADA, "1@x", "", "Lamp")).await;
     let follow_in =
         |queue: &str| json!({ "conversationId": id, "queue": queue, "following": true });
-    let answer = |message_id| checked_email(message_id, "In-Reply-To: <1@x>\n", "Red lamp?");
+    let answer = |message_id| compose_email(ADA, message_id, "In-Reply-To: <1@x>\n", "Red lamp?");
 
     sam.call_json("UpdateConversation", follow_in("sales")).await;
     alex.call_json("UpdateConversation", follow_in("sales")).await;
@@ -58,11 +46,11 @@ async fn follower_gets_emails_only_with_access_and_a_reply_reaches_nobody() {
     assert_eq!(mail_server.read_mailbox("agent").len(), 1);
     assert!(mail_server.read_mailbox("ada").is_empty());
 
-    let other = poster.expect_outcome("started", &checked_email("6@x", "", "Chair")).await;
+    let other = poster.expect_outcome("started", &compose_email(ADA, "6@x", "", "Chair")).await;
     let pair = json!({ "conversationId": id, "otherConversationId": other });
     sam.call_json("MergeConversations", pair).await;
     sam.wait_for_list(json!({ "state": "LISTED_STATE_OPEN" }), 1).await;
-    let in_other = checked_email("7@x", "In-Reply-To: <6@x>\n", "Red chair?");
+    let in_other = compose_email(ADA, "7@x", "In-Reply-To: <6@x>\n", "Red chair?");
     poster.expect_outcome("continued", &in_other).await;
     let emails = mail_server.wait_for_emails("supervisor", 4).await;
     assert!(emails.iter().any(|raw| ReadEmail::parse(raw).word_after("#/inbox/all/") == other));

@@ -5,7 +5,7 @@ use crate::channels::conversations::submit_unless_erased;
 use crate::channels::links::use_received_codes;
 use crate::follow::EventBatch;
 use crate::store::store_error_to_api_error;
-use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, Verification};
+use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress};
 use frontdesk_core::conversation::{AddressCorrection, Command, ConversationSummary, EventBody};
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::ids::{Seq, SiteId, VisitorId};
@@ -91,7 +91,8 @@ async fn repeat_earlier_verification(
     record: &CustomerRecord,
 ) -> Result<(), ApiError> {
     // A forged SMS has the visitor of the real ones.
-    let may_repeat = !(summary.is_private_to_address() || summary.reader_history.is_unconfirmed);
+    let may_repeat =
+        !(summary.is_private_to_address() || summary.reader_history.lacks_verified_message);
     let claimed = summary.email_address.as_deref().filter(|_| may_repeat);
     let known = claimed.and_then(|address| record.find_address(&ClaimedAddress::email(address)));
     let Some(known) = known.and_then(CustomerAddress::verified) else { return Ok(()) };
@@ -103,9 +104,10 @@ async fn repeat_earlier_verification(
         .list_conversation_summaries(site, filter, MAX_EARLIER_CONVERSATIONS)
         .await?;
     // Each JWT must vouch for its address again.
-    let earlier = latest.iter().filter_map(ConversationSummary::verified_email).find(|earlier| {
-        earlier.as_str() == known.as_str() && earlier.verification() != Verification::Jwt
-    });
+    let earlier = latest
+        .iter()
+        .filter_map(ConversationSummary::verified_email)
+        .find(|earlier| earlier.as_str() == known.as_str() && !earlier.is_from_account());
     let Some(earlier) = earlier.cloned() else { return Ok(()) };
 
     let command = Command::SetVerification(Box::new(CustomerAddress::Verified(earlier)));

@@ -76,7 +76,7 @@ async fn block_visitor(
     let (named_sender, reach) = match &doubtful {
         Some(sender) if request.filter_new_emails => (
             find_named_owner(&call, sender, visitor).await?,
-            BlockReach::Emails(sender.verification()),
+            BlockReach::Emails(sender.sender_check()),
         ),
         Some(_) => (visitor, BlockReach::Conversation),
         None => (visitor, BlockReach::Visitor),
@@ -188,7 +188,7 @@ async fn audit_block(call: &Call, block: &VisitorBlockRecord) -> Result<(), Desk
     call.audit(block.visitor, details).await
 }
 
-/// A limited agent can get a conversation with any address, by writing to it or in its name.
+/// A limited agent's role covers only their queues, and so must their block.
 async fn reject_block_beyond_own_queues(
     call: &Call,
     cause: &ConversationSummary,

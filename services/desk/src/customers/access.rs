@@ -1,5 +1,6 @@
-//! Decides what an agent who is limited to queues sees of a customer. Nothing that the agent can
-//! cause may open a stored record, or tell whether one exists.
+//! Decides what an agent who is limited to queues sees of a customer. A stored record opens
+//! through a conversation of theirs with a verified message. No answer may tell whether a hidden
+//! record exists.
 
 use super::{
     MAX_CHECKED_CONVERSATIONS, NO_CUSTOMER, find_queue_limit, list_conversations_of_record,
@@ -57,8 +58,7 @@ pub(super) async fn load_visible_customer(
             Ok(record)
         }
         CustomerView::Excerpt(_) => {
-            let reason =
-                "this customer may not have begun the conversation; ask a supervisor to confirm it";
+            let reason = "the conversation has no verified message of this customer; ask a supervisor to confirm it";
             Err(DeskError::Forbidden(reason.into()))
         }
     }
@@ -75,7 +75,9 @@ async fn reject_restricted_adviser(call: &Call, record: &CustomerRecord) -> Resu
     {
         return Ok(());
     }
-    Err(DeskError::Forbidden("no conversation that the customer began is assigned to you".into()))
+    Err(DeskError::Forbidden(
+        "no conversation with a verified message of the customer is assigned to you".into(),
+    ))
 }
 
 async fn load_excerpt(call: &Call, visitor: VisitorId) -> Result<CustomerRecord, DeskError> {

@@ -12,7 +12,7 @@ use super::{
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
 use crate::validate::check_filter_text;
-use frontdesk_core::addresses::{Verification, VerifiedAddress};
+use frontdesk_core::addresses::SenderCheck;
 use frontdesk_core::customers::{CustomerEdit, CustomerRecord};
 use frontdesk_core::ids::CustomerId;
 use frontdesk_core::payment_cards::mask_card_numbers;
@@ -277,8 +277,7 @@ async fn check_edit_from_conversation(
     let loses_address = named
         .verified_email()
         .is_some_and(|own| !new.addresses.iter().any(|kept| kept.equals_email(own.as_str())));
-    let may_be_forged =
-        named.best_verification() < Some(Verification::Staff) && old.is_better_verified_than(named);
+    let may_be_forged = old.is_better_verified_than(named);
 
     if may_be_forged || loses_address && named.reader_history.is_address_final {
         let reason = "this change could give a customer's data to another person; \
@@ -298,8 +297,8 @@ async fn check_new_identities(
         return Ok(());
     }
 
-    let strongest = old.verified_addresses().map(VerifiedAddress::verification).max();
-    let is_unchecked = strongest == Some(Verification::Sender) && new.external_id.is_empty();
+    let is_unchecked =
+        old.best_sender_check() == SenderCheck::Unverified && new.external_id.is_empty();
     let is_weak = is_unchecked || old.has_unconfirmed_owner();
     if is_weak && !identities.is_subset(&old.visitors)
         || leaves_sender_claimed(call, old, new).await?

@@ -351,16 +351,21 @@ async fn link_verifies_no_address_that_the_staff_has_put_in() {
 }
 
 #[tokio::test]
-async fn first_message_to_the_widget_opens_no_record() {
+async fn first_message_to_the_widget_opens_the_record_once_it_is_answered() {
     let api = start_api().await;
     let alex = limit_agent_to_sales(&api).await;
     let first = json!({ "kind": "FIRST_MESSAGE_KIND_WIDGET", "customer": { "externalId": "7" }, "text": "Hi", "queue": "sales" });
     let first: v1::CreateConversationRequest = from_value(first).unwrap();
-    api.call_with(first, |call| call.caller.is_bot = true).await.unwrap();
+    let started = api.call_with(first, |call| call.caller.is_bot = true).await.unwrap();
+    let id: ConversationId = started.conversation_id.parse().unwrap();
 
     let edit = json!({ "customerId": "external_id=7", "note": "Mine" });
     let edit: v1::UpdateCustomerRequest = from_value(edit).unwrap();
-    let result = api.call_with(edit, |call| call.caller = alex).await;
-
+    let result = api.call_with(edit.clone(), |call| call.caller = alex.clone()).await;
     assert!(matches!(result, Err(ApiError::Forbidden(_))), "{result:?}");
+
+    let visitor = VisitorId::from_uuid(api.chats.role.summary(id).visitor.id);
+    api.chats.apply_visitor_command(id, visitor, &frontdesk_fakes::new_message("Hello"));
+
+    assert_eq!(api.call_with(edit, |call| call.caller = alex).await.unwrap().note, "Mine");
 }

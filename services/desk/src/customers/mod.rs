@@ -242,7 +242,9 @@ pub(crate) async fn apply_visible_names(
 
     let mut kept_names = Vec::new();
     for (index, summary) in summaries.iter().enumerate() {
-        if summary.reader_history.is_unconfirmed && has_restricted_agent(context, summary).await? {
+        if summary.reader_history.lacks_verified_message
+            && has_restricted_agent(context, summary).await?
+        {
             kept_names.push((index, summary.visitor.name.clone()));
         }
     }
@@ -284,7 +286,7 @@ async fn reject_partly_hidden_customer(
 
 /// The replies went to the claimed address, so the conversation may have the words of its owner.
 fn began_with_claimed_email(summary: &ConversationSummary) -> bool {
-    summary.channel.as_deref() == Some(EMAIL_CHANNEL) && summary.best_verification().is_none()
+    summary.channel.as_deref() == Some(EMAIL_CHANNEL) && !summary.has_known_owner()
 }
 
 /// Cards would show the orders of any person that a limited agent names.
@@ -310,9 +312,9 @@ pub(crate) async fn visitors_of_customer(
 /// For an action that affects the customer outside one conversation.
 pub(crate) async fn reject_hidden_customer(call: &Call, id: VisitorId) -> Result<(), DeskError> {
     match call.desk.store.find_customer(call.site(), id).await? {
-        Some(record) if !may_see_customer(call, &record).await? => Err(DeskError::Forbidden(
-            "the customer has begun no conversation in your queues".into(),
-        )),
+        Some(record) if !may_see_customer(call, &record).await? => {
+            Err(DeskError::Forbidden("the customer has no verified message in your queues".into()))
+        }
         _ => Ok(()),
     }
 }

@@ -43,7 +43,7 @@ pub(super) async fn correct_reply_addresses(
         }
 
         let is_named = summary.id.to_string() == request.conversation_id;
-        let is_only_claim = summaries.len() == 1 && summary.best_verification().is_none();
+        let is_only_claim = summaries.len() == 1 && !summary.has_known_owner();
         // A key that may only edit customers would read the conversation through the next link.
         let is_chosen = (is_named || is_only_claim) && !call.caller.is_bot;
         if let Some(correction) = plan_correction(record, request, summary, is_chosen) {
@@ -193,7 +193,7 @@ fn plan_correction(
 
     let added = request.add_addresses.iter().map(address_from_proto);
     // A claimant must not learn a verified address, and a claim must not get a verified thread.
-    let is_verified = summary.best_verification().is_some();
+    let is_verified = summary.has_known_owner();
     let kept = record
         .addresses
         .iter()

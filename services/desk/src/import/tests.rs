@@ -199,7 +199,7 @@ async fn imported_email_is_split_off_without_gaining_evidence() {
         v1::SplitConversationRequest { conversation_id, seqs: vec![2], ..Default::default() };
     let split = read_summary(&api, &api.call(request).await.unwrap().conversation_id).await;
 
-    assert!(split.is_read_only_by_email && split.reader_history.is_unconfirmed);
+    assert!(split.is_read_only_by_email && split.reader_history.lacks_verified_message);
 }
 
 #[tokio::test]

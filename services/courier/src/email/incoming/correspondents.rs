@@ -6,7 +6,7 @@ use super::parsed_email::ParsedEmail;
 use super::receiver::{EmailReceiver, PersonalEmail};
 use super::sender_check::check_sender;
 use super::thread_search::FoundThread;
-use super::threads::{EmailSender, ThreadEvidence};
+use super::threads::EmailSender;
 use crate::email::outgoing::EmailKey;
 use crate::event_pages::read_events_before;
 use frontdesk_core::conversation::MAX_COPIES;
@@ -122,7 +122,7 @@ impl EmailReceiver {
         let PersonalEmail { site, email, from, sender, .. } = *personal;
         let others = email.other_recipients(&site.email);
         let has_own_thread = signed_threads.iter().any(|thread| thread.has_address(from));
-        if others.is_empty() || has_own_thread || sender.check.verification().is_none() {
+        if others.is_empty() || has_own_thread || sender.is_claimant() {
             return Ok(None);
         }
 
@@ -132,14 +132,10 @@ impl EmailReceiver {
         );
         for other in others.iter().take(MAX_SEARCHED_RECIPIENTS) {
             let threads = self.find_unsigned_threads(&site.id, email, other.as_str()).await?;
-            for thread in threads {
-                if !thread.may_be_bait(&self.context, site).await? {
-                    ids.push(thread.summary.id);
-                }
-            }
+            ids.extend(threads.iter().map(|thread| thread.summary.id));
         }
 
-        for thread in self.load_threads(ids, ThreadEvidence::Copied).await? {
+        for thread in self.load_threads(ids).await? {
             let summary = &thread.summary;
             let is_addressed = others.iter().any(|to| thread.has_address(to));
             if summary.site == site.id
@@ -149,7 +145,7 @@ impl EmailReceiver {
             {
                 let (events, _) = read_events_before(&self.context, summary.id, Seq::ZERO).await?;
                 if is_in_copy(&events, from) {
-                    return Ok(Some(thread));
+                    return Ok(Some(FoundThread { has_sender_in_copy: true, ..thread }));
                 }
             }
         }

@@ -10,8 +10,8 @@ use crate::channels::files::{FileIntake, FileNeed, NewFile, store_file};
 use crate::email::EMAIL_CHANNEL;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::email_facts::{
-    CC, COLLEAGUE, FOLDED, FOLDS_NEW_WORDS, HTML, INLINE_PICTURES, MACHINE, ORIGINAL, PROMPTED,
-    RESTORED, SENT_AT, SENT_BY, SUBJECT, TO,
+    CC, COLLEAGUE, FOLDED, FOLDS_NEW_WORDS, HTML, INLINE_PICTURES, MACHINE, ORIGINAL, RESTORED,
+    SENT_AT, SENT_BY, SUBJECT, TO,
 };
 use frontdesk_core::conversation::{
     CONTINUES_CONVERSATION, Command, ContactDetails, ConversationSummary, MAX_TEXT_BYTES,
@@ -52,9 +52,7 @@ impl EmailReceiver {
             MAX_UNANSWERED_MESSAGES.into(),
         );
         let mut latest = with_deadline(CALL_DEADLINE, "sessions", call).await?;
-        latest.retain(|summary| {
-            !summary.has_weaker_evidence_than(personal.email.check.verification())
-        });
+        latest.retain(|summary| !summary.has_weaker_evidence_than(personal.email.check));
         Ok(latest)
     }
 
@@ -80,9 +78,6 @@ impl EmailReceiver {
         let mut received =
             build_received_message(personal, is_reply, files.has_rejected_files, now);
         received.start = existing.is_none().then(|| build_start_request(personal));
-        if existing.is_none() && personal.is_prompted {
-            received.origin.data.insert(PROMPTED.into(), "true".into());
-        }
         if let (Some(start), Some(claimed)) = (&mut received.start, claimed) {
             (start.queue, start.language) = (claimed.queue.clone(), claimed.language.clone());
             start.is_queue_named = true;

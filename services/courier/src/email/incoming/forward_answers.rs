@@ -2,7 +2,6 @@
 //! stay that person's own conversation, in the queue to which they have written.
 
 use super::receiver::{EmailReceiver, PersonalEmail};
-use super::threads::ThreadEvidence;
 use crate::email::record_activity;
 use frontdesk_core::conversation::{Activity, LinkKind, OPENING_MESSAGE_SEQ};
 use frontdesk_core::ids::ConversationId;
@@ -26,7 +25,7 @@ impl EmailReceiver {
         );
         cited.extend(email.recipients.iter().filter_map(|to| key.parse_plus_tag(to.plus_tag()?)));
 
-        for thread in self.load_threads(cited, ThreadEvidence::Unsigned).await? {
+        for thread in self.load_threads(cited).await? {
             let side = &thread.summary;
             if side.site == site.id
                 && !side.erased

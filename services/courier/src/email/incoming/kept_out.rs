@@ -113,7 +113,7 @@ impl EmailReceiver {
             .map_or((EmailKind::Answers, Seq::ZERO), |sent| (sent.kind, sent.seq));
         let references = email.references.iter().filter_map(|id| key.parse_message_id(id));
         let returned = references.filter(|r| r.conversation == thread.id).map(|r| (r.kind, r.seq));
-        let Some((kind, seq)) = returned.chain(found.is_signed().then_some(last)).next() else {
+        let Some((kind, seq)) = returned.chain(found.is_signed.then_some(last)).next() else {
             return Ok(EmailReceipt::Robot);
         };
 

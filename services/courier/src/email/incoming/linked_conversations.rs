@@ -6,7 +6,6 @@ use super::parsed_email::ParsedEmail;
 use super::receiver::{CALL_DEADLINE, EmailReceiver, PersonalEmail};
 use super::store::IncomingEmailRecord;
 use super::thread_search::FoundThread;
-use super::threads::ThreadEvidence;
 use crate::channels::files::FileNeed;
 use crate::email::record_activity;
 use crate::quoted_text::clean_email_text;
@@ -34,7 +33,7 @@ impl EmailReceiver {
     ) -> Result<ConversationId, ApiError> {
         let site = with_deadline(CALL_DEADLINE, "desk", self.context.desk.find_site_config(site));
         let site = site.await?.ok_or_else(|| ApiError::NotFound("site".into()))?;
-        let threads = self.load_threads(vec![reply.claimed], ThreadEvidence::Unsigned).await?;
+        let threads = self.load_threads(vec![reply.claimed]).await?;
         let email = email_of_link_reply(reply);
 
         let receipt = self.receive_from_sender(&site, &email, threads, FileNeed::Required).await?;
@@ -56,7 +55,7 @@ impl EmailReceiver {
         let PersonalEmail { email, sender, .. } = *personal;
         let claimed = &found.summary;
         // The claimant knows the reference and can forge `From`, but must not meet the owner.
-        let is_from_owner = found.is_signed() || sender.check == SenderCheck::Verified;
+        let is_from_owner = found.is_signed || sender.check == SenderCheck::Verified;
         let writer = match email.is_through_link {
             // Its writer gets the link, so a forwarded link must lead to no earlier reply.
             true => email.email_id().as_str().to_owned(),
@@ -71,8 +70,7 @@ impl EmailReceiver {
                 return Ok(Link { claimed, key, thread: None });
             };
             // Never signed: the email has no id of the linked conversation.
-            let threads = self.load_threads(vec![record.conversation], ThreadEvidence::Unsigned);
-            let thread = threads.await?.pop();
+            let thread = self.load_threads(vec![record.conversation]).await?.pop();
             let is_over = match &thread {
                 Some(thread) => sender.check_for_continuing(&thread.as_candidate()).is_none(),
                 None => {

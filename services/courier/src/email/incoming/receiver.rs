@@ -55,8 +55,6 @@ pub(super) struct PersonalEmail<'a> {
     pub(super) from: &'a EmailAddress,
     pub(super) sender: EmailSender<'a>,
     pub(super) file_need: FileNeed,
-    /// It refers to an earlier email or conversation.
-    pub(super) is_prompted: bool,
 }
 
 impl PersonalEmail<'_> {
@@ -273,8 +271,7 @@ impl EmailReceiver {
         let visitor =
             self.context.find_current_owner(&site.id, email.sender_visitor_id(&site.id)).await?;
         let sender = EmailSender { address: from.as_str(), check: email.check, visitor };
-        let is_prompted = !(threads.is_empty() && email.references.is_empty());
-        let personal = PersonalEmail { site, email, from, sender, file_need, is_prompted };
+        let personal = PersonalEmail { site, email, from, sender, file_need };
 
         let key = self.load_email_key().await?;
         let as_colleague = self.find_thread_of_colleague(&personal, key, &threads).await?;
@@ -301,7 +298,7 @@ impl EmailReceiver {
         let foreign_thread = answered
             .filter(|thread| !thread.has_address(personal.from) || sender.is_claimant())
             .map(|thread| thread.summary.clone());
-        let threads = self.list_safe_threads(&mut personal, threads).await?;
+        let threads = self.list_safe_threads(&personal, threads).await?;
 
         let check_of = |thread: &FoundThread| sender.check_for_continuing(&thread.as_candidate());
         let is_claimed = |t: &&FoundThread| sender.needs_linked_conversation(&t.as_candidate());
@@ -394,7 +391,7 @@ impl EmailReceiver {
         };
         let writer = email.sent_by.as_deref().filter(|address| !is_own_form(address));
 
-        let stopped_by = BlockReach::Emails(sender.check.verification());
+        let stopped_by = BlockReach::Emails(sender.check);
         let of_sender = self.attempt_of_owner(&site.id, from.as_str()).await?;
         let mut attempts = vec![WriteAttempt { stopped_by, ..of_sender }];
         if let Some(writer) = writer {

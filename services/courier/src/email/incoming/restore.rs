@@ -5,7 +5,6 @@ use super::automatic_email::EmailAuthor;
 use super::parsed_email::{EmailOmission, ParsedEmail};
 use super::receiver::{CALL_DEADLINE, EmailReceiver};
 use super::returned_secrets::ReturnedSecrets;
-use super::threads::ThreadEvidence;
 use crate::channels::conversations::hash_fields;
 use crate::channels::files::FileNeed;
 use bytes::Bytes;
@@ -114,7 +113,7 @@ impl EmailReceiver {
 
         // The source has lost its signatures, and the listed conversation verifies nobody.
         let answered = Vec::from_iter(listed.conversation_id.parse().ok());
-        let threads = self.load_threads(answered, ThreadEvidence::Unsigned).await?;
+        let threads = self.load_threads(answered).await?;
         let trusts_server =
             listed.verification == verification_to_proto(SenderCheck::Verified.verification());
         email.identify_sender(&site.email, &threads, trusts_server);

@@ -1,9 +1,8 @@
 //! Narrows the conversations to which an email refers down to those that it may enter. A stranger
-//! must not be able to lead it into one in which it is read by the wrong agent, or filtered.
+//! must not be able to lead it into one in which it is filtered.
 
 use super::receiver::{EmailReceiver, PersonalEmail};
 use super::thread_search::FoundThread;
-use frontdesk_core::conversation::SenderCheck;
 use frontdesk_core::ids::VisitorId;
 use frontdesk_core::limits::visitor_block::WriteAttempt;
 use frontdesk_rpc::ApiError;
@@ -12,12 +11,12 @@ impl EmailReceiver {
     /// Searches beyond the `known` threads only if the email continues none of them.
     pub(super) async fn list_safe_threads(
         &self,
-        personal: &mut PersonalEmail<'_>,
+        personal: &PersonalEmail<'_>,
         known: Vec<FoundThread>,
     ) -> Result<Vec<FoundThread>, ApiError> {
         let PersonalEmail { site, email, sender, .. } = *personal;
         let known_ids = Vec::from_iter(known.iter().map(|thread| thread.summary.id));
-        let mut threads = self.drop_unsafe_threads(personal, known).await?;
+        let mut threads = self.drop_blocked_threads(personal, known).await?;
         if threads
             .iter()
             .any(|thread| sender.check_for_continuing(&thread.as_candidate()).is_some())
@@ -26,23 +25,19 @@ impl EmailReceiver {
         }
 
         let mut cited = self.find_unsigned_threads(&site.id, email, &email.sender_key()).await?;
-        personal.is_prompted |= !cited.is_empty();
         cited.retain(|thread| !known_ids.contains(&thread.summary.id));
-        threads.extend(self.drop_unsafe_threads(personal, cited).await?);
+        threads.extend(self.drop_blocked_threads(personal, cited).await?);
         Ok(threads)
     }
 
-    async fn drop_unsafe_threads(
+    async fn drop_blocked_threads(
         &self,
         personal: &PersonalEmail<'_>,
         threads: Vec<FoundThread>,
     ) -> Result<Vec<FoundThread>, ApiError> {
         let mut kept = Vec::new();
         for thread in threads {
-            // The secret of a link is as good as a signed id.
-            let may_be_bait = thread.may_be_bait(&self.context, personal.site).await?
-                && !personal.email.is_through_link;
-            if !may_be_bait && !self.has_block_for_another(personal, &thread).await? {
+            if !self.has_block_for_another(personal, &thread).await? {
                 kept.push(thread);
             }
         }
@@ -57,7 +52,7 @@ impl EmailReceiver {
         thread: &FoundThread,
     ) -> Result<bool, ApiError> {
         let summary = &thread.summary;
-        let has_evidence = thread.is_signed() || personal.sender.check == SenderCheck::Verified;
+        let has_evidence = thread.is_signed || personal.sender.check.is_verified();
         if !(has_evidence
             && thread.has_address(personal.from)
             && summary.verified_email().is_some())

@@ -5,12 +5,10 @@ use super::automatic_email::EmailAuthor;
 use super::email_identity::email_id_of_sender;
 use super::parsed_email::ParsedEmail;
 use super::receiver::{CALL_DEADLINE, EmailReceiver};
-use super::threads::{ThreadCandidate, ThreadEvidence};
-use crate::context::CourierContext;
+use super::threads::ThreadCandidate;
 use crate::email::outgoing::{EmailKey, EmailRecipient};
 use crate::search::find_conversations_by_reference;
 use crate::store::store_error_to_api_error;
-use frontdesk_core::addresses::Verification;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
@@ -18,12 +16,14 @@ use frontdesk_core::tickets::ConversationReference;
 use frontdesk_rpc::{ApiError, SiteConfig, with_deadline};
 use std::sync::Arc;
 
-/// For each kind of evidence. Each costs a call, and the sender chooses how many there are.
+/// For each way to search. Each costs a call, and the sender chooses how many there are.
 const MAX_CANDIDATES: usize = 4;
 
 pub(super) struct FoundThread {
     pub(super) summary: ConversationSummary,
-    evidence: ThreadEvidence,
+    /// The email has our Message-ID or plus-address for the conversation's present address.
+    pub(super) is_signed: bool,
+    pub(super) has_sender_in_copy: bool,
 }
 
 impl FoundThread {
@@ -31,36 +31,15 @@ impl FoundThread {
         self.summary.email_address.iter().any(|own| own.eq_ignore_ascii_case(address.as_str()))
     }
 
-    pub(super) fn is_signed(&self) -> bool {
-        self.evidence == ThreadEvidence::Signed
-    }
-
-    fn may_be_planted(&self) -> bool {
-        match self.summary.email_verification() {
-            Some(Verification::Staff) => self.summary.reader_history.is_unconfirmed,
-            evidence => evidence < Some(Verification::Staff),
-        }
-    }
-
-    /// Whether a limited agent may have planted it, to read an email that is meant for another queue.
-    pub(super) async fn may_be_bait(
-        &self,
-        context: &CourierContext,
-        site: &SiteConfig,
-    ) -> Result<bool, ApiError> {
-        Ok(self.evidence == ThreadEvidence::Unsigned
-            && self.may_be_planted()
-            && context.may_have_limited_reader(site, &self.summary).await?)
-    }
-
     pub(super) fn as_candidate(&self) -> ThreadCandidate<'_> {
         ThreadCandidate {
             id: self.summary.id,
-            evidence: self.evidence,
+            is_signed: self.is_signed,
+            has_sender_in_copy: self.has_sender_in_copy,
             visitor: VisitorId::from_uuid(self.summary.visitor.id),
             email_address: self.summary.email_address.as_deref(),
-            verification: self.summary.email_verification(),
-            may_be_planted: self.may_be_planted(),
+            check: self.summary.email_check(),
+            is_imported: self.summary.ticket.import.is_some(),
         }
     }
 }
@@ -69,7 +48,6 @@ impl EmailReceiver {
     pub(super) async fn load_threads(
         &self,
         conversations: Vec<ConversationId>,
-        evidence: ThreadEvidence,
     ) -> Result<Vec<FoundThread>, ApiError> {
         let mut distinct = Vec::new();
         for conversation in conversations {
@@ -80,7 +58,11 @@ impl EmailReceiver {
         let mut threads = Vec::new();
         for conversation in distinct {
             let summary = self.context.find_summary(conversation).await?;
-            threads.extend(summary.map(|summary| FoundThread { summary, evidence }));
+            threads.extend(summary.map(|summary| FoundThread {
+                summary,
+                is_signed: false,
+                has_sender_in_copy: false,
+            }));
         }
         Ok(threads)
     }
@@ -94,15 +76,15 @@ impl EmailReceiver {
     ) -> Result<Vec<FoundThread>, ApiError> {
         let tokens = list_own_tokens(email, key);
         let conversations = tokens.iter().map(|(conversation, _)| *conversation).collect();
-        let mut threads = self.load_threads(conversations, ThreadEvidence::Unsigned).await?;
+        let mut threads = self.load_threads(conversations).await?;
 
-        for FoundThread { summary, evidence } in &mut threads {
+        for FoundThread { summary, is_signed, .. } in &mut threads {
             // Only the first one counts, so an email is one guess.
             if let Some((_, token)) = tokens.iter().find(|(id, _)| *id == summary.id)
                 && let Some(to) = summary.email_address.as_deref()
                 && key.was_sent_to(token, summary.id, to)
             {
-                *evidence = ThreadEvidence::Signed;
+                *is_signed = true;
             }
         }
         Ok(threads)
@@ -121,7 +103,7 @@ impl EmailReceiver {
             let call = find_conversations_by_reference(&self.context, site, format!("<{id}>"));
             conversations.extend(with_deadline(CALL_DEADLINE, "search", call).await?);
         }
-        self.load_threads(conversations, ThreadEvidence::Imported).await
+        self.load_threads(conversations).await
     }
 
     /// By the sender's own earlier emails, then by the reference in the subject, then by imported
@@ -152,7 +134,7 @@ impl EmailReceiver {
             conversations.extend(with_deadline(CALL_DEADLINE, "search", call).await?);
         }
 
-        let mut threads = self.load_threads(conversations, ThreadEvidence::Unsigned).await?;
+        let mut threads = self.load_threads(conversations).await?;
         threads.extend(self.find_imported_threads(site, email).await?);
         threads.retain(|thread| thread.summary.site == *site);
         Ok(threads)

@@ -1,7 +1,13 @@
 //! Decides whether an email may continue a conversation. Whatever the email refers to, it must
 //! never land in the conversation of a stranger, or of somebody who has only claimed its address.
+//!
+//! The sender must have the conversation's address, or be in its Cc. Our signed id then suffices,
+//! because only a reader of our email knows it. But an email may also cite only the sender's own
+//! earlier email, as when Ada asks "Any news?" before we have answered. A stranger can know or
+//! choose that Message-ID, so such an email continues only a conversation whose address was checked
+//! as the email itself was. This keeps Ada's verified email out of a conversation that a forger has
+//! planted, and a forged email out of her verified one. The site's roles play no part.
 
-use frontdesk_core::addresses::Verification;
 use frontdesk_core::conversation::{ConversationSummary, MAX_UNANSWERED_MESSAGES, SenderCheck};
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::time::{Millis, Timestamp};
@@ -9,19 +15,6 @@ use frontdesk_core::visitor_ids::derive_visitor_id;
 
 /// Conversations that began earlier than this do not make a sender suspicious.
 const UNANSWERED_START_MEMORY: Millis = Millis::from_mins(30 * 24 * 60);
-
-/// How an email refers to a conversation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum ThreadEvidence {
-    /// A Message-ID or plus-address with our MAC. Only a reader of our email knows it.
-    Signed,
-    /// The sender's earlier email, or the reference in the subject. A stranger may know these.
-    Unsigned,
-    /// The Message-ID of an imported email. The other system had nothing better.
-    Imported,
-    /// The sender was in Cc, and has written to the customer too.
-    Copied,
-}
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct EmailSender<'a> {
@@ -35,26 +28,29 @@ pub(super) struct EmailSender<'a> {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct ThreadCandidate<'a> {
     pub(super) id: ConversationId,
-    pub(super) evidence: ThreadEvidence,
+    /// The email has a Message-ID or plus-address with our MAC.
+    pub(super) is_signed: bool,
+    /// The sender was in Cc, and has written to the customer too.
+    pub(super) has_sender_in_copy: bool,
     pub(super) visitor: VisitorId,
     /// The address to which its emails go. An erased conversation has none.
     pub(super) email_address: Option<&'a str>,
-    /// `None` if that address is only claimed.
-    pub(super) verification: Option<Verification>,
-    /// A forger, a claimant or an agent may have begun it in the name of its address.
-    pub(super) may_be_planted: bool,
+    /// How that address was checked.
+    pub(super) check: SenderCheck,
+    pub(super) is_imported: bool,
 }
 
 impl EmailSender<'_> {
     pub(super) fn is_claimant(&self) -> bool {
-        self.check.verification().is_none()
+        !self.check.joins_record()
     }
 
     /// Two claims of one address may come from two people, so each thread has its own visitor.
     pub(super) fn visitor_as_starter_of(&self, conversation: ConversationId) -> VisitorId {
-        match self.is_claimant() {
-            true => derive_visitor_id(&format!("claim/{}/{conversation}", self.visitor)),
-            false => self.visitor,
+        if self.is_claimant() {
+            derive_visitor_id(&format!("claim/{}/{conversation}", self.visitor))
+        } else {
+            self.visitor
         }
     }
 
@@ -63,7 +59,7 @@ impl EmailSender<'_> {
         &self,
         candidate: &ThreadCandidate<'_>,
     ) -> Option<SenderCheck> {
-        if candidate.evidence == ThreadEvidence::Copied {
+        if candidate.has_sender_in_copy {
             return Some(self.check);
         }
         if !self.has_address_of(candidate) {
@@ -71,36 +67,33 @@ impl EmailSender<'_> {
         }
 
         let has_started_it = candidate.visitor == self.visitor_as_starter_of(candidate.id);
-        let is_signed = candidate.evidence == ThreadEvidence::Signed;
-        let is_weaker = self.check.verification() < candidate.verification;
-        let is_stronger = self.check.verification() > candidate.verification;
-        match self.check {
+        let may_continue = match self.check {
             // A sender with a broken mail server can go on in the conversation that they started.
-            SenderCheck::Failed => (has_started_it && is_signed).then_some(self.check),
-            SenderCheck::Claimed => has_started_it.then_some(self.check),
-            _ if candidate.verification.is_none() => None,
-            // Every imported address has the staff's word, so no unchecked reply could continue.
-            SenderCheck::Unverified if candidate.evidence == ThreadEvidence::Imported => {
-                Some(self.check)
-            }
-            // A block for such an email would otherwise hit the better evidence of the owner.
-            _ if is_weaker && !is_signed => None,
-            // Anybody who has planted a conversation can lure the owner into citing it.
-            _ if is_stronger && !is_signed && candidate.may_be_planted => None,
-            // A signed-in customer may have had our emails sent to another address before.
-            SenderCheck::Unverified if has_started_it && is_signed => Some(SenderCheck::Verified),
-            SenderCheck::Unverified | SenderCheck::Verified | SenderCheck::Relayed => {
-                Some(self.check)
-            }
-        }
+            SenderCheck::Failed => has_started_it && candidate.is_signed,
+            SenderCheck::Claimed => has_started_it,
+            // The claimant would read the owner's email.
+            _ if !candidate.check.joins_record() => false,
+            // The other system's emails have no signed id, and we cannot know how it checked
+            // senders.
+            SenderCheck::Unverified if candidate.is_imported => true,
+            // A block for a forged email would otherwise hit the owner's verified conversation
+            // (test `block_and_budget_of_weak_evidence_spare_the_owner`).
+            check => candidate.is_signed || check == candidate.check,
+        };
+
+        // A signed-in customer may have had our emails sent to another address before, so only the
+        // address that began the conversation is verified by its answer.
+        let answers_our_email =
+            self.check == SenderCheck::Unverified && candidate.is_signed && has_started_it;
+        may_continue.then_some(if answers_our_email { SenderCheck::Verified } else { self.check })
     }
 
     /// Whether the email must continue in a conversation that is linked to this one. A claimant
     /// must have read our email, because the staff sees linked conversations as one thread.
     pub(super) fn needs_linked_conversation(&self, candidate: &ThreadCandidate<'_>) -> bool {
         let may_link = match self.check {
-            SenderCheck::Claimed => candidate.evidence == ThreadEvidence::Signed,
-            check => check.verification().is_some() && candidate.verification.is_none(),
+            SenderCheck::Claimed => candidate.is_signed,
+            check => check.joins_record() && !candidate.check.joins_record(),
         };
         may_link && self.has_address_of(candidate) && self.check_for_continuing(candidate).is_none()
     }
@@ -124,91 +117,80 @@ pub(super) fn has_unanswered_starts(conversations: &[ConversationSummary], now: 
 mod tests {
     use super::*;
     use SenderCheck::{Claimed, Failed, Relayed, Unverified, Verified};
-    use ThreadEvidence::{Signed, Unsigned};
     use frontdesk_fakes::conversation_id;
     use uuid::Uuid;
 
+    fn conversation_of_ada(check: SenderCheck, is_signed: bool) -> ThreadCandidate<'static> {
+        ThreadCandidate {
+            id: conversation_id(1),
+            is_signed,
+            has_sender_in_copy: false,
+            visitor: VisitorId::from_uuid(Uuid::nil()),
+            email_address: Some("ada@x"),
+            check,
+            is_imported: false,
+        }
+    }
+
+    /// With our signed id, and without.
+    fn may_continue(check: SenderCheck, of_conversation: SenderCheck) -> [bool; 2] {
+        let visitor = VisitorId::from_uuid(Uuid::nil());
+        let sender = EmailSender { address: "ada@x", check, visitor };
+        [true, false].map(|is_signed| {
+            sender.check_for_continuing(&conversation_of_ada(of_conversation, is_signed)).is_some()
+        })
+    }
+
     #[test]
     fn unchecked_from_needs_a_signed_id_to_continue_better_evidence() {
-        let visitor = VisitorId::from_uuid(Uuid::nil());
-        let sender = EmailSender { address: "ada@x", check: Unverified, visitor };
-        let email_address = Some("ada@x");
-        for verification in
-            [Verification::Staff, Verification::Jwt, Verification::Channel].map(Some)
-        {
-            let continues = |evidence| {
-                let candidate = ThreadCandidate {
-                    id: conversation_id(1),
-                    evidence,
-                    visitor,
-                    email_address,
-                    verification,
-                    may_be_planted: false,
-                };
-                sender.check_for_continuing(&candidate).is_some()
-            };
-            assert_eq!([Signed, Unsigned].map(continues), [true, false]);
-        }
+        assert_eq!(may_continue(Unverified, Verified), [true, false]);
+        assert_eq!(may_continue(Relayed, Unverified), [true, false]);
     }
 
     #[test]
     fn owner_needs_a_signed_id_to_continue_a_planted_conversation() {
-        let visitor = VisitorId::from_uuid(Uuid::nil());
-        for (check, planted_by) in [
-            (Unverified, Verification::Relay),
-            (Verified, Verification::Sender),
-            (Verified, Verification::Staff),
-        ] {
-            let sender = EmailSender { address: "ada@x", check, visitor };
-            let continues = |evidence| {
-                let candidate = ThreadCandidate {
-                    id: conversation_id(1),
-                    evidence,
-                    visitor,
-                    email_address: Some("ada@x"),
-                    verification: Some(planted_by),
-                    may_be_planted: true,
-                };
-                sender.check_for_continuing(&candidate).is_some()
-            };
-            assert_eq!([Signed, Unsigned].map(continues), [true, false]);
+        assert_eq!(may_continue(Unverified, Relayed), [true, false]);
+        assert_eq!(may_continue(Verified, Unverified), [true, false]);
+    }
+
+    #[test]
+    fn equally_checked_email_needs_no_signed_id() {
+        for check in [Relayed, Unverified, Verified] {
+            assert_eq!(may_continue(check, check), [true, true], "{check:?}");
         }
     }
 
     #[test]
     fn only_the_verified_address_of_the_conversation_continues_it() {
         let visitor = |number| VisitorId::from_uuid(Uuid::from_u128(number));
-        for (check, evidence, email_address, owner, expected) in [
-            (Unverified, Signed, Some("Ada@x"), 1, Some(Verified)),
-            (Unverified, Signed, Some("ada@x"), 2, Some(Unverified)),
-            (Unverified, Unsigned, Some("ada@x"), 2, Some(Unverified)),
-            (Verified, Unsigned, Some("ada@x"), 2, Some(Verified)),
-            (Verified, Signed, Some("bob@x"), 1, None),
-            (Verified, Signed, None, 1, None),
-            (Failed, Signed, Some("ada@x"), 2, None),
-            (Failed, Unsigned, Some("ada@x"), 1, None),
-            (Failed, Signed, Some("ada@x"), 1, Some(Failed)),
-            (Claimed, Unsigned, Some("ada@x"), 2, None),
-            (Claimed, Unsigned, Some("ada@x"), 1, Some(Claimed)),
-            (Relayed, Signed, Some("ada@x"), 1, Some(Relayed)),
+        for (check, is_signed, email_address, owner, expected) in [
+            (Unverified, true, Some("Ada@x"), 1, Some(Verified)),
+            (Unverified, true, Some("ada@x"), 2, Some(Unverified)),
+            (Unverified, false, Some("ada@x"), 2, Some(Unverified)),
+            (Verified, true, Some("ada@x"), 2, Some(Verified)),
+            (Verified, true, Some("bob@x"), 1, None),
+            (Verified, true, None, 1, None),
+            (Failed, true, Some("ada@x"), 2, None),
+            (Failed, false, Some("ada@x"), 1, None),
+            (Failed, true, Some("ada@x"), 1, Some(Failed)),
+            (Claimed, false, Some("ada@x"), 2, None),
+            (Claimed, false, Some("ada@x"), 1, Some(Claimed)),
+            (Relayed, true, Some("ada@x"), 1, Some(Relayed)),
         ] {
             let sender = EmailSender { address: "ada@x", check, visitor: visitor(1) };
             let starter = EmailSender { visitor: visitor(owner), ..sender };
             let id = conversation_id(1);
             let candidate = ThreadCandidate {
-                id,
-                evidence,
                 visitor: starter.visitor_as_starter_of(id),
                 email_address,
-                verification: Some(Verification::Sender),
-                may_be_planted: false,
+                ..conversation_of_ada(Unverified, is_signed)
             };
             assert_eq!(
                 sender.check_for_continuing(&candidate),
                 expected,
                 "{check:?} {candidate:?}"
             );
-            let claimed = ThreadCandidate { verification: None, ..candidate };
+            let claimed = ThreadCandidate { check: Claimed, ..candidate };
             let as_claimant = expected.filter(|check| matches!(check, Claimed | Failed));
             assert_eq!(sender.check_for_continuing(&claimed), as_claimant, "{check:?} {claimed:?}");
             let is_linked = expected != as_claimant;

@@ -14,7 +14,7 @@ use crate::CourierContext;
 use crate::email::EMAIL_CHANNEL;
 use crate::email::status::EmailProblem;
 use crate::store::store_error_to_api_error;
-use frontdesk_core::addresses::Verification;
+use frontdesk_core::addresses::SenderCheck;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::email::mailbox::MailboxConnection;
 use frontdesk_core::email::{EmailClass, EmailLimit, FailureBlame, SmtpFailure};
@@ -368,18 +368,14 @@ fn weak_evidence_group(
     class: EmailClass,
 ) -> Option<String> {
     let own = summary.verified_email().filter(|own| own.as_str() == to.as_str());
-    let history = &summary.reader_history;
     // One of these ends a loop with a robot, and the owner gets it also for a forged email.
     let is_once_for_address = matches!(class, EmailClass::AutoReply | EmailClass::Unrequested);
-    match own.map(|own| own.verification()) {
-        None | Some(Verification::Relay) => Some("typed".into()),
+    match own.map_or(SenderCheck::Claimed, |own| own.sender_check()) {
+        SenderCheck::Failed | SenderCheck::Claimed | SenderCheck::Relayed => Some("typed".into()),
         // The limit on a sender's new conversations bounds the sum of these groups.
-        Some(Verification::Sender) if !is_once_for_address => Some(summary.id.to_string()),
-        Some(Verification::Sender) => Some("unchecked".into()),
-        Some(_) if history.is_unconfirmed && !history.is_address_final => {
-            Some("written_first".into())
-        }
-        Some(_) => None,
+        SenderCheck::Unverified if !is_once_for_address => Some(summary.id.to_string()),
+        SenderCheck::Unverified => Some("unchecked".into()),
+        SenderCheck::Verified => None,
     }
 }
 
@@ -410,7 +406,7 @@ pub(super) fn count_email(kind: &'static str, state: &'static str) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress};
+    use frontdesk_core::addresses::CustomerAddress;
     use frontdesk_core::conversation::Command;
     use frontdesk_core::principal::{Origin, UserRole};
     use frontdesk_fakes::{
@@ -418,29 +414,25 @@ mod tests {
     };
 
     #[tokio::test]
-    async fn replies_to_a_forger_and_first_emails_use_up_no_replies_to_the_owner() {
+    async fn replies_to_a_forger_use_up_no_replies_to_the_owner() {
         let to: EmailAddress = "ada@customer.test".parse().unwrap();
         let roles = FakeRoles::new(TestClock::stopped_at(at_second(0)));
         let visitor = Origin::Client(test_principal(UserRole::Visitor, uuid::Uuid::now_v7()));
         let start = Command::Start(Box::new(start_request("sales")));
         roles.sessions.apply_command(conversation_id(1), &visitor, &start).unwrap();
-        let group = |number, evidence: Verification, class| {
-            let claim = ClaimedAddress::email(to.as_str());
+        let group = |number, check, class| {
             let mut summary = roles.sessions.summary(conversation_id(1));
             summary.id = conversation_id(number);
             summary.email_address = Some(to.as_str().into());
-            summary.addresses =
-                vec![CustomerAddress::from_stored_verification(claim, Some(evidence))];
-            summary.reader_history.is_unconfirmed = evidence != Verification::Channel;
+            summary.addresses = vec![CustomerAddress::of_sender("email", to.as_str(), check)];
             weak_evidence_group(&summary, &to, class)
         };
 
         for (other, own, class, is_shared) in [
-            (Verification::Staff, Verification::Channel, EmailClass::Answer, false),
-            (Verification::Sender, Verification::Sender, EmailClass::Answer, false),
-            (Verification::Sender, Verification::Sender, EmailClass::BotAnswer, false),
-            (Verification::Staff, Verification::Staff, EmailClass::Answer, true),
-            (Verification::Sender, Verification::Sender, EmailClass::AutoReply, true),
+            (SenderCheck::Relayed, SenderCheck::Verified, EmailClass::Answer, false),
+            (SenderCheck::Unverified, SenderCheck::Unverified, EmailClass::Answer, false),
+            (SenderCheck::Unverified, SenderCheck::Unverified, EmailClass::BotAnswer, false),
+            (SenderCheck::Unverified, SenderCheck::Unverified, EmailClass::AutoReply, true),
         ] {
             assert_eq!(
                 group(1, other, class) == group(2, own, class),

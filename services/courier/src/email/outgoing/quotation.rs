@@ -35,7 +35,7 @@ impl EmailQuotation {
         };
 
         // The owner of a claimed address may never have seen the email.
-        let is_known = origin.sender_check.verification().is_some()
+        let is_known = origin.sender_check.joins_record()
             && origin.fact(CC).split(' ').chain([&*origin.sender]).any(|one| one == reader);
         if !is_known || &*origin.channel != EMAIL_CHANNEL || summary.is_message_removed(event.seq) {
             return None;

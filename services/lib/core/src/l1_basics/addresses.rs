@@ -1,5 +1,31 @@
-//! Claimed and verified addresses: email addresses, phone numbers and accounts in messengers. Only
-//! this module turns a claim into a verified address, and it keeps the evidence.
+//! Who may read a conversation, and which messages count as the customer's own (P14).
+//!
+//! Anybody can type Ada's address into a chat, or put it into the `From` of an email. The desk must
+//! still answer such a message, because most are honest. But the writer must not get Ada's history
+//! or orders that way, and must not get her blocked. Only outsiders count as forgers here: the
+//! staff is limited by its roles, and audited. Four rules follow from this.
+//!
+//! 1. A conversation has one outside reader: a browser, an account or an address. A person in Cc
+//!    gets only the replies that name them. `conversation/readers.rs` decides the few cases in
+//!    which content may reach another address, such as one that the visitor has typed.
+//! 2. A message is verified or not. It is verified if a JWT, a messenger's own sign-in, DMARC or an
+//!    answer to our signed id shows that it comes from the customer. Only such a message can
+//!    trigger an action, or get the customer blocked everywhere. `Verification` records the
+//!    evidence for people who look into a case later, while decisions read only the `SenderCheck`.
+//! 3. An email continues a conversation if its sender is the reader or in Cc, and it has our signed
+//!    id or cites that sender's own email. Without our id it must also have been checked like the
+//!    conversation's address, so that Ada and a forger never meet. The courier's `threads.rs`
+//!    decides this, whatever roles the site has.
+//! 4. An agent who is limited to some queues sees the record and the cards of a conversation that
+//!    has a verified message (`CustomerRecord::is_opened_by`).
+//!
+//! For example, Eve sends an email with Ada's address in `From`, and no mail server checks it. It
+//! is filed under Ada's record, but triggers no action, and a limited agent sees only an excerpt of
+//! that record. The agent's reply goes to Ada, so Eve reads nothing. If Ada answers it, her email
+//! has our signed id and is verified, and the agent now sees her record. If Eve lures Ada into
+//! citing the forged email instead, and Ada's passes DMARC, it starts a conversation of its own.
+//!
+//! Only this module turns a claim into an address with a known owner.
 
 use crate::ids::{SiteId, VisitorId};
 use crate::visitor_ids::{address_key, derive_visitor_id, email_visitor_id};
@@ -9,20 +35,8 @@ use strum::{EnumString, IntoStaticStr};
 
 pub const EMAIL_CHANNEL: &str = "email";
 
-/// How an address was verified, from the weakest evidence to the strongest.
-#[derive(
-    Debug,
-    Clone,
-    Copy,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Serialize,
-    Deserialize,
-    EnumString,
-    IntoStaticStr,
-)]
+/// The evidence for an address. It has no order, because decisions use its `SenderCheck`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, EnumString, IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum Verification {
@@ -40,31 +54,41 @@ pub enum Verification {
     Channel,
 }
 
-impl Verification {
-    /// Weaker evidence only files a message under the customer's record.
-    pub fn allows_look_ups(self) -> bool {
-        self > Self::Sender
-    }
-}
-
-/// The evidence that a message comes from the sender that it names.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// How far a message or an address can be trusted, from the least to the most. Only `Verified`
+/// grants anything. The others are all "not verified". They differ only so that a cheaper forgery
+/// shares no record, thread, block or budget with the honest senders above it.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SenderCheck {
-    Verified,
-    /// Nothing speaks for or against the sender.
-    Unverified,
-    /// The channel says that the sender is forged.
+    /// The channel says that the sender is forged. A forger must not enter the owner's thread, or
+    /// make our rules write to her (test `only_its_sender_continues_a_conversation`).
     Failed,
-    /// The address comes from a field that no channel checks, such as `Reply-To`.
+    /// The address comes from a field that no channel checks, such as `Reply-To`. Its writer would
+    /// otherwise enter any record (test `only_from_and_a_trusted_relay_lead_into_a_record`).
     #[default]
     Claimed,
-    /// The address comes from the `Reply-To` of a trusted relay.
+    /// The address comes from the `Reply-To` of a trusted relay, and joins its owner's record.
+    /// Anybody can type it into that form, even if DMARC protects it, and would so get the owner's
+    /// own emails blocked (test `block_spares_the_owner_after_the_typed_address_is_removed`).
     Relayed,
+    /// Nothing speaks for or against the sender, as with an SMS or without DMARC. The message joins
+    /// its owner's record, but a forger must not use up her limits or get her blocked (test
+    /// `block_and_budget_of_weak_evidence_spare_the_owner`).
+    Unverified,
+    Verified,
 }
 
 impl SenderCheck {
-    /// `None` if the sender is only a claim.
+    pub fn is_verified(self) -> bool {
+        self == Self::Verified
+    }
+
+    /// Whether the message is filed under the record of the address's owner.
+    pub fn joins_record(self) -> bool {
+        self > Self::Claimed
+    }
+
+    /// The evidence to record. `None` if the sender is only a claim.
     pub fn verification(self) -> Option<Verification> {
         match self {
             Self::Verified => Some(Verification::Channel),
@@ -122,7 +146,8 @@ impl ClaimedAddress {
     }
 }
 
-/// An address whose owner is known. Deserialize it only from Frontdesk's own storage and roles.
+/// An address that belongs to its owner's record. A message from it may still be forged, so ask
+/// `sender_check` before acting for it. Deserialize it only from Frontdesk's own storage and roles.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VerifiedAddress {
     claim: ClaimedAddress,
@@ -138,8 +163,27 @@ impl VerifiedAddress {
         &self.claim.channel
     }
 
+    /// Only to store or show it.
     pub fn verification(&self) -> Verification {
         self.verification
+    }
+
+    pub fn sender_check(&self) -> SenderCheck {
+        match self.verification {
+            Verification::Relay => SenderCheck::Relayed,
+            Verification::Sender => SenderCheck::Unverified,
+            Verification::Staff
+            | Verification::Jwt
+            | Verification::Link
+            | Verification::Channel => SenderCheck::Verified,
+        }
+    }
+
+    /// Such an address is the customer's only until her account names another. Its next owner would
+    /// otherwise join her record (test
+    /// `each_owner_of_a_reassigned_address_keeps_their_own_emails`).
+    pub fn is_from_account(&self) -> bool {
+        self.verification == Verification::Jwt
     }
 
     /// The address's first owner. Records, blocks and budgets belong to the current one.
@@ -190,6 +234,10 @@ impl CustomerAddress {
         self.verified().map(VerifiedAddress::verification)
     }
 
+    pub fn sender_check(&self) -> SenderCheck {
+        self.verified().map_or(SenderCheck::Claimed, VerifiedAddress::sender_check)
+    }
+
     pub fn as_str(&self) -> &str {
         &self.claim().address
     }
@@ -207,10 +255,10 @@ impl CustomerAddress {
         self.is_email() && self.as_str().eq_ignore_ascii_case(address)
     }
 
-    /// The list has each address once, with its strongest evidence.
+    /// The list has each address once, with the first evidence for its best check.
     pub(crate) fn add_to_list(self, list: &mut Vec<Self>) {
         match list.iter_mut().find(|known| known.claim() == self.claim()) {
-            Some(known) if known.verification() < self.verification() => *known = self,
+            Some(known) if known.sender_check() < self.sender_check() => *known = self,
             Some(_) => {}
             None => list.push(self),
         }

@@ -71,7 +71,7 @@ wire_oneof!(ConversationPhase in conversation_phase {
 wire_struct!(ReaderHistory {
     is_address_final,
     was_redirected,
-    is_unconfirmed,
+    lacks_verified_message,
     removed_address,
     changed_seq,
     address_changes

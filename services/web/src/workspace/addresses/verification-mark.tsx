@@ -1,4 +1,4 @@
-// Shows whether an address or a phone number is claimed or verified, and how. All pages use it.
+// Shows whether an address or a phone number is claimed, unchecked or verified. All pages use it.
 
 import type { CustomerAddress } from "@frontdesk/client/api";
 import { BadgeCheckIcon, CheckIcon, CircleHelpIcon } from "lucide-preact";
@@ -16,13 +16,17 @@ interface MarkProps {
   subject?: string;
 }
 
+function levelOf(verification: MarkProps["verification"]): keyof typeof ICONS {
+  if (!verification || verification === "VERIFICATION_UNSPECIFIED") return "claimed";
+  const isUnchecked =
+    verification === "VERIFICATION_SENDER" || verification === "VERIFICATION_RELAY";
+  return isUnchecked ? "unchecked" : "verified";
+}
+
 export function VerificationMark({ verification, showsWords, subject }: MarkProps) {
-  const how = t.optional(`how.${verification}`);
-  const isWeak = verification === "VERIFICATION_SENDER" || verification === "VERIFICATION_RELAY";
-  const strength = isWeak ? "unchecked" : "verified";
-  const level = how ? strength : "claimed";
+  const level = levelOf(verification);
   const Icon = ICONS[level];
-  const words = [subject, how ?? t("claimed")].filter(Boolean).join(" · ");
+  const words = [subject, t(level)].filter(Boolean).join(" · ");
   return (
     <span
       class="verification-mark"

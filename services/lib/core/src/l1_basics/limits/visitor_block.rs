@@ -1,6 +1,6 @@
 //! Visitors who may not chat for some time.
 
-use crate::addresses::Verification;
+use crate::addresses::SenderCheck;
 use crate::ids::{ConversationId, SiteId, VisitorId};
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -15,8 +15,8 @@ pub const MAX_BLOCK_REASON_BYTES: usize = 500;
 #[serde(rename_all = "snake_case")]
 pub enum BlockReach {
     Conversation,
-    /// The emails that name the sender with at most this evidence.
-    Emails(Option<Verification>),
+    /// The emails that name the sender with at most this check.
+    Emails(SenderCheck),
     Visitor,
 }
 

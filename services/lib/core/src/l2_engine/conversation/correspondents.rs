@@ -5,7 +5,9 @@ use super::{
     Activity, ContactDetails, Conversation, ConversationSummary, EMAIL_ATTRIBUTE, Event, EventBody,
     OPENING_MESSAGE_SEQ, RECIPIENT_ACTIVITY, SignedCustomer,
 };
-use crate::addresses::{ClaimedAddress, CustomerAddress, Verification, VerifiedAddress};
+use crate::addresses::{
+    ClaimedAddress, CustomerAddress, SenderCheck, Verification, VerifiedAddress,
+};
 use crate::email_address::{EmailAddress, is_address_text};
 use crate::ids::VisitorId;
 use serde::{Deserialize, Serialize};
@@ -44,6 +46,10 @@ impl Correspondents {
 
     pub(super) fn contact_text_mut(&mut self) -> Option<&mut Arc<str>> {
         self.contact.as_mut().map(|contact| &mut contact.text)
+    }
+
+    pub(super) fn has_opening_address(&self) -> bool {
+        self.opening_address.is_some()
     }
 
     pub(super) fn opening_email(&self) -> Option<&CustomerAddress> {
@@ -147,7 +153,7 @@ impl Conversation {
         let is_change = match address {
             CustomerAddress::Verified(_) => {
                 let history = &self.reader_history;
-                history.is_unconfirmed && !history.was_redirected
+                history.lacks_verified_message && !history.was_redirected
                     || !self.list_addresses().iter().any(verifies_it)
             }
             CustomerAddress::Claimed(_) => {
@@ -169,9 +175,9 @@ impl Conversation {
 }
 
 impl ConversationSummary {
-    /// The strongest evidence for any of the visitor's addresses.
-    pub fn best_verification(&self) -> Option<Verification> {
-        self.addresses.iter().filter_map(CustomerAddress::verification).max()
+    /// Whether one of the visitor's addresses is more than a claim.
+    pub fn has_known_owner(&self) -> bool {
+        self.addresses.iter().any(|address| address.verified().is_some())
     }
 
     /// `email_address`, if the conversation's reader is known to own it.
@@ -180,8 +186,9 @@ impl ConversationSummary {
         self.addresses.iter().find(|address| address.equals_email(to))?.verified()
     }
 
-    pub fn email_verification(&self) -> Option<Verification> {
-        self.verified_email().map(VerifiedAddress::verification)
+    /// How `email_address` was checked.
+    pub fn email_check(&self) -> SenderCheck {
+        self.verified_email().map_or(SenderCheck::Claimed, VerifiedAddress::sender_check)
     }
 
     /// The address whose owner is the visitor. It stays after the staff has changed the recipient.
@@ -195,12 +202,11 @@ impl ConversationSummary {
 
     /// Anybody can write through a relay or with an unchecked `From`. Such a conversation must
     /// therefore not count against a sender with better evidence.
-    pub fn has_weaker_evidence_than(&self, evidence: Option<Verification>) -> bool {
-        let own = self.email_of_visitor().map(VerifiedAddress::verification);
-        own.is_some_and(|own| own <= Verification::Sender && Some(own) < evidence)
+    pub fn has_weaker_evidence_than(&self, check: SenderCheck) -> bool {
+        self.email_of_visitor().is_some_and(|own| own.sender_check() < check)
     }
 
-    /// A link can verify only this address. One that the staff has put in may be an agent's own.
+    /// A link can verify only this address. A stranger may have talked the staff into another one.
     pub fn address_claimed_by_browser(&self) -> Option<&str> {
         let is_claimed = self.is_readable_in_widget() && !self.is_private_to_address();
         self.email_address.as_deref().filter(|_| is_claimed && !self.reader_history.was_redirected)

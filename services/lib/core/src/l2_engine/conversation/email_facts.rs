@@ -29,10 +29,6 @@ pub const CC: &str = "cc";
 pub const COLLEAGUE: &str = "colleague";
 /// `true` if no person has written the email, as with the receipt of a ticket system.
 pub const MACHINE: &str = "machine";
-/// `true` if a conversation's first email refers to another one, so somebody may have asked for it.
-pub const PROMPTED: &str = "prompted";
-/// An agent can cause a first email with one of these. They outlast the removal of the message.
-pub(super) const PROMPT_FACTS: [&str; 2] = [MACHINE, PROMPTED];
 /// The address in From, if the sender comes from Reply-To.
 pub const SENT_BY: &str = "sent_by";
 /// Milliseconds since 1970. Set only for an email that is too old for rules.

@@ -7,7 +7,6 @@
 use super::activity::Activity;
 use super::channels::Recipients;
 use super::command::CommandError;
-use super::email_facts::PROMPT_FACTS;
 use super::event::{ContactDetails, ErasedReason, Event, EventBody};
 use super::request::Closer;
 use super::state::Conversation;
@@ -113,7 +112,7 @@ impl Event {
             (EventBody::Message { origin, .. }, EventBody::Message { origin: old, .. }) => {
                 *origin = old;
                 if let Some(origin) = origin {
-                    origin.data.retain(|key, _| PROMPT_FACTS.contains(&&**key));
+                    origin.data.clear();
                 }
             }
             (EventBody::ContactProvided(contact), EventBody::ContactProvided(old)) => {

@@ -6,7 +6,7 @@ mod domains;
 pub use crate::customers::Membership;
 pub use domains::parse_company_domain;
 
-use crate::addresses::{EMAIL_CHANNEL, Verification};
+use crate::addresses::{EMAIL_CHANNEL, SenderCheck};
 use crate::conversation::MAX_ATTRIBUTE_KEY_BYTES;
 use crate::customers::{CustomerAttribute, CustomerRecord};
 use crate::ids::{CompanyId, PriorityId};
@@ -124,7 +124,7 @@ impl CustomerRecord {
         let domains = self
             .verified_addresses()
             .filter(|own| {
-                own.channel() == EMAIL_CHANNEL && own.verification() > Verification::Relay
+                own.channel() == EMAIL_CHANNEL && own.sender_check() > SenderCheck::Relayed
             })
             .filter_map(|own| Some(own.as_str().rsplit_once('@')?.1))
             .filter(|domain| !is_public_domain(domain));

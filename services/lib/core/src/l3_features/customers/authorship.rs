@@ -36,8 +36,8 @@ pub fn find_doubtful_sender(
     };
     let senders = first_sender.into_iter().chain(last_sender);
     senders
-        .min_by_key(CustomerAddress::verification)
-        .filter(|weakest| weakest.verification().is_none_or(|own| !own.allows_look_ups()))
+        .min_by_key(CustomerAddress::sender_check)
+        .filter(|weakest| !weakest.sender_check().is_verified())
 }
 
 /// Whether the event may have private words from or for the owner of a claimed address.
@@ -45,11 +45,11 @@ pub fn find_doubtful_sender(
 pub fn may_belong_to_address_owner(summary: &ConversationSummary, event: &Event) -> bool {
     let is_claimed = match summary.email_address {
         Some(_) => summary.reply_addresses().all(|to| to.verified().is_none()),
-        None => summary.best_verification().is_none(),
+        None => !summary.has_known_owner(),
     };
     let has_no_verified_sender = match &event.body {
         EventBody::Message { origin, .. } => {
-            origin.as_ref().is_none_or(|origin| origin.sender_check.verification().is_none())
+            origin.as_ref().is_none_or(|origin| !origin.sender_check.joins_record())
         }
         body => matches!(body, EventBody::Rated { .. } | EventBody::ReplyScheduled(_)),
     };

@@ -1,11 +1,12 @@
 //! Decides what a record learns from a conversation. Facts only fill gaps, so they may come late or
 //! again. A claimed address must never join two records.
 
-use super::{AddressReleases, CustomerEdit, CustomerRecord, is_made_by_call};
-use crate::addresses::{CustomerAddress, Verification};
+use super::{AddressReleases, CustomerEdit, CustomerRecord};
+use crate::addresses::{CustomerAddress, SenderCheck};
 use crate::conversation::{ConversationSummary, Event, EventBody, is_messenger};
 use crate::ids::{ConversationId, SiteId, VisitorId};
 use crate::time::Timestamp;
+use crate::visitor_ids::is_derived_uuid;
 use serde::{Deserialize, Serialize};
 
 /// A visitor who types one address after another must leave room for those of the staff.
@@ -66,8 +67,9 @@ impl CustomerFacts {
     }
 
     /// False for a split and for the staff's calls, which may repeat old evidence at a new time.
+    /// Only they derive a conversation's id.
     pub(super) fn are_from_customer(&self) -> bool {
-        self.conversation.is_some_and(|id| !is_made_by_call(id))
+        self.conversation.is_some_and(|id| !is_derived_uuid(id.as_uuid()))
     }
 
     /// The visitors whose records `learn_facts` needs.
@@ -126,8 +128,7 @@ impl CustomerRecord {
         let Some(own) = facts.addresses.iter().find(is_own) else { return };
         let removal = CustomerEdit::RemovedAddress(own.claim().owner_id(site));
 
-        let is_stronger =
-            self.has_unconfirmed_owner() && own.verification() > Some(Verification::Relay);
+        let is_stronger = self.has_unconfirmed_owner() && own.sender_check() > SenderCheck::Relayed;
         if facts.at > self.changed_at {
             self.edits.remove(&removal);
         }

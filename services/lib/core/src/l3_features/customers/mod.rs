@@ -10,12 +10,12 @@ pub use authorship::{find_doubtful_sender, may_belong_to_address_owner};
 pub use learning::CustomerFacts;
 pub use releases::{AccountEmail, AddressReleases};
 
-use crate::addresses::{ClaimedAddress, CustomerAddress, Verification, VerifiedAddress};
+use crate::addresses::{ClaimedAddress, CustomerAddress, SenderCheck, VerifiedAddress};
 use crate::conversation::{ConversationSummary, MAX_PHONE_BYTES};
 use crate::conversation::{MAX_ATTRIBUTE_KEY_BYTES, MAX_EMAIL_BYTES, MAX_NAME_CHARS};
-use crate::ids::{CompanyId, ConversationId, CustomerId, SiteId, VisitorId};
+use crate::ids::{CompanyId, CustomerId, SiteId, VisitorId};
 use crate::time::Timestamp;
-use crate::visitor_ids::{customer_visitor_id, is_derived_uuid};
+use crate::visitor_ids::customer_visitor_id;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -87,9 +87,8 @@ pub enum CustomerEdit {
     LeftSharedAddress(VisitorId),
 }
 
-/// A call derives the id of a first message, a form or a split. No customer can choose such an id.
-fn is_made_by_call(conversation: ConversationId) -> bool {
-    is_derived_uuid(conversation.as_uuid())
+fn find_best_check(addresses: &[CustomerAddress]) -> SenderCheck {
+    addresses.iter().map(CustomerAddress::sender_check).max().unwrap_or(SenderCheck::Claimed)
 }
 
 impl CustomerRecord {
@@ -124,6 +123,10 @@ impl CustomerRecord {
         self.addresses.iter().filter_map(CustomerAddress::verified)
     }
 
+    pub fn best_sender_check(&self) -> SenderCheck {
+        find_best_check(&self.addresses)
+    }
+
     /// Whether the record only collects the emails of an address that a stranger may have typed into
     /// a relay's form, or that the staff has removed. The address's owner may be another person.
     pub fn has_unconfirmed_owner(&self) -> bool {
@@ -133,33 +136,34 @@ impl CustomerRecord {
             }
             _ => false,
         };
-        let strongest = self.verified_addresses().map(VerifiedAddress::verification).max();
-        let is_weak = match strongest {
-            Some(strongest) => strongest == Verification::Relay,
-            None => self.edits.iter().any(is_removed),
+        let is_weak = match self.best_sender_check() {
+            SenderCheck::Failed | SenderCheck::Claimed => self.edits.iter().any(is_removed),
+            SenderCheck::Relayed => true,
+            SenderCheck::Unverified | SenderCheck::Verified => false,
         };
         is_weak && self.external_id.is_empty()
     }
 
-    /// Whether the record rests on better evidence than an unconfirmed conversation of it has.
+    /// Whether a forger may have begun this conversation of a better known customer. Her later
+    /// answer does not make the first message hers.
     pub fn is_better_verified_than(&self, summary: &ConversationSummary) -> bool {
-        let evidence = summary.best_verification();
-        let has_stronger = self.addresses.iter().any(|own| own.verification() > evidence);
-        summary.reader_history.is_unconfirmed && (has_stronger || !self.external_id.is_empty())
+        let check = find_best_check(&summary.addresses);
+        let is_from_address =
+            summary.reader_history.lacks_verified_message || summary.email_of_visitor().is_some();
+        let is_better_known = self.best_sender_check() > check || !self.external_id.is_empty();
+
+        is_from_address && !check.is_verified() && is_better_known
     }
 
-    /// Whether a limited agent of this conversation may see the record: the customer has begun it
-    /// herself, or the record is only a claim.
+    /// Whether a limited agent of this conversation may see the record: the conversation has a
+    /// verified message, or the record holds nothing but its claim.
     pub fn is_opened_by(&self, summary: &ConversationSummary) -> bool {
-        let is_only_claim = summary.best_verification().is_none()
+        let is_only_claim = !summary.has_known_owner()
             && self.verified_visitors(&summary.site).is_empty()
             && self.former_owners().next().is_none()
             && !self.has_unconfirmed_owner();
-        let is_chat_made_by_staff = summary.channel.as_deref() == Some("web")
-            && is_made_by_call(summary.id)
-            && summary.ticket.import.is_none();
 
-        !(summary.reader_history.is_unconfirmed || is_chat_made_by_staff) || is_only_claim
+        !summary.reader_history.lacks_verified_message || is_only_claim
     }
 
     pub fn find_address(&self, claim: &ClaimedAddress) -> Option<&CustomerAddress> {

@@ -2,7 +2,7 @@
 //! Evidence from before a release must never join the former owner with the next.
 
 use super::{CustomerEdit, CustomerFacts, CustomerRecord};
-use crate::addresses::{ClaimedAddress, Verification};
+use crate::addresses::{ClaimedAddress, VerifiedAddress};
 use crate::conversation::ConversationSummary;
 use crate::ids::{SiteId, VisitorId};
 use crate::time::Timestamp;
@@ -114,7 +114,9 @@ impl CustomerRecord {
         }
 
         let mut addresses = facts.addresses.iter();
-        let signed = addresses.find(|one| one.verification() == Some(Verification::Jwt))?.claim();
+        let signed = addresses
+            .find(|one| one.verified().is_some_and(VerifiedAddress::is_from_account))?
+            .claim();
         let first_owner = signed.owner_id(site);
         if let Some(last) = self.account_email {
             let is_other = last.first_owner != first_owner;

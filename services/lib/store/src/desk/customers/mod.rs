@@ -91,7 +91,7 @@ impl DeskDatabase {
     }
 
     /// Gives each visitor the name of their record. Only the staff may see the result. If a
-    /// reader may be limited to queues, an unconfirmed conversation keeps its own name.
+    /// reader may be limited to queues, a conversation without a verified message keeps its own.
     pub async fn apply_customer_names(
         &self,
         site: &SiteId,
@@ -103,7 +103,7 @@ impl DeskDatabase {
         for (summary, visitor) in summaries.iter_mut().zip(&ids) {
             if let Some(record) = records.get(visitor)
                 && !summary.erased
-                && !(is_reader_limited && summary.reader_history.is_unconfirmed)
+                && !(is_reader_limited && summary.reader_history.lacks_verified_message)
             {
                 summary.visitor.name = record.display_name().into();
             }

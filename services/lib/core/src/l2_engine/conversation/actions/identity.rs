@@ -18,7 +18,7 @@ impl<'s> VerifiedCustomer<'s> {
         origin: Option<&MessageOrigin>,
     ) -> Option<Self> {
         let fit_for_look_ups = |address: CustomerAddress| {
-            address.verified().filter(|own| own.verification().allows_look_ups()).cloned()
+            address.verified().filter(|own| own.sender_check().is_verified()).cloned()
         };
         let Some(origin) = origin else {
             let customer =
@@ -107,7 +107,7 @@ impl ActionCustomer {
 
     /// Anybody can fake the sender of an SMS. Only a link to that number verifies it.
     pub(crate) fn may_be_forged(&self) -> bool {
-        self.messenger_account().is_some_and(|account| !account.verification().allows_look_ups())
+        self.messenger_account().is_some_and(|account| !account.sender_check().is_verified())
     }
 
     /// The form and the confirmation are on the link's page, and no message counts.

@@ -73,10 +73,10 @@ impl LinkedSummaries {
         }
 
         // A claimant's row would lead the agent to send the owner's answer to the claimant.
-        let needs_verified = own.best_verification().is_some() && own.request.has_open_question();
+        let needs_verified = own.has_known_owner() && own.request.has_open_question();
         self.list_group(own).into_iter().any(|other| {
             !other.phase.is_live()
-                && (other.best_verification().is_some() || !needs_verified)
+                && (other.has_known_owner() || !needs_verified)
                 && (other.assignee_id() == own.assignee_id() || own.request.outcome().is_some())
                 && rank_by_urgency(other) < rank_by_urgency(own)
         })

@@ -6,7 +6,7 @@ use super::{COPIED_SEQS, LinkKind, WAITS_SINCE};
 use crate::addresses::EMAIL_CHANNEL;
 use crate::conversation::command_rules::events_for_start;
 use crate::conversation::email_facts::{
-    CC, COLLEAGUE, FOLDED, HTML, INLINE_PICTURES, ORIGINAL, PROMPTED, SENT_BY, SUBJECT, TO,
+    CC, COLLEAGUE, FOLDED, HTML, INLINE_PICTURES, ORIGINAL, SENT_BY, SUBJECT, TO,
 };
 use crate::conversation::input_checks::check_message_content;
 use crate::conversation::{
@@ -55,7 +55,7 @@ pub fn copy_message_id(original: Seq) -> ClientMsgId {
     format!("copy:{}", original.get()).parse().expect("a word and a number are a valid id")
 }
 
-/// An import does not know how the sender was checked, so the copy counts as unconfirmed.
+/// An import does not know how the sender was checked, so the copy is not verified.
 fn origin_of_imported_email(source: &ConversationSummary, seq: Seq) -> Option<MessageOrigin> {
     let is_imported = source.ticket.import.as_ref()?.is_silent(seq);
     Some(MessageOrigin {
@@ -67,7 +67,7 @@ fn origin_of_imported_email(source: &ConversationSummary, seq: Seq) -> Option<Me
             .filter(|_| is_imported && source.is_read_only_by_email)?,
         sender_check: SenderCheck::Unverified,
         may_be_robot: false,
-        data: [(PROMPTED.into(), "true".into())].into(),
+        data: Default::default(),
     })
 }
 
@@ -169,12 +169,6 @@ impl LinkedOpening {
             return Err(CommandError::Invalid(
                 "the first message must be the customer's own email",
             ));
-        }
-
-        if source.reader_history.is_unconfirmed
-            && let Some(origin) = messages.first_mut().and_then(|first| first.origin.as_mut())
-        {
-            origin.data.insert(PROMPTED.into(), "true".into());
         }
 
         let mut opening = Self::without_messages(LinkKind::SplitFrom, source, originals, author);

@@ -4,9 +4,10 @@
 use super::channels::received_email;
 use super::*;
 use crate::addresses::{ClaimedAddress, CustomerAddress, Verification};
-use crate::customers::find_doubtful_sender;
+use crate::customers::{CustomerRecord, find_doubtful_sender};
 use crate::email::transcript::decide_transcript_request;
-use crate::ids::Seq;
+use crate::ids::{CustomerId, Seq};
+use crate::time::Timestamp;
 use proptest::prelude::*;
 use proptest::sample::select;
 use std::collections::BTreeSet;
@@ -165,8 +166,7 @@ struct ReaderLedger {
     owners: BTreeSet<&'static str>,
     /// All addresses that could get a link.
     past_readers: BTreeSet<&'static str>,
-    /// The customer has begun it, with evidence that nobody can forge.
-    is_confirmed: bool,
+    has_verified_message: bool,
 }
 
 impl ReaderLedger {
@@ -176,13 +176,15 @@ impl ReaderLedger {
         Self {
             owners: BTreeSet::from_iter(has_written.then_some(ADA)),
             past_readers: [ADA].into(),
-            is_confirmed: matches!(contact, Chat | Form | Email(SenderCheck::Verified)),
+            has_verified_message: matches!(contact, Chat | Form | Email(SenderCheck::Verified)),
         }
     }
 
     fn record_step(&mut self, step: ReaderStep, reader: Option<&'static str>) {
         use ReaderStep::*;
         self.past_readers.extend(reader);
+        self.has_verified_message |=
+            matches!(step, ReceiveEmail(SenderCheck::Verified)) && self.past_readers.len() == 1;
         match step {
             ReceiveEmail(_) | WriteInPortal | RateInPortal | VerifyByLink => {
                 self.owners.extend(reader);
@@ -217,7 +219,7 @@ proptest! {
             ledger.record_step(step, reader);
 
             prop_assert!(reader.is_none_or(|reader| ledger.allows_reader(reader)));
-            prop_assert_eq!(after.reader_history.is_unconfirmed, !ledger.is_confirmed);
+            prop_assert_eq!(after.reader_history.lacks_verified_message, !ledger.has_verified_message);
             for &to in ADDRESSES {
                 let may_correct =
                     |is_chosen| after.may_disclose(Disclosure::Correction { to, is_chosen });
@@ -241,6 +243,38 @@ proptest! {
             }
         }
     }
+}
+
+#[test]
+fn verified_message_counts_only_from_the_customer() {
+    for contact in [FirstContact::Email(SenderCheck::Unverified), FirstContact::StaffEmail] {
+        let mut conversation = begin_with(contact);
+        let origin = origin_of_visitor(conversation.summary().visitor.id);
+
+        for (id, sender, check, is_lacking) in [
+            ("copy", EVE, SenderCheck::Verified, true),
+            ("forged", ADA, SenderCheck::Unverified, true),
+            ("own", ADA, SenderCheck::Verified, false),
+        ] {
+            let email = Command::ReceiveMessage(email_from(sender, check, id).into());
+            conversation.try_command(&origin, &email, 101).unwrap();
+
+            assert_eq!(conversation.reader_history.lacks_verified_message, is_lacking, "{id}");
+        }
+    }
+}
+
+#[test]
+fn owners_answer_does_not_vouch_for_a_forged_first_email() {
+    let mut forged = begin_with(FirstContact::Email(SenderCheck::Unverified));
+    let mut record = CustomerRecord::new(CustomerId::from_uuid(Uuid::nil()), Timestamp::ZERO);
+    record.external_id = "4711".into();
+    assert!(!record.is_opened_by(&forged.summary()));
+
+    take_step(&mut forged, ReaderStep::ReceiveEmail(SenderCheck::Verified)).unwrap();
+
+    assert!(record.is_opened_by(&forged.summary()));
+    assert!(record.is_better_verified_than(&forged.summary()));
 }
 
 #[test]
