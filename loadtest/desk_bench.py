@@ -40,7 +40,7 @@ Conversation = namedtuple("Conversation", "id visitor at phase queue agent menti
 
 class Sqlite:
     command, json_elements = ONE_PROCESS, "json_each(terms)"
-    blob = bytes
+    blob = read_blob = bytes
 
     def __init__(self, server=None, folder=None):
         self.folder = folder or server.folder / "data"
@@ -65,6 +65,7 @@ class Sqlite:
 class Postgres:
     command, json_elements = CLUSTER, "json_array_elements_text(terms::json)"
     blob = staticmethod(lambda content: r"\\x" + content.hex())
+    read_blob = staticmethod(lambda text: bytes.fromhex(text.removeprefix(r"\x")))
 
     def __init__(self, server):
         settings = tomllib.loads(Path(server.announcement["settings"]).read_text())
@@ -153,6 +154,20 @@ def generate_conversations(count, customers, agents):
     return list(map(Conversation, *columns))
 
 
+def encode_field(number, content):
+    """A Protobuf field that holds a text or a message of less than 128 bytes."""
+    tag = number << 3 | 2
+    return bytes([tag] if tag < 128 else [tag & 127 | 128, tag >> 7]) + bytes([len(content)]) + content
+
+
+def copy_summary(real, c):
+    """Appends fields of frontdesk.internal.v1.ConversationSummary, because Protobuf lets later values win."""
+    text = lambda number, value: encode_field(number, str(value).encode())
+    visitor = encode_field(4, text(2, c.visitor))
+    mentioned_agents = b"".join(text(22, agent) for agent in (c.agent, c.mentioned) if agent)
+    return real + text(1, c.id) + visitor + text(6, c.queue) + mentioned_agents
+
+
 def fill_lists(database, conversations, customers):
     [record] = map(json.loads, database.run("SELECT details FROM customers"))
     details = lambda id: json.dumps(record | {"id": str(id), "visitors": [str(id)]})
@@ -162,10 +177,8 @@ def fill_lists(database, conversations, customers):
     words = ((word, id) for word, step in CUSTOMER_WORDS.items() for id in customers[::step])
     database.insert("customer_terms", "site, term, customer", (("demo", word_term(word), id) for word, id in words))
 
-    [real] = map(json.loads, database.run("SELECT summary FROM conversations"))
-    own = {"id": "%(id)s", "queue": "%(queue)s", "mentioned_agents": ["%(agent)s", "%(mentioned)s"]}
-    template = json.dumps(real | own | {"visitor": real["visitor"] | {"id": "%(visitor)s"}})
-    summary = lambda c: (template % c._asdict()).replace("None", real["id"])
+    [real] = map(database.read_blob, database.run("SELECT summary FROM conversations"))
+    summary = lambda c: database.blob(copy_summary(real, c))
     # The journal lists them as resolved long ago, so that no role looks for their events.
     columns = "id, site, visitor, phase, updated_at, summary, "
     columns += "padding" if isinstance(database, Sqlite) else "shard"

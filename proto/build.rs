@@ -1,8 +1,10 @@
 //! Compiles the internal schema with protox, so that no protoc is needed, into prost types and
-//! tonic services.
+//! tonic services. Also generates the conversions of events, commands and summaries.
 
+use frontdesk_codegen::{ConversationSchema, generate_conversions};
 use protox::prost_reflect::{MessageDescriptor, ServiceDescriptor};
-use std::{env, error::Error, fs, path::PathBuf};
+use std::path::{Path, PathBuf};
+use std::{env, error::Error, fs};
 
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo:rerun-if-changed=frontdesk");
@@ -28,6 +30,9 @@ fn main() -> Result<(), Box<dyn Error>> {
     fs::write(out.join("role_requests.rs"), code)?;
     fs::write(out.join("internal.bin"), compiler.encode_file_descriptor_set())?;
 
+    let schema = ConversationSchema::load(Path::new("."))?;
+    fs::write(out.join("conversions.rs"), generate_conversions(&schema))?;
+
     let mut descriptors = compiler.file_descriptor_set();
     // `frontdesk-schema` has the public services.
     for file in descriptors.file.iter_mut().filter(|file| file.package() == "frontdesk.v1") {
@@ -41,6 +46,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .bytes(".frontdesk.internal.v1")
         .btree_map(".frontdesk.internal.v1")
         .boxed(".frontdesk.internal.v1.OwnerReply.reply.attached")
+        .boxed(".frontdesk.internal.v1.CommandEnvelope.content.command")
         .compile_fds(descriptors)?;
     Ok(())
 }

@@ -11,10 +11,14 @@ pub mod convert;
 mod error;
 mod role_request;
 mod times;
+pub mod wire;
 
 pub use error::ApiError;
 pub use frontdesk_schema::{FILE_DESCRIPTOR_SET, grpc_error, method, protobuf_time, raw_codec, v1};
 pub use role_request::RoleRequest;
+
+/// Marks the implementations of `Wire` in this crate.
+pub struct WireOwner;
 
 /// The messages that nodes exchange.
 #[allow(missing_docs, reason = "generated; the documentation is in the .proto files")]

@@ -33,6 +33,13 @@ pub fn millis_to_proto(m: Millis) -> protobuf_time::ProtoDuration {
     duration_to_proto(m.to_duration())
 }
 
+/// From the wire; `None` if it is negative.
+pub fn millis_from_proto(duration: &protobuf_time::ProtoDuration) -> Option<Millis> {
+    let seconds = u64::try_from(duration.seconds).ok()?;
+    let nanos = u64::try_from(duration.nanos).ok()?;
+    Some(Millis::new(seconds.checked_mul(1_000)?.checked_add(nanos / 1_000_000)?))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

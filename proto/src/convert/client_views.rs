@@ -1,11 +1,11 @@
 //! What lists, queues and agents look like to clients.
 
-use super::consent::consent_to_proto;
-use super::customer::{customer_address_to_proto, customer_to_proto};
-use super::enums::WireEnum as _;
 use super::tickets;
-use super::{participant_to_proto, string_map_to_proto, timestamp_to_proto};
+use super::{participant_to_proto, timestamp_to_proto};
 use crate::v1;
+use crate::wire::Wire;
+use crate::wire::enums::WireEnum as _;
+use crate::wire::people::customer_address_to_proto;
 use frontdesk_core::conversation::{
     ConversationPhase, ConversationSummary, LinkedConversation, Offer, Turn, VisitorConnection,
 };
@@ -107,11 +107,7 @@ pub fn summary_to_conversation_state(
         visitor_read_seq: summary.visitor_read_seq.get(),
         agent_read_seq: summary.agent_read_seq.get(),
         tags: if is_staff { strings(&summary.tags) } else { Vec::new() },
-        attributes: if is_staff {
-            string_map_to_proto(&summary.attributes)
-        } else {
-            Default::default()
-        },
+        attributes: if is_staff { summary.attributes.to_wire() } else { Default::default() },
         language: summary.language.to_string(),
         email_address: summary.email_address.as_deref().unwrap_or_default().to_owned(),
         addresses: summary
@@ -127,17 +123,15 @@ pub fn summary_to_conversation_state(
         waiting_since: None,
         warnings: Vec::new(),
         channel: summary.channel.as_deref().filter(|_| is_staff).unwrap_or_default().to_owned(),
-        consent: summary.consent.as_ref().filter(|_| is_staff).map(consent_to_proto),
+        consent: summary.consent.as_ref().filter(|_| is_staff).map(Wire::to_wire),
         erased: summary.erased,
         reference: summary.reference.to_string(),
         customer_state: summary.phase.customer_state().to_proto().into(),
         snoozed: summary.phase.snooze().map(|snooze| {
             tickets::snoozed_to_proto(summary.assignee.as_ref(), snooze.until, snooze.wakes_on)
         }),
-        due_times: due_times.map(tickets::due_time_to_proto).collect(),
-        fields: ticket
-            .map(|t| tickets::field_values_to_proto(&t.fields).values)
-            .unwrap_or_default(),
+        due_times: due_times.map(Wire::to_wire).collect(),
+        fields: ticket.map(|t| t.fields.to_wire()).unwrap_or_default(),
         preview: String::new(),
         subject: ticket.and_then(|t| t.subject.as_deref()).unwrap_or_default().to_owned(),
         messages: Vec::new(),
@@ -155,7 +149,7 @@ pub fn summary_to_conversation_state(
             .unwrap_or_default()
             .to_owned(),
         visitor_left_at: visitor_left_at.map(timestamp_to_proto),
-        customer: summary.customer.as_deref().filter(|_| is_staff).map(customer_to_proto),
+        customer: summary.customer.as_deref().filter(|_| is_staff).map(Wire::to_wire),
     }
 }
 

@@ -1,35 +1,11 @@
-//! Signed-in customers in both directions, and the records of customers.
+//! The records of customers and companies, for the staff.
 
-use super::enums::WireEnum as _;
-use super::{string_map_from_proto, string_map_to_proto, timestamp_to_proto};
+use super::timestamp_to_proto;
 use crate::v1::{self, customer_attribute::Value};
-use frontdesk_core::addresses::{CustomerAddress, Verification};
+use crate::wire::people::customer_address_to_proto;
 use frontdesk_core::companies::CompanyRecord;
-use frontdesk_core::conversation::SignedCustomer;
 use frontdesk_core::customers::{CustomerAttribute, CustomerRecord};
 use std::collections::BTreeMap;
-use std::sync::Arc;
-
-/// To the wire.
-pub fn customer_to_proto(customer: &SignedCustomer) -> v1::SignedCustomer {
-    v1::SignedCustomer {
-        id: customer.id.to_string(),
-        name: customer.name.to_string(),
-        email: customer.email.to_string(),
-        email_verification: verification_to_proto(customer.email_verification),
-        attributes: string_map_to_proto(&customer.attributes),
-    }
-}
-
-pub(super) fn customer_from_proto(customer: v1::SignedCustomer) -> Arc<SignedCustomer> {
-    Arc::new(SignedCustomer {
-        email_verification: Verification::from_proto(customer.email_verification()),
-        id: customer.id.into(),
-        name: customer.name.into(),
-        email: customer.email.into(),
-        attributes: string_map_from_proto(customer.attributes),
-    })
-}
 
 fn typed_attributes_to_proto(
     attributes: &BTreeMap<String, CustomerAttribute>,
@@ -73,19 +49,4 @@ pub fn customer_record_to_proto(record: &CustomerRecord) -> v1::Customer {
         visitor_ids: record.visitors.iter().map(ToString::to_string).collect(),
         created_at: Some(timestamp_to_proto(record.created_at)),
     }
-}
-
-/// To the wire.
-pub fn customer_address_to_proto(address: &CustomerAddress) -> v1::CustomerAddress {
-    v1::CustomerAddress {
-        channel: address.channel().into(),
-        address: address.as_str().into(),
-        verified: address.verified().is_some(),
-        verification: verification_to_proto(address.verification()),
-    }
-}
-
-/// A claim becomes the unspecified value.
-pub fn verification_to_proto(verification: Option<Verification>) -> i32 {
-    verification.map_or(0, |verification| verification.to_proto().into())
 }

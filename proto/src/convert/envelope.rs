@@ -1,19 +1,22 @@
 //! Commands with their conversation and on whose behalf they come, as bytes.
 
-use super::event::parse_field;
 use super::field_encoding::{
     bytes_field_len, message_field_len, number_field_len, write_bytes_field, write_message_header,
     write_number_field,
 };
-use super::{ConvertError, decode_json, encode_json};
+use super::{ConvertError, WireEnum as _};
 use crate::internal;
-use crate::internal::command_envelope::{Command as ProtoCommand, Origin as ProtoOrigin};
+use crate::internal::command_envelope::{Content, Origin as ProtoOrigin};
+use crate::wire::error::parse_field;
+use crate::wire::people::{
+    id_from_proto, id_to_proto, parse_utf8, principal_from_proto, principal_to_proto,
+};
+use crate::wire::{Wire as _, read_field};
 use bytes::{Bytes, BytesMut};
 use frontdesk_core::conversation::{Command, CommandEnvelope};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
-use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_core::principal::{Origin, Principal};
 use prost::Message as _;
-use uuid::Uuid;
 
 /// Encodes a command as `frontdesk.internal.v1.CommandEnvelope`. A client's message without
 /// attachments is written straight from the types of `core`, into one allocation.
@@ -42,7 +45,7 @@ fn encode_message_envelope(
     message_fields: [&str; 3],
     seen_seq: u64,
 ) -> Bytes {
-    let role = u64::from((role_to_proto(principal) as i32).unsigned_abs());
+    let role = u64::from((principal.role.to_proto() as i32).unsigned_abs());
     let site = principal.site.as_str().as_bytes();
     let id = principal.id.as_bytes();
     let name = principal.name.as_bytes();
@@ -79,45 +82,27 @@ fn command_envelope_to_proto(envelope: &CommandEnvelope) -> internal::CommandEnv
             Origin::Client(principal) => ProtoOrigin::Client(principal_to_proto(principal)),
             Origin::System => ProtoOrigin::System(true),
         }),
-        command: Some(command_to_proto(&envelope.command)),
+        content: Some(Content::Command(Box::new(envelope.command.to_wire()))),
     }
 }
 
-fn command_to_proto(command: &Command) -> ProtoCommand {
-    match command {
-        Command::MarkRead { seq } => ProtoCommand::MarkRead(seq.get()),
-        Command::Typing { typing, text } => {
-            let text = text.as_deref().map(str::to_owned);
-            ProtoCommand::Typing(internal::TypingState { typing: *typing, text })
-        }
-        _ => ProtoCommand::Json(encode_json(command)),
-    }
-}
-
-fn command_from_proto(command: ProtoCommand) -> Result<Command, ConvertError> {
+fn new_message_from_proto(message: &internal::NewMessage) -> Result<Command, ConvertError> {
     let parse_id = |id: &[u8], field| parse_field(parse_utf8(id, field)?, field);
-    Ok(match command {
-        ProtoCommand::Send(message) => Command::Send {
-            client_msg_id: parse_id(&message.client_msg_id, "message.client_msg_id")?,
-            text: parse_utf8(&message.text, "message.text")?.into(),
-            attachments: Vec::new(),
-            seen_seq: (message.seen_seq != 0).then_some(Seq::new(message.seen_seq)),
-            previous_message: match &*message.previous_client_msg_id {
-                [] => None,
-                id => Some(parse_id(id, "message.previous_client_msg_id")?),
-            },
+    Ok(Command::Send {
+        client_msg_id: parse_id(&message.client_msg_id, "message.client_msg_id")?,
+        text: parse_utf8(&message.text, "message.text")?.into(),
+        attachments: Vec::new(),
+        seen_seq: (message.seen_seq != 0).then_some(Seq::new(message.seen_seq)),
+        previous_message: match &*message.previous_client_msg_id {
+            [] => None,
+            id => Some(parse_id(id, "message.previous_client_msg_id")?),
         },
-        ProtoCommand::MarkRead(seq) => Command::MarkRead { seq: Seq::new(seq) },
-        ProtoCommand::Typing(internal::TypingState { typing, text }) => {
-            Command::Typing { typing, text: text.map(Into::into) }
-        }
-        ProtoCommand::Json(json) => decode_json(&json, "envelope.json")?,
     })
 }
 
 /// Decodes what `encode_command_envelope` returned.
 pub fn decode_command_envelope(bytes: Bytes) -> Result<CommandEnvelope, ConvertError> {
-    let internal::CommandEnvelope { conversation_id, origin, command } =
+    let internal::CommandEnvelope { conversation_id, origin, content } =
         internal::CommandEnvelope::decode(bytes)?;
     let invalid_field = ConvertError::InvalidField;
     Ok(CommandEnvelope {
@@ -130,73 +115,11 @@ pub fn decode_command_envelope(bytes: Bytes) -> Result<CommandEnvelope, ConvertE
             ProtoOrigin::Client(principal) => Origin::Client(principal_from_proto(&principal)?),
             ProtoOrigin::System(_) => Origin::System,
         },
-        command: command_from_proto(command.ok_or(invalid_field("envelope.command"))?)?,
-    })
-}
-
-/// To the wire.
-pub fn principal_to_proto(principal: &Principal) -> internal::Principal {
-    internal::Principal {
-        site: utf8_to_bytes(principal.site.as_str()),
-        role: role_to_proto(principal).into(),
-        id: id_to_proto(principal.id.as_bytes()),
-        name: utf8_to_bytes(&principal.name),
-        is_bot: principal.is_bot,
-    }
-}
-
-/// From the wire.
-pub fn principal_from_proto(principal: &internal::Principal) -> Result<Principal, ConvertError> {
-    Ok(Principal {
-        site: parse_field(parse_utf8(&principal.site, "principal.site")?, "principal.site")?,
-        role: match principal.role() {
-            internal::UserRole::Visitor => UserRole::Visitor,
-            internal::UserRole::Collaborator => UserRole::Collaborator,
-            internal::UserRole::RestrictedAgent => UserRole::RestrictedAgent,
-            internal::UserRole::Agent => UserRole::Agent,
-            internal::UserRole::Supervisor => UserRole::Supervisor,
-            internal::UserRole::Administrator => UserRole::Administrator,
-            internal::UserRole::Unspecified => {
-                return Err(ConvertError::InvalidField("principal.role"));
-            }
+        command: match content.ok_or(invalid_field("envelope.content"))? {
+            Content::Send(message) => new_message_from_proto(&message)?,
+            Content::Command(command) => read_field(*command, "envelope.command")?,
         },
-        id: id_from_proto(&principal.id, |id| id, "principal.id")?,
-        name: parse_utf8(&principal.name, "principal.name")?.into(),
-        is_bot: principal.is_bot,
     })
-}
-
-fn role_to_proto(principal: &Principal) -> internal::UserRole {
-    match principal.role {
-        UserRole::Visitor => internal::UserRole::Visitor,
-        UserRole::Collaborator => internal::UserRole::Collaborator,
-        UserRole::RestrictedAgent => internal::UserRole::RestrictedAgent,
-        UserRole::Agent => internal::UserRole::Agent,
-        UserRole::Supervisor => internal::UserRole::Supervisor,
-        UserRole::Administrator => internal::UserRole::Administrator,
-    }
-}
-
-/// The 16 bytes of an id, to the wire.
-fn id_to_proto(id: &[u8; 16]) -> Bytes {
-    Bytes::copy_from_slice(id)
-}
-
-/// From the wire; `from_uuid` makes the id of its UUID.
-fn id_from_proto<T>(
-    id: &[u8],
-    from_uuid: fn(Uuid) -> T,
-    field: &'static str,
-) -> Result<T, ConvertError> {
-    Uuid::from_slice(id).map(from_uuid).map_err(|_| ConvertError::InvalidField(field))
-}
-
-fn utf8_to_bytes(text: &str) -> Bytes {
-    Bytes::copy_from_slice(text.as_bytes())
-}
-
-fn parse_utf8<'a>(text: &'a [u8], field: &'static str) -> Result<&'a str, ConvertError> {
-    str::from_utf8(text).map_err(|_| ConvertError::InvalidField(field))
 }
 
 #[cfg(test)]
@@ -204,7 +127,9 @@ mod tests {
     use super::*;
     use frontdesk_core::conversation::{Activity, Attachment};
     use frontdesk_core::ids::AttachmentId;
+    use frontdesk_core::principal::UserRole;
     use proptest::prelude::*;
+    use uuid::Uuid;
 
     fn arbitrary_origin() -> impl Strategy<Value = Origin> {
         use UserRole::{Administrator, Agent, Collaborator, RestrictedAgent, Supervisor, Visitor};
@@ -219,7 +144,7 @@ mod tests {
     }
 
     proptest! {
-        /// The commands with a form of their own, and some for the JSON that serde derives.
+        /// The message has a short form of its own. `frontdesk-rpc` tries all other commands.
         #[test]
         fn command_envelopes_round_trip(origin in arbitrary_origin(), text in ".{0,200}", number: u32) {
             let [id, previous]: [ClientMsgId; 2] =
@@ -265,12 +190,17 @@ mod tests {
         });
 
         let short_id = Bytes::from_static(&[7; 15]);
-        let empty_id = ProtoCommand::Json(r#"{"whisper":{"client_msg_id":"","text":"a"}}"#.into());
+        let whisper = internal::command::Whisper { client_msg_id: String::new(), text: "a".into() };
+        let kind = Some(internal::command::Kind::Whisper(whisper));
+        let empty_id = Content::Command(Box::new(internal::Command { kind }));
         for (broken, field) in [
             (Envelope { conversation_id: short_id, ..whole.clone() }, "envelope.conversation_id"),
             (Envelope { origin: None, ..whole.clone() }, "envelope.origin"),
-            (Envelope { command: None, ..whole.clone() }, "envelope.command"),
-            (Envelope { command: Some(empty_id), ..whole }, "envelope.json"),
+            (Envelope { content: None, ..whole.clone() }, "envelope.content"),
+            (
+                Envelope { content: Some(empty_id), ..whole },
+                "frontdesk.internal.v1.Command.Whisper.client_msg_id",
+            ),
         ] {
             let decoded = decode_command_envelope(broken.encode_to_vec().into());
             assert_eq!(decoded, Err(ConvertError::InvalidField(field)));

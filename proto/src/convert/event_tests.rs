@@ -1,14 +1,14 @@
-//! Events to the wire and back. One value of an enum is enough, because `wire_enum!` makes both
+//! Events to the wire and back. One value of an enum is enough, because `shared_enum!` makes both
 //! directions from one table.
 
 use super::*;
 use frontdesk_core::conversation::{
-    Activity, Consent, DeliveryOutcome, DeliveryResult, ErasedReason, MessageDelivery,
-    OfferOutcome, Outcome, QueuedReason, RaisedAlarm, Recipients, ReleasedReason, ReplyContent,
-    ScheduledReply, UnservedReason, WakesOn,
+    Activity, Attachment, Consent, ContactDetails, DeliveryOutcome, DeliveryResult, ErasedReason,
+    EventBody, MessageDelivery, OfferOutcome, Outcome, QueuedReason, RaisedAlarm, Recipients,
+    ReleasedReason, ScheduledReply, UnservedReason, WakesOn,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, VisitorId};
-use frontdesk_core::principal::Audience;
+use frontdesk_core::principal::{Audience, Participant};
 use frontdesk_core::rules::AlarmKind;
 use frontdesk_core::skills::{SkillLevel, Skills};
 use frontdesk_core::tickets::{DueTime, Target};
@@ -38,7 +38,9 @@ fn common_event_bodies() -> Vec<EventBody> {
             channel: "web".into(),
             named_queue: "sales".parse().ok(),
             time_zone: Some("Asia/Kolkata".into()),
-            consent: Some(Consent { version: "2".into(), at: Timestamp::from_millis(9) }.into()),
+            consent: Some(
+                Consent { version: "2".into(), accepted_at: Timestamp::from_millis(9) }.into(),
+            ),
         },
         EventBody::Message {
             client_msg_id: id.clone(),
@@ -52,8 +54,7 @@ fn common_event_bodies() -> Vec<EventBody> {
                 recipients: recipients().into(),
             }),
         },
-        EventBody::Activity(Box::new(activity.clone())),
-        EventBody::Activity(Box::new(Activity { audience: Audience::Public, ..activity })),
+        EventBody::Activity(Box::new(activity)),
         EventBody::Note {
             client_msg_id: id,
             text: text.clone(),
@@ -62,12 +63,12 @@ fn common_event_bodies() -> Vec<EventBody> {
         },
         EventBody::Queued { queue: "sales".parse().unwrap(), reason: QueuedReason::AgentLost },
         EventBody::Offered {
-            offer,
+            offer_id: offer,
             agent: agent.clone(),
             expires_at: Timestamp::from_millis(1_234),
         },
         EventBody::OfferEnded {
-            offer,
+            offer_id: offer,
             agent: agent.clone(),
             outcome: OfferOutcome::Withdrawn,
             reason: text.clone(),
@@ -146,7 +147,7 @@ fn staff_event_bodies() -> Vec<EventBody> {
         EventBody::QueueChanged { queue: queue() },
         EventBody::RecipientsChanged(recipients().into()),
         EventBody::ReplyScheduled(scheduled_reply(at).into()),
-        EventBody::ReplyStopped { seq: Seq::new(3), is_held: true },
+        EventBody::ReplyStopped { seq: Seq::new(3), held: true },
         EventBody::DeliveryReported(DeliveryResult {
             first_seq: Seq::new(3),
             seq: Seq::new(4),
@@ -167,14 +168,15 @@ fn staff_event_bodies() -> Vec<EventBody> {
 }
 
 fn scheduled_reply(send_at: Timestamp) -> ScheduledReply {
-    let content = ReplyContent {
+    ScheduledReply {
         client_msg_id: "r-1".parse().unwrap(),
         text: "Tomorrow".into(),
         attachments: vec![],
         blind_copies: recipients().copies,
         resolves: true,
-    };
-    ScheduledReply { content, send_at, delivery: Some(MessageDelivery::on_channel("email")) }
+        send_at,
+        delivery: Some(MessageDelivery::on_channel("email")),
+    }
 }
 
 fn recipients() -> Recipients {

@@ -1,13 +1,13 @@
 //! Encodes the hot path of a message directly from the types of `core`: its event, its delivery
 //! over the bus and its answer. The bytes are identical to those that the generated types produce.
 
-use super::enums::WireEnum as _;
 use super::event::event_to_proto;
 use super::field_encoding::{
     bytes_field_len, message_field_len, number_field_len, write_bytes_field, write_message_header,
     write_number_field,
 };
 use super::timestamp_to_proto;
+use crate::wire::enums::WireEnum as _;
 use crate::{protobuf_time, v1};
 use bytes::{BufMut, BytesMut};
 use frontdesk_core::cluster::trace_context::TraceContext;

@@ -1,9 +1,9 @@
 //! The made-up kind of event for the upgrade test. It is stored in a field that the schema does
 //! not have, so other builds cannot read it. In memory it is an activity, which needs no rules.
 
-use super::activity::activity_to_proto;
 use super::field_encoding::write_bytes_field;
 use crate::v1::{self, event::Body};
+use crate::wire::Wire as _;
 use bytes::BytesMut;
 use frontdesk_core::conversation::Activity;
 use frontdesk_core::ids::Seq;
@@ -29,6 +29,6 @@ pub(super) fn write_made_up_body(mut event: v1::Event, out: &mut BytesMut) -> v1
 /// The generated decoder skips the made-up body.
 pub(super) fn restore_made_up_body(mut event: v1::Event) -> v1::Event {
     let seq = Seq::new(event.seq);
-    event.body.get_or_insert_with(|| Body::Activity(activity_to_proto(&made_up_activity(seq))));
+    event.body.get_or_insert_with(|| Body::Activity(made_up_activity(seq).to_wire()));
     event
 }

@@ -8,14 +8,6 @@ use frontdesk_core::principal::Participant;
 use frontdesk_core::skills::{SkillLevel, Skills};
 use std::collections::HashMap;
 
-/// To the wire.
-pub(super) fn skills_to_proto(skills: &Skills) -> HashMap<String, u32> {
-    let entry_to_proto = |(skill, level): (&_, SkillLevel)| {
-        (ToString::to_string(skill), u32::from(level.as_number()))
-    };
-    skills.iter().map(entry_to_proto).collect()
-}
-
 /// From the wire; a name or level that is none is an error.
 pub fn skills_from_proto(skills: HashMap<String, u32>) -> Result<Skills, ConvertError> {
     let entry_from_proto = |(skill, level): (String, u32)| {

@@ -1,17 +1,15 @@
 //! Snoozing, targets, fields and priorities, in both directions.
 
-use super::alarm::millis_from_proto;
-use super::enums::{WireEnum as _, required_enum};
-use super::event::{optional_timestamp, parse_field, required_timestamp};
-use super::{
-    ConvertError, millis_to_proto, participant_from_proto, participant_to_proto, timestamp_to_proto,
-};
+use super::{ConvertError, participant_to_proto, timestamp_to_proto};
 use crate::v1;
-use frontdesk_core::conversation::{EventBody, SnoozeRequest, WakesOn};
+use crate::wire::enums::{WireEnum as _, required_enum};
+use crate::wire::error::parse_field;
+use crate::wire::read_field;
+use frontdesk_core::conversation::{SnoozeRequest, WakesOn};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::Participant;
-use frontdesk_core::tickets::{DueTime, FieldDefinition, FieldValues, NamedPriority};
-use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::tickets::{FieldDefinition, FieldValues, NamedPriority};
+use frontdesk_core::time::Timestamp;
 use std::collections::HashMap;
 
 /// From the wire, without the conversation's id.
@@ -20,7 +18,7 @@ pub fn snooze_request_from_proto(
 ) -> Result<SnoozeRequest, ConvertError> {
     Ok(SnoozeRequest {
         wakes_on: required_enum(snooze.wakes_on(), "wakes_on")?,
-        until: optional_timestamp(snooze.until.as_ref(), "until")?,
+        until: read_field(snooze.until, "until")?,
         seen_seq: (snooze.seen_seq != 0).then_some(Seq::new(snooze.seen_seq)),
     })
 }
@@ -35,42 +33,6 @@ pub(super) fn snoozed_to_proto(
         until: until.map(timestamp_to_proto),
         wakes_on: wakes_on.to_proto().into(),
     }
-}
-
-pub(super) fn snoozed_event_from_proto(snoozed: v1::Snoozed) -> Result<EventBody, ConvertError> {
-    Ok(EventBody::Snoozed {
-        wakes_on: required_enum(snoozed.wakes_on(), "wakes_on")?,
-        until: optional_timestamp(snoozed.until.as_ref(), "until")?,
-        assignee: snoozed.assignee.map(participant_from_proto).transpose()?,
-    })
-}
-
-pub(super) fn due_times_to_proto(due_times: &[DueTime], paused_for: Millis) -> v1::DueTimesChanged {
-    v1::DueTimesChanged {
-        due_times: due_times.iter().map(due_time_to_proto).collect(),
-        paused_for: Some(millis_to_proto(paused_for)),
-    }
-}
-
-pub(super) fn due_time_to_proto(due: &DueTime) -> v1::DueTime {
-    v1::DueTime { target: due.target.to_proto().into(), at: Some(timestamp_to_proto(due.at)) }
-}
-
-pub(super) fn due_times_from_proto(
-    changed: v1::DueTimesChanged,
-) -> Result<(Vec<DueTime>, Millis), ConvertError> {
-    let paused_for = changed.paused_for.as_ref().and_then(millis_from_proto);
-    let due_times = changed.due_times.into_iter().map(|due| {
-        let at = required_timestamp(due.at.as_ref(), "due_time.at")?;
-        Ok(DueTime { at, target: required_enum(due.target(), "target")? })
-    });
-    let due_times = due_times.collect::<Result<_, ConvertError>>()?;
-    Ok((due_times, paused_for.ok_or(ConvertError::InvalidField("paused_for"))?))
-}
-
-pub(super) fn field_values_to_proto(values: &FieldValues) -> v1::FieldsChanged {
-    let values = values.iter().map(|(name, value)| (name.to_string(), value.to_string()));
-    v1::FieldsChanged { values: values.collect() }
 }
 
 /// From the wire. The owner of the conversation checks the values.

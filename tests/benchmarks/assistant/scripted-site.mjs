@@ -66,7 +66,7 @@ class ScriptedCustomer {
   }
 
   get isHandedOver() {
-    return this.chat.state.events.some(({ activity }) => activity?.kind === "assistant_handed_over");
+    return this.chat.state.events.some((event) => event.assistantHandedOver);
   }
 
   get hasEnded() {

@@ -341,8 +341,15 @@ impl Sessions for FakeSessions {
         self.calls.answer("sessions", "erase_next_events", erase).await
     }
 
-    async fn erase_removed_message(&self, _: ConversationId, _: Seq) -> Result<(), ApiError> {
-        self.admit("erase_removed_message").await
+    async fn erase_removed_message(&self, id: ConversationId, seq: Seq) -> Result<(), ApiError> {
+        self.admit("erase_removed_message").await?;
+
+        let mut conversations = self.conversations.lock();
+        let mut events = conversations.get_mut(&id).into_iter().flat_map(|one| &mut one.events);
+        if let Some(event) = events.find(|event| event.seq == seq) {
+            *event = event.clone().with_message_removed();
+        }
+        Ok(())
     }
 
     async fn delete_erased_conversations(

@@ -17,8 +17,7 @@ use uuid::Uuid;
 pub(crate) fn storage_fuzz_targets() -> Vec<FuzzTarget> {
     let (conversation, _) = sample_conversation();
     let snapshot = serde_json::to_vec(&conversation).expect("cannot encode the sample as JSON");
-    let summary =
-        serde_json::to_vec(&conversation.summary()).expect("cannot encode the sample as JSON");
+    let summary = frontdesk_proto::convert::encode_summary(&conversation.summary());
     let [group, segment] = store::sample_group_and_segment();
     let site = r#"{"id":"demo","title":"Demo","widget_key":"k","origins":["*"],
         "widget":{"texts":{},"show_typing_text":false},

@@ -10,15 +10,19 @@ const ALLOWED_CALLERS: &[(&str, &[&str])] = &[
     (".verify_by_link(", &["handlers/conversation_links.rs"]),
     (
         ".verify_by_staff(",
-        &["customers/edits.rs", "desk/src/conversations/mod.rs", "conversation/correspondents.rs"],
+        &["customers/edits.rs", "desk/src/conversations/mod.rs", "conversation/parts/readers.rs"],
     ),
     (
         "CustomerAddress::of_sender(",
-        &["channels/incoming.rs", "incoming/email_identity.rs", "conversation/channels/mod.rs"],
+        &["channels/incoming.rs", "incoming/email_identity.rs", "conversation/values/messages.rs"],
     ),
     (
         "::from_stored_verification(",
-        &["conversation/correspondents.rs", "conversation/customer.rs", "rpc/src/wire/values.rs"],
+        &[
+            "conversation/parts/correspondents.rs",
+            "conversation/values/customer.rs",
+            "proto/src/wire/irregular.rs",
+        ],
     ),
     (
         ".owner_id(",

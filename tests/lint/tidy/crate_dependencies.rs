@@ -59,11 +59,15 @@ struct CargoDependency {
 /// The crates of this repository that this one may import.
 fn allowed_imports(package: &str) -> Vec<&'static str> {
     match package {
-        "core" | "embeddings" | "macros" | "schema" | "web" | "tidy" | "workspace-hack" => vec![],
+        "codegen" | "embeddings" | "macros" | "schema" | "web" | "tidy" | "workspace-hack" => {
+            vec![]
+        }
+        "core" => vec!["codegen"],
         "telemetry" => vec!["core"],
-        "proto" => vec!["core", "schema"],
+        "proto" => vec!["codegen", "core", "schema"],
         "runtime" => vec!["core", "telemetry"],
-        "store" | "bus" => vec!["core", "runtime", "telemetry"],
+        "bus" => vec!["core", "runtime", "telemetry"],
+        "store" => vec!["core", "proto", "runtime", "telemetry"],
         "rpc" => vec!["core", "proto", "runtime", "telemetry"],
         // The gateway serves the web pages.
         "gateway" => [SHARED_CRATES.as_slice(), &["web"]].concat(),
@@ -130,8 +134,11 @@ fn core_has_no_async_clock_or_io() {
         .iter()
         .find(|p| p.name == "frontdesk-core")
         .expect("cargo metadata lists no frontdesk-core");
+    // The build script runs the code generator, of which nothing ends up in the binary.
+    let is_generator =
+        |d: &CargoDependency| d.name == "frontdesk-codegen" && d.kind.as_deref() == Some("build");
     let runtime_dependencies =
-        core.dependencies.iter().filter(|d| d.kind.as_deref() != Some("dev"));
+        core.dependencies.iter().filter(|d| d.kind.as_deref() != Some("dev") && !is_generator(d));
     let forbidden_dependencies = runtime_dependencies
         .map(|d| d.name.clone())
         .filter(|name| !PURE_DEPENDENCIES.contains(&name.as_str()));

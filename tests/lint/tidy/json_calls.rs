@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 const SNAPSHOT: &str = "tests/lint/tidy/json_calls.txt";
 const SOURCE_FOLDERS: [&str; 4] =
     ["services/lib/runtime/", "services/lib/core/", "services/lib/rpc/", "proto/src/"];
-/// These travel as JSON inside `CommandEnvelope` and `CallVoterRequest`.
-const EMBEDDED_TYPES: &str = "Command PresenceCommand PresenceReply MembershipChange";
+/// These travel as JSON inside `CallVoterRequest`.
+const EMBEDDED_TYPES: &str = "PresenceCommand PresenceReply MembershipChange";
 /// A hand-written serializer may name the type that it writes with this attribute.
 const STAND_IN: &str = "schemars(with";
 

@@ -17,6 +17,9 @@ fn find_warning_calls() -> Vec<(String, String)> {
         let source = file.text.split("\n#[cfg(test)]\nmod tests {").next().unwrap_or_default();
         for name in LOG_MACROS {
             for (at, _) in source.match_indices(name) {
+                if source[..at].ends_with("compile_") {
+                    continue;
+                }
                 let line = source[..at].lines().count();
                 let arguments = source[at + name.len()..].trim_start().to_owned();
                 found.push((format!("{}:{line}", file.path), arguments));

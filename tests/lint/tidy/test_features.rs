@@ -8,7 +8,8 @@ use crate::{assert_no_violations, run_program};
 use std::collections::BTreeSet;
 
 /// Tidy must build without the other libraries. The others have no tests in the usual build.
-const EXEMPT_PACKAGES: [&str; 6] = [
+const EXEMPT_PACKAGES: [&str; 7] = [
+    "frontdesk-codegen",
     "frontdesk-fakes",
     "frontdesk-macros",
     "frontdesk-microbench",

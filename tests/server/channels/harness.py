@@ -234,9 +234,13 @@ class Customer:
         return self.wait_until(lambda: self.messages()[-1].get("attachments"))
 
     def deliveries(self, seq):
-        activities = [event.get("activity", {}) for event in self.events()]
-        reports = [one.get("data") for one in activities if one.get("kind") == "delivery"]
-        return [one for one in reports if one and int(one["first_seq"]) <= seq <= int(one["seq"])]
+        """The reports about a message. Their states are short, such as `sent`."""
+        reports = [one["deliveryAttempted"] for one in self.events() if "deliveryAttempted" in one]
+        return [
+            report | {"state": report["state"].removeprefix("DELIVERY_STATE_").lower()}
+            for report in reports
+            if report.get("firstSeq", 0) <= seq <= report.get("seq", 0)
+        ]
 
     def delivery(self, seq):
         """The state that the staff sees."""
@@ -249,7 +253,10 @@ class Customer:
 
     def wait_until(self, check):
         def describe():
-            bodies = [event.get("message") or event.get("activity") for event in self.events()[-8:]]
-            return [str(body.get("data") or body.get("text"))[:250] for body in bodies if body]
+            kinds = ["message", "deliveryAttempted", "voiceTranscribed", "activity"]
+            bodies = [
+                event[kind] for event in self.events()[-8:] for kind in kinds if kind in event
+            ]
+            return [str(body.get("text") or body)[:250] for body in bodies]
 
         return wait_until(check, describe)

@@ -167,7 +167,7 @@ def test_released_address_never_reaches_the_shop(shop):
     shop.frontdesk.call("PATCH", f"/v1/customers/{visitor.id}", release)
 
     visitor.choose("confirm")
-    visitor.wait_for("assistant_handed_over")
+    visitor.wait_for("assistantHandedOver")
     assert not shop.requests_for(order)
 
 

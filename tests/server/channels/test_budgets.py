@@ -43,8 +43,8 @@ def test_repeated_start_gets_few_welcomes(connect):
 def test_flood_of_recordings_gets_no_more_text(tmp_path):
     def speak(customer, count):
         def list_words():
-            data = [event.get("activity", {}).get("data", {}) for event in customer.events()]
-            return [one.get("words", "") for one in data if "attachment_id" in one]
+            events = [event for event in customer.events() if "voiceTranscribed" in event]
+            return [event["voiceTranscribed"].get("text", "") for event in events]
 
         for _ in range(count):
             customer.write(file=File(b"OggS\0\x02OpusHead", "voice.ogg", "audio/ogg"))

@@ -100,7 +100,7 @@ WHILE_OPEN = {
     "hours": lambda person: person.knows_desk_is_closed(),
     "routes": lambda person: person.call("GET")["conversation"]["queue"] == "refunds",
     "rules": lambda person: person.has_event("Welcome to the shop"),
-    "assistant": lambda person: person.has_event("assistant_replied"),
+    "assistant": lambda person: person.has_event("assistantReplied"),
     "sla": lambda person: person.has_event("TARGET_ANSWER"),
     "notification": has_alert,
 }

@@ -4,8 +4,8 @@ use crate::server::email::outgoing::{
     DOCUMENT, start_chat, start_server_with_document, wait_for_status,
 };
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::Event;
 use frontdesk_proto::v1::event::Body;
+use frontdesk_proto::v1::{Event, LinkKind};
 use frontdesk_tests::server::ServerOptions;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -37,12 +37,12 @@ async fn mailbox_needs_its_key_takes_replies_and_forgets_erased_emails() {
     // The visitor has only claimed the address, and must not read what its owner replies.
     let is_reply = |event: &Event| match &event.body {
         Some(Body::Message(message)) => message.text == "Thank you!",
-        Some(Body::Activity(activity)) => activity.kind == "continued_in",
+        Some(Body::Linked(link)) => link.kind() == LinkKind::ContinuedIn,
         _ => false,
     };
     let body = agent.wait_for_event("the reply", is_reply).await.event.and_then(|event| event.body);
-    let Some(Body::Activity(link)) = body else { panic!("the claimant can read {body:?}") };
-    agent.subscribe_to_conversation(&link.data["conversation_id"]).await;
+    let Some(Body::Linked(link)) = body else { panic!("the claimant can read {body:?}") };
+    agent.subscribe_to_conversation(&link.conversation_id).await;
     assert_ne!(agent.wait_for_message("Thank you!").await.conversation_id, id);
 
     let visitor = agent.subscribe_to_conversation(&id).await.visitor.expect("there is no visitor");

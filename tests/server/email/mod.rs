@@ -10,8 +10,8 @@ pub(crate) mod sample_emails;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{
-    Activity, ConversationState, Event, GetHealthRequest, ListConversationsRequest,
-    ListKeptOutEmailsRequest, Message,
+    ConversationState, Event, GetHealthRequest, ListConversationsRequest, ListKeptOutEmailsRequest,
+    Message,
 };
 use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::deadline::wait_until;
@@ -96,11 +96,14 @@ impl<'a> Supervisor<'a> {
         let to_line = |event: Event| match event.body? {
             Body::Message(message) => Some(message.text),
             Body::Reopened(_) => Some("reopened".to_owned()),
-            Body::Activity(Activity { kind, data, .. }) if kind == "delivery" => {
-                Some(format!("{}: {}", data["state"], data.get("problem")?))
+            Body::DeliveryAttempted(attempt) if !attempt.problem.is_empty() => {
+                Some(format!("{}: {}", short_name(attempt.state().as_str_name()), attempt.problem))
             }
-            Body::Activity(Activity { kind, data, .. }) => {
-                Some(format!("{kind} {}", data.get("conversation_id")?))
+            Body::Linked(link) => {
+                Some(format!("{} {}", short_name(link.kind().as_str_name()), link.conversation_id))
+            }
+            Body::ForwardAnswered(answer) => {
+                Some(format!("forward_answered {}", answer.conversation_id))
             }
             _ => None,
         };
@@ -127,4 +130,9 @@ pub(crate) async fn start_servers(rules: &str) -> (MailServer, TestServer) {
 pub(crate) fn bracketed_value<'m>(raw_email: &'m str, field: &str) -> &'m str {
     let (_, rest) = raw_email.split_once(&format!("\n{field}:")).expect("the field is missing");
     rest.split(['<', '>']).nth(1).expect("the field has no brackets")
+}
+
+/// Such as `merged_with` for `LINK_KIND_MERGED_WITH`. It fits enums whose own name has two words.
+fn short_name(value: &str) -> String {
+    value.splitn(3, '_').last().unwrap_or_default().to_lowercase()
 }

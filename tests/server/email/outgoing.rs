@@ -1,12 +1,12 @@
 //! Helpers for the tests of outgoing email.
 
+use super::short_name;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
-use frontdesk_proto::v1::{Event, StartConversation};
+use frontdesk_proto::v1::{DeliveryAttempted, Event, StartConversation};
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
 use mail_parser::MessageParser;
-use std::collections::HashMap;
 
 pub(crate) const DOCUMENT: &str = "
 email:
@@ -51,15 +51,17 @@ pub(crate) async fn start_chat(
     (visitor, id)
 }
 
-/// The data of the activity.
 pub(crate) async fn wait_for_status(
     agent: &mut TestConnection,
     content: &str,
     state: &str,
-) -> HashMap<String, String> {
+) -> DeliveryAttempted {
     let status_of = |event: &Event| match &event.body {
-        Some(Body::Activity(a)) if a.kind == "delivery" => {
-            (a.data["content"] == content && a.data["state"] == state).then(|| a.data.clone())
+        Some(Body::DeliveryAttempted(attempt)) => {
+            let is_wanted = short_name(attempt.content().as_str_name())
+                == content.replace('-', "_")
+                && short_name(attempt.state().as_str_name()) == state;
+            is_wanted.then(|| attempt.clone())
         }
         _ => None,
     };

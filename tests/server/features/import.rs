@@ -51,7 +51,7 @@ async fn import_is_silent_and_the_next_reply_is_not() {
     supervisor.call_json("CreateMessage", reply).await;
     let is_emailed = || async {
         let events = json!(receiver.accepted_events(id)).to_string();
-        events.contains("\"sent\"").then_some(events)
+        events.contains("\"DELIVERY_STATE_SENT\"").then_some(events)
     };
     assert!(wait_until("the reply is mailed", is_emailed).await.contains("dueTimesChanged"));
     assert_eq!(receiver.accepted_events(id)[0].seq as usize, imported.len() + 1);

@@ -7,6 +7,7 @@ use frontdesk_core::ids::Seq;
 use frontdesk_core::statistics::{CountStatistic, Dimension, DurationStatistic};
 use frontdesk_fakes::{check_stored_samples_with, test_stored_samples};
 use frontdesk_proto::convert::{decode_event, encode_event, event_from_proto, event_to_proto};
+use frontdesk_proto::convert::{decode_summary, encode_summary};
 use frontdesk_proto::v1;
 use frontdesk_tests::caller::live_requests;
 use serde_json::{Value, json};
@@ -27,7 +28,6 @@ test_stored_samples! {
     two_factor: model::identity::two_factor::TwoFactorState,
     site: model::site::SiteConfig,
     staff_role: model::site::agents::StaffRole,
-    summary: model::conversation::ConversationSummary,
     user_role: model::principal::UserRole,
     view_query: v1::ListConversationsRequest,
 }
@@ -49,6 +49,19 @@ fn stored_samples_cover_every_kind_of_event() {
         Ok(json!({ "event": event_to_proto(&event), "bytes": bytes }).to_string())
     });
     assert!(missing.is_empty(), "these kinds of events have no sample: {missing:?}");
+}
+
+/// As with events, a sample has the stored bytes and their meaning. A new one needs only the meaning.
+#[test]
+fn stored_samples_of_summaries_keep_their_meaning() {
+    check_stored_samples_with("summary", |line| {
+        let sample: Value = line.parse()?;
+        let meaning = serde_json::from_value(sample["summary"].clone())?;
+        let new_bytes = BASE64_STANDARD.encode(encode_summary(&meaning));
+        let bytes = sample["bytes"].as_str().unwrap_or(&new_bytes);
+        let summary = decode_summary(&BASE64_STANDARD.decode(bytes)?)?;
+        Ok(json!({ "summary": summary, "bytes": bytes }).to_string())
+    });
 }
 
 /// Reports store the positions of variants, and lists the names of phases.

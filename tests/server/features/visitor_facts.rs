@@ -34,7 +34,9 @@ async fn agent_sees_waiting_visitors_their_time_zone_and_their_absence() {
     agent.set_status(AgentStatus::Online).await;
     assert_eq!(agent.wait_for_offer_and_accept(&id).await.visitor_left_at, None);
     let started = agent.read_history(&id).await.remove(0).event.and_then(|event| event.body);
-    assert!(matches!(started, Some(Body::Started(started)) if started.time_zone == "Asia/Kolkata"));
+    assert!(
+        matches!(started, Some(Body::Started(started)) if started.time_zone() == "Asia/Kolkata")
+    );
     drop(visitor);
     wait_until_visitor_has_left(&mut agent, true).await;
     let mut other_device = server.connect_with_token(transport, &token).await;

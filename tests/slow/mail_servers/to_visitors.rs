@@ -31,7 +31,7 @@ async fn unread_answer_outlasts_an_outage_and_a_crash_and_arrives_once() {
     let removal = json!({ "conversationId": id, "seq": removed });
     server.supervisor().await.call_json("RemoveMessage", removal).await;
     let seq = agent.send_message(&id, "Es **kommt** <i>übermorgen</i>.").await.seq;
-    while wait_for_status(&mut agent, "answers", "delayed").await["seq"] != seq.to_string() {}
+    while wait_for_status(&mut agent, "answers", "delayed").await.seq != seq {}
 
     server.kill();
     mail_server.start_smtp().await;
@@ -67,8 +67,8 @@ async fn rejected_answer_fails_and_a_stranger_gets_few_transcripts() {
     let (mut visitor, id) = start_chat(&server, &mut agent, "unknown@customer.test", "").await;
     agent.send_message(&id, "Hello").await;
     let failed = wait_for_status(&mut agent, "answers", "failed").await;
-    assert_eq!(failed["problem"], "rejected");
-    assert!(failed["reason"].contains("no such user"), "{failed:?}");
+    assert_eq!(failed.problem, "rejected");
+    assert!(failed.reason.contains("no such user"), "{failed:?}");
 
     let request = |id: &str, tag: u32| EmailTranscript {
         conversation_id: id.to_owned(),
@@ -81,7 +81,7 @@ async fn rejected_answer_fails_and_a_stranger_gets_few_transcripts() {
     let (mut other_visitor, other_id) = start_chat(&server, &mut agent, "", "").await;
     other_visitor.request_or_panic(request(&other_id, 5)).await;
     let rejected = wait_for_status(&mut agent, "transcript", "failed").await;
-    assert_eq!(rejected["problem"], "too_many_emails");
+    assert_eq!(rejected.problem, "too_many_emails");
     let transcript = ReadEmail::parse(&mail_server.wait_for_emails("eve", 5).await[0]);
     assert!(!transcript.text.contains("/portal/"), "a stranger must not open the conversation");
     assert_eq!(transcript.header("Reply-To"), "");
@@ -105,7 +105,7 @@ async fn email_of_a_rule_comes_once_a_week_and_can_be_unsubscribed() {
     let mut resolve_again = async || {
         visitor.request_or_panic(ReopenConversation { conversation_id: id.clone() }).await;
         visitor.resolve_conversation(&id).await;
-        wait_for_status(&mut agent, "rule", "failed").await["problem"].clone()
+        wait_for_status(&mut agent, "rule", "failed").await.problem
     };
     let link = offer.header("List-Unsubscribe");
     let path = link.trim_matches(['<', '>']).strip_prefix(server.base_url()).expect("another host");

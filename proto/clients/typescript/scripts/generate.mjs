@@ -127,6 +127,18 @@ function apiMethod(method) {
   return `${docComment(method)}export const ${method.name}: ${type} = {\n${value.join("")}};`;
 }
 
+/** The members that an erasure or a removal empties, for each kind of event that has some. */
+function personalMembers() {
+  const isPersonal = (field) => getOption(field, registry.getExtension("frontdesk.v1.personal"));
+  const bodies = registry.getMessage("frontdesk.v1.Event").fields.filter((field) => field.oneof);
+  const entries = bodies.flatMap(({ jsonName, message }) => {
+    const members = message.fields.filter(isPersonal).map((field) => field.jsonName);
+    return members.length > 0 ? [[jsonName, members]] : [];
+  });
+  const table = JSON.stringify(Object.fromEntries(entries), null, 2);
+  return `export const PERSONAL_MEMBERS: Record<string, string[]> = ${table};`;
+}
+
 const messages = [...new Set(declared("message").flatMap((one) => withDependencies(one)))];
 const methods = declared("service").flatMap((service) => service.methods);
 const importSchema = 'import type * as schema from "./schema.js";';
@@ -144,6 +156,7 @@ const files = {
     importSchema,
     ...methods.filter((method) => !ENDLESS_METHODS.includes(method.name)).map(apiMethod),
   ],
+  "personal-members.ts": [personalMembers()],
   // The tests make random messages from it.
   "descriptors.json": [toJsonString(FileDescriptorSetSchema, descriptors)],
 };

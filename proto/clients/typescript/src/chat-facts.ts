@@ -76,9 +76,8 @@ export function questionFactsOfEvent(
   open: ChatFacts["question"],
 ): ChatFacts {
   const { ask, answer } = event.message ?? {};
-  if (event.activity?.kind === "assistant_asked")
-    return { question: undefined, inQuickReplies: true };
-  if (event.activity?.kind === "assistant_handed_over") return { inQuickReplies: false };
+  if (event.assistantAsked) return { question: undefined, inQuickReplies: true };
+  if (event.assistantHandedOver) return { inQuickReplies: false };
   if (ask)
     return {
       question: { ...ask, seq: event.seq },

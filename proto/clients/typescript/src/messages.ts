@@ -2,6 +2,7 @@
 
 import type { Message } from "./chat-types.js";
 import type { OutboxEntry } from "./connection/outbox.js";
+import { PERSONAL_MEMBERS } from "./generated/personal-members.js";
 import type { Answer, Attachment, ConversationEvent, Participant } from "./generated/schema.js";
 
 export function isVisitor(participant: Participant | undefined): boolean {
@@ -16,15 +17,25 @@ export function isSamePerson(
   return isVisitor(one) ? isVisitor(other) : one?.id === other?.id;
 }
 
+function withoutPersonalMembers(event: ConversationEvent): ConversationEvent {
+  const copy: ConversationEvent & Record<string, unknown> = { ...event };
+  for (const [kind, personal] of Object.entries(PERSONAL_MEMBERS)) {
+    const body = copy[kind];
+    if (!body) continue;
+    const kept = Object.entries(body).filter(([name]) => !personal.includes(name));
+    copy[kind] = Object.fromEntries(kept);
+  }
+  return copy;
+}
+
 /** Takes the content that `event` removes or erases out of the earlier `events`, in place. */
 export function dropRemovedContent(events: ConversationEvent[], event: ConversationEvent): void {
   if (!event.messageRemoved && !event.erased) return;
   for (const [index, old] of events.entries()) {
     if (!event.erased && old.seq !== event.messageRemoved?.seq) continue;
-    const marker = { ...old };
+    const marker = withoutPersonalMembers(old);
     for (const kind of ["message", "note", "replyScheduled", "whisper"] as const)
       if (old[kind]) marker[kind] = { clientMsgId: old[kind].clientMsgId ?? "" };
-    if (old.activity) marker.activity = { ...old.activity, data: {}, text: "" };
     if (old.rated) marker.rated = { ...old.rated, comment: "" };
     if (old.contactProvided) marker.contactProvided = { ...old.contactProvided, text: "" };
     events[index] = marker;

@@ -80,6 +80,7 @@ pub(crate) async fn answer_action_link(
         let proposal = Box::new(proposal.clone());
         return Ok(ActionPage::Open { site_title: site.title.clone(), proposal, invalid });
     };
+    let form = form.into_iter().map(|(name, text)| (name.into(), text.into())).collect();
     let command = Command::ConfirmActionByLink { ask_seq: pending.ask_seq(), form };
     match context.submit_command(conversation, Origin::System, command).await {
         Ok(_) => Ok(ActionPage::Confirmed { language: proposal.language.clone() }),

@@ -9,7 +9,7 @@ use crate::signed_requests::{DeliveryError, WebhookSender};
 use crate::store::store_error_to_api_error;
 use frontdesk_core::actions::{ActionCall, ActionCustomer, ActionKind, ActionOutcome};
 use frontdesk_core::conversation::{
-    ActionReport, AfterAction, Command, ConversationSummary, PendingAction,
+    ActionReport, AfterAction, Command, ConversationSummary, EndedAction, PendingAction,
 };
 use frontdesk_core::health::{HealthKind, HealthSubject};
 use frontdesk_core::ids::VisitorId;
@@ -35,8 +35,8 @@ impl ActionRunner<'_> {
         let outcome = outcome.unwrap_or_else(|error| ActionOutcome::Failed(error.to_string()));
 
         let id = format!("read-{}", Uuid::now_v7()).parse().expect("it has 41 plain characters");
-        let activity = outcome.to_activity(id, call.name(), &call.arguments());
-        match self.submit(Command::RecordActivity(Box::new(activity))).await {
+        let read = EndedAction::for_read(id, call.name(), &call.arguments(), &outcome);
+        match self.submit(Command::RecordReadAction(Box::new(read))).await {
             Ok(()) => outcome,
             // The assistant must not use a result that the staff cannot see.
             Err(error) => ActionOutcome::Failed(error.to_string()),

@@ -16,7 +16,6 @@ use frontdesk_core::principal::{Origin, ParticipantKind};
 use frontdesk_core::site::SiteConfig;
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
-use uuid::Uuid;
 
 const MAX_EVENT_PAGES: usize = 10;
 
@@ -111,7 +110,7 @@ impl TurnEffects for LiveTurn<'_> {
     }
 
     async fn record_step(&self, record: &ModelStepRecord) -> Result<(), ApiError> {
-        let command = Command::RecordActivity(record.to_activity(Uuid::now_v7()).into());
+        let command = Command::RecordModelStep(Box::new(record.clone()));
         self.context.submit_command(self.summary.id, Origin::System, command).await.map(drop)
     }
 }

@@ -10,6 +10,7 @@ use frontdesk_core::conversation::{ActionOutcome, AssistantReply, ModelStepRecor
 use frontdesk_core::models::ChatAnswer;
 use frontdesk_rpc::ApiError;
 use serde_json::Value;
+use uuid::Uuid;
 
 impl AssistantTurn<'_> {
     /// `None` if the site has no chat model.
@@ -59,9 +60,9 @@ impl AssistantTurn<'_> {
         }
     }
 
-    fn begin_record(&self, step: &'static str) -> ModelStepRecord {
+    fn begin_record(&self, step: &str) -> ModelStepRecord {
         let next_step_seconds = self.site.rules.assistant.step_timeout_seconds;
-        ModelStepRecord { step, next_step_seconds, ..ModelStepRecord::default() }
+        ModelStepRecord { next_step_seconds, ..ModelStepRecord::new(Uuid::now_v7(), step) }
     }
 
     /// `None` if another step follows.
@@ -79,7 +80,7 @@ impl AssistantTurn<'_> {
         };
         let decision = turn.read_step(&answer);
         record.usage = answer.usage;
-        record.step = decision.as_ref().map_or("rejected", ModelDecision::step_name);
+        record.step = decision.as_ref().map_or("rejected", ModelDecision::step_name).into();
 
         let reply = match decision {
             Ok(ModelDecision::Answer(parts)) => Ok(Some(self.cite_answer_parts(parts).await?)),

@@ -96,7 +96,7 @@ impl TurnEffects for RunningTrial<'_> {
     }
 
     async fn record_step(&self, record: &ModelStepRecord) -> Result<(), ApiError> {
-        let activity = Box::new(record.to_activity(Uuid::now_v7()));
-        Ok(self.chat.lock().apply_as_courier(&Command::RecordActivity(activity))?)
+        let command = Command::RecordModelStep(Box::new(record.clone()));
+        Ok(self.chat.lock().apply_as_courier(&command)?)
     }
 }

@@ -2,11 +2,11 @@
 //! the old one nor the last owner of the new one may meet this customer.
 
 use super::channel::Channel;
-use super::conversations::{hash_fields, hashed_message_id, record_activity};
+use super::conversations::{hash_fields, hashed_message_id, submit_unless_erased};
 use super::store::SenderThread;
 use crate::store::store_error_to_api_error;
-use frontdesk_core::channels::{ALIAS_ACTIVITY, CHANNEL_PATIENCE};
-use frontdesk_core::conversation::{Activity, ConversationSummary};
+use frontdesk_core::channels::CHANNEL_PATIENCE;
+use frontdesk_core::conversation::{Command, ConversationSummary};
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_rpc::ApiError;
 
@@ -49,11 +49,9 @@ impl Channel {
         thread: SenderThread,
         address: &str,
     ) -> Result<(), ApiError> {
-        let id = hashed_message_id("alias", &[address.as_bytes()]);
-        let data = [("address", address)];
-        let alias =
-            Activity::for_staff(id, ALIAS_ACTIVITY, &data, &format!("answers go to {address}"));
-        record_activity(&self.context, thread.conversation, alias).await?;
+        let client_msg_id = hashed_message_id("alias", &[address.as_bytes()]);
+        let command = Command::SetMessengerAddress { client_msg_id, address: address.into() };
+        submit_unless_erased(&self.context, thread.conversation, command).await?;
         let facts = CustomerFacts {
             conversation: Some(thread.conversation),
             addresses: vec![self.customer_address(address)],

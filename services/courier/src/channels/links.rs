@@ -165,10 +165,8 @@ async fn spend_code(
     id: ConversationId,
     code: &str,
 ) -> Result<bool, ApiError> {
-    let key = hashed_message_id("code", &[code.as_bytes()]);
-    let text = "the customer used the link";
     let command =
-        Command::RecordActivity(Activity::for_staff(key, "customer_linked", &[], text).into());
+        Command::UseJoinCode { client_msg_id: hashed_message_id("code", &[code.as_bytes()]) };
     let outcome = context.submit_command(id, Origin::System, command).await?;
     Ok(matches!(outcome, CommandOutcome::Sent { duplicate: false, .. }))
 }

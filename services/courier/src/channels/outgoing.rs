@@ -18,10 +18,10 @@ use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
 use frontdesk_core::channels::{
-    ChannelConfig, ChannelHistory, DeliveryRecord, DeliveryState, DeliveryStep, PlannedPart,
-    PlannedPartContent, match_template,
+    ChannelConfig, ChannelHistory, DeliveryRecord, DeliveryStep, PlannedPart, PlannedPartContent,
+    match_template,
 };
-use frontdesk_core::conversation::{Command, Event, EventBody, SENDING_PATIENCE};
+use frontdesk_core::conversation::{Command, DeliveryState, Event, EventBody, SENDING_PATIENCE};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::messages::markdown_to_text;

@@ -6,8 +6,9 @@ use super::channel::Channel;
 use super::outgoing::{part_id, problem_of_error};
 use super::{IncomingMessage, ReceiptState, ReceiptTarget};
 use frontdesk_core::channels::{
-    ChannelHistory, DeliveryRecord, DeliveryState, DeliveryStep, PlannedPart, PlannedPartContent,
+    ChannelHistory, DeliveryRecord, DeliveryStep, PlannedPart, PlannedPartContent,
 };
+use frontdesk_core::conversation::DeliveryState;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_rpc::{ApiError, LINK_SECRET_PREFIX};
 use std::time::Duration;

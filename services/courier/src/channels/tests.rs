@@ -4,7 +4,7 @@ use super::conversations::visitor_origin;
 use super::{ChannelEngine, ChannelItem, IncomingMessage, links};
 use crate::email::incoming::link_tests::{build_context, start_chat_that_claims_ada};
 use frontdesk_core::channels::ChannelConfig;
-use frontdesk_core::conversation::{Activity, Command};
+use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::AttachmentId;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::visitor_ids::email_visitor_id;
@@ -49,9 +49,10 @@ async fn codes_expire_and_a_week_ends_a_conversation_but_not_the_check_for_repea
     }
 
     let early = links::create_customer_code(&context, &site, old.conversation).await.unwrap();
-    let id = "transcript".parse().unwrap();
-    let transcript = Activity::for_staff(id, "transcript_requested", &[], "sent to Eve");
-    let command = Command::RecordActivity(transcript.into());
+    let command = Command::RequestTranscript {
+        client_msg_id: "transcript".parse().unwrap(),
+        email: "eve@example.com".into(),
+    };
     roles.sessions.apply_command(old.conversation, &Origin::System, &command).unwrap();
     let used = links::use_customer_code(&context, &site, &early, old.visitor).await;
     assert!(used.is_err(), "the code has outlasted a change of the readers");

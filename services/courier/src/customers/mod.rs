@@ -24,7 +24,7 @@ pub(crate) async fn link_conversation(
 ) -> Result<(), ApiError> {
     use_received_codes(context, batch).await?;
     let bodies = || batch.events.iter().map(|event| &event.body);
-    let has_signed_in = bodies().any(|body| matches!(body, EventBody::CustomerIdentified(_)));
+    let has_signed_in = bodies().any(|body| matches!(body, EventBody::CustomerIdentified { .. }));
     let has_contact = bodies().any(|body| matches!(body, EventBody::ContactProvided(_)));
     let start = batch.events.first().filter(|_| batch.cursor == Seq::ZERO);
     let began_as_same = start.is_some_and(|start| start.by.id == batch.summary.visitor.id);

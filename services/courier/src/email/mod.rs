@@ -8,8 +8,6 @@ pub(crate) mod outgoing;
 mod sanitiser;
 mod status;
 
-use crate::channels::conversations::record_activity;
-
 const EMAIL_CHANNEL: &str = "email";
 const MAX_MESSAGE_ID_BYTES: usize = 250;
 const REPLY_MARKER_START: &str = "##-";

@@ -1,33 +1,15 @@
-//! The status of an email, as an activity for the staff.
+//! The status of an email, as an event for the staff.
 
 use super::EMAIL_CHANNEL;
 use crate::channels::conversations::hash_fields;
-use frontdesk_core::channels::{clean_reason, delivery_activity};
-use frontdesk_core::conversation::email_facts::CC;
-use frontdesk_core::conversation::{Activity, DELIVERY_ACTIVITY, DeliveryReport, Event};
+use frontdesk_core::channels::clean_reason;
+use frontdesk_core::conversation::{DeliveryAttempt, DeliveryReport, Event};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, Seq};
-use strum::{Display, EnumString, IntoStaticStr};
+use strum::IntoStaticStr;
 
-pub(super) use frontdesk_core::channels::DeliveryState as EmailState;
-
-/// The names appear in activities, Message-IDs and metrics.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Display, EnumString, IntoStaticStr)]
-#[strum(serialize_all = "kebab-case")]
-pub(crate) enum EmailKind {
-    /// Messages of the staff that the visitor has not read.
-    Answers,
-    /// The same answers, for one recipient in Cc.
-    Copy,
-    Transcript,
-    /// The link that verifies a claimed address.
-    Verification,
-    /// A template, sent by the rule action `email`.
-    Rule,
-    /// Messages of rules to a visitor who has written by email.
-    AutoReply,
-    Incoming,
-}
+pub(crate) use frontdesk_core::conversation::DeliveryContent as EmailKind;
+pub(super) use frontdesk_core::conversation::DeliveryState as EmailState;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
@@ -107,50 +89,40 @@ impl EmailStatus {
         Self { problem: Some(problem), reason: clean_reason(reason), ..self }
     }
 
-    pub(super) fn to_activity(&self) -> Activity {
-        let data = [
-            ("channel", EMAIL_CHANNEL),
-            ("content", self.kind.into()),
-            ("state", self.state.into()),
-            ("problem", self.problem.map_or("", Into::into)),
-            ("first_seq", &self.first_seq.to_string()),
-            ("seq", &self.seq.to_string()),
-            ("reason", &self.reason),
-            (CC, self.copy_to.as_ref().map_or("", EmailAddress::as_str)),
-        ];
-        let text = format!("mail {} {}", self.state, self.reason);
-        Activity::for_staff(self.id.clone(), DELIVERY_ACTIVITY, &data, text.trim_end())
+    pub(super) fn to_attempt(&self) -> DeliveryAttempt {
+        DeliveryAttempt {
+            client_msg_id: self.id.clone(),
+            channel: EMAIL_CHANNEL.into(),
+            content: self.kind,
+            state: self.state,
+            first_seq: self.first_seq,
+            seq: self.seq,
+            copy_to: self.copy_to.clone(),
+            problem: self.problem.map_or("", Into::into).into(),
+            reason: self.reason.clone(),
+            part: None,
+        }
     }
 
     /// Only the answers to the customer change the conversation.
     pub(super) fn to_report(&self, is_automatic: bool) -> DeliveryReport {
         let result = self.state.to_result(self.first_seq, self.seq);
         let result = result.filter(|_| self.kind == EmailKind::Answers);
-        DeliveryReport { activity: self.to_activity(), result, is_automatic }
+        DeliveryReport { step: self.to_attempt(), result, is_automatic }
     }
 }
 
 /// `None` unless the event is the status of an email.
-pub(super) fn email_status_activity(event: &Event) -> Option<&Activity> {
-    delivery_activity(event, EMAIL_CHANNEL)
+pub(super) fn email_attempt(event: &Event) -> Option<&DeliveryAttempt> {
+    event.body.delivery_step_on(EMAIL_CHANNEL)
 }
 
 /// The email that the event shows as sent or as given up, without its problem.
 pub(super) fn finished_email(event: &Event) -> Option<EmailStatus> {
-    let status = email_status_activity(event)?;
-    let state = status
-        .value("state")
-        .parse::<EmailState>()
-        .ok()
-        .filter(|state| *state >= EmailState::Sent)?;
-    let seq_of = |key| status.value(key).parse().ok().map(Seq::new);
+    let attempt = email_attempt(event).filter(|attempt| attempt.state >= EmailState::Sent)?;
     Some(EmailStatus {
-        first_seq: seq_of("first_seq")?,
-        copy_to: status.value(CC).parse().ok(),
-        ..EmailStatus::of_outgoing_email(
-            status.value("content").parse().ok()?,
-            seq_of("seq")?,
-            state,
-        )
+        first_seq: attempt.first_seq,
+        copy_to: attempt.copy_to.clone(),
+        ..EmailStatus::of_outgoing_email(attempt.content, attempt.seq, attempt.state)
     })
 }

@@ -2,12 +2,12 @@
 //! whatever the speech model does, and its words must never reach a log.
 
 use crate::CourierContext;
-use crate::channels::conversations::record_activity;
+use crate::channels::conversations::submit_unless_erased;
 use crate::channels::files::read_file;
 use crate::follow::{
     BatchOutcome, EventBatch, Pace, Subject, Subscriber, SubscriberProfile, SubscriberStart,
 };
-use frontdesk_core::conversation::{Activity, Attachment, Event, EventBody};
+use frontdesk_core::conversation::{Attachment, Command, Event, EventBody};
 use frontdesk_core::health::HealthSubject;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::limits::{Requester, Resource};
@@ -94,8 +94,8 @@ impl VoiceSubject {
                     String::new()
                 }
             };
-            let activity = Activity::for_transcription(event.seq, file.id, &words);
-            record_activity(&self.context, event.conversation, activity).await?;
+            let command = Command::for_transcription(event.seq, file.id, &words);
+            submit_unless_erased(&self.context, event.conversation, command).await?;
         }
         Ok(())
     }

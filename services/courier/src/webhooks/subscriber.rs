@@ -43,7 +43,7 @@ pub(super) fn subscriber_name(webhook: &WebhookId) -> String {
 
 /// A rating through the link of a claimed address is hidden from the chat's visitor, not from the site.
 fn as_ordinary_rating(batch: &EventBatch, event: &Event) -> Option<Event> {
-    let EventBody::Activity(_) = &event.body else { return None };
+    let EventBody::RatedPrivately { .. } = &event.body else { return None };
     let (QuestionKind::Stars, score, _) = event.body.survey_result()? else { return None };
     let body = EventBody::Rated { score, comment: "".into() };
     Some(Event { by: batch.summary.visitor.clone(), body, ..event.clone() })

@@ -14,7 +14,7 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use copies::{read_originals, start_linked_conversation};
 use frontdesk_core::conversation::{
-    Activity, Command, CommandError, ConversationSummary, LinkKind, LinkedOpening,
+    Command, CommandError, ConversationSummary, LinkKind, LinkedOpening,
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, VisitorId};
@@ -73,8 +73,8 @@ async fn link_both(
 
     let version =
         own.next_link_version(kind, other.id)?.max(other.next_link_version(kind, own.id)?);
-    record_link(call, own.id, Activity::for_link(kind, other, version)).await?;
-    record_link(call, other.id, Activity::for_link(kind, own, version)).await
+    submit_as_caller(call, own.id, other.command_for_link(kind, version)).await?;
+    submit_as_caller(call, other.id, own.command_for_link(kind, version)).await
 }
 
 async fn split_conversation(call: Call, request: v1::SplitConversationRequest) -> StateAnswer {
@@ -85,7 +85,7 @@ async fn split_conversation(call: Call, request: v1::SplitConversationRequest) -
     let opening = opening.map_err(ApiError::from)?.with_subject(request.subject.trim());
 
     let new = start_linked_conversation(&call, &source, source.visitor.clone(), opening).await?;
-    record_link(&call, source.id, Activity::for_link(LinkKind::SplitInto, &new, 1)).await?;
+    submit_as_caller(&call, source.id, new.command_for_link(LinkKind::SplitInto, 1)).await?;
     describe_conversation(&call, new.id).await
 }
 
@@ -107,7 +107,7 @@ async fn forward_conversation(call: Call, request: v1::ForwardConversationReques
     let owner = choose_owner_of_address(&call, to.as_str(), String::new()).await?;
     let reader = Participant::visitor_participant(owner.id, "");
     let side = start_linked_conversation(&call, &source, reader, opening).await?;
-    record_link(&call, source.id, Activity::for_link(LinkKind::ForwardedIn, &side, 1)).await?;
+    submit_as_caller(&call, source.id, side.command_for_link(LinkKind::ForwardedIn, 1)).await?;
     describe_conversation(&call, side.id).await
 }
 
@@ -131,8 +131,9 @@ async fn change_customer(call: Call, request: v1::ChangeCustomerRequest) -> Stat
         0 => source.head_seq,
         seq => Seq::new(seq).min(source.head_seq),
     };
-    let link = Activity::for_link(LinkKind::MovedTo, &new, 1).with_seen_seq(seen);
-    record_link(&call, source.id, link).await?;
+    let link =
+        Command::Link { link: Box::new(new.as_link(LinkKind::MovedTo, 1)), seen_seq: Some(seen) };
+    submit_as_caller(&call, source.id, link).await?;
     describe_conversation(&call, new.id).await
 }
 
@@ -175,10 +176,6 @@ async fn load_and_audit(call: &Call, id: &str) -> Result<ConversationSummary, De
 
 async fn describe_conversation(call: &Call, id: ConversationId) -> StateAnswer {
     Ok(summary_to_conversation_state(&load_readable(call, id).await?, Audience::Internal))
-}
-
-async fn record_link(call: &Call, id: ConversationId, link: Activity) -> Result<(), ApiError> {
-    submit_as_caller(call, id, Command::RecordActivity(Box::new(link))).await
 }
 
 async fn submit_as_caller(

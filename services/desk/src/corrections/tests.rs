@@ -3,6 +3,7 @@
 use super::*;
 use crate::conversations::tests::limit_agent_to_sales;
 use crate::test_api::TestApi;
+use frontdesk_core::conversation::{DeliveryAttempt, DeliveryContent, DeliveryState};
 use frontdesk_core::conversation::{
     DeliveryOutcome, DeliveryReport, DeliveryResult, EventBody, LinkedSummaries,
     OPENING_MESSAGE_SEQ, RESEND_MARK, SenderCheck, SnoozeRequest, WakesOn,
@@ -76,7 +77,18 @@ async fn failed_reply_reopens_the_merged_question_until_it_is_sent_again() {
     let agent = Origin::Client(test_principal(UserRole::Agent, Uuid::now_v7()));
     let seq = sessions.summary(own).head_seq.next();
     let failure = Command::RecordDelivery(Box::new(DeliveryReport {
-        activity: Activity::for_staff("failure".parse().unwrap(), "delivery", &[], ""),
+        step: DeliveryAttempt {
+            client_msg_id: "failure".parse().unwrap(),
+            channel: "email".into(),
+            content: DeliveryContent::Answers,
+            state: DeliveryState::Failed,
+            first_seq: seq,
+            seq,
+            copy_to: None,
+            problem: String::new(),
+            reason: String::new(),
+            part: None,
+        },
         result: Some(DeliveryResult { first_seq: seq, seq, outcome: DeliveryOutcome::Failed }),
         is_automatic: false,
     }));
@@ -101,8 +113,7 @@ async fn link_of_one_side_reaches_the_other_and_a_late_merge_loses_to_its_undo()
     for (kind, version, covered) in
         [(LinkKind::MergedWith, 1, 1), (LinkKind::UnmergedFrom, 2, 0), (LinkKind::MergedWith, 1, 0)]
     {
-        let link = Activity::for_link(kind, &api.chats.role.summary(other), version);
-        let command = Command::RecordActivity(link.into());
+        let command = api.chats.role.summary(other).command_for_link(kind, version);
         api.chats.role.apply_command(own, &Origin::System, &command).unwrap();
 
         let linked = bring_in_step(&api);
@@ -225,9 +236,9 @@ async fn successor_takes_over_the_side_conversations() {
     let api = TestApi::start().await;
     let [old, new] = [ADA, "ben@x.example"].map(|from| receive_email(&api, from));
     let side = forward_first_message(&api, old);
-    let link = Activity::for_link(LinkKind::MovedTo, &api.chats.role.summary(new), 1);
+    let link = api.chats.role.summary(new).as_link(LinkKind::MovedTo, 1);
 
-    let command = Command::RecordActivity(link.with_seen_seq(OPENING_MESSAGE_SEQ).into());
+    let command = Command::Link { link: link.into(), seen_seq: Some(OPENING_MESSAGE_SEQ) };
     api.chats.role.apply_command(old, &Origin::System, &command).unwrap();
     bring_in_step(&api);
 

@@ -4,10 +4,9 @@ use crate::import::{EXPORTED_ID_PREFIX, exported_message_id, imported_message_id
 use frontdesk_core::addresses::EMAIL_CHANNEL;
 use frontdesk_core::conversation::email_facts::FOLDED;
 use frontdesk_core::conversation::{
-    ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, Activity, Attachment,
-    ConversationPhase, ConversationSummary, EMAIL_ATTRIBUTE, Event, EventBody, IMPORT_ACTIVITY,
-    IMPORTED_MESSAGE_PREFIX, MAX_SNOOZE_TIME, NOTE_EDITED_ACTIVITY, Outcome, QuestionPart,
-    SUBJECT_ATTRIBUTE, is_reserved_attribute,
+    Attachment, ConversationPhase, ConversationSummary, EMAIL_ATTRIBUTE, Event, EventBody,
+    IMPORTED_MESSAGE_PREFIX, ImportRun, MAX_SNOOZE_TIME, Outcome, QuestionPart, SUBJECT_ATTRIBUTE,
+    is_reserved_attribute,
 };
 use frontdesk_core::customers::CustomerRecord;
 use frontdesk_core::ids::{AttachmentId, ClientMsgId};
@@ -36,13 +35,10 @@ impl ConversationExport<'_> {
     /// Each file has its id in `part_ids`.
     pub(super) fn to_record(&self) -> v1::ImportedConversation {
         let summary = &self.summary;
-        let activities = Vec::from_iter(self.events.iter().filter_map(|event| match &event.body {
-            EventBody::Activity(activity) => Some(&**activity),
-            _ => None,
-        }));
-        let (external_id, number) = match find_imported_value(&activities, "external_id") {
-            "" => (format!("{EXPORTED_ID_PREFIX}{}", summary.id), summary.reference.to_string()),
-            id => (id.to_owned(), find_imported_value(&activities, "number").to_owned()),
+
+        let (external_id, number) = match self.imports().find(|run| !run.external_id.is_empty()) {
+            Some(run) => (run.external_id.clone(), run.number.clone()),
+            None => (format!("{EXPORTED_ID_PREFIX}{}", summary.id), summary.reference.to_string()),
         };
 
         let first_subject =
@@ -55,7 +51,7 @@ impl ConversationExport<'_> {
         };
 
         let mut record = v1::ImportedConversation {
-            messages: self.list_messages(&external_id, &activities),
+            messages: self.list_messages(&external_id),
             external_id,
             number,
             customer: Some(self.refer_to_customer()),
@@ -130,16 +126,20 @@ impl ConversationExport<'_> {
         }
     }
 
-    fn list_messages(
-        &self,
-        conversation: &str,
-        activities: &[&Activity],
-    ) -> Vec<v1::ImportedMessage> {
+    /// The ends of the runs that have imported the conversation, the oldest first.
+    fn imports(&self) -> impl Iterator<Item = &ImportRun> {
+        self.events.iter().filter_map(|event| match &event.body {
+            EventBody::Imported(run) => Some(&**run),
+            _ => None,
+        })
+    }
+
+    fn list_messages(&self, conversation: &str) -> Vec<v1::ImportedMessage> {
         let mut messages = Vec::new();
         let mut at = Timestamp::ZERO;
         for event in self.events.iter().filter(|event| !self.summary.is_message_removed(event.seq))
         {
-            let Some((text, attachments)) = read_message_content(event, activities) else {
+            let Some((text, attachments)) = read_message_content(event, &self.events) else {
                 continue;
             };
             let own_id = event.body.client_msg_id().map(ClientMsgId::as_str);
@@ -158,7 +158,10 @@ impl ConversationExport<'_> {
                 {
                     &*origin.external_id
                 }
-                _ => find_imported_value(activities, id.as_str()),
+                _ => self
+                    .imports()
+                    .find_map(|run| run.email_message_ids.get(id.as_str()))
+                    .map_or("", String::as_str),
             };
             // A clock may have been set back.
             at = at.max(event.at);
@@ -227,15 +230,9 @@ fn is_importable(outcome: Outcome) -> bool {
     matches!(outcome, Answered | ClosedWithoutReply | Confirmed | Withdrawn | Missed)
 }
 
-/// Empty if no import has stored the key.
-fn find_imported_value<'a>(activities: &[&'a Activity], key: &str) -> &'a str {
-    let marks = activities.iter().copied().filter(|activity| &*activity.kind == IMPORT_ACTIVITY);
-    marks.map(|mark| mark.value(key)).find(|value| !value.is_empty()).unwrap_or_default()
-}
-
 fn read_message_content<'a>(
     event: &'a Event,
-    activities: &[&Activity],
+    events: &[Event],
 ) -> Option<(String, &'a [Attachment])> {
     let no_files: &[Attachment] = &[];
     Some(match &event.body {
@@ -245,12 +242,13 @@ fn read_message_content<'a>(
             folded => (format!("{text}\n\n{folded}"), attachments.as_slice()),
         },
         EventBody::Note { text, attachments, .. } => {
-            let edit = activities.iter().rfind(|activity| {
-                &*activity.kind == NOTE_EDITED_ACTIVITY
-                    && activity.source_message() == Some(event.seq)
+            let edited = events.iter().rev().find_map(|later| match &later.body {
+                EventBody::NoteEdited { note_seq, text, .. } if *note_seq == event.seq => {
+                    Some(text)
+                }
+                _ => None,
             });
-            let words = edit.and_then(|edit| edit.personal_words()).unwrap_or(text);
-            (words.to_owned(), attachments.as_slice())
+            (edited.unwrap_or(text).to_string(), attachments.as_slice())
         }
         EventBody::Whisper { text, .. }
         | EventBody::Transferred { note: text, .. }
@@ -288,12 +286,10 @@ fn add_reported_fact(record: &mut v1::ImportedConversation, body: &EventBody) {
             let due = due_times.iter().find(|due| due.target == Target::Answer);
             record.answer_due_at = due.map(|due| timestamp_to_proto(due.at));
         }
-        EventBody::Activity(step) => match &*step.kind {
-            ASSISTANT_REPLIED => record.assistant_outcome = "replied".into(),
-            ASSISTANT_CONFIRMED => record.assistant_outcome = "confirmed".into(),
-            ASSISTANT_HANDED_OVER => record.assistant_outcome = "handed_over".into(),
-            _ => {}
-        },
-        _ => {}
+        other => {
+            if let Some(outcome) = other.assistant_outcome() {
+                record.assistant_outcome = <&str>::from(outcome).into();
+            }
+        }
     }
 }

@@ -4,8 +4,8 @@ use super::{Importer, derive_uuid, imported_message_id};
 use crate::api::parse_optional;
 use crate::validate::normalize_name;
 use frontdesk_core::conversation::{
-    ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, Activity, ConversationHistory,
-    HistoricMessage, Outcome, SUBJECT_ATTRIBUTE, StartRequest,
+    AssistantOutcome, ConversationHistory, HistoricMessage, Outcome, SUBJECT_ATTRIBUTE,
+    StartRequest,
 };
 use frontdesk_core::ids::{AgentId, Seq};
 use frontdesk_core::principal::{Participant, ParticipantKind};
@@ -51,7 +51,7 @@ impl Importer<'_> {
             accepted_at: given.accepted_at.as_ref().and_then(timestamp_from_proto),
             answer_due_at: given.answer_due_at.as_ref().and_then(timestamp_from_proto),
             nps: given.nps,
-            assistant_step: read_assistant_step(&given.assistant_outcome)?,
+            assistant_outcome: read_assistant_outcome(&given.assistant_outcome)?,
             snoozed_until: given.snoozed_until.as_ref().and_then(timestamp_from_proto),
         })
     }
@@ -111,15 +111,9 @@ impl Importer<'_> {
     }
 }
 
-pub(super) fn read_assistant_step(outcome: &str) -> Result<Option<Activity>, ApiError> {
-    let (kind, text) = match outcome {
-        "" => return Ok(None),
-        "replied" => (ASSISTANT_REPLIED, "The assistant replied"),
-        "confirmed" => (ASSISTANT_CONFIRMED, "The customer confirmed the answer"),
-        "handed_over" => (ASSISTANT_HANDED_OVER, "The assistant handed over"),
-        _ => return Err(ApiError::invalid_field("assistant_outcome", "is not valid")),
-    };
-    Ok(Some(Activity::for_staff("import-assistant".parse()?, kind, &[], text)))
+pub(super) fn read_assistant_outcome(outcome: &str) -> Result<Option<AssistantOutcome>, ApiError> {
+    let parsed = (!outcome.is_empty()).then(|| outcome.parse()).transpose();
+    parsed.map_err(|_| ApiError::invalid_field("assistant_outcome", "is not valid"))
 }
 
 /// The other outcomes name something that only Frontdesk does.

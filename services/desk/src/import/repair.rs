@@ -2,7 +2,7 @@
 //! A warning must never quote a value, because reports outlast an erasure.
 
 use super::hash_to_uuid;
-use super::history::{read_assistant_step, read_outcome};
+use super::history::{read_assistant_outcome, read_outcome};
 use frontdesk_core::conversation::{
     MAX_ALL_ATTRIBUTES_BYTES, MAX_ATTRIBUTE_KEY_BYTES, MAX_ATTRIBUTE_VALUE_BYTES, MAX_ATTRIBUTES,
     MAX_EXTRA_PRIORITY_MINUTES, MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MAX_RATING_COMMENT_BYTES,
@@ -254,7 +254,7 @@ impl RecordRepair {
         self.clear_unless(given.resolved_at.is_some(), "live", &mut given.live);
         self.clear_unless(read_outcome(given).is_ok(), "outcome", &mut given.outcome);
         let step = &mut given.assistant_outcome;
-        self.clear_unless(read_assistant_step(step).is_ok(), "assistant_outcome", step);
+        self.clear_unless(read_assistant_outcome(step).is_ok(), "assistant_outcome", step);
     }
 
     fn repair_labels(&mut self, given: &mut v1::ImportedConversation, fields: &[FieldDefinition]) {

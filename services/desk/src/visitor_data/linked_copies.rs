@@ -96,10 +96,8 @@ impl VisitorDataService {
             for event in page.events {
                 let event = event_from_proto(event, Seq::ZERO)
                     .map_err(|error| ApiError::Internal(error.to_string()))?;
-                if let EventBody::Activity(link) = &event.body
-                    && link.as_link().is_some()
-                {
-                    copies.retain(|_| original.is_none_or(|seq| link.lists_copy_of(seq)));
+                if let EventBody::Linked(link) = &event.body {
+                    copies.retain(|_| original.is_none_or(|seq| link.copied_seqs.contains(&seq)));
                     return Ok(copies);
                 }
                 copies.extend(may_be_copy_of(&event, original).then_some(event.seq));

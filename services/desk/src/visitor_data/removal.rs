@@ -209,8 +209,8 @@ impl VisitorDataService {
         }
     }
 
-    /// These are the note with the original of a translated reply, the message's activities, and
-    /// the replies that have sent it again.
+    /// These are the note with the original of a translated reply, the events that name the message
+    /// as their source, and the replies that have sent it again.
     async fn erase_later_copies(
         &self,
         site: &SiteId,
@@ -224,8 +224,7 @@ impl VisitorDataService {
             for event in page.events.into_iter().flat_map(|e| event_from_proto(e, Seq::ZERO)) {
                 let is_copy = match &event.body {
                     EventBody::Note { client_msg_id: id, .. } => id.as_str().starts_with(&prefix),
-                    EventBody::Activity(activity) => activity.source_message() == Some(seq),
-                    _ => false,
+                    body => body.copy_of() == Some(&seq),
                 };
                 if is_copy {
                     self.erase_event(id, event.seq, event.body.audience()).await?;
@@ -264,3 +263,27 @@ fn is_final(removal: &Result<(), ApiError>) -> bool {
 
 #[cfg(test)]
 frontdesk_fakes::test_stored_samples!(pending_removal: PendingRemoval);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::test_api::TestApi;
+    use frontdesk_core::conversation::{OPENING_MESSAGE_SEQ, SenderCheck};
+
+    #[tokio::test]
+    async fn removing_the_first_email_erases_an_edited_subject() {
+        let api = TestApi::start().await;
+        let sessions = &api.chats.role;
+        let id = api.chats.receive_email("ada@x.example", SenderCheck::Unverified, "general");
+        let edit = Command::SetSubject { subject: "Card 4711".into() };
+        sessions.apply_command(id, &Origin::System, &edit).unwrap();
+        let journal_has_subject = || format!("{:?}", sessions.events(id)).contains("Card 4711");
+        assert!(journal_has_subject());
+
+        let seq = OPENING_MESSAGE_SEQ.get();
+        api.call(v1::RemoveMessageRequest { conversation_id: id.to_string(), seq }).await.unwrap();
+
+        assert!(!journal_has_subject());
+        assert_eq!(sessions.summary(id).ticket.subject, None);
+    }
+}

@@ -17,8 +17,9 @@ use frontdesk_core::limits::start_throttle::ArrivalStep;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_proto::convert::{customer_to_proto, participant_to_proto, timestamp_to_proto};
+use frontdesk_proto::convert::{participant_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
+use frontdesk_proto::wire::Wire;
 use frontdesk_rpc::{API_KEY_PREFIX, AgentAccount, ApiError, SiteConfig};
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -233,7 +234,7 @@ pub(super) fn describe_token(
         issued_at: Some(timestamp_to_proto(now)),
         subject: Some(participant_to_proto(&principal.to_participant())),
         site: principal.site.to_string(),
-        customer: grant.basis.customer().map(Arc::as_ref).map(customer_to_proto),
+        customer: grant.basis.customer().map(Wire::to_wire),
         ..Default::default()
     }
 }

@@ -17,7 +17,6 @@ use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use frontdesk_core::audit::AuditAction;
-use frontdesk_core::conversation::NOTE_EDITED_ACTIVITY;
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Requester;
@@ -261,9 +260,8 @@ fn write_event_as_text(
             write!(out, "{author} (note): {}", markdown_to_text(&n.text))?;
             writeln!(out, "{}", describe_files(&n.attachments))
         }
-        Some(EventBody::Activity(edit)) if edit.kind == NOTE_EDITED_ACTIVITY => {
-            let text = edit.data.get("words").map_or("", String::as_str);
-            writeln!(out, "{author} (edited note): {}", markdown_to_text(text))
+        Some(EventBody::NoteEdited(edit)) => {
+            writeln!(out, "{author} (edited note): {}", markdown_to_text(&edit.text))
         }
         Some(EventBody::Whisper(w)) => {
             writeln!(out, "{author} (whisper): {}", markdown_to_text(&w.text))
@@ -372,5 +370,38 @@ fn describe_event(body: &EventBody, author: &str) -> String {
         | EventBody::AlarmRaised(_)
         | EventBody::AlarmScheduled(_)
         | EventBody::DueTimesChanged(_) => String::new(),
+        other => describe_desk_event(other, author),
+    }
+}
+
+/// The events that other roles record. Most of them need no more words than their name.
+fn describe_desk_event(body: &EventBody, author: &str) -> String {
+    let name_in_words = |name: &str| name.to_lowercase().replace('_', " ");
+    match body {
+        EventBody::SubjectChanged(b) => format!("Subject: {}", b.subject),
+        EventBody::VoiceTranscribed(b) => format!("Voice message: {}", b.text),
+        EventBody::BlindCopiesSent(b) => format!("Bcc: {}", b.addresses.join(" ")),
+        EventBody::PagesVisited(b) => format!("the visitor opened {}", b.urls.join(" ")),
+        EventBody::TranscriptRequested(b) => format!("transcript requested for {}", b.email),
+        EventBody::VerificationRequested(b) => format!("verification requested for {}", b.email),
+        EventBody::RatedPrivately(b) => format!("rated {} through the link in an email", b.score),
+        EventBody::FollowingChanged(b) if b.following => {
+            format!("{author} followed the conversation")
+        }
+        EventBody::FollowingChanged(_) => format!("{author} unfollowed the conversation"),
+        EventBody::Linked(b) => {
+            let kind = name_in_words(b.kind().as_str_name().trim_start_matches("LINK_KIND_"));
+            format!("{kind} the conversation {}", b.reference)
+        }
+        EventBody::DeliveryAttempted(b) => {
+            let state =
+                name_in_words(b.state().as_str_name().trim_start_matches("DELIVERY_STATE_"));
+            format!("{} {state} {}", b.channel, b.reason).trim_end().into()
+        }
+        EventBody::ActionEnded(b) => {
+            let end = name_in_words(b.end().as_str_name().trim_start_matches("ACTION_END_"));
+            format!("Action {}: {end}", b.action)
+        }
+        other => name_in_words(other.type_name()),
     }
 }

@@ -36,7 +36,7 @@ fn check_json_round_trip<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> bool 
 }
 
 /// The same for a `T` that travels as the message `M`.
-fn check_wire_round_trip<T: Wire<M>, M: Message + Default>(bytes: &[u8]) -> bool {
+fn check_wire_round_trip<T: Wire<M, O>, M: Message + Default, O>(bytes: &[u8]) -> bool {
     let decode = |bytes: &[u8]| T::from_wire(M::decode(bytes).ok()?).ok();
     let Some(value) = decode(bytes) else { return false };
     let encoded = value.to_wire().encode_to_vec();
@@ -59,18 +59,20 @@ pub fn fuzz_desk_call(bytes: &[u8]) -> bool {
 pub fn fuzz_role_answer(bytes: &[u8]) -> bool {
     let Some((kind, body)) = bytes.split_first() else { return false };
     match kind {
-        b'n' => check_wire_round_trip::<ClusterUpdate, internal::ClusterUpdate>(body),
-        b'v' => check_wire_round_trip::<ClusterView, internal::ClusterView>(body),
-        b'r' => check_wire_round_trip::<StatisticsRecordPage, internal::StatisticsRecordPage>(body),
+        b'n' => check_wire_round_trip::<ClusterUpdate, internal::ClusterUpdate, _>(body),
+        b'v' => check_wire_round_trip::<ClusterView, internal::ClusterView, _>(body),
+        b'r' => {
+            check_wire_round_trip::<StatisticsRecordPage, internal::StatisticsRecordPage, _>(body)
+        }
         b's' => {
-            check_wire_round_trip::<ConversationSummaryPage, internal::ConversationSummaryPage>(
+            check_wire_round_trip::<ConversationSummaryPage, internal::ConversationSummaryPage, _>(
                 body,
             )
         }
         b'S' => check_json_round_trip::<SiteConfig>(body),
-        b'x' => check_wire_round_trip::<RoutingExplanation, internal::RoutingExplanation>(body),
-        b'p' => check_wire_round_trip::<QueuePosition, internal::QueuePosition>(body),
-        b'w' => check_wire_round_trip::<QueueView, internal::QueueView>(body),
+        b'x' => check_wire_round_trip::<RoutingExplanation, internal::RoutingExplanation, _>(body),
+        b'p' => check_wire_round_trip::<QueuePosition, internal::QueuePosition, _>(body),
+        b'w' => check_wire_round_trip::<QueueView, internal::QueueView, _>(body),
         b'd' => check_json_round_trip::<ForwardedAnswer>(body),
         b'o' => check_json_round_trip::<AgentAccount>(body),
         _ => false,

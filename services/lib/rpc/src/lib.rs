@@ -27,6 +27,8 @@ mod services;
 pub mod tls;
 mod wire;
 
+use wire::WireOwner;
+
 pub use api::*;
 pub use calls::{CallTraceLabels, MAX_MESSAGE_BYTES, answer_traced_call, send_traced_call};
 pub use change_feed::{ChangeListener, poll_change_log};

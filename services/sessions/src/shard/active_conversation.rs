@@ -154,7 +154,7 @@ pub(super) fn access_change_from_event(
     readers: &[AgentId],
 ) -> Option<Box<ReadAccessChange>> {
     let access_change = match &event.body {
-        EventBody::CustomerIdentified(_) => {
+        EventBody::CustomerIdentified { .. } => {
             ReadAccessChange::CustomerIdentified(VisitorId::from_uuid(event.by.id))
         }
         EventBody::Assigned { agent } => ReadAccessChange::Assigned {

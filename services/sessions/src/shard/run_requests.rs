@@ -334,7 +334,7 @@ fn leaves_lists_unchanged(body: &EventBody) -> bool {
     match body {
         EventBody::Message { question: None, origin: None, .. } | EventBody::Whisper { .. } => true,
         EventBody::Note { mentions, .. } => mentions.is_empty(),
-        EventBody::Activity(activity) => activity.lists_visited_pages(),
+        EventBody::PagesVisited(_) => true,
         _ => false,
     }
 }

@@ -79,9 +79,10 @@ export function arrangeThreadLines(lines: ThreadLine[]): ThreadLine[] {
   return insertDayLines(groupMessages(lines));
 }
 
-/** Such an activity gets no line, because the assistant's messages tell the same. */
-export function isAssistantStep({ activity }: ConversationEvent): boolean {
-  return !!activity?.kind?.startsWith("assistant_");
+/** Such an event gets no line, because the assistant's messages tell the same. */
+export function isAssistantStep(event: ConversationEvent): boolean {
+  const { assistantAsked, assistantReplied, assistantConfirmed, assistantHandedOver } = event;
+  return Boolean(assistantAsked ?? assistantReplied ?? assistantConfirmed ?? assistantHandedOver);
 }
 
 function getMessageBody(event: ConversationEvent) {

@@ -23,9 +23,7 @@ export function ConversationView({ store, chat }: ChatViewProps) {
   const { scrollContainer, onScroll } = useScrollToEnd();
   const { phase, inQuickReplies, events } = chat.state;
   const isAssistantsTurn =
-    phase === "waiting" &&
-    inQuickReplies &&
-    events.filter(isAssistantStep).at(-1)?.activity?.kind === "assistant_asked";
+    phase === "waiting" && inQuickReplies && events.filter(isAssistantStep).at(-1)?.assistantAsked;
   const typing: Participant | undefined = isAssistantsTurn
     ? { kind: "PARTICIPANT_KIND_BOT" }
     : chat.state.typing;

@@ -9,7 +9,6 @@ import {
 } from "@frontdesk/client";
 import type { WidgetHome } from "@frontdesk/client/api";
 import { emptyStars, filledStars, formatFutureTime } from "../ui/format";
-import { isAssistantStep } from "../ui/thread-lines";
 import { fillPlaceholders, type WidgetTexts } from "./widget-texts";
 
 /** Far more than two lines of the preview show. */
@@ -46,7 +45,6 @@ export function visitorNoticeText(
       nameOf(agent),
     );
   }
-  if (event.activity) return isAssistantStep(event) ? undefined : event.activity.text;
   if (event.reopened) return texts.chatReopened;
   if (event.rated) {
     const { score } = event.rated;

@@ -60,7 +60,7 @@ impl Week {
         }
 
         let mut events = thread.events_from(&question.mark);
-        let has_met_assistant = events.any(|event| event["activity"]["kind"] == "assistant_asked");
+        let has_met_assistant = events.any(|event| event["assistantAsked"].is_object());
         if self.settings.has_assistant && !has_met_assistant {
             self.fail_question(question, "P12: the assistant was not asked");
         }

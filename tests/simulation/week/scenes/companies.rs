@@ -19,7 +19,9 @@ impl Week {
             let screen = self.open_last_question().await?;
 
             let events = &self.threads[&screen.id].events;
-            assert!(events.iter().any(|event| event["activity"]["data"]["name"] == domain));
+            assert!(
+                events.iter().any(|event| event["companyChanged"]["company"]["name"] == domain)
+            );
             assert_eq!(self.api.list_conversations(&self.shop.owner, &query).await.len(), count);
         }
         Some(())

@@ -37,6 +37,7 @@ const SCALAR_VALUES: Partial<Record<ScalarType, fc.Arbitrary<unknown>>> = {
   [ScalarType.STRING]: anyName,
   [ScalarType.BOOL]: fc.constant(true),
   [ScalarType.UINT32]: fc.integer({ min: 1, max: 2 ** 32 - 1 }),
+  [ScalarType.UINT64]: fc.bigInt({ min: 1n, max: 2n ** 64n - 1n }).map(String),
   [ScalarType.INT32]: fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 }).filter((n) => n !== 0),
   [ScalarType.DOUBLE]: fc.double({ min: 0, max: 1, noNaN: true }).map((value) => value + 0),
 };

@@ -2,8 +2,8 @@
 //! stay that person's own conversation, in the queue to which they have written.
 
 use super::receiver::{EmailReceiver, PersonalEmail};
-use crate::email::record_activity;
-use frontdesk_core::conversation::{Activity, LinkKind, OPENING_MESSAGE_SEQ};
+use crate::channels::conversations::submit_unless_erased;
+use frontdesk_core::conversation::{Command, LinkKind, OPENING_MESSAGE_SEQ};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_rpc::ApiError;
 
@@ -33,10 +33,10 @@ impl EmailReceiver {
                 && let Some(parent) = side.parent_id()
             {
                 // The subscriber for the lists completes the other side.
-                record_activity(context, answer, Activity::for_link(LinkKind::AnswerTo, side, 1))
+                submit_unless_erased(context, answer, side.command_for_link(LinkKind::AnswerTo, 1))
                     .await?;
-                let notice = Activity::for_answer_to_forward(answer, OPENING_MESSAGE_SEQ);
-                return record_activity(context, parent, notice).await;
+                let notice = Command::for_forward_answer(answer, OPENING_MESSAGE_SEQ);
+                return submit_unless_erased(context, parent, notice).await;
             }
         }
         Ok(())

@@ -1,17 +1,17 @@
 //! Continues a conversation whose address is only claimed in a linked one, which the claimant cannot
-//! read. An activity in each of the two shows the link to the staff.
+//! read. An event in each of the two shows the link to the staff.
 
 use super::email_identity::link_id_of_sender;
 use super::parsed_email::ParsedEmail;
 use super::receiver::{CALL_DEADLINE, EmailReceiver, PersonalEmail};
 use super::store::IncomingEmailRecord;
 use super::thread_search::FoundThread;
+use crate::channels::conversations::submit_unless_erased;
 use crate::channels::files::FileNeed;
-use crate::email::record_activity;
 use crate::quoted_text::clean_email_text;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::LinkKind::{ContinuedFrom, ContinuedIn};
-use frontdesk_core::conversation::{Activity, ConversationSummary, MAX_NAME_CHARS, SenderCheck};
+use frontdesk_core::conversation::{ConversationSummary, MAX_NAME_CHARS, SenderCheck};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
 use frontdesk_rpc::{ApiError, EmailReceipt, LinkReply, with_deadline};
 use sha2::{Digest as _, Sha256};
@@ -107,8 +107,9 @@ impl EmailReceiver {
         let Some(linked) = self.context.find_summary(conversation).await? else { return Ok(()) };
         let context = &self.context;
         let claimed = link.claimed;
-        record_activity(context, claimed.id, Activity::for_link(ContinuedIn, &linked, 1)).await?;
-        record_activity(context, linked.id, Activity::for_link(ContinuedFrom, claimed, 1)).await?;
+        submit_unless_erased(context, claimed.id, linked.command_for_link(ContinuedIn, 1)).await?;
+        submit_unless_erased(context, linked.id, claimed.command_for_link(ContinuedFrom, 1))
+            .await?;
         self.record_link(link, IncomingEmailRecord { conversation, is_appended: true })
             .await
             .map(drop)

@@ -12,11 +12,10 @@ use super::thread_search::FoundThread;
 use super::threads::EmailSender;
 use crate::CourierContext;
 use crate::budgets::CourierBudgets;
-use crate::channels::conversations::{hash_fields, hashed_message_id};
+use crate::channels::conversations::{hash_fields, hashed_message_id, report_delivery};
 use crate::channels::files::FileNeed;
 use crate::email::mailboxes::round_trip::RoundTrip;
 use crate::email::outgoing::EmailKey;
-use crate::email::record_activity;
 use crate::email::status::{EmailProblem, EmailStatus};
 use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::{ConversationSummary, SenderCheck};
@@ -472,6 +471,6 @@ impl EmailReceiver {
         // The email may still become a message, under its own id.
         let id = hashed_message_id("kept", &[email.email_id().as_str().as_bytes()]);
         let status = EmailStatus::of_rejected_email(id).with_problem(problem, &detail);
-        record_activity(&self.context, thread.id, status.to_activity()).await
+        report_delivery(&self.context, thread.id, status.to_report(true)).await
     }
 }

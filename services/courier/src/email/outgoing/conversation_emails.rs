@@ -153,8 +153,8 @@ impl ConversationEmails<'_> {
         draft.references.push(thread_id.await?);
         let (earlier, _) = self.read_events_before(email.first_seq).await?;
         draft.references.extend(earlier.iter().rev().find_map(|event| match &event.body {
-            EventBody::Activity(mark) if email.copy_to.is_none() => {
-                mark.imported_email_ids().next().map(str::to_owned)
+            EventBody::Imported(run) if email.copy_to.is_none() => {
+                run.email_message_ids.values().next().cloned()
             }
             _ => None,
         }));

@@ -76,9 +76,9 @@ async fn read_forwarded_messages(
     };
     let (opening, _) = read_after(side, Seq::ZERO, 10).await?;
     let link = opening.iter().find_map(|event| {
-        let EventBody::Activity(activity) = &event.body else { return None };
-        let link = activity.as_link().filter(|link| link.kind == LinkKind::ForwardedFrom)?;
-        Some((link.id, activity.copied_seqs()))
+        let EventBody::Linked(link) = &event.body else { return None };
+        (link.kind == LinkKind::ForwardedFrom)
+            .then(|| (link.conversation_id, link.copied_seqs.clone()))
     });
 
     let mut messages = Vec::new();

@@ -85,9 +85,13 @@ impl EmailedChat {
     }
 
     fn record_state(&mut self, email: &PlannedEmail, state: EmailState) {
-        let activity = email.status_with_state(state).to_activity();
-        assert!(self.events.iter().all(|event| event.body.client_msg_id() != Some(&activity.id)));
-        self.append_event(System, EventBody::Activity(activity.into()), 900);
+        let attempt = email.status_with_state(state).to_attempt();
+        assert!(
+            self.events
+                .iter()
+                .all(|event| event.body.client_msg_id() != Some(&attempt.client_msg_id))
+        );
+        self.append_event(System, EventBody::DeliveryAttempted(attempt.into()), 900);
     }
 
     fn planned_emails(&self) -> Vec<PlannedEmail> {
@@ -179,16 +183,19 @@ fn email_stays_the_same_until_its_status_is_final() {
     let mut chat = EmailedChat::new();
     chat.write_at(Agent, 200);
     let request = decide_transcript_request(&chat.summary, &[], UserRole::Agent, "");
-    chat.append_event(Agent, EventBody::Activity(request.unwrap().unwrap().into()), 201);
+    let Ok(Some(Command::RequestTranscript { client_msg_id, email })) = request else {
+        panic!("{request:?}")
+    };
+    chat.append_event(Agent, EventBody::TranscriptRequested { client_msg_id, email }, 201);
     let planned = chat.planned_emails();
     assert_eq!(planned.len(), 2);
 
     for (state, remaining) in [(EmailState::Delayed, &planned[..]), (EmailState::Failed, &[])] {
         for email in &planned {
             let status = email.status_with_state(state);
-            let activity = status.with_problem(EmailProblem::Rejected, "550\r\nno").to_activity();
-            assert_eq!(activity.value("reason"), "550  no");
-            chat.append_event(System, EventBody::Activity(activity.into()), 900);
+            let attempt = status.with_problem(EmailProblem::Rejected, "550\r\nno").to_attempt();
+            assert_eq!(attempt.reason, "550  no");
+            chat.append_event(System, EventBody::DeliveryAttempted(attempt.into()), 900);
         }
         assert_eq!(chat.planned_emails(), remaining);
     }
@@ -262,7 +269,7 @@ fn removed_reply_is_not_emailed() {
     let reply = chat.write_at(Agent, 200);
     assert_eq!(chat.planned_emails().len(), 2);
 
-    chat.summary.ticket.removals.removed.extend([reply]);
+    chat.summary.ticket.removed_messages.extend([reply]);
 
     assert!(chat.planned_emails().is_empty());
 }

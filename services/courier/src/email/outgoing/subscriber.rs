@@ -11,9 +11,7 @@ use super::plan::{
 };
 use crate::channels::conversations::report_delivery;
 use crate::email::EMAIL_CHANNEL;
-use crate::email::status::{
-    EmailKind, EmailProblem, EmailState, EmailStatus, email_status_activity,
-};
+use crate::email::status::{EmailKind, EmailProblem, EmailState, EmailStatus, email_attempt};
 use crate::event_pages::read_events_before;
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
@@ -198,8 +196,8 @@ impl EmailSubscriber {
             let (newest, _) = read_events_before(context, conversation, Seq::ZERO).await?;
             events.extend(newest.into_iter().filter(|event| {
                 // A batch may end between a reply and its addresses in Bcc.
-                let is_needed = email_status_activity(event).is_some()
-                    || event.body.blind_copies_of_reply().is_some();
+                let is_needed =
+                    email_attempt(event).is_some() || event.body.blind_copies_of_reply().is_some();
                 event.seq > batch.last_seq() && is_needed
             }));
         }
@@ -214,7 +212,7 @@ impl EmailSubscriber {
         events: &[Event],
     ) -> Result<(), ApiError> {
         count_email(status.kind.into(), status.state.into());
-        if events.iter().filter_map(email_status_activity).any(|known| known.id == status.id) {
+        if events.iter().filter_map(email_attempt).any(|known| known.client_msg_id == status.id) {
             return Ok(());
         }
 

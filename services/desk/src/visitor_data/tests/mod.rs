@@ -14,7 +14,8 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::addresses::{SenderCheck, Verification};
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
-use frontdesk_core::conversation::{Activity, Command, EventBody, SignedCustomer};
+use frontdesk_core::conversation::{Attachment, LinkKind};
+use frontdesk_core::conversation::{Command, EventBody, SignedCustomer};
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
 use frontdesk_core::principal::Origin;
@@ -145,9 +146,15 @@ async fn interrupted_removal_of_a_message_is_resumed() {
     let id = fixture.sessions.start_conversation(visitor, "");
     let file = fixture.upload_file(id).await;
     let other_file = fixture.upload_file(id).await;
-    let attachments = serde_json::json!([{ "id": file, "name": "", "media_type": "", "size": 1 }]);
-    let send = serde_json::json!({ "client_msg_id": "m", "text": "", "attachments": attachments });
-    let send = serde_json::from_value(serde_json::json!({ "send": send })).unwrap();
+    let attachments =
+        vec![Attachment { id: file, name: "".into(), media_type: "".into(), size: 1 }];
+    let send = Command::Send {
+        client_msg_id: "m".parse().unwrap(),
+        text: "".into(),
+        attachments,
+        previous_message: None,
+        seen_seq: None,
+    };
     fixture.sessions.apply_visitor_command(id, visitor, &send);
 
     let seq = fixture.sessions.role.summary(id).head_seq;
@@ -204,9 +211,7 @@ async fn record_selects_conversations_without_the_courier_and_stays_erased() {
     let [claimed, _] = [eve, ben].map(|id| sessions.start_conversation(id, ADA));
     let reply = sessions.receive_email(ADA, SenderCheck::Unverified, "general");
     for (from, to) in [(claimed, reply), (reply, claimed)] {
-        let id = format!("link:{to}:1").parse().unwrap();
-        let link = Activity::for_staff(id, "merged_with", &[], "link");
-        let link = Command::RecordActivity(Box::new(link));
+        let link = sessions.role.summary(to).command_for_link(LinkKind::MergedWith, 1);
         sessions.role.apply_command(from, &Origin::System, &link).unwrap();
     }
     let export = async |customer_id| {

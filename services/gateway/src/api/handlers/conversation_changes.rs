@@ -13,8 +13,8 @@ use crate::live::requests::message_files::MessageFiles;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::channels::TEMPLATE_PREFIX;
 use frontdesk_core::conversation::{
-    Activity, Attachment, Command, CommandError, CommandOutcome, MAX_COPIES, MAX_TEXT_BYTES,
-    RESEND_MARK, check_subject,
+    Attachment, Command, CommandError, CommandOutcome, MAX_COPIES, MAX_TEXT_BYTES, RESEND_MARK,
+    check_subject,
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
@@ -172,8 +172,7 @@ async fn commands_of_update(
     }
     if let Some(subject) = &update.subject {
         check_subject(subject).map_err(|reason| ApiError::invalid_field("subject", reason))?;
-        let activity = Activity::for_new_subject(message_id("")?, subject.trim());
-        commands.push(Command::RecordActivity(Box::new(activity)));
+        commands.push(Command::SetSubject { subject: subject.trim().into() });
     }
     if !update.queue.is_empty() {
         let site = call.deps.load_site(call.site()).await?;
@@ -290,8 +289,12 @@ async fn update_note(
         return Err(ApiError::NotFound("note".into()));
     }
 
-    let edit = Activity::for_note_edit(Seq::new(seq), Uuid::now_v7(), &text);
-    submit_command(&call, id, Command::RecordActivity(Box::new(edit))).await?;
+    let edit = Command::EditNote {
+        client_msg_id: message_id("")?,
+        note_seq: Seq::new(seq),
+        text: text.into(),
+    };
+    submit_command(&call, id, edit).await?;
     Ok(v1::UpdateNoteResponse {})
 }
 

@@ -6,7 +6,7 @@ use super::conversation_links::find_widget_page;
 use super::conversations::state_with_customer_name;
 use crate::api::calls::Call;
 use crate::identity::queue_limit::load_readable_summary;
-use frontdesk_core::conversation::{Activity, Command, ConversationSummary};
+use frontdesk_core::conversation::{Command, ConversationSummary};
 use frontdesk_core::email::verification::decide_verification_request;
 use frontdesk_proto::convert::customer_address_to_proto;
 use frontdesk_proto::v1;
@@ -39,12 +39,12 @@ async fn send_verification_email(
     let id = request.conversation_id.parse()?;
     admit_change(&call, id).await?;
     let summary = load_readable_summary(&call.deps, call.caller(), id).await?;
-    let Some(activity) = plan_verification(&call, &summary).await? else {
+    let Some(command) = plan_verification(&call, &summary).await? else {
         let reason = "the site sends no email, or no address was claimed on a page of its origins";
         return Err(ApiError::InvalidState(reason.into()));
     };
 
-    submit_command(&call, id, Command::RecordActivity(Box::new(activity))).await?;
+    submit_command(&call, id, command).await?;
     Ok(state_with_customer_name(&call, summary).await)
 }
 
@@ -52,7 +52,7 @@ async fn send_verification_email(
 async fn plan_verification(
     call: &Call,
     summary: &ConversationSummary,
-) -> Result<Option<Activity>, ApiError> {
+) -> Result<Option<Command>, ApiError> {
     let site = call.deps.load_site(call.site()).await?;
     let request = decide_verification_request(summary).filter(|_| site.email.sends_email());
     let Some(request) = request else { return Ok(None) };

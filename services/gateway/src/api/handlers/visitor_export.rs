@@ -6,13 +6,11 @@ use crate::api::ApiState;
 use crate::api::calls::Call;
 use crate::api::streams::{AnswerStream, stopping_error};
 use crate::deps::{CALL_DEADLINE, with_deadline};
-use frontdesk_core::conversation::email_facts::{CC, COLLEAGUE, ORIGINAL, SENT_BY};
-use frontdesk_core::conversation::{
-    ConversationSummary, NOTE_EDITED_ACTIVITY, SUBJECT_ACTIVITY, VISITED_PAGES_ACTIVITY,
-};
+use frontdesk_core::conversation::email_facts::{COLLEAGUE, ORIGINAL, SENT_BY};
+use frontdesk_core::conversation::{ConversationSummary, EventBody};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
-use frontdesk_proto::convert::summary_to_conversation_state;
+use frontdesk_proto::convert::{event_from_proto, summary_to_conversation_state};
 use frontdesk_proto::v1::{self, ExportCustomerPage};
 use frontdesk_rpc::{ApiError, AttachmentFilter, AttachmentRecord, AttachmentState};
 use futures::TryStreamExt as _;
@@ -69,27 +67,40 @@ async fn export_customer(
     Ok(AnswerStream { download: Some(download), ..AnswerStream::new(stream) })
 }
 
-/// Only the staff sees these activities, but they are about the customer.
-fn is_customers_data(event: &v1::Event) -> bool {
-    let kinds = ["transcription", SUBJECT_ACTIVITY, VISITED_PAGES_ACTIVITY, "mailing_list"];
-    let is_personal = |kind: &str| kinds.contains(&kind) || kind.starts_with("call_");
-    event.audience() == v1::Audience::Public
-        || matches!(&event.body, Some(v1::event::Body::Activity(a)) if is_personal(&a.kind))
-}
-
 /// Whether emails of the conversation may have gone to another person than its customer.
 fn has_foreign_address(summary: &ConversationSummary) -> bool {
     summary.email_address.is_some() && summary.verified_email().is_none()
         || summary.reader_history.address_changes > 0
 }
 
-/// Bounces, scores and links tell of the person who got an email. A new kind of activity counts too.
-fn may_tell_of_another_person(summary: &ConversationSummary, event: &v1::Event) -> bool {
-    match &event.body {
-        Some(v1::event::Body::Activity(activity)) if activity.kind != NOTE_EDITED_ACTIVITY => {
-            has_foreign_address(summary) || activity.data.contains_key(CC)
-        }
-        _ => false,
+/// Bounces, scores and links tell of the person who got an email. A new kind of event counts too.
+fn may_tell_of_another_person(summary: &ConversationSummary, body: &EventBody) -> bool {
+    match body {
+        EventBody::DeliveryAttempted(attempt) if attempt.copy_to.is_some() => true,
+        EventBody::Note { .. }
+        | EventBody::NoteEdited { .. }
+        | EventBody::Whisper { .. }
+        | EventBody::AgentInvited { .. }
+        | EventBody::ReplyScheduled(_)
+        | EventBody::ReplyStopped { .. }
+        | EventBody::RecipientsChanged(_)
+        | EventBody::DeliveryReported(_)
+        | EventBody::MessageRemoved { .. }
+        | EventBody::Offered { .. }
+        | EventBody::OfferEnded { .. }
+        | EventBody::Transferred { .. }
+        | EventBody::TransferReturned { .. }
+        | EventBody::AssigneeChanged { .. }
+        | EventBody::QueueChanged { .. }
+        | EventBody::TagsChanged { .. }
+        | EventBody::FieldsChanged { .. }
+        | EventBody::PriorityChanged { .. }
+        | EventBody::DueTimesChanged { .. }
+        | EventBody::TargetMissed { .. }
+        | EventBody::AlarmScheduled { .. }
+        | EventBody::AlarmRaised(_)
+        | EventBody::RuleFired(_) => false,
+        _ => has_foreign_address(summary),
     }
 }
 
@@ -147,14 +158,19 @@ async fn send_conversation_pages(
     let mut next_page = Some(Seq::ZERO);
     while let Some(after) = next_page {
         let call = shared.deps.sessions.scan_event_page(summary.id, Audience::Internal, after);
-        let mut page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
-        for event in &page.events {
-            named_files.add_files_of(event);
+        let page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        let mut exported = Vec::new();
+        for event in page.events {
+            named_files.add_files_of(&event);
+            let body = event_from_proto(event.clone(), Seq::ZERO)
+                .map_err(|error| ApiError::Internal(error.to_string()))?
+                .body;
+            if body.is_customers_data() || with_notes && !may_tell_of_another_person(summary, &body)
+            {
+                exported.push(event);
+            }
         }
-        page.events.retain(|event| {
-            is_customers_data(event) || with_notes && !may_tell_of_another_person(summary, event)
-        });
-        for events in page.events.chunks(EVENTS_PER_PAGE) {
+        for events in exported.chunks(EVENTS_PER_PAGE) {
             send(pages, ExportCustomerPage { events: events.to_vec(), ..Default::default() })
                 .await?;
         }

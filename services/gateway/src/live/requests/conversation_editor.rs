@@ -69,7 +69,7 @@ impl ConversationChange {
             Command::ChangeTags { .. } | Command::SetTags { .. } => Some(("tags", json!(true))),
             Command::SetFields { values } if !values.is_empty() => Some(("fields", json!(true))),
             Command::Follow { is_following } => Some(("following", json!(is_following))),
-            Command::RecordActivity(edit) => edit.new_subject().map(|_| ("subject", json!(true))),
+            Command::SetSubject { .. } => Some(("subject", json!(true))),
             Command::SetPriority { extra_priority_minutes } => {
                 Some(("extra_priority_minutes", json!(extra_priority_minutes)))
             }
@@ -90,9 +90,7 @@ fn find_own_audit_action(
         Command::Follow { is_following } => {
             Some((AuditAction::SET_FOLLOWING, json!({ "following": is_following })))
         }
-        Command::RecordActivity(edit) => {
-            edit.new_subject().map(|_| (AuditAction::EDIT_SUBJECT, json!({})))
-        }
+        Command::SetSubject { .. } => Some((AuditAction::EDIT_SUBJECT, json!({}))),
         Command::Reopen if summary.request.outcome() == Some(Outcome::Spam) => {
             Some((AuditAction::UNMARK_SPAM, json!({})))
         }

@@ -11,7 +11,7 @@ use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::page_input::PageInputCorrector;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_core::visited_pages::visited_pages_activity;
+use frontdesk_core::visited_pages::clean_visited_pages;
 use frontdesk_proto::convert::accepted_invitation_from_proto;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{ApiError, CommandEnvelope, SiteConfig, with_deadline};
@@ -164,7 +164,7 @@ fn build_start_request(
         first_message,
         customer,
         invitation: request.invitation.as_deref().map(accepted_invitation_from_proto),
-        visited_pages: visited_pages_activity(site, Uuid::nil(), &request.visited_pages),
+        visited_pages: clean_visited_pages(site, Uuid::nil(), &request.visited_pages),
         ..StartRequest::for_named_or_routed_queue(requested_queue.as_ref(), &site.default_queue)
     })
 }

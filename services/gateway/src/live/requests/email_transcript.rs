@@ -8,7 +8,7 @@ use crate::identity::session_basis::link_of_claim_error;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::audit::AuditAction;
-use frontdesk_core::conversation::{Command, CommandEnvelope, Event};
+use frontdesk_core::conversation::{CommandEnvelope, Event};
 use frontdesk_core::email::transcript::{decide_transcript_request, transcript_recipient};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Resource;
@@ -44,9 +44,9 @@ async fn submit_transcript_request(
 
     // A caller who may not read the conversation gets the same answer as for every other request.
     let summary = client.load_conversation_summary(id).await?;
-    let earlier = if summary.has_activities { load_requests(client, id).await? } else { vec![] };
+    let earlier = if summary.has_email_events { load_requests(client, id).await? } else { vec![] };
 
-    // The address is personal data, so only the conversation's activity has it.
+    // The address is personal data, so only the conversation's event has it.
     let own_address = summary.email_address.as_deref().unwrap_or_default();
     let is_other = !email.is_empty() && !email.eq_ignore_ascii_case(own_address);
     if is_other && client.basis.is_link_of_claim() {
@@ -62,13 +62,13 @@ async fn submit_transcript_request(
         return Err(ApiError::InvalidState("the site sends no email".into()));
     }
 
-    if let Some(request) = decide_transcript_request(&summary, &earlier, principal.role, email)? {
+    if let Some(command) = decide_transcript_request(&summary, &earlier, principal.role, email)? {
         // The visitor is never the author of an event that the visitor may not see.
         let origin = match principal.role {
             UserRole::Visitor => Origin::System,
             _ => Origin::Client(principal.clone()),
         };
-        let command = Command::RecordActivity(Box::new(request));
+
         submit_command_envelope(client, CommandEnvelope { conversation: id, origin, command })
             .await?;
     }

@@ -3,7 +3,7 @@
 
 use super::submit_command_envelope;
 use crate::live::connection::ConnectedClient;
-use frontdesk_core::conversation::{Activity, Command, CommandOutcome};
+use frontdesk_core::conversation::{Command, CommandOutcome};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::rules::QuestionKind;
@@ -26,8 +26,8 @@ pub(super) async fn try_private_answer(
     }
 
     // With the visitor as its author, a message of the same id would tell that it exists.
-    let activity = Activity::for_private_answer(kind, number, summary.public_head_seq)?;
-    let command = Command::RecordActivity(Box::new(activity));
+    let command = Command::for_private_answer(kind, number, summary.public_head_seq)?;
+
     let envelope = CommandEnvelope { conversation, origin: Origin::System, command };
     submit_command_envelope(client, envelope).await.map(Some)
 }

@@ -18,7 +18,7 @@ use frontdesk_core::limits::Resource;
 use frontdesk_core::limits::start_throttle::ArrivalStep;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::rules::QuestionKind;
-use frontdesk_core::visited_pages::visited_pages_activity;
+use frontdesk_core::visited_pages::clean_visited_pages;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{ApiError, CommandEnvelope};
 use std::sync::Arc;
@@ -85,8 +85,8 @@ pub(super) fn record_page_view(
         // The system is the author, so only this call rejects a stranger.
         client.load_conversation_summary(conversation).await?;
         let site = client.shared.deps.load_site(&client.principal().site).await?;
-        if let Some(activity) = visited_pages_activity(&site, Uuid::now_v7(), &[request.page]) {
-            let command = Command::RecordActivity(activity);
+        if let Some(pages) = clean_visited_pages(&site, Uuid::now_v7(), &[request.page]) {
+            let command = Command::RecordPages(pages);
             let envelope = CommandEnvelope { conversation, origin: Origin::System, command };
             submit_command_envelope(&client, envelope).await?;
         }

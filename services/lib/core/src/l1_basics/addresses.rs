@@ -6,7 +6,7 @@
 //! staff is limited by its roles, and audited. Four rules follow from this.
 //!
 //! 1. A conversation has one outside reader: a browser, an account or an address. A person in Cc
-//!    gets only the replies that name them. `conversation/readers.rs` decides the few cases in
+//!    gets only the replies that name them. `conversation/parts/readers.rs` decides the few cases in
 //!    which content may reach another address, such as one that the visitor has typed.
 //! 2. A message is verified or not. It is verified if a JWT, a messenger's own sign-in, DMARC or an
 //!    answer to our signed id shows that it comes from the customer. Only such a message can

@@ -123,6 +123,9 @@ impl Command {
             Self::Send { text, .. }
             | Self::Note { text, .. }
             | Self::Whisper { text, .. }
+            | Self::EditNote { text, .. }
+            | Self::RecordTranscription { text, .. }
+            | Self::SetSubject { subject: text }
             | Self::Rate { comment: text, .. }
             | Self::Transfer { note: text, .. }
             | Self::Invite { note: text, .. } => mask_card_numbers(text),
@@ -144,14 +147,7 @@ impl Command {
             Self::Answer { answer, .. } => {
                 [&mut answer.value, &mut answer.comment].into_iter().for_each(mask_card_numbers);
             }
-            Self::RecordActivity(activity) if activity.personal_words().is_some() => {
-                mask_card_numbers(&mut activity.text);
-                activity.data.get_mut("words").into_iter().for_each(mask_card_numbers);
-            }
-            Self::RecordActivity(activity) if activity.new_subject().is_some() => {
-                mask_card_numbers(&mut activity.text);
-                activity.data.values_mut().for_each(mask_card_numbers);
-            }
+
             Self::ReceiveMessage(received) => {
                 mask_card_numbers(&mut received.text);
                 // Ids and times may look like card numbers. A messenger's data has nothing else.

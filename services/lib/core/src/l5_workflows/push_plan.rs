@@ -2,8 +2,7 @@
 //! its subscription. So nothing is sent that is already settled, and no push takes another back.
 
 use crate::conversation::{
-    ASSISTANT_HANDED_OVER, ConversationPhase, ConversationSummary, DeliveryOutcome, Event,
-    EventBody,
+    ConversationPhase, ConversationSummary, DeliveryOutcome, Event, EventBody,
 };
 use crate::ids::{AgentId, Seq};
 use crate::messages::markdown_to_text;
@@ -215,8 +214,8 @@ impl PushPlanner<'_> {
 fn may_raise_alert(event: &Event, kind: AlertKind) -> bool {
     match &event.body {
         EventBody::Message { intent, .. } => kind == AlertKind::Unassigned && !intent.is_aside(),
-        EventBody::Activity(activity) => &*activity.kind == ASSISTANT_HANDED_OVER,
-        EventBody::TargetMissed { .. }
+        EventBody::AssistantHandedOver
+        | EventBody::TargetMissed { .. }
         | EventBody::ContactProvided(_)
         | EventBody::MovedToInbox { .. }
         | EventBody::AssigneeChanged { assignee: None, .. } => true,

@@ -1,7 +1,9 @@
 //! Finds out when rules would have fired in a stored conversation. Their actions are not carried
 //! out, so the conversation goes on as it really did.
 
-use crate::conversation::{AlarmInputs, Conversation, Event, EventBody, QueuedReason};
+use crate::conversation::{
+    AlarmInputs, Conversation, Event, EventBody, QueuedReason, find_rule_cause,
+};
 use crate::opening_hours::open_time_since;
 use crate::rules::{Rule, RuleCause, RuleTrigger};
 use crate::site::SiteConfig;
@@ -54,7 +56,7 @@ impl<'s> RuleReplay<'s> {
         conversation.apply_event(event);
 
         let site = self.site;
-        match (RuleCause::from_event(event), &event.body) {
+        match (find_rule_cause(event), &event.body) {
             (
                 _,
                 EventBody::Queued {

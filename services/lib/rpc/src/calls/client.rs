@@ -51,7 +51,7 @@ async fn receive_answer(mut parts: Streaming<Bytes>) -> Result<Bytes, Status> {
 }
 
 /// Receives updates of a service until the stream ends or is silent for `silence_timeout`.
-pub(crate) async fn receive_updates<M, T: Wire<M>>(
+pub(crate) async fn receive_updates<M, O, T: Wire<M, O>>(
     opening: impl Future<Output = Result<Response<Streaming<M>>, Status>>,
     silence_timeout: Duration,
     mut handle_update: impl FnMut(T),

@@ -23,7 +23,7 @@ pub(crate) trait CallSender {
     ) -> EncodedAnswerFuture<'_>;
 }
 
-pub(crate) async fn send_protobuf_call<R: RoleRequest, A: Wire<R::Response>>(
+pub(crate) async fn send_protobuf_call<R: RoleRequest, O, A: Wire<R::Response, O>>(
     sender: &impl CallSender,
     route: CallRoute,
     request: R,

@@ -42,7 +42,7 @@ impl ConversationObserver for RemoteConversationObserver {
             let route = CallRoute::from_target(CallTarget::ShardOwner(self.role, shard));
             if self.role == NodeRole::Queueing {
                 let request: QueueChangedConversationsRequest = changed.to_wire();
-                send_protobuf_call::<_, ()>(&*self.cluster, route, request).await
+                send_protobuf_call::<_, _, ()>(&*self.cluster, route, request).await
             } else {
                 let request: RouteChangedConversationsRequest = changed.to_wire();
                 send_protobuf_call(&*self.cluster, route, request).await

@@ -1,8 +1,8 @@
 //! The macro `grpc_service!`, which connects a role's trait with its gRPC service.
 
 use crate::calls::{CallTraceLabels, answer_traced_call};
-use crate::wire::{MalformedField, Wire};
-use frontdesk_proto::convert::error_to_rpc_status;
+use crate::wire::Wire;
+use frontdesk_proto::convert::{ConvertError, error_to_rpc_status};
 use frontdesk_proto::{ApiError, RoleRequest};
 use futures::stream::{self, BoxStream, StreamExt as _};
 use tokio::sync::mpsc;
@@ -103,7 +103,7 @@ macro_rules! grpc_service {
 pub(super) use grpc_service;
 
 /// Answers within the caller's trace, and converts the answer or the error.
-pub(super) async fn answer_unary_call<R: RoleRequest, A: Wire<R::Response>, F>(
+pub(super) async fn answer_unary_call<R: RoleRequest, O, A: Wire<R::Response, O>, F>(
     request: Request<R>,
     answer: impl FnOnce(R) -> F,
 ) -> Result<Response<R::Response>, Status>
@@ -117,11 +117,11 @@ where
     Ok(response.map(|answer| answer.to_wire()))
 }
 
-pub(super) fn read_request<T: Wire<R>, R>(request: R) -> Result<T, ApiError> {
+pub(super) fn read_request<T: Wire<R, O>, R, O>(request: R) -> Result<T, ApiError> {
     T::from_wire(request).map_err(reject_request)
 }
 
-pub(super) fn reject_request(error: MalformedField) -> ApiError {
+pub(super) fn reject_request(error: ConvertError) -> ApiError {
     ApiError::InvalidArgument(error.to_string())
 }
 

@@ -8,6 +8,7 @@ mod queueing;
 mod round_trip_tests;
 mod routing;
 mod sessions;
+mod statistics;
 #[cfg(test)]
 mod transport_tests;
 

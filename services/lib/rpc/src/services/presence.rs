@@ -7,9 +7,7 @@ use crate::api::{
 };
 use crate::calls::CallRoute;
 use crate::cluster::VoterClient;
-use crate::wire::{
-    MalformedField, Wire, wire_enum, wire_oneof, wire_struct, wire_tuple, wire_wrapper,
-};
+use crate::wire::{Wire, wire_enum, wire_oneof, wire_struct, wire_tuple, wire_wrapper};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, NodeId, SiteId};
 use frontdesk_core::presence::{
@@ -18,6 +16,7 @@ use frontdesk_core::presence::{
     ReservationState, RoleShard, ShardMove, ShardPlacement,
 };
 use frontdesk_core::time::Timestamp;
+use frontdesk_proto::convert::ConvertError;
 use frontdesk_proto::internal;
 use frontdesk_proto::internal::presence_service_server::PresenceService;
 use futures::stream::BoxStream;
@@ -195,7 +194,7 @@ wire_struct!(ClusterNode { id, roles, draining, address, delivery_key, newest_fo
 wire_wrapper!(Vec<ClusterNode> = ClusterNodeList.nodes);
 wire_wrapper!(Vec<(RoleShard, ShardPlacement)> = PlacedShardList.shards);
 
-impl Wire<internal::ClusterView> for ClusterView {
+impl Wire<internal::ClusterView, crate::WireOwner> for ClusterView {
     fn to_wire(&self) -> internal::ClusterView {
         let placements = self.placements().map(|(shard, placement)| (shard, placement.clone()));
         internal::ClusterView {
@@ -204,7 +203,7 @@ impl Wire<internal::ClusterView> for ClusterView {
         }
     }
 
-    fn from_wire(view: internal::ClusterView) -> Result<Self, MalformedField> {
+    fn from_wire(view: internal::ClusterView) -> Result<Self, ConvertError> {
         Ok(Self::new(Wire::from_wire(view.nodes)?, Wire::from_wire(view.placements)?))
     }
 }

@@ -3,13 +3,16 @@
 use super::presence::split_update;
 use crate::api::*;
 use crate::wire::Wire;
-use frontdesk_core::conversation::{ConversationOpening, ConversationSummary, TicketFilter};
-use frontdesk_core::ids::ConversationId;
+use frontdesk_core::conversation::{
+    Command, ConversationOpening, ConversationSummary, TicketFilter,
+};
+use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::presence::{PresenceAction, PresenceReply};
 use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_proto::internal;
+use frontdesk_proto::convert::{event_from_proto, event_to_proto};
 use frontdesk_proto::protobuf_time::{ProtoDuration, ProtoTimestamp};
+use frontdesk_proto::{internal, v1};
 use prost::Message;
 use prost_reflect::{
     DescriptorPool, DynamicMessage, FieldDescriptor, Kind, MessageDescriptor, Value,
@@ -20,18 +23,18 @@ use rand::{RngExt as _, SeedableRng as _};
 use std::fmt::Debug;
 use uuid::Uuid;
 
-const PENDING_ACTION: &str = concat!(
-    r#"{"proposal":{"action":"cancel-order","kind":"write","settings_hash":"1f","#,
-    r#""customer":{"email":"ada@shop.example"},"language":"en","confirmation":"Cancel it?","#,
-    r#""fields":[{"name":"order","label":"Order","content":{"given":{"value":"7"}}}]},"#,
-    r#""stage":"proposed","ask_seq":4,"asked_at":1000,"repeats":1}"#,
-);
-
 /// Sets every field, and one case of each `oneof`.
 fn random_message(descriptor: &MessageDescriptor, rng: &mut StdRng) -> DynamicMessage {
     let mut fields: Vec<_> =
         descriptor.fields().filter(|field| field.containing_oneof().is_none()).collect();
     fields.extend(descriptor.oneofs().filter_map(|oneof| oneof.fields().choose(rng)));
+    // These exclude fields that are set, or follow from them.
+    fields.retain(|field| !["confirmed_at", "messenger_account"].contains(&field.name()));
+    if descriptor.full_name() == "frontdesk.v1.Message" {
+        // A message either asks or answers.
+        let unset = if rng.random() { "ask" } else { "answer" };
+        fields.retain(|field| field.name() != unset);
+    }
 
     let mut message = DynamicMessage::new(descriptor.clone());
     for field in fields {
@@ -51,13 +54,23 @@ fn random_message(descriptor: &MessageDescriptor, rng: &mut StdRng) -> DynamicMe
 
 fn random_value(field: &FieldDescriptor, rng: &mut StdRng) -> Value {
     match (field.kind(), field.name()) {
+        (Kind::Enum(_), "stage") => Value::EnumNumber(rng.random_range(1..=3)),
+        (Kind::Enum(_), "sender_check") => Value::EnumNumber(v1::SenderCheck::Verified.into()),
+        (Kind::Enum(_), "verification") => Value::EnumNumber(v1::Verification::Channel.into()),
         (Kind::Message(descriptor), _) => Value::Message(random_message(&descriptor, rng)),
         (Kind::Enum(descriptor), _) => {
             Value::EnumNumber(descriptor.values().skip(1).choose(rng).unwrap().number())
         }
         (Kind::String, "language" | "languages") => Value::String("de".into()),
         (Kind::String, "reference") => Value::String("7K3M9-QTX2B".into()),
-        (Kind::String, "action") => Value::String(PENDING_ACTION.into()),
+        (Kind::String, "done") => Value::String(r#"{"order":7}"#.into()),
+        (Kind::String, "addresses" | "blind_copies" | "copy_to" | "removed" | "replacement") => {
+            Value::String("ada@shop.example".into())
+        }
+        (Kind::String, _) if field.parent_message().name() == "Recipients" => {
+            Value::String("ada@shop.example".into())
+        }
+        (Kind::String, "trigger") => Value::String("message".into()),
         (Kind::String, "actions") => Value::String("notify".into()),
         // A UUID is also a valid id of a site or a queue.
         (Kind::String, _) => Value::String(Uuid::from_u128(rng.random()).to_string()),
@@ -75,7 +88,7 @@ fn random_value(field: &FieldDescriptor, rng: &mut StdRng) -> Value {
     }
 }
 
-fn check_random_messages<T: Wire<M>, M: Message + Default + Clone + PartialEq + Debug>(
+fn check_random_messages<T: Wire<M, O>, M: Message + Default + Clone + PartialEq + Debug, O>(
     schema: &DescriptorPool,
     name: &str,
 ) {
@@ -89,7 +102,7 @@ fn check_random_messages<T: Wire<M>, M: Message + Default + Clone + PartialEq + 
 }
 
 #[track_caller]
-fn assert_round_trip<T: Wire<M> + PartialEq + Debug, M: Message + Default>(value: T) {
+fn assert_round_trip<T: Wire<M, O> + PartialEq + Debug, M: Message + Default, O>(value: T) {
     let message = M::decode(&*value.to_wire().encode_to_vec()).unwrap();
     assert_eq!(T::from_wire(message), Ok(value));
 }
@@ -100,7 +113,7 @@ fn every_field_of_the_schema_survives_its_rust_type() {
     macro_rules! check {
         ($($Type:ident)*) => { $(check!($Type = $Type);)* };
         ($Type:ident = $Message:ident) => {
-            check_random_messages::<$Type, internal::$Message>(&schema, stringify!($Message))
+            check_random_messages::<$Type, internal::$Message, _>(&schema, stringify!($Message))
         };
     }
 
@@ -114,24 +127,70 @@ fn every_field_of_the_schema_survives_its_rust_type() {
     check!(WaitingEntry = WaitingConversation);
 }
 
+/// Random messages for each case of the message's only `oneof`, so that chance misses none.
+fn random_messages_of_each_case(name: &str) -> Vec<DynamicMessage> {
+    let schema = DescriptorPool::decode(internal::FILE_DESCRIPTOR_SET).unwrap();
+    let descriptor = schema.get_message_by_name(name).unwrap();
+    let mut rng = StdRng::seed_from_u64(1);
+
+    let mut messages = Vec::new();
+    for case in descriptor.oneofs().next().unwrap().fields() {
+        for _ in 0..40 {
+            let mut message = random_message(&descriptor, &mut rng);
+            message.set_field(&case, random_value(&case, &mut rng));
+            messages.push(message);
+        }
+    }
+    messages
+}
+
+#[test]
+fn every_command_survives_its_rust_type() {
+    for message in random_messages_of_each_case("frontdesk.internal.v1.Command") {
+        let message: internal::Command = message.transcode_to().unwrap();
+
+        let command = Command::from_wire(message.clone());
+
+        assert_eq!(command.map(|command| command.to_wire()), Ok(message));
+    }
+}
+
+#[test]
+fn every_event_survives_its_rust_type() {
+    for message in random_messages_of_each_case("frontdesk.v1.Event") {
+        let message: v1::Event = message.transcode_to().unwrap();
+
+        let event = event_from_proto(message.clone(), Seq::ZERO).map(|e| event_to_proto(&e));
+
+        // The audience follows from the body.
+        let audience = message.audience;
+        assert_eq!(event.map(|event| v1::Event { audience, ..event }), Ok(message));
+    }
+}
+
 #[test]
 fn stored_summaries_survive_protobuf() {
     for line in include_str!("../../../../../tests/stored/0.1/values/summary.jsonl").lines() {
-        let summary: ConversationSummary = serde_json::from_str(line).unwrap();
-        assert_round_trip::<_, internal::ConversationSummary>(summary);
+        let mut sample: serde_json::Value = line.parse().unwrap();
+        let summary: ConversationSummary =
+            serde_json::from_value(sample["summary"].take()).unwrap();
+        assert_round_trip::<_, internal::ConversationSummary, _>(summary);
     }
 }
 
 #[test]
 fn extreme_values_survive_protobuf() {
-    assert_round_trip::<_, ProtoTimestamp>(Timestamp::from_millis(u64::MAX));
-    assert_round_trip::<_, ProtoDuration>(Millis::new(u64::MAX));
-    assert_round_trip::<_, internal::PresenceAction>(PresenceAction::Expire);
-    assert_round_trip::<_, internal::ConversationFilter>(ConversationFilter::WithIds(vec![]));
-    assert_round_trip::<_, internal::FollowEventPagesResponse>(vec![None::<FollowedEventPage>; 2]);
+    assert_round_trip::<_, ProtoTimestamp, _>(Timestamp::from_millis(u64::MAX));
+    assert_round_trip::<_, ProtoDuration, _>(Millis::new(u64::MAX));
+    assert_round_trip::<_, internal::PresenceAction, _>(PresenceAction::Expire);
+    assert_round_trip::<_, internal::ConversationFilter, _>(ConversationFilter::WithIds(vec![]));
+    assert_round_trip::<_, internal::FollowEventPagesResponse, _>(vec![
+        None::<FollowedEventPage>;
+        2
+    ]);
     for after_id in [None, Some(ConversationId::from_uuid(Uuid::nil()))] {
         let start = ConversationPageStart { changed_since: Timestamp::ZERO, after_id };
-        assert_round_trip::<_, internal::ConversationPageStart>(start);
+        assert_round_trip::<_, internal::ConversationPageStart, _>(start);
     }
 }
 

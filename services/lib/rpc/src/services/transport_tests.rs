@@ -100,7 +100,7 @@ async fn answers_and_errors_arrive_alone_and_in_batches() {
         let route = || CallRoute::to_connected_process().with_deadline(deadline);
         let list_queues = |site: &str| {
             let request = internal::ListSiteQueuesRequest { site: site.into() };
-            send_protobuf_call::<_, Vec<QueueView>>(&sender, route(), request)
+            send_protobuf_call::<_, _, Vec<QueueView>>(&sender, route(), request)
         };
 
         let expected = FixedQueueing.list_site_queues(&"shop".parse().unwrap()).await.unwrap();
@@ -110,10 +110,10 @@ async fn answers_and_errors_arrive_alone_and_in_batches() {
         assert_eq!(list_queues("No Site").await, Err(malformed));
 
         let empty = internal::QueueChangedConversationsRequest::default();
-        assert_eq!(send_protobuf_call::<_, ()>(&sender, route(), empty).await, Ok(()));
+        assert_eq!(send_protobuf_call::<_, _, ()>(&sender, route(), empty).await, Ok(()));
 
         let request = internal::ListActiveQueuesRequest::default();
-        let moved = send_protobuf_call::<_, Vec<QueueKey>>(&sender, route(), request).await;
+        let moved = send_protobuf_call::<_, _, Vec<QueueKey>>(&sender, route(), request).await;
         assert_eq!(moved, Err(ApiError::OwnedByOtherNode));
     }
     server.abort();

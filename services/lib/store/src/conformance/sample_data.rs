@@ -151,7 +151,7 @@ pub(crate) fn waiting_summary(
         is_read_only_by_email: false,
         email_copies: Vec::new(),
         reader_history: Default::default(),
-        has_activities: false,
+        has_email_events: false,
         alarm_tracker: AlarmTracker::default(),
         request: Default::default(),
         extra_priority_minutes: 30,

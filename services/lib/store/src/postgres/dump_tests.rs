@@ -14,6 +14,7 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ContactStatus;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::principal::Participant;
+use frontdesk_proto::convert::encode_summary;
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -44,6 +45,11 @@ fn run_postgres_binary(name: &str, args: &[&str]) -> Vec<u8> {
 
 fn dump_tables(settings: &PostgresSettings) -> String {
     String::from_utf8(run_postgres_binary("pg_dump", &["--data-only", &settings.url])).unwrap()
+}
+
+/// A dump shows binary columns in this form.
+fn encode_hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 async fn open_journal_with_text(settings: &PostgresSettings) -> PostgresJournal {
@@ -95,9 +101,10 @@ async fn restored_dump_accepts_new_appends() {
 async fn erased_text_is_in_no_table() {
     let settings = create_empty_database().await;
     let journal = open_journal_with_text(&settings).await;
-    let text_in_hex: String = ERASED_TEXT.bytes().map(|byte| format!("{byte:02x}")).collect();
+    let text_in_hex = encode_hex(ERASED_TEXT.as_bytes());
+    let summary = encode_summary(&text_append(50, 2, ERASED_TEXT).summary.unwrap());
     let before = dump_tables(&settings);
-    assert!(before.contains(ERASED_TEXT) && before.contains(&text_in_hex));
+    assert!(before.contains(&encode_hex(&summary)) && before.contains(&text_in_hex));
 
     let connection = PostgresConnection::connect(&settings.connection_target().unwrap(), &settings)
         .await

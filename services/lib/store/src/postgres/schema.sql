@@ -41,7 +41,7 @@ CREATE TABLE conversations (
     last_agent uuid,
     updated_at bigint NOT NULL,
     timer_at bigint NOT NULL DEFAULT 0,
-    summary text NOT NULL
+    summary bytea NOT NULL
 ) PARTITION BY LIST (phase);
 
 CREATE TABLE unresolved_conversations PARTITION OF conversations (PRIMARY KEY (id, shard))
@@ -123,7 +123,7 @@ CREATE FUNCTION append_group(
     e_key_hashes bytea[], e_records bytea[],
     k_batch integer[], k_hash bytea[], k_seq bigint[],
     s_batch integer[], s_site text[], s_visitor uuid[], s_phase smallint[],
-    s_agent uuid[], s_last_agent uuid[], s_updated bigint[], s_summary text[],
+    s_agent uuid[], s_last_agent uuid[], s_updated bigint[], s_summary bytea[],
     s_timer bigint[]
 ) RETURNS TABLE (batch integer, owner_epoch bigint, head bigint, duplicate_of bigint)
 LANGUAGE plpgsql

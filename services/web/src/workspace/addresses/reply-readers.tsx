@@ -19,7 +19,7 @@ const mayChangeReaders = (event: ConversationEvent) =>
   event.customerIdentified ??
   event.recipientsChanged ??
   event.message?.origin ??
-  event.activity?.kind === "verification";
+  event.verificationChanged;
 
 /** A live chat without an address has only its visitor as a reader, and needs no call. */
 export function useReplyReaders(chat: StaffChat): QueryState<ReplyReaders> {

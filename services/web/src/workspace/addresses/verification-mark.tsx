@@ -17,7 +17,7 @@ interface MarkProps {
 }
 
 function levelOf(verification: MarkProps["verification"]): keyof typeof ICONS {
-  if (!verification || verification === "VERIFICATION_UNSPECIFIED") return "claimed";
+  if (!verification) return "claimed";
   const isUnchecked =
     verification === "VERIFICATION_SENDER" || verification === "VERIFICATION_RELAY";
   return isUnchecked ? "unchecked" : "verified";

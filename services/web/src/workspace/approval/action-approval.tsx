@@ -1,5 +1,6 @@
 // An action that the customer has confirmed, and that waits for an agent's decision.
 
+import type { PendingAction } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { Button } from "../kit";
 import type { ChatProps } from "../store/chat-props";
@@ -7,28 +8,30 @@ import { t } from "./texts";
 import "./approval.css";
 
 interface ActionApprovalProps extends ChatProps {
-  /** The data of the activity. */
-  step: Record<string, string | undefined>;
+  pending: PendingAction;
 }
 
-export default function ActionApproval({ store, chat, step }: ActionApprovalProps) {
+export default function ActionApproval({ store, chat, pending }: ActionApprovalProps) {
   const [isBusy, setBusy] = useState(false);
   const decide = async (approve: boolean) => {
-    const request = { conversationId: chat.id, askSeq: Number(step.ask_seq), approve };
+    const request = { conversationId: chat.id, askSeq: pending.askSeq ?? 0, approve };
     setBusy(true);
     await store.attempt(() => store.call("DecideAction", request));
     setBusy(false);
   };
-  const title = t("title", { name: step.action ?? "" });
+  const { action = "", fields = [] } = pending.proposal ?? {};
+  const title = t("title", { name: action });
   return (
     <section class="action-approval" aria-label={title}>
       <b>{title}</b>
-      {Object.entries(JSON.parse(step.arguments ?? "{}")).map(([name, value]) => (
-        <p key={name}>
-          <span class="muted">{name}: </span>
-          <bdi>{typeof value === "string" ? value : JSON.stringify(value)}</bdi>
-        </p>
-      ))}
+      {fields
+        .filter(({ value }) => value)
+        .map(({ name, value = "" }) => (
+          <p key={name}>
+            <span class="muted">{name}: </span>
+            <bdi>{valueText(value)}</bdi>
+          </p>
+        ))}
       <div class="cluster">
         <Button class="primary" disabled={isBusy} onClick={() => decide(true)}>
           {t("approve")}
@@ -39,4 +42,9 @@ export default function ActionApproval({ store, chat, step }: ActionApprovalProp
       </div>
     </section>
   );
+}
+
+/** Only a string is parsed, because parsing would round a long number. */
+function valueText(json: string): string {
+  return json.startsWith('"') ? JSON.parse(json) : json;
 }

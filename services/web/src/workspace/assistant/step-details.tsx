@@ -1,6 +1,7 @@
 // Shows one step of the assistant to the staff. Its arguments and its result are untrusted text.
 
 import "./assistant.css";
+import type { ShownStep } from "./shown-step";
 import { t } from "./texts";
 
 const DETAILS = ["arguments", "result", "error"] as const;
@@ -9,7 +10,7 @@ const SHOWN_LENGTH = 240;
 const BRIEF_STATES = ["asking", "proposed", "confirmed"];
 
 interface StepProps {
-  data?: Record<string, string | undefined>;
+  data?: ShownStep;
   /** The agent who has approved or denied an action. */
   author?: string;
   isFolded?: boolean;

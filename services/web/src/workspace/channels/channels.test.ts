@@ -4,14 +4,19 @@ import { findDelivery } from "./deliveries";
 import { describeLength, describeWindow } from "./reply-limits";
 
 it.each([
-  ["delayed waiting", "waiting"],
-  ["read delivered sent", "read"],
-  ["sent failed read", "failed"],
-])("shows the states %s as %s", (states, shown) => {
-  const events = states.split(" ").map((state): ConversationEvent => {
-    const data = { channel: "qq", first_seq: "2", seq: "3", state };
-    return { conversationId: "", seq: 9, at: "", activity: { kind: "delivery", data } };
-  });
+  [["DELAYED", "WAITING"], "WAITING"],
+  [["READ", "DELIVERED", "SENT"], "READ"],
+  [["SENT", "FAILED", "READ"], "FAILED"],
+] as const)("shows the states %s as %s", (states, highest) => {
+  const shown = `DELIVERY_STATE_${highest}`;
+  const events = states.map(
+    (state): ConversationEvent => ({
+      conversationId: "",
+      seq: 9,
+      at: "",
+      deliveryAttempted: { channel: "qq", firstSeq: 2, seq: 3, state: `DELIVERY_STATE_${state}` },
+    }),
+  );
   const reply = { conversationId: "", at: "", message: { delivery: { channel: "qq" } } };
   const found = [2, 3, 4].map((seq) => findDelivery(events, { ...reply, seq })?.state);
   expect(found).toEqual([shown, shown, undefined]);

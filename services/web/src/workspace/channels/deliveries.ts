@@ -1,9 +1,15 @@
 // Reads from a conversation's events which messenger it uses, and what became of a reply. Pure.
 
+import type { DeliveryAttempted, DeliveryState } from "@frontdesk/client/api";
 import type { ConversationEvent } from "@frontdesk/client/staff";
 
 /** Receipts arrive in any order, so the highest one counts. */
-const RISING_STATES: unknown[] = ["sent", "delivered", "read", "failed"];
+const RISING_STATES: (DeliveryState | undefined)[] = [
+  "DELIVERY_STATE_SENT",
+  "DELIVERY_STATE_DELIVERED",
+  "DELIVERY_STATE_READ",
+  "DELIVERY_STATE_FAILED",
+];
 
 export const isMessenger = (channel = "") => !/^(|email|form)$/.test(channel);
 
@@ -19,21 +25,20 @@ export function findMessenger(events: readonly ConversationEvent[]): string | un
   return isMessenger(channel) ? channel : undefined;
 }
 
-export function readDelivery({ activity }: ConversationEvent) {
-  const data = activity?.kind === "delivery" ? activity.data : undefined;
-  return isMessenger(data?.channel) ? data : undefined;
+export function readDelivery({ deliveryAttempted }: ConversationEvent) {
+  return isMessenger(deliveryAttempted?.channel) ? deliveryAttempted : undefined;
 }
 
 /** Undefined if the message does not go to a messenger. An echo has come from there. */
 export function findDelivery(
   events: readonly ConversationEvent[],
   { seq, message }: ConversationEvent,
-) {
+): DeliveryAttempted | undefined {
   if (!isMessenger(message?.delivery?.channel) || message?.clientMsgId?.startsWith("echo:")) return;
   const reports = events
     .map(readDelivery)
     .filter((one) => one !== undefined)
-    .filter((one) => Number(one.first_seq ?? one.seq) <= seq && seq <= Number(one.seq))
+    .filter((one) => (one.firstSeq ?? 0) <= seq && seq <= (one.seq ?? 0))
     .sort((a, b) => RISING_STATES.indexOf(a.state) - RISING_STATES.indexOf(b.state));
   return reports.at(-1) ?? {};
 }

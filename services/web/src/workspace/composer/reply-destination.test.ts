@@ -16,8 +16,13 @@ it("says where a reply goes, on a site with email and on one without", () => {
   expect(find()).toEqual(["chatOrEmail", "absent"]);
   applyEvents(chat, { by: ada, message: { origin: { channel: "email" } } });
   expect(find()).toEqual(["email", "noEmail"]);
-  const data = { channel: "email", content: "answers", state: "bounced" };
-  applyEvents(chat, { activity: { kind: "delivery", data } });
+  applyEvents(chat, {
+    deliveryAttempted: {
+      channel: "email",
+      content: "DELIVERY_CONTENT_ANSWERS",
+      state: "DELIVERY_STATE_BOUNCED",
+    },
+  });
   expect(find()).toEqual(["failingEmail", "noEmail"]);
 });
 

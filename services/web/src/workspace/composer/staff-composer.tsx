@@ -14,6 +14,7 @@ import type { ChatProps } from "../store/chat-props";
 import { mustGoOnline } from "../store/conversation-updates";
 import { changeDraft, chooseMode, sendDraft } from "../store/drafting";
 import { listUnsentReplies, type SendOptions } from "../store/scheduled-replies";
+import { findPendingAction } from "../store/shop-actions";
 import type { ComposerMode } from "../store/staff-chat";
 import { type CompletedField, ComposerField, type FieldControls } from "./composer-field";
 import { ComposerTools } from "./composer-tools";
@@ -226,7 +227,7 @@ function createFileHandlers({ store, chat }: ChatProps) {
 }
 
 function PendingApproval(props: ChatProps) {
-  const step = props.chat.events.findLast(({ activity }) => activity?.data?.pending)?.activity
-    ?.data;
-  return step?.state === "awaits_approval" ? <ActionApproval {...props} step={step} /> : null;
+  const pending = findPendingAction(props.chat.events);
+  if (pending?.stage !== "ACTION_STAGE_AWAITS_APPROVAL") return null;
+  return <ActionApproval {...props} pending={pending} />;
 }

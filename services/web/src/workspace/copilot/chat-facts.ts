@@ -46,16 +46,15 @@ export const isQuestion = (event: ConversationEvent) =>
 /** The events, with the words of each voice message as its text. */
 export function addSpokenWords(events: ConversationEvent[]): ConversationEvent[] {
   return events.map((event) => {
-    const words = event.message?.attachments?.map(({ id }) => findTranscription(events, id)?.words);
+    const words = event.message?.attachments?.map(({ id }) => findTranscription(events, id)?.text);
     const text = words && [event.message?.text, ...words].join(" ").trim();
     return text ? { ...event, message: { ...event.message, text } } : event;
   });
 }
 
 export const findTranscription = (events: ConversationEvent[], fileId: string) =>
-  events.find(
-    ({ activity }) => activity?.kind === "transcription" && activity.data?.attachment_id === fileId,
-  )?.activity?.data;
+  events.find(({ voiceTranscribed }) => voiceTranscribed?.attachmentId === fileId)
+    ?.voiceTranscribed;
 
 /** The questions since the agent's last reply, or else the last one. */
 export function listOpenQuestions({ events }: StaffChat, agentId: string | undefined): string[] {
@@ -67,8 +66,8 @@ export function listOpenQuestions({ events }: StaffChat, agentId: string | undef
     .map(({ message }) => cutText(message?.text, 1_000));
 }
 
-const isHandOver = ({ transferred, activity }: ConversationEvent) =>
-  transferred || activity?.kind === "assistant_handed_over";
+const isHandOver = ({ transferred, assistantHandedOver }: ConversationEvent) =>
+  transferred ?? assistantHandedOver;
 
 /** The `seq` of the transfer that has brought the conversation to the agent, until they reply. */
 export function findHandOver(chat: StaffChat, agentId: string | undefined): number | undefined {

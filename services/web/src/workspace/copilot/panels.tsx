@@ -7,7 +7,7 @@ import { useState } from "preact/hooks";
 import { MessageText } from "../../ui/markdown-text";
 import { Button, IconButton, LoadFailure, Loading } from "../kit";
 import { TEXTS_LANGUAGE } from "../page-language";
-import { listFinishedWrites } from "../store/finished-writes";
+import { listFinishedWrites } from "../store/shop-actions";
 import { isStaffMember, isVisitorMessage } from "../store/staff-chat";
 import { useQuery } from "../store/use-workspace";
 import {
@@ -100,7 +100,7 @@ export function Summary(props: CopilotProps & { upToSeq?: number }) {
   );
   const [first, ...later] = messages.filter(isQuestion);
   const lastSeq = messages.findLast(isVisitorMessage)?.seq ?? 0;
-  const writes = listFinishedWrites(chat.events).map(({ activity }) => activity?.data?.action);
+  const writes = listFinishedWrites(chat.events).map(({ actionEnded }) => actionEnded?.action);
   const extract = [
     [t("askedFirst"), first],
     [

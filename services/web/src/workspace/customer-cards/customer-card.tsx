@@ -10,7 +10,7 @@ import { Property } from "../kit/property";
 import { PAGE_LANGUAGE } from "../page-language";
 import { hasCode } from "../problems/problem-cause";
 import { requestErrorText } from "../problems/request-error-texts";
-import { listFinishedWrites } from "../store/finished-writes";
+import { listFinishedWrites } from "../store/shop-actions";
 import { useQuery, useWorkspace } from "../store/use-workspace";
 import { t } from "./texts";
 

@@ -45,7 +45,7 @@ export function ConversationProperties({ chat }: { chat: StaffChat }) {
     return state;
   };
   const editor = { chat, update, disabled: chat.isReadOnly || !(store.mayPick || chat.canManage) };
-  const imported = chat.events.find((event) => event.activity?.kind === "imported")?.activity;
+  const imported = chat.events.find((event) => event.imported)?.imported;
   const rated = chat.events.findLast((event) => event.rated)?.rated;
   return (
     <dl class="properties">
@@ -77,7 +77,7 @@ export function ConversationProperties({ chat }: { chat: StaffChat }) {
       <Property name={t("reference")}>
         {chat.ticket.reference && <ReferenceButton reference={chat.ticket.reference} />}
       </Property>
-      <Property name={t("oldNumber")}>{imported?.data?.number}</Property>
+      <Property name={t("oldNumber")}>{imported?.number}</Property>
     </dl>
   );
 }

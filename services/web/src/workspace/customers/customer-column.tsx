@@ -51,7 +51,8 @@ function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
       event.contactProvided ??
       event.customerIdentified ??
       event.started ??
-      ["customer_linked", "verification"].includes(event.activity?.kind ?? ""),
+      event.joinCodeUsed ??
+      event.verificationChanged,
   );
   const { customer, error, isMissing, reload } = useCustomer(id, told?.at);
   return (
@@ -153,11 +154,11 @@ function VisitSection({ chat }: { chat: StaffChat }) {
   );
 }
 
-/** The newest page comes first. Only the last page of an activity has a known time. */
+/** The newest page comes first. Only the last page of an event has a known time. */
 function PagesSection({ chat }: { chat: StaffChat }) {
   const now = useCurrentTime(60_000);
-  const visits = chat.events.flatMap(({ activity, at }) => {
-    const urls = (activity?.kind === "visited_pages" && activity.data?.urls?.split(" ")) || [];
+  const visits = chat.events.flatMap(({ pagesVisited, at }) => {
+    const urls = pagesVisited?.urls ?? [];
     return urls.map((url, index) => ({ url, at: index === urls.length - 1 && at }));
   });
   const pages = visits.filter(({ url }, index) => url !== visits[index - 1]?.url).reverse();

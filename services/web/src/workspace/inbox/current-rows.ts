@@ -37,12 +37,10 @@ function describeEvents(row: ConversationState, chat: StaffChat): Partial<Conver
   );
   const file = written?.message?.attachments?.[0];
   const words =
-    written?.message?.text ||
-    (file && findTranscription(chat.events, file.id)?.words) ||
-    file?.name;
+    written?.message?.text || (file && findTranscription(chat.events, file.id)?.text) || file?.name;
   const { waitingSince } = chat;
   const readSeq = Math.max(chat.ownReadSeq, row.agentReadSeq ?? 0);
-  const mark = chat.events.findLast((event) => event.activity?.kind === "marked_unread");
+  const mark = chat.events.findLast((event) => event.markedUnread);
   const isUnchanged = chat.events.at(-1)?.seq === row.headSeq;
   return {
     lastCustomerMessage: written ? words?.slice(0, MAX_PREVIEW_LENGTH) : row.lastCustomerMessage,

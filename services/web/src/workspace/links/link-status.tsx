@@ -47,7 +47,7 @@ function MergeOffer(props: LinkStatusProps) {
         (link) => link.conversationId === chat.id || link.kind === "LINK_KIND_FORWARDED_FROM",
       ),
   );
-  const isSplitOff = chat.events.some(({ activity }) => activity?.kind === "split_from");
+  const isSplitOff = chat.events.some(({ linked }) => linked?.kind === "LINK_KIND_SPLIT_FROM");
   if (!other || isSplitOff || !chat.canManage) return null;
   return (
     <p>

@@ -275,10 +275,11 @@ export class StaffChat {
     if (!this.isOpen) return undefined;
     let waitingSince: number | undefined;
     for (const event of this.events) {
-      if (event.activity?.kind === "assistant_handed_over") waitingSince = Date.parse(event.at);
-      if (event.activity?.kind === "forward_answered") waitingSince ??= Date.parse(event.at);
-      if (event.activity?.kind === "answered_elsewhere") waitingSince = undefined;
-      if (event.activity?.data?.waits_since) waitingSince = Number(event.activity.data.waits_since);
+      if (event.assistantHandedOver) waitingSince = Date.parse(event.at);
+      if (event.forwardAnswered) waitingSince ??= Date.parse(event.at);
+      if (event.answeredElsewhere) waitingSince = undefined;
+      const askedAt = (event.linked ?? event.answerLost)?.waitsSince;
+      if (askedAt) waitingSince = Date.parse(askedAt);
       if (!event.message) continue;
       if (isVisitorMessage(event)) waitingSince ??= Date.parse(event.at);
       else if (isStaffMember(event.by)) waitingSince = undefined;
@@ -288,7 +289,7 @@ export class StaffChat {
 
   /** Time of the latest event other than an import, in milliseconds since 1970. */
   get lastEventAt(): number {
-    const latest = this.events.findLast((event) => event.activity?.kind !== "imported");
+    const latest = this.events.findLast((event) => !event.imported);
     return parseTimestampMs(latest?.at, this.startedAt);
   }
 

@@ -1,5 +1,6 @@
 // The parts of a conversation's state that make it a ticket. Only its `StaffChat` changes them.
 
+import type { LinkEntry } from "@frontdesk/client/api";
 import type {
   ConversationEvent,
   ConversationState,
@@ -12,13 +13,6 @@ import type {
 const OPENING_MESSAGE_SEQ = 2;
 /** The server emails only to domains in ASCII. */
 const MAILABLE_ADDRESS = /^[!-?A-~ß-ž\p{Lo}]+@[\w-]+(\.[\w-]+)+$/u;
-
-const GROUPING_LINK = /^(merged_with|continued_in|continued_from)$/;
-
-/** Undefined unless the staff has edited the subject. */
-export function readNewSubject({ activity }: ConversationEvent): string | undefined {
-  return activity?.kind === "subject_changed" ? (activity.data?.subject ?? "") : undefined;
-}
 
 export class TicketState {
   reference = "";
@@ -60,8 +54,7 @@ export class TicketState {
     this.isVerified = state.addresses?.some(({ verification }) => verification) ?? false;
     this.mergedIds = [];
     this.sideIds = [];
-    for (const { kind = "", conversationId } of state.links ?? [])
-      this.#applyLink(kind.replace("LINK_KIND_", "").toLowerCase(), conversationId);
+    for (const link of state.links ?? []) this.#applyLink(link);
   }
 
   /** For events that are newer than the server's state. */
@@ -73,13 +66,13 @@ export class TicketState {
     if (event.assigneeChanged) this.assignee = event.assigneeChanged.assignee;
     if (event.released && event.released.reason !== "RELEASED_REASON_AGENT_LOST")
       this.assignee = undefined;
-    if (event.activity?.kind === "followed") this.followerIds.add(event.by?.id);
-    if (event.activity?.kind === "unfollowed") this.followerIds.delete(event.by?.id);
+    if (event.followingChanged?.following) this.followerIds.add(event.by?.id);
+    else if (event.followingChanged) this.followerIds.delete(event.by?.id);
     if (event.dueTimesChanged) this.dueTimes = event.dueTimesChanged.dueTimes ?? [];
     if (event.resolved) this.dueTimes = [];
-    this.#applyLink(event.activity?.kind, event.activity?.data?.conversation_id);
+    if (event.linked) this.#applyLink(event.linked);
     if (event.messageRemoved?.seq === OPENING_MESSAGE_SEQ) this.subject = "";
-    this.subject = readNewSubject(event) ?? this.subject;
+    if (event.subjectChanged) this.subject = event.subjectChanged.subject ?? "";
     if (event.fieldsChanged) this.#changeFields(event.fieldsChanged.values ?? {});
     this.#useEmailAddress(event.contactProvided?.email);
     if (!this.emailAddress) this.#useEmailAddress(event.customerIdentified?.customer?.email);
@@ -91,13 +84,36 @@ export class TicketState {
     }
   }
 
-  #applyLink(kind = "", id = ""): void {
-    if (GROUPING_LINK.test(kind)) this.mergedIds = [...new Set([...this.mergedIds, id])];
-    if (kind === "unmerged_from") this.mergedIds = this.mergedIds.filter((known) => known !== id);
-    if (kind === "forwarded_in" || kind === "answered_in")
-      this.sideIds = [...new Set([...this.sideIds, id])];
-    if (kind === "forwarded_from") this.forwardedFromId = id;
-    this.isWithThirdParty ||= kind === "forwarded_from" || kind === "answer_to";
+  #applyLink({ kind, conversationId: id = "" }: LinkEntry): void {
+    switch (kind) {
+      case "LINK_KIND_MERGED_WITH":
+      case "LINK_KIND_CONTINUED_IN":
+      case "LINK_KIND_CONTINUED_FROM":
+        this.mergedIds = [...new Set([...this.mergedIds, id])];
+        break;
+      case "LINK_KIND_UNMERGED_FROM":
+        this.mergedIds = this.mergedIds.filter((known) => known !== id);
+        break;
+      case "LINK_KIND_FORWARDED_IN":
+      case "LINK_KIND_ANSWERED_IN":
+        this.sideIds = [...new Set([...this.sideIds, id])];
+        break;
+      case "LINK_KIND_FORWARDED_FROM":
+        this.forwardedFromId = id;
+        this.isWithThirdParty = true;
+        break;
+      case "LINK_KIND_ANSWER_TO":
+        this.isWithThirdParty = true;
+        break;
+      // A conversation with copies has a thread of its own.
+      case "LINK_KIND_SPLIT_INTO":
+      case "LINK_KIND_SPLIT_FROM":
+      case "LINK_KIND_MOVED_TO":
+      case "LINK_KIND_MOVED_FROM":
+        break;
+      default:
+        kind satisfies undefined;
+    }
   }
 
   #changeFields(values: Record<string, string>): void {

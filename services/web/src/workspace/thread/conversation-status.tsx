@@ -94,10 +94,9 @@ function describeState({
     return [EyeIcon, t("readingAlong", { name }), "join", "pick"];
   // An action may go on after the hand-over.
   const step = chat.events.findLast(
-    ({ activity, reopened }) =>
-      reopened || /^assistant_(asked|handed_over)$/.test(activity?.kind ?? ""),
-  )?.activity;
-  if (step && step.kind !== "assistant_handed_over") return [BotIcon, t("withAssistant"), "pick"];
+    (event) => event.reopened ?? event.assistantAsked ?? event.assistantHandedOver,
+  );
+  if (step?.assistantAsked) return [BotIcon, t("withAssistant"), "pick"];
   if (chat.isLive) return [HourglassIcon, t("waitsInChat", { name: chat.visitorName }), "pick"];
   if (!assignee && !chat.canReply) return undefined;
   return assignee

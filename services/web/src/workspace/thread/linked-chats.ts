@@ -38,7 +38,7 @@ export function findChatToAnswer({ chat, linkedChats }: ThreadProps): StaffChat 
   const wroteAt = ({ events }: StaffChat) =>
     Date.parse(events.findLast(isVisitorMessage)?.at ?? "");
   const mergedAt = ({ events }: StaffChat) =>
-    Date.parse(events.findLast(({ activity }) => activity?.kind === "merged_with")?.at ?? "");
+    Date.parse(events.findLast(({ linked }) => linked?.kind === "LINK_KIND_MERGED_WITH")?.at ?? "");
   return linkedChats.findLast(
     (linked) =>
       !linked.ticket.isWithThirdParty &&

@@ -29,9 +29,9 @@ export function StaffAttachment({
       {transcription && (
         <p>
           <span class="message-kind-label">
-            {t(transcription.words ? "transcription" : "noTranscription")}
+            {t(transcription.text ? "transcription" : "noTranscription")}
           </span>
-          <bdi>{transcription.words}</bdi>
+          <bdi>{transcription.text}</bdi>
         </p>
       )}
       {enlargedUrl && (

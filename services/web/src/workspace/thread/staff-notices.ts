@@ -3,44 +3,50 @@
 import type { ConversationEvent, ReleasedEvent, TransferredEvent } from "@frontdesk/client/staff";
 import { emptyStars, filledStars } from "../../ui/format";
 import { isAssistantStep } from "../../ui/thread-lines";
+import { readStep } from "../assistant/shown-step";
 import { readDelivery } from "../channels/deliveries";
+import { getEmailStatus } from "../tickets/email-status";
+import { eventDetailText } from "../tickets/event-details";
 import { ruleActionsText } from "../tickets/ticket-texts";
 import { t } from "./texts";
 
 /** Returns the name under which people know a queue. */
 type QueueTitles = (queue: string) => string;
 
-/** A step of the chat model, or of an action. */
-export function hasStepDetails({ activity }: ConversationEvent): boolean {
-  return activity?.kind === "assistant_step" || activity?.kind === "assistant_action";
+/** These lines only accompany the content, so they disappear when it is erased or removed. */
+export function isDetailOfContent(event: ConversationEvent): boolean {
+  const change = event.subjectChanged ?? event.companyChanged ?? event.followingChanged;
+  return Boolean(change ?? readStep(event) ?? eventDetailText(event));
 }
 
 /** False for events that only repeat another one. A transfer, for example, consists of three. */
 export function isShownAsNotice(event: ConversationEvent, previous?: ConversationEvent): boolean {
   const { offered, released, queued, alarmRaised, rated, contactProvided } = event;
+  const email = getEmailStatus(event);
+  const isAnswerEmail =
+    email?.content === "DELIVERY_CONTENT_ANSWERS" || email?.content === "DELIVERY_CONTENT_COPY";
   return !(
-    event.activity?.kind === "visited_pages" ||
-    event.activity?.kind === "marked_unread" ||
+    event.pagesVisited ||
+    event.markedUnread ||
     // The composer and the reply show these.
     event.recipientsChanged ||
     event.replyScheduled ||
-    event.activity?.kind === "blind_copies" ||
+    event.blindCopiesSent ||
     event.deliveryReported ||
-    (event.activity?.data?.content === "copy" && event.activity.data.state === "sent") ||
     ((rated || contactProvided) && previous?.message?.answer && previous.at === event.at) ||
     // The timer of a rule.
     alarmRaised ||
     event.alarmScheduled ||
     // An erasure has emptied it.
     (event.activity && !event.activity.text) ||
-    (isAssistantStep(event) && !hasStepDetails(event)) ||
+    isAssistantStep(event) ||
     event.started ||
     offered ||
     // The message itself shows it.
-    event.activity?.kind === "transcription" ||
-    event.activity?.kind === "note_edited" ||
+    event.voiceTranscribed ||
+    event.noteEdited ||
     readDelivery(event) ||
-    (event.activity?.data?.content === "answers" && event.activity.data.state === "sent") ||
+    (isAnswerEmail && email.state === "DELIVERY_STATE_SENT") ||
     event.dueTimesChanged ||
     released?.reason === "RELEASED_REASON_TRANSFERRED" ||
     queued?.reason === "QUEUED_REASON_TRANSFERRED" ||

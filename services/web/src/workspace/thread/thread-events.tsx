@@ -2,14 +2,16 @@
 
 import type { ConversationEvent } from "@frontdesk/client/staff";
 import { formatTimeOfDay } from "../../ui/format";
+import { readStep } from "../assistant/shown-step";
 import { lazyComponent } from "../navigation/lazy";
 import { conversationHref } from "../navigation/router";
 import { PAGE_LANGUAGE } from "../page-language";
 import type { StaffStore } from "../store/staff-store";
-import { activityText, getEmailOutcome, getEmailStatus } from "../tickets/email-status";
+import { getEmailOutcome, getEmailStatus } from "../tickets/email-status";
+import { eventDetailText } from "../tickets/event-details";
 import { ticketNoticeText } from "../tickets/ticket-texts";
 import { RemoveMessageButton } from "./remove-message";
-import { hasStepDetails, staffNoticeText } from "./staff-notices";
+import { staffNoticeText } from "./staff-notices";
 import { t } from "./texts";
 import { type EventGroup, findCopyPartner, standsOut } from "./thread-items";
 
@@ -24,15 +26,15 @@ export function ThreadEvents({
 }) {
   const describe = (event: ConversationEvent) =>
     ticketNoticeText(event, store.welcome, store.serverTimeMs()) ??
-    activityText(event) ??
+    eventDetailText(event) ??
     staffNoticeText(event, store.queueTitle);
   const describeWithLink = (event: ConversationEvent) => {
     const id = findCopyPartner(event);
     return id ? <a href={conversationHref(id)}>{describe(event)}</a> : describe(event);
   };
   const lines = events.map((event) =>
-    hasStepDetails(event) ? (
-      <StepDetails key={event.seq} data={event.activity?.data} author={event.by?.name} />
+    readStep(event) ? (
+      <StepDetails key={event.seq} data={readStep(event)} author={event.by?.name} />
     ) : (
       <div
         key={event.seq}
@@ -41,8 +43,8 @@ export function ThreadEvents({
         data-alarm={isAlarming(event)}
       >
         {describeWithLink(event)}
-        {event.activity?.kind === "imported" ? (
-          event.activity.data?.number && ` · #${event.activity.data.number}`
+        {event.imported ? (
+          event.imported.number && ` · #${event.imported.number}`
         ) : (
           <time dateTime={event.at}> · {formatTimeOfDay(Date.parse(event.at), PAGE_LANGUAGE)}</time>
         )}
@@ -58,8 +60,8 @@ export function ThreadEvents({
     <details class="event-group">
       <summary>
         <span class="truncated">
-          {hasStepDetails(headline) ? (
-            <StepDetails isFolded data={headline.activity?.data} />
+          {readStep(headline) ? (
+            <StepDetails isFolded data={readStep(headline)} />
           ) : (
             describe(headline)
           )}

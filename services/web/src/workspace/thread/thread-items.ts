@@ -1,6 +1,7 @@
 // Arranges a conversation and its linked ones as one thread, in which events in a row fold into one
 // line. Pure.
 
+import type { LinkKind } from "@frontdesk/client/api";
 import type { ConversationEvent, OutboxEntry, Participant } from "@frontdesk/client/staff";
 import {
   arrangeThreadLines,
@@ -12,7 +13,7 @@ import {
 import { readOriginal } from "../copilot/chat-facts";
 import type { StaffChat } from "../store/staff-chat";
 import { getEmailOutcome } from "../tickets/email-status";
-import { isShownAsNotice } from "./staff-notices";
+import { isDetailOfContent, isShownAsNotice } from "./staff-notices";
 
 export interface EventGroup {
   kind: "events";
@@ -24,6 +25,13 @@ export interface EventGroup {
 
 export type ThreadItem = DayLine | MessageLine | EventGroup;
 
+const COPYING_LINKS: (LinkKind | undefined)[] = [
+  "LINK_KIND_SPLIT_INTO",
+  "LINK_KIND_SPLIT_FROM",
+  "LINK_KIND_MOVED_TO",
+  "LINK_KIND_MOVED_FROM",
+];
+
 /** The first chat is the shown one. The others add only what people wrote. */
 export function createThreadItems(
   chats: readonly StaffChat[],
@@ -32,7 +40,7 @@ export function createThreadItems(
 ): ThreadItem[] {
   const lines = chats.flatMap((chat, index) =>
     createThreadLines({
-      events: chat.events.filter((event) => !readOriginal(chat, event)),
+      events: listShownEvents(chat),
       outboxEntries:
         index === 0
           ? outboxEntries.filter(
@@ -46,12 +54,26 @@ export function createThreadItems(
     }).flatMap((line) => (line.kind === "day" ? [] : { ...line, key: chat.id + line.key })),
   );
   // The mark of an import belongs to the start, and not to the day of the import.
-  const [importMark, ...laterMarks] = lines.filter(
-    (line) => line.event?.activity?.kind === "imported",
-  );
+  const [importMark, ...laterMarks] = lines.filter((line) => line.event?.imported);
   if (importMark) importMark.timeMs = lines[0]?.timeMs ?? 0;
   if (chats.length > 1 || importMark) lines.sort((a, b) => a.timeMs - b.timeMs);
   return foldEvents(arrangeThreadLines(lines.filter((line) => !laterMarks.includes(line))));
+}
+
+/**
+ * An emptied event cannot tell that it was emptied: a removed subject looks like a cleared one. So
+ * the later events decide whether it is shown.
+ */
+function listShownEvents(chat: StaffChat): ConversationEvent[] {
+  const erasedSeq = chat.events.findLast(({ erased }) => erased)?.seq ?? 0;
+  const removedSeqs = new Set(chat.events.map(({ messageRemoved }) => messageRemoved?.seq));
+  return chat.events.filter((event) => {
+    const isEmptied = event.seq < erasedSeq || removedSeqs.has(event.seq);
+    if (isEmptied && isDetailOfContent(event)) return false;
+    // An edited subject goes with the first message, whose removal already has a line.
+    if (event.messageRemoved) return !chat.findEvent(event.messageRemoved.seq ?? 0)?.subjectChanged;
+    return !readOriginal(chat, event);
+  });
 }
 
 /** A person's words, the shop's answer to an action and a lost email never fold. */
@@ -61,18 +83,17 @@ export function standsOut(event: ConversationEvent): boolean {
     Boolean(rated ?? contactProvided?.text ?? (transferred ?? agentInvited)?.note) ||
     event.assigneeChanged?.reason !== undefined ||
     findCopyPartner(event) !== undefined ||
-    (event.activity?.kind === "imported" && Boolean(event.activity.data?.number)) ||
+    Boolean(event.imported?.number) ||
     event.activity?.kind === "channel_flood" ||
     event.activity?.kind === "call_ended" ||
-    (event.activity?.kind === "assistant_action" &&
-      Boolean(event.activity.data?.result ?? event.activity.data?.error)) ||
+    Boolean(event.actionEnded?.result) ||
     getEmailOutcome(event) === "failed"
   );
 }
 
 /** The other conversation of a split, or of a change of the customer. */
-export function findCopyPartner({ activity }: ConversationEvent): string | undefined {
-  return /^(split|moved)_/.test(activity?.kind ?? "") ? activity?.data?.conversation_id : undefined;
+export function findCopyPartner({ linked }: ConversationEvent): string | undefined {
+  return COPYING_LINKS.includes(linked?.kind) ? linked?.conversationId : undefined;
 }
 
 function changesState(event: ConversationEvent): boolean {

@@ -21,12 +21,8 @@ import { PAGE_LANGUAGE } from "../page-language";
 import type { ChatProps } from "../store/chat-props";
 import { editAgain, sendAgain } from "../store/drafting";
 import { IncomingEmailHeading, OriginWarnings, OutgoingEmailLabel } from "../tickets/email-labels";
-import {
-  type AnswerEmail,
-  activityText,
-  findBccEvent,
-  findEmailOfMessage,
-} from "../tickets/email-status";
+import { type AnswerEmail, findBlindCopies, findEmailOfMessage } from "../tickets/email-status";
+import { blindCopiesText } from "../tickets/event-details";
 import { findEditedText } from "./actions/note-edits";
 import { RemoveMessageButton } from "./remove-message";
 import { StaffAttachment } from "./staff-attachment";
@@ -160,7 +156,7 @@ function MessageMeta({ store, chat, line, isLinked, answerEmails }: ThreadMessag
   const isReply = event?.message && line.ours && !line.erased && !isAutomatic(line);
   const lostSeq = isReply && needsResending(chat.events, event.seq) ? event.seq : undefined;
   const hasProblem = status === "waiting" || delivery?.problem || lostSeq;
-  const bcc = isReply && findBccEvent(chat.events, event.seq);
+  const bcc = isReply && findBlindCopies(chat.events, event.seq);
   if (!line.lastInGroup && !isLinked && !bcc && !hasProblem) return null;
   const email = event?.message && line.ours && findEmailOfMessage(answerEmails, event.seq);
   const saysMore =
@@ -182,7 +178,7 @@ function MessageMeta({ store, chat, line, isLinked, answerEmails }: ThreadMessag
       {isMessenger(source) && <span>{channelTitle(source)}</span>}
       {delivery && <DeliveryLabel {...delivery} />}
       {email && <OutgoingEmailLabel {...email} />}
-      {bcc && <span>{activityText(bcc)}</span>}
+      {bcc && <span>{blindCopiesText(bcc)}</span>}
       {lostSeq && chat.canReply && <ResendButton store={store} chat={chat} seq={lostSeq} />}
       {StatusIcon && (
         <span

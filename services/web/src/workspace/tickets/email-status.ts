@@ -1,7 +1,7 @@
-// Finds out what became of the emails of a conversation, and describes activities. Pure.
+// Finds out what became of the emails of a conversation. Pure.
 
+import type { DeliveryState } from "@frontdesk/client/api";
 import type { ConversationEvent } from "@frontdesk/client/staff";
-import { t } from "./texts";
 
 export type EmailOutcome = "sent" | "delayed" | "failed";
 
@@ -14,38 +14,31 @@ export interface AnswerEmail {
   copies: string[];
 }
 
-const OUTCOMES = new Map<string | undefined, EmailOutcome>([
-  ["sent", "sent"],
-  ["delayed", "delayed"],
-  ["overdue", "delayed"],
-  ["failed", "failed"],
-  ["bounced", "failed"],
-  ["rejected", "failed"],
+const OUTCOMES = new Map<DeliveryState | undefined, EmailOutcome>([
+  ["DELIVERY_STATE_SENT", "sent"],
+  ["DELIVERY_STATE_DELAYED", "delayed"],
+  ["DELIVERY_STATE_OVERDUE", "delayed"],
+  ["DELIVERY_STATE_FAILED", "failed"],
+  ["DELIVERY_STATE_BOUNCED", "failed"],
+  ["DELIVERY_STATE_REJECTED", "failed"],
 ]);
 
 /** Undefined for other events. */
-export function getEmailStatus({ activity }: ConversationEvent) {
-  const isStatus = activity?.kind === "delivery" && activity.data?.channel === "email";
-  return isStatus ? activity.data : undefined;
+export function getEmailStatus({ deliveryAttempted }: ConversationEvent) {
+  return deliveryAttempted?.channel === "email" ? deliveryAttempted : undefined;
 }
 
 export function getEmailOutcome(event: ConversationEvent): EmailOutcome | undefined {
   const status = getEmailStatus(event);
   // Few customers in a messenger have an address, so a rule that finds none is no failure.
-  const isSkipped = status?.content === "rule" && status.problem === "no_address";
+  const isSkipped = status?.content === "DELIVERY_CONTENT_RULE" && status.problem === "no_address";
   return isSkipped ? undefined : OUTCOMES.get(status?.state);
 }
 
-/** The event with a reply's addresses in Bcc, which directly follows the reply. */
-export function findBccEvent(events: readonly ConversationEvent[], replySeq: number) {
-  return events.find(
-    ({ seq, activity }) =>
-      seq === replySeq + 1 && activity?.kind === "blind_copies" && activity.text,
-  );
-}
-
-function isInBcc(events: readonly ConversationEvent[], replySeq: number, address: string) {
-  return findBccEvent(events, replySeq)?.activity?.data?.addresses?.split(" ").includes(address);
+/** The addresses in Bcc of a reply. Undefined if it has none. */
+export function findBlindCopies(events: readonly ConversationEvent[], replySeq: number) {
+  const event = events.find(({ blindCopiesSent }) => blindCopiesSent?.replySeq === replySeq);
+  return event?.blindCopiesSent?.addresses;
 }
 
 /** Each in its latest state. The newest comes last. */
@@ -53,20 +46,23 @@ export function listAnswerEmails(events: readonly ConversationEvent[]): AnswerEm
   const emails = new Map<number, AnswerEmail>();
   const sentCopies = events
     .map(getEmailStatus)
-    .filter((status) => status?.content === "copy" && status.state === "sent");
+    .filter(
+      (status) =>
+        status?.content === "DELIVERY_CONTENT_COPY" && status.state === "DELIVERY_STATE_SENT",
+    );
   for (const event of events) {
     const status = getEmailStatus(event);
-    if (status?.content !== "answers") continue;
-    const seq = Number(status.seq);
+    if (status?.content !== "DELIVERY_CONTENT_ANSWERS") continue;
+    const seq = status.seq ?? 0;
     // A bounce may name only the last message of its email.
-    const firstSeq = emails.get(seq)?.firstSeq ?? Number(status.first_seq);
+    const firstSeq = emails.get(seq)?.firstSeq ?? status.firstSeq ?? 0;
     emails.set(seq, {
       firstSeq,
       seq,
       outcome: getEmailOutcome(event),
       copies: sentCopies
-        .flatMap((copy) => (Number(copy?.seq) === seq && copy?.cc) || [])
-        .filter((address) => !isInBcc(events, seq, address)),
+        .flatMap((copy) => (copy?.seq === seq && copy.copyTo) || [])
+        .filter((address) => !findBlindCopies(events, seq)?.includes(address)),
     });
   }
   return [...emails.values()];
@@ -75,18 +71,4 @@ export function listAnswerEmails(events: readonly ConversationEvent[]): AnswerEm
 /** A delayed email is replaced by a later one that also carries its messages. */
 export function findEmailOfMessage(emails: readonly AnswerEmail[], messageSeq: number) {
   return emails.findLast(({ seq, firstSeq }) => firstSeq <= messageSeq && messageSeq <= seq);
-}
-
-/** A kind needs only the text `activity.KIND[.STATE]`, with the keys of its data as placeholders. */
-export function activityText(event: ConversationEvent): string | undefined {
-  const { activity } = event;
-  const status = getEmailStatus(event);
-  const find = (end = "") => t.optional(`activity.${activity?.kind}${end}`, activity?.data);
-  const state = activity?.data?.state ?? activity?.data?.reason ?? activity?.data?.verification;
-  if (!status) return activity && (find(`.${state}`) ?? find() ?? activity.text);
-  const kind = t.optional(`emailKind.${status.content}`) ?? t("email");
-  const email = status.cc ? `${kind} (${status.cc})` : kind;
-  const text = t.optional(`emailState.${status.state}`, { email }) ?? email;
-  const reason = t.optional(`emailProblem.${status.problem}`);
-  return reason ? t("withReason", { text, reason }) : text;
 }

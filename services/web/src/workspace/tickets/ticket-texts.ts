@@ -11,7 +11,6 @@ import {
 } from "@frontdesk/client/staff";
 import { roundToShownUnit, shortWaitText } from "../durations";
 import { PAGE_LANGUAGE } from "../page-language";
-import { readNewSubject } from "../store/ticket-state";
 import { t } from "./texts";
 
 /** The site's priorities and fields. */
@@ -99,16 +98,20 @@ export function ticketNoticeText(
     fieldsChanged,
     priorityChanged,
     targetMissed,
+    subjectChanged,
+    companyChanged,
+    followingChanged,
     queued = event.movedToInbox,
   } = event;
-  const subject = readNewSubject(event);
-  if (subject !== undefined) return fieldChangeText(t("subject"), subject, undefined);
+  if (subjectChanged) return fieldChangeText(t("subject"), subjectChanged.subject ?? "", undefined);
   if (snoozed) return snoozedText(snoozed, now);
   if (targetMissed) return t("targetMissed", { target: targetName(targetMissed.target) });
-  const kind = event.activity?.kind;
-  if (kind === "company")
-    return fieldChangeText(t("company"), event.activity?.data?.name ?? "", undefined);
-  if (kind === "followed" || kind === "unfollowed") return t(kind, { name: event.by?.name ?? "" });
+  if (companyChanged)
+    return fieldChangeText(t("company"), companyChanged.company?.name ?? "", undefined);
+  if (followingChanged)
+    return t(followingChanged.following ? "followed" : "unfollowed", {
+      name: event.by?.name ?? "",
+    });
   if (priorityChanged) {
     const priority = priorityText(settings, priorityChanged.extraPriorityMinutes ?? 0);
     return t("namedValue", { name: t("priority"), value: priority });

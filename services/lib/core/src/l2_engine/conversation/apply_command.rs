@@ -1,26 +1,28 @@
-//! Turns a command into the events of one append: first its own, then those of the site's rules.
+//! Turns a command into the events of one append: first its own, then those of the site's rules, the
+//! assistant, the opening hours and the SLA targets.
 
-use super::automation::rule_reaction::RuleReaction;
-use super::command::{Command, CommandError, CommandOutcome};
-use super::command_rules::events_for_start;
-use super::event::{Event, EventBody, QueuedReason};
+use super::command::{AppliedCommand, Command, CommandOutcome};
+use super::decisions::dispatch::decide_command;
+use super::decisions::timers::{target_clocks, update_due_times, update_scheduled_alarm};
+use super::event::{Event, EventBody};
+use super::openings::second_import::append_history;
+use super::openings::started::events_for_start;
+use super::reactions::begin::{begin_request, update_company};
+use super::reactions::hours::{leave_closed_queue, tell_if_closed};
+use super::reactions::reaction::RuleReaction;
+use super::reactions::routes::route_first_question;
 use super::state::Conversation;
-use super::{MAX_NAME_CHARS, is_messenger};
-use crate::ids::{ConversationId, Seq};
-use crate::principal::{Audience, Origin, Participant};
-use crate::rules::{RuleActionKind, RuleEngine};
+use crate::conversation::values::{CommandError, QueuedReason, is_messenger};
+use crate::ids::ConversationId;
+use crate::principal::{Audience, Origin, Participant, ParticipantKind, Principal, UserRole};
+use crate::protocol_limits::MAX_NAME_CHARS;
+use crate::rules::RuleEngine;
 use crate::text::cut_to_bytes;
 use crate::tickets::ConversationReference;
-use crate::time::Timestamp;
+use crate::time::{Millis, Timestamp};
 
-/// The result of a command. `outcome` may be sent only after `events` are durable.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct AppliedCommand {
-    /// To append, in this order. May be empty.
-    pub events: Vec<Event>,
-    /// For the sender.
-    pub outcome: CommandOutcome,
-}
+/// A reply that is due within this time waits only for an Undo.
+const MAX_UNDO_SEND_TIME: Millis = Millis::from_secs(30);
 
 impl Conversation {
     /// `start_with_rules` for tests: without rules, and always with the same reference.
@@ -69,7 +71,8 @@ impl Conversation {
         let mut event_bodies = event_bodies.into_iter().peekable();
         let started = event_bodies.next().ok_or(CommandError::NotFound)?;
         let (mut state, mut events) = Self::begin_journal(id, &by, started, now)?;
-        let sign_in = event_bodies.next_if(|body| matches!(body, EventBody::CustomerIdentified(_)));
+        let sign_in =
+            event_bodies.next_if(|body| matches!(body, EventBody::CustomerIdentified { .. }));
         events.extend(sign_in.map(|body| state.create_and_apply_event(by.clone(), body, now)));
         if let Some(accepted) = &start.invitation {
             events
@@ -82,24 +85,10 @@ impl Conversation {
             events.push(state.create_and_apply_event(author, body, now));
         }
 
-        state.queue = start.queue.clone();
-        state.update_company(command, &mut events, now);
-        state.begin_request(QueuedReason::Started, &mut events, rules, now);
+        state.lifecycle.set_first_queue(start.queue.clone());
+        update_company(&mut state, command, &mut events, now);
+        begin_request(&mut state, QueuedReason::Started, &mut events, rules, now);
         Ok((state, AppliedCommand { events, outcome: CommandOutcome::Done }))
-    }
-
-    /// The state after `Started`, and a list with that event.
-    pub(super) fn begin_journal(
-        conversation: ConversationId,
-        visitor: &Participant,
-        body: EventBody,
-        at: Timestamp,
-    ) -> Result<(Self, Vec<Event>), CommandError> {
-        let seq = Seq::ZERO.next();
-        let by = visitor.clone();
-        let first = Event { conversation, seq, previous_public_seq: Seq::ZERO, at, by, body };
-        let state = Self::from_started_event(&first).ok_or(CommandError::NotFound)?;
-        Ok((state, vec![first]))
     }
 
     /// `apply_with_rules` for a site without rules.
@@ -124,12 +113,20 @@ impl Conversation {
             if let Origin::Client(principal) = origin {
                 self.authorize_command(principal, command)?;
             }
-            return self.append_history(history, now);
+            return append_history(self, history, now);
         }
 
-        let rules = rules
-            .filter(|_| !self.is_side_conversation() && !self.is_upkeep_of_import(origin, command));
-        if self.ticket.next_reply_at.is_none() && !matches!(command, Command::ScheduleReply { .. })
+        // Not even a rule or a timer reacts to an activity.
+        if let Command::RecordActivity(_) = command {
+            let decision = decide_command(self, origin, command, None, now)?;
+            return Ok(self.append_decision(decision, now));
+        }
+
+        let rules = rules.filter(|_| {
+            !self.links.is_side_conversation() && !self.import.is_upkeep_of_import(origin, command)
+        });
+        if self.scheduled.next_reply_at().is_none()
+            && !matches!(command, Command::ScheduleReply { .. })
         {
             return self.apply_single_command(origin, command, rules, now);
         }
@@ -140,107 +137,160 @@ impl Conversation {
         Ok(applied)
     }
 
-    pub(super) fn apply_single_command(
+    pub(crate) fn apply_single_command(
         &mut self,
         origin: &Origin,
         command: &Command,
         rules: Option<&RuleEngine>,
         now: Timestamp,
     ) -> Result<AppliedCommand, CommandError> {
-        let decision = self.decide_command(origin, command, rules, now)?;
-        let clocks = self.target_clocks(rules);
-        let was_before_question = self.request.is_before_first_question();
-        let was_with_automation = self.request.is_with_automation();
-        let mut events: Vec<Event> = decision
-            .event_bodies
-            .into_iter()
-            .map(|body| self.create_and_apply_event(decision.by.clone(), body, now))
-            .collect();
-        let message = events.iter().find(|event| event.body.client_msg_id().is_some());
-        let sent = message.map(|e| CommandOutcome::Sent { seq: e.seq, at: e.at, duplicate: false });
-        let outcome = decision.outcome.or(sent).unwrap_or(CommandOutcome::Done);
+        let decision = decide_command(self, origin, command, rules, now)?;
+        let clocks = target_clocks(self, rules);
+        let was_before_question = self.request().is_before_first_question();
+        let was_with_automation = self.request().is_with_automation();
+        let by = decision.by.clone();
+        let AppliedCommand { mut events, outcome } = self.append_decision(decision, now);
         if let Command::MarkRead { seq } = command {
-            self.advance_read_cursor(&decision.by, *seq);
+            self.thread.advance_read_cursor(&by, *seq);
         }
-        self.update_company(command, &mut events, now);
+        update_company(self, command, &mut events, now);
 
         if events.iter().any(|e| matches!(e.body, EventBody::Reopened { continues: false })) {
-            self.begin_request(QueuedReason::Reopened, &mut events, rules, now);
+            begin_request(self, QueuedReason::Reopened, &mut events, rules, now);
             return Ok(AppliedCommand { events, outcome });
         }
-        if was_before_question && self.request.has_open_question() {
-            self.route_first_question(&mut events, rules, now);
+        if was_before_question && self.request().has_open_question() {
+            route_first_question(self, &mut events, rules, now);
         }
         RuleReaction::new(self, rules, now).react_to_command(command, &mut events);
 
-        let is_handed_over = was_with_automation && !self.request.is_with_automation();
-        let has_returned = decision.by.id == self.visitor.id
+        let is_handed_over = was_with_automation && !self.request().is_with_automation();
+        let has_returned = by.id == self.visitor().id
             && events.first().is_some_and(|first| matches!(first.body, EventBody::Reopened { .. }));
         if is_handed_over || has_returned {
-            self.leave_closed_queue(&mut events, rules, now);
+            leave_closed_queue(self, &mut events, rules, now);
         }
         if is_handed_over || self.find_customer_message(&events).is_some() {
-            self.tell_if_closed(&mut events, rules, now);
+            tell_if_closed(self, &mut events, rules, now);
         }
         if let Some(clocks) = clocks {
-            let before = (!self.has_first_touch_in(&events)).then_some(&clocks);
-            events.extend(self.update_due_times(before, rules, now));
+            let before = (!self.import.has_first_touch_in(&events)).then_some(&clocks);
+            events.extend(update_due_times(self, before, rules, now));
         }
         // A timer whose rule was deleted must end too.
         if !events.is_empty() || matches!(command, Command::CheckTimers) {
-            events.extend(self.update_scheduled_alarm(rules, now));
+            events.extend(update_scheduled_alarm(self, rules, now));
         }
         Ok(AppliedCommand { events, outcome })
     }
+}
 
-    pub(super) fn create_and_apply_event(
+/// A command may also send scheduled replies, or make them wait for a person's decision.
+impl Conversation {
+    /// Applies the command together with the replies that it sends or holds. It takes several steps,
+    /// so the caller passes a copy of the state, and drops it after an `Err`.
+    pub(crate) fn apply_with_scheduled_replies(
         &mut self,
-        mut by: Participant,
-        mut body: EventBody,
+        origin: &Origin,
+        command: &Command,
+        rules: Option<&RuleEngine>,
         now: Timestamp,
-    ) -> Event {
-        if by.id == self.visitor.id {
-            let verdict = self.read_intent(&body);
-            match &mut body {
-                EventBody::Message { intent, .. } => *intent = verdict,
-                // A new request leaves its assignee, which is not the customer's choice.
-                EventBody::AssigneeChanged { .. } => by = Participant::system_participant(),
-                _ => {}
-            }
+    ) -> Result<AppliedCommand, CommandError> {
+        let is_staff = matches!(origin, Origin::Client(who) if who.role != UserRole::Visitor);
+        // These follow a reply that the agent thinks of as sent.
+        let ends_undo = is_staff
+            && matches!(
+                command,
+                Command::Resolve { .. } | Command::Snooze(_) | Command::RunMacro { .. }
+            );
+        let mut events = Vec::new();
+        let mut resolver = None;
+        if ends_undo {
+            self.send_due_replies(now + MAX_UNDO_SEND_TIME, &mut events, rules, now)?;
+        } else if matches!(command, Command::CheckTimers) {
+            resolver = self.send_due_replies(now, &mut events, rules, now)?;
+        } else if let Command::SendScheduledReply { seq } = command {
+            resolver = self.scheduled.find_resolver(*seq);
         }
-        if let EventBody::Message { delivery: delivery @ None, .. } = &mut body
-            && by.id != self.visitor.id
-        {
-            *delivery = self.delivery_for_answer();
+
+        let applied = self.apply_single_command(origin, command, rules, now)?;
+        events.extend(applied.events);
+        if ends_undo && self.is_resolved() && self.scheduled.next_reply_at().is_some() {
+            return Err(CommandError::InvalidState("a reply is scheduled; send or cancel it"));
         }
-        if let EventBody::RuleFired(fired) = &mut body
-            && by.agent_id().is_none()
-            && self.may_be_with_robot()
-        {
-            fired.email_template = None;
-            fired
-                .actions
-                .retain(|a| !matches!(a, RuleActionKind::Email | RuleActionKind::Transcript));
+        if matches!(command, Command::ScheduleReply { .. }) {
+            resolver = self.send_due_replies(now, &mut events, rules, now)?;
         }
-        self.apply_next_event(by, body, now)
+
+        if let Some(author) = resolver {
+            events.extend(self.resolve_after_reply(author, rules, now));
+        }
+        self.hold_outdated_replies(&mut events, rules, now);
+        Ok(AppliedCommand { events, outcome: applied.outcome })
     }
 
-    /// Takes the body as it is, so a reply gets no delivery.
-    pub(super) fn apply_next_event(
+    /// Returns the author of the last one, if that reply resolves the conversation.
+    fn send_due_replies(
         &mut self,
-        by: Participant,
-        body: EventBody,
+        due_by: Timestamp,
+        events: &mut Vec<Event>,
+        rules: Option<&RuleEngine>,
         now: Timestamp,
-    ) -> Event {
-        let event = Event {
-            conversation: self.id,
-            seq: self.head_seq.next(),
-            previous_public_seq: self.public_head_seq,
-            at: self.next_event_time(now),
-            by,
-            body,
-        };
-        self.apply_event(&event);
-        event
+    ) -> Result<Option<Participant>, CommandError> {
+        let mut resolver = None;
+        for seq in self.scheduled.list_due_replies(due_by) {
+            resolver = self.scheduled.find_resolver(seq);
+            let send = Command::SendScheduledReply { seq };
+            events.extend(self.apply_single_command(&Origin::System, &send, rules, now)?.events);
+        }
+        Ok(resolver)
+    }
+
+    /// The conversation stays open if it has another unsent reply, or a required field is empty.
+    fn resolve_after_reply(
+        &mut self,
+        author: Participant,
+        rules: Option<&RuleEngine>,
+        now: Timestamp,
+    ) -> Vec<Event> {
+        if self.scheduled.has_unsent_reply() {
+            return vec![];
+        }
+
+        // The author's rights were checked when the reply was scheduled.
+        let is_agent = author.kind == ParticipantKind::Agent;
+        let origin = Origin::Client(Principal {
+            site: self.site().clone(),
+            role: if is_agent { UserRole::Agent } else { UserRole::Supervisor },
+            id: author.id,
+            name: author.name,
+            is_bot: author.kind == ParticipantKind::Bot,
+        });
+        let resolved = self.apply_single_command(&origin, &Command::RESOLVE, rules, now);
+        resolved.map(|applied| applied.events).unwrap_or_default()
+    }
+
+    fn hold_outdated_replies(
+        &mut self,
+        events: &mut Vec<Event>,
+        rules: Option<&RuleEngine>,
+        now: Timestamp,
+    ) {
+        let bodies = self.scheduled.events_for_outdated_replies(
+            &self.lifecycle,
+            &self.readers,
+            &self.delivery,
+            events,
+        );
+        if bodies.is_empty() {
+            return;
+        }
+
+        let clocks = target_clocks(self, rules);
+        for body in bodies {
+            events.push(self.create_and_apply_event(Participant::system_participant(), body, now));
+        }
+        events.extend(clocks.and_then(|before| update_due_times(self, Some(&before), rules, now)));
+        events.extend(update_scheduled_alarm(self, rules, now));
     }
 }

@@ -1,336 +1,177 @@
 //! Events: the facts from which the state of a conversation is computed.
+//!
+//! `proto/frontdesk/v1/event.proto` is the list of all events. `EventBody` is generated from it,
+//! together with each event's audience and erasure. This file adds the questions that several parts
+//! ask about an event.
 
-use super::activity::Activity;
-use super::automation::alarm::RaisedAlarm;
-use super::automation::questions::QuestionPart;
-use super::automation::rule_state::FiredRule;
-use super::channels::{DeliveryResult, MessageDelivery, MessageOrigin, Recipients, ScheduledReply};
-use super::customer::SignedCustomer;
-use super::inbox::UnassignedReason;
-use super::intent::MessageIntent;
-use super::request::Outcome;
-use super::snooze::{WakeReason, WakesOn};
-use crate::ids::{AttachmentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq, SiteId};
-use crate::principal::{Audience, Participant};
-use crate::skills::Skills;
-use crate::tickets::{ConversationReference, DueTime, FieldValues, Target};
+use super::values::email_facts::SENT_AT;
+use crate::conversation::values::{
+    AskedQuestion, AssistantOutcome, CommandError, DeliveryAttempt, DeliveryOutcome, ECHO_PREFIX,
+    FiredRule, MessageIntent, QuestionPart,
+};
+use crate::email_address::EmailAddress;
+use crate::ids::{ClientMsgId, ConversationId, Seq};
+use crate::principal::{Audience, Participant, ParticipantKind};
+use crate::rules::{AnswerInput, GivenAnswer, QuestionKind};
 use crate::time::{Millis, Timestamp};
-use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Attachment {
-    pub id: AttachmentId,
-    /// File name without path parts, at most 200 bytes.
-    pub name: Arc<str>,
-    /// Detected from the file's bytes.
-    pub media_type: Arc<str>,
-    /// In bytes.
-    pub size: u32,
+pub use generated::EventBody;
+
+/// It imports whole modules, so that a new event with a known type needs no edit here.
+mod generated {
+    use super::PersonalData;
+    use crate::addresses::CustomerAddress;
+    use crate::conversation::values::*;
+    use crate::email_address::EmailAddress;
+    use crate::ids::*;
+    use crate::principal::{Audience, Participant};
+    use crate::rules::QuestionKind;
+    use crate::skills::Skills;
+    use crate::tickets::{ConversationReference, DueTime, FieldValues, Target};
+    use crate::time::{Millis, Timestamp};
+    use std::collections::BTreeMap;
+    use std::sync::Arc;
+
+    include!(concat!(env!("OUT_DIR"), "/events.rs"));
 }
 
-/// Why a queue does not serve a conversation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum UnservedReason {
-    /// It arrived outside the opening hours.
-    OutOfHours,
-    /// The queue was full when it arrived.
-    QueueFull,
-    /// It has waited as long as the queue allows.
-    WaitedTooLong,
+/// In the client message id of a reply that is sent again, before the `seq` of the original.
+pub const RESEND_MARK: &str = "again:";
+
+/// The id of a message that was scheduled is this and the `seq` of its `ReplyScheduled`.
+pub const SCHEDULED_PREFIX: &str = "scheduled:";
+
+/// The id of a rule's message is this and the position of its event, so no other message has it.
+pub(crate) const RULE_MESSAGE_PREFIX: &str = "rule-";
+
+/// Ends the id of the message.
+pub(crate) const CLOSED_NOTICE_SUFFIX: &str = ":closed";
+
+/// An automatic message that leaves within this time has not been held up.
+const PROMPT_DELIVERY: Millis = Millis::from_mins(1);
+
+/// One durable event.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Event {
+    pub conversation: ConversationId,
+    /// 1, 2, 3 …, counted over all audiences.
+    pub seq: Seq,
+    /// `seq` of the previous event that the visitor may see.
+    pub previous_public_seq: Seq,
+    /// Earlier than the time of the previous event only if the clock was set back.
+    pub at: Timestamp,
+    pub by: Participant,
+    pub body: EventBody,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum QueuedReason {
-    Started,
-    Reopened,
-    Transferred,
-    /// Its agent went offline.
-    AgentLost,
-    /// The previous queue did not serve it.
-    Unserved(UnservedReason),
-    /// Its queue had not served it, and then the visitor provided contact details.
-    ContactProvided,
-    /// A supervisor took it from its agent and returned it to the queue.
-    Released,
-    /// No agent took a transfer in time.
-    TransferReturned,
-    /// A rule or an answer moved it here.
-    Rule,
-    /// It has left the quick replies and begins to wait.
-    QuickReplies,
-    /// It was snoozed, or it was in the inbox and has turned live.
-    Woken(WakeReason),
-    /// Its visitor has left and gets the answer later.
-    VisitorLeft,
-    /// The staff moved it here.
-    Moved,
+/// The events that a command causes, or the reason why it is rejected.
+pub(crate) type Decision = Result<Vec<EventBody>, CommandError>;
+
+/// A value with fields that the schema marks as `(personal)`.
+trait PersonalData {
+    fn erase_personal_data(&mut self);
 }
 
-impl QueuedReason {
-    pub(super) fn restarts_wait(self) -> bool {
-        matches!(self, Self::ContactProvided | Self::QuickReplies | Self::Woken(_))
+impl<T: PersonalData> PersonalData for Option<T> {
+    fn erase_personal_data(&mut self) {
+        self.iter_mut().for_each(T::erase_personal_data);
     }
 }
 
-/// How an offer ended without an assignment.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum OfferOutcome {
-    Declined,
-    /// The agent did not answer in time.
-    Expired,
-    /// The conversation was resolved, or the agent went offline.
-    Withdrawn,
+impl<T: PersonalData> PersonalData for Box<T> {
+    fn erase_personal_data(&mut self) {
+        T::erase_personal_data(self);
+    }
 }
 
-/// Why an agent no longer has the conversation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ReleasedReason {
-    Transferred,
-    AgentLost,
-    TakenOver,
-    /// A supervisor returned it to the queue.
-    Forced,
+impl PersonalData for QuestionPart {
+    fn erase_personal_data(&mut self) {
+        match self {
+            Self::Ask(ask) => ask.erase_personal_data(),
+            Self::Answer(answer) => {
+                answer.input.comment = Arc::default();
+                // Reports still need ratings and scores.
+                if !answer.kind.is_survey() {
+                    answer.input.value = Arc::default();
+                }
+            }
+        }
+    }
 }
 
-/// Why a conversation was erased.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum ErasedReason {
-    Request,
-    /// The site's retention period has ended.
-    Retention,
-    /// Its import was taken back. Only an untouched conversation accepts this, and leaves the reports.
-    ImportUndone,
-}
+impl Event {
+    /// `seq` of the previous event that a reader of `audience` may see.
+    pub fn previous_visible_seq(&self, audience: Audience) -> Seq {
+        match audience {
+            Audience::Public => self.previous_public_seq,
+            Audience::Internal => Seq::new(self.seq.get() - 1),
+        }
+    }
 
-/// The content of an event.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum EventBody {
-    /// The visitor opened the conversation; always seq 1.
-    Started {
-        site: SiteId,
-        reference: ConversationReference,
-        /// Pre-chat attributes.
-        attributes: BTreeMap<Arc<str>, Arc<str>>,
-        /// URL of the page.
-        page: Arc<str>,
-        /// BCP 47 tag or empty.
-        language: Arc<str>,
-        /// How the visitor came, such as `web`; empty if unknown.
-        channel: Arc<str>,
-        /// A name of the time zone database, if known.
-        time_zone: Option<Arc<str>>,
-        /// Set if the site asks for consent.
-        consent: Option<Box<Consent>>,
-        /// The queue that the page, the address or the channel names. It comes before the routes.
-        named_queue: Option<QueueId>,
-    },
-    /// A message that both sides can see.
-    Message {
-        client_msg_id: ClientMsgId,
-        /// May be empty only with attachments.
-        text: Arc<str>,
-        /// Already uploaded.
-        attachments: Vec<Attachment>,
-        /// Set if the message asks or answers a question.
-        question: Option<Box<QuestionPart>>,
-        /// `None`: a client of Frontdesk or a rule has written it.
-        origin: Option<Box<MessageOrigin>>,
-        /// `None`: the visitor reads it in the chat.
-        delivery: Option<MessageDelivery>,
-        intent: MessageIntent,
-    },
-    /// A reply that becomes a `Message` at its time.
-    ReplyScheduled(Box<ScheduledReply>),
-    /// The scheduled reply `seq` is cancelled, or held until a person decides.
-    ReplyStopped {
-        seq: Seq,
-        is_held: bool,
-    },
-    /// A note that only staff can see.
-    Note {
-        client_msg_id: ClientMsgId,
-        /// May be empty only with attachments.
-        text: Arc<str>,
-        attachments: Vec<Attachment>,
-        /// Mentioned agents. They may read the conversation from now on.
-        mentions: Vec<Participant>,
-    },
-    /// The conversation waits for an agent in `queue`.
-    Queued {
-        queue: QueueId,
-        reason: QueuedReason,
-    },
-    /// The conversation is open in `queue`, but not live. It keeps its assignee.
-    MovedToInbox {
-        queue: QueueId,
-        reason: QueuedReason,
-    },
-    /// Leaves the phase as it is. A live conversation gets its assignee by `Assigned`.
-    AssigneeChanged {
-        assignee: Option<Participant>,
-        /// Set if no person has chosen to remove the assignee.
-        reason: Option<UnassignedReason>,
-    },
-    /// Leaves the phase and the assignee as they are.
-    QueueChanged {
-        queue: QueueId,
-    },
-    /// An agent has an offer until `expires_at`.
-    Offered {
-        offer: OfferId,
-        agent: Participant,
-        expires_at: Timestamp,
-    },
-    /// An offer ended without an assignment.
-    OfferEnded {
-        offer: OfferId,
-        agent: Participant,
-        outcome: OfferOutcome,
-        /// In the agent's words.
-        reason: Arc<str>,
-    },
-    /// The agent has the conversation from now on.
-    Assigned {
-        agent: Participant,
-    },
-    /// The agent no longer has the conversation.
-    Released {
-        agent: Participant,
-        reason: ReleasedReason,
-        /// For the visitor, who does not see `Transferred`.
-        next_agent_name: Option<Arc<str>>,
-    },
-    /// Transferred to a queue, or to an agent of the current queue.
-    Transferred {
-        to_queue: QueueId,
-        /// The target agent of the transfer.
-        to_agent: Option<Participant>,
-        /// For the next agent.
-        note: Arc<str>,
-        /// Skills that the next agent needs, besides those that the queue requires.
-        to_skills: Skills,
-        /// The previous agent stays as a guest after another agent has taken the conversation.
-        warm: bool,
-    },
-    /// Contains all tags after the change, sorted.
-    TagsChanged {
-        tags: Vec<Arc<str>>,
-    },
-    Resolved {
-        outcome: Outcome,
-    },
-    Reopened {
-        /// The kept request goes on. Otherwise a new one begins.
-        continues: bool,
-    },
-    /// The conversation is put aside. Its agent no longer has it, and its guests have left.
-    Snoozed {
-        assignee: Option<Participant>,
-        until: Option<Timestamp>,
-        wakes_on: WakesOn,
-    },
-    /// Contains only the changed fields. An empty value clears its field.
-    FieldsChanged {
-        values: FieldValues,
-    },
-    /// Replaces these parts of `TicketState`.
-    DueTimesChanged {
-        due_times: Vec<DueTime>,
-        paused_for: Millis,
-    },
-    TargetMissed {
-        target: Target,
-    },
-    Rated {
-        /// 1–5.
-        score: u8,
-        comment: Arc<str>,
-    },
-    /// The visitor was asked for contact details and may leave. The conversation keeps its place
-    /// unless `MovedToInbox` follows.
-    ContactRequested {
-        reason: UnservedReason,
-        /// Set outside the opening hours: when the queue opens again, if known.
-        opens_at: Option<Timestamp>,
-    },
-    ContactProvided(ContactDetails),
-    /// A supervisor's message that only staff can see.
-    Whisper {
-        client_msg_id: ClientMsgId,
-        /// Not empty.
-        text: Arc<str>,
-    },
-    /// An agent was asked to join, and may read from now on.
-    AgentInvited {
-        agent: Participant,
-        note: Arc<str>,
-    },
-    /// A guest joined.
-    GuestJoined {
-        agent: Participant,
-    },
-    /// A guest left or was dismissed.
-    GuestLeft {
-        agent: Participant,
-        /// Somebody else removed the guest, who may no longer read the conversation.
-        dismissed: bool,
-    },
-    /// The staff or a rule changed the priority.
-    PriorityChanged {
-        /// All minutes that are added to the queue's priority, not only the change.
-        extra_priority_minutes: i32,
-    },
-    /// The timer for the next `AlarmRaised` of a conversation in the inbox.
-    AlarmScheduled {
-        due_at: Option<Timestamp>,
-    },
-    /// The time of a rule on `late` or `unanswered` has come.
-    AlarmRaised(RaisedAlarm),
-    RuleFired(Box<FiredRule>),
-    Activity(Box<Activity>),
-    /// Concerns only the customer. The fate of a copy is an activity.
-    DeliveryReported(DeliveryResult),
-    /// Contains all recipients of the next reply by email.
-    RecipientsChanged(Box<Recipients>),
-    /// No agent took a transfer in time. The conversation waits for the agent who transferred it.
-    TransferReturned {
-        to_agent: Participant,
-    },
-    /// The visitor is this customer. From now on, the event's author is the visitor.
-    CustomerIdentified(Arc<SignedCustomer>),
-    /// The event `seq` has lost its text and files.
-    MessageRemoved {
-        seq: Seq,
-        /// That of the event `seq`.
-        audience: Audience,
-    },
-    /// The content of all earlier events was erased. Always the last event.
-    Erased {
-        reason: ErasedReason,
-    },
-}
+    /// The event without its content, as it is stored after the erasure. Reports still need its
+    /// time, its queue, its agents and its score. It also keeps its `seq`, its audience and the id
+    /// of its author, so that readers can continue after their last event.
+    pub fn with_content_erased(mut self) -> Self {
+        if self.by.kind == ParticipantKind::Visitor {
+            self.by.name = Arc::default();
+        }
+        self.body.erase_personal_data();
+        self
+    }
 
-/// A visitor's consent to a text of the site.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Consent {
-    pub version: Arc<str>,
-    /// By the server's clock.
-    pub at: Timestamp,
-}
+    /// The marker of a removed message. It keeps the sender, so that answers still find their way.
+    pub fn with_message_removed(self) -> Self {
+        let mut body = self.clone().with_content_erased().body;
+        match (&mut body, self.body) {
+            (EventBody::Message { origin, .. }, EventBody::Message { origin: old, .. }) => {
+                *origin = old;
+                if let Some(origin) = origin {
+                    origin.data.clear();
+                }
+            }
+            (EventBody::ContactProvided(contact), EventBody::ContactProvided(old)) => {
+                (contact.email, contact.phone) = (old.email, old.phone);
+            }
+            _ => {}
+        }
+        Self { body, ..self }
+    }
 
-/// Contact details of a visitor. `email` and `phone` are never both empty.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ContactDetails {
-    pub email: Arc<str>,
-    pub phone: Arc<str>,
-    /// The visitor's question.
-    pub text: Arc<str>,
+    /// The `ReplyScheduled` from which this message was made.
+    pub fn scheduled_seq(&self) -> Option<Seq> {
+        let EventBody::Message { client_msg_id, .. } = &self.body else { return None };
+        let number = client_msg_id.as_str().strip_prefix(SCHEDULED_PREFIX)?;
+        self.by.agent_id().and(number.parse().ok().map(Seq::new))
+    }
+
+    /// The reply that "Send again" has copied into this message. Its marker keeps the id.
+    pub fn resent_seq(&self) -> Option<Seq> {
+        let EventBody::Message { client_msg_id, .. } = &self.body else { return None };
+        let (_, number) = client_msg_id.as_str().split_once(RESEND_MARK)?;
+        self.by.agent_id().and(number.parse().ok().map(Seq::new))
+    }
+
+    /// Whether this is the message that tells the customer that the desk is closed.
+    pub fn is_closed_notice(&self) -> bool {
+        self.by.kind == ParticipantKind::System
+            && self.body.client_msg_id().is_some_and(|id| {
+                id.as_str().ends_with(CLOSED_NOTICE_SUFFIX) && is_rule_message_id(id, self.seq)
+            })
+    }
+
+    /// Whether this automatic message was held up, and `events` have made it wrong meanwhile. The
+    /// staff's reply replaces every such message, and a reopening replaces a survey or a notice.
+    pub fn is_outdated_by(&self, events: &[Self], now: Timestamp) -> bool {
+        let replaces_it = |later: &Self| match later.body {
+            EventBody::Message { .. } => later.by.agent_id().is_some(),
+            EventBody::Reopened { .. } => !self.by.is_assistant(),
+            _ => false,
+        };
+        self.by.agent_id().is_none()
+            && now.since(self.at) >= PROMPT_DELIVERY
+            && events.iter().filter(|event| event.seq > self.seq).any(replaces_it)
+    }
 }
 
 impl EventBody {
@@ -358,84 +199,139 @@ impl EventBody {
         }
     }
 
-    pub fn audience(&self) -> Audience {
-        match self {
-            Self::Activity(activity) => activity.audience,
-            Self::MessageRemoved { audience, .. } => *audience,
-            Self::Note { .. }
-            | Self::Offered { .. }
-            | Self::OfferEnded { .. }
-            | Self::Transferred { .. }
-            | Self::AssigneeChanged { .. }
-            | Self::QueueChanged { .. }
-            | Self::DeliveryReported(_)
-            | Self::RecipientsChanged(_)
-            | Self::TagsChanged { .. }
-            | Self::FieldsChanged { .. }
-            | Self::DueTimesChanged { .. }
-            | Self::TargetMissed { .. }
-            | Self::Whisper { .. }
-            | Self::AgentInvited { .. }
-            | Self::PriorityChanged { .. }
-            | Self::AlarmScheduled { .. }
-            | Self::ReplyScheduled(_)
-            | Self::ReplyStopped { .. }
-            | Self::AlarmRaised(_)
-            | Self::RuleFired(_)
-            | Self::TransferReturned { .. } => Audience::Internal,
-            Self::Started { .. }
-            | Self::Message { .. }
-            | Self::Queued { .. }
-            | Self::MovedToInbox { .. }
-            | Self::Assigned { .. }
-            | Self::Released { .. }
-            | Self::Resolved { .. }
-            | Self::Reopened { .. }
-            | Self::Snoozed { .. }
-            | Self::Rated { .. }
-            | Self::ContactRequested { .. }
-            | Self::ContactProvided(_)
-            | Self::GuestJoined { .. }
-            | Self::GuestLeft { .. }
-            | Self::CustomerIdentified(_)
-            | Self::Erased { .. } => Audience::Public,
-        }
+    /// Empty unless this is a received message with this key.
+    pub fn origin_fact(&self, key: &str) -> &str {
+        let Self::Message { origin: Some(origin), .. } = self else { return "" };
+        origin.fact(key)
     }
 
-    /// The message id, for events that may be stored only once.
-    pub fn client_msg_id(&self) -> Option<&ClientMsgId> {
+    pub(crate) fn is_old_email(&self) -> bool {
+        !self.origin_fact(SENT_AT).is_empty()
+    }
+
+    pub fn asked_question(&self) -> Option<&AskedQuestion> {
+        let Self::Message { question, .. } = self else { return None };
+        let QuestionPart::Ask(ask) = question.as_deref()? else { return None };
+        Some(ask)
+    }
+
+    /// The scale, the number and the comment with which this event answers a survey.
+    pub fn survey_result(&self) -> Option<(QuestionKind, u8, &str)> {
         match self {
-            Self::Message { client_msg_id, .. }
-            | Self::Note { client_msg_id, .. }
-            | Self::Whisper { client_msg_id, .. } => Some(client_msg_id),
-            Self::ReplyScheduled(reply) => Some(&reply.content.client_msg_id),
-            Self::RuleFired(fired) => fired.client_msg_id.as_ref(),
-            Self::Activity(activity) => Some(&activity.id),
+            Self::Rated { score, comment } => Some((QuestionKind::Stars, *score, &**comment)),
+            Self::RatedPrivately { kind, score, .. } => Some((*kind, *score, "")),
+            Self::Message { question: Some(part), .. } => match &**part {
+                // `Rated` follows an answer in stars.
+                QuestionPart::Answer(answer) if answer.kind == QuestionKind::Score => {
+                    Some((answer.kind, answer.survey_number()?, &*answer.input.comment))
+                }
+                _ => None,
+            },
             _ => None,
         }
     }
-}
 
-/// One durable event.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Event {
-    pub conversation: ConversationId,
-    /// 1, 2, 3 …, counted over all audiences.
-    pub seq: Seq,
-    /// `seq` of the previous event that the visitor may see.
-    pub previous_public_seq: Seq,
-    /// Earlier than the time of the previous event only if the clock was set back.
-    pub at: Timestamp,
-    pub by: Participant,
-    pub body: EventBody,
-}
+    /// Whether the courier must carry this message. An echo has come from the messenger.
+    pub fn needs_delivery(&self) -> bool {
+        let Self::Message { client_msg_id, delivery: Some(_), .. } = self else { return false };
+        !client_msg_id.as_str().starts_with(ECHO_PREFIX)
+    }
 
-impl Event {
-    /// `seq` of the previous event that a reader of `audience` may see.
-    pub fn previous_visible_seq(&self, audience: Audience) -> Seq {
-        match audience {
-            Audience::Public => self.previous_public_seq,
-            Audience::Internal => Seq::new(self.seq.get() - 1),
+    pub fn reports_undelivered_reply(&self) -> bool {
+        matches!(self, Self::DeliveryReported(result) if result.outcome != DeliveryOutcome::Sent)
+    }
+
+    /// `None` unless the event reports a step of a delivery on this channel.
+    pub fn delivery_step_on(&self, channel: &str) -> Option<&DeliveryAttempt> {
+        let Self::DeliveryAttempted(step) = self else { return None };
+        (&*step.channel == channel).then_some(step)
+    }
+
+    /// The reply whose addresses in Bcc this event names, and these addresses.
+    pub fn blind_copies_of_reply(&self) -> Option<(Seq, Vec<EmailAddress>)> {
+        let Self::BlindCopiesSent { reply_seq, addresses } = self else { return None };
+        Some((*reply_seq, addresses.clone()))
+    }
+
+    /// Whether the assistant, its model or its actions have taken a step.
+    pub fn is_assistant_step(&self) -> bool {
+        matches!(
+            self,
+            Self::AssistantAsked
+                | Self::AssistantReplied(_)
+                | Self::AssistantConfirmed
+                | Self::AssistantHandedOver
+                | Self::ModelStepTaken(_)
+                | Self::ActionAdvanced { .. }
+                | Self::ActionEnded(_)
+        )
+    }
+
+    pub fn assistant_outcome(&self) -> Option<AssistantOutcome> {
+        match self {
+            Self::AssistantReplied(_) => Some(AssistantOutcome::Replied),
+            Self::AssistantConfirmed => Some(AssistantOutcome::Confirmed),
+            Self::AssistantHandedOver => Some(AssistantOutcome::HandedOver),
+            _ => None,
         }
     }
+
+    /// Whether a client or a macro has chosen the id, and may therefore repeat it at any time.
+    pub(crate) fn has_id_of_client(&self) -> bool {
+        matches!(
+            self,
+            Self::Message { .. }
+                | Self::Note { .. }
+                | Self::Whisper { .. }
+                | Self::ReplyScheduled(_)
+                | Self::RuleFired(_)
+        )
+    }
+
+    /// Whether the staff's thread gains messages of another conversation.
+    pub(crate) fn brings_linked_messages(&self) -> bool {
+        match self {
+            Self::Linked(link) => link.kind.is_grouping(),
+            body => matches!(body, Self::ForwardAnswered { .. }),
+        }
+    }
+
+    pub(crate) fn verifies_address(&self) -> bool {
+        matches!(self, Self::VerificationChanged { address: Some(address) } if address.verified().is_some())
+    }
+}
+
+impl FiredRule {
+    pub(crate) fn into_event(self) -> EventBody {
+        EventBody::RuleFired(Box::new(self))
+    }
+}
+
+pub(crate) fn is_rule_message_id(id: &ClientMsgId, seq: Seq) -> bool {
+    let rest = id.as_str().strip_prefix(RULE_MESSAGE_PREFIX);
+    rest.and_then(|rest| rest.split(':').next())
+        .is_some_and(|number| number.parse() == Ok(seq.get()))
+}
+
+/// The answer to a survey that no message has asked.
+pub(crate) fn unasked_survey_answer(
+    id: ClientMsgId,
+    kind: QuestionKind,
+    number: u32,
+    comment: &str,
+) -> EventBody {
+    let (name, most) = if kind == QuestionKind::Stars { ("rating", 5) } else { ("nps", 10) };
+    let question = name.parse().expect("the constant is a valid name");
+    let input = AnswerInput {
+        ask_seq: Seq::ZERO,
+        value: number.to_string().into(),
+        comment: comment.into(),
+    };
+
+    let answer = QuestionPart::Answer(GivenAnswer { question, kind, input });
+    EventBody::text_message(
+        id,
+        format!("{number}/{most} {comment}").trim_end().into(),
+        Some(answer),
+    )
 }

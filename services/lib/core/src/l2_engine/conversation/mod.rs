@@ -1,116 +1,94 @@
-//! One conversation as a state machine. It is responsible for promises P2, P3 and P6 of the README.
+//! One conversation as a state machine. It is responsible for promises P2, P3, P6 and P10 of the
+//! README.
 //!
-//! `Conversation::apply_command` checks a command and applies the resulting events. It must never
-//! reject the repetition of an accepted message with the same `client_msg_id`. It must never show
-//! an event to an audience that may not see it.
+//! `Conversation::apply_with_rules` turns a command into events, and applies them. Its owner then
+//! appends all of them in one commit, so a crash leaves either the whole step or none of it, and a
+//! replay of the events gives the same state. It must never reject the repetition of an accepted
+//! message, and never show an event to an audience that may not see it.
+//!
+//! The modules are layers, and each uses only those before it:
+//!
+//! | module | subject |
+//! |---|---|
+//! | `values`, `event`, `command` | the vocabulary. The two enums are generated from the schema |
+//! | `parts` | the state, in parts with private fields |
+//! | `state`, `summary` | the parts as one `Conversation`, and as other roles see it |
+//! | `intent`, `append` | how a decided body becomes the next event |
+//! | `decisions` | who may send a command, and which events it causes |
+//! | `reactions` | the events of routes, rules and the assistant that follow |
+//! | `openings`, `apply_command` | the first append, and each later one |
+//!
+//! For example, an agent's reply to an email is `Command::Send`. The `decisions` check her rights and
+//! return a `Message`. `append` adds its recipients and applies it, so the part `request` now waits
+//! for its delivery. Then the SLA target for a reply ends, which adds `DueTimesChanged`.
+//!
+//! CONTRIBUTING.md shows how to add an event with its command.
 
-mod absent_visitor;
-mod actions;
-mod activity;
+mod append;
 mod apply_command;
-mod assignment;
-mod automation;
-mod begin;
-mod channels;
-mod clock_jumps;
 mod command;
-mod command_rules;
-mod company;
-mod correspondents;
-mod customer;
-pub mod email_facts;
-mod erase;
+mod decisions;
 mod event;
-mod guests;
-mod import;
-mod inbox;
-mod input_checks;
+mod groups;
 mod intent;
-mod labels;
-mod links;
-mod messenger_facts;
 mod openings;
-mod permissions;
-mod readers;
-mod recent_messages;
-mod request;
-mod snooze;
+mod parts;
+mod reactions;
 mod state;
 mod summary;
-mod surveys;
 #[cfg(test)]
 mod tests;
-mod ticket;
-mod timer_list;
-mod transfer;
-mod unserved;
+mod values;
 
 pub use crate::addresses::SenderCheck;
 pub use crate::protocol_limits::*;
-pub use actions::{
-    ASSISTANT_ACTION, ActionCustomer, ActionField, ActionKind, ActionLinkTexts, ActionOutcome,
-    ActionProposal, ActionReport, AfterAction, ArgumentSchema, CONFIRMATION_QUESTION,
-    PendingAction, VerifiedCustomer,
+pub use command::{AppliedCommand, Command, CommandEnvelope, CommandOutcome};
+pub use decisions::automation::count_chats_up_to;
+pub use decisions::permissions::COLLABORATOR_REJECTION;
+pub use event::{Event, EventBody, RESEND_MARK, SCHEDULED_PREFIX};
+pub use groups::LinkedSummaries;
+pub use openings::copies::{copy_message_id, quote_for_forward};
+pub use openings::import::{
+    IMPORTED_MESSAGE_PREFIX, MAX_IMPORTED_MESSAGES, MAX_IMPORTS_PER_REQUEST,
 };
-pub(crate) use activity::TRANSCRIPT_ACTIVITY;
-pub use activity::{Activity, DELIVERY_ACTIVITY, NOTE_EDITED_ACTIVITY, VISITED_PAGES_ACTIVITY};
-pub use apply_command::AppliedCommand;
-pub use automation::alarm::RaisedAlarm;
-pub use automation::alarm_tracker::{
-    AlarmInputs, AlarmTracker, ConversationPhaseKind, PendingTransfer, VisitorConnection,
+pub use openings::limit::{ConversationOpening, PendingOpenings, may_open_conversation};
+pub use parts::alarms::{AlarmTracker, PendingTransfer, VisitorConnection};
+pub(crate) use parts::automation::find_rule_cause;
+pub use parts::import_mark::ImportMark;
+pub use parts::involved_staff::{AttentionRequest, AttentionRequestKind};
+pub use parts::latest_messages::{MessagePreview, UNSEEN_MESSAGE};
+pub use parts::links::LinkHistory;
+pub use parts::phase::{
+    ContactStatus, ConversationPhase, CustomerState, Offer, QueueArrival, Snooze,
 };
-pub use automation::assistant::CONTINUES_CONVERSATION;
-pub(crate) use automation::assistant_reply::{ANSWERED_ARTICLES, OFFERED_ARTICLES};
-pub use automation::assistant_reply::{
-    ASSISTANT_ASKED, ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, AssistantReply,
-    CitedArticle,
+pub use parts::readers::ReaderHistory;
+pub(crate) use parts::request::judge_due_time;
+pub use parts::request::{
+    AutomationHold, AutomationStep, Exchange, Request, RequestClocks, RequestParts, Turn,
 };
-pub use automation::delayed_rules::count_chats_up_to;
-pub use automation::model_step_record::{ASSISTANT_STEP, ModelStepRecord};
-pub use automation::questions::{AskedQuestion, OfferedChoice, QuestionPart};
-pub use automation::rule_state::FiredRule;
-pub use channels::write_first::{SUBJECT_ATTRIBUTE, StaffOpening};
-pub use channels::{
-    AddressCorrection, DeliveryOutcome, DeliveryReport, DeliveryResult, MAX_COPIES,
-    MessageDelivery, MessageOrigin, OPENING_MESSAGE_SEQ, RESEND_MARK, ReceivedMessage, Recipients,
-    ReplyContent, SCHEDULED_PREFIX, SENDING_PATIENCE, ScheduledReply, SendTime,
+pub use reactions::action_texts::ActionLinkTexts;
+pub use reactions::assistant::CONTINUES_CONVERSATION;
+pub use state::Conversation;
+pub use summary::disclosure::{Disclosure, VerifiedCustomer};
+pub use summary::fields::{ConversationSummary, TicketState};
+pub use summary::timers::{
+    AlarmInputs, ConversationPhaseKind, NO_TIMER, TicketFilter, TicketPosition,
 };
-pub use command::{
-    AcceptedInvitation, Command, CommandEnvelope, CommandError, CommandOutcome, StartRequest,
-    TransferTarget, UnservedAction,
+pub use values::{
+    AcceptedInvitation, ActionCustomer, ActionEnd, ActionField, ActionFieldContent, ActionKind,
+    ActionOutcome, ActionProposal, ActionReport, ActionStage, Activity, AddressCorrection,
+    AfterAction, ArgumentSchema, AskedQuestion, AssignRequest, AssistantOutcome, AssistantReply,
+    AssistantReplyFacts, Attachment, BUTTON_KEY, CONFIRMATION_QUESTION, CitedArticle, CommandError,
+    CompanyFacts, Consent, ContactDetails, ConversationHistory, CopiedMessage, CustomerSignIn,
+    DeliveryAttempt, DeliveryContent, DeliveryOutcome, DeliveryReport, DeliveryResult,
+    DeliveryState, ECHO_PREFIX, EMAIL_ATTRIBUTE, EndedAction, ErasedReason, FILES_OF_KEY,
+    FiredRule, GroupStep, HistoricMessage, ImportRun, LinkKind, LinkedConversation, LinkedOpening,
+    MAX_COPIES, MessageDelivery, MessageIntent, MessageOrigin, MessengerPart, ModelStepRecord,
+    NewLink, OPENING_MESSAGE_SEQ, OfferOutcome, OfferedChoice, Outcome, PendingAction,
+    QUOTED_SEQ_KEY, QuestionPart, QueuedReason, REFERRAL_KEYS, RaisedAlarm, ReceivedMessage,
+    Recipients, ReleasedReason, ReplyContent, SENDING_PATIENCE, SUBJECT_ATTRIBUTE, ScheduledReply,
+    SendTime, SignedCustomer, SnoozeRequest, StaffOpening, StartRequest, TransferTarget,
+    UnassignedReason, UnservedAction, UnservedReason, VisitedPages, WINDOW_KEY, WRITTEN_AT_KEY,
+    WakeReason, WakesOn, check_subject, clean_visitor_name, email_facts, is_messenger,
+    is_reserved_attribute, is_valid_channel_name,
 };
-pub use company::CompanyFacts;
-pub use customer::{
-    CustomerSignIn, EMAIL_ATTRIBUTE, SignedCustomer, clean_visitor_name, is_reserved_attribute,
-};
-pub use erase::MessageRemovals;
-pub use event::{
-    Attachment, Consent, ContactDetails, ErasedReason, Event, EventBody, OfferOutcome,
-    QueuedReason, ReleasedReason, UnservedReason,
-};
-pub use guests::{AttentionRequest, AttentionRequestKind};
-pub use import::*;
-pub use inbox::{AssignRequest, MessagePreview, UNSEEN_MESSAGE, UnassignedReason};
-pub use input_checks::is_valid_channel_name;
-pub use intent::MessageIntent;
-pub use links::{
-    CopiedMessage, GroupStep, LinkHistory, LinkKind, LinkedConversation, LinkedOpening,
-    LinkedSummaries, copy_message_id, quote_for_forward,
-};
-pub use messenger_facts::{
-    BUTTON_KEY, ECHO_PREFIX, FILES_OF_KEY, QUOTED_SEQ_KEY, RECIPIENT_ACTIVITY, REFERRAL_KEYS,
-    WINDOW_KEY, WRITTEN_AT_KEY, is_messenger,
-};
-pub use openings::{ConversationOpening, PendingOpenings, may_open_conversation};
-pub use permissions::COLLABORATOR_REJECTION;
-pub use readers::{Disclosure, ReaderHistory};
-pub use request::{
-    AutomationHold, AutomationStep, Exchange, Outcome, Request, RequestClocks, RequestParts, Turn,
-};
-pub use snooze::{CustomerState, Snooze, SnoozeRequest, WakeReason, WakesOn};
-pub use state::{Conversation, ConversationPhase, Offer};
-pub use summary::ConversationSummary;
-pub use ticket::TicketState;
-pub use ticket::subject::{SUBJECT_ACTIVITY, check_subject};
-pub use timer_list::{NO_TIMER, TicketFilter, TicketPosition};
-pub use unserved::{ContactStatus, QueueArrival};

@@ -1,5 +1,5 @@
 //! The assistant's choice between an answer, an offer and a person.
-//! `conversation/automation/assistant.rs` decides when it may speak.
+//! `conversation/reactions/assistant.rs` decides when it may speak.
 
 mod dialogue;
 #[cfg(test)]

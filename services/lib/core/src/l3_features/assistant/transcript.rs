@@ -2,8 +2,7 @@
 //! said and done in this request. It must never hold a note or anything else that the staff wrote.
 
 use crate::conversation::{
-    ANSWERED_ARTICLES, ASSISTANT_ACTION, ASSISTANT_REPLIED, ASSISTANT_STEP, AssistantReply, Event,
-    EventBody, OFFERED_ARTICLES, OfferedChoice, QuestionPart,
+    ActionStage, AssistantReply, Event, EventBody, OfferedChoice, QuestionPart,
 };
 use crate::ids::ArticleId;
 use crate::models::ModelUsage;
@@ -36,7 +35,7 @@ pub struct ActionLine {
     pub action: String,
     /// JSON.
     pub arguments: String,
-    /// As in the activity, such as `done`, `rejected` or `declined`.
+    /// The name of an `ActionEnd`, such as `done`, `rejected` or `declined`.
     pub state: String,
     /// The shop's JSON, or the error.
     pub result: String,
@@ -79,31 +78,27 @@ impl Transcript {
 
     pub fn push_event(&mut self, event: &Event) {
         match &event.body {
-            EventBody::Activity(step) if &*step.kind == ASSISTANT_REPLIED => {
-                let read_ids = |key: &str| -> Vec<ArticleId> {
-                    step.value(key).split(' ').filter_map(|id| id.parse().ok()).collect()
-                };
+            EventBody::AssistantReplied(reply) => {
                 self.lines.push(TranscriptLine::Assistant(AssistantLine {
                     text: String::new(),
-                    answered: read_ids(ANSWERED_ARTICLES),
-                    offered: read_ids(OFFERED_ARTICLES),
+                    answered: reply.answered_articles.clone(),
+                    offered: reply.offered_articles.clone(),
                 }));
             }
-            EventBody::Activity(step) if &*step.kind == ASSISTANT_ACTION && step.ends_action() => {
+            EventBody::ActionEnded(ended) => {
                 self.awaits_argument = false;
                 self.lines.push(TranscriptLine::Action(ActionLine {
-                    action: step.value("action").into(),
-                    arguments: step.value("arguments").into(),
-                    state: step.value("state").into(),
-                    result: [step.value("result"), step.value("error")].concat(),
+                    action: ended.action.to_string(),
+                    arguments: ended.arguments.clone(),
+                    state: <&str>::from(ended.end).into(),
+                    result: ended.result.clone(),
                 }));
             }
-            EventBody::Activity(step) if &*step.kind == ASSISTANT_ACTION => {
-                self.awaits_argument = step.value("state") == "asking"
+            EventBody::ActionAdvanced { action } => {
+                self.awaits_argument =
+                    action.as_ref().is_some_and(|action| action.stage() == ActionStage::Asking)
             }
-            EventBody::Activity(step) if &*step.kind == ASSISTANT_STEP => {
-                self.model_usage += step.model_usage()
-            }
+            EventBody::ModelStepTaken(step) => self.model_usage += step.usage,
             EventBody::Message { text, .. } if event.by.is_assistant() => {
                 self.push_assistant_text(text)
             }

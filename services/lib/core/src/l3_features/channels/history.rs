@@ -1,15 +1,13 @@
 //! Reads the state of a channel from a conversation's events. The journal is its only store.
 
 use super::parts::{QuestionButton, question_buttons};
-use super::{ChannelLimits, DeliveryRecord, DeliveryState, delivery_activity};
+use super::{ChannelLimits, DeliveryRecord};
 use crate::conversation::{
-    DeliveryReport, Event, EventBody, FILES_OF_KEY, MessageOrigin, RECIPIENT_ACTIVITY,
+    DeliveryReport, DeliveryState, Event, EventBody, FILES_OF_KEY, MessageOrigin,
 };
 use crate::ids::{ClientMsgId, Seq};
 use crate::time::Timestamp;
 
-/// Its `address` gets the answers from now on.
-pub const ALIAS_ACTIVITY: &str = "channel_alias";
 /// The end of an allowance, which rules, bots and the assistant leave to people.
 const PARTS_FOR_PEOPLE: u32 = 2;
 
@@ -65,14 +63,10 @@ impl ChannelHistory {
         let last = self.last_customer_message();
         let mut later = self.events.iter().rev().take_while(|event| event.seq > last.seq);
         let alias = later.find_map(|event| match &event.body {
-            EventBody::Activity(alias)
-                if matches!(&*alias.kind, ALIAS_ACTIVITY | RECIPIENT_ACTIVITY) =>
-            {
-                Some(alias)
-            }
+            EventBody::MessengerAddressChanged { address, .. } => Some(&**address),
             _ => None,
         });
-        alias.map_or(last.sender, |alias| alias.value("address"))
+        alias.unwrap_or(last.sender)
     }
 
     pub fn find_event(&self, id: &ClientMsgId) -> Option<&Event> {
@@ -85,8 +79,8 @@ impl ChannelHistory {
 
     pub fn delivery_records(&self, after: Seq) -> Vec<DeliveryRecord> {
         let later = self.events.iter().filter(|event| event.seq > after);
-        let activities = later.filter_map(|event| delivery_activity(event, &self.channel));
-        activities.filter_map(DeliveryRecord::from_activity).collect()
+        let steps = later.filter_map(|event| event.body.delivery_step_on(&self.channel));
+        steps.filter_map(DeliveryRecord::from_step).collect()
     }
 
     pub fn report_of_record(&self, record: &DeliveryRecord) -> DeliveryReport {
@@ -94,7 +88,7 @@ impl ChannelHistory {
         let mut messages =
             self.events.iter().filter(|one| seqs.contains(&one.seq) && one.body.needs_delivery());
         DeliveryReport {
-            activity: record.to_activity(&self.channel),
+            step: record.to_step(&self.channel),
             result: record.state.to_result(record.first_seq, record.seq),
             is_automatic: !record.is_by_person && messages.all(|one| one.by.agent_id().is_none()),
         }

@@ -9,8 +9,8 @@ mod parts;
 mod phone_number;
 mod plan;
 
-pub use delivery::*;
-pub use history::{ALIAS_ACTIVITY, ChannelHistory, ReplyAllowance};
+pub use delivery::{DeliveryRecord, clean_reason};
+pub use history::{ChannelHistory, ReplyAllowance};
 pub use limits::{ChannelLimits, TextLimit};
 pub use opt_out::OptChoice;
 pub use parts::{PlannedPartContent, QuestionButton, TEMPLATE_PREFIX, match_template};

@@ -1,8 +1,8 @@
 //! Decides the next step in the delivery of a conversation's answers. Each step ends with a record,
 //! so a retry repeats no earlier part.
 
-use super::DeliveryState::{Failed, Overdue, Sending, Sent, Waiting};
 use super::{CHANNEL_PATIENCE, ChannelHistory, DeliveryRecord, PlannedPartContent};
+use crate::conversation::DeliveryState::{Failed, Overdue, Sending, Sent, Waiting};
 use crate::conversation::{Event, EventBody, SENDING_PATIENCE};
 use crate::ids::Seq;
 use crate::time::Timestamp;
@@ -153,7 +153,7 @@ impl ChannelHistory {
         };
 
         let record = part.record.clone();
-        let waiting = self.find_event(&record.with_state(Waiting, problem, "").activity_id());
+        let waiting = self.find_event(&record.with_state(Waiting, problem, "").step_id());
         let may_try_late = self.limits.tries_after_window && record.is_by_person;
         let (state, afterwards) = match problem {
             "" if self.limits.allowance.is_none() => return DeliveryStep::Send(part.into()),
@@ -173,7 +173,7 @@ impl ChannelHistory {
             _ => (Failed, DeliveryStep::Done),
         };
         let record = record.with_state(state, problem, "");
-        self.find_event(&record.activity_id()).map_or(DeliveryStep::Record(record), |_| afterwards)
+        self.find_event(&record.step_id()).map_or(DeliveryStep::Record(record), |_| afterwards)
     }
 
     /// Whether a resolve or a snooze has undone the `notice` that this reply waits. Its author may

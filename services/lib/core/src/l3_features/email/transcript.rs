@@ -1,20 +1,17 @@
-//! Requests to email a transcript. The gateway records each as an activity, and the courier sends
+//! Requests to email a transcript. The gateway records each as an event, and the courier sends
 //! the email.
 
-use crate::conversation::{
-    Activity, CommandError, ConversationSummary, Event, EventBody, TRANSCRIPT_ACTIVITY,
-};
+use crate::conversation::{Command, CommandError, ConversationSummary, Event, EventBody};
 use crate::email_address::EmailAddress;
 use crate::principal::{Participant, UserRole};
 
-const RECIPIENT_KEY: &str = "email";
 /// For one conversation.
 const MAX_REQUESTS: usize = 5;
 
 /// `None` unless the event is a request for a transcript.
 pub fn transcript_recipient(event: &Event) -> Option<&str> {
-    let EventBody::Activity(activity) = &event.body else { return None };
-    (&*activity.kind == TRANSCRIPT_ACTIVITY).then(|| activity.value(RECIPIENT_KEY))
+    let EventBody::TranscriptRequested { email, .. } = &event.body else { return None };
+    Some(email)
 }
 
 /// A transcript contains the visitor's own words. It goes to an address that no JWT has named only
@@ -24,14 +21,14 @@ pub fn may_email_transcript(summary: &ConversationSummary, to: &str) -> bool {
         || summary.customer.as_ref().is_some_and(|c| c.email.eq_ignore_ascii_case(to))
 }
 
-/// The activity to record. `None` if the request repeats the last of the `earlier_requests`. An
+/// The command that records it. `None` if the request repeats the last of the `earlier_requests`. An
 /// empty `email` means the conversation's address.
 pub fn decide_transcript_request(
     summary: &ConversationSummary,
     earlier_requests: &[Event],
     requester: UserRole,
     email: &str,
-) -> Result<Option<Activity>, CommandError> {
+) -> Result<Option<Command>, CommandError> {
     let given = if email.is_empty() { summary.email_address.as_deref() } else { Some(email) };
     let given = given.ok_or(CommandError::Invalid("an email address is required"))?;
     let address: EmailAddress =
@@ -51,7 +48,6 @@ pub fn decide_transcript_request(
 
     // Simultaneous requests get the same id, so they cannot pass the limit together.
     let id = format!("transcript:{}", earlier_requests.len());
-    let id = id.parse().expect("a word and a digit are a valid id");
-    let text = format!("transcript requested for {to}");
-    Ok(Some(Activity::for_staff(id, TRANSCRIPT_ACTIVITY, &[(RECIPIENT_KEY, to)], &text)))
+    let client_msg_id = id.parse().expect("a word and a digit are a valid id");
+    Ok(Some(Command::RequestTranscript { client_msg_id, email: to.into() }))
 }

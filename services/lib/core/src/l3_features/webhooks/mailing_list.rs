@@ -21,7 +21,7 @@ impl WebhookConfig {
         match &event.body {
             EventBody::RuleFired(fired) => fired.webhook.as_deref() == Some(self.id.as_str()),
             _ if self.only_from_rules => false,
-            EventBody::ContactProvided(_) | EventBody::CustomerIdentified(_) => true,
+            EventBody::ContactProvided(_) | EventBody::CustomerIdentified { .. } => true,
             _ => self.read_agreement(event) == Some(true),
         }
     }

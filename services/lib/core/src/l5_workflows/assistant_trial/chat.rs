@@ -2,10 +2,10 @@
 
 use super::{TrialOutcome, TrialReply, TrialScript};
 use crate::assistant::Transcript;
+use crate::conversation::{ActionEnd, AssistantReplyFacts, EndedAction};
 use crate::conversation::{
-    ANSWERED_ARTICLES, ASSISTANT_ACTION, ASSISTANT_STEP, ActionOutcome, Activity, AskedQuestion,
-    AssistantReply, Command, CommandError, Conversation, ConversationSummary, Event, EventBody,
-    OFFERED_ARTICLES, SignedCustomer, StartRequest,
+    ActionOutcome, AskedQuestion, AssistantReply, Command, CommandError, Conversation,
+    ConversationSummary, Event, EventBody, SignedCustomer, StartRequest,
 };
 use crate::ids::{ActionId, ClientMsgId, ConversationId, Seq};
 use crate::principal::{Origin, Principal, UserRole};
@@ -15,8 +15,6 @@ use crate::time::Timestamp;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-
-const SHOWN_STEP_KEYS: [&str; 6] = ["step", "state", "action", "arguments", "result", "error"];
 
 pub struct TrialChat {
     engine: RuleEngine,
@@ -154,15 +152,16 @@ impl TrialChat {
         arguments: &Value,
     ) -> Result<ActionOutcome, CommandError> {
         let outcome = self.answer_as_shop(action);
-        let activity = outcome.to_activity(message_id(self.events.len()), action, arguments);
-        self.apply_as_courier(&Command::RecordActivity(Box::new(activity)))?;
+        let read =
+            EndedAction::for_read(message_id(self.events.len()), action, arguments, &outcome);
+        self.apply_as_courier(&Command::RecordReadAction(Box::new(read)))?;
         Ok(outcome)
     }
 
     pub fn latest_reply(&self) -> TrialReply {
         let cited = self
-            .activities()
-            .flat_map(|step| [ANSWERED_ARTICLES, OFFERED_ARTICLES].map(|key| step.value(key)));
+            .replies()
+            .flat_map(|reply| reply.answered_articles.iter().chain(&reply.offered_articles));
         let own = self.events[self.turn_start..].iter().filter(|event| event.by.is_assistant());
         let messages = own.filter_map(|event| match (&event.body, event.body.asked_question()) {
             (_, Some(ask)) => Some(ask.prompt.to_string()),
@@ -170,19 +169,16 @@ impl TrialChat {
             _ => None,
         });
         let choices = self.latest_question().into_iter().flat_map(|(_, ask)| &ask.choices);
-        let steps = self
-            .activities()
-            .filter(|step| [ASSISTANT_STEP, ASSISTANT_ACTION].contains(&&*step.kind));
 
         TrialReply {
             outcome: self.latest_outcome(),
-            articles: cited
-                .flat_map(str::split_whitespace)
-                .filter_map(|id| id.parse().ok())
-                .collect(),
+            articles: cited.copied().collect(),
             messages: messages.collect(),
             buttons: choices.map(|choice| choice.label.to_string()).collect(),
-            steps: steps.map(shown_step_data).collect(),
+            steps: self.events[self.turn_start..]
+                .iter()
+                .filter_map(|event| describe_step(&event.body))
+                .collect(),
         }
     }
 
@@ -196,16 +192,16 @@ impl TrialChat {
             TrialOutcome::Confirm
         } else if self.has_answered {
             TrialOutcome::Answer
-        } else if self.activities().any(|step| !step.value(OFFERED_ARTICLES).is_empty()) {
+        } else if self.replies().any(|reply| !reply.offered_articles.is_empty()) {
             TrialOutcome::Offer
         } else {
             TrialOutcome::Ask
         }
     }
 
-    fn activities(&self) -> impl Iterator<Item = &Activity> {
+    fn replies(&self) -> impl Iterator<Item = &AssistantReplyFacts> {
         self.events[self.turn_start..].iter().filter_map(|event| match &event.body {
-            EventBody::Activity(activity) => Some(&**activity),
+            EventBody::AssistantReplied(reply) => Some(&**reply),
             _ => None,
         })
     }
@@ -226,7 +222,29 @@ fn message_id(number: usize) -> ClientMsgId {
     format!("trial-{number}").parse().expect("a word and a number are a valid id")
 }
 
-fn shown_step_data(step: &Activity) -> BTreeMap<String, String> {
-    let keys = SHOWN_STEP_KEYS.into_iter().filter(|key| step.data.contains_key(*key));
-    keys.map(|key| (key.into(), step.value(key).into())).collect()
+/// The texts that the page of a trial shows. `None` unless the model or an action has taken a step.
+fn describe_step(body: &EventBody) -> Option<BTreeMap<String, String>> {
+    let texts = match body {
+        EventBody::ModelStepTaken(step) => vec![
+            ("step", step.step.clone()),
+            ("action", step.action.clone()),
+            ("arguments", step.arguments.clone()),
+            ("result", step.result.clone()),
+            ("error", step.error.clone()),
+        ],
+        EventBody::ActionAdvanced { action: Some(pending) } => vec![
+            ("state", <&str>::from(pending.stage()).into()),
+            ("action", pending.proposal().action.to_string()),
+            ("arguments", pending.proposal().arguments().to_string()),
+        ],
+        EventBody::ActionEnded(ended) => vec![
+            ("state", <&str>::from(ended.end).into()),
+            ("action", ended.action.to_string()),
+            ("arguments", ended.arguments.clone()),
+            (if ended.end == ActionEnd::Done { "result" } else { "error" }, ended.result.clone()),
+        ],
+        _ => return None,
+    };
+    let filled = texts.into_iter().filter(|(_, text)| !text.is_empty());
+    Some(filled.map(|(key, text)| (key.into(), text)).collect())
 }

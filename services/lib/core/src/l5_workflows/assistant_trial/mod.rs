@@ -3,11 +3,10 @@
 
 mod chat;
 
+use crate::conversation::ActionEnd;
 pub use chat::TrialChat;
 
-use crate::conversation::{
-    ASSISTANT_ACTION, ActionCustomer, ConversationSummary, Event, EventBody, QuestionPart,
-};
+use crate::conversation::{ActionCustomer, ConversationSummary, Event, EventBody, QuestionPart};
 use crate::ids::ArticleId;
 use crate::principal::ParticipantKind;
 use serde::{Deserialize, Serialize};
@@ -46,7 +45,7 @@ pub struct TrialReply {
     pub articles: Vec<ArticleId>,
     pub messages: Vec<String>,
     pub buttons: Vec<String>,
-    /// The data of the activities about the model's steps and about actions.
+    /// The texts about the model's steps and about actions.
     pub steps: Vec<BTreeMap<String, String>>,
 }
 
@@ -78,13 +77,13 @@ impl TrialScript {
                     has_assistant_asked =
                         matches!(**part, QuestionPart::Ask(_)) && event.by.is_assistant();
                 }
-                EventBody::Activity(call) if &*call.kind == ASSISTANT_ACTION => {
-                    let answer = match call.value("state") {
-                        "done" => call.value("result").to_owned(),
-                        "rejected" => json!({ "error": call.value("error") }).to_string(),
+                EventBody::ActionEnded(ended) => {
+                    let answer = match ended.end {
+                        ActionEnd::Done => ended.result.clone(),
+                        ActionEnd::Rejected => json!({ "error": ended.result }).to_string(),
                         _ => continue,
                     };
-                    script.shop_answers.push((call.value("action").into(), answer));
+                    script.shop_answers.push((ended.action.to_string(), answer));
                 }
                 _ => {}
             }

@@ -4,7 +4,7 @@ use super::query::SearchedState;
 use super::term::{Mark, Term, TermKind};
 use super::tokenizer::{MinPrefixChars, for_each_indexed_word};
 use crate::conversation::email_facts::{CC, COLLEAGUE, FOLDED, SUBJECT};
-use crate::conversation::{ConversationSummary, Event, EventBody, IMPORT_ACTIVITY};
+use crate::conversation::{ConversationSummary, Event, EventBody};
 use crate::ids::{AgentId, ConversationId, QueueId, SiteId};
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -53,10 +53,13 @@ pub fn searchable_text(event: &Event) -> Option<&str> {
         EventBody::Message { text, .. }
         | EventBody::Note { text, .. }
         | EventBody::Whisper { text, .. }
+        | EventBody::NoteEdited { text, .. }
+        | EventBody::VoiceTranscribed { text, .. }
+        | EventBody::SubjectChanged { subject: text, .. }
         | EventBody::Transferred { note: text, .. }
         | EventBody::Rated { comment: text, .. } => Some(text),
         EventBody::ContactProvided(contact) => Some(&contact.text),
-        EventBody::Activity(activity) => activity.personal_words().or(activity.new_subject()),
+
         _ => None,
     }
 }
@@ -114,15 +117,14 @@ impl<'s> EntryTerms<'s> {
                 self.add_text(&contact.phone);
                 self.add_text(&contact.phone.replace(|c: char| !c.is_numeric(), ""));
             }
-            EventBody::Activity(mark) if &*mark.kind == IMPORT_ACTIVITY => {
-                let number = mark.value("number");
+            EventBody::Imported(run) => {
                 self.add_words(
                     TermKind::Word,
-                    number,
+                    &run.number,
                     MinPrefixChars::OF_TEXTS,
                     MAX_PERMANENT_TERMS,
                 );
-                for id in mark.imported_email_ids() {
+                for id in run.email_message_ids.values() {
                     self.add_fact(TermKind::Reference, format!("<{id}>"));
                 }
             }

@@ -11,9 +11,6 @@ use crate::principal::{Participant, ParticipantKind};
 use crate::time::Timestamp;
 use std::sync::Arc;
 
-/// The kinds of the assistant's activities begin with this.
-pub(super) const ASSISTANT_STEP: &str = "assistant_";
-
 /// A record that is being computed.
 #[derive(Debug, Clone)]
 pub struct RecordBuilder {
@@ -65,7 +62,7 @@ impl RecordBuilder {
                 self.record.routing_facts.page = page.clone();
                 self.record.routing_facts.attributes = attributes.clone();
             }
-            EventBody::CustomerIdentified(customer) => {
+            EventBody::CustomerIdentified { customer } => {
                 self.record.routing_facts.attributes.extend(customer.attributes_for_rules());
             }
             EventBody::Reopened { continues } => match self.record.episodes.last_mut() {
@@ -93,7 +90,7 @@ impl RecordBuilder {
             EventBody::Resolved { outcome } => {
                 self.end_episode(EpisodeEnd::of_resolve(*outcome, &event.by), at);
             }
-            EventBody::Activity(activity) if activity.kind.starts_with(ASSISTANT_STEP) => {
+            step if step.is_assistant_step() => {
                 self.begin_next_episode(EpisodeStart::Live, at);
             }
             _ => {}

@@ -4,10 +4,10 @@ use super::CountStatistic::*;
 use super::DurationStatistic::*;
 use super::*;
 use crate::conversation::{
-    ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, Activity, ContactDetails,
-    ErasedReason, Event, EventBody, OfferOutcome, Outcome, QuestionPart, QueuedReason,
-    ReleasedReason, UnservedReason,
+    ContactDetails, ErasedReason, Event, EventBody, OfferOutcome, Outcome, QuestionPart,
+    QueuedReason, ReleasedReason, UnservedReason,
 };
+use crate::conversation::{LinkKind, NewLink};
 use crate::ids::{ConversationId, OfferId, Seq, VisitorId};
 use crate::opening_hours::OpeningHours;
 use crate::principal::{Participant, ParticipantKind};
@@ -63,12 +63,17 @@ fn message_event() -> EventBody {
 
 fn offered_event(id: u128) -> EventBody {
     let offer = OfferId::from_uuid(Uuid::from_u128(9));
-    EventBody::Offered { offer, agent: agent_participant(id), expires_at: at_secs(9_999) }
+    EventBody::Offered { offer_id: offer, agent: agent_participant(id), expires_at: at_secs(9_999) }
 }
 
 fn offer_ended_event(id: u128, outcome: OfferOutcome) -> EventBody {
     let offer = OfferId::from_uuid(Uuid::from_u128(9));
-    EventBody::OfferEnded { offer, agent: agent_participant(id), outcome, reason: Arc::from("") }
+    EventBody::OfferEnded {
+        offer_id: offer,
+        agent: agent_participant(id),
+        outcome,
+        reason: Arc::from(""),
+    }
 }
 
 fn released_event(id: u128, reason: ReleasedReason) -> EventBody {
@@ -295,16 +300,19 @@ fn conversation_that_a_bot_or_the_staff_ends_is_not_abandoned() {
 
 #[test]
 fn silence_after_the_assistant_is_no_success() {
-    let step = |kind| {
-        let activity = Activity::for_staff("a".parse().unwrap(), kind, &[], "");
-        (1, agent_participant(7), EventBody::Activity(activity.into()))
-    };
+    let step = |body| (1, agent_participant(7), body);
     for (events, expected) in [
-        (vec![step(ASSISTANT_REPLIED)], [0, 0, 0]),
-        (vec![step(ASSISTANT_REPLIED), resolved_at(9, 7)], [0, 1, 0]),
-        (vec![step(ASSISTANT_REPLIED), step(ASSISTANT_CONFIRMED)], [1, 0, 0]),
-        (vec![step(ASSISTANT_CONFIRMED), assigned_at(9, 1)], [0, 0, 1]),
-        (vec![step(ASSISTANT_HANDED_OVER), resolved_at(9, 7)], [0, 0, 1]),
+        (vec![step(EventBody::AssistantReplied(Box::default()))], [0, 0, 0]),
+        (vec![step(EventBody::AssistantReplied(Box::default())), resolved_at(9, 7)], [0, 1, 0]),
+        (
+            vec![
+                step(EventBody::AssistantReplied(Box::default())),
+                step(EventBody::AssistantConfirmed),
+            ],
+            [1, 0, 0],
+        ),
+        (vec![step(EventBody::AssistantConfirmed), assigned_at(9, 1)], [0, 0, 1]),
+        (vec![step(EventBody::AssistantHandedOver), resolved_at(9, 7)], [0, 0, 1]),
     ] {
         let row = totals(&[events_after_start(0, "sales", events)]);
         assert_eq!(
@@ -468,10 +476,16 @@ fn late_tag_counts_only_for_later_work_until_an_erasure() {
 
 #[test]
 fn merged_group_counts_as_resolved_once() {
-    let id = format!("link:{}:1", ConversationId::from_uuid(Uuid::from_u128(2)));
-    let link = Activity::for_staff(id.parse().unwrap(), "merged_with", &[], "");
+    let link = NewLink {
+        conversation_id: ConversationId::from_uuid(Uuid::from_u128(2)),
+        reference: Default::default(),
+        kind: LinkKind::MergedWith,
+        version: 1,
+        copied_seqs: vec![],
+        waits_since: None,
+    };
     let members = [agent_participant(1), Participant::system_participant()].map(|closer| {
-        let merged = (20, agent_participant(1), EventBody::Activity(link.clone().into()));
+        let merged = (20, agent_participant(1), EventBody::Linked(link.clone().into()));
         let resolved = (30, closer, EventBody::Resolved { outcome: Outcome::Answered });
         events_after_start(0, "sales", vec![assigned_at(10, 1), merged, resolved])
     });

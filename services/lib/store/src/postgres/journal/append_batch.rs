@@ -12,8 +12,8 @@ pub(super) struct ConversationBatch<'a> {
     pub(super) append_count: usize,
     pub(super) rows: Vec<EventRow>,
     pub(super) keys: Vec<(KeyHash, Seq)>,
-    /// With its JSON.
-    pub(super) latest_summary: Option<(&'a ConversationSummary, &'a str)>,
+    /// With its encoding.
+    pub(super) latest_summary: Option<(&'a ConversationSummary, &'a [u8])>,
     /// Set before the statement runs, which then rejects the batch.
     pub(super) key_conflict: Option<KeyConflict>,
 }
@@ -25,8 +25,8 @@ impl<'a> ConversationBatch<'a> {
 
     /// `queued_appends` must not be empty.
     pub(super) fn from_appends(queued_appends: &'a [QueuedAppend]) -> Self {
-        let summary_with_json = |queued: &'a QueuedAppend| {
-            queued.append.summary.as_deref().zip(queued.summary_json.as_deref())
+        let summary_with_bytes = |queued: &'a QueuedAppend| {
+            queued.append.summary.as_deref().zip(queued.encoded_summary.as_deref())
         };
         let first = &queued_appends[0].append;
         let rows = pack_event_rows(queued_appends.iter().flat_map(|queued| &queued.append.records));
@@ -40,7 +40,7 @@ impl<'a> ConversationBatch<'a> {
             append_count: queued_appends.len(),
             keys: keys.collect(),
             rows,
-            latest_summary: queued_appends.iter().rev().find_map(summary_with_json),
+            latest_summary: queued_appends.iter().rev().find_map(summary_with_bytes),
             key_conflict: None,
         }
     }

@@ -50,7 +50,7 @@ struct SummaryColumns<'a> {
     agent: Vec<Option<Uuid>>,
     last_agent: Vec<Option<Uuid>>,
     updated_at: Vec<i64>,
-    json: Vec<&'a str>,
+    encoded: Vec<&'a [u8]>,
     timer_at: Vec<i64>,
 }
 
@@ -80,8 +80,8 @@ impl<'a> AppendColumns<'a> {
                 columns.late_keys.key_hash.push(hash.as_bytes());
                 columns.late_keys.seq.push(i64::from(seq.get()));
             }
-            if let Some((summary, json)) = batch.latest_summary {
-                columns.summaries.add_summary(batch_number, summary, json);
+            if let Some((summary, encoded)) = batch.latest_summary {
+                columns.summaries.add_summary(batch_number, summary, encoded);
             }
         }
 
@@ -118,14 +118,19 @@ impl<'a> AppendColumns<'a> {
             &s.agent,
             &s.last_agent,
             &s.updated_at,
-            &s.json,
+            &s.encoded,
             &s.timer_at,
         ]
     }
 }
 
 impl<'a> SummaryColumns<'a> {
-    fn add_summary(&mut self, batch_number: i32, summary: &'a ConversationSummary, json: &'a str) {
+    fn add_summary(
+        &mut self,
+        batch_number: i32,
+        summary: &'a ConversationSummary,
+        encoded: &'a [u8],
+    ) {
         let agent = |participant: &Participant| participant.agent_id().map(|id| id.as_uuid());
         self.batch_number.push(batch_number);
         self.site.push(summary.site.as_str());
@@ -134,7 +139,7 @@ impl<'a> SummaryColumns<'a> {
         self.agent.push(summary.working_agent().map(|id| id.as_uuid()));
         self.last_agent.push(summary.last_agent.as_ref().and_then(agent));
         self.updated_at.push(time_to_column(summary.last_event_at));
-        self.json.push(json);
+        self.encoded.push(encoded);
         let timer_at = timer_column(summary);
         self.timer_at.push(timer_at);
     }

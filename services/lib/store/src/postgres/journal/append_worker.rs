@@ -5,6 +5,7 @@ use super::append_group::AppendGroup;
 use super::append_queue::AppendQueue;
 use super::append_statement::BatchAppender;
 use crate::journal::{Append, AppendOutcome};
+use frontdesk_proto::convert::encode_summary;
 use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
 use tokio::sync::oneshot;
@@ -13,18 +14,15 @@ use tokio::time::Instant;
 /// An append with its waiting caller.
 pub(super) struct QueuedAppend {
     pub(super) append: Append,
-    /// The summary as JSON.
-    pub(super) summary_json: Option<String>,
+
+    pub(super) encoded_summary: Option<Vec<u8>>,
     reply: oneshot::Sender<AppendOutcome>,
 }
 
 impl QueuedAppend {
-    pub(super) fn new(
-        append: Append,
-        reply: oneshot::Sender<AppendOutcome>,
-    ) -> Result<Self, String> {
-        let summary_json = append.summary.as_deref().map(serde_json::to_string).transpose();
-        Ok(Self { summary_json: summary_json.map_err(|e| e.to_string())?, append, reply })
+    pub(super) fn new(append: Append, reply: oneshot::Sender<AppendOutcome>) -> Self {
+        let encoded_summary = append.summary.as_deref().map(encode_summary);
+        Self { append, encoded_summary, reply }
     }
 
     pub(super) fn payload_bytes(&self) -> usize {

@@ -122,7 +122,7 @@ impl PostgresJournal {
         reply: oneshot::Sender<AppendOutcome>,
     ) -> Result<(), String> {
         sql_common::validate_append(&append)?;
-        let queued_append = QueuedAppend::new(append, reply)?;
+        let queued_append = QueuedAppend::new(append, reply);
         let worker_number =
             usize::from(queued_append.append.shard.get()) % self.append_queues.len();
         self.append_queues[worker_number].push_append(queued_append)

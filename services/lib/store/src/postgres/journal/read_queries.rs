@@ -16,6 +16,7 @@ use bytes::Bytes;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
+use frontdesk_proto::convert::decode_summary;
 use std::sync::Arc;
 use tokio_postgres::Row;
 use uuid::Uuid;
@@ -148,7 +149,7 @@ pub(super) async fn read_last_pages(
         pool.query_rows(SELECT_LAST_PAGES, &[&shards, &ids, &starts, &limit, &bytes]).await?;
     let read = |(row, query): (&Row, &RecordPageQuery)| {
         row.get::<_, Option<i64>>(0)?;
-        let summary = serde_json::from_str(row.get::<_, Option<&str>>(2)?).ok()?;
+        let summary = decode_summary(row.get::<_, Option<&[u8]>>(2)?).ok()?;
         let mut packed = unpack_event_row(row).ok()?;
         packed.retain(|(seq, _)| *seq > query.exclusive_start);
         let records = packed.into_iter().map(|(seq, record)| record.to_record(seq)).collect();
@@ -356,6 +357,5 @@ async fn load_read_cursors(
 }
 
 fn summary_from_row(row: &Row) -> Result<Arc<ConversationSummary>, StatementError> {
-    let json: &str = row.get(0);
-    serde_json::from_str(json).map(Arc::new).map_err(|e| StatementError::Damaged(e.to_string()))
+    decode_summary(row.get(0)).map(Arc::new).map_err(|e| StatementError::Damaged(e.to_string()))
 }

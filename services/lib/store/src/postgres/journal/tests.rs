@@ -120,7 +120,7 @@ async fn quiet_site_is_in_the_next_group_although_another_fills_the_queue() {
     let push_append = |site: &str| {
         let append = single_record_append(new_conversation_id(), 1, 0);
         let append = Append { site: site.parse().unwrap(), ..append };
-        queue.push_append(QueuedAppend::new(append, tokio::sync::oneshot::channel().0).unwrap())
+        queue.push_append(QueuedAppend::new(append, tokio::sync::oneshot::channel().0))
     };
     assert_eq!((0..).take_while(|_| push_append("busy").is_ok()).count(), MAX_QUEUED_APPENDS);
     assert_eq!(push_append("quiet"), Ok(()));
@@ -136,7 +136,7 @@ async fn group_waits_only_if_it_is_small_and_follows_another() {
         for _ in 0..count {
             let append = single_record_append(new_conversation_id(), 1, 0);
             let reply = tokio::sync::oneshot::channel().0;
-            queue.push_append(QueuedAppend::new(append, reply).unwrap()).unwrap();
+            queue.push_append(QueuedAppend::new(append, reply)).unwrap();
         }
         let started_at = tokio::time::Instant::now();
         assert_eq!(queue.wait_and_take_group().await.unwrap().append_count(), count);

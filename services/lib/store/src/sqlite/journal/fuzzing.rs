@@ -1,12 +1,12 @@
 //! Fuzzing of the data in the journal's file. See `crate::sqlite::fuzzing`.
 
-use super::writer_jobs::{parse_summary, summary_to_json};
 use crate::journal::{DedupKey, Record};
 use crate::packed_records::{fingerprint_dedup_key, pack_record, unpack_group, unpack_segment};
 use crate::sql_common::MAX_CLIENT_MSG_ID_BYTES;
 use bytes::Bytes;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
+use frontdesk_proto::convert::{decode_summary, encode_summary};
 use uuid::Uuid;
 
 /// Reads a committed group. After packing the records again, they must be the same.
@@ -49,10 +49,8 @@ pub fn fuzz_packed_segment(bytes: &[u8]) -> bool {
 
 /// Reads the summary of a conversation.
 pub fn fuzz_summary(bytes: &[u8]) -> bool {
-    let Ok(text) = std::str::from_utf8(bytes) else { return false };
-    let Ok(summary) = parse_summary(text) else { return false };
-    let rewritten = summary_to_json(&summary).expect("a parsed summary can be written");
-    assert_eq!(parse_summary(&rewritten).expect("a written summary can be parsed"), summary);
+    let Ok(summary) = decode_summary(bytes) else { return false };
+    assert_eq!(decode_summary(&encode_summary(&summary)), Ok(summary));
     true
 }
 

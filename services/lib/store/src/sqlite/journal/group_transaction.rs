@@ -169,8 +169,8 @@ impl GroupTransaction<'_> {
         state.record_count += append.records.len();
         let head = Seq::new(head.get() + append.records.len() as u32);
         state.tail_bounds.insert(conversation, TailBounds { last_compacted, head });
-        if let (Some(summary), Some(json)) = (&append.summary, &job.summary_json) {
-            self.put_summary(summary, json)?;
+        if let (Some(summary), Some(encoded)) = (&append.summary, &job.encoded_summary) {
+            self.put_summary(summary, encoded)?;
         }
         Ok(AppendOutcome::Ok)
     }
@@ -260,7 +260,11 @@ impl GroupTransaction<'_> {
         Ok(Ok(()))
     }
 
-    fn put_summary(&mut self, summary: &ConversationSummary, json: &str) -> rusqlite::Result<()> {
+    fn put_summary(
+        &mut self,
+        summary: &ConversationSummary,
+        encoded: &[u8],
+    ) -> rusqlite::Result<()> {
         let phase = phase_code(&summary.phase);
         let agent = summary.working_agent();
         let last_agent = summary.last_agent.as_ref().and_then(|agent| agent.agent_id());
@@ -273,7 +277,7 @@ impl GroupTransaction<'_> {
             agent.as_ref().map(AgentId::as_bytes),
             last_agent.as_ref().map(AgentId::as_bytes),
             summary.last_event_at.as_millis().cast_signed(),
-            json,
+            encoded,
             timer_at,
         ])?;
         Ok(())

@@ -3,7 +3,6 @@
 
 use super::segments;
 use super::tail_cache::{SharedTailCache, TailMatches};
-use super::writer_jobs::parse_summary;
 use crate::journal::{
     ConversationListQuery, ReadCursors, Record, RecordPage, RecordPageQuery, Snapshot,
     StoredConversation,
@@ -15,6 +14,7 @@ use crate::sql_common::{
 use crate::sqlite::error::invalid_column_error;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_proto::convert::decode_summary;
 use rusqlite::{Connection, OptionalExtension, Row, ToSql, params};
 use std::sync::Arc;
 
@@ -333,6 +333,6 @@ pub(super) fn list_conversation_summaries(
 }
 
 fn summary_from_row(row: &Row<'_>) -> rusqlite::Result<Arc<ConversationSummary>> {
-    let json = row.get_ref(0)?.as_str().map_err(|e| invalid_column_error(0, e))?;
-    parse_summary(json).map_err(|e| invalid_column_error(0, e))
+    let encoded = row.get_ref(0)?.as_blob().map_err(|e| invalid_column_error(0, e))?;
+    decode_summary(encoded).map(Arc::new).map_err(|e| invalid_column_error(0, e))
 }

@@ -57,7 +57,7 @@ CREATE TABLE conversations (
     updated_at INTEGER NOT NULL,
     timer_at INTEGER NOT NULL DEFAULT 0,
     padding BLOB NOT NULL DEFAULT (zeroblob(4096)),
-    summary TEXT NOT NULL
+    summary BLOB NOT NULL
 );
 
 CREATE INDEX conversations_of_site ON conversations (site, updated_at, id);

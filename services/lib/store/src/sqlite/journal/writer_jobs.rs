@@ -5,10 +5,9 @@ use crate::journal::{
 };
 use crate::sql_common;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, SiteId};
 use frontdesk_core::site::privacy::PendingErasure;
-use std::sync::Arc;
+use frontdesk_proto::convert::encode_summary;
 use std::time::Duration;
 use tokio::sync::oneshot;
 
@@ -27,7 +26,7 @@ pub(super) enum WriterJob {
 pub(super) struct AppendJob {
     /// Already checked.
     pub(super) append: Append,
-    pub(super) summary_json: Option<String>,
+    pub(super) encoded_summary: Option<Vec<u8>>,
     /// Valid after the commit of the group.
     pub(super) outcome: AppendOutcome,
     reply: oneshot::Sender<AppendOutcome>,
@@ -93,14 +92,9 @@ impl WriterJob {
         append: Append,
     ) -> Result<(Self, oneshot::Receiver<AppendOutcome>), String> {
         sql_common::validate_append(&append)?;
-        let summary_json = append
-            .summary
-            .as_deref()
-            .map(summary_to_json)
-            .transpose()
-            .map_err(|e| e.to_string())?;
+        let encoded_summary = append.summary.as_deref().map(encode_summary);
         let (reply, outcome) = oneshot::channel();
-        let job = AppendJob { append, summary_json, outcome: AppendOutcome::Ok, reply };
+        let job = AppendJob { append, encoded_summary, outcome: AppendOutcome::Ok, reply };
         Ok((Self::Append(job), outcome))
     }
 
@@ -157,7 +151,7 @@ impl WriterJob {
         let payload: usize = match self {
             Self::Append(job) => {
                 let records: usize = job.append.records.iter().map(|r| r.payload.len()).sum();
-                records + job.summary_json.as_ref().map_or(0, String::len)
+                records + job.encoded_summary.as_ref().map_or(0, Vec::len)
             }
             Self::NonAppend(NonAppendJob { write: NonAppendWrite::SaveSnapshot(_, s), .. }) => {
                 s.payload.len()
@@ -190,13 +184,4 @@ impl WriterJob {
             }))),
         }
     }
-}
-
-pub(super) fn summary_to_json(summary: &ConversationSummary) -> serde_json::Result<String> {
-    serde_json::to_string(summary)
-}
-
-/// A summary that several callers can share.
-pub(super) fn parse_summary(json: &str) -> serde_json::Result<Arc<ConversationSummary>> {
-    serde_json::from_str(json).map(Arc::new)
 }

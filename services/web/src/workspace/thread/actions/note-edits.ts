@@ -8,7 +8,5 @@ export function findEditedText(
   event: ConversationEvent | undefined,
 ): string | undefined {
   if (!event?.note) return undefined;
-  const isEdit = ({ activity }: ConversationEvent) =>
-    activity?.kind === "note_edited" && activity.data?.seq === `${event.seq}`;
-  return events.findLast(isEdit)?.activity?.data?.words;
+  return events.findLast(({ noteEdited }) => noteEdited?.noteSeq === event.seq)?.noteEdited?.text;
 }

@@ -1,7 +1,7 @@
 //! The phrases that ask for nothing, with commas between them. Case and accents make no difference.
 //! No phrase may be a wish, a complaint, a yes or a no, alone or together with others.
 
-pub(super) const GREETINGS: &str = "\
+pub(crate) const GREETINGS: &str = "\
     hi, hii, hiya, hi there, hey, hey there, hello, hello there, howdy, greetings, good morning, \
     good afternoon, good evening, good day, \
     hallo, guten tag, guten morgen, guten abend, moin, servus, grüß gott, grüezi, \
@@ -12,7 +12,7 @@ pub(super) const GREETINGS: &str = "\
     שלום, 你好, 您好, 你们好, 嗨, 哈喽, 早上好, 下午好, 晚上好, 在吗, こんにちは, こんばんは, 안녕하세요";
 
 /// Praise counts as thanks.
-pub(super) const THANKS: &str = "\
+pub(crate) const THANKS: &str = "\
     thanks, thank you, thankyou, thank u, many thanks, thx, thanx, ty, tysm, cheers, \
     much appreciated, appreciate it, i appreciate it, great, perfect, awesome, excellent, \
     brilliant, wonderful, lovely, very good, very helpful, great service, great help, great job, \
@@ -34,7 +34,7 @@ pub(super) const THANKS: &str = "\
     ありがとう, ありがとうございます, ありがとうございました, 감사합니다, 고맙습니다";
 
 /// These may stand beside a greeting or thanks. Alone they are in doubt.
-pub(super) const COURTESIES: &str = "\
+pub(crate) const COURTESIES: &str = "\
     ok, okay, oh, ah, cool, nice, got it, and, team, all, everyone, guys, dear, so much, \
     very much, a lot, a million, for your help, for the help, for all your help, for everything, \
     for your reply, for the quick reply, for your quick reply, for the quick help, for the info, \
@@ -50,13 +50,13 @@ pub(super) const COURTESIES: &str = "\
     bonne journée, bonne soirée, au revoir, cordialement, bien cordialement, \
     好的, 收到, 明白了, 知道了, 你, 您, 你们, 的帮助, 啦, 啊, 亲, 再见";
 
-pub(super) const ABSENCES: &str = "\
+pub(crate) const ABSENCES: &str = "\
     out of office, out of the office, away from the office, on annual leave, automatic reply, \
     nicht im büro, außer haus, abwesend, fuera de la oficina, absent du bureau, absente du bureau, \
     fuori ufficio, 不在办公室, 自动回复";
 
 /// These and numbers may stand only beside an absence.
-pub(super) const ABSENCE_DETAILS: &str = "\
+pub(crate) const ABSENCE_DETAILS: &str = "\
     i am, i'm, currently, this is an, until, on, for your email, for your message, will be back, \
     i will be back, will reply, i will reply, when i return, on my return, today, tomorrow, \
     next week, with limited access to email, monday, tuesday, wednesday, thursday, friday, \
@@ -67,12 +67,14 @@ pub(super) const ABSENCE_DETAILS: &str = "\
     sono, fino al, 我, 目前";
 
 /// Email clients and mail servers put these before a subject that they repeat.
-pub(super) const REPLY_SUBJECTS: &str = "\
+pub(crate) const REPLY_SUBJECTS: &str = "\
     re, aw, sv, vs, r, res, antw, odp, 回复, 答复, 回覆, automatic reply, auto reply, auto-reply, \
     autoreply, automatische antwort, réponse automatique, respuesta automática, 自动答复, 自动回复";
 
 /// Adapters write these before the emoji of a reaction or a sticker.
-pub(super) const EMOJI_LABELS: [&str; 2] = ["[Reaction]", "[Sticker]"];
-pub(super) const FRIENDLY_EMOJIS: &str = "👍👌🙏👏🙌🤝❤♥💕💖💙💚💛💜🧡😊☺🙂😀😃😄😁😍🥰😘🤗🎉💯";
+pub(crate) const EMOJI_LABELS: [&str; 2] = ["[Reaction]", "[Sticker]"];
+
+pub(crate) const FRIENDLY_EMOJIS: &str = "👍👌🙏👏🙌🤝❤♥💕💖💙💚💛💜🧡😊☺🙂😀😃😄😁😍🥰😘🤗🎉💯";
+
 /// The last five are the skin tones of emojis.
-pub(super) const NEUTRAL_SIGNS: &str = ".,!¡'’-–:;)~。、،👋🏻🏼🏽🏾🏿";
+pub(crate) const NEUTRAL_SIGNS: &str = ".,!¡'’-–:;)~。、،👋🏻🏼🏽🏾🏿";

@@ -1,8 +1,9 @@
 //! Reads a rating that a customer has typed. A number that belongs to a sentence is no rating.
 
-use super::classify_text;
+use super::wording::classify_text;
 
 const STARS: [char; 3] = ['★', '⭐', '🌟'];
+
 /// For one to five. They count only before a unit.
 const NUMBER_WORDS: [&str; 5] = [
     "one ein una une 一",
@@ -11,6 +12,7 @@ const NUMBER_WORDS: [&str; 5] = [
     "four vier cuatro quatre 四",
     "five fünf cinco cinq 五",
 ];
+
 /// A longer unit stands before its own beginning.
 const UNITS: &str = "stars,star,sterne,stern,estrellas,estrella,étoiles,étoile,颗星,星,分,★,⭐";
 

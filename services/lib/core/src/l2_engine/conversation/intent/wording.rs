@@ -1,10 +1,10 @@
 //! Reads a text without its conversation. One unknown word or sign makes it a question.
 
-use super::MessageIntent;
 use super::phrases::{
     ABSENCE_DETAILS, ABSENCES, COURTESIES, EMOJI_LABELS, FRIENDLY_EMOJIS, GREETINGS, NEUTRAL_SIGNS,
     THANKS,
 };
+use crate::conversation::values::MessageIntent;
 use crate::text::{fold_words, split_folded_words};
 use std::collections::BTreeMap;
 use std::sync::LazyLock;

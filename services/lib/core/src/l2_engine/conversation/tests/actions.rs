@@ -66,10 +66,10 @@ impl ShopChat {
 
     fn propose(mut self, prepared: PreparedAction) -> Self {
         let PreparedAction::Propose(proposal) = prepared else { panic!("it runs unasked") };
-        let turn = self.chat.conversation.request.assistant_turn().unwrap();
+        let turn = self.chat.conversation.request().assistant_turn().unwrap();
         let reply = Box::new(AssistantReply::ProposeAction(proposal));
         self.chat.run_command(&Origin::System, &Command::ReplyAsAssistant { turn, reply });
-        self.ask_seq = self.chat.conversation.ticket.action.as_ref().unwrap().ask_seq();
+        self.ask_seq = self.chat.conversation.summary().ticket.action.as_ref().unwrap().ask_seq();
         self
     }
 
@@ -91,7 +91,7 @@ impl ShopChat {
     }
 
     fn submit_link(&mut self, order: &str) -> bool {
-        let form = [("order".to_owned(), order.to_owned())].into();
+        let form = [("order".into(), order.into())].into();
         let command = Command::ConfirmActionByLink { ask_seq: self.ask_seq, form };
         self.chat.try_command(&Origin::System, &command).is_ok()
     }
@@ -146,14 +146,14 @@ fn form_asks_again_for_a_value_that_does_not_fit() {
     assert!(shop.chat.send_as_visitor("#7").contains(&PROMPT.to_owned()));
 
     assert_eq!(shop.chat.answer_question("decline")[2], "I have not changed anything.");
-    assert_eq!(shop.chat.conversation.ticket.action, None);
+    assert_eq!(shop.chat.conversation.summary().ticket.action, None);
 }
 
 #[test]
 fn form_has_a_button_for_a_person() {
     let mut shop = ShopChat::in_widget("write").with_form();
-    assert!(shop.chat.answer_question("person").contains(&ASSISTANT_HANDED_OVER.to_owned()));
-    assert_eq!(shop.chat.conversation.ticket.action, None);
+    assert!(shop.chat.answer_question("person").contains(&"assistant_handed_over".to_owned()));
+    assert_eq!(shop.chat.conversation.summary().ticket.action, None);
 }
 
 #[test]
@@ -180,7 +180,7 @@ fn thanks_after_two_actions_resolve_the_chat() {
         shop.finish(ActionOutcome::Done(json!({})), AfterAction::AskIfSolved);
         shop.chat.send_as_visitor(text);
     }
-    assert_eq!(shop.chat.conversation.request.outcome(), Some(Outcome::Confirmed));
+    assert_eq!(shop.chat.conversation.request().outcome(), Some(Outcome::Confirmed));
 }
 
 #[test]
@@ -262,7 +262,7 @@ fn unknown_outcome_brings_a_resolved_conversation_back() {
 
     shop.finish(ActionOutcome::Failed("timed out".into()), AfterAction::AskIfSolved);
 
-    assert!(matches!(shop.chat.conversation.request.turn(), Turn::Team { .. }));
+    assert!(matches!(shop.chat.conversation.request().turn(), Turn::Team { .. }));
 }
 
 #[test]

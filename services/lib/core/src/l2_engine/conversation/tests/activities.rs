@@ -1,8 +1,8 @@
-//! Tests activities, and requests for a transcript as one of their kinds.
+//! Tests activities, and the events that other roles record: transcripts, pages and copies.
 
 use super::*;
 use crate::email::transcript::decide_transcript_request;
-use crate::visited_pages::visited_pages_activity;
+use crate::visited_pages::clean_visited_pages;
 
 fn record_command(activity: Activity) -> Command {
     Command::RecordActivity(Box::new(activity))
@@ -16,7 +16,7 @@ fn visitor_records_no_activity_and_an_erasure_empties_it() {
         record_command(Activity::for_staff("a".parse().unwrap(), "call", &data, "secret"));
     assert!(conversation.try_command(&visitor_origin(), &command, 120).is_err());
     let mut applied = conversation.try_command(&Origin::System, &command, 121).unwrap();
-    assert!(conversation.summary().has_activities);
+
     assert!(conversation.summary().public_head_seq < applied.events[0].seq);
     let erased = format!("{:?}", applied.events.remove(0).with_content_erased());
     assert!(erased.contains("call") && !erased.contains("secret"), "{erased}");
@@ -29,8 +29,29 @@ fn late_transcription_of_a_removed_message_is_dropped() {
     let removal = Command::RemoveMessage { seq, audience: crate::principal::Audience::Public };
     conversation.try_command(&Origin::System, &removal, 120).unwrap();
     let file = crate::ids::AttachmentId::from_uuid(uuid::Uuid::nil());
-    let late = record_command(Activity::for_transcription(seq, file, "secret"));
+    let late = Command::for_transcription(seq, file, "secret");
     assert!(conversation.try_command(&Origin::System, &late, 121).unwrap().events.is_empty());
+}
+
+#[test]
+fn edited_subject_is_a_copy_of_the_first_message_until_that_is_removed() {
+    let mut conversation = conversation_with_ann();
+    let edit = |conversation: &mut Conversation, subject: &str| {
+        let command = Command::SetSubject { subject: subject.into() };
+        conversation.try_command(&agent_origin(ANN), &command, 120).unwrap().events.remove(0)
+    };
+    let removal = Command::RemoveMessage {
+        seq: OPENING_MESSAGE_SEQ,
+        audience: crate::principal::Audience::Public,
+    };
+
+    let before = edit(&mut conversation, "secret");
+    conversation.try_command(&Origin::System, &removal, 120).unwrap();
+    let after = edit(&mut conversation, "harmless");
+
+    assert_eq!(before.body.copy_of(), Some(&OPENING_MESSAGE_SEQ));
+    assert!(!format!("{:?}", before.with_message_removed()).contains("secret"));
+    assert_eq!(after.body.copy_of(), None);
 }
 
 #[test]
@@ -40,7 +61,7 @@ fn transcript_requests_are_checked_repeatable_and_limited() {
     let mut request = |email: &str| {
         let summary = conversation.summary();
         let decided = decide_transcript_request(&summary, &requests, UserRole::Visitor, email)?;
-        if let Some(command) = decided.map(record_command) {
+        if let Some(command) = decided {
             let applied = conversation.try_command(&Origin::System, &command, 120)?;
             requests.extend(applied.events);
         }
@@ -63,25 +84,25 @@ fn visitor_cannot_email_words_that_no_person_has_seen() {
     assert!(matches!(request(UserRole::Supervisor), Ok(Some(_))));
 }
 
-fn activity_of_pages(is_on: bool, pages: &[&str]) -> Option<Box<Activity>> {
+fn report_of_pages(is_on: bool, pages: &[&str]) -> Option<Box<VisitedPages>> {
     let mut site = crate::site::SiteConfig::default();
     site.widget.show_visited_pages = is_on;
     let pages: Vec<String> = pages.iter().map(|page| (*page).to_owned()).collect();
-    visited_pages_activity(&site, Uuid::nil(), &pages)
+    clean_visited_pages(&site, Uuid::nil(), &pages)
 }
 
 #[test]
 fn visited_pages_are_optional_few_and_without_secrets() {
     let pages = ["https://ada:secret@a.example/b c?key=secret#secret", "javascript:x", "http://d"];
-    assert_eq!(activity_of_pages(false, &pages), None);
-    let urls = |pages: &[&str]| activity_of_pages(true, pages).unwrap().value("urls").to_owned();
-    assert_eq!(urls(&pages), "https://a.example/b%20c http://d/");
-    assert_eq!(urls(&["http://a", "http://b"].repeat(50)).split(' ').count(), 20);
+    assert_eq!(report_of_pages(false, &pages), None);
+    let urls = |pages: &[&str]| report_of_pages(true, pages).unwrap().urls;
+    assert_eq!(urls(&pages), ["https://a.example/b%20c", "http://d/"]);
+    assert_eq!(urls(&["http://a", "http://b"].repeat(50)).len(), 20);
 }
 
 #[test]
 fn pages_are_recorded_while_live_and_up_to_a_limit() {
-    let view = Command::RecordActivity(activity_of_pages(true, &["http://a"]).unwrap());
+    let view = Command::RecordPages(report_of_pages(true, &["http://a"]).unwrap());
     let record = |chat: &mut Conversation| {
         chat.try_command(&Origin::System, &view, 130).unwrap().events.len()
     };
@@ -96,8 +117,9 @@ fn pages_are_recorded_while_live_and_up_to_a_limit() {
 /// The journal refuses an append that has an id twice.
 #[test]
 fn first_message_cannot_take_the_id_of_the_pages() {
-    let visited_pages = activity_of_pages(true, &["http://a"]);
-    let first_message = visited_pages.as_ref().map(|pages| (pages.id.clone(), "Hi".into()));
+    let visited_pages = report_of_pages(true, &["http://a"]);
+    let first_message =
+        visited_pages.as_ref().map(|pages| (pages.client_msg_id.clone(), "Hi".into()));
     let start =
         Command::Start(Box::new(StartRequest { visited_pages, first_message, ..start_request() }));
     assert!(try_start(&visitor_origin(), &start, 100).is_err());

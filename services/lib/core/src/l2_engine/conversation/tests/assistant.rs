@@ -30,7 +30,7 @@ fn refunds() -> CitedArticle {
 }
 
 fn reply_command(chat: &ChatWithRules, reply: AssistantReply) -> Command {
-    let turn = chat.conversation.request.assistant_turn();
+    let turn = chat.conversation.request().assistant_turn();
     Command::ReplyAsAssistant { turn: turn.unwrap_or_default(), reply: Box::new(reply) }
 }
 
@@ -169,7 +169,7 @@ fn silence_ends_a_request_only_after_an_article_that_needs_no_action() {
                 chat.run_command(&Origin::System, &Command::CheckTimers)[..2],
                 HAND_OVER[..2]
             );
-            assert!(matches!(chat.conversation.request.turn(), Turn::Team { .. }));
+            assert!(matches!(chat.conversation.request().turn(), Turn::Team { .. }));
             assert_eq!(chat.conversation.phase().snooze(), None);
         }
 
@@ -217,7 +217,7 @@ fn only_a_confirmation_ends_a_request_after_the_assistant_asked_back() {
     silent.run_command(&Origin::System, &Command::CheckTimers);
     let events = thankful.run_command(&visitor_origin(), &send_command("t", "Thanks!"));
 
-    assert!(matches!(silent.conversation.request.turn(), Turn::Team { .. }));
+    assert!(matches!(silent.conversation.request().turn(), Turn::Team { .. }));
     assert_eq!(events.last().unwrap(), "resolved Confirmed");
 }
 
@@ -242,7 +242,7 @@ fn complaint_gets_an_apology_and_a_person() {
             chat.run_command(&Origin::System, &reply_command(&chat, AssistantReply::Apologize));
 
         assert!(events[1].starts_with("I am sorry"));
-        assert!(matches!(chat.conversation.request.turn(), Turn::Team { .. }));
+        assert!(matches!(chat.conversation.request().turn(), Turn::Team { .. }));
     }
 }
 

@@ -64,7 +64,7 @@ fn known_address_is_not_asked_for() {
             rules,
             StartRequest { attributes, ..start_request() },
         );
-        chat.conversation.open_question().is_some()
+        chat.conversation.automation.open_question().is_some()
     });
 
     assert_eq!(is_asked, [false, true]);
@@ -76,7 +76,7 @@ fn email_gets_no_menu() {
     let engine = RuleEngine::new(rules_with_questions(menus.into()), BTreeMap::new());
     let email = ReceivedMessage { start: Some(start_request()), ..received_email("m1") };
     let chat = ChatWithRules::start_with_command(engine, &Command::ReceiveMessage(email.into()));
-    assert_eq!(chat.conversation.open_question(), None);
+    assert_eq!(chat.conversation.automation.open_question(), None);
 }
 
 #[test]

@@ -53,8 +53,8 @@ proptest! {
             let now = at_secs(1_000 + time + if is_ahead { AHEAD } else { 0 });
             let Ok(applied) = conversation.apply_command(origin, command, now) else { continue };
             prop_assert!(applied.events.iter().all(|event| !event.at.is_far_ahead_of(now)));
-            let waits = [conversation.waiting_since, conversation.arrival.at];
-            let mut waits = waits.into_iter().chain(conversation.request.unanswered_since());
+            let waits = [conversation.summary().waiting_since, conversation.summary().arrival.at];
+            let mut waits = waits.into_iter().chain(conversation.request().unanswered_since());
             prop_assert!(waits.all(|since| since <= conversation.last_event_at()));
         }
     }

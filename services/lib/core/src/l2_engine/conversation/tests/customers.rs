@@ -90,7 +90,7 @@ fn signed_attributes_replace_typed_ones_until_the_erasure() {
     conversation.run_command(&Origin::System, &erase, 101);
     assert_eq!(conversation.summary().customer, None);
     let erased = applied.events.remove(1).with_content_erased();
-    assert_eq!(erased.body, EventBody::CustomerIdentified(Arc::default()));
+    assert_eq!(erased.body, EventBody::CustomerIdentified { customer: Arc::default() });
 }
 
 #[test]

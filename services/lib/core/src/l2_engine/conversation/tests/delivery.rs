@@ -33,14 +33,25 @@ fn recipients_of(reply: Event) -> Recipients {
 
 pub(super) fn report(chat: &mut ChatWithRules, seq: Seq, outcome: DeliveryOutcome) {
     let id = format!("d{}", chat.events.len()).parse().unwrap();
-    let activity = Activity::for_staff(id, DELIVERY_ACTIVITY, &[], "");
+    let step = DeliveryAttempt {
+        client_msg_id: id,
+        channel: "email".into(),
+        content: DeliveryContent::Answers,
+        state: DeliveryState::Sent,
+        first_seq: seq,
+        seq,
+        copy_to: None,
+        problem: String::new(),
+        reason: String::new(),
+        part: None,
+    };
     let result = Some(DeliveryResult { first_seq: seq, seq, outcome });
-    let report = DeliveryReport { activity, result, is_automatic: false };
+    let report = DeliveryReport { step, result, is_automatic: false };
     chat.run_command(&Origin::System, &Command::RecordDelivery(report.into()));
 }
 
 fn is_back_with_old_wait(chat: &ChatWithRules) -> bool {
-    let turn = chat.conversation.request.turn();
+    let turn = chat.conversation.request().turn();
     chat.conversation.phase() == &ConversationPhase::Inbox
         && matches!(turn, Turn::Team { since, .. } if since == at_secs(100))
 }

@@ -169,6 +169,6 @@ fn removed_messages_leave_no_copy_in_the_state() {
         }
     }
     assert!(conversation.labels.has_rating(4, ""));
-    let contact = conversation.correspondents.contact().unwrap();
-    assert_eq!([&*conversation.preview, &*contact.text], [""; 2]);
+    let contact = conversation.readers.correspondents().contact().unwrap();
+    assert_eq!([&*conversation.summary().preview, &*contact.text], [""; 2]);
 }

@@ -1,7 +1,6 @@
 //! One conversation step by step: what each command causes in each phase.
 
 use super::*;
-use crate::ids::Seq;
 use crate::principal::Audience;
 
 #[test]
@@ -205,7 +204,7 @@ fn other_sites_and_visitors_cannot_probe_message_ids() {
 fn full_conversation_acknowledges_repetitions_and_resolves() {
     let mut conversation = conversation_with_ann();
     conversation.run_command(&visitor_origin(), &send_command("m1", "hello"), 120);
-    conversation.head_seq = Seq::new(MAX_CONVERSATION_EVENTS);
+    conversation = with_stored_value(&conversation, "/head/head_seq", MAX_CONVERSATION_EVENTS);
     assert!(conversation.try_command(&visitor_origin(), &send_command("m1", "hello"), 121).is_ok());
     assert_rejected!(
         conversation.try_command(&visitor_origin(), &send_command("m2", "more"), 122),

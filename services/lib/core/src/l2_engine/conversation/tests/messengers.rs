@@ -93,7 +93,7 @@ fn lost_answer_of_the_assistant_calls_the_team() {
     assert!(deliver(&mut chat).contains(&"failed".into()));
 
     assert_eq!(chat.conversation.phase(), &ConversationPhase::Inbox);
-    assert!(matches!(chat.conversation.request.turn(), Turn::Team { .. }));
+    assert!(matches!(chat.conversation.request().turn(), Turn::Team { .. }));
 }
 
 #[test]
@@ -140,7 +140,7 @@ fn hello_gets_the_menu_a_question_the_assistant_and_a_placeholder_neither() {
         [("Hi!", true, false), ("My money?", false, true), ("[Missed call]", false, false)]
     {
         let started = start(vec![asking_rule(RuleTrigger::Started, "topic")], text).conversation;
-        assert_eq!(started.open_question().is_some(), has_menu, "{text}");
+        assert_eq!(started.automation.open_question().is_some(), has_menu, "{text}");
         assert_eq!(started.is_with_assistant(), has_assistant, "{text}");
     }
 }

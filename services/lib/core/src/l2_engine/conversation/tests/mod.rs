@@ -10,6 +10,7 @@ macro_rules! assert_rejected {
 
 mod actions;
 mod activities;
+mod activity_proptests;
 mod alarm_proptests;
 mod alarms;
 mod assistant;
@@ -36,6 +37,7 @@ mod snooze;
 mod supervisor_commands;
 mod ticket_fields;
 
+use super::parts::automation::UNDO_TIME;
 use super::*;
 use crate::ids::{ConversationId, OfferId, VisitorId};
 use crate::principal::{Origin, Participant, ParticipantKind, Principal, UserRole};
@@ -188,6 +190,13 @@ fn snooze_command(wakes_on: WakesOn, until_secs: Option<u64>) -> Command {
 
 fn guest_ids(conversation: &Conversation) -> Vec<u128> {
     conversation.summary().guests.iter().map(|guest| guest.id.as_u128()).collect()
+}
+
+/// The parts keep their fields private, so this changes one in a snapshot. `place` is a JSON pointer.
+fn with_stored_value(conversation: &Conversation, place: &str, value: u32) -> Conversation {
+    let mut snapshot = serde_json::to_value(conversation).unwrap();
+    *snapshot.pointer_mut(place).unwrap() = value.into();
+    serde_json::from_value(snapshot).unwrap()
 }
 
 impl Conversation {

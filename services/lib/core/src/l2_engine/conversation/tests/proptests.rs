@@ -33,9 +33,9 @@ fn run_commands(
 }
 
 /// Without the read cursors, which are not events.
-fn without_read_cursors(mut conversation: Conversation) -> Conversation {
-    (conversation.visitor_read_seq, conversation.agent_read_seq) = (Seq::ZERO, Seq::ZERO);
-    conversation
+fn without_read_cursors(conversation: Conversation) -> Conversation {
+    let conversation = with_stored_value(&conversation, "/thread/visitor_read_seq", 0);
+    with_stored_value(&conversation, "/thread/agent_read_seq", 0)
 }
 
 proptest! {
@@ -254,7 +254,7 @@ proptest! {
                 assert!(!is_staff && !matches!(command, Command::ReceiveMessage(_) | Command::CheckTimers));
             }
             if let Command::AgentLost { .. } | Command::Snooze(_) | Command::Resolve { .. } | Command::Reopen = command {
-                let is_same_request = before.request.first_seq() == after.request.first_seq();
+                let is_same_request = before.request().first_seq() == after.request().first_seq();
                 assert_eq!(before.assignee().filter(|_| is_same_request), after.assignee());
             }
             if let ConversationPhase::Assigned { .. } | ConversationPhase::Inbox = summary.phase {

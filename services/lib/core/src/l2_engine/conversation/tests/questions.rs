@@ -60,7 +60,7 @@ fn wait_begins_when_the_visitor_leaves_the_quick_replies() {
             chat.send_as_visitor(text);
         }
         assert_eq!(chat.described_events().last().unwrap(), &format!("{queue}: QuickReplies"));
-        assert!(is_queued(&chat) && chat.conversation.open_question().is_none());
+        assert!(is_queued(&chat) && chat.conversation.automation.open_question().is_none());
         assert_eq!(chat.conversation.summary().waiting_since, at_secs(150));
         let episodes: Vec<_> = chat.episodes().into_iter().map(|e| (e.began_at, e.queue)).collect();
         assert_eq!(episodes, [(at_secs(150), queue_id(queue))]);
@@ -83,7 +83,7 @@ fn typed_question_joins_the_queue_at_once() {
     assert!(is_queued(&chat));
     rule.conditions.visit.text = vec!["refund".into()];
     let chat = ChatWithRules::start(vec![rule], Some("A refund?"));
-    assert!(is_queued(&chat) && chat.conversation.open_question().is_some());
+    assert!(is_queued(&chat) && chat.conversation.automation.open_question().is_some());
 }
 
 #[test]

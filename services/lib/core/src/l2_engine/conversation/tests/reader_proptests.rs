@@ -123,7 +123,7 @@ fn take_step(conversation: &mut Conversation, step: ReaderStep) -> Option<()> {
         AddCopy(to) => Command::SetEmailCopies { addresses: vec![to.parse().unwrap()] },
         RequestTranscript(to) => {
             let request = decide_transcript_request(&summary, &[], UserRole::Agent, to);
-            Command::RecordActivity(request.unwrap()?.into())
+            request.unwrap()?
         }
         WithdrawVerification => {
             Command::SetVerification(CustomerAddress::claimed_email(address?).into())
@@ -259,7 +259,11 @@ fn verified_message_counts_only_from_the_customer() {
             let email = Command::ReceiveMessage(email_from(sender, check, id).into());
             conversation.try_command(&origin, &email, 101).unwrap();
 
-            assert_eq!(conversation.reader_history.lacks_verified_message, is_lacking, "{id}");
+            assert_eq!(
+                conversation.summary().reader_history.lacks_verified_message,
+                is_lacking,
+                "{id}"
+            );
         }
     }
 }
@@ -284,13 +288,13 @@ fn removed_address_gets_a_transcript_only_on_a_new_request() {
         form.summary().may_disclose(Disclosure::Transcript { to: ADA, seq })
     };
     take_step(&mut form, ReaderStep::RequestTranscript(ADA)).unwrap();
-    let first_request = form.head_seq;
+    let first_request = form.head_seq();
 
     take_step(&mut form, ReaderStep::Correct(None)).unwrap();
     take_step(&mut form, ReaderStep::RequestTranscript(ADA)).unwrap();
 
     assert!(!may_send(&form, first_request));
-    assert!(may_send(&form, form.head_seq));
+    assert!(may_send(&form, form.head_seq()));
 }
 
 #[test]

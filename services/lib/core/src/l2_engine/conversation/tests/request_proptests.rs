@@ -11,7 +11,7 @@ use crate::rules::RuleEngine;
 use crate::time::Millis;
 use proptest::prelude::*;
 
-const QUESTION: &str = "The tea was mouldy, I want a refund";
+pub(super) const QUESTION: &str = "The tea was mouldy, I want a refund";
 const DAY: Millis = Millis::from_mins(24 * 60);
 
 #[derive(Debug, Default)]
@@ -100,7 +100,7 @@ fn is_before_the_team(summary: &ConversationSummary) -> bool {
     is_open && !summary.request.is_with_automation()
 }
 
-fn customer_message(channel: &str, id: &str, text: &str) -> Command {
+pub(super) fn customer_message(channel: &str, id: &str, text: &str) -> Command {
     if channel == "web" {
         return send_command(id, text);
     }
@@ -111,7 +111,7 @@ fn customer_message(channel: &str, id: &str, text: &str) -> Command {
 }
 
 /// A step that fits the state more often than a random command does.
-fn likely_step(chat: &ChatWithRules, channel: &str, kind: usize) -> (Origin, Command) {
+pub(super) fn likely_step(chat: &ChatWithRules, channel: &str, kind: usize) -> (Origin, Command) {
     let id = format!("x{}", chat.events.len());
     let write = |text| (visitor_origin(), customer_message(channel, &id, text));
     match kind {

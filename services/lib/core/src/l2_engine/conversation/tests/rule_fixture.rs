@@ -96,7 +96,11 @@ pub(super) fn macro_command(id: &str, name: &str) -> Command {
 pub(super) fn describe_event(event: &Event) -> String {
     match &event.body {
         EventBody::Message { text, .. } => text.to_string(),
-        EventBody::Activity(activity) => activity.kind.to_string(),
+        EventBody::AssistantAsked => "assistant_asked".into(),
+        EventBody::AssistantReplied(_) => "assistant_replied".into(),
+        EventBody::AssistantConfirmed => "assistant_confirmed".into(),
+        EventBody::AssistantHandedOver => "assistant_handed_over".into(),
+        EventBody::ActionAdvanced { .. } | EventBody::ActionEnded(_) => "assistant_action".into(),
         EventBody::RuleFired(fired) => format!("rule {}", fired.rule),
         EventBody::Queued { queue, reason } => format!("{queue}: {reason:?}"),
         EventBody::MovedToInbox { queue, reason } => format!("inbox {queue}: {reason:?}"),
@@ -168,7 +172,7 @@ impl ChatWithRules {
 
     /// Fires the rules that have waited for an Undo, as the courier does.
     pub(super) fn pass_undo_time(&mut self) -> Vec<String> {
-        self.now_secs += automation::resolve_rules::UNDO_TIME.to_duration().as_secs();
+        self.now_secs += UNDO_TIME.to_duration().as_secs();
         self.run_command(&Origin::System, &Command::FireResolveRules)
     }
 
@@ -177,7 +181,8 @@ impl ChatWithRules {
     }
 
     pub(super) fn answer_for_open_question(&self, value: &str, comment: &str) -> Command {
-        let ask_seq = self.conversation.open_question().map_or(Seq::ZERO, |(seq, _)| seq);
+        let ask_seq =
+            self.conversation.automation.open_question().map_or(Seq::ZERO, |(seq, _)| seq);
         answer_command(&format!("m{}", self.events.len()), ask_seq, value, comment)
     }
 

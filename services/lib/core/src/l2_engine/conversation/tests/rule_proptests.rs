@@ -93,14 +93,17 @@ fn check_append(chat: &ChatWithRules, events: &[Event]) -> Result<(), TestCaseEr
         prop_assert!(has_cause(events, rule.trigger), "{:?} has no cause", rule);
     }
 
-    if chat.conversation.is_in_quick_replies() {
+    if chat.conversation.lifecycle.is_in_quick_replies() {
         prop_assert_eq!(chat.conversation.phase(), &ConversationPhase::Waiting);
-        let has_timer = chat.conversation.request.automation_deadline().is_some();
-        prop_assert!(has_timer || chat.conversation.open_question().is_some(), "no way out");
+        let has_timer = chat.conversation.request().automation_deadline().is_some();
+        prop_assert!(
+            has_timer || chat.conversation.automation.open_question().is_some(),
+            "no way out"
+        );
     } else if chat.conversation.is_with_assistant() {
         // An email has begun a new request.
         prop_assert!(!chat.conversation.phase().is_live(), "the team has the chat as well");
-        prop_assert!(chat.conversation.request.automation_deadline().is_some(), "no way out");
+        prop_assert!(chat.conversation.request().automation_deadline().is_some(), "no way out");
     }
     Ok(())
 }

@@ -8,12 +8,9 @@ use super::cells::write_key_part;
 use super::definitions::{CountStatistic as Count, DurationStatistic};
 use super::ledger::{CountedShare, EntryRange, Figure, FigureLedger};
 use super::record::EpisodeStart;
-use super::record_builder::{ASSISTANT_STEP, RecordBuilder};
+use super::record_builder::RecordBuilder;
 use super::table::Dimension;
-use crate::conversation::{
-    ASSISTANT_HANDED_OVER, ErasedReason, Event, EventBody, IMPORT_ACTIVITY, MessageIntent,
-    QuestionPart, Request,
-};
+use crate::conversation::{ErasedReason, Event, EventBody, MessageIntent, QuestionPart, Request};
 use crate::ids::{AgentId, ConversationId};
 use crate::principal::{Participant, ParticipantKind};
 use crate::site::SiteConfig;
@@ -173,8 +170,8 @@ impl FigureCounter {
             {
                 self.count_message(event);
             }
-            EventBody::Activity(step) if step.kind.starts_with(ASSISTANT_STEP) => {
-                self.progress.set_with_bot(&*step.kind != ASSISTANT_HANDED_OVER, at);
+            step if step.is_assistant_step() => {
+                self.progress.set_with_bot(*step != EventBody::AssistantHandedOver, at);
             }
             EventBody::Reopened { .. } if event.by.kind == ParticipantKind::Visitor => {
                 self.progress.waits_since = at;
@@ -183,13 +180,8 @@ impl FigureCounter {
             EventBody::Erased { reason: ErasedReason::ImportUndone } => self.ledger.take_back_all(),
             EventBody::Erased { .. } => self.ledger.erase_tags(),
             // An import does not say when its tags were added.
-            EventBody::Activity(mark) if &*mark.kind == IMPORT_ACTIVITY => {
-                self.ledger.apply_tags_since(Timestamp::ZERO)
-            }
-            EventBody::Activity(activity) => {
-                self.progress.was_merged |=
-                    activity.as_link().is_some_and(|link| link.kind.is_grouping());
-            }
+            EventBody::Imported(_) => self.ledger.apply_tags_since(Timestamp::ZERO),
+            EventBody::Linked(link) => self.progress.was_merged |= link.kind.is_grouping(),
             _ => {}
         }
     }

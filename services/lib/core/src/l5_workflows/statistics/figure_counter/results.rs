@@ -1,15 +1,12 @@
 //! Counts how a request went: its SLA targets, the assistant's part, its outcome and its survey.
 
 use super::{RequestProgress, person_id};
-use crate::conversation::{
-    ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, Event, EventBody, Outcome, Request,
-};
+use crate::conversation::{Event, EventBody, Outcome, Request, judge_due_time};
 use crate::ids::AgentId;
 use crate::principal::ParticipantKind;
 use crate::rules::QuestionKind;
 use crate::statistics::definitions::{CountStatistic as Count, DurationStatistic};
 use crate::statistics::ledger::{EntryRange, Figure, FigureLedger};
-use crate::statistics::record_builder::ASSISTANT_STEP;
 use crate::tickets::Target;
 
 #[derive(Default)]
@@ -38,7 +35,7 @@ impl RequestResults {
         ledger: &mut FigureLedger,
     ) {
         for due in &request.clocks().due_times {
-            let Some(is_met) = due.judge_event(event) else { continue };
+            let Some(is_met) = judge_due_time(*due, event) else { continue };
             if due.target == Target::Answer && !self.is_first_answer_late {
                 self.is_first_answer_late = !is_met;
                 let person = if is_met { person_id(&event.by) } else { progress.person };
@@ -148,21 +145,17 @@ impl RequestResults {
         progress: &RequestProgress,
         ledger: &mut FigureLedger,
     ) {
-        let step = match body {
-            EventBody::Activity(activity) => &*activity.kind,
-            _ => "",
-        };
-        if step.starts_with(ASSISTANT_STEP) && self.assistant_stage.is_none() {
+        if body.is_assistant_step() && self.assistant_stage.is_none() {
             self.assistant_stage = Some(Count::WithAssistant);
             ledger.count_one(None, Count::WithAssistant);
         }
 
         let result = match self.assistant_stage {
             None | Some(Count::AssistantHandedOver) => return,
-            _ if step == ASSISTANT_HANDED_OVER || progress.person.is_some() => {
+            _ if *body == EventBody::AssistantHandedOver || progress.person.is_some() => {
                 Count::AssistantHandedOver
             }
-            _ if step == ASSISTANT_CONFIRMED => Count::AssistantConfirmed,
+            _ if *body == EventBody::AssistantConfirmed => Count::AssistantConfirmed,
             Some(Count::WithAssistant) if matches!(body, EventBody::Resolved { .. }) => {
                 Count::AssistantLeft
             }

@@ -20,8 +20,8 @@ fn leave_address(chat: &mut ChatWithRules) {
 }
 
 fn sign_in(chat: &mut ChatWithRules) {
-    let by = chat.conversation.visitor.clone();
-    let body = EventBody::CustomerIdentified(Arc::default());
+    let by = chat.conversation.visitor().clone();
+    let body = EventBody::CustomerIdentified { customer: Arc::default() };
     chat.conversation.create_and_apply_event(by, body, at_secs(chat.now_secs));
 }
 
@@ -34,7 +34,7 @@ fn anonymous_question_is_missed_after_a_week_and_a_return_revives_it() {
 
     chat.now_secs = 2 * WEEK_LATER;
     chat.run_command(&visitor_origin(), &Command::Reopen);
-    assert_eq!(chat.conversation.request.unanswered_since(), Some(at_secs(100)));
+    assert_eq!(chat.conversation.request().unanswered_since(), Some(at_secs(100)));
     assert!(chat.run_command(&Origin::System, &Command::ResolveAsMissed).is_empty());
 }
 

@@ -73,7 +73,7 @@ fn request_continues_only_within_a_day() {
 
         assert_eq!(events.contains(&"Welcome".into()), is_new);
         assert_eq!(chat.conversation.assignee().is_none(), is_new);
-        assert_eq!(chat.conversation.queue == queue_id("support"), is_new);
+        assert_eq!(chat.conversation.summary().queue == queue_id("support"), is_new);
         assert_eq!(count_notices(&chat), 2);
         assert_eq!(replay_events(&chat.events), chat.conversation);
     }
@@ -91,7 +91,7 @@ fn only_the_first_question_after_a_greeting_is_routed() {
 
         write(&mut chat, "refund please");
 
-        assert_eq!(chat.conversation.queue, queue_id(queue));
+        assert_eq!(chat.conversation.summary().queue, queue_id(queue));
         assert!(chat.conversation.is_with_assistant());
     }
 }
@@ -121,7 +121,7 @@ fn closed_queue_may_pass_the_request_on_or_stay_silent() {
 
         let chat = start_with(&site, sms("first", "My parcel?"));
 
-        assert_eq!((count_notices(&chat), chat.conversation.queue), (0, queue_id(queue)));
+        assert_eq!((count_notices(&chat), chat.conversation.summary().queue), (0, queue_id(queue)));
     }
 }
 
@@ -140,7 +140,7 @@ fn rating_counts_and_only_a_further_wish_reopens() {
         }
 
         assert_eq!(chat.conversation.summary().rating, Some(rating), "{texts:?}");
-        assert_eq!(chat.conversation.request.has_open_question(), is_open, "{texts:?}");
+        assert_eq!(chat.conversation.request().has_open_question(), is_open, "{texts:?}");
     }
 }
 
@@ -154,7 +154,7 @@ fn thanks_that_may_be_consent_reach_a_person() {
         (resolved_with("How many?"), "2"),
     ] {
         write(&mut chat, text);
-        assert!(chat.conversation.request.has_open_question());
+        assert!(chat.conversation.request().has_open_question());
     }
 }
 

@@ -42,14 +42,14 @@ fn run_timers_at(chat: &mut ChatWithRules, secs: u64) -> Vec<String> {
     chat.run_command(&Origin::System, &Command::CheckTimers)
 }
 
-const SENT_AND_RESOLVED: [&str; 3] = ["Tomorrow", "blind_copies", "resolved Answered"];
+const SENT_AND_RESOLVED: [&str; 3] = ["Tomorrow", "BlindCopiesSent", "resolved Answered"];
 
 #[test]
 fn timer_sends_the_reply_once_in_its_authors_name() {
     let (mut chat, seq) = email_with_scheduled_reply(10);
     assert!(chat.run_command(&agent_origin(ANN), &schedule_command("r", 10)).is_empty());
     assert_eq!(chat.conversation, replay_events(&chat.events));
-    assert!(chat.conversation.request.has_open_question());
+    assert!(chat.conversation.request().has_open_question());
     assert_eq!(chat.conversation.summary().next_timer_at(), Some(at_secs(110)));
 
     assert!(run_timers_at(&mut chat, 109).is_empty());
@@ -123,7 +123,7 @@ fn new_address_holds_a_reply_in_a_chat_that_is_not_live() {
 
     let events = chat.run_command(&visitor_origin(), &contact_command("eve@evil.example"), 130);
 
-    assert!(events.contains(&EventBody::ReplyStopped { seq, is_held: true }), "{events:?}");
+    assert!(events.contains(&EventBody::ReplyStopped { seq, held: true }), "{events:?}");
     let send = Command::SendScheduledReply { seq };
     assert_rejected!(chat.try_command(&agent_origin(ANN), &send, 140), InvalidState);
 }
@@ -150,7 +150,7 @@ fn later_message_in_a_merged_conversation_holds_the_reply() {
         }
 
         assert_eq!(run_timers_at(&mut chat, 160).is_empty(), is_held);
-        assert_eq!(chat.conversation.ticket.has_held_reply, is_held);
+        assert_eq!(chat.conversation.summary().ticket.has_held_reply, is_held);
     }
 }
 
@@ -158,11 +158,14 @@ fn later_message_in_a_merged_conversation_holds_the_reply() {
 fn change_of_the_customer_leaves_a_held_reply_in_the_inbox() {
     let (mut chat, _) = email_with_scheduled_reply(10);
     let summary = chat.conversation.summary();
-    let link = Activity::for_link(LinkKind::MovedTo, &summary, 1).with_seen_seq(summary.head_seq);
+    let link = Command::Link {
+        link: summary.as_link(LinkKind::MovedTo, 1).into(),
+        seen_seq: Some(summary.head_seq),
+    };
 
-    let events = chat.run_command(&agent_origin(ANN), &Command::RecordActivity(link.into()));
+    let events = chat.run_command(&agent_origin(ANN), &link);
 
-    assert_eq!(events, ["moved_to", "ReplyStopped"]);
+    assert_eq!(events, ["Linked", "ReplyStopped"]);
 }
 
 #[test]

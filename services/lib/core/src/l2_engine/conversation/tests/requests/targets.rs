@@ -41,7 +41,7 @@ fn chat_with_targets(secs: [u64; 3], shift: Option<&str>, rules: Vec<Rule>) -> C
 }
 
 fn due_secs(chat: &ChatWithRules) -> Vec<(Target, u64)> {
-    let due_times = &chat.conversation.request.clocks().due_times;
+    let due_times = &chat.conversation.request().clocks().due_times;
     due_times.iter().map(|due| (due.target, due.at.as_millis() / 1_000)).collect()
 }
 
@@ -165,13 +165,13 @@ fn undo_restores_an_overdue_request_with_its_clocks() {
     chat.send_as_visitor("Where is my order?");
     chat.now_secs = 200;
     assert_eq!(chat.run_command(&Origin::System, &Command::CheckTimers), ["TargetMissed"]);
-    let before = chat.conversation.request.clone();
+    let before = chat.conversation.request().clone();
 
     chat.run_command(&supervisor_origin(), &Command::RESOLVE);
     chat.now_secs = 205;
     chat.run_command(&supervisor_origin(), &Command::Reopen);
 
-    assert_eq!(chat.conversation.request, before);
+    assert_eq!(chat.conversation.summary().request, before);
     assert!(chat.run_command(&Origin::System, &Command::CheckTimers).is_empty());
 }
 
@@ -240,7 +240,7 @@ proptest! {
             prop_assert!(is_running || due_secs(&chat).is_empty());
         }
         let replayed = replay_events(&chat.events);
-        prop_assert_eq!(&replayed.request, &chat.conversation.request);
+        prop_assert_eq!(replayed.request(), chat.conversation.request());
         prop_assert_eq!(replayed.summary().ticket, chat.conversation.summary().ticket);
     }
 }

@@ -14,14 +14,14 @@ fn question_for_ann(rules: Vec<Rule>) -> ChatWithRules {
 fn plain_messages_change_the_turn_without_further_events() {
     let mut chat = ChatWithRules::start(vec![], Some("Hi"));
     chat.assign_to_agent(ANN);
-    assert_eq!(chat.conversation.request.turn(), Turn::NothingAsked);
+    assert_eq!(chat.conversation.request().turn(), Turn::NothingAsked);
 
     assert_eq!(chat.send_as_visitor("My order?"), ["My order?"]);
     let seq = chat.conversation.head_seq();
-    assert_eq!(chat.conversation.request.turn(), Turn::Team { since: at_secs(100), seq });
+    assert_eq!(chat.conversation.request().turn(), Turn::Team { since: at_secs(100), seq });
 
     assert_eq!(chat.run_command(&agent_origin(ANN), &send_command("a", "Sent")), ["Sent"]);
-    assert_eq!(chat.conversation.request.turn(), Turn::Customer);
+    assert_eq!(chat.conversation.request().turn(), Turn::Customer);
 }
 
 #[test]
@@ -67,7 +67,7 @@ fn rule_ends_a_question_only_by_discarding_it() {
 #[test]
 fn snoozed_question_returns_after_a_day() {
     let mut chat = question_for_ann(vec![]);
-    let turn = chat.conversation.request.turn();
+    let turn = chat.conversation.request().turn();
 
     chat.run_command(&agent_origin(ANN), &snooze_command(WakesOn::Reply, None));
 
@@ -101,9 +101,9 @@ fn only_a_wish_in_the_comment_of_a_widget_survey_reopens() {
 
             chat.run_command(&visitor_origin(), &rating);
 
-            assert_eq!(chat.conversation.request.has_open_question(), is_wish, "{comment}");
+            assert_eq!(chat.conversation.request().has_open_question(), is_wish, "{comment}");
             assert_eq!(
-                chat.conversation.open_question().is_some(),
+                chat.conversation.automation.open_question().is_some(),
                 has_own_survey,
                 "the score follows"
             );
@@ -121,6 +121,6 @@ fn written_answer_after_the_resolve_reaches_the_team() {
 
         chat.answer_question(text);
 
-        assert_eq!(chat.conversation.request.has_open_question(), is_wish);
+        assert_eq!(chat.conversation.request().has_open_question(), is_wish);
     }
 }

@@ -60,7 +60,7 @@ fn survey_that_waits_in_an_email_is_not_sent_again() {
 
     chat.run_command(&Origin::System, &fire_command("first", 1));
 
-    assert!(chat.conversation.open_question().is_some());
+    assert!(chat.conversation.automation.open_question().is_some());
     assert!(propose_at(&mut chat, 160).is_empty());
 }
 

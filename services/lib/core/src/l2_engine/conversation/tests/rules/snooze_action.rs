@@ -65,5 +65,5 @@ fn snoozed_conversation_begins_no_quick_replies() {
     ];
     let chat = ChatWithRules::start(rules, None);
     assert!(snooze_terms(&chat).is_some());
-    assert!(!chat.conversation.is_in_quick_replies());
+    assert!(!chat.conversation.lifecycle.is_in_quick_replies());
 }

@@ -1,0 +1,85 @@
+//! The origin and the delivery of a message, in both directions.
+
+use super::Wire as _;
+use super::enums::WireEnum as _;
+use super::people::verification_to_proto;
+use crate::v1;
+use frontdesk_core::conversation::{
+    MessageDelivery, MessageOrigin, QUOTED_SEQ_KEY, REFERRAL_KEYS, Recipients, SenderCheck,
+};
+
+const REFERRAL_SOURCES: [(&str, v1::ReferralSource); 3] = [
+    ("product", v1::ReferralSource::Product),
+    ("ad", v1::ReferralSource::Ad),
+    ("link", v1::ReferralSource::Link),
+];
+
+pub(crate) fn origin_to_proto(origin: &MessageOrigin) -> v1::MessageOrigin {
+    let mut facts = origin.data.clone();
+    let mut take_fact = |key: &str| facts.remove(key).as_deref().unwrap_or_default().to_owned();
+    let quoted_seq = take_fact(QUOTED_SEQ_KEY).parse().ok();
+    let [kind, id, title, url] = REFERRAL_KEYS.map(take_fact);
+    let source = REFERRAL_SOURCES.into_iter().find(|(name, _)| *name == kind);
+
+    v1::MessageOrigin {
+        channel: origin.channel.to_string(),
+        external_id: origin.external_id.to_string(),
+        sender: origin.sender.to_string(),
+        sender_check: origin.sender_check.to_proto().into(),
+        verification: verification_to_proto(origin.sender_address().and_then(|a| a.verification())),
+        may_be_robot: origin.may_be_robot,
+        data: facts.to_wire(),
+        quoted_seq,
+        referral: source.map(|(_, source)| v1::MessageReferral {
+            source: source.into(),
+            id,
+            title,
+            url,
+        }),
+    }
+}
+
+pub(crate) fn origin_from_proto(mut origin: v1::MessageOrigin) -> MessageOrigin {
+    origin.data.extend(origin.quoted_seq.map(|seq| (QUOTED_SEQ_KEY.to_owned(), seq.to_string())));
+    if let Some(referral) = origin.referral.take()
+        && let Some((kind, _)) =
+            REFERRAL_SOURCES.into_iter().find(|(_, source)| *source == referral.source())
+    {
+        let values = [kind.to_owned(), referral.id, referral.title, referral.url];
+        let facts = REFERRAL_KEYS.map(String::from).into_iter().zip(values);
+        origin.data.extend(facts.filter(|(_, value)| !value.is_empty()));
+    }
+
+    MessageOrigin {
+        sender_check: SenderCheck::from_proto(origin.sender_check())
+            .unwrap_or(SenderCheck::Claimed),
+        channel: origin.channel.into(),
+        external_id: origin.external_id.into(),
+        sender: origin.sender.into(),
+        may_be_robot: origin.may_be_robot,
+        data: origin.data.into_iter().map(|(key, value)| (key.into(), value.into())).collect(),
+    }
+}
+
+pub(crate) fn delivery_to_proto(delivery: &MessageDelivery) -> v1::MessageDelivery {
+    let has_recipients = *delivery.recipients != Recipients::default();
+    let recipients = has_recipients.then(|| recipients_to_proto(&delivery.recipients));
+    v1::MessageDelivery { channel: delivery.channel.to_string(), recipients }
+}
+
+pub(crate) fn delivery_from_proto(delivery: v1::MessageDelivery) -> MessageDelivery {
+    let recipients = recipients_from_proto(&delivery.recipients.unwrap_or_default());
+    MessageDelivery { channel: delivery.channel.into(), recipients: Box::new(recipients) }
+}
+
+pub(crate) fn recipients_to_proto(recipients: &Recipients) -> v1::Recipients {
+    v1::Recipients {
+        to: recipients.to.as_ref().map(ToString::to_string).unwrap_or_default(),
+        copies: recipients.copies.iter().map(ToString::to_string).collect(),
+    }
+}
+
+pub(crate) fn recipients_from_proto(recipients: &v1::Recipients) -> Recipients {
+    let copies = recipients.copies.iter().filter_map(|copy| copy.parse().ok()).collect();
+    Recipients { to: recipients.to.parse().ok(), copies }
+}

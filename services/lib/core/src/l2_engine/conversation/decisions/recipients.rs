@@ -1,0 +1,68 @@
+//! Decides the staff's changes to the recipients of replies by email.
+
+use crate::conversation::command::RecipientsCommand;
+use crate::conversation::event::{Decision, EventBody};
+use crate::conversation::parts::delivery::distinct_copies;
+use crate::conversation::state::Conversation;
+use crate::conversation::summary::disclosure::Disclosure;
+use crate::conversation::values::{AddressCorrection, CommandError, Recipients};
+use crate::email_address::EmailAddress;
+
+pub(crate) fn decide_recipients_command(
+    conversation: &Conversation,
+    command: RecipientsCommand<'_>,
+) -> Decision {
+    match command {
+        RecipientsCommand::SetEmailCopies { addresses } => {
+            events_for_copies(conversation, addresses)
+        }
+        RecipientsCommand::CorrectAddress(correction) => {
+            Ok(events_for_address_correction(conversation, correction))
+        }
+    }
+}
+
+pub(crate) fn events_for_copies(
+    conversation: &Conversation,
+    addresses: &[EmailAddress],
+) -> Decision {
+    let copies = distinct_copies(addresses)?;
+    let current = conversation.readers.current_recipients();
+    let is_by_email =
+        conversation.delivery_for_answer().is_some_and(|way| way.recipients.to.is_some());
+    if !is_by_email && copies.iter().any(|copy| !current.copies.contains(copy)) {
+        return Err(CommandError::InvalidState("only a reply by email can have Cc"));
+    }
+    Ok(events_for_recipients(conversation, Recipients { copies, ..current }))
+}
+
+/// A conversation that never had an address gets none, because its visitor may be anybody.
+pub(crate) fn events_for_address_correction(
+    conversation: &Conversation,
+    correction: &AddressCorrection,
+) -> Vec<EventBody> {
+    let mut recipients = conversation.readers.current_recipients();
+    let is_affected = match &recipients.to {
+        Some(address) => correction.removed.contains(address),
+        None => conversation.readers.corrected_address().is_some(),
+    };
+    if is_affected {
+        // The owner may have written since the desk has read the summary.
+        recipients.to = correction.replacement.clone().filter(|to| {
+            let disclosure = Disclosure::Correction { to: to.as_str(), is_chosen: true };
+            conversation.summary().may_disclose(disclosure)
+        });
+    }
+    events_for_recipients(conversation, recipients)
+}
+
+fn events_for_recipients(
+    conversation: &Conversation,
+    mut recipients: Recipients,
+) -> Vec<EventBody> {
+    recipients.copies.retain(|copy| Some(copy) != recipients.to.as_ref());
+    if recipients == conversation.readers.current_recipients() {
+        return vec![];
+    }
+    vec![EventBody::RecipientsChanged(Box::new(recipients))]
+}

@@ -1,0 +1,157 @@
+//! Decides the commands that end a request, put it aside or bring it back. A lost connection ends
+//! the live chat, but must never end a question: only that of an unverified visitor may later end as
+//! missed.
+
+use super::timers::events_for_ended_timers;
+use crate::conversation::command::RequestCommand;
+use crate::conversation::event::{Decision, EventBody};
+use crate::conversation::parts::phase::ConversationPhase;
+use crate::conversation::parts::request::{Closer, Turn};
+use crate::conversation::state::Conversation;
+use crate::conversation::values::{
+    CommandError, ErasedReason, Outcome, QueuedReason, SnoozeRequest, WakeReason, WakesOn,
+};
+use crate::principal::Participant;
+use crate::protocol_limits::{ABSENT_VISITOR_SNOOZE_TIME, MAX_SNOOZE_TIME};
+use crate::rules::RuleEngine;
+use crate::time::Timestamp;
+
+pub(crate) fn decide_request_command(
+    conversation: &Conversation,
+    command: RequestCommand<'_>,
+    by: &Participant,
+    rules: Option<&RuleEngine>,
+    now: Timestamp,
+) -> Decision {
+    let is_by_visitor = by.id == conversation.visitor().id;
+    Ok(match command {
+        RequestCommand::Resolve { .. } if is_by_visitor => {
+            conversation.lifecycle.events_for_close(Closer::Customer)
+        }
+        RequestCommand::Resolve { .. } => conversation.lifecycle.events_for_close(Closer::Staff),
+        RequestCommand::ResolveBlocked => conversation.lifecycle.events_for_close(Closer::Block),
+        RequestCommand::ResolveAsMissed => events_for_missed_request(conversation),
+        RequestCommand::MarkSpam { .. } => events_for_spam(conversation)?,
+        RequestCommand::Reopen if is_by_visitor => {
+            let queue = conversation.queue().clone();
+            conversation
+                .lifecycle
+                .events_for_return(EventBody::Queued { queue, reason: QueuedReason::Reopened }, now)
+        }
+        RequestCommand::Reopen => conversation.lifecycle.events_for_reopen_in_inbox(),
+        RequestCommand::Snooze(request) => events_for_snooze_request(conversation, request, now)?,
+        RequestCommand::Wake => {
+            Vec::from_iter(conversation.lifecycle.event_for_waking(WakeReason::Staff))
+        }
+        RequestCommand::CheckTimers if is_kept_no_longer(conversation, now) => {
+            conversation.lifecycle.events_for_close(Closer::Neglect)
+        }
+        RequestCommand::CheckTimers => events_for_ended_timers(conversation, rules, now),
+        RequestCommand::HandleAbsentVisitor { quiet_since } => {
+            events_for_absent_visitor(conversation, *quiet_since, now)
+        }
+        RequestCommand::Erase { reason } => events_for_erasure(conversation, *reason),
+    })
+}
+
+/// An earlier outcome stays, because reports have counted it.
+pub(crate) fn events_for_spam(conversation: &Conversation) -> Decision {
+    if conversation.request().outcome() != Some(Outcome::Spam) {
+        conversation.lifecycle.check_not_resolved()?;
+    }
+    Ok(conversation.lifecycle.events_for_close(Closer::Spam))
+}
+
+pub(crate) fn events_for_snooze_request(
+    conversation: &Conversation,
+    request: &SnoozeRequest,
+    now: Timestamp,
+) -> Decision {
+    if conversation.lifecycle.is_in_quick_replies() {
+        return Err(CommandError::InvalidState("the visitor is in the quick replies"));
+    }
+
+    let mut bodies = conversation.lifecycle.events_for_snooze(request.wakes_on, request.until, now);
+    if conversation.is_resolved() {
+        bodies = conversation.lifecycle.events_for_reopen_in_inbox();
+        bodies.extend(conversation.lifecycle.event_for_snooze(
+            request.wakes_on,
+            request.until,
+            now,
+        ));
+    }
+
+    match request.until {
+        _ if bodies.is_empty() => Ok(bodies),
+        None if request.wakes_on == WakesOn::Time => Err(CommandError::Invalid("until is missing")),
+        Some(until) if until <= now || until > now + MAX_SNOOZE_TIME => {
+            Err(CommandError::Invalid("until is not within the next 365 days"))
+        }
+        _ => Ok(bodies),
+    }
+}
+
+/// Nothing happens if anybody has written after `quiet_since`, or before automation's deadline.
+pub(crate) fn events_for_absent_visitor(
+    conversation: &Conversation,
+    quiet_since: Timestamp,
+    now: Timestamp,
+) -> Vec<EventBody> {
+    let request = conversation.request();
+    let last_action_at =
+        request.last_reply_at().max(Some(conversation.alarms.tracker().last_visitor_action_at));
+    if !conversation.phase().is_live()
+        || last_action_at > Some(quiet_since)
+        || request.automation_deadline().is_some()
+    {
+        return vec![];
+    }
+
+    // A visitor who has given an address and waited for a person wants something.
+    let may_expire =
+        request.is_with_automation() || conversation.readers.visitor_address().is_none();
+    match (request.turn(), conversation.phase()) {
+        (Turn::NothingAsked, _) if may_expire => {
+            conversation.lifecycle.events_for_close(Closer::Silence)
+        }
+        (Turn::Customer | Turn::Sending { .. }, ConversationPhase::Assigned { since, .. })
+            if request.last_reply_at() >= Some(*since) =>
+        {
+            conversation.lifecycle.events_for_snooze(
+                WakesOn::Reply,
+                Some(now + ABSENT_VISITOR_SNOOZE_TIME),
+                now,
+            )
+        }
+        _ => conversation.lifecycle.withdraw_offer_before(
+            conversation.lifecycle.event_for_inbox(QueuedReason::VisitorLeft),
+        ),
+    }
+}
+
+pub(crate) fn is_kept_no_longer(conversation: &Conversation, now: Timestamp) -> bool {
+    conversation.alarms.tracker().left_at.is_some()
+        && conversation.summary().kept_until().is_some_and(|at| at <= now)
+}
+
+/// Empty if the visitor has returned, or if somebody has taken the conversation.
+pub(crate) fn events_for_missed_request(conversation: &Conversation) -> Vec<EventBody> {
+    match conversation.summary().left_unassigned_since() {
+        Some(_) => conversation.lifecycle.events_for_close(Closer::Neglect),
+        None => vec![],
+    }
+}
+
+pub(crate) fn events_for_erasure(
+    conversation: &Conversation,
+    reason: ErasedReason,
+) -> Vec<EventBody> {
+    if conversation.is_erased()
+        || reason == ErasedReason::ImportUndone && !conversation.import.is_untouched_import()
+    {
+        return vec![];
+    }
+    let mut bodies = conversation.lifecycle.events_for_close(Closer::Erasure);
+    bodies.push(EventBody::Erased { reason });
+    bodies
+}

@@ -1,0 +1,90 @@
+//! Decides what a customer's message wants. The verdict is stored with the message, so a replay
+//! never depends on its text. In doubt a message is a question, and reaches a person.
+
+use super::phrases::REPLY_SUBJECTS;
+use super::wording::classify_text;
+use crate::conversation::event::EventBody;
+use crate::conversation::state::Conversation;
+use crate::conversation::values::email_facts::{FOLDS_NEW_WORDS, RESTORED, SUBJECT};
+use crate::conversation::values::{
+    BUTTON_KEY, MessageIntent, MessageOrigin, Outcome, is_messenger,
+};
+use crate::text::fold_words;
+
+/// The verdict on a message of the customer that is not yet applied. After the first question,
+/// the text of a live message is not read.
+pub(crate) fn read_intent(conversation: &Conversation, message: &EventBody) -> MessageIntent {
+    let EventBody::Message { text, attachments, question, origin, intent, .. } = message else {
+        return MessageIntent::Question;
+    };
+    if question.is_some() || !attachments.is_empty() {
+        return *intent;
+    }
+
+    if conversation.request().is_before_first_question() && !conversation.is_resolved() {
+        // Nobody sends an email or a form only to greet.
+        let is_chat = origin.as_ref().is_none_or(|origin| is_messenger(&origin.channel));
+        let is_greeting = is_chat && classify_text(text, &[]) == MessageIntent::Greeting;
+        return if is_greeting { MessageIntent::Greeting } else { MessageIntent::Question };
+    }
+    origin
+        .as_ref()
+        .map_or(MessageIntent::Question, |origin| read_received_text(conversation, text, origin))
+}
+
+fn read_received_text(
+    conversation: &Conversation,
+    text: &str,
+    origin: &MessageOrigin,
+) -> MessageIntent {
+    if !origin.fact(RESTORED).is_empty() {
+        return MessageIntent::Question;
+    }
+
+    // "OK, thanks" may be consent to something that the team still has to do.
+    let is_settled = conversation
+        .request()
+        .outcome()
+        .is_some_and(|outcome| !matches!(outcome, Outcome::Missed | Outcome::Unconfirmed))
+        && !conversation.thread.latest_messages().has_staff_asked();
+    let intent = classify_signed_text(conversation, text);
+    if intent.is_aside() && is_settled && !origin.may_hide_wish() {
+        intent
+    } else {
+        MessageIntent::Question
+    }
+}
+
+pub(crate) fn has_wish_beside_rating(
+    conversation: &Conversation,
+    comment: &str,
+    origin: &MessageOrigin,
+) -> bool {
+    // A typed number may answer the agent's "How many?" instead of the survey.
+    let may_answer_staff = conversation.thread.latest_messages().has_staff_asked()
+        && origin.fact(BUTTON_KEY).is_empty();
+    may_answer_staff || origin.may_hide_wish() || is_wish_in_comment(conversation, comment)
+}
+
+pub(crate) fn is_wish_in_comment(conversation: &Conversation, comment: &str) -> bool {
+    !comment.trim().is_empty() && !classify_signed_text(conversation, comment).is_aside()
+}
+
+fn classify_signed_text(conversation: &Conversation, text: &str) -> MessageIntent {
+    let agent = conversation.lifecycle.assignment().last_agent().map_or("", |agent| &agent.name);
+    classify_text(text, &[&*conversation.visitor().name, agent])
+}
+
+impl MessageOrigin {
+    fn has_reply_subject(&self) -> bool {
+        let subject = fold_words(self.fact(SUBJECT));
+        let Some((title, _)) = subject.split_once(':') else { return false };
+        REPLY_SUBJECTS.split(',').any(|known| fold_words(known.trim()) == title.trim())
+    }
+
+    /// An email may ask for something in a subject of its own, below its signature, or inside a quotation.
+    fn may_hide_wish(&self) -> bool {
+        !self.fact(SUBJECT).is_empty() && !self.has_reply_subject()
+            || !self.fact(FOLDS_NEW_WORDS).is_empty()
+    }
+}

@@ -1,0 +1,289 @@
+//! Starts a conversation with copies of another one's messages: by a split, a forward or a change
+//! of the customer. No rule runs, because the customer has written nothing new. A copy must never
+//! give its reader better evidence than the original had.
+
+use super::started::events_for_start;
+use crate::addresses::{EMAIL_CHANNEL, SenderCheck};
+use crate::conversation::command::{AppliedCommand, CommandOutcome};
+use crate::conversation::decisions::timers::{update_due_times, update_scheduled_alarm};
+use crate::conversation::event::{Event, EventBody};
+use crate::conversation::parts::links::event_for_idle_side;
+use crate::conversation::state::Conversation;
+use crate::conversation::summary::fields::ConversationSummary;
+use crate::conversation::values::email_facts::{
+    CC, COLLEAGUE, FOLDED, HTML, INLINE_PICTURES, ORIGINAL, SENT_BY, SUBJECT, TO,
+};
+use crate::conversation::values::{
+    Attachment, CommandError, ContactDetails, CopiedMessage, EMAIL_ATTRIBUTE, LinkKind,
+    LinkedOpening, MessageIntent, MessageOrigin, NewLink, QueuedReason, SUBJECT_ATTRIBUTE,
+    StartRequest, check_message_content,
+};
+use crate::email_address::EmailAddress;
+use crate::ids::{AttachmentId, ClientMsgId, ConversationId, Seq};
+use crate::messages::escape_markdown;
+use crate::opening_hours::NamedTimeZone;
+use crate::principal::{Origin, Participant, ParticipantKind};
+use crate::rules::RuleEngine;
+use crate::tickets::ConversationReference;
+use crate::time::Timestamp;
+use std::sync::Arc;
+
+const FACTS_OF_SPLIT: [&str; 9] =
+    [SUBJECT, TO, CC, COLLEAGUE, FOLDED, SENT_BY, ORIGINAL, HTML, INLINE_PICTURES];
+
+/// A removal finds the copy by this id. The message of a forward has that of `Seq::ZERO`.
+pub fn copy_message_id(original: Seq) -> ClientMsgId {
+    format!("copy:{}", original.get()).parse().expect("a word and a number are a valid id")
+}
+
+/// An import does not know how the sender was checked, so the copy is not verified.
+fn origin_of_imported_email(source: &ConversationSummary, seq: Seq) -> Option<MessageOrigin> {
+    let is_imported = source.ticket.import.as_ref()?.is_silent(seq);
+    Some(MessageOrigin {
+        channel: EMAIL_CHANNEL.into(),
+        external_id: "".into(),
+        sender: source
+            .email_address
+            .clone()
+            .filter(|_| is_imported && source.is_read_only_by_email)?,
+        sender_check: SenderCheck::Unverified,
+        may_be_robot: false,
+        data: Default::default(),
+    })
+}
+
+/// Keeps only the named facts.
+fn copy_customer_messages(
+    originals: &[Event],
+    facts: &[&str],
+) -> Result<Vec<CopiedMessage>, CommandError> {
+    if originals.is_empty() {
+        return Err(CommandError::Invalid("choose at least one message"));
+    }
+
+    let copies = originals.iter().map(|event| match &event.body {
+        EventBody::Message { text, attachments, origin, .. }
+            if event.by.kind == ParticipantKind::Visitor =>
+        {
+            let mut origin = origin.as_deref().cloned();
+            origin.iter_mut().for_each(|own| own.data.retain(|key, _| facts.contains(&&**key)));
+            let id = copy_message_id(event.seq);
+            Ok(CopiedMessage { id, text: text.clone(), attachments: attachments.clone(), origin })
+        }
+        _ => Err(CommandError::Invalid("only the customer's messages can be copied")),
+    });
+    copies.collect()
+}
+
+/// Markdown: a line with the author and the time, and the text below it. With one space, `> 50`
+/// would be no quotation.
+pub fn quote_for_forward(event: &Event, text: &str) -> String {
+    let author = match event.body.origin_fact(COLLEAGUE) {
+        "" => &*event.by.name,
+        colleague => colleague,
+    };
+    let time = NamedTimeZone::from_name("UTC").and_then(|utc| utc.format_local_time(event.at));
+    let heading = format!("{} ({} UTC):", escape_markdown(author), time.unwrap_or_default());
+
+    let quoted = text.lines().map(|line| match event.by.kind {
+        ParticipantKind::Visitor => format!(">  {}", escape_markdown(line.trim_start())),
+        _ => format!(">  {line}"),
+    });
+    Vec::from_iter([heading].into_iter().chain(quoted)).join("\n")
+}
+
+impl LinkedOpening {
+    fn without_messages(
+        kind: LinkKind,
+        source: &ConversationSummary,
+        originals: &[Event],
+        author: Participant,
+    ) -> Self {
+        let link = NewLink {
+            copied_seqs: originals.iter().map(|event| event.seq).collect(),
+            waits_since: source
+                .request
+                .unanswered_since()
+                .filter(|_| kind != LinkKind::ForwardedFrom),
+            ..source.as_link(kind, 1)
+        };
+
+        let start = StartRequest {
+            language: source.language.clone(),
+            channel: Some(EMAIL_CHANNEL.into()),
+            ..StartRequest::for_queue(source.queue.clone())
+        };
+        Self { author, start, messages: Vec::new(), email: None, link }
+    }
+
+    /// `source` needs its attributes.
+    pub fn for_split(
+        source: &ConversationSummary,
+        originals: &[Event],
+        author: Participant,
+    ) -> Result<Self, CommandError> {
+        let mut messages = copy_customer_messages(originals, &FACTS_OF_SPLIT)?;
+        let email = source.email_address.clone();
+        for (copy, original) in messages.iter_mut().zip(originals) {
+            copy.origin =
+                copy.origin.take().or_else(|| origin_of_imported_email(source, original.seq));
+        }
+
+        // The first message decides who the reader is.
+        let is_from_reader = match messages.first().and_then(|first| first.origin.as_ref()) {
+            Some(origin) if !origin.sender.is_empty() => {
+                email.as_ref().is_some_and(|own| own.eq_ignore_ascii_case(&origin.sender))
+            }
+            _ => !source.is_read_only_by_email,
+        };
+
+        // A messenger has only one thread, and a chat's visitor must not get an email's evidence.
+        let mut origins = messages.iter().filter_map(|copy| copy.origin.as_ref());
+        if origins.any(|origin| !origin.sender.is_empty()) && !source.is_read_only_by_email {
+            let reason = "messages from a messenger, and emails in a chat, cannot be split off";
+            return Err(CommandError::InvalidState(reason));
+        }
+        if source.reader_history.was_redirected || source.reader_history.removed_address.is_some() {
+            return Err(CommandError::InvalidState("the conversation's address was changed"));
+        }
+        if !is_from_reader {
+            return Err(CommandError::Invalid(
+                "the first message must be the customer's own email",
+            ));
+        }
+
+        let mut opening = Self::without_messages(LinkKind::SplitFrom, source, originals, author);
+        opening.start.attributes.clone_from(&source.attributes);
+        opening.start.channel.clone_from(&source.channel);
+        opening.start.customer.clone_from(&source.customer);
+        Ok(Self { messages, email, ..opening })
+    }
+
+    /// The address is only a claim, because its owner has not written these messages to the site.
+    pub fn for_other_customer(
+        source: &ConversationSummary,
+        originals: &[Event],
+        author: Participant,
+        address: &EmailAddress,
+    ) -> Result<Self, CommandError> {
+        let mut messages = copy_customer_messages(originals, &[SUBJECT, TO])?;
+        for copy in &mut messages {
+            let data = copy.origin.take().map(|origin| origin.data).unwrap_or_default();
+            copy.origin = Some(MessageOrigin {
+                channel: EMAIL_CHANNEL.into(),
+                external_id: "".into(),
+                sender: address.as_str().into(),
+                sender_check: SenderCheck::Claimed,
+                may_be_robot: false,
+                data,
+            });
+        }
+
+        let opening = Self::without_messages(LinkKind::MovedFrom, source, originals, author);
+        Ok(Self { messages, email: Some(address.as_str().into()), ..opening })
+    }
+
+    /// Quotes the texts of `originals` below `text`, and attaches the chosen ones of their files.
+    pub fn for_forward(
+        source: &ConversationSummary,
+        originals: &[Event],
+        author: Participant,
+        text: &str,
+        files: &[AttachmentId],
+    ) -> Result<Self, CommandError> {
+        let mut lines = vec![text.to_owned()];
+        let mut chosen = Vec::<Attachment>::new();
+        for event in originals {
+            let EventBody::Message { text, attachments, .. } = &event.body else {
+                return Err(CommandError::Invalid("only messages can be forwarded"));
+            };
+            lines.extend([String::new(), quote_for_forward(event, text)]);
+            chosen.extend(attachments.iter().filter(|file| files.contains(&file.id)).cloned());
+        }
+        if !files.iter().all(|id| chosen.iter().any(|file| file.id == *id)) {
+            return Err(CommandError::Invalid("a file belongs to none of the chosen messages"));
+        }
+
+        let text = Arc::<str>::from(lines.join("\n").trim());
+        check_message_content(&text, &chosen)?;
+        let id = copy_message_id(Seq::ZERO);
+        let messages = vec![CopiedMessage { id, text, attachments: chosen, origin: None }];
+        let opening = Self::without_messages(LinkKind::ForwardedFrom, source, originals, author);
+        Ok(Self { messages, ..opening })
+    }
+
+    /// Completes a forward.
+    #[must_use]
+    pub fn addressed_to(mut self, address: &EmailAddress, subject: &str) -> Self {
+        self.start.attributes.insert(EMAIL_ATTRIBUTE.into(), address.as_str().into());
+        self.with_subject(subject)
+    }
+
+    /// An empty one changes nothing.
+    #[must_use]
+    pub fn with_subject(mut self, subject: &str) -> Self {
+        if !subject.is_empty() {
+            self.start.attributes.insert(SUBJECT_ATTRIBUTE.into(), subject.into());
+            for origin in self.messages.iter_mut().filter_map(|copy| copy.origin.as_mut()) {
+                origin.data.insert(SUBJECT.into(), subject.into());
+            }
+        }
+        self
+    }
+
+    pub(crate) fn open_conversation(
+        &self,
+        id: ConversationId,
+        reference: ConversationReference,
+        origin: &Origin,
+        rules: Option<&RuleEngine>,
+        now: Timestamp,
+    ) -> Result<(Conversation, AppliedCommand), CommandError> {
+        let (visitor, mut of_visitor) = events_for_start(origin, &self.start, reference, now)?;
+        let body = of_visitor.remove(0);
+        let (mut state, mut events) = Conversation::begin_journal(id, &visitor, body, now)?;
+        let is_side = self.link.kind == LinkKind::ForwardedFrom;
+
+        let to_contact = |email| ContactDetails { email, phone: "".into(), text: "".into() };
+        of_visitor.extend(self.email.clone().map(to_contact).map(EventBody::ContactProvided));
+        for copy in &self.messages {
+            check_message_content(&copy.text, &copy.attachments)?;
+            let body = EventBody::Message {
+                client_msg_id: copy.id.clone(),
+                text: copy.text.clone(),
+                attachments: copy.attachments.clone(),
+                question: None,
+                origin: copy.origin.clone().map(Box::new),
+                delivery: is_side.then(|| {
+                    state.delivery.delivery_on_channel(&state.readers, EMAIL_CHANNEL.into())
+                }),
+                intent: MessageIntent::Question,
+            };
+            let by = if is_side { &self.author } else { &visitor };
+            events.push(state.create_and_apply_event(by.clone(), body, now));
+            for body in std::mem::take(&mut of_visitor) {
+                events.push(state.create_and_apply_event(visitor.clone(), body, now));
+            }
+        }
+
+        let queue = self.start.queue.clone();
+        let mut bodies = vec![
+            EventBody::Linked(Box::new(self.link.clone())),
+            EventBody::MovedToInbox { queue, reason: QueuedReason::Started },
+        ];
+        let assignee = Some(&self.author).filter(|author| author.kind != ParticipantKind::Bot);
+        bodies.extend(state.lifecycle.events_for_assignee(assignee));
+        for body in bodies {
+            events.push(state.create_and_apply_event(self.author.clone(), body, now));
+        }
+
+        if is_side {
+            let snoozed = event_for_idle_side(&state.lifecycle);
+            events.push(state.create_and_apply_event(self.author.clone(), snoozed, now));
+        } else {
+            events.extend(update_due_times(&mut state, None, rules, now));
+            events.extend(update_scheduled_alarm(&mut state, rules, now));
+        }
+        Ok((state, AppliedCommand { events, outcome: CommandOutcome::Done }))
+    }
+}

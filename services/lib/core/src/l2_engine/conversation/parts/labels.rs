@@ -1,0 +1,265 @@
+//! The things by which the staff sorts a conversation: its subject, tags, fields, priority, company
+//! and rating.
+
+use super::latest_messages::truncate_preview;
+use super::thread::Thread;
+use crate::conversation::command::LabelsCommand;
+use crate::conversation::event::{Decision, Event, EventBody};
+use crate::conversation::values::email_facts::SUBJECT;
+use crate::conversation::values::{
+    CommandError, CompanyFacts, OPENING_MESSAGE_SEQ, SUBJECT_ATTRIBUTE,
+};
+use crate::ids::Seq;
+use crate::protocol_limits::{
+    MAX_EXTRA_PRIORITY_MINUTES, MAX_RATING_COMMENT_BYTES, MAX_TAG_BYTES, MAX_TAGS,
+};
+use crate::rules::{QuestionKind, RuleEngine};
+use crate::tickets::{FieldValues, MAX_FIELDS};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// Leaves room for the values of fields that the site no longer has.
+const MAX_STORED_FIELDS: usize = 2 * MAX_FIELDS;
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ConversationLabels {
+    tags: Box<[Arc<str>]>,
+    extra_priority_minutes: i32,
+    rating: Option<Box<GivenRating>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    company: Option<Arc<CompanyFacts>>,
+    /// No value is empty.
+    #[serde(default, skip_serializing_if = "FieldValues::is_empty")]
+    fields: FieldValues,
+    /// That of the first email or form, until the staff edits it. At most `MAX_PREVIEW_BYTES`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    subject: Option<Arc<str>>,
+    is_subject_edited: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct GivenRating {
+    seq: Seq,
+    score: u8,
+    comment: Arc<str>,
+    /// The visitor has not seen it, and must not find it out by a repetition.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_private: bool,
+}
+
+impl ConversationLabels {
+    /// The labels of a conversation that starts with these attributes.
+    pub(crate) fn from_attributes(attributes: &BTreeMap<Arc<str>, Arc<str>>) -> Self {
+        Self { subject: attributes.get(SUBJECT_ATTRIBUTE).map(truncate_preview), ..Self::default() }
+    }
+
+    pub(crate) fn decide(
+        &self,
+        thread: &Thread,
+        command: LabelsCommand<'_>,
+        rules: Option<&RuleEngine>,
+    ) -> Decision {
+        match command {
+            LabelsCommand::SetTags { tags } => self.events_for_tags(tags.clone()),
+            LabelsCommand::ChangeTags { add, remove } => {
+                let kept = self.tags.iter().filter(|tag| !remove.contains(tag));
+                self.events_for_tags(kept.chain(add).cloned().collect())
+            }
+            LabelsCommand::SetPriority { extra_priority_minutes } => {
+                self.events_for_priority(*extra_priority_minutes)
+            }
+            LabelsCommand::SetFields { values } => self.events_for_fields(values, rules),
+            LabelsCommand::SetSubject { subject } => {
+                let is_new = self.subject.as_deref().unwrap_or_default() != &**subject;
+                let source_seq = Some(OPENING_MESSAGE_SEQ)
+                    .filter(|seq| !thread.removed_messages().contains(seq));
+                let changed = EventBody::SubjectChanged { subject: subject.clone(), source_seq };
+                Ok(Vec::from_iter(is_new.then_some(changed)))
+            }
+        }
+    }
+
+    pub(crate) fn events_for_tags(&self, mut tags: Vec<Arc<str>>) -> Decision {
+        tags.sort();
+        tags.dedup();
+        if tags.len() > MAX_TAGS {
+            return Err(CommandError::Invalid("too many tags"));
+        }
+        if tags.iter().any(|t| t.trim().is_empty() || t.len() > MAX_TAG_BYTES) {
+            return Err(CommandError::Invalid("a tag is empty or too long"));
+        }
+        Ok(if *tags == *self.tags() { vec![] } else { vec![EventBody::TagsChanged { tags }] })
+    }
+
+    pub(crate) fn event_for_added_tag(&self, tag: &Arc<str>) -> Option<EventBody> {
+        let position =
+            self.tags().binary_search(tag).err().filter(|_| self.tags().len() < MAX_TAGS)?;
+        let mut tags = self.tags().to_vec();
+        tags.insert(position, tag.clone());
+        Some(EventBody::TagsChanged { tags })
+    }
+
+    pub(crate) fn events_for_priority(&self, extra_priority_minutes: i32) -> Decision {
+        if !(-MAX_EXTRA_PRIORITY_MINUTES..=MAX_EXTRA_PRIORITY_MINUTES)
+            .contains(&extra_priority_minutes)
+        {
+            return Err(CommandError::Invalid(
+                "the additional priority is not within -1440 to 1440 minutes",
+            ));
+        }
+        let is_unchanged = extra_priority_minutes == self.extra_priority_minutes();
+        Ok(if is_unchanged {
+            vec![]
+        } else {
+            vec![EventBody::PriorityChanged { extra_priority_minutes }]
+        })
+    }
+
+    pub(crate) fn events_for_fields(
+        &self,
+        values: &FieldValues,
+        engine: Option<&RuleEngine>,
+    ) -> Decision {
+        let stored = &self.fields;
+        let mut changed = FieldValues::new();
+        for (name, value) in values {
+            let value = value.trim();
+            if stored.get(name).map_or("", |stored| &**stored) == value {
+                continue;
+            }
+            if !value.is_empty() {
+                let field = engine.and_then(|e| e.ticket_policy().settings.find_field(name));
+                let field = field.ok_or(CommandError::Invalid("the site has no such field"))?;
+                field.check_value(value).map_err(CommandError::Invalid)?;
+            }
+            changed.insert(name.clone(), value.into());
+        }
+
+        let added = changed.keys().filter(|name| !stored.contains_key(*name)).count();
+        if stored.len() + added > MAX_STORED_FIELDS {
+            return Err(CommandError::Invalid("more than 64 fields have a value"));
+        }
+        let event = (!changed.is_empty()).then_some(EventBody::FieldsChanged { values: changed });
+        Ok(event.into_iter().collect())
+    }
+
+    /// `None` if the conversation has this rating already.
+    pub(crate) fn event_for_rating(
+        &self,
+        score: u8,
+        comment: &Arc<str>,
+    ) -> Result<Option<EventBody>, CommandError> {
+        if !(1..=5).contains(&score) {
+            return Err(CommandError::Invalid("the score is not within 1 to 5"));
+        }
+        if comment.len() > MAX_RATING_COMMENT_BYTES {
+            return Err(CommandError::Invalid("the comment is too long"));
+        }
+
+        let is_new = !self.has_rating(score, comment);
+        Ok(is_new.then(|| EventBody::Rated { score, comment: comment.clone() }))
+    }
+
+    pub(crate) fn apply_event(&mut self, event: &Event) {
+        self.update_labels(event);
+        self.update_subject(event);
+        match &event.body {
+            EventBody::FieldsChanged { values } => {
+                self.fields.extend(values.clone());
+                self.fields.retain(|_, value| !value.is_empty());
+            }
+            EventBody::Erased { .. } => self.fields.clear(),
+            _ => {}
+        }
+    }
+
+    fn update_subject(&mut self, event: &Event) {
+        match &event.body {
+            EventBody::Message { origin: Some(origin), .. } if event.seq == OPENING_MESSAGE_SEQ => {
+                self.subject =
+                    origin.data.get(SUBJECT).map(truncate_preview).or(self.subject.take());
+            }
+            EventBody::SubjectChanged { subject, .. } => {
+                self.subject = (!subject.is_empty()).then(|| subject.clone());
+                self.is_subject_edited = true;
+            }
+            // An edited subject may still have its words.
+            EventBody::MessageRemoved { seq, .. } if *seq == OPENING_MESSAGE_SEQ => {
+                self.subject = None
+            }
+            EventBody::Erased { .. } => self.subject = None,
+            _ => {}
+        }
+    }
+
+    pub(crate) fn update_labels(&mut self, event: &Event) {
+        if let Some((QuestionKind::Stars, score, comment)) = event.body.survey_result() {
+            let is_private = matches!(event.body, EventBody::RatedPrivately { .. });
+            let rating = GivenRating { seq: event.seq, score, comment: comment.into(), is_private };
+            self.rating = Some(Box::new(rating));
+        }
+
+        match &event.body {
+            EventBody::TagsChanged { tags } => self.tags = tags.as_slice().into(),
+            EventBody::PriorityChanged { extra_priority_minutes } => {
+                self.extra_priority_minutes = *extra_priority_minutes;
+            }
+            EventBody::CompanyChanged { company } => self.company.clone_from(company),
+            // Each request gets its own rating, even with the same score.
+            EventBody::Reopened { continues: false } => self.rating = None,
+            EventBody::MessageRemoved { seq, .. } => {
+                if let Some(rating) = self.rating.as_mut().filter(|rating| rating.seq == *seq) {
+                    rating.comment = Arc::default();
+                }
+            }
+            EventBody::Erased { .. } => {
+                self.tags = Box::default();
+                self.company = None;
+                self.rating.iter_mut().for_each(|rating| rating.comment = Arc::default());
+            }
+            _ => {}
+        }
+    }
+
+    /// Sorted.
+    pub(crate) fn tags(&self) -> &[Arc<str>] {
+        &self.tags
+    }
+
+    pub(crate) fn extra_priority_minutes(&self) -> i32 {
+        self.extra_priority_minutes
+    }
+
+    pub(crate) fn company(&self) -> Option<&CompanyFacts> {
+        self.company.as_deref()
+    }
+
+    pub(crate) fn rating_score(&self) -> Option<u8> {
+        self.rating.as_ref().map(|rating| rating.score)
+    }
+
+    pub(crate) fn has_rating(&self, score: u8, comment: &str) -> bool {
+        self.rating.as_ref().is_some_and(|rating| {
+            !rating.is_private && rating.score == score && &*rating.comment == comment
+        })
+    }
+
+    /// The higher one counts if both the route and the company have a priority.
+    pub(crate) fn priority_with_company(&self, of_route: i32) -> i32 {
+        let of_company = self.company().map_or(0, |company| company.priority_minutes);
+        if of_route == 0 { of_company } else { of_route.max(of_company) }
+    }
+
+    pub(crate) fn fields(&self) -> &FieldValues {
+        &self.fields
+    }
+
+    pub(crate) fn subject(&self) -> Option<&Arc<str>> {
+        self.subject.as_ref()
+    }
+
+    pub(crate) fn is_subject_edited(&self) -> bool {
+        self.is_subject_edited
+    }
+}

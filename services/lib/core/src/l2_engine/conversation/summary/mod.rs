@@ -1,0 +1,6 @@
+//! The summary of a conversation: all that lists, queues, offers and the courier know about it. The
+//! journal stores the latest one beside the events, so most readers never replay a conversation.
+
+pub(super) mod disclosure;
+pub(super) mod fields;
+pub(super) mod timers;
