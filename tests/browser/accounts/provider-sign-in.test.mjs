@@ -8,6 +8,7 @@ import {
   findFreePort,
   OIDC_CLIENT,
   signInAtProvider,
+  signInWithoutPage,
   startOpenIdProvider,
   stubExternalRequests,
 } from "../support/openid-provider.mjs";
@@ -90,17 +91,13 @@ test("a supervisor returns to the wanted page, with the role of the provider's g
   await supervisor.context.close();
 });
 
-test("a refused person sees the reason", async () => {
-  const cases = [
-    ["eve", /not verified/],
-    ["joe", /not allowed to sign in here/],
-  ];
-  for (const [login, reason] of cases) {
-    const user = await signInThroughProvider(login);
-    await expectAlert(user, reason);
-    assert.equal(user.page.url(), `${frontdesk.workspace}#/`);
-    await user.context.close();
-  }
+// The texts for these outcomes are tested in provider-sign-in.test.ts.
+test("a refused person comes back with the reason", async () => {
+  const unverified = await signInOverHttp("eve");
+  const outsider = await signInOverHttp("joe");
+
+  assert.equal(unverified.url.href, `${frontdesk.workspace}#sign-in=unverified`);
+  assert.equal(outsider.url.href, `${frontdesk.workspace}#sign-in=not-allowed`);
 });
 
 test("a cancelled or repeated sign-in shows an error", async () => {
@@ -110,6 +107,7 @@ test("a cancelled or repeated sign-in shows an error", async () => {
   await page.getByRole("link", { name: "Sign in with Acme" }).click();
   await page.getByRole("link", { name: "[ Cancel ]" }).click();
   await expectAlert(user, /rejected the sign-in/);
+  assert.equal(page.url(), `${frontdesk.workspace}#/`);
   const callback = new URL("/auth/oidc/callback?code=x&state=y", frontdesk.workspace);
   await page.goto(callback.href);
   await expectAlert(user, /started on another page/);
@@ -123,9 +121,8 @@ test("an account stays with its person after a change of email address", async (
 
   // The email address now belongs to another person.
   PROVIDER_ACCOUNTS.heir.email = "kim@acme.example";
-  const heir = await signInThroughProvider("heir");
-  await expectAlert(heir, /not allowed to sign in here/);
-  await heir.context.close();
+  const heir = await signInOverHttp("heir");
+  assert.equal(heir.url.hash, "#sign-in=not-allowed");
   const log = JSON.parse(await frontdesk.ctl("-o", "json", "audit", "--subject", kim));
   const rejected = log.filter((record) => record.action === "rejected_sign_in");
   assert.deepEqual(
@@ -158,14 +155,15 @@ test("an unverified address of a trusted domain needs the account's password onc
 
 /** Signs in through the provider and returns the id of the account. */
 async function signInAndGetAccountId(login) {
-  const agent = await signInThroughProvider(login);
-  await agent.page.locator(".status-button").waitFor();
-  const storedToken = await agent.page.evaluate(() =>
-    localStorage.getItem("frontdesk:workspace:token"),
-  );
-  const [, claims] = JSON.parse(storedToken).token.split(".");
-  await agent.context.close();
+  const { url, request } = await signInOverHttp(login);
+  assert.equal(url.hash, "#sign-in=ok");
+  const answer = await request(`${frontdesk.listen}/auth/oidc/token`, { method: "POST" });
+  const [, claims] = (await answer.json()).token.split(".");
   return JSON.parse(Buffer.from(claims, "base64url").toString()).sub;
+}
+
+function signInOverHttp(login) {
+  return signInWithoutPage(`${frontdesk.listen}/auth/oidc/start`, login);
 }
 
 async function signInThroughProvider(login, address = frontdesk.workspace) {

@@ -11,13 +11,8 @@ import { FIRST_NUMBER } from "../support/old-desks/history.mjs";
 import { startOldDesk } from "../support/old-desks/index.mjs";
 import { click, signIn } from "../support/user-actions.mjs";
 
-/** The labels of each form, by the field of the login. */
-const FORMS = {
-  Zendesk: { user: "Administrator’s email address", token: "API token" },
-  Intercom: { token: "API token" },
-  "Help Scout": { user: "App ID", token: "App secret", docsToken: "Docs API key" },
-  Chatwoot: { user: "Account ID", token: "API token" },
-};
+/** The forms of all four are tested in start-dialog.test.tsx. */
+const DESKS = ["Zendesk", "Intercom", "Help Scout", "Chatwoot"];
 const HISTORY = { conversations: 6, pageSize: 2, filesEvery: 3 };
 /** A conversation on the second of three pages. */
 const HALFWAY = `/${FIRST_NUMBER + 2}`;
@@ -28,12 +23,12 @@ const moves = {};
 
 before(async () => {
   browser = await launchBrowser();
-  for (const name of Object.keys(FORMS)) {
+  for (const name of DESKS) {
     const frontdesk = await startFrontdesk();
     const old = await startOldDesk(name.toLowerCase().replace(" ", ""), HISTORY);
     const { token } = await callApi({ baseUrl: frontdesk.listen }, "SignIn", frontdesk.loginOf("supervisor"));
     const call = (method, request = {}) => callApi({ baseUrl: frontdesk.listen, token }, method, request);
-    moves[name] = { name, frontdesk, old, token, call };
+    moves[name] = { frontdesk, old, token, call };
   }
 });
 
@@ -48,8 +43,9 @@ async function openImportPage({ frontdesk }) {
   return sam;
 }
 
-async function showPreview({ page }, { name, old }) {
-  for (const [field, label] of Object.entries(FORMS[name])) await page.getByLabel(label).fill(old.login[field]);
+async function showPreview({ page }, { old }) {
+  await page.getByLabel("Administrator’s email address").fill(old.login.user);
+  await page.getByLabel("API token").fill(old.login.token);
   await click(page, "Show preview");
   await page.getByLabel("Kim Keller").waitFor();
 }
@@ -91,30 +87,55 @@ async function expectHistory(move, conversations) {
   assert.deepEqual(move.old.violations, []);
 }
 
+function stallHalfway({ old }) {
+  old.beforeRequest = (url) => url.pathname.includes(HALFWAY) && new Promise(() => {});
+}
+
+async function expectPartlyImported(move) {
+  await retryUntilPassing(async () => assert.notEqual((await listConversations(move)).length, 0));
+  assert.equal((await readJob(move)).state, "IMPORT_JOB_STATE_RUNNING");
+}
+
+async function killAndResume({ old, frontdesk }) {
+  old.beforeRequest = undefined;
+  await frontdesk.killAndRestart();
+}
+
 // All four start first, because a restarted server waits some seconds before it takes a job over.
-for (const name of Object.keys(FORMS)) {
-  test(`${name}: the import starts in the browser, and its server is killed halfway`, async () => {
+test("Zendesk: the import starts in the browser, and its server is killed halfway", async () => {
+  const move = moves.Zendesk;
+  const sam = await openImportPage(move);
+  await click(sam, "Zendesk");
+  await sam.page.getByLabel("Address", { exact: true }).fill(move.old.login.url);
+  await showPreview(sam, move);
+  await sam.page.getByLabel("Kim Keller").selectOption(move.frontdesk.loginOf("agent").email);
+  stallHalfway(move);
+
+  await click(sam, "Start import");
+
+  await sam.page.getByText("The import is running").waitFor();
+  await expectPartlyImported(move);
+  assert.deepEqual(sam.problems, []);
+  await sam.context.close();
+  await killAndResume(move);
+});
+
+for (const name of DESKS.slice(1)) {
+  test(`${name}: the import starts through the API, and its server is killed halfway`, async () => {
     const move = moves[name];
-    const sam = await openImportPage(move);
-    await click(sam, name);
-    await sam.page.getByLabel("Address", { exact: true }).fill(move.old.login.url);
-    await showPreview(sam, move);
-    await sam.page.getByLabel("Kim Keller").selectOption(move.frontdesk.loginOf("agent").email);
+    const login = { ...move.old.login, source: `IMPORT_SOURCE_${name.toUpperCase().replace(" ", "_")}` };
+    const { agents, inboxes } = await move.call("PreviewImport", { login });
+    agents.find((agent) => agent.name === "Kim Keller").target = move.frontdesk.loginOf("agent").email;
+    stallHalfway(move);
 
-    move.old.beforeRequest = (url) => url.pathname.includes(HALFWAY) && new Promise(() => {});
-    await click(sam, "Start import");
-    await sam.page.getByText("The import is running").waitFor();
-    await retryUntilPassing(async () => assert.notEqual((await listConversations(move)).length, 0));
-    assert.equal((await readJob(move)).state, "IMPORT_JOB_STATE_RUNNING");
-    assert.deepEqual(sam.problems, []);
+    await move.call("StartImport", { login, agents, inboxes });
 
-    await sam.context.close();
-    move.old.beforeRequest = undefined;
-    await move.frontdesk.killAndRestart();
+    await expectPartlyImported(move);
+    await killAndResume(move);
   });
 }
 
-for (const name of Object.keys(FORMS)) {
+for (const name of DESKS) {
   test(`${name}: all messages and files arrive once, and notes stay private`, async () => {
     const move = moves[name];
     await waitUntilFinished(move);

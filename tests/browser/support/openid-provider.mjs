@@ -59,6 +59,33 @@ export async function signInAtProvider(page, login) {
   await page.getByRole("button", { name: "Continue" }).click();
 }
 
+/**
+ * Follows the redirects from `start` and submits the provider's forms, until an address has a
+ * fragment. Returns that `url`, and a `request` function that sends the collected cookies.
+ */
+export async function signInWithoutPage(start, login) {
+  const cookies = new Map();
+  const request = async (url, options) => {
+    const cookie = [...cookies].map((pair) => pair.join("=")).join("; ");
+    const response = await fetch(url, { ...options, headers: { cookie }, redirect: "manual" });
+    for (const line of response.headers.getSetCookie()) cookies.set(...line.match(/^(.*?)=([^;]*)/).slice(1));
+    return response;
+  };
+  let url = new URL(start);
+  while (!url.hash) {
+    let response = await request(url);
+    if (response.ok) {
+      const [, prompt] = (await response.text()).match(/name="prompt" value="(\w+)"/);
+      const body = new URLSearchParams({ prompt, login, password: "anything" });
+      response = await request(url, { method: "POST", body });
+    }
+    const location = response.headers.get("location");
+    if (!location) throw new Error(`${url} answered ${response.status}: ${await response.text()}`);
+    url = new URL(location, url);
+  }
+  return { url, request };
+}
+
 /** A provider and its client must know each other's address before they start. */
 export async function findFreePort() {
   const server = createServer();

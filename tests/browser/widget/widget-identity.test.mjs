@@ -103,19 +103,35 @@ test("an anonymous chat stays with the customer who signs in", async (t) => {
   assert.deepEqual(visitor.problems, []);
 });
 
+test("a JWT that is forged is named in the console, and the visitor chats anonymously", async (t) => {
+  const jwt = signIdentity("Mallory", { key: "a guess" });
+  const script = `${RECORD_EVENTS} frontdesk("identify", async () => "${jwt}");`;
+  const visitor = await fixture.visit(t, fixture.shop.addPage({ script }));
+  await openPanel(visitor.page);
+  await expectConsoleMessage(visitor, /signature/i);
+  await fixture.startAcceptedChat(visitor.page, "With a forged JWT");
+  assert.doesNotMatch(await fixture.agent.page.content(), /Mallory/);
+  await expectOnPage(visitor.page, readIdentityEvents, []);
+});
+
 for (const [kind, claims, reason] of [
-  ["forged", { key: "a guess" }, /signature/i],
   ["expired", { seconds: -3_600 }, /expired/i],
   ["foreign", { aud: "another-shop" }, /aud/i],
 ]) {
-  test(`a JWT that is ${kind} is named in the console, and the visitor chats anonymously`, async (t) => {
-    const script = `${RECORD_EVENTS} frontdesk("identify", async () => "${signIdentity("Mallory", claims)}");`;
-    const visitor = await fixture.visit(t, fixture.shop.addPage({ script }));
-    await openPanel(visitor.page);
-    await expectConsoleMessage(visitor, reason);
-    await fixture.startAcceptedChat(visitor.page, `With a ${kind} JWT`);
-    assert.doesNotMatch(await fixture.agent.page.content(), /Mallory/);
-    await expectOnPage(visitor.page, readIdentityEvents, []);
+  test(`a JWT that is ${kind} is named in a warning, and the client chats anonymously`, async (t) => {
+    const { frontdesk } = fixture;
+    const client = frontdesk.connectVisitor(t, { identity: async () => signIdentity("Mallory", claims) });
+    const warnings = [];
+    client.on("warning", ({ message }) => warnings.push(message));
+
+    const chat = await client.start({ text: `With a ${kind} JWT` });
+    await chat.resolve().stored;
+
+    const stored = JSON.stringify(await frontdesk.callAs("supervisor", "GetConversation", { conversationId: chat.id }));
+    assert.match(warnings.join("\n"), reason);
+    assert.ok(stored.includes(`With a ${kind} JWT`), stored);
+    assert.doesNotMatch(stored, /Mallory/);
+    assert.equal(client.state.identified, false);
   });
 }
 

@@ -1,5 +1,7 @@
 import { expect, test, vi } from "vitest";
+import { createFakeSession } from "../store/fake-browser";
 import {
+  completeProviderSignIn,
   consumeSignInOutcome,
   fetchSignInMethods,
   providerSignInUrl,
@@ -32,6 +34,15 @@ test("consumeSignInOutcome keeps other fragments", () => {
 test("signInOutcomeText never repeats text from the address", () => {
   expect(signInOutcomeText("denied")).not.toBe(signInOutcomeText("expired"));
   expect(signInOutcomeText("something-new")).toBe("Signing in did not work. Please try again.");
+});
+
+test.each([
+  ["unverified", /not verified/],
+  ["not-allowed", /not allowed to sign in here/],
+])("a person who is refused as %s reads the reason", async (outcome, reason) => {
+  const text = await completeProviderSignIn(createFakeSession(), outcome);
+
+  expect(text).toMatch(reason);
 });
 
 test("providerSignInUrl contains the requested site", () => {
