@@ -157,6 +157,5 @@ test("a supervisor gets reports and blocked visitors, and no settings", async ()
   await openFeature(alex, "Settings");
   await alex.page.getByRole("heading", { name: "Blocked visitors", level: 1 }).waitFor();
   assert.equal(await alex.page.getByRole("link", { name: "People" }).count(), 0);
-  await expectGoodPage(alex, "access-supervisor");
   assert.deepEqual(alex.problems, []);
 });

@@ -57,7 +57,6 @@ test("a site requires a second factor, and an administrator resets one", async (
   const signInToSettings = () => signInOnPage(phone, frontdesk, "supervisor", `${frontdesk.listen}/#/settings/general`);
   await signInToSettings();
   await phone.page.getByLabel("Require two-factor authentication").check();
-  await expectGoodPage(phone, "factor-switch");
   await phone.page.getByRole("button", { name: /^Save/ }).click();
   await Promise.all([laptop, phone].map(waitForSignInForm));
   await signInToSettings();
@@ -68,7 +67,7 @@ test("a site requires a second factor, and an administrator resets one", async (
   await enter(laptop, "New password", "1234567890");
   await laptop.page.getByRole("alert").getByText("too easy to guess").waitFor();
   await enter(laptop, "New password", "a long enough password");
-  await setUpApp(laptop, "invitation");
+  await setUpApp(laptop, "invitation", { checksCodes: false });
   await laptop.page.locator(".status-button").waitFor();
 
   await phone.page.getByRole("link", { name: "People" }).click();

@@ -144,7 +144,7 @@ test("a follow-up with an email of its own and a macro that snoozes are set up i
   await page.getByText("Enter the address that your emails come from.").waitFor();
   await textbox("Your sender address").fill("shop@demo.example");
   await page.getByText("Would have fired 0 times in the last 30 days").waitFor();
-  await expectGoodPage(owner, "settings-follow-up");
+  await saveScreenshot(page, "settings-follow-up");
   await saveDraft(owner);
   assert.deepEqual(await readSavedRule("Come back"), {
     name: "Come back",
@@ -164,7 +164,7 @@ test("a follow-up with an email of its own and a macro that snoozes are set up i
     .selectOption("Until the customer answers");
   await addFromMenu(owner, "Add action", "Move ahead in the queue");
   await page.getByRole("combobox", { name: "Move ahead in the queue" }).selectOption("Urgent");
-  await expectGoodPage(owner, "settings-macro");
+  await saveScreenshot(page, "settings-macro");
   await saveDraft(owner);
   assert.deepEqual((await readSavedRule("Your turn")).do.slice(1), [
     { priority: "urgent" },

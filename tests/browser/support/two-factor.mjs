@@ -18,13 +18,13 @@ export async function enter(user, label, text) {
   await user.page.keyboard.press("Enter");
 }
 
-/** Returns the recovery codes. */
-export async function setUpApp(user, name) {
+/** Returns the recovery codes. A test turns `checksCodes` off if another one checks the same screen. */
+export async function setUpApp(user, name, { checksCodes = true } = {}) {
   const secret = await user.page.locator(".two-factor-setup code").innerText();
   await expectGoodPage(user, `factor-${name}`);
   await enter(user, "Verification code", computeCode(secret));
   const codes = await user.page.locator(".recovery-codes pre").innerText();
-  await expectGoodPage(user, `factor-${name}-codes`);
+  if (checksCodes) await expectGoodPage(user, `factor-${name}-codes`);
   await click(user, "I have saved them");
   return codes.split("\n");
 }

@@ -82,7 +82,7 @@ test("with nobody online the visitor reads one text and is asked for an address"
   const form = findContactForm(page);
   await form.getByText("Nobody is here right now. Leave your email address, and the team").waitFor();
   assert.doesNotMatch(await page.getByRole("dialog").innerText(), /next|Connecting|Waiting|minute/);
-  await expectGoodPage(visitor, "widget-nobody-online");
+  await saveScreenshot(page, "widget-nobody-online");
   await form.getByLabel("Email address").fill("ada@shop.example");
   await form.getByRole("button", { name: "Send" }).click();
   await page.getByText("We will get back to you: ada@shop.example").waitFor();

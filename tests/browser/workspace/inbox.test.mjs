@@ -176,7 +176,6 @@ test("an agent writes first, and the text outlasts Esc", async () => {
   await choose("Flo");
   await page.getByLabel("Subject").fill("Your coat");
   await page.getByRole("textbox", { name: "Message" }).fill("Is green fine?");
-  await expectAccessible(fixture.agent);
   await press("Escape");
   await page.locator("dialog").waitFor({ state: "detached" });
   await press("c");

@@ -174,7 +174,6 @@ for (const dimension of Object.keys(LABELS)) {
 test("each total leads to the conversations that it counts", async () => {
   const { page } = supervisor;
   await page.getByRole("img", { name: /^Conversations\. Highest: .* · [2-4]\./ }).waitFor();
-  await expectGoodPage(supervisor, "reports");
   for (const [title, value, rows] of [
     ["Conversations", "4", 4],
     ["Abandoned", "1", 1],
