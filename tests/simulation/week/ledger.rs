@@ -44,6 +44,8 @@ pub(crate) struct SimulatedCustomer {
     pub(crate) widget_conversation: String,
     /// The verdict of the shop's mail server on the customer's emails.
     pub(crate) dmarc: &'static str,
+    /// From then on, the customer gets only an agent's replies to their own questions.
+    pub(crate) opted_out_at: Option<Seconds>,
     story: Vec<String>,
 }
 
@@ -97,6 +99,7 @@ impl Ledger {
             widget_token: String::new(),
             widget_conversation: String::new(),
             dmarc: if rand::random() { "pass" } else { "none" },
+            opted_out_at: None,
             story: Vec::new(),
         });
         number

@@ -66,7 +66,11 @@ impl Week {
         }
 
         let is_closed = self.settings.has_hours && !is_office_time(question.at);
+        // An opt-out also holds for the automatic reply that names the opening hours.
+        let opted_out_at = self.ledger.customers[question.customer].opted_out_at;
+        let has_opted_out = opted_out_at.is_some_and(|at| at < question.at);
         if is_closed
+            && !has_opted_out
             && self.has_waited_for_team(question, thread)
             && !self.knows_of_closed_desk(question, thread)
         {

@@ -31,6 +31,8 @@ impl Week {
 
         let preference = json!({ "wa_id": number, "value": "stop" });
         post_whatsapp_event(&self.api, "user_preferences", preference).await;
+        self.ledger.customers[customer].opted_out_at = Some(now());
+        self.ledger.tell(customer, "opts out");
         let second = self.api.try_call(&screen.agent, route, request).await;
         if !second.is_err_and(|error| error.contains("opted out")) {
             self.fail_screen(&screen, "P11: an opt-out has not held");
