@@ -1,16 +1,36 @@
-//! Checks that the modules of each crate and of the web workspace form layers: their imports have
-//! no cycle, and point downwards where the layers have an order. Test-only code is exempt.
+//! Checks that the modules of each crate and of the web workspace form layers, so that a reader can
+//! understand one module after the other. Test-only code is exempt.
+//!
+//! In a crate, the children of every module must form no cycle, whether through imports
+//! (`rust_imports`) or through methods that one adds to the type of another (`rust_methods`). In
+//! the web workspace, only the top level is checked. Where layers have an order, imports must also
+//! point downwards.
+//!
+//! The check reads tokens and expands no macros, so it does not see what generated code uses.
 
 mod graph;
+mod known_cycles;
 mod rust_imports;
+mod rust_methods;
+mod rust_modules;
+mod rust_names;
 mod rust_tokens;
 mod tests;
 mod web_imports;
 
 use crate::{assert_no_violations, read_files_with_endings};
 use graph::{Import, Sources, describe_cycles};
-use rust_imports::{crate_imports, crate_roots, layer_number};
+use known_cycles::KNOWN_CYCLES;
+use rust_imports::{CrateGraphs, Graphs, layer_number};
+use rust_modules::{Module, crate_roots, read_crate};
+use std::collections::BTreeSet;
 use web_imports::workspace_imports;
+
+const CORE_ROOT: &str = "services/lib/core/src/lib.rs";
+const GATEWAY_ROOT: &str = "services/gateway/src/lib.rs";
+
+/// A type whose methods are spread over many files ties all of those files together.
+const MAX_CONVERSATION_FILES: usize = 8;
 
 /// From the lowest to the highest. All layers share the first two, and the last assembles them.
 const GATEWAY_LAYERS: [&[&str]; 8] = [
@@ -41,24 +61,77 @@ fn find_layer_violations(imports: &[Import], layer_of: fn(&str) -> Option<usize>
     imports.iter().filter_map(violation).collect()
 }
 
+/// Compares the cycles with the list of known ones in both directions, so the list can only shrink.
+fn find_cycle_violations(graphs: &Graphs, known: &[&str]) -> Vec<String> {
+    let mut violations = Vec::new();
+
+    for (folder, edges) in graphs.iter().filter(|(folder, _)| !known.contains(&folder.as_str())) {
+        let cycles = describe_cycles(edges);
+        violations.extend(cycles.iter().map(|cycle| format!("cycle in {folder}:\n    {cycle}")));
+    }
+    for folder in known {
+        if graphs.get(*folder).is_none_or(|edges| describe_cycles(edges).is_empty()) {
+            violations.push(format!("{folder} has no cycle now; remove it from KNOWN_CYCLES"));
+        }
+    }
+    violations
+}
+
+fn find_files_with_impl<'a>(modules: &[Module<'a>], type_name: &str) -> BTreeSet<&'a str> {
+    let has_impl = |module: &&Module| {
+        let mut types = module.blocks.iter().filter_map(|block| block.inherent_type.as_ref());
+        types.any(|path| path.last() == Some(&type_name))
+    };
+    modules.iter().filter(has_impl).map(|module| module.file).collect()
+}
+
 #[test]
 fn modules_form_layers() {
     let rust = read_sources(&[".rs"]);
     let workspace = workspace_imports(&read_sources(&[".ts", ".tsx"]));
     assert!(!workspace.is_empty(), "the web workspace has moved");
+    assert!(rust.contains_key(CORE_ROOT) && rust.contains_key(GATEWAY_ROOT), "a crate has moved");
 
     let mut violations = describe_cycles(&workspace);
+    let mut graphs = Graphs::new();
     for root in crate_roots(&rust) {
-        violations.extend(describe_cycles(&crate_imports(&rust, root)));
-    }
+        let modules = read_crate(&rust, root);
+        let imports = CrateGraphs::from_imports(&modules);
 
-    let core = crate_imports(&rust, "services/lib/core/src/lib.rs");
-    violations.extend(find_layer_violations(&core, layer_number));
-    let gateway = crate_imports(&rust, "services/gateway/src/lib.rs");
-    violations.extend(find_layer_violations(&gateway, gateway_layer));
+        // `KNOWN_CYCLES` never excuses a cycle of imports between top-level modules.
+        let top_level = imports.top_level_edges();
+        violations.extend(describe_cycles(top_level));
+        match root.as_str() {
+            CORE_ROOT => violations.extend(find_layer_violations(top_level, layer_number)),
+            GATEWAY_ROOT => violations.extend(find_layer_violations(top_level, gateway_layer)),
+            _ => {}
+        }
+
+        // A library and a binary may share their folder, so neither may replace the other's edges.
+        for (folder, edges) in imports.with_method_calls() {
+            graphs.entry(folder).or_default().extend(edges);
+        }
+    }
+    violations.extend(find_cycle_violations(&graphs, KNOWN_CYCLES));
 
     assert_no_violations(
-        "imports must not form a cycle or point upwards; move what both sides need further down",
+        "modules must not form a cycle or point upwards. Move what both sides need into a module \
+         below them, also out of a `mod.rs` that uses its children. Move an added method to its \
+         type, or make it a function that its callers import",
         violations,
+    );
+}
+
+#[test]
+fn conversation_has_its_methods_in_few_files() {
+    let rust = read_sources(&[".rs"]);
+
+    let files = find_files_with_impl(&read_crate(&rust, CORE_ROOT), "Conversation");
+
+    assert!(!files.is_empty(), "`Conversation` has moved");
+    assert!(
+        files.len() <= MAX_CONVERSATION_FILES,
+        "`impl Conversation` may stand in at most {MAX_CONVERSATION_FILES} files. Give the method \
+         to the part whose state it needs, or make it a function: {files:#?}"
     );
 }

@@ -58,7 +58,13 @@ fn split_into_tokens(mut rest: &str) -> Vec<Token<'_>> {
         let length = match skipped {
             Some(length) => length,
             None if is_word_char(first) => rest.find(|c| !is_word_char(c)).unwrap_or(rest.len()),
-            None if rest.starts_with("::") => 2,
+            None if matches!(
+                rest.as_bytes(),
+                [b':', b':', ..] | [b'-', b'>', ..] | [b'.', b'.', ..]
+            ) =>
+            {
+                2
+            }
             None => first.len_utf8(),
         };
 
