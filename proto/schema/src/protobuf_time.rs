@@ -1,5 +1,8 @@
 //! `google.protobuf.Timestamp` and `Duration` with their canonical JSON forms:
 //! RFC 3339 ending in `Z`, and seconds with an `s`.
+//!
+//! `pbjson-types` cannot replace this file, because it writes `+00:00` where ProtoJSON requires
+//! `Z`.
 
 use chrono::{DateTime, SecondsFormat, Utc};
 use serde::de::Error as _;

@@ -4,6 +4,31 @@
 //!
 //! The layers, lowest first: `store` and `state`; `api` and `feature`; the folders of features;
 //! `service_parts`, `service` and `running`, which assemble them.
+//!
+//! A feature registers itself with one constant, `FEATURE`, and one line in this file. Its tables
+//! come with their export and erasure, so that neither can forget them. It keeps its state in a
+//! type of its own, and all features share only `DeskState`: the store, the cached sites and
+//! accounts, and the audit log.
+//!
+//! The desk never calls the outside. A feature that does so has a second folder in the courier:
+//!
+//! - Sites and settings are `setup`, `sites`, `configuration`, `config_history`, `images` and
+//!   `seen_origins`.
+//! - Access is `accounts`, `sign_in`, `api_keys`, `identity_secrets`, `blocks` and `audit`.
+//! - Conversations are `conversations`, `inbox`, `search`, `corrections` (merge, split and
+//!   forward), `conversation_links` (links in emails), `attachments` and `canned_replies`. The
+//!   courier has `inbox`, `search`, `assignment` and `delayed_rules`.
+//! - Customers are `customers`, `companies`, `customer_cards` and `visitor_data` (export, erasure
+//!   and retention). The courier has `customers` and `customer_cards`.
+//! - Channels are `mailboxes`, `mail_server`, `channels` and `voice_calls`. The courier has
+//!   `email`, `channels` and `voice`.
+//! - The team has `rooms`, `notifications`, `push` and `health`. The courier has `push` and
+//!   `health`.
+//! - Articles and the assistant are `articles`, `help`, `websites`, `questions`, `assistant_tests`,
+//!   `copilot` and `models`. The courier has `assistant`, `actions` and `websites`.
+//! - Reports are `statistics`, `rule_results` and `reviews`. The courier has `reports`.
+//! - Other systems are reached by `webhooks`, `import`, `import_jobs` and `export`. The courier has
+//!   `webhooks` and `import`.
 
 mod account_store;
 mod accounts;

@@ -5,6 +5,11 @@
 //! place that knows about a waiting conversation. One group, which is a single task, owns all
 //! queues of a site. A transfer between queues therefore stays within one task, and no two tasks
 //! handle the same conversation.
+//!
+//! This role also wakes conversations, because a conversation has no task or clock of its own. When
+//! an alarm or another timer is due, it sends `CheckTimers`, and the conversation decides what
+//! follows. For a conversation that is snoozed or in the inbox, the journal stores the timer, and
+//! this role loads it only in its last minute. Its memory therefore does not grow with the backlog.
 
 mod alarm_checks;
 mod calls;

@@ -1,4 +1,10 @@
 //! Finds unfinished operations by comparing the conversations with presence.
+//!
+//! A saga leaves no record of its own, so after a crash the only trace is that the two sides
+//! disagree. An agent may hold slots for a conversation that does not name them, an offer may have
+//! expired, or a conversation may name an agent who is offline or has no reservation. The router
+//! looks for these cases every 10 s by default, and starts a repair for each. A new owner of a site
+//! first reads all open conversations, and later checks read only a part (`OpenConversationPager`).
 
 use crate::agent_views::has_active_reservation;
 use crate::calls;

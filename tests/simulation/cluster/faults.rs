@@ -1,4 +1,5 @@
-//! Tests how the cluster recovers from each kind of fault, as ARCHITECTURE.md describes.
+//! Tests how the cluster recovers from each kind of fault, as the top of
+//! `services/lib/rpc/src/cluster/mod.rs` describes.
 
 use crate::cluster::engine::SimulatedFault::*;
 use crate::cluster::engine::{

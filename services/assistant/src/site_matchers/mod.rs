@@ -1,5 +1,21 @@
-//! Keeps the index of each site that asks. Every call checks the revision of the passages. Fitting
-//! runs on one blocking thread at a time.
+//! Keeps the index of each site that asks.
+//!
+//! The assistant, the search boxes and agents' drafts all ask this one index. It holds passages:
+//! titles, headings, sections, examples and sorted questions. Articles for the staff have a matcher
+//! of their own, so that they never reach a customer.
+//!
+//! This role stores nothing, so it must notice changes itself. Each question asks `desk` for the
+//! revision of the passages, and so does a job once a minute. After a change or a restart the
+//! process fits the index again, one site at a time on a blocking thread. Above 3,000 passages that
+//! takes seconds, and the previous index answers meanwhile, so callers read each found article
+//! again.
+//!
+//! Embedding is slower still, so a job does it in the background, and letters stand in for missing
+//! vectors. `desk` stores the vectors, except those of customers' questions. A process keeps up to
+//! 32 sites, within about 400 MB.
+//!
+//! In a search, `desk` appends its own matches of single words. They serve unfinished words, and
+//! remain while no assistant answers.
 
 mod embeddings;
 mod questions;

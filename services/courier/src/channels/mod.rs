@@ -1,5 +1,28 @@
-//! The channel engine. Email shares `conversations` and `files`. The other modules carry
-//! the messengers, each of which is one small file in `adapters`.
+//! The channel engine, which carries all messengers.
+//!
+//! Messengers differ in their requests and limits, but all of them repeat messages, fail halfway
+//! through a reply, and report results late. The engine solves these problems once, so each
+//! messenger is one small file in `adapters` that declares its limits and translates. Email has its
+//! own transport and threads, but shares `conversations`, `files`, the budgets and the delivery
+//! states.
+//!
+//! An incoming message reaches a gateway at `/v1/hooks/SITE/NAME`, which passes it unchanged to the
+//! site's courier. One row for each sender names the conversation. The platform gets its answer
+//! only after the commit, so it repeats the message after a crash, and the hash of the platform's
+//! id is the client message id, so a repeat is stored only once. A message over its sender's limit
+//! waits in a table (`waiting`).
+//!
+//! For replies, each channel is a subscriber (`outgoing`). It computes the next part to send, the
+//! reply window and the remaining allowance from the conversation's events alone, and checks for an
+//! opt-out before each part leaves. It records each step with `RecordDelivery`, which appends
+//! `DeliveryAttempted`. If the courier crashes after the second of three parts was recorded, its
+//! successor therefore sends only the third. The result for the customer also appends
+//! `DeliveryReported`, and a failed or overdue reply reopens the conversation in the same append.
+//!
+//! When the staff writes first, the conversation's opening commits the recipient together with the
+//! message, and WhatsApp's user id later replaces the typed number (`write_first`). A channel's
+//! settings are encrypted in a hidden field of the site, and its tokens and pull cursors are
+//! encrypted rows.
 
 mod account_health;
 mod adapter;

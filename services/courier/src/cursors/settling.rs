@@ -1,6 +1,12 @@
 //! Moves idle cursors to `settled_cursors`, so that the busy table stays small, and reads both
 //! tables as one. A raised head never copies a settled cursor, because it could miss one that is
 //! moving. It leaves a row with the revision 0, which the reader completes.
+//!
+//! PostgreSQL vacuums a table only after a fifth of its rows have changed, so a few busy rows among
+//! millions of old ones would leave their dead versions behind for a long time. A cursor therefore
+//! moves after the site's next check if nothing is due for it, and a site without busy cursors
+//! wakes none of its subscribers. For the same reason the tables `conversations` and `inbox` each
+//! have a partition for unresolved rows, where SQLite has partial indexes.
 
 use super::records::SubscriberCursor;
 use super::store::{CURSOR_COLUMNS, OF_SUBSCRIBER, ROWS_PER_STEP, read_cursor};

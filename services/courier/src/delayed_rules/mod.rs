@@ -1,5 +1,8 @@
 //! Proposes delayed rules to resolved conversations when their time has come. It must never decide
 //! whether a rule fires: the conversation does, so a repeated proposal is harmless.
+//!
+//! The rules on resolve wait while an agent can still undo the resolve, so this subscriber proposes
+//! those too.
 
 #[cfg(test)]
 mod tests;

@@ -1,5 +1,17 @@
 //! Measures how busy a site is, and decides how long a notice waits for further changes of its
 //! conversation. It never delays a subscriber for which a customer waits.
+//!
+//! A chat's start, offer and acceptance follow each other quickly, so a short wait lets one write
+//! cover all three. The delays depend on the live chats of the site in each second:
+//!
+//! | load | lists and reports | search |
+//! |---|---|---|
+//! | up to 50 changes | at once | at once; plain messages after 8 s |
+//! | more changes | at once | after 2.5 s; a live chat without an address after 8 s |
+//! | more than 60 new chats | after 2.5 s | the same, with 30 s instead of 8 s |
+//!
+//! Plain messages reach the order of lists only with the regular check, from up to 100 chats a
+//! second. Above 500 messages a second, search leaves them to the check too.
 
 use super::Pace;
 use frontdesk_rpc::HeadNotice;

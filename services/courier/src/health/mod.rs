@@ -1,4 +1,5 @@
-//! Watches the health of all sites: counts what is broken, and tells the administrators once.
+//! Watches the health of all sites: counts what is broken, and tells the administrators once. It
+//! remembers the push and the email separately, because either of them may be the broken part.
 
 pub(crate) mod store;
 

@@ -1,5 +1,13 @@
-//! Merges, splits and forwards conversations, and changes their customer. One append decides each
-//! call. The courier completes the other side of the link if the desk fails after it.
+//! Merges, splits and forwards conversations, and changes their customer.
+//!
+//! Each of these calls writes to two conversations, and one append decides it. For a merge that is
+//! the link in the first conversation. The other calls copy messages into a new conversation, and
+//! are decided by its first append. If the desk fails after that append, the courier completes the
+//! other side of the link, as the conversation's `parts/links.rs` in `core` explains.
+//!
+//! A merge ends by moving the second conversation into the queue of the first. The courier does not
+//! complete that step. After a crash before it, two conversations of different queues are linked
+//! but keep their own rows, until the call is repeated or one of them is moved.
 
 mod copies;
 #[cfg(test)]

@@ -1,5 +1,8 @@
 //! Exports a site in the import format, page by page. It keeps no state. A record must not contain
 //! an id that an import changes, so that the export of the copy equals that of the original.
+//!
+//! The client holds the position, so any desk can answer the next page. `frontdesk ctl` writes the
+//! records and their files into a folder (`services/node/src/ctl/export.rs`).
 
 mod conversation_pages;
 mod conversation_record;

@@ -1,5 +1,19 @@
 //! Stores records of the import format, from the API and from the adapters of other desks. It must
 //! never send anything, and never bring back an erased customer.
+//!
+//! An import may be interrupted, and a team usually runs it again on the day that it moves. So all
+//! ids are derived from those of the other system, and any step may be repeated. Odd values are
+//! repaired first (`repair`), so that one field does not cost a whole conversation.
+//!
+//! Old messages must not cause emails, pushes or webhooks. Each run therefore ends with the event
+//! `Imported`, and the conversation's `ImportMark` remembers the first event that neither an import
+//! nor a timer has caused. Until then only lists, reports and search get the events, a later run
+//! may still change the state, and the import can be taken back. The search index also finds the
+//! old numbers and Message-IDs, so a reply to an email of the old desk finds its conversation.
+//!
+//! Taking an import back is an erasure that also empties the conversation's figures (`undo`). An
+//! erased conversation stays erased, so `imported_conversations` then names a new id for the next
+//! run.
 
 mod api;
 mod articles;

@@ -1,4 +1,17 @@
-//! Jobs that copy another support desk. The courier reads it, and `import` stores the records.
+//! Jobs that copy another support desk. The courier reads it, through one stateless adapter for
+//! each product, and `import` stores the records.
+//!
+//! A copy can take days, so it must survive restarts. A job is therefore one row, which a desk
+//! claims for 10 s at a time, and any desk continues it after a crash. For each page that the
+//! adapter lists, the job has 50 items converted at a time, and repeats each failed item alone. It
+//! maps agents and inboxes, and stores the records as the API does, fetching files only for new
+//! messages. One transaction then stores the cursor, the counts and the lines of the report. An
+//! interrupted page is read again, which is harmless because storing a record twice changes
+//! nothing.
+//!
+//! A `Retry-After` of the old desk holds all requests of the job. If one item keeps failing, the
+//! job tries another request to tell a broken item from a broken desk. If that request works, the
+//! item goes to the report. Otherwise the job pauses, and Health reports it.
 
 mod api;
 mod copying;

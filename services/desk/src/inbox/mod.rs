@@ -1,5 +1,20 @@
-//! Lists of conversations. The courier's rows only name the conversations. Everything that a page
-//! shows comes from `sessions`, so an outdated row never shows erased or forbidden content.
+//! Lists of conversations.
+//!
+//! Lists must stay fast with millions of conversations, and must never show erased or forbidden
+//! content. So the courier's subscriber `inbox` keeps one narrow row for each conversation, with
+//! only ids, times, and a term for each fact: a hash of its queue, of each tag, and so on. A page
+//! finds its ids in these rows, and loads their summaries from `sessions` in one call. An outdated
+//! row can therefore misplace a conversation for a moment, but never reveal anything.
+//!
+//! Unresolved conversations are few and change often, so they are in a `ListIndex` in memory, from
+//! which the desk answers counts and first pages. SQL answers later pages, and everything while the
+//! index loads or above 200,000 rows. Resolved conversations are many, so they are stored once for
+//! each term, ordered by their start, and a list reads only the rows of its rarest term. A page
+//! ends after about 80,000 such rows, even if it is not full.
+//!
+//! Readers keep their index current by asking for the rows that have changed since a time. Each
+//! change gets that time from a row of the site which every writer locks, so no change can appear
+//! behind a reader's position. The gateway's `live/lists` pushes these changes to the workspaces.
 
 mod alerts;
 mod changes;

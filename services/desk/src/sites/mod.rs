@@ -1,7 +1,15 @@
 //! Deletes whole sites. Only the operator's commands call this, so it must never get a handler.
 //!
-//! One commit hides the site from all roles. A desk then deletes its data in steps, each of which
-//! may be repeated.
+//! A site's data is too large for one transaction, but the site must vanish at once. So one row in
+//! `deleted_sites` hides it from every reader, and the change feed stops its connections and its
+//! courier. One desk then takes a lease. It removes the agents from `presence`, erases and deletes
+//! the conversations, deletes the files, and last deletes the site's rows from every registered
+//! table. Each step may be repeated, so another desk takes over when the lease expires after a
+//! crash.
+//!
+//! A process that was cut off may still write with its cached copy of the site, so a second pass
+//! follows after an hour. The id is never used again, so no token, cache or derived id can reach
+//! another tenant.
 
 mod store;
 

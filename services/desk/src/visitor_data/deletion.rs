@@ -1,5 +1,12 @@
-//! Deletes the rows of conversations that were erased a while ago. The row in the lists shows that
-//! the courier has seen the erasure. It goes last, so a deletion that fails is found again.
+//! Deletes the rows of conversations that were erased seven days ago. Each step may be repeated:
+//!
+//! 1. A mark is stored, after which lists and reports reject late writes, and imports skip the id.
+//! 2. The features delete their rows, and reports merge the shares into anonymous ones.
+//! 3. The journal deletes its rows.
+//! 4. The row in the lists is deleted.
+//!
+//! The row in the lists shows that the courier has seen the erasure, and the conversation is found
+//! by it. It goes last, so a deletion that fails is found again.
 
 use super::VisitorDataService;
 use crate::error::DeskError;

@@ -1,5 +1,19 @@
 //! Finds the stored data of visitors. Erases it when a supervisor requests it, or when the site's
 //! retention time is over. Logs must never contain such data. The audit log may contain only ids.
+//!
+//! Export and erasure follow only the visitors of a customer's record (`selection`), because
+//! anybody can type another person's name or address. Claims, links and matches in free text are
+//! only listed for the administrator (`leftovers`).
+//!
+//! An erasure first marks the record, which then rejects merges. It also stores the ids of its
+//! conversations, so that a courier that is behind cannot create the record again. The
+//! conversations are then erased in steps that survive a crash (`pending_erasures`), and the desk
+//! erases the courier's tables itself. A log outside the database makes the erasure survive a
+//! restore too (`logged_erasures`). An erased conversation keeps its empty rows for seven days
+//! (`deletion`).
+//!
+//! Retention erases in the same way. It reads only expired conversations, from an index, and the
+//! sites take turns until nothing is due.
 
 mod deletion;
 mod erasure;

@@ -1,5 +1,15 @@
-//! Calls: keeps their state, passes each browser's description to the other, and writes start and
-//! end into the conversation. A link's secret opens nothing but its call.
+//! Voice calls between two browsers. A link's secret opens nothing but its call.
+//!
+//! The customer may be writing by email or in a messenger, and so has neither a token nor a live
+//! connection. A call is therefore a link in an ordinary reply, and one encrypted row here. Each
+//! side opens `/call/` with a secret of its own, and repeats `SyncCall` once a second, by which the
+//! row passes each browser's description to the other. Microphone, camera and screen are negotiated
+//! once.
+//!
+//! The offer, the start and the end are activities in the conversation, from which the workspace
+//! derives the call that it shows. The row is the only state, so any desk can answer the next
+//! request after a crash. Once a minute the desk ends the calls whose pages are gone, and deletes
+//! those that have ended.
 
 pub(crate) mod relay;
 mod store;

@@ -1,4 +1,14 @@
-//! Keeps the websites of a site, and their pages as articles. The courier fetches the pages.
+//! Keeps the websites of a site, and their pages as articles.
+//!
+//! A crawled page is an article with a `source_url`, so search and the assistant need no second
+//! concept. A desk claims a due row of `websites`, and renews the claim with each write. The pure
+//! `Crawl` in `core` decides which addresses come next. The desk never calls the outside, so any
+//! courier fetches and parses one address for each RPC. It takes a page's `main` element as the
+//! content, and lets Readability guess where there is none.
+//!
+//! The desk stores the changed pages only after the whole crawl has succeeded, because a website
+//! that is down must not empty the knowledge base. After a crash the claim expires, and another
+//! desk begins the crawl again.
 
 mod crawler;
 mod page_import;

@@ -1,5 +1,22 @@
-//! The highest layer: the methods of the schema, over gRPC and over HTTP. It applies the rules that
-//! a method declares, and forwards the request unchanged to the desk, unless `handlers` has it.
+//! The highest layer: the methods of the schema, over gRPC and over HTTP.
+//!
+//! Each method in `proto/frontdesk/v1` declares its HTTP path and its rules (`access.proto`), so
+//! that no handler can forget an access check. A gateway reads them when it starts, and does not
+//! start if a method lacks them. It makes its HTTP routes, its gRPC paths and the OpenAPI document
+//! from them. This is our own code, because the libraries are proxies in front of a gRPC server, or
+//! ignore the declared paths.
+//!
+//! For each call, `calls` checks the caller and the budget, rejects unknown fields, and writes the
+//! audit entry. It then forwards the request unchanged to a desk, with the one call of `DeskApi`.
+//! The desk finds the handler by the type of the request, in the folder of its feature. The gateway
+//! answers a method itself only if `handlers` has it. A live frame and the method for the same
+//! change share their commands, access check and audit entry
+//! (`live/requests/conversation_editor.rs`).
+//!
+//! Two lists guard the data that leaves the desk. `DISCLOSURES` in `frontdesk_core::audit` names
+//! the actions that are audited for every caller, and a test demands an audit rule of each method
+//! that returns events. The desk's `configuration/key_limits.rs` names the settings that an API key
+//! may change.
 
 #[cfg(test)]
 mod budget_tests;

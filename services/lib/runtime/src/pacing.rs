@@ -1,5 +1,15 @@
 //! Gathers work into batches while a process is busy, because wake-ups, system calls and commits
 //! cost more than the work itself. A quiet process never waits here.
+//!
+//! After a pause, a `Pacer` allows a few batches at once, so the steps of a single person are never
+//! delayed. After that it allows one batch for each interval, and the interval doubles while the
+//! batches have six or more items. For example, the changes of reservations in a traffic spike
+//! share one Raft write every 200 ms. A `CallGatherer` uses a pacer to answer the calls of many
+//! tasks together.
+//!
+//! The same idea appears in three other places: a busy journal waits between commits
+//! (`commit_pacing.rs` in `store`), short calls to a role share one stream (`shared_stream.rs` in
+//! `rpc`), and the idle threads of a busy gateway wake only once a tick (`worker_tick.rs`).
 
 use crate::Supervisor;
 use futures::FutureExt as _;

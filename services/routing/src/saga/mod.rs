@@ -1,8 +1,40 @@
-//! The operations ("sagas") that assign a conversation to an agent and take it back.
+//! The operations ("sagas") that assign a conversation to an agent and take it back. They are
+//! responsible for promise P6 of the README: a chat has at most one agent, and no agent gets more
+//! chats than their capacity.
 //!
-//! Only one saga runs for a conversation at a time. It may be interrupted between any two steps,
-//! and reports its findings at the end. It must read the conversation again before it releases
-//! capacity, and must not release that of the agent named there.
+//! The two halves of that promise have different owners. The presence group counts an agent's
+//! capacity in slots, and the conversation's journal records its agent, so no transaction can
+//! change both. A saga therefore changes them in turn, and always takes the capacity first. For
+//! example, a matching round has chosen Ben for Ada's chat:
+//!
+//! 1. Reserve. `presence` holds Ben's slots until a little after the offer will expire. It rejects
+//!    the reservation if he is full, so a round may safely work with outdated data.
+//! 2. Offer. The conversation takes `Command::Offer` only while it waits, and Ben's workspace
+//!    rings.
+//! 3. Accept. Ben answers the offer. In a queue with automatic acceptance, the saga goes on at
+//!    once.
+//! 4. Confirm. `presence` makes the reservation permanent. If it has expired meanwhile and Ben is
+//!    full, the offer is withdrawn.
+//! 5. Assign. The conversation takes `Command::Accept` only for its open offer, and appends
+//!    `Assigned`.
+//!
+//! If Ben declines or lets the offer expire, the conversation returns to its old place in the queue
+//! and his slots are released. They are also released when the chat is resolved, after the queue's
+//! wrap-up time.
+//!
+//! A crash may interrupt a saga between any two steps, and the saga itself is stored nowhere. But
+//! because capacity comes first, a crash leaves at worst a reservation without a chat, or an open
+//! offer, and never an agent with too many chats. An unconfirmed reservation expires by itself. The
+//! reconciler finds the rest by comparing both sides (`reconcile.rs`), and `repair.rs` then ends
+//! the expired offer or releases the slots. Every step is safe to repeat.
+//!
+//! The staff also assigns through a saga (`assign.rs`), which reserves and confirms first if the
+//! conversation is live. A conversation that has turned live in the meantime rejects a command that
+//! comes without a reservation.
+//!
+//! Only one saga runs for a conversation at a time, and it reports its findings at the end. It must
+//! read the conversation again before it releases capacity, and must not release that of the agent
+//! named there.
 
 mod assign;
 mod offer;

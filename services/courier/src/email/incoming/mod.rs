@@ -1,5 +1,19 @@
-//! Receives email from IMAP mailboxes and from gateways, and appends it to conversations. An email
-//! is appended once, however often it arrives.
+//! Receives email from IMAP mailboxes and from gateways, and appends it to conversations.
+//!
+//! `receiver` takes each email through these steps:
+//!
+//! 1. It finds the site, and sets aside bounces, automatic replies and flagged spam, which never
+//!    become messages.
+//! 2. `correspondents` decides who has written the email, and how far that can be trusted.
+//! 3. `thread_search` finds the conversations to which the email refers.
+//! 4. `threads` decides whether the sender may continue one of them, and explains the rules. If
+//!    not, the email starts a new conversation.
+//! 5. `email_append` stores the message, which reopens a resolved conversation if necessary.
+//!
+//! An email is appended once, however often it arrives. Its id is a hash that includes its sender
+//! and its Message-ID, and the chosen conversation is stored under that id before the append. After
+//! a crash, the repeated email therefore goes to the same conversation, which recognises the id if
+//! it already has the message.
 
 mod automatic_email;
 mod correspondents;

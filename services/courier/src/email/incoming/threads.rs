@@ -1,12 +1,30 @@
 //! Decides whether an email may continue a conversation. Whatever the email refers to, it must
 //! never land in the conversation of a stranger, or of somebody who has only claimed its address.
 //!
-//! The sender must have the conversation's address, or be in its Cc. Our signed id then suffices,
-//! because only a reader of our email knows it. But an email may also cite only the sender's own
-//! earlier email, as when Ada asks "Any news?" before we have answered. A stranger can know or
-//! choose that Message-ID, so such an email continues only a conversation whose address was checked
-//! as the email itself was. This keeps Ada's verified email out of a conversation that a forger has
-//! planted, and a forged email out of her verified one. The site's roles play no part.
+//! First, the email must refer to the conversation (`thread_search.rs`), because the same sender or
+//! the same subject is not enough. The strong way is our signed id, which is the Message-ID or the
+//! plus-address of an email that we have sent. The weak ways are the Message-ID of the sender's own
+//! earlier email or of an imported one, and the conversation's reference in the subject.
+//!
+//! Second, the sender must have the conversation's address, or be in its Cc and have written to the
+//! customer too. For the owner of the address our signed id then suffices, because only a reader of
+//! our email knows it. But Ada may also ask "Any news?" before we have answered, and so cite only
+//! her own email. A stranger can know or choose that Message-ID, so a weak reference continues only
+//! a conversation whose address has the same `SenderCheck` as the email: for example, both have
+//! passed DMARC, or neither was checked. This keeps Ada's verified email out of a conversation that
+//! a forger has planted, and a forged email out of her verified one. The site's roles play no part.
+//!
+//! Three cases have rules of their own:
+//!
+//! - A visitor may have typed Ada's address into a chat, and can still read that chat. Her answer
+//!   to our email must not land there, so it goes to a linked conversation, which the staff sees in
+//!   one thread with the chat (`linked_conversations.rs`).
+//! - A sender who is only a claim, such as an address in `Reply-To`, continues only a conversation
+//!   that the same claim has started. A sender who has failed DMARC also needs our signed id.
+//! - We cannot know how another system has checked its senders, so an unchecked email may continue
+//!   an imported conversation with a weak reference.
+//!
+//! Any other email starts a new conversation.
 
 use frontdesk_core::conversation::{ConversationSummary, MAX_UNANSWERED_MESSAGES, SenderCheck};
 use frontdesk_core::ids::{ConversationId, VisitorId};

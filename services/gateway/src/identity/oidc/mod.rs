@@ -5,6 +5,8 @@
 //! exchanges the returned code for a verified person, and `redeem_sign_in_ticket` gives the token
 //! to the page. No token and no code of ours ever appears in an address. No request can decide
 //! where a browser is sent.
+//!
+//! This is our own client, because a library would add 49 packages.
 
 mod account_proof;
 mod admission;

@@ -1,4 +1,19 @@
-//! Brings the events of conversations to the connections that follow them.
+//! Brings the events of conversations to the connections that follow them. It is responsible for
+//! promise P4 of the README.
+//!
+//! A gateway attaches itself to the owner of each conversation that one of its clients reads. The
+//! owner publishes its events on the bus, in one batch for each gateway, so the bus needs no
+//! channel for each conversation.
+//!
+//! The bus is fast, but may lose events, and a reader also misses some when it reconnects or reads
+//! too slowly. All three cases have one remedy. Each reader has a cursor, which is the last `seq`
+//! that it has received, and each event names its predecessor. If Ada's cursor is 7 and the next
+//! event follows 9, the gateway reads everything after 7 from the journal. A client may therefore
+//! resume from any `seq`, at any time and on any gateway.
+//!
+//! A lost last event leaves no gap that a reader could see. So the owner follows each change with
+//! three reminders that carry the conversation's latest `seq`. When the bus itself reports a loss,
+//! `loss_recovery` compares the cursors with the heads, while live delivery continues.
 
 pub(crate) mod conversation_follower;
 pub(crate) mod direct_delivery;

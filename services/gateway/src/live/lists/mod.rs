@@ -1,5 +1,26 @@
-//! Pushes lists, counts and alerts. One task for each watched site keeps a `ListIndex`, and sends each
-//! connection the difference from what it has sent before. A slow client therefore never has a gap.
+//! Pushes lists, counts and alerts.
+//!
+//! Thousands of agents watch nearly the same lists, so they must not each ask the desk. One task
+//! for each watched site keeps a `ListIndex` instead, and runs a round every 400 ms, or earlier for
+//! a new request:
+//!
+//! 1. It reads the changed rows. Every 10 s it also compares 2,000 others, which repairs the index
+//!    after a failover. Plain messages write no row, so it compares the journal's heads of the live
+//!    chats that shared lists show.
+//! 2. It opens a connection's lists again if the account or the site has changed their access.
+//! 3. It compares each changed list with the rows that its client has. A client with a full outbox
+//!    is skipped, and gets the whole difference in a later round, so it never has a gap.
+//! 4. It loads and encodes the missing rows once for all connections, and checks each reader
+//!    against the current summary.
+//!
+//! Shared counts change all the time, and each push is a system call, so a large team gets them
+//! only about every 5 s. Nothing here needs to survive a crash, because a new connection begins
+//! with a snapshot.
+//!
+//! A workspace gets the first 500 unresolved rows of a list as pushes, and a hidden tab gets only
+//! alerts. It loads other pages itself while they are on the screen. It also corrects the rows with
+//! the events of the conversations that it follows, so an agent's own action shows at once
+//! (`services/web/src/workspace/inbox/current-rows.ts`).
 
 mod encoded_rows;
 mod pushed_alerts;

@@ -1,4 +1,5 @@
-//! Who may read a conversation, and which messages count as the customer's own (P14).
+//! The rules on who may read a conversation, and on which messages count as the customer's own
+//! (promise P14 of the README).
 //!
 //! Anybody can type Ada's address into a chat, or put it into the `From` of an email. The desk must
 //! still answer such a message, because most are honest. But the writer must not get Ada's history
@@ -6,8 +7,8 @@
 //! staff is limited by its roles, and audited. Four rules follow from this.
 //!
 //! 1. A conversation has one outside reader: a browser, an account or an address. A person in Cc
-//!    gets only the replies that name them. `conversation/parts/readers.rs` decides the few cases in
-//!    which content may reach another address, such as one that the visitor has typed.
+//!    gets only the replies that name them. The conversation's `summary/disclosure.rs` decides the
+//!    few cases in which content may reach another address, such as one that the visitor has typed.
 //! 2. A message is verified or not. It is verified if a JWT, a messenger's own sign-in, DMARC or an
 //!    answer to our signed id shows that it comes from the customer. Only such a message can
 //!    trigger an action, or get the customer blocked everywhere. `Verification` records the
@@ -25,7 +26,26 @@
 //! has our signed id and is verified, and the agent now sees her record. If Eve lures Ada into
 //! citing the forged email instead, and Ada's passes DMARC, it starts a conversation of its own.
 //!
-//! Only this module turns a claim into an address with a known owner.
+//! Only this module turns a claim into a `VerifiedAddress`, which has a known owner. The test
+//! `tests/lint/tidy/address_evidence.rs` lists the files that may present evidence for one, or
+//! derive an id from a bare address. These further decisions depend on the evidence:
+//!
+//! | decision | needs | in |
+//! |---|---|---|
+//! | records join or merge | any verified address | `CustomerRecord::learn_facts` |
+//! | cards, export, erasure | the record's verified addresses | `verified_addresses` |
+//! | a sender's visitor id and budgets | the channel's check | `CustomerAddress::of_sender` |
+//! | a block covers an address | a verified first and last email | `find_doubtful_sender` |
+//! | a claim's follow-ups are exported | it is verified or named | `may_belong_to_address_owner` |
+//! | the portal asks no question | the conversation's verified address | `verified_email` |
+//! | actions; Mailchimp without asking | a verified message | `VerifiedCustomer::of_asker` |
+//! | a code joins two channels | a verified message | `use_customer_code` |
+//! | rules on `sender` | the verified sender of the first email | `sender_attributes` |
+//! | a left chat is kept for good | a sign-in or a verified address | `has_verified_customer` |
+//!
+//! A client cannot set the attributes that rules trust (`is_reserved_attribute`), name one of the
+//! server's channels, or put an email address into its name. Its page, language, time zone, phone
+//! number and other attributes stay claims.
 
 use crate::ids::{SiteId, VisitorId};
 use crate::visitor_ids::{address_key, derive_visitor_id, email_visitor_id};

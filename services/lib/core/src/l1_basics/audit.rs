@@ -1,5 +1,7 @@
 //! The entries of the audit log, and which accesses to a conversation get one. The log cannot be
 //! erased, so an entry must never describe a customer.
+//!
+//! We offer no way to delete an entry, because somebody who wants to hide an action would use it.
 
 use crate::ids::{AgentId, AuditId, SiteId};
 use crate::principal::{Participant, ParticipantKind, Principal, UserRole};

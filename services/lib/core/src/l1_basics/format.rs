@@ -1,5 +1,16 @@
 //! The number of the data format: all that Frontdesk stores, and that its processes send to each
 //! other. A process must never write in a format that is not active yet.
+//!
+//! During a rolling upgrade two versions run side by side, and after a rollback the old one runs
+//! alone, so the new version must not write anything that the old one cannot read. The presence
+//! group therefore keeps the active format, which an operator raises after the upgrade. Only
+//! writers ask for it (`format_gate.rs` in `rpc`), and readers understand every format that they
+//! know.
+//!
+//! A node names its newest format when it joins. The group rejects an activation while a node is
+//! too old, and rejects such a node afterwards. Voters are not nodes, so `ctl format activate` asks
+//! them itself. A binary that is too old asks the voters before it opens any data, and stops. A
+//! voter's file and a site's row also name the format that they need.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,6 +1,13 @@
-//! Decides about conversations that are not live: hands them out in turn, and takes them from
-//! assignees who are gone. It also bounds those that unverified visitors have left behind, and brings
-//! changed rules to their timers. It only proposes: the conversation checks each command again.
+//! Decides about conversations that are not live, such as emails.
+//!
+//! Nobody waits in the widget for these, so they ring for no agent and take no capacity, and
+//! `routing` does not offer them. They only have an assignee. The courier runs this module's rounds
+//! (`services/courier/src/assignment`), which hand them out in turn, and take them from assignees
+//! who are gone. A round also bounds the chats that unverified visitors have left behind, and
+//! brings changed rules to the timers.
+//!
+//! A round only proposes, and the conversation checks each command again, so a round that is
+//! repeated after a crash does no harm.
 
 use crate::agent_matching::requirements::{
     ConversationRequirements, CurrentRequirements, current_requirements,

@@ -1,5 +1,9 @@
 //! Decides when a conversation calls for the team. Sound, badge and push all follow this one
 //! decision, which must never depend on the channel. A live chat also rings through its offers.
+//!
+//! An alert follows from a summary and the time, so it is no event, and any courier computes the
+//! same one after a crash. The subscriber `push` sends it to devices, and the subscriber `inbox`
+//! stores it in the conversation's row of the lists, where workspaces find it.
 
 use crate::conversation::{ConversationPhase, ConversationSummary, QueuedReason, Turn, WakeReason};
 use crate::time::{Millis, Timestamp};

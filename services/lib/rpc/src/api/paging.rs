@@ -1,5 +1,10 @@
 //! Reads long lists page by page. A single call for a whole list would exceed any deadline at some
 //! size.
+//!
+//! The reconcilers of `routing` and `queueing` check the open conversations again and again, and
+//! that must not cost more as the backlog grows. So each check reads the conversations that have
+//! changed, and only 2,000 of the others. With a check every 10 s, a pass through 100,000 open
+//! conversations takes about 500 s.
 
 use super::{ConversationPageStart, Sessions};
 use crate::ApiError;

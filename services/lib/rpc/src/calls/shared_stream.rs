@@ -1,5 +1,9 @@
 //! Carries many short calls on one gRPC stream, because a request of its own costs more than most
 //! calls do. A slow call never delays another one.
+//!
+//! A call on the stream cannot be cancelled, so it runs until its deadline even if its caller
+//! leaves. A call with a deadline over 5 s therefore gets a request of its own, and so does one in
+//! a recorded trace.
 
 use super::RpcMethod;
 use super::service::AnswerCallFn;

@@ -1,5 +1,23 @@
 //! A process's connection to its cluster: the view of the other nodes, and access to the presence
 //! group.
+//!
+//! Any part of a cluster may be lost at any moment. Recovery always rests on the same two facts:
+//! the journal and the Raft log are the truth, and every call is safe to repeat.
+//!
+//! - When the owner of a shard dies, another process takes over (`placement`). Gateways repeat
+//!   their unanswered commands, and attach to the new owner.
+//! - When a gateway dies, its clients reconnect to any other one, and resume from their cursors.
+//! - When a courier dies, chats go on. The next owner of a site continues from the stored cursors,
+//!   so it may repeat a delivery.
+//! - When the Raft leader dies, the voters elect another in about a second. Callers repeat their
+//!   requests, and each takes effect only once, because it keeps its id.
+//! - Without a Raft quorum, open conversations continue, but no new one is assigned.
+//! - Without Redis, publishers send their events directly to the gateways. A gateway reads from the
+//!   journal whatever the bus has lost.
+//! - Without the database, senders get `Unavailable` and retry. The first connection that finds a
+//!   new primary closes all others of its process.
+//! - When a failover loses the last events of the journal, their owner tells the gateways, and each
+//!   reader who has received a lost event reads the conversation again.
 
 mod channels;
 mod group_updates;

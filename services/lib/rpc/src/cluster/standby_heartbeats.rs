@@ -1,5 +1,8 @@
-//! Sends heartbeats from a thread of its own while the regular ones wait behind other work. It must
-//! not keep a stuck process in the cluster.
+//! Sends heartbeats from a thread of its own while the regular ones wait behind other work.
+//!
+//! A process that is only busy must not lose its shards, because their move would add to the load.
+//! But this thread must not keep a stuck process in the cluster either, so it stops sending when
+//! the runtime or a shard's task has stood still for 10 s.
 
 use super::membership::{HEARTBEAT_INTERVAL, STUCK_AFTER};
 use super::voters::{VoterPool, VoterTarget};

@@ -1,9 +1,32 @@
-//! The change feed tells all roles that a site's settings or accounts have changed. It never
-//! carries the data itself.
+//! The change feed tells all roles that a site's settings, accounts or sign-ins have changed. It
+//! names only the site and the topic, and never carries the data itself.
 //!
-//! A writer adds a [`Change`] to the database's change log in the same transaction, and announces
-//! it after the commit. Each process also polls the log, because an announcement may be lost.
-//! Readers load on demand through a [`ChangeCache`], or keep a copy and hold a [`ChangeWatch`].
+//! Every process keeps copies of this data, because a message must not wait for the desk. But an
+//! administrator who disables an account expects it to be locked out everywhere once the page says
+//! "saved". So a change takes these steps:
+//!
+//! 1. A statement that is marked as `changing` adds a [`Change`] to the database's change log, in
+//!    the same transaction.
+//! 2. After the commit, the desk announces it to every live process. It uses an RPC, because the
+//!    bus gives no acknowledgement, reaches only gateways, and needs Redis.
+//! 3. Each process outdates its [`ChangeCache`]s, which load again on demand. It answers when each
+//!    [`ChangeWatch`] has confirmed. Watches belong to tasks that must act: they reload rules,
+//!    queues and the courier's sites, close revoked connections, and send profiles to `presence`.
+//! 4. The administrator's call returns after all answers, or says after 2 s that the change is
+//!    still spreading.
+//!
+//! The desk may crash between the commit and the announcement, and a terminal command may write to
+//! the database itself. So each process also polls the log once a second, which reads one row if
+//! nothing has changed. A reader whose version is not in the log, as after a failover of the
+//! database, loads everything again. Versions are random, so a lost one never returns.
+//!
+//! Two races could leave an old value in a cache. A change may overtake a load, so a cached value
+//! has the feed's revision from before its load, and is then outdated at once. And a process may
+//! load from a desk that has not yet heard of the change, so a desk reads the log before each
+//! answer that its caller will cache.
+//!
+//! While no desk answers, watches keep their copies, and caches serve outdated values for up to 15
+//! minutes, so that chats go on.
 
 mod cache;
 mod feed;

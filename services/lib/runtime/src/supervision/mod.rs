@@ -1,5 +1,25 @@
 //! Owns tasks. Every long-lived task has a name and a [`Policy`] for its failure, so that no part
 //! of a process can die in silence.
+//!
+//! A task that panics would otherwise leave a process that looks healthy but no longer works. So a
+//! `Supervisor` owns the tasks of one part of a process, which stop together. Choose the way to
+//! start a task by what it can do after a failure:
+//!
+//! | the task | start it with |
+//! |---|---|
+//! | can rebuild its state | `spawn_restarting`; a `Restartable` keeps what must survive |
+//! | cannot know what it has missed | `spawn_vital` or `spawn_vital_thread`; the process exits |
+//! | works for one site, or may end by itself | `spawn_isolated` |
+//! | repeats at an interval | `spawn_job` |
+//! | ends with its request or connection | `spawn` |
+//!
+//! A vital or restarting task that returns before `begin_stop` has failed, so stop a task before
+//! the things that it reads. A task that serves many conversations or sites names each to its
+//! `Quarantine`, which sets aside one that panics again and again.
+//!
+//! A debug build lets tests make any task panic (`tests/support/task_panics.rs`). They take the
+//! list of tasks from the running process, so they also cover a new one.
+//! `services/docs/operate/supervision.md` describes the policies for operators.
 
 mod job;
 mod process;

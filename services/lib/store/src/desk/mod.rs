@@ -1,6 +1,23 @@
-//! The database of the roles `desk` and `courier`, on SQLite or PostgreSQL. Each feature brings its
-//! own `Schema` and writes each statement once, with `sql!`. Only the tables that both roles use are
-//! defined here.
+//! The database of the roles `desk` and `courier`, on SQLite or PostgreSQL.
+//!
+//! Each feature brings its own `Schema` in `schema.sql`, and writes each statement once, with
+//! `sql!`. Only the tables that both roles use are defined here. The SQL is PostgreSQL's, and
+//! `dialect.rs` lists the few changes that make it SQLite's. We use no ORM or query builder,
+//! because the statements are longer with `sea-query`, and would still need this layer above the
+//! two drivers.
+//!
+//! A transaction is a list of statements, so no lock ever waits for Rust code. A statement that
+//! must change a row undoes its transaction if it finds none. A statement with lists is one round
+//! trip on PostgreSQL, and one transaction on SQLite.
+//!
+//! One busy site must not hold up the others, so the sites take turns at the connections and
+//! threads. A statement belongs to the first `SiteId` among its parameters. Chat messages never use
+//! these connections, and no statement may join the journal's tables, because `postgres.desk_url`
+//! may name another database.
+//!
+//! A start runs the missing migrations of the role's features, each in its own transaction
+//! (`migrations.rs`). Each names the oldest data format that may run after it, so an older binary
+//! rejects the database.
 //!
 //! The store does not validate values. Text with NUL must be stored as JSON, because PostgreSQL
 //! rejects it. A search for such text finds nothing.

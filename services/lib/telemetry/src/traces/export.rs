@@ -1,5 +1,7 @@
 //! Exports spans to the collector: a bounded queue and a task that sends batches. Recording a span
 //! never waits; when the queue is full, the span is dropped and counted.
+//!
+//! This is our own code, because `opentelemetry_sdk` does not count the spans that it drops.
 
 use super::per_second_limit::PerSecondLimit;
 use super::{ProcessIdentity, TraceSettings, TracesError};

@@ -3,6 +3,9 @@
 //! A request draws on the budget of its person, conversation, network, site and process, in this
 //! order. It draws on all of them or on none. A client who is over their own budget therefore never
 //! uses up a budget that they share with others.
+//!
+//! This is our own code, because no library combines the limits of all these levels in one
+//! decision.
 
 mod active_staff;
 mod activity;

@@ -1,6 +1,26 @@
 //! Keeps linked conversations in step, and chooses the row that stands for a group in lists. It
-//! decides from the summaries alone, so every step may be repeated. It must never end or hide a
-//! question that the staff has not seen.
+//! must never end or hide a question that the staff has not seen.
+//!
+//! Merged conversations form a group, but each member keeps its own journal, request, clocks and
+//! alerts. So when Ben answers in one member, something must tell the others. After each change of
+//! a linked conversation, the courier's subscriber `inbox` loads the summaries of all that are
+//! linked with it (`services/courier/src/inbox/linked_rows.rs`), and this module plans three
+//! things:
+//!
+//! 1. It completes a link that only one side has (see `parts/links.rs`), and passes the answer to a
+//!    forward on to the conversation from which it was forwarded.
+//! 2. It lets the members follow an assignment, a reply, a snooze or a resolve. Each such command
+//!    names the head for which it was planned, so it does nothing if the customer has written again
+//!    in the meantime.
+//! 3. It hides the rows of a group behind that of its most urgent member. A question that is still
+//!    open gets its row back as soon as it is the most urgent one.
+//!
+//! The plan depends on the summaries alone, and the subscriber's cursor moves only after the plan
+//! has been carried out. A courier that takes over after a crash therefore plans again, and sends
+//! only the commands that are still missing.
+//!
+//! Two conversations count as a group only while both have the link and are in the same queue,
+//! because an agent's access may end at the border of a queue.
 
 use super::command::Command;
 use super::parts::links::is_new_link;

@@ -1,5 +1,11 @@
-//! The assistant's choice between an answer, an offer and a person.
-//! `conversation/reactions/assistant.rs` decides when it may speak.
+//! The assistant's choice between an answer, an offer and a person. The conversation's
+//! `reactions/assistant.rs` decides when it may speak.
+//!
+//! A turn has no state besides the request's `Transcript`, so any courier can compose it. The role
+//! `assistant` classifies the latest message and matches its questions, and `dialogue` plans a
+//! reply from that without a chat model. Even after a click on an offer, the same questions are
+//! matched again, to find the section and the questions that remain. With a chat model,
+//! `model_turn` checks each of the model's steps.
 
 mod dialogue;
 #[cfg(test)]

@@ -1,5 +1,17 @@
-//! Customers as records. Each verified identity is a visitor id, and a record is a set of them, so a
-//! merge rewrites no conversation. A record must never give one visitor the rights of another.
+//! Customers as records. A record must never give one visitor the rights of another.
+//!
+//! Ada may sign in on the website today and write by email tomorrow, and the team may learn only
+//! later that both are the same person. So a conversation names only its visitor, and never a
+//! customer. An external id and a verified address each hash to a visitor id, and a customer's
+//! record is a set of such ids. Merging two records therefore rewrites no conversation.
+//!
+//! An address can change hands, so each of its owners is another visitor (`releases`). Only the
+//! last 16 bits of the id change with each row in `released_addresses`, which lets a conversation
+//! recognise an owner without a query. Code that files a message must call `find_current_owner`.
+//!
+//! The courier fills the records from conversations (`learning`), and the desk does the same for a
+//! record that it needs at once. Both may write at the same time, so a change replaces whole
+//! records, and only if their versions still match.
 
 mod authorship;
 mod learning;

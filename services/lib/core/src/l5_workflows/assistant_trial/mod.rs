@@ -1,5 +1,8 @@
 //! A trial plays a customer's messages to the assistant, in a real conversation that is never stored.
 //! Its script stands in for the shop, so a trial must never lead to a call.
+//!
+//! Recorded answers replace even the shop's reads, because a trial may run with unsaved settings,
+//! and those could declare a write to be a read.
 
 mod chat;
 

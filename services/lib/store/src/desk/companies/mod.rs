@@ -1,4 +1,10 @@
 //! The records of companies, and the queries that join them with customers and conversations.
+//!
+//! A customer's record yields keys: a chosen company, and the verified domains. Lists and reports
+//! join these with the keys of companies at each read, so a new domain or member rewrites no
+//! conversation. Routes, rules and SLA targets run inside the conversation and cannot query. A
+//! start or a received message therefore brings the company along, and the staff-only event
+//! `CompanyChanged` keeps it.
 
 use super::{
     DeskDatabase, DeskStoreError, FeatureTables, Row, Statement, StoreResult, as_json, as_list,

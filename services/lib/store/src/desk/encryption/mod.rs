@@ -1,8 +1,14 @@
 //! Encrypts the secrets that the database holds. The operator's keys must never reach the database,
 //! a backup or a log.
 //!
-//! This is envelope encryption: data keys encrypt the secrets, and the operator's key seals the data
-//! keys. A rotation seals them again and rewrites no secret, so it cannot forget one.
+//! A rotation that rewrote every secret could forget one, or crash halfway. So this is envelope
+//! encryption: each key of the operator gets a random data key, which encrypts the secrets of its
+//! time, and the operator's key only seals the data keys. A rotation seals all data keys with the
+//! new key in one transaction, and rewrites no secret. Each process reports its keys to a table,
+//! and a key becomes active only when all processes have it.
+//!
+//! Signatures derive from the operator's key itself, so a revocation ends them. A hash that must
+//! outlast a rotation needs a stored secret instead.
 
 mod keyring;
 mod rotation;

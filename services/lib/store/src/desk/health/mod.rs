@@ -1,5 +1,17 @@
-//! The list behind the page Health. A report never fails the work that it describes: it is dropped
-//! while the database is away, and the next one replaces it.
+//! The list behind the page Health, by which a failure reaches an administrator (promise P13 of the
+//! README).
+//!
+//! A mailbox or a webhook can stop working while everything else looks fine. So each feature
+//! reports every attempt to this one table, and three failures in a row mean "broken". A success
+//! costs one read. The page, the banner and `frontdesk doctor` all read the table, and once a
+//! minute one courier sets the metric and sends the notices (`services/courier/src/health`).
+//!
+//! Work that has stopped altogether cannot report its failure. So a backup, and each check of a
+//! site's courier, stores when its next success is due, and every reader counts an overdue entry as
+//! broken.
+//!
+//! A report never fails the work that it describes: it is dropped while the database is away, and
+//! the next one replaces it.
 
 use super::{DeskDatabase, DeskStoreError, FeatureTables, Row, StoreResult, as_name};
 use crate::sql;

@@ -1,7 +1,20 @@
 //! The shares and sums of reports. The courier writes them, and the desk reads them.
 //!
-//! Nothing is ever added to a stored number, so every write may be repeated. Storing a share marks
-//! its periods as stale. The courier computes their sums later. Until then readers use the shares.
+//! A report over a year cannot read every conversation, but counters would go wrong whenever a
+//! courier repeats its work after a crash. So nothing is ever added to a stored number, and every
+//! write may be repeated.
+//!
+//! The courier computes from a conversation's events what it adds to the figures: its shares, one
+//! for each quarter of an hour. A figure has the time of its event, and is final after an hour.
+//! Only a share that an event has changed is stored again, so the past keeps its tags and opening
+//! hours. That happens in the commit of the lists, which also marks the share's hour, its day and
+//! its 16 days as stale.
+//!
+//! Every five minutes, one courier computes the sums of the stale periods again. It stores a sum
+//! only if its mark is unchanged, so overlapping couriers do no harm. A report covers its period
+//! with the longest sums that are not stale, and reads shares for the rest, so a stale sum makes it
+//! slower but never wrong. The list behind a figure reads the same shares, so it shows exactly the
+//! conversations that were counted.
 
 mod merging;
 #[cfg(test)]

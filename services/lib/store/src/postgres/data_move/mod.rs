@@ -1,5 +1,13 @@
-//! Moves the data of one machine into an empty database and bucket. Each table and each file arrives
-//! whole or not at all, so a repeated move skips those that are there. It checks all of them.
+//! Moves the data of one machine into an empty database and bucket.
+//!
+//! The move must be safe to interrupt, and must leave the way back open. So it opens the source
+//! without any write, and copies each table of the registered schemas with one `COPY`. Each table
+//! and each file thus arrives whole or not at all, which is all the progress that a move stores. A
+//! repeated move skips those that are there, and checks all of them. The table `data_move` has a
+//! hash of the source's databases, and no process starts while it marks the move as unfinished.
+//!
+//! Events are packed anew, with the keys that stop repeated messages. The subscribers' cursors move
+//! too, so no email or webhook is repeated. Epochs stay behind, because the Raft log begins again.
 
 mod error;
 mod files;

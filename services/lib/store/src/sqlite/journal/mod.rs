@@ -1,5 +1,7 @@
 //! The journal on SQLite. One thread writes in groups, and a few threads read. The latest records
 //! are also in memory.
+//!
+//! This is our own code, because no library commits the appends of many shards together.
 
 mod checkpoint;
 mod compaction;

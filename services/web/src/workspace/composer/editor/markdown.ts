@@ -1,5 +1,8 @@
 // Converts between the editor's document and Markdown. The customer must read exactly the
 // characters that the agent sees. Pure.
+//
+// We do not use `prosemirror-markdown`, because it brings a second parser, and does not check that
+// emphasis can be read back.
 
 import { Lexer, type MarkedToken, type Token } from "marked";
 import type { Attrs, Mark, MarkType, Node } from "prosemirror-model";

@@ -1,14 +1,20 @@
 //! Links between conversations: merges, splits, forwards and changes of the customer. A link must
 //! never give anybody access.
 //!
-//! Two conversations have different owners, so no single commit can link them. The desk therefore
-//! records the link in one and then in the other. If it crashes in between, the courier sees a link
-//! that only one side has, and sends the missing command (`LinkedSummaries::plan_commands`).
+//! A merge moves no message. It is an event `Linked` in each of the two journals, after which the
+//! staff works on both as on one thread, while each customer still reads only their own.
+//!
+//! Each journal has its own writer, so no single commit can link the two. The desk therefore
+//! records the link in one and then in the other (`services/desk/src/corrections`), and the first
+//! append decides. If the desk crashes before it, nothing has happened. If it crashes in between,
+//! the courier follows that first event like any other, sees a link that only one side has, and
+//! sends the missing command (`groups.rs`). Until then each conversation keeps its own row in the
+//! lists, so no question is hidden.
 //!
 //! That repair may come late. Suppose that an agent merges A and B, and undoes the merge while the
-//! second write is still on its way: the write would bring the merge back. So each link has a version
-//! that counts the links between the two, and a conversation ignores one that is not newer than its
-//! own. Every link command can therefore be repeated, in any order.
+//! second write is still on its way: the write would bring the merge back. So each link has a
+//! version that counts the links between the two, and a conversation ignores one that is not newer
+//! than its own. Every link command can therefore be repeated, in any order.
 
 use super::head::JournalHead;
 use super::lifecycle::Lifecycle;

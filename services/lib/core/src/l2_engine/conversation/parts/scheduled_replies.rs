@@ -1,6 +1,11 @@
 //! Replies that wait for their time: "undo send" and "send later". Such a reply is no answer yet, so
 //! the turn and the clocks stay as they are. It must never leave by itself after a message or a
 //! change of recipients that its author has not seen.
+//!
+//! A scheduled reply is the staff-only event `ReplyScheduled` with a timer, so it survives a crash
+//! like any other event. If the customer writes again before it is due, the append that stores that
+//! message also holds the reply, and a person must decide. When the reply leaves, the customer can
+//! read its event, so the addresses in Bcc follow in a staff-only event of their own.
 
 use super::delivery::Delivery;
 use super::head::JournalHead;

@@ -1,6 +1,17 @@
-//! The assistant's turns. It holds a chat before its queue as the quick replies do, so it needs no
-//! capacity, and their timer calls a person if it stays silent. It gets a conversation only at the
-//! beginning, and must never speak after a hand-over, except about an action that it has proposed.
+//! The assistant's turns.
+//!
+//! The assistant has no account and no presence. Instead, a conversation holds itself back from its
+//! queue while the assistant has it, as it does for the quick replies, so the assistant needs no
+//! capacity.
+//!
+//! When the customer writes, the message and `AssistantAsked` are one append, which starts a timer
+//! of 17 s in `queueing`. The courier's subscriber `assistant` sees the event, calls the matcher, a
+//! look-up or the chat model, and proposes a reply for that turn. The conversation drops the
+//! proposal if the customer, the staff or the timer came first. The timer hands the conversation to
+//! the team, so a person is called even while the courier or the role `assistant` is down.
+//!
+//! The assistant gets a conversation only at the beginning, and must never speak after a hand-over,
+//! except about an action that it has proposed.
 
 use super::reaction::{HELPED_CHOICE, RuleReaction};
 use crate::conversation::command::Command;

@@ -1,5 +1,18 @@
 //! Decides which outsiders besides the visitor's own token may get a conversation's content, and for
 //! whom an action may act. `addresses.rs` explains the whole model.
+//!
+//! A visitor's token reads by `may_read_conversation`, on every transport. Every other way out is a
+//! `Disclosure`, and must pass `may_disclose`. That reads the `ReaderHistory`, which is folded from
+//! the events, so no edit of a customer's record can reset it. For example, if the staff corrects a
+//! mistyped address, the links that went to the old one stop working.
+//!
+//! Two readers need no rule here. A person in Cc gets only the replies that name them, and no link.
+//! A messenger's replies and file links go to its sender.
+//!
+//! The link in an email to a claimed address may have been forwarded, so its token stores no words
+//! (`is_harmless_in_claim` in the gateway). `ReplyThroughLink` hands them to the courier as an
+//! unchecked email instead. Each such reply starts its own linked conversation, so a forwarded link
+//! opens no earlier one.
 
 use super::fields::ConversationSummary;
 use crate::addresses::{CustomerAddress, SenderCheck, VerifiedAddress};

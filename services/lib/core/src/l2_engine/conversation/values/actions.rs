@@ -1,6 +1,20 @@
 //! An action on its way from the assistant's proposal to the shop's answer. A conversation has at
 //! most one pending action. It must never reach the stage `Confirmed` without the customer, or
 //! change its arguments or its customer on the way.
+//!
+//! An action such as a refund must run exactly once, although the customer may click twice and the
+//! courier may crash during the call. So its stages are events (`ActionAdvanced`, `ActionEnded`).
+//! The journal orders the clicks, and export and erasure need no further table.
+//!
+//! A turn of the assistant proposes the action. The conversation then asks for missing arguments,
+//! for the customer's confirmation and, if required, for an agent's approval. On a channel without
+//! buttons, the courier adds a link while the question leaves, whose secret is derived from the
+//! question's `seq`. Once the summary shows the action as confirmed, the courier calls the shop and
+//! reports the result (`services/courier/src/actions`). The idempotency key comes from the journal,
+//! so a new courier repeats the call with the same key, and the shop can recognise it.
+//!
+//! The courier sends only an `ActionCall`. For a write, only `SiteAction::confirmed_call` makes
+//! one, from the conversation's own arguments and customer.
 
 use super::action_arguments::ActionField;
 use crate::addresses::{CustomerAddress, VerifiedAddress};

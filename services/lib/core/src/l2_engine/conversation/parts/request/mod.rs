@@ -9,6 +9,10 @@
 //!
 //! The request is computed from the events alone, so a crash loses nothing. It must never read the
 //! text of a message, because an erasure removes that.
+//!
+//! Each of the request's deadlines is part of the summary's `next_timer_at`, at which `queueing`
+//! sends `CheckTimers`. Every resolve and snooze is built by `lifecycle.rs`, so that no caller
+//! chooses the outcome itself.
 
 mod fold;
 
