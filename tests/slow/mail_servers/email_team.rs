@@ -60,7 +60,7 @@ async fn team_merges_splits_forwards_and_schedules_across_a_crash() {
     let parent = format!("In-Reply-To: <{}>\r\n", forward.message_id().expect("it has no id"));
     write_email(&mail, MAKER, &parent, "It costs 3 EUR").await;
     wait_until("the thread has the answer", || async {
-        act("ListEvents", json!({})).await.to_string().contains("forward_answered").then_some(())
+        act("ListEvents", json!({})).await.to_string().contains("forwardAnswered").then_some(())
     })
     .await;
 
