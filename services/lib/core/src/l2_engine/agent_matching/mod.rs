@@ -2,8 +2,8 @@
 //!
 //! A round takes the waiting conversations by their score, which is the waiting time plus the
 //! priority. A conversation may be held for one agent, such as the target of a transfer. Otherwise
-//! it goes to its previous agent if that one is suitable and free, and else to the agent whom the
-//! queue's `SelectionPolicy` ranks first. An agent is suitable with the required skills and
+//! it goes to its previous agent if that one is suitable and free, and if not, the queue's
+//! `SelectionPolicy` chooses the agent. An agent is suitable with the required skills and
 //! language, and these requirements can relax as the customer waits. An agent who has declined is
 //! asked again only when nobody else is left.
 //!

@@ -6,8 +6,9 @@
 //! repeated move skips those that are there, and checks all of them. The table `data_move` has a
 //! hash of the source's databases, and no process starts while it marks the move as unfinished.
 //!
-//! Events are packed anew, with the keys that stop repeated messages. The subscribers' cursors move
-//! too, so no email or webhook is repeated. Epochs stay behind, because the Raft log begins again.
+//! The move rewrites the events in PostgreSQL's format, with the keys that stop repeated messages.
+//! It also copies the subscribers' cursors, so no email or webhook is repeated. Epochs stay behind,
+//! because the Raft log begins again.
 
 mod error;
 mod files;

@@ -1,5 +1,5 @@
-//! Decides which outsiders besides the visitor's own token may get a conversation's content, and for
-//! whom an action may act. `addresses.rs` explains the whole model.
+//! Decides which outsiders besides the visitor's own token may get a conversation's content, and
+//! which customer an action runs for. `addresses.rs` explains the whole model.
 //!
 //! A visitor's token reads by `may_read_conversation`, on every transport. Every other way out is a
 //! `Disclosure`, and must pass `may_disclose`. That reads the `ReaderHistory`, which is folded from
