@@ -5,7 +5,6 @@
 
 #![warn(missing_docs)]
 
-pub mod api_methods;
 pub mod client_errors;
 pub mod convert;
 mod error;

@@ -9,8 +9,9 @@ use frontdesk_proto::internal::{
     ExplainRoutingRequest, ListPendingErasuresRequest, ListSiteQueuesRequest,
     ReadGroupStatusRequest,
 };
+use frontdesk_rpc::api::process::ProcessCalls as _;
 use frontdesk_rpc::tls::{TlsFiles, TlsIdentity};
-use frontdesk_rpc::{ApiError, ChannelPool, ProcessCalls as _, ProcessClient};
+use frontdesk_rpc::{ApiError, ChannelPool, ProcessClient};
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::{wait_until, with_step_timeout};
 use std::time::Duration;

@@ -2,8 +2,8 @@
 //! unreachable, and erased files are removed from it.
 
 use frontdesk_client::Transport;
+use frontdesk_desk_store::s3::test_server::TestS3Server;
 use frontdesk_proto::v1::{AgentStatus, Attachment};
-use frontdesk_store::s3::test_server::TestS3Server;
 use frontdesk_tests::binary_paths;
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::http_client::TestHttpResponse;

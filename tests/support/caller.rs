@@ -4,7 +4,7 @@ use crate::deadline::with_step_timeout;
 use crate::http_client::{TestHttpClient, TestHttpResponse};
 use bytes::Bytes;
 use frontdesk_client::{ApiClient, GatewayAddress};
-use frontdesk_proto::api_methods::{ApiMethod, api_methods};
+use frontdesk_desk_rpc::api_methods::{ApiMethod, api_methods};
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1::{
     Event, FollowConversationRequest, GetConversationRequest, ListConversationsRequest,

@@ -7,12 +7,12 @@
 use criterion::{BatchSize, Criterion, criterion_group, criterion_main};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
 use frontdesk_core::principal::{Principal, UserRole};
-use frontdesk_core::search::{
+use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::search::{
     EntryTerms, IndexEntry, IndexPosition, IndexQuery, SearchFilter, SearchedState,
 };
-use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::DeskDatabase;
-use frontdesk_store::desk::search_index::SearchIndexStore;
+use frontdesk_desk_store::desk::DeskDatabase;
+use frontdesk_desk_store::desk::search_index::SearchIndexStore;
 use frontdesk_store::postgres::PostgresSettings;
 use frontdesk_store::postgres::test_server::TestPostgresServer;
 use frontdesk_store::sqlite::DataFolder;

@@ -3,10 +3,7 @@
 //! To the wire nothing can fail; from the wire everything is checked, because
 //! journals outlive programs.
 
-mod articles;
 mod client_views;
-mod consent;
-mod customer;
 mod envelope;
 mod event;
 mod failure;
@@ -23,20 +20,17 @@ pub use crate::error::problem_to_cause;
 pub use crate::times::{
     duration_to_proto, millis_from_proto, millis_to_proto, timestamp_from_proto, timestamp_to_proto,
 };
-pub use crate::wire::enums::{WireEnum, scope_from_proto, scope_to_proto};
+pub use crate::wire::enums::WireEnum;
 pub use crate::wire::error::ConvertError;
 pub use crate::wire::people::{
     customer_address_to_proto, participant_from_proto, participant_to_proto, principal_from_proto,
     principal_to_proto, verification_to_proto,
 };
 pub use crate::wire::rules::{accepted_invitation_from_proto, answer_input_from_proto};
-pub use articles::{article_from_proto, article_to_proto};
 pub use client_views::{
     agent_status_from_proto, agent_view_to_agent_state, build_offer_push, phase_to_client_phase,
     summary_to_conversation_state,
 };
-pub use consent::consent_text_to_proto;
-pub use customer::{company_to_proto, customer_record_to_proto};
 pub use envelope::{decode_command_envelope, encode_command_envelope};
 pub use event::{decode_event, disguise_outcome, encode_event, event_from_proto, event_to_proto};
 pub use failure::{

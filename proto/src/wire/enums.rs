@@ -4,8 +4,6 @@
 use super::error::ConvertError;
 use crate::v1;
 use frontdesk_core::conversation::{CustomerState, QueuedReason, UnservedReason, WakeReason};
-use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
-use frontdesk_core::notifications::NotificationKind;
 use frontdesk_core::presence::AgentStatus;
 use frontdesk_core::tickets::FieldKind;
 
@@ -71,29 +69,8 @@ pub(crate) use shared_enum;
 
 // The enums of events, commands and summaries get their tables from `frontdesk-codegen`.
 shared_enum!(AgentStatus = v1::AgentStatus { Online, Busy, Away, Offline });
-shared_enum!(
-    ApiKeyScope = v1::ApiKeyScope {
-        Read,
-        Send,
-        Configure,
-        Email,
-        ConversationsRead,
-        ConversationsWrite,
-        CustomersRead,
-        CustomersWrite,
-        Reports,
-        Agents,
-        Privacy,
-        Import,
-        Articles,
-        Audit,
-        Offboarding,
-        Mailboxes
-    }
-);
 shared_enum!(CustomerState = v1::CustomerState { InProgress, YourTurn, Resolved });
 shared_enum!(FieldKind = v1::FieldKind { Text, Number, Date, Choice });
-shared_enum!(NotificationKind = v1::NotificationKind { Assigned, Mentioned, Late, Followed });
 shared_enum!(QueuedReason = v1::QueuedReason { Started, Reopened, Transferred, AgentLost, ContactProvided, Released,
     TransferReturned, Rule, QuickReplies, VisitorLeft, Moved;
     OutOfHours = Unserved(UnservedReason::OutOfHours),
@@ -102,13 +79,3 @@ shared_enum!(QueuedReason = v1::QueuedReason { Started, Reopened, Transferred, A
     WakeTime = Woken(WakeReason::Time),
     VisitorReplied = Woken(WakeReason::VisitorReplied),
     WokenByStaff = Woken(WakeReason::Staff) });
-
-/// To the wire.
-pub fn scope_to_proto(scope: ApiKeyScope) -> v1::ApiKeyScope {
-    scope.to_proto()
-}
-
-/// From the wire; `None` when unspecified.
-pub fn scope_from_proto(scope: v1::ApiKeyScope) -> Option<ApiKeyScope> {
-    WireEnum::from_proto(scope)
-}

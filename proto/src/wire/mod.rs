@@ -10,7 +10,7 @@ pub(crate) mod enums;
 pub(crate) mod error;
 mod intent;
 mod irregular;
-pub(crate) mod people;
+pub mod people;
 pub(crate) mod rules;
 mod values;
 
@@ -27,7 +27,7 @@ mod generated {
     use crate::{internal, v1, wire_required, wire_struct};
     use frontdesk_core::addresses::Verification;
     use frontdesk_core::conversation::*;
-    use frontdesk_core::models::ModelUsage;
+    use frontdesk_core::model_usage::ModelUsage;
     use frontdesk_core::principal::{Audience, ParticipantKind, UserRole};
     use frontdesk_core::rules::{AlarmKind, AnswerInput, QuestionKind};
     use frontdesk_core::tickets::{DueTime, Target};

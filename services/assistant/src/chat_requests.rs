@@ -2,7 +2,8 @@
 //! remembers it.
 
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::models::{ChatPrompt, ModelAccess};
+use frontdesk_desk_core::models::{ChatPrompt, ModelAccess};
+use frontdesk_desk_rpc::model_calls::requests::{read_model_answer, start_model_request};
 use frontdesk_runtime::outbound::OutboundClient;
 use frontdesk_runtime::outbound::OutboundError::{self, Status, StatusWithReason, UnusableAnswer};
 use hashlink::LruCache;
@@ -147,10 +148,10 @@ impl ChatCall<'_> {
     ) -> Result<Option<String>, OutboundError> {
         let body = dialect.write_body(&self.access.model, self.prompt);
         let sent_bytes = body.len();
-        let request = self.client.start_model_request(self.access, "chat/completions")?;
+        let request = start_model_request(&self.client, self.access, "chat/completions")?;
         let request = request.header("content-type", "application/json").body(body);
         let request = request.timeout(Duration::from_millis(self.prompt.timeout_ms));
-        let bytes = self.client.read_model_answer(self.access, request, MAX_ANSWER_BYTES).await?;
+        let bytes = read_model_answer(&self.client, self.access, request, MAX_ANSWER_BYTES).await?;
 
         let answer: Value = serde_json::from_slice(&bytes).map_err(|_| UnusableAnswer)?;
         let estimate = ((sent_bytes + bytes.len()) / BYTES_IN_A_TOKEN) as u64;
@@ -183,8 +184,9 @@ fn read_content(content: &Value) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_core::assistant::ModelTurn;
-    use frontdesk_fakes::{ScriptedModel, demo_site};
+    use frontdesk_desk_core::assistant::ModelTurn;
+    use frontdesk_desk_fakes::ScriptedModel;
+    use frontdesk_fakes::demo_site;
     use frontdesk_runtime::outbound::NetworkRange;
 
     fn start_client() -> ChatClient {

@@ -2,13 +2,13 @@
 
 use crate::AssistantService;
 use crate::matcher::tests::{article, shop_examples};
-use frontdesk_core::article_matcher::MIN_OFFER_CONFIDENCE;
-use frontdesk_core::assistant::{ModelTurn, is_model_step};
-use frontdesk_core::models::{ChatPrompt, ModelEndpoint};
-use frontdesk_fakes::{FakeDesk, demo_site};
-use frontdesk_rpc::Assistant as _;
-use frontdesk_runtime::outbound::NetworkRange;
-use frontdesk_runtime::outbound::OutboundClient;
+use frontdesk_desk_core::article_matcher::MIN_OFFER_CONFIDENCE;
+use frontdesk_desk_core::assistant::{ModelTurn, is_model_step};
+use frontdesk_desk_core::models::{ChatPrompt, ModelEndpoint};
+use frontdesk_desk_fakes::FakeDesk;
+use frontdesk_desk_rpc::assistant::Assistant as _;
+use frontdesk_fakes::demo_site;
+use frontdesk_runtime::outbound::{NetworkRange, OutboundClient};
 use std::sync::Arc;
 
 /// Its site has only English examples.

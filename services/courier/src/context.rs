@@ -7,17 +7,17 @@ use crate::settings::CourierSettings;
 use crate::store::CourierStore;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::principal::UserRole;
-use frontdesk_rpc::{
-    ApiError, Assistant, Desk, Presence, Sessions, ShardOwnership, SiteConfig, VisitorData,
-    with_deadline,
-};
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::assistant::Assistant;
+use frontdesk_desk_rpc::desk::Desk;
+use frontdesk_desk_rpc::visitor_data::VisitorData;
+use frontdesk_desk_store::attachments::AttachmentStore;
+use frontdesk_desk_store::desk::DeskDatabase;
+use frontdesk_rpc::api::presence::Presence;
+use frontdesk_rpc::api::sessions::Sessions;
+use frontdesk_rpc::{ApiError, ShardOwnership};
 use frontdesk_runtime::clock::Clock;
-use frontdesk_store::attachments::AttachmentStore;
-use frontdesk_store::desk::DeskDatabase;
 use std::sync::Arc;
-use std::time::Duration;
-
-const ACCOUNT_DEADLINE: Duration = Duration::from_secs(5);
 
 pub struct CourierDeps {
     pub sessions: Arc<dyn Sessions>,
@@ -80,8 +80,7 @@ impl CourierContext {
         }
 
         for agent in Vec::from_iter(summary.current_agents()) {
-            let call = self.desk.find_agent_account(&site.id, agent);
-            let account = with_deadline(ACCOUNT_DEADLINE, "desk", call).await?;
+            let account = self.desk.find_agent_account(&site.id, agent).await?;
             if account.is_some_and(|account| account.role == UserRole::RestrictedAgent) {
                 return Ok(true);
             }

@@ -4,18 +4,15 @@ use crate::CourierContext;
 use frontdesk_core::conversation::Event;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_proto::convert::decode_event;
-use frontdesk_rpc::{ApiError, EventPageQuery, with_deadline};
-use std::time::Duration;
-
-pub(crate) const READ_DEADLINE: Duration = Duration::from_secs(10);
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::EventPageQuery;
 
 /// One page, and whether more events follow in the query's direction.
 pub(crate) async fn read_events(
     context: &CourierContext,
     query: EventPageQuery,
 ) -> Result<(Vec<Event>, bool), ApiError> {
-    let page =
-        with_deadline(READ_DEADLINE, "sessions", context.sessions.read_event_page(query)).await?;
+    let page = context.sessions.read_event_page(query).await?;
     let events =
         page.events.iter().map(|entry| decode_event(&entry.encoded_event, entry.previous_seq));
     let events = events.collect::<Result<Vec<_>, _>>();

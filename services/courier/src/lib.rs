@@ -43,7 +43,7 @@ pub use email::outgoing::check_smtp_server;
 pub use service::{RunningCourier, start_courier};
 pub use settings::{CourierSettings, CourierStartError, EmailOauthSettings};
 
-use frontdesk_store::desk::{FeatureTables, Schema};
+use frontdesk_desk_store::desk::{FeatureTables, Schema};
 
 /// The desk exports and erases these too. A schema comes after those that it refers to.
 pub const COURIER_TABLES: &[FeatureTables] = &[
@@ -54,12 +54,12 @@ pub const COURIER_TABLES: &[FeatureTables] = &[
     email::outgoing::store::TABLES,
     health::store::TABLES,
 ];
-pub const COURIER_SCHEMAS: &[Schema] = frontdesk_store::schemas_of!(COURIER_TABLES);
+pub const COURIER_SCHEMAS: &[Schema] = frontdesk_desk_store::schemas_of!(COURIER_TABLES);
 
 #[cfg(test)]
 mod tests {
     #[test]
     fn every_table_about_customers_has_an_erasure() {
-        frontdesk_store::conformance::desk::assert_erasure_covers(super::COURIER_TABLES);
+        frontdesk_desk_store::conformance::desk::assert_erasure_covers(super::COURIER_TABLES);
     }
 }

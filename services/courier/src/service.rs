@@ -17,7 +17,8 @@ use crate::voice::VoiceSubject;
 use crate::webhooks::WebhookService;
 use crate::websites::WebsiteFetcher;
 use crate::{CourierContext, CourierDeps, CourierSettings, CourierStartError};
-use frontdesk_rpc::{CourierCalls, ShardHost};
+use frontdesk_desk_rpc::courier::CourierCalls;
+use frontdesk_rpc::ShardHost;
 use std::sync::Arc;
 
 pub struct RunningCourier {

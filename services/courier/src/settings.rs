@@ -1,8 +1,7 @@
 //! The settings of the courier role.
 
 use frontdesk_core::limits::LimitSettings;
-use frontdesk_runtime::outbound::NetworkRange;
-use frontdesk_runtime::outbound::OutboundClient;
+use frontdesk_runtime::outbound::{NetworkRange, OutboundClient};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::num::NonZeroU8;
@@ -92,7 +91,7 @@ impl Default for CourierSettings {
             trust_authentication_results: false,
             channel_file_max_bytes: 100 * 1024 * 1024,
             limits: LimitSettings::default(),
-            attachment_max_bytes: frontdesk_core::email::incoming::MAX_INCOMING_EMAIL_BYTES,
+            attachment_max_bytes: frontdesk_desk_core::email::incoming::MAX_INCOMING_EMAIL_BYTES,
             dev_url: None,
             webhook_allowed_networks: None,
             webhook_proxy_url: None,

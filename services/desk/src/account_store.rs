@@ -2,16 +2,16 @@
 //! change of an account that the site does not have fails with `Missing`.
 
 use crate::store::DeskStore;
-use frontdesk_core::identity::open_sign_ins::{OpenSignIns, SignInId};
-use frontdesk_core::identity::password_link::{LinkTokenHash, PasswordLinkRecord};
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::site::AgentAccount;
-use frontdesk_rpc::TokenRevocations;
-use frontdesk_runtime::changes::ChangeTopic;
-use frontdesk_store::desk::{
+use frontdesk_desk_core::identity::open_sign_ins::{OpenSignIns, SignInId};
+use frontdesk_desk_core::identity::password_link::{LinkTokenHash, PasswordLinkRecord};
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_rpc::sign_in::TokenRevocations;
+use frontdesk_desk_store::desk::{
     DeskStoreError, Row, Statement, StoreResult, as_json, as_list, as_name, confirm_if_unanswered,
 };
-use frontdesk_store::sql;
+use frontdesk_desk_store::sql;
+use frontdesk_runtime::changes::ChangeTopic;
 use std::collections::BTreeMap;
 
 pub(crate) const SELECT_ACCOUNTS: &str =

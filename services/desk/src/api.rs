@@ -5,18 +5,22 @@
 use crate::error::DeskError;
 use crate::state::{DeskState, site_change_audit_entry};
 use derive_more::Deref;
-use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
-use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Principal;
+use frontdesk_desk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
+use frontdesk_desk_core::identity::open_sign_ins::SignInId;
+use frontdesk_desk_rpc::assistant::Assistant;
+use frontdesk_desk_rpc::courier::CourierCalls;
+use frontdesk_desk_rpc::desk_api::{ApiHandlers, ForwardedCall};
+use frontdesk_desk_store::attachments::AttachmentStore;
 use frontdesk_proto::method::UnaryRequest;
-use frontdesk_rpc::{ApiError, ApiHandlers, Assistant, CourierCalls, ForwardedCall, Sessions};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_runtime::clock::Clock;
-use frontdesk_store::attachments::AttachmentStore;
 use serde_json::Value;
 use std::sync::Arc;
 
-pub(crate) use frontdesk_rpc::parse_optional;
+pub(crate) use frontdesk_desk_rpc::desk_api::parse_optional;
 
 /// Jobs and handlers of all features may use these.
 #[derive(Clone)]
@@ -123,8 +127,9 @@ impl Call {
 #[cfg(test)]
 mod tests {
     use crate::test_api::TestApi;
+    use frontdesk_desk_rpc::desk_api::ForwardedCall;
     use frontdesk_proto::v1;
-    use frontdesk_rpc::{ApiError, ForwardedCall};
+    use frontdesk_rpc::ApiError;
 
     #[tokio::test]
     async fn repeated_call_creates_no_second_secret() {

@@ -2,8 +2,8 @@
 
 use frontdesk_core::ids::InvalidId;
 use frontdesk_core::problem::{self, Problem};
+use frontdesk_desk_store::desk::DeskStoreError;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::DeskStoreError;
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DeskError {

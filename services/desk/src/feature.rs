@@ -1,9 +1,9 @@
 //! The one declaration by which a feature joins the desk. No field has a default.
 
 use crate::api::{Call, DeskContext, Handlers};
-use frontdesk_rpc::ApiHandlers;
+use frontdesk_desk_rpc::desk_api::ApiHandlers;
+use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_runtime::{Job, Supervisor};
-use frontdesk_store::desk::FeatureTables;
 use std::sync::Arc;
 
 type CreateJob<State> = fn(DeskContext, Arc<State>) -> Job;

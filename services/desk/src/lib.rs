@@ -118,11 +118,13 @@ pub use webhooks::recovery::reset_unreadable_webhook_secrets;
 
 use api::DeskContext;
 use feature::{FeatureStarter, features};
-use frontdesk_rpc::{ApiHandlers, Presence, Sessions};
+use frontdesk_desk_rpc::desk_api::ApiHandlers;
+use frontdesk_desk_store::attachments::AttachmentStore;
+use frontdesk_desk_store::desk::{FeatureTables, Schema};
+use frontdesk_rpc::api::presence::Presence;
+use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::clock::Clock;
-use frontdesk_store::attachments::AttachmentStore;
-use frontdesk_store::desk::{FeatureTables, Schema};
 use inbox::tags;
 use sites::SiteDeleter;
 use std::sync::Arc;
@@ -181,7 +183,7 @@ features! {
     websites: &service.crawler_wake_up,
 }
 
-pub const DESK_SCHEMAS: &[Schema] = frontdesk_store::schemas_of!(DESK_TABLES);
+pub const DESK_SCHEMAS: &[Schema] = frontdesk_desk_store::schemas_of!(DESK_TABLES);
 
 pub struct DeskDeps {
     pub service: Arc<DeskService>,

@@ -2,8 +2,8 @@
 
 use crate::articles::ArticleCache;
 use crate::error::DeskError;
-use frontdesk_core::article_matcher::SitePassages;
 use frontdesk_core::ids::SiteId;
+use frontdesk_desk_core::article_matcher::SitePassages;
 use frontdesk_runtime::tasks::spawn_blocking;
 
 pub(crate) async fn collect_passages(

@@ -10,18 +10,20 @@ use crate::statistics::StatisticsService;
 use crate::visitor_data::VisitorDataService;
 use crate::voice_calls::VoiceCallKeeper;
 use crate::websites::WebsiteCrawler;
-use frontdesk_core::help::{HelpContent, HelpQuery};
-use frontdesk_core::identity::open_sign_ins::TokenOrigin;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
-use frontdesk_core::inbox::{ListChanges, ListCursor};
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::voice_calls::VoiceCallState;
+use frontdesk_desk_core::help::{HelpContent, HelpQuery};
+use frontdesk_desk_core::identity::open_sign_ins::TokenOrigin;
+use frontdesk_desk_core::inbox::{ListChanges, ListCursor};
+use frontdesk_desk_core::voice_calls::VoiceCallState;
+use frontdesk_desk_rpc::assistant::Assistant;
+use frontdesk_desk_rpc::courier::CourierCalls;
+use frontdesk_desk_rpc::desk_api::{
+    AgentsListViews, ApiHandlers, DeskApi, ForwardedAnswer, ForwardedCall, ListEntry,
+};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{
-    AgentsListViews, ApiError, ApiHandlers, Assistant, CourierCalls, DeskApi, ForwardedAnswer,
-    ForwardedCall, ListEntry,
-};
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::Job;
 use std::sync::Arc;
 

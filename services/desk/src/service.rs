@@ -11,31 +11,35 @@ use crate::inbox::build_inbox_push;
 use crate::service_parts::DeskService;
 use crate::sign_in::without_site::MAX_TRIED_ACCOUNTS;
 use crate::validate;
-use frontdesk_core::article_matcher::{SitePassages, StoredVector, VectorChange, VectorKey};
-use frontdesk_core::articles::Article;
-use frontdesk_core::audit::{AuditAuthor, AuditEntry};
-use frontdesk_core::health::HealthSubject;
-use frontdesk_core::identity::conversation_link::ConversationLink;
-use frontdesk_core::identity::open_sign_ins::SignInId;
-use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
-use frontdesk_core::identity::sign_in_settings::IdentitySecretRecord;
 use frontdesk_core::ids::{
     AgentId, ArticleId, AttachmentId, ConversationId, Seq, SiteId, VisitorId,
 };
-use frontdesk_core::images::ImageKey;
 use frontdesk_core::limits::visitor_block::WriteAttempt;
-use frontdesk_core::models::{ModelAccess, ModelCaller, ModelJob, ModelUsage};
-use frontdesk_core::notifications::NotificationState;
-use frontdesk_core::push::{PushRecipients, PushSubscription};
+use frontdesk_core::model_usage::ModelUsage;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::article_matcher::{SitePassages, StoredVector, VectorChange, VectorKey};
+use frontdesk_desk_core::articles::Article;
+use frontdesk_desk_core::audit::{AuditAuthor, AuditEntry};
+use frontdesk_desk_core::health::HealthSubject;
+use frontdesk_desk_core::identity::conversation_link::ConversationLink;
+use frontdesk_desk_core::identity::open_sign_ins::SignInId;
+use frontdesk_desk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
+use frontdesk_desk_core::identity::sign_in_settings::IdentitySecretRecord;
+use frontdesk_desk_core::images::ImageKey;
+use frontdesk_desk_core::models::{ModelAccess, ModelCaller, ModelJob};
+use frontdesk_desk_core::notifications::NotificationState;
+use frontdesk_desk_core::push::{PushRecipients, PushSubscription};
+use frontdesk_desk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
+use frontdesk_desk_rpc::api_keys::{ApiKeyWithAccount, SentApiKey};
+use frontdesk_desk_rpc::desk::{AttachmentFilter, Desk, RoomChanges};
+use frontdesk_desk_rpc::incoming_email::KeptOutSources;
+use frontdesk_desk_rpc::people::{PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome};
+use frontdesk_desk_rpc::sign_in::{
+    NewSignIn, PasswordSignIn, ProviderSignIn, SignInTimeAndAddress, TokenRevocations,
+};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{
-    AgentAccount, ApiError, ApiKeyWithAccount, AttachmentFilter, AttachmentRecord, AttachmentState,
-    Desk, KeptOutSources, NewSignIn, PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome,
-    PasswordSignIn, ProviderSignIn, RoomChanges, SentApiKey, SignInTimeAndAddress, SiteConfig,
-    TokenRevocations,
-};
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::changes::{
     ChangeFeed, ChangeLogTail, ChangeVersion, ChangedSites, HasChangeFeed,
 };

@@ -1,7 +1,7 @@
 //! The settings of the desk.
 
 use frontdesk_core::ids::SiteId;
-use frontdesk_store::erasure_log::ErasureLogSettings;
+use frontdesk_desk_store::erasure_log::ErasureLogSettings;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;

@@ -1,10 +1,10 @@
 //! The desk's view of the database. Each feature adds its statements to it, in its own `store.rs`.
 
 use derive_more::{Deref, From};
-use frontdesk_store::desk::DeskDatabase;
+use frontdesk_desk_store::desk::DeskDatabase;
 
 #[derive(Clone, Deref, From)]
 pub(crate) struct DeskStore(DeskDatabase);
 
 #[cfg(test)]
-pub(crate) type TestStore = frontdesk_store::conformance::desk::TestDatabase<DeskStore>;
+pub(crate) type TestStore = frontdesk_desk_store::conformance::desk::TestDatabase<DeskStore>;

@@ -5,13 +5,16 @@ use crate::test_chats::TestChats;
 use crate::tests::{operator_author, start_desk};
 use crate::{DeskDeps, DeskService, VisitorDataService};
 use frontdesk_core::principal::UserRole;
-use frontdesk_fakes::{FakeRoles, test_principal};
-use frontdesk_proto::api_methods::api_methods;
+use frontdesk_desk_rpc::api_methods::api_methods;
+use frontdesk_desk_rpc::courier::CourierCalls;
+use frontdesk_desk_rpc::desk_api::{DeskApi, ForwardedCall};
+use frontdesk_desk_store::attachments::LocalAttachments;
+use frontdesk_fakes::FakeEngine;
+use frontdesk_fakes::test_principal;
 use frontdesk_proto::method::UnaryRequest;
-use frontdesk_rpc::{ApiError, CourierCalls, DeskApi, ForwardedCall};
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::clock::SystemClock;
-use frontdesk_store::attachments::LocalAttachments;
 use prost::Message as _;
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,7 +36,7 @@ impl TestApi {
         let clock = Arc::new(SystemClock);
         let desk = Arc::new(start_desk(folder.path()).await);
         desk.setup.ensure_dev_site().await.unwrap();
-        let FakeRoles { sessions, presence, .. } = FakeRoles::new(clock.clone());
+        let FakeEngine { sessions, presence, .. } = FakeEngine::new(clock.clone());
         let chats = TestChats { role: sessions.clone(), ..TestChats::new() };
         let files = Arc::new(LocalAttachments::open(folder.path().join("files")).unwrap());
 
@@ -50,8 +53,10 @@ impl TestApi {
         // The tests decide when a job's work runs.
         supervisor.stop().await;
 
-        let api =
-            running.public_api(CourierCalls::absent(), Arc::new(frontdesk_rpc::AbsentAssistant));
+        let api = running.public_api(
+            CourierCalls::absent(),
+            Arc::new(frontdesk_desk_rpc::assistant::AbsentAssistant),
+        );
         Self {
             desk,
             visitor_data: running.visitor_data,

@@ -9,7 +9,8 @@ use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::email_visitor_id;
-use frontdesk_fakes::{FakeRoles, FakeSessions, TestClock, start_request, test_principal};
+use frontdesk_fakes::FakeEngine;
+use frontdesk_fakes::{FakeSessions, TestClock, start_request, test_principal};
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -21,7 +22,7 @@ pub(crate) struct TestChats {
 impl TestChats {
     pub(crate) fn new() -> Self {
         let clock = TestClock::stopped_at(Timestamp::ZERO);
-        Self { role: FakeRoles::new(clock.clone()).sessions, clock }
+        Self { role: FakeEngine::new(clock.clone()).sessions, clock }
     }
 
     pub(crate) fn start_conversation(&self, visitor: VisitorId, email: &str) -> ConversationId {

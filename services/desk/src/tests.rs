@@ -2,17 +2,20 @@
 
 use crate::attachments::store_tests::sample_attachment_record;
 use crate::{DeskError, DeskService, DeskSettings, NewAgent, PasswordCost};
-use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry, AuditQuery};
-use frontdesk_core::identity::page_origins::OriginRule;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{
-    AgentAccount, ApiError, AttachmentRecord, Desk, PasswordOutcome, PasswordSignIn,
-    SignInTimeAndAddress, TwoFactorProof, TwoFactorStep,
+use frontdesk_desk_core::audit::{AuditAction, AuditAuthor, AuditEntry, AuditQuery};
+use frontdesk_desk_core::identity::page_origins::OriginRule;
+use frontdesk_desk_core::site::{AgentAccount, AttachmentRecord};
+use frontdesk_desk_rpc::desk::Desk;
+use frontdesk_desk_rpc::people::PasswordOutcome;
+use frontdesk_desk_rpc::sign_in::{
+    PasswordSignIn, SignInTimeAndAddress, TwoFactorProof, TwoFactorStep,
 };
-use frontdesk_store::desk::DeskDatabase;
+use frontdesk_desk_store::desk::DeskDatabase;
+use frontdesk_rpc::ApiError;
 use frontdesk_store::sqlite::DataFolder;
 use serde_json::json;
 use std::path::Path;
@@ -410,5 +413,5 @@ async fn password_reset_fails_unless_it_is_logged() {
 
 #[test]
 fn every_table_about_customers_has_an_erasure() {
-    frontdesk_store::conformance::desk::assert_erasure_covers(crate::DESK_TABLES);
+    frontdesk_desk_store::conformance::desk::assert_erasure_covers(crate::DESK_TABLES);
 }

@@ -6,9 +6,10 @@ use frontdesk_core::ids::QueueId;
 use frontdesk_core::presence::limits::MAX_CAPACITY;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::problem;
-use frontdesk_core::search::MAX_FILTER_BYTES;
-use frontdesk_core::site::{SiteConfig, agents};
-use frontdesk_rpc::{ApiError, MAX_PASSWORD_BYTES, WEAK_PASSWORD_PROBLEM};
+use frontdesk_desk_core::search::MAX_FILTER_BYTES;
+use frontdesk_desk_core::site::{SiteConfig, agents};
+use frontdesk_desk_rpc::people::{MAX_PASSWORD_BYTES, WEAK_PASSWORD_PROBLEM};
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::tasks::spawn_blocking;
 
 const MIN_PASSWORD_BYTES: usize = 10;

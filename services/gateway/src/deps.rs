@@ -4,10 +4,17 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_bus::Bus;
 use frontdesk_core::ids::{AgentId, AttachmentId, NodeId, SiteId};
-use frontdesk_rpc::{
-    AgentAccount, ApiError, CourierCalls, Desk, DeskApi, Presence, Queueing, Routing, Sessions,
-    SiteConfig, Statistics, VisitorData,
-};
+use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_desk_rpc::courier::CourierCalls;
+use frontdesk_desk_rpc::desk::Desk;
+use frontdesk_desk_rpc::desk_api::DeskApi;
+use frontdesk_desk_rpc::statistics::Statistics;
+use frontdesk_desk_rpc::visitor_data::VisitorData;
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::presence::Presence;
+use frontdesk_rpc::api::queueing::Queueing;
+use frontdesk_rpc::api::routing::Routing;
+use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_runtime::clock::Clock;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
@@ -79,7 +86,7 @@ impl GatewayDeps {
         &self,
         site: &SiteId,
     ) -> Result<Option<Arc<SiteConfig>>, ApiError> {
-        with_deadline(CALL_DEADLINE, "desk", self.desk.find_site_config(site)).await
+        self.desk.find_site_config(site).await
     }
 
     /// Like `find_site`, but a missing site is `NotFound`.
@@ -92,6 +99,6 @@ impl GatewayDeps {
         site: &SiteId,
         agent: AgentId,
     ) -> Result<Option<Arc<AgentAccount>>, ApiError> {
-        with_deadline(CALL_DEADLINE, "desk", self.desk.find_agent_account(site, agent)).await
+        self.desk.find_agent_account(site, agent).await
     }
 }

@@ -5,7 +5,7 @@ use crate::operator_identity::current_operator;
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_desk::{DeskError, DeskService, DevAccount, NewAgent, Password};
-use frontdesk_rpc::AgentAccount;
+use frontdesk_desk_core::site::AgentAccount;
 
 /// Capacity of an extra agent. Large enough for a load test with few agents.
 const EXTRA_AGENT_CAPACITY: u32 = 100;

@@ -1,6 +1,6 @@
 //! The tables that the roles keep in the desk's database.
 
-use frontdesk_store::desk::Schema;
+use frontdesk_desk_store::desk::Schema;
 
 /// In the order of their creation.
 pub(crate) fn all_desk_schemas() -> Vec<Schema> {

@@ -2,9 +2,8 @@
 
 use crate::cluster_settings::ClusterSettingsSection;
 use frontdesk_core::format::BinaryTooOld;
-use frontdesk_rpc::{
-    ChannelPool, ProcessCalls as _, ProcessClient, active_format, learn_active_format,
-};
+use frontdesk_rpc::api::process::ProcessCalls as _;
+use frontdesk_rpc::{ChannelPool, ProcessClient, active_format, learn_active_format};
 use futures::future::join_all;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};

@@ -3,12 +3,12 @@
 
 use async_trait::async_trait;
 use frontdesk_core::ids::{AttachmentId, SiteId};
-use frontdesk_gateway::{AttachmentBlobs, FileChunks};
-use frontdesk_rpc::ApiError;
-use frontdesk_store::attachments::{
+use frontdesk_desk_store::attachments::{
     AttachmentError, AttachmentStore, IncomingFile, measure_file_operation,
     report_failed_file_operation,
 };
+use frontdesk_gateway::{AttachmentBlobs, FileChunks};
+use frontdesk_rpc::ApiError;
 use futures::{StreamExt as _, TryStreamExt as _};
 use std::sync::Arc;
 

@@ -6,11 +6,11 @@ use crate::clock::now;
 use crate::ctl::table::print_table;
 use crate::keys::encryption::{ENCRYPTION_KEY_FILE, generate_secret};
 use crate::recover::{RecoverError, open_installation};
-use frontdesk_rpc::write_file_durably;
-use frontdesk_store::desk::{
+use frontdesk_desk_store::desk::{
     DeskDatabase, DeskStoreError, EncryptionKeyState, HeldKeys, KeyRotationError, REVOKED_KEY_MARK,
     encryption_key_id,
 };
+use frontdesk_rpc::write_file_durably;
 use std::fs::{self, File};
 use std::path::PathBuf;
 use std::time::Duration;

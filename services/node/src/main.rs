@@ -136,7 +136,7 @@ async fn run_command(command: FrontdeskCommand) -> ExitCode {
             result_to_exit_code("docs", reference::render_page(page).map(|page| print!("{page}")))
         }
         FrontdeskCommand::Schema => {
-            println!("{:#}", *frontdesk_core::site::schema::SITE_SCHEMA);
+            println!("{:#}", *frontdesk_desk_core::site::schema::SITE_SCHEMA);
             ExitCode::SUCCESS
         }
         FrontdeskCommand::Doctor(args) => {

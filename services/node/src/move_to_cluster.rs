@@ -6,15 +6,16 @@ use crate::desk_schemas::all_desk_schemas;
 use crate::keys::{self, TokenKeysError};
 use crate::settings::{FrontdeskSettings, SettingsError, load_settings, load_settings_file};
 use frontdesk_core::ids::AuditId;
-use frontdesk_gateway::TokenKey;
-use frontdesk_rpc::write_file_durably;
-use frontdesk_store::desk::{DeskDatabase, DeskStoreError, Row};
-use frontdesk_store::postgres::{
+use frontdesk_desk_store::desk::{DeskDatabase, DeskStoreError, Row};
+use frontdesk_desk_store::postgres::{
     DataMove, MoveError, MovedPart, check_move_targets, rehearse_desk_start,
 };
-use frontdesk_store::sql;
-use frontdesk_store::sqlite::backup::is_data_folder;
-use frontdesk_store::sqlite::{SqliteOpenError, StoppedFolder};
+use frontdesk_desk_store::sql;
+use frontdesk_desk_store::sqlite::StoppedFolder;
+use frontdesk_desk_store::sqlite::backup::is_data_folder;
+use frontdesk_gateway::TokenKey;
+use frontdesk_rpc::write_file_durably;
+use frontdesk_store::sqlite::SqliteOpenError;
 use std::collections::BTreeSet;
 use std::fs::{self, DirBuilder};
 use std::io;

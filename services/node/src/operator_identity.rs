@@ -2,9 +2,9 @@
 //! uses the names of the user and the machine.
 
 use crate::clock::now;
-use frontdesk_core::audit::{AuditAuthor, MAX_NETWORK_ADDRESS_BYTES};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::principal::UserRole;
+use frontdesk_desk_core::audit::{AuditAuthor, MAX_NETWORK_ADDRESS_BYTES};
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::sync::Arc;

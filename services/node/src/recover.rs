@@ -10,9 +10,10 @@ use crate::server_mode::ServerMode;
 use crate::settings::{FrontdeskSettings, SettingsError, load_settings};
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk::{DeskError, DeskService, reset_unreadable_webhook_secrets};
-use frontdesk_store::desk::{DeskDatabase, DeskStoreError, KeyRotationError};
+use frontdesk_desk_store::desk::{DeskDatabase, DeskStoreError, KeyRotationError};
+use frontdesk_desk_store::sqlite::find_outdated_state;
 use frontdesk_store::postgres::PostgresOpenError;
-use frontdesk_store::sqlite::{DataFolder, SqliteOpenError, find_outdated_state};
+use frontdesk_store::sqlite::{DataFolder, SqliteOpenError};
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RecoverError {

@@ -1,13 +1,14 @@
 //! Backs up one machine on a schedule. The names in the target are the schedule's only memory, so it
 //! survives restarts. It must never remove anything that has another kind of name.
 
-use frontdesk_core::health::{HealthKind, HealthSubject, ScheduledSuccess};
+use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::health::{HealthSubject, ScheduledSuccess};
+use frontdesk_desk_store::desk::DeskDatabase;
+use frontdesk_desk_store::s3::{BackupBucket, S3Settings};
+use frontdesk_desk_store::sqlite::backup::{BackupError, BackupTarget};
 use frontdesk_runtime::Restartable;
 use frontdesk_runtime::clock::Clock;
-use frontdesk_store::desk::DeskDatabase;
-use frontdesk_store::s3::{BackupBucket, S3Settings};
-use frontdesk_store::sqlite::backup::{BackupError, BackupTarget};
 use frontdesk_telemetry::metric_catalog;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

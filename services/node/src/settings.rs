@@ -9,7 +9,7 @@ use figment::Figment;
 use figment::error::{Actual, Kind};
 use figment::providers::{Env, Format, Serialized};
 use figment::value::Dict;
-use frontdesk_store::erasure_log::ErasureLog;
+use frontdesk_desk_store::erasure_log::ErasureLog;
 use frontdesk_telemetry::{LogSettings, TelemetrySettings};
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
@@ -40,7 +40,7 @@ pub(crate) struct FrontdeskSettings {
     /// The message broker of a cluster.
     pub(crate) redis: frontdesk_bus::RedisSettings,
     /// Where a cluster keeps uploaded files.
-    pub(crate) attachments: frontdesk_store::s3::AttachmentsSettings,
+    pub(crate) attachments: frontdesk_desk_store::s3::AttachmentsSettings,
     /// The key that encrypts the secrets in the database.
     pub(crate) encryption: crate::keys::encryption::EncryptionSettings,
     /// The scheduled backups of one machine.
@@ -303,7 +303,7 @@ mod tests {
         assert!(!printed.contains("xyz") && printed.contains("kid"), "{printed}");
 
         let mut settings = FrontdeskSettings::default();
-        settings.attachments.s3 = Some(frontdesk_store::s3::S3Settings {
+        settings.attachments.s3 = Some(frontdesk_desk_store::s3::S3Settings {
             access_key_id: Some("shown".into()),
             secret_access_key: Some("xyz".into()),
             ..Default::default()

@@ -5,7 +5,7 @@ use crate::cli::SettingsArgs;
 use crate::server_mode::ServerMode;
 use crate::settings::load_settings;
 use frontdesk_bus::RedisSettings;
-use frontdesk_store::s3::{S3Attachments, S3Settings};
+use frontdesk_desk_store::s3::{S3Attachments, S3Settings};
 use std::error::Error;
 
 pub(crate) fn check_cluster_settings(args: &SettingsArgs) -> Result<(), Box<dyn Error>> {

@@ -10,7 +10,7 @@ use crate::recover::{RecoverError, open_installation};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Millis;
 use frontdesk_desk::{DeskError, DeskService, DeskState};
-use frontdesk_store::desk::{DeskDatabase, DeskStoreError};
+use frontdesk_desk_store::desk::{DeskDatabase, DeskStoreError};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

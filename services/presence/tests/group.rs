@@ -6,7 +6,7 @@ use frontdesk_core::presence::{PresenceRejection, PresenceReply};
 use frontdesk_presence::{
     GroupError, GroupSettings, PresenceGroup, RaftTransport, VoterRequest, VoterRequestKind,
 };
-use frontdesk_rpc::MembershipChange;
+use frontdesk_rpc::api::voter::MembershipChange;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use support::{

@@ -8,7 +8,8 @@ use frontdesk_core::presence::{
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_fakes::{conversation_id, demo_site};
 use frontdesk_presence::{LocalRouter, PresenceService, PresenceSettings};
-use frontdesk_rpc::{ApiError, NewAgentConnection, Presence, PresenceChange, ReserveRequest};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::presence::{NewAgentConnection, Presence, PresenceChange, ReserveRequest};
 use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
 use std::time::Duration;

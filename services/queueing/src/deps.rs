@@ -1,6 +1,9 @@
 //! What the role gets from the process that starts it.
 
-use frontdesk_rpc::{Desk, Presence, Sessions, ShardOwnership};
+use frontdesk_rpc::ShardOwnership;
+use frontdesk_rpc::api::presence::Presence;
+use frontdesk_rpc::api::sessions::Sessions;
+use frontdesk_rpc::api::sites::SiteDirectory;
 use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
 
@@ -9,7 +12,7 @@ use std::sync::Arc;
 pub struct QueueingDeps {
     pub sessions: Arc<dyn Sessions>,
     pub presence: Arc<dyn Presence>,
-    pub desk: Arc<dyn Desk>,
+    pub sites: Arc<dyn SiteDirectory>,
     /// The shards of sites whose queues this node keeps.
     pub owned_shards: ShardOwnership,
     pub clock: Arc<dyn Clock>,

@@ -1,13 +1,13 @@
 //! Sends due alarms to conversations, which decide whether to raise them, and reads the state of
 //! conversations. Repeating either is harmless.
 
-use crate::calls::call_with_deadline;
-use frontdesk_core::conversation::{Command, ConversationSummary};
+use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::limits::fair_slots::FairSlots;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::queue::DueAction;
-use frontdesk_rpc::{ApiError, CommandEnvelope, Sessions};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_telemetry::metric_catalog;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt as _};
@@ -90,7 +90,7 @@ async fn execute_due_action(
 ) -> Result<Option<ConversationSummary>, ApiError> {
     let submit = |command| {
         let envelope = CommandEnvelope { conversation, origin: Origin::System, command };
-        call_with_deadline("sessions.submit", sessions.submit_command(envelope))
+        sessions.submit_command(envelope)
     };
     match action {
         DueAction::CheckTimers => {
@@ -104,12 +104,7 @@ async fn execute_due_action(
             metric_catalog::QUEUEING_TRANSFERS_RETURNED.increment(1);
         }
         DueAction::AskOwner => {
-            return call_with_deadline(
-                "sessions.summary",
-                sessions.read_conversation_summary(conversation, None),
-            )
-            .await
-            .map(Some);
+            return sessions.read_conversation_summary(conversation, None).await.map(Some);
         }
     }
     Ok(None)

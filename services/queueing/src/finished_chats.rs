@@ -2,11 +2,11 @@
 //! restart get an estimate. This is optional: without it, estimates start with the first finished
 //! chats.
 
-use crate::calls::call_with_deadline;
+use frontdesk_core::conversation_record::ConversationRecord;
 use frontdesk_core::ids::{QueueId, SiteId};
-use frontdesk_core::statistics::ConversationRecord;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{ApiError, ConversationPageStart, Sessions};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{ConversationPageStart, Sessions};
 use std::collections::HashSet;
 
 /// How far back to read: two weeks contain each hour of the week twice.
@@ -66,8 +66,7 @@ impl FinishedChatReader {
         // chats does not load those days again.
         let limit = if self.next_page.is_some() { RECORDS_PER_PAGE } else { 1 };
         // A chat that still runs has no duration yet, and a busy site has thousands of them.
-        let call = sessions.list_statistics_records(&self.site, page_start, limit, true);
-        let page = call_with_deadline("sessions.records", call).await?;
+        let page = sessions.list_statistics_records(&self.site, page_start, limit, true).await?;
         self.pages_read += 1;
         page.records.iter().for_each(|record| self.add_chats_of_record(record));
         self.next_page = page.next_page.filter(|next| next.changed_since < self.day_end);

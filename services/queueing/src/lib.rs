@@ -12,7 +12,6 @@
 //! this role loads it only in its last minute. Its memory therefore does not grow with the backlog.
 
 mod alarm_checks;
-mod calls;
 mod deps;
 mod due_actions;
 mod error;

@@ -1,14 +1,13 @@
 //! Sends commands to conversations that their queue does not serve. The conversation decides what
 //! happens. Repeating a command is harmless.
 
-use crate::calls::call_with_deadline;
 use crate::metrics;
-use frontdesk_core::conversation::{Command, UnservedAction, UnservedReason};
+use frontdesk_core::conversation::{Command, CommandEnvelope, UnservedAction, UnservedReason};
 use frontdesk_core::ids::{ConversationId, QueueId, SiteId};
 use frontdesk_core::limits::fair_slots::FairSlots;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{CommandEnvelope, Sessions};
+use frontdesk_rpc::api::sessions::Sessions;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use std::collections::HashSet;
@@ -77,7 +76,7 @@ impl UnservedCommandSender {
 
         let site = site.clone();
         self.commands_in_progress.push(Box::pin(async move {
-            match call_with_deadline("sessions.submit", reply).await {
+            match reply.await {
                 Ok(_) => metrics::count_unserved_conversation(reason, &action),
                 Err(e) => {
                     tracing::debug!(

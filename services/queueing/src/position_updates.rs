@@ -4,7 +4,7 @@ use frontdesk_core::ids::ConversationId;
 use frontdesk_core::queue::WaitEstimate;
 use frontdesk_core::time::Millis;
 use frontdesk_proto::v1;
-use frontdesk_rpc::QueuePosition;
+use frontdesk_rpc::api::queueing::QueuePosition;
 use prost::Message as _;
 use std::collections::HashMap;
 

@@ -2,7 +2,6 @@
 //! compares the groups with the conversations every few seconds, so that lost notifications are
 //! corrected.
 
-use crate::calls::call_with_deadline;
 use crate::deps::QueueingDeps;
 use crate::finished_chats::FinishedChatReader;
 use crate::mailboxes::SiteGroupMailboxes;
@@ -13,7 +12,9 @@ use frontdesk_core::conversation::{ConversationSummary, TicketFilter};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::queue::SNOOZED_TIMER_HORIZON;
-use frontdesk_rpc::{ApiError, OpenConversationPager, PresenceChange};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::paging::OpenConversationPager;
+use frontdesk_rpc::api::presence::PresenceChange;
 use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch};
 use frontdesk_telemetry::metric_catalog;
 use std::collections::{HashSet, VecDeque};
@@ -89,7 +90,7 @@ impl QueueingReconciler {
 
     /// Runs beside the comparisons, because a saved setting must not wait for them. Never returns.
     fn follow_site_configs(&self) -> impl Future<Output = ()> + use<> {
-        let feed = self.deps.desk.change_feed();
+        let feed = self.deps.sites.change_feed();
         let mut watch = ChangeWatch::new(feed, &[ChangeTopic::Settings]).with_first_load();
         let site_configs = self.site_configs.clone();
         let groups = self.groups.clone();
@@ -154,8 +155,7 @@ impl QueueingReconciler {
     }
 
     async fn send_all_agents_to_groups(&self) -> Result<(), ApiError> {
-        let agents =
-            call_with_deadline("presence.agents", self.deps.presence.list_agents(None)).await?;
+        let agents = self.deps.presence.list_agents(None).await?;
         self.send_agents_to_groups(agents).await;
         Ok(())
     }
@@ -260,8 +260,7 @@ impl QueueingReconciler {
         let filter = TicketFilter { timer_before, retained_by: None };
         let mut after = None;
         loop {
-            let call = self.deps.sessions.list_tickets(&filter, after, SNOOZED_PER_PAGE);
-            let page = call_with_deadline("sessions.snoozed", call).await?;
+            let page = self.deps.sessions.list_tickets(&filter, after, SNOOZED_PER_PAGE).await?;
             self.send_summaries_as(page.summaries, SiteGroupMessage::CompareWithJournal).await?;
             after = page.next_page;
             if after.is_none() {
@@ -286,12 +285,7 @@ impl QueueingReconciler {
         // Read before the listing, so that conversations that open during the listing do not count
         // as missing.
         let known_open = self.list_known_open_conversations().await;
-        while let Some(page) = call_with_deadline(
-            "sessions.changed",
-            pager.fetch_next_conversations(self.deps.sessions.as_ref()),
-        )
-        .await?
-        {
+        while let Some(page) = pager.fetch_next_conversations(self.deps.sessions.as_ref()).await? {
             self.send_summaries_as(page, SiteGroupMessage::CompareWithJournal).await?;
         }
 
@@ -323,8 +317,7 @@ impl QueueingReconciler {
     ) -> Result<(), ApiError> {
         metric_catalog::QUEUEING_STALE_CONVERSATIONS.increment(missing.len() as u64);
         for (site, conversation, version) in missing {
-            let call = self.deps.sessions.read_conversation_summary(conversation, None);
-            match call_with_deadline("sessions.summary", call).await {
+            match self.deps.sessions.read_conversation_summary(conversation, None).await {
                 Ok(summary) => self.send_conversations_to_groups(vec![summary]).await?,
                 Err(ApiError::NotFound(_)) => {
                     let index = self.groups.group_index(&site);

@@ -12,10 +12,11 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, SiteId};
 use frontdesk_core::queue::WaitingConversation;
-use frontdesk_rpc::{
-    AcquireError, ApiError, ConversationObserver, FairSender, QueueChange, QueueChangeSource,
-    QueueKey, QueuePosition, QueueView, Queueing, ShardHost, ShardOwnership, fair_channel,
+use frontdesk_rpc::api::queueing::{
+    QueueChange, QueueChangeSource, QueueKey, QueuePosition, QueueView, Queueing,
 };
+use frontdesk_rpc::api::routing::ConversationObserver;
+use frontdesk_rpc::{AcquireError, ApiError, FairSender, ShardHost, ShardOwnership, fair_channel};
 use frontdesk_runtime::Supervisor;
 use frontdesk_telemetry::metric_catalog;
 use serde::Serialize;
@@ -55,7 +56,7 @@ pub fn start_queueing(
     }
     let groups =
         SiteGroupMailboxes { mailboxes: mailboxes.into(), site_mailboxes: site_mailboxes.into() };
-    let site_configs = Arc::new(SiteConfigCache::new(deps.desk.clone()));
+    let site_configs = Arc::new(SiteConfigCache::new(deps.sites.clone()));
     let owned_shards = deps.owned_shards.clone();
     let (reconcile_sender, reconcile_requests) = mpsc::channel(1);
     let reconcile_interval = settings.reconcile_interval();

@@ -4,21 +4,20 @@ use crate::deps::QueueingDeps;
 use crate::due_actions::DueActionRunner;
 use crate::error::QueueingError;
 use crate::finished_chats::FinishedChat;
-use crate::metrics;
 use crate::overflow::UnservedCommandSender;
-use crate::position_updates;
 use crate::site_configs::queue_priority_and_weight;
 use crate::site_state::SiteState;
+use crate::{metrics, position_updates};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::{ConversationId, QueueId, Seq, SiteId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::queue::{OfferState, SiteQueues, WaitingConversation};
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{
-    FairReceiver, QueueChange, QueueKey, QueuePosition, QueueView, Sessions, ShardOwnership,
-    SiteConfig,
-};
+use frontdesk_rpc::api::queueing::{QueueChange, QueueKey, QueuePosition, QueueView};
+use frontdesk_rpc::api::sessions::Sessions;
+use frontdesk_rpc::{FairReceiver, ShardOwnership};
 use frontdesk_runtime::clock::Clock;
 use frontdesk_telemetry::metric_catalog;
 use std::collections::{BTreeSet, HashMap};
@@ -45,7 +44,7 @@ const UNSERVED_RECHECK_DELAY: Duration = Duration::from_secs(1);
 
 type SiteGroupReplySender<T> = oneshot::Sender<Result<T, QueueingError>>;
 
-pub(crate) type SummariesWithConfigs = Vec<(Arc<ConversationSummary>, Arc<SiteConfig>)>;
+pub(crate) type SummariesWithConfigs = Vec<(Arc<ConversationSummary>, Arc<EngineConfig>)>;
 
 pub(crate) enum SiteGroupMessage {
     UpdateConversations(SummariesWithConfigs),
@@ -56,13 +55,13 @@ pub(crate) enum SiteGroupMessage {
     /// A listing is complete. After the first one, requests are answered.
     ListingComplete,
     RemoveConversation(SiteId, ConversationId, Seq),
-    UpdateSiteConfig(Arc<SiteConfig>),
+    UpdateSiteConfig(Arc<EngineConfig>),
     UpdateAgents(Vec<Arc<AgentView>>),
     /// Finished chats of a site, oldest first.
     AddFinishedChats(SiteId, Vec<FinishedChat>),
     ListWaitingConversations(QueueKey, u32, SiteGroupReplySender<Vec<WaitingConversation>>),
     ListActiveQueues(Option<SiteId>, SiteGroupReplySender<Vec<QueueKey>>),
-    ListSiteQueues(Arc<SiteConfig>, SiteGroupReplySender<Vec<QueueView>>),
+    ListSiteQueues(Arc<EngineConfig>, SiteGroupReplySender<Vec<QueueView>>),
     FindQueuePosition(SiteId, ConversationId, SiteGroupReplySender<Option<QueuePosition>>),
     /// Asks for all conversations that the group considers open.
     ListKnownOpenConversations(oneshot::Sender<Vec<(SiteId, ConversationId, Seq)>>),
@@ -201,7 +200,7 @@ impl SiteGroup {
 
     fn apply_conversation_updates(
         &mut self,
-        updates: &[(Arc<ConversationSummary>, Arc<SiteConfig>)],
+        updates: &[(Arc<ConversationSummary>, Arc<EngineConfig>)],
     ) {
         metric_catalog::QUEUEING_CONVERSATION_UPDATES.increment(updates.len() as u64);
         for (summary, config) in updates {
@@ -237,7 +236,7 @@ impl SiteGroup {
     }
 
     /// Like `apply_conversation_updates`, but first forgets what the journal has lost.
-    fn compare_with_journal(&mut self, listed: &[(Arc<ConversationSummary>, Arc<SiteConfig>)]) {
+    fn compare_with_journal(&mut self, listed: &[(Arc<ConversationSummary>, Arc<EngineConfig>)]) {
         for (summary, _) in listed {
             let site = self.sites.get_mut(&summary.site);
             if let Some(version) = site.and_then(|site| site.queues.find_lost_version(summary)) {
@@ -273,7 +272,7 @@ impl SiteGroup {
         self.announce_queue_changes(site, queue.into_iter().collect());
     }
 
-    fn apply_site_config(&mut self, config: &Arc<SiteConfig>) {
+    fn apply_site_config(&mut self, config: &Arc<EngineConfig>) {
         let Some(site) = self.sites.get_mut(&config.id) else {
             return;
         };
@@ -350,7 +349,7 @@ impl SiteGroup {
         }
     }
 
-    fn list_queue_views(&self, config: &SiteConfig) -> Vec<QueueView> {
+    fn list_queue_views(&self, config: &EngineConfig) -> Vec<QueueView> {
         let empty_site = SiteState::default();
         let site = self.sites.get(&config.id).unwrap_or(&empty_site);
         site.build_queue_views(config, self.now())

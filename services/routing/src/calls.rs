@@ -9,8 +9,7 @@ use std::time::Duration;
 
 /// Limit for one attempt at a step.
 const ATTEMPT_DEADLINE: Duration = Duration::from_secs(2);
-/// Limit for reading a list.
-const LIST_DEADLINE: Duration = Duration::from_secs(5);
+
 /// Attempts at a step. After that the reconciler completes the work.
 const MAX_ATTEMPTS: usize = 3;
 /// Pause before the second attempt. It doubles before each further one, and jitter is added.
@@ -40,11 +39,4 @@ where
 
 fn retry_pause_of_error(error: &ApiError) -> Duration {
     error.retry_after().unwrap_or_default().min(ATTEMPT_DEADLINE)
-}
-
-pub(crate) async fn fetch_list_with_deadline<T>(
-    call_name: &'static str,
-    call: impl Future<Output = Result<T, ApiError>>,
-) -> Result<T, ApiError> {
-    with_deadline(LIST_DEADLINE, call_name, call).await
 }

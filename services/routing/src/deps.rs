@@ -1,7 +1,11 @@
 //! What the role gets from the process that starts it.
 
 use frontdesk_bus::Bus;
-use frontdesk_rpc::{Desk, Presence, Queueing, Sessions, ShardOwnership};
+use frontdesk_rpc::ShardOwnership;
+use frontdesk_rpc::api::presence::Presence;
+use frontdesk_rpc::api::queueing::Queueing;
+use frontdesk_rpc::api::sessions::Sessions;
+use frontdesk_rpc::api::sites::SiteDirectory;
 use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
 
@@ -11,7 +15,7 @@ pub struct RoutingDeps {
     pub sessions: Arc<dyn Sessions>,
     pub presence: Arc<dyn Presence>,
     pub queueing: Arc<dyn Queueing>,
-    pub desk: Arc<dyn Desk>,
+    pub sites: Arc<dyn SiteDirectory>,
     /// Connects to the agents' gateways.
     pub bus: Arc<dyn Bus>,
     /// The shards of sites that this node matches.

@@ -2,7 +2,7 @@
 //! limited, and they are lost when the process ends.
 
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_rpc::RoutingExplanation;
+use frontdesk_rpc::api::routing::RoutingExplanation;
 use std::collections::{HashMap, VecDeque};
 
 /// Maximum number of agents in all stored decisions: 500,000 × 24 bytes = 12 MB.

@@ -1,10 +1,11 @@
 //! Reads the waiting conversations of a site for a matching round.
 
-use crate::calls;
 use crate::saga::SagaRunner;
+use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::queue::WaitingConversation;
-use frontdesk_rpc::{ApiError, QueueKey, SiteConfig};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::queueing::QueueKey;
 use futures::stream::{StreamExt as _, TryStreamExt as _, iter};
 use std::sync::Arc;
 
@@ -16,7 +17,7 @@ pub(crate) const MAX_READ_PER_QUEUE: u32 = 256;
 const MAX_CONCURRENT_READS: usize = 8;
 
 pub(crate) struct MatchingInput {
-    pub(crate) config: Arc<SiteConfig>,
+    pub(crate) config: Arc<EngineConfig>,
     pub(crate) waiting: Vec<(QueueId, WaitingConversation)>,
     /// Some queue has more waiting conversations than were read, and the round read fewer than
     /// `MAX_READ_PER_QUEUE`.
@@ -33,7 +34,7 @@ pub(crate) async fn read_matching_input(
     let keys = list_active_queues(saga, Some(site.clone())).await?;
     let reads = iter(keys).map(|key| async move {
         let waiting = saga.deps().queueing.list_waiting_conversations(&key, max_per_queue);
-        let entries = calls::fetch_list_with_deadline("queueing.waiting", waiting).await?;
+        let entries = waiting.await?;
         Ok::<_, ApiError>((key.queue, entries))
     });
     let mut reads = reads.buffered(MAX_CONCURRENT_READS);
@@ -52,9 +53,5 @@ pub(crate) async fn list_active_queues(
     saga: &SagaRunner,
     site: Option<SiteId>,
 ) -> Result<Vec<QueueKey>, ApiError> {
-    calls::fetch_list_with_deadline(
-        "queueing.active",
-        saga.deps().queueing.list_active_queues(site),
-    )
-    .await
+    saga.deps().queueing.list_active_queues(site).await
 }

@@ -7,7 +7,6 @@
 //! first reads all open conversations, and later checks read only a part (`OpenConversationPager`).
 
 use crate::agent_views::has_active_reservation;
-use crate::calls;
 use crate::saga::SagaRunner;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
@@ -15,7 +14,8 @@ use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::presence::{AgentStatus, AgentView, ReservationState};
 use frontdesk_core::principal::Participant;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{ApiError, OpenConversationPager};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::paging::OpenConversationPager;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
@@ -46,26 +46,21 @@ pub(crate) async fn read_reconcile_data(
     let deps = saga.deps();
     let is_owned = |site: &SiteId| deps.owned_shards.owns_shard(ShardId::of_site(site));
     if !known_agents.is_empty() && !known_agents.iter().any(|agent| is_owned(&agent.site)) {
-        let sites = calls::fetch_list_with_deadline("desk.sites", deps.desk.list_site_configs());
+        let sites = deps.sites.list_site_configs();
         if sites.await.is_ok_and(|sites| !sites.iter().any(|site| is_owned(&site.id))) {
             return Ok(ReconcileData::default());
         }
     }
 
     let agents = if pager.begin_check(saga.now()) {
-        calls::fetch_list_with_deadline("presence.agents", deps.presence.list_agents(None)).await?
+        deps.presence.list_agents(None).await?
     } else {
         known_agents
     };
 
     // If a conversation appears twice, the later summary is the current one.
     let mut open_conversations = BTreeMap::new();
-    while let Some(page) = calls::fetch_list_with_deadline(
-        "sessions.changed",
-        pager.fetch_next_conversations(deps.sessions.as_ref()),
-    )
-    .await?
-    {
+    while let Some(page) = pager.fetch_next_conversations(deps.sessions.as_ref()).await? {
         open_conversations.extend(page.into_iter().map(|summary| (summary.id, Arc::new(summary))));
     }
     let open_conversations = open_conversations.into_values().collect();

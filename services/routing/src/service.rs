@@ -10,10 +10,8 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{AssignRequest, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, OfferId, SiteId};
 use frontdesk_core::principal::{Participant, Principal};
-use frontdesk_rpc::{
-    AcquireError, ApiError, ConversationObserver, FairSender, Routing, RoutingExplanation,
-    ShardHost, ShardOwnership, fair_channel,
-};
+use frontdesk_rpc::api::routing::{ConversationObserver, Routing, RoutingExplanation};
+use frontdesk_rpc::{AcquireError, ApiError, FairSender, ShardHost, ShardOwnership, fair_channel};
 use frontdesk_runtime::Supervisor;
 use frontdesk_telemetry::metric_catalog;
 use std::collections::BTreeMap;

@@ -11,11 +11,12 @@ use crate::saga::{OfferPlan, build_agent_queue_limit};
 use frontdesk_core::agent_matching::{
     self, AgentCandidate, MatchOutcome, MatchRequest, MatchingRules, ProposedAssignment,
 };
+use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::principal::Participant;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{RoutingExplanation, SiteConfig};
+use frontdesk_rpc::api::routing::RoutingExplanation;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Instant;
@@ -268,7 +269,7 @@ fn build_agent_candidates(
 
 fn build_offer_plan(
     assignment: &ProposedAssignment,
-    config: &SiteConfig,
+    config: &EngineConfig,
     agent_views: &AgentViews,
 ) -> Option<OfferPlan> {
     let view = agent_views.find_agent(&config.id, assignment.agent)?;

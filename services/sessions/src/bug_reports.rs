@@ -2,12 +2,11 @@
 
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{Desk, with_deadline};
+use frontdesk_rpc::api::sites::SiteDirectory;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 
-const REPORT_DEADLINE: Duration = Duration::from_secs(5);
 const PAUSE_BETWEEN_REPORTS: Duration = Duration::from_secs(1);
 
 /// Keeps only the latest rejected command. The next rejection replaces a lost report.
@@ -24,15 +23,14 @@ impl BugReports {
     }
 
     /// Never returns.
-    pub(crate) async fn send_reports(self, desk: Arc<dyn Desk>) {
+    pub(crate) async fn send_reports(self, sites: Arc<dyn SiteDirectory>) {
         let mut reports = self.0.subscribe();
         while reports.changed().await.is_ok() {
             let latest = reports.borrow_and_update().clone();
             let Some((site, conversation, at)) = latest else { continue };
 
-            let report = desk.report_bug(&site, Some(conversation), at);
-            let _again_with_the_next_rejection =
-                with_deadline(REPORT_DEADLINE, "desk", report).await;
+            let report = sites.report_bug(&site, Some(conversation), at);
+            let _again_with_the_next_rejection = report.await;
             tokio::time::sleep(PAUSE_BETWEEN_REPORTS).await;
         }
     }

@@ -4,9 +4,9 @@
 
 use crate::metrics::SessionsMetrics;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_rpc::{ConversationObserver, FairReceiver, FairSender, fair_channel, with_deadline};
-use frontdesk_runtime::Pacer;
-use frontdesk_runtime::Supervisor;
+use frontdesk_rpc::api::routing::ConversationObserver;
+use frontdesk_rpc::{FairReceiver, FairSender, fair_channel, with_deadline};
+use frontdesk_runtime::{Pacer, Supervisor};
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;

@@ -7,9 +7,10 @@ use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::principal::{Audience, Participant};
 use frontdesk_proto::convert::decode_event;
-use frontdesk_rpc::{
-    ApiError, ConversationFilter, ConversationPageStart, ConversationSummaryPage,
-    truncate_list_by_bytes,
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::list_size::truncate_list_by_bytes;
+use frontdesk_rpc::api::sessions::{
+    ConversationFilter, ConversationPageStart, ConversationSummaryPage,
 };
 use frontdesk_store::journal::{ConversationListQuery, RecordPage, RecordPageQuery};
 use futures::stream::{StreamExt as _, TryStreamExt as _, iter};

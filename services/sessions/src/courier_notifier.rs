@@ -2,7 +2,7 @@
 //! are merged. A lost notice only delays the courier until its next check.
 
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_rpc::{Courier, HeadNotice};
+use frontdesk_rpc::api::courier::{Courier, HeadNotice};
 use futures::future::join_all;
 use parking_lot::{Mutex, RwLock};
 use std::collections::{BTreeMap, BTreeSet};

@@ -9,8 +9,9 @@ use crate::shard_requests::ShardRequest;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::convert::disguise_outcome;
-use frontdesk_rpc::{
-    ApiError, EventPage, EventPageEntry, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{
+    EventPage, EventPageEntry, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
 };
 use frontdesk_store::journal::{Record, RecordPageQuery};
 

@@ -9,12 +9,13 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
     ConversationOpening, ConversationSummary, TicketFilter, TicketPosition,
 };
+use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Audience, Principal};
-use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
-use frontdesk_rpc::{
-    ApiError, ConversationFilter, ConversationPageStart, ConversationSummaryPage,
-    FollowedEventPage, ScannedEventPage, Sessions, StatisticsRecordPage, TicketPage,
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{
+    ConversationFilter, ConversationPageStart, ConversationSummaryPage, FollowedEventPage,
+    ScannedEventPage, Sessions, StatisticsRecordPage, TicketPage,
 };
 use frontdesk_store::journal::ConversationListQuery;
 

@@ -10,8 +10,7 @@ use crate::mailboxes::{MailboxRequest as _, PostError, ShardMailboxes};
 use crate::metrics::SessionsMetrics;
 use crate::open_conversation_limit::OpenConversationLimit;
 use crate::settings::SessionsSettings;
-use crate::shard::RemovedGateways;
-use crate::shard::{Shard, ShardDeps};
+use crate::shard::{RemovedGateways, Shard, ShardDeps};
 use crate::shard_epochs::ShardEpochs;
 use crate::shard_requests::{PendingCommand, ReadersToDetach, ShardRequest};
 use crate::shard_statistics::{ShardStatistics, ShardView, SlowCommit};
@@ -21,14 +20,17 @@ use bytes::Bytes;
 use frontdesk_bus::Bus;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::conversation::{CommandEnvelope, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, Epoch, NodeId};
 use frontdesk_core::principal::Principal;
-use frontdesk_rpc::{
-    AcquireError, ApiError, CommandEnvelope, CommandReplyFuture, ConversationObserver,
-    ConversationOwner, Courier, Desk, EventPage, EventPageQuery, GatewayAttachReply,
-    GatewayAttachRequest, ShardHost,
+use frontdesk_rpc::api::courier::Courier;
+use frontdesk_rpc::api::routing::ConversationObserver;
+use frontdesk_rpc::api::sessions::{
+    CommandReplyFuture, ConversationOwner, EventPage, EventPageQuery, GatewayAttachReply,
+    GatewayAttachRequest,
 };
+use frontdesk_rpc::api::sites::SiteDirectory;
+use frontdesk_rpc::{AcquireError, ApiError, ShardHost};
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::clock::Clock;
 use frontdesk_store::journal::{Journal, JournalError};
@@ -134,17 +136,17 @@ impl SessionsService {
     }
 
     /// Applies the sites' rules from now on. Call it once, before the first request.
-    pub fn follow_site_rules(&self, desk: Arc<dyn Desk>) {
+    pub fn follow_site_rules(&self, sites: Arc<dyn SiteDirectory>) {
         self.site_rules.send_replace(None);
         let refresh =
-            refresh_site_rules(desk, self.site_rules.clone(), self.courier_notifier.clone());
+            refresh_site_rules(sites, self.site_rules.clone(), self.courier_notifier.clone());
         self.endless_tasks.spawn_vital("sessions.rules", refresh);
     }
 
     /// Tells Health about conversations that reject their commands, from now on. Call it once.
-    pub fn report_bugs(&self, desk: Arc<dyn Desk>) {
+    pub fn report_bugs(&self, sites: Arc<dyn SiteDirectory>) {
         let reports = self.bug_reports.clone();
-        let sending = move || reports.clone().send_reports(desk.clone());
+        let sending = move || reports.clone().send_reports(sites.clone());
         self.endless_tasks.spawn_restarting("sessions.bug_reports", sending);
     }
 

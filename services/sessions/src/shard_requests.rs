@@ -5,10 +5,13 @@ use crate::shard_statistics::ConversationView;
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::conversation::{CommandError, CommandOutcome, ConversationSummary};
+use frontdesk_core::conversation::{
+    CommandEnvelope, CommandError, CommandOutcome, ConversationSummary,
+};
 use frontdesk_core::ids::{ConversationId, NodeId, SiteId};
 use frontdesk_core::principal::{Origin, Participant, Principal};
-use frontdesk_rpc::{ApiError, CommandEnvelope, GatewayAttachReply, GatewayAttachRequest};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{GatewayAttachReply, GatewayAttachRequest};
 use frontdesk_store::journal::DedupKey;
 use frontdesk_telemetry::traces::{Span, TraceSpanKind};
 use tokio::sync::oneshot;

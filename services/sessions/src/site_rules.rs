@@ -2,17 +2,16 @@
 //! message must never wait for `desk`: while it is away, the last known rules apply.
 
 use crate::courier_notifier::CourierNotifier;
+use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::rules::RuleEngine;
-use frontdesk_core::tickets::TicketPolicy;
-use frontdesk_rpc::{Desk, SiteConfig, with_deadline};
+use frontdesk_rpc::api::sites::SiteDirectory;
 use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites};
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 
-const DESK_DEADLINE: Duration = Duration::from_secs(5);
 /// How long a conversation waits for the first rules of this process before it goes on without.
 const FIRST_LOAD_WAIT: Duration = Duration::from_secs(1);
 
@@ -62,19 +61,19 @@ impl SiteRulesReader {
 
 /// Runs until it is aborted.
 pub(crate) async fn refresh_site_rules(
-    desk: Arc<dyn Desk>,
+    sites: Arc<dyn SiteDirectory>,
     sender: SiteRulesSender,
     courier_notifier: Arc<CourierNotifier>,
 ) {
     let mut watch =
-        ChangeWatch::new(desk.change_feed(), &[ChangeTopic::Settings]).with_first_load();
+        ChangeWatch::new(sites.change_feed(), &[ChangeTopic::Settings]).with_first_load();
     let mut prompt_sites = Vec::new();
     loop {
         let changed = watch.changed_sites().await;
-        let loaded = with_deadline(DESK_DEADLINE, "desk", desk.load_changed_sites(&changed)).await;
+        let loaded = sites.load_changed_sites(&changed).await;
 
         watch.confirm_or_retry(loaded.map(|sites| {
-            let prompt = sites.iter().filter(|site| site.has_prompt_subscribers());
+            let prompt = sites.iter().filter(|site| site.has_prompt_subscribers);
             prompt_sites.retain(|site| !changed.contains(site));
             prompt_sites.extend(prompt.map(|site| site.id.clone()));
             courier_notifier.set_prompt_sites(prompt_sites.clone());
@@ -88,7 +87,7 @@ pub(crate) async fn refresh_site_rules(
 fn replace_engines(
     previous: EnginesBySite,
     changed: &ChangedSites,
-    sites: &[Arc<SiteConfig>],
+    sites: &[Arc<EngineConfig>],
 ) -> EnginesBySite {
     let mut engines = HashMap::clone(&previous);
     engines.retain(|site, _| !changed.contains(site));
@@ -100,8 +99,11 @@ fn replace_engines(
 }
 
 /// Keeps the previous engine if only other settings have changed.
-fn build_engine(site: &SiteConfig, previous: Option<&Arc<RuleEngine>>) -> Option<Arc<RuleEngine>> {
-    let tickets = TicketPolicy::of_site(site);
+fn build_engine(
+    site: &EngineConfig,
+    previous: Option<&Arc<RuleEngine>>,
+) -> Option<Arc<RuleEngine>> {
+    let tickets = site.ticket_policy();
     let reception = site.reception_policy();
     if site.rules.is_empty() && tickets.is_empty() && reception.is_none() {
         return None;
@@ -113,8 +115,5 @@ fn build_engine(site: &SiteConfig, previous: Option<&Arc<RuleEngine>>) -> Option
             && *engine.ticket_policy() == tickets
             && engine.reception() == reception.as_ref()
     });
-    Some(unchanged.cloned().unwrap_or_else(|| {
-        let engine = RuleEngine::new(site.rules.clone(), site.calendars.clone());
-        Arc::new(engine.with_ticket_policy(tickets).with_reception(reception))
-    }))
+    Some(unchanged.cloned().unwrap_or_else(|| Arc::new(site.build_rule_engine())))
 }

@@ -4,10 +4,12 @@
 use crate::journal_calls::with_journal_timeout;
 use crate::service::{MAX_PAGE_BYTES, SessionsService};
 use frontdesk_core::conversation::{ConversationSummary, QueuedReason};
+use frontdesk_core::conversation_record::{ConversationRecord, RecordBuilder};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
-use frontdesk_core::statistics::{ConversationRecord, RecordBuilder};
 use frontdesk_proto::convert::decode_event;
-use frontdesk_rpc::{ApiError, ConversationPageStart, ListByteBudget, StatisticsRecordPage};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::list_size::ListByteBudget;
+use frontdesk_rpc::api::sessions::{ConversationPageStart, StatisticsRecordPage};
 use frontdesk_store::journal::{ConversationListQuery, RecordPageQuery};
 use futures::stream::{StreamExt as _, iter};
 use std::sync::Arc;

@@ -2,7 +2,8 @@
 
 use async_trait::async_trait;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_rpc::{ApiError, ConversationObserver};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::routing::ConversationObserver;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 

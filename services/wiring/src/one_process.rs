@@ -6,14 +6,14 @@ use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_courier::{CourierSettings, CourierStartError};
 use frontdesk_desk::{DeskError, DeskService, DeskSettings};
+use frontdesk_desk_store::attachments::AttachmentStore;
+use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_presence::PresenceService;
 use frontdesk_queueing::{QueueingService, QueueingSettings};
 use frontdesk_routing::RoutingSettings;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::clock::Clock;
 use frontdesk_sessions::{SessionsService, SessionsSettings, SessionsStartError};
-use frontdesk_store::attachments::AttachmentStore;
-use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::journal::Journal;
 use std::sync::Arc;
 

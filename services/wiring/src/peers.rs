@@ -1,10 +1,20 @@
 //! How a role reaches the others: directly if they run in this process, and otherwise through the
-//! cluster.
+//! cluster. Either way, each call gets the deadline of its declaration here.
 
-use frontdesk_rpc::{
-    Assistant, ClusterClient, CourierCalls, Desk, DeskApi, Presence, Queueing, RemoteDesk,
-    RemotePresence, RemoteQueueing, RemoteSessions, Routing, Sessions, Statistics, VisitorData,
-};
+use frontdesk_desk_rpc::assistant::Assistant;
+use frontdesk_desk_rpc::courier::CourierCalls;
+use frontdesk_desk_rpc::desk::Desk;
+use frontdesk_desk_rpc::desk_api::DeskApi;
+use frontdesk_desk_rpc::engine_sites::EngineSites;
+use frontdesk_desk_rpc::remote_desk::RemoteDesk;
+use frontdesk_desk_rpc::statistics::Statistics;
+use frontdesk_desk_rpc::visitor_data::VisitorData;
+use frontdesk_rpc::api::presence::Presence;
+use frontdesk_rpc::api::queueing::Queueing;
+use frontdesk_rpc::api::routing::Routing;
+use frontdesk_rpc::api::sessions::Sessions;
+use frontdesk_rpc::api::sites::SiteDirectory;
+use frontdesk_rpc::{ClusterClient, RemotePresence, RemoteQueueing, RemoteSessions};
 use frontdesk_runtime::Supervisor;
 use std::sync::Arc;
 
@@ -39,54 +49,69 @@ impl Peers {
     }
 
     pub(crate) fn sessions(&mut self) -> Arc<dyn Sessions> {
-        self.sessions.clone().unwrap_or_else(|| {
+        let role = self.sessions.clone().unwrap_or_else(|| {
             let (sessions, tasks) = RemoteSessions::start_client(self.cluster());
             self.client_tasks.push(tasks);
             self.sessions.insert(sessions).clone()
-        })
+        });
+        role.with_deadlines()
     }
 
     pub(crate) fn presence(&mut self) -> Arc<dyn Presence> {
-        self.presence.clone().unwrap_or_else(|| {
+        let role = self.presence.clone().unwrap_or_else(|| {
             let presence = Arc::new(RemotePresence::new(self.cluster()));
             self.presence.insert(presence).clone()
-        })
+        });
+        role.with_deadlines()
     }
 
     pub(crate) fn queueing(&mut self) -> Arc<dyn Queueing> {
-        self.queueing.clone().unwrap_or_else(|| {
+        let role = self.queueing.clone().unwrap_or_else(|| {
             let (queueing, tasks) = RemoteQueueing::start_client(self.cluster());
             self.client_tasks.push(tasks);
             self.queueing.insert(queueing).clone()
-        })
+        });
+        role.with_deadlines()
     }
 
     pub(crate) fn routing(&self) -> Arc<dyn Routing> {
-        self.routing.clone().unwrap_or_else(|| self.cluster())
+        let role = self.routing.clone().unwrap_or_else(|| self.cluster());
+        role.with_deadlines()
     }
 
     pub(crate) fn courier(&self) -> CourierCalls {
-        self.courier.clone().unwrap_or_else(|| CourierCalls::answered_by(self.cluster()))
+        let role =
+            self.courier.clone().unwrap_or_else(|| CourierCalls::answered_by(self.cluster()));
+        role.with_deadlines()
     }
 
     pub(crate) fn assistant(&self) -> Arc<dyn Assistant> {
-        self.assistant.clone().unwrap_or_else(|| self.cluster())
+        let role = self.assistant.clone().unwrap_or_else(|| self.cluster());
+        role.with_deadlines()
     }
 
     pub(crate) fn desk(&mut self) -> Arc<dyn Desk> {
-        self.desk.clone().unwrap_or_else(|| self.connect_desk())
+        let role = self.desk.clone().unwrap_or_else(|| self.connect_desk());
+        role.with_deadlines()
+    }
+
+    pub(crate) fn sites(&mut self) -> Arc<dyn SiteDirectory> {
+        Arc::new(EngineSites::new(self.desk()))
     }
 
     pub(crate) fn desk_api(&mut self) -> Arc<dyn DeskApi> {
-        self.desk_api.clone().unwrap_or_else(|| self.connect_desk())
+        let role = self.desk_api.clone().unwrap_or_else(|| self.connect_desk());
+        role.with_deadlines()
     }
 
     pub(crate) fn statistics(&mut self) -> Arc<dyn Statistics> {
-        self.statistics.clone().unwrap_or_else(|| self.connect_desk())
+        let role = self.statistics.clone().unwrap_or_else(|| self.connect_desk());
+        role.with_deadlines()
     }
 
     pub(crate) fn visitor_data(&mut self) -> Arc<dyn VisitorData> {
-        self.visitor_data.clone().unwrap_or_else(|| self.connect_desk())
+        let role = self.visitor_data.clone().unwrap_or_else(|| self.connect_desk());
+        role.with_deadlines()
     }
 
     /// One client serves all parts of the desk, because it holds the process's change feed.

@@ -10,18 +10,22 @@ use frontdesk_courier::{
     COURIER_SCHEMAS, COURIER_TABLES, CourierDeps, CourierSettings, CourierStartError,
 };
 use frontdesk_desk::{DESK_SCHEMAS, DeskDeps, DeskService, RunningDesk};
+use frontdesk_desk_rpc::assistant::Assistant;
+use frontdesk_desk_rpc::desk_api::DeskApi;
+use frontdesk_desk_rpc::serving::{serve_courier, serve_desk};
+use frontdesk_desk_store::attachments::AttachmentStore;
+use frontdesk_desk_store::desk::{DeskDatabase, Schema};
 use frontdesk_gateway::{
     AttachmentBlobs, DirectDeliveryFallbackBus, GatewayDeps, ReadinessCheck, count_presence_rejoins,
 };
 use frontdesk_queueing::{QueueingDeps, QueueingService, QueueingSettings};
 use frontdesk_routing::{RoutingDeps, RoutingService, RoutingSettings};
-use frontdesk_rpc::{ConversationObserver, DeskApi, RemoteConversationObserver, ShardOwnership};
+use frontdesk_rpc::api::routing::ConversationObserver;
+use frontdesk_rpc::{RemoteConversationObserver, ShardOwnership};
 use frontdesk_runtime::changes::HasChangeFeed as _;
 use frontdesk_runtime::outbound::OutboundClient;
 use frontdesk_runtime::with_clone;
 use frontdesk_sessions::{SessionsDeps, SessionsService, SessionsSettings, SessionsStartError};
-use frontdesk_store::attachments::AttachmentStore;
-use frontdesk_store::desk::{DeskDatabase, Schema};
 use frontdesk_store::journal::Journal;
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -49,8 +53,8 @@ impl Wiring {
         };
         let sessions = Arc::new(SessionsService::start(settings, shards, deps).await?);
 
-        sessions.follow_site_rules(self.peers.desk());
-        sessions.report_bugs(self.peers.desk());
+        sessions.follow_site_rules(self.peers.sites());
+        sessions.report_bugs(self.peers.sites());
         if let Some(cluster) = self.peers.cluster.clone() {
             sessions.notify_courier(self.peers.courier().notices);
             let cleanup = with_clone(&(cluster, sessions.clone()), |(cluster, sessions)| {
@@ -84,7 +88,7 @@ impl Wiring {
         let deps = QueueingDeps {
             sessions: self.peers.sessions(),
             presence: self.peers.presence(),
-            desk: self.peers.desk(),
+            sites: self.peers.sites(),
             owned_shards: self.first_shards(),
             clock: self.clock.clone(),
         };
@@ -102,7 +106,7 @@ impl Wiring {
             sessions: self.peers.sessions(),
             presence: self.peers.presence(),
             queueing: self.peers.queueing(),
-            desk: self.peers.desk(),
+            sites: self.peers.sites(),
             bus: self.bus.clone(),
             owned_shards: self.first_shards(),
             clock: self.clock.clone(),
@@ -150,7 +154,7 @@ impl Wiring {
 
         self.peers.desk_api = Some(api.clone());
         self.serve(|services| {
-            services.add_desk(desk.service, api, desk.statistics, desk.visitor_data)
+            serve_desk(services, desk.service, api, desk.statistics, desk.visitor_data)
         });
     }
 
@@ -159,7 +163,7 @@ impl Wiring {
         let assistant = Arc::new(AssistantService::with_built_in_model(desk, outbound, model));
 
         self.peers.assistant = Some(assistant.clone());
-        self.serve(|services| services.add_assistant(assistant));
+        self.serve(|services| services.add_service(<dyn Assistant>::into_service(assistant)));
     }
 
     pub fn start_courier(
@@ -183,7 +187,7 @@ impl Wiring {
 
         self.peers.courier = Some(courier.calls());
         self.shard_hosts.push((NodeRole::Courier, courier.shard_host()));
-        self.serve(|services| services.add_courier(courier.calls()));
+        self.serve(|services| serve_courier(services, courier.calls()));
         self.on_stop(courier.stop());
         Ok(())
     }

@@ -5,9 +5,10 @@ use crate::peers::Peers;
 use frontdesk_bus::{Bus, FallbackBus, LocalBus, SendDirectlyFn};
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::NodeRole;
+use frontdesk_desk_rpc::change_polling::poll_change_log;
 use frontdesk_rpc::{
     ChannelPool, ClusterClient, ClusterSettings, DirectDeliverySender, LocalRoles, ShardHost,
-    follow_placement, poll_change_log,
+    follow_placement,
 };
 use frontdesk_runtime::clock::Clock;
 use frontdesk_runtime::{Supervisor, with_clone};

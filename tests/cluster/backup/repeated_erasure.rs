@@ -3,7 +3,7 @@
 use super::erased_data::text_in_hex;
 use super::{BACKUP_PAGE, create_restored_database};
 use crate::cluster::object_store::{SMALLEST_CLUSTER_ARGUMENTS, object_store_settings};
-use frontdesk_store::s3::test_server::TestS3Server;
+use frontdesk_desk_store::s3::test_server::TestS3Server;
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::documented_commands::{find_documented_command, run_in_shell};

@@ -16,7 +16,8 @@ use frontdesk_core::presence::{
 };
 use frontdesk_core::time::Millis;
 use frontdesk_presence::PresenceService;
-use frontdesk_rpc::{ApiError, NewAgentConnection, Presence as _, ReserveRequest};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::presence::{NewAgentConnection, Presence as _, ReserveRequest};
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use frontdesk_tests::deadline::wait_until;
 use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};

@@ -3,9 +3,8 @@
 use crate::cluster::linearizability::proxied_network::{HostNumber, ProxiedNetwork};
 use frontdesk_core::presence::build_node_id;
 use frontdesk_presence::{FounderSettings, GrpcTransport, PresenceService, PresenceSettings};
-use frontdesk_rpc::{
-    ClusterClient, ClusterSettings, LocalRoles, MembershipChange, RemotePresence, VoterId,
-};
+use frontdesk_rpc::api::voter::{MembershipChange, VoterId};
+use frontdesk_rpc::{ClusterClient, ClusterSettings, LocalRoles, RemotePresence};
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::clock::SystemClock;
 use frontdesk_tests::deadline::{wait_until, with_step_timeout};

@@ -1,6 +1,9 @@
 //! Counts the calls to the fakes, and lets them fail.
 
-use frontdesk_rpc::{ApiError, Desk, Queueing, Routing, Sessions, VisitorData};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::queueing::Queueing;
+use frontdesk_rpc::api::routing::Routing;
+use frontdesk_rpc::api::sessions::Sessions;
 use futures::future::{BoxFuture, FutureExt as _};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -30,16 +33,25 @@ struct CallsState {
     counts: BTreeMap<&'static str, usize>,
     faults: BTreeMap<&'static str, Fault>,
     steps_before_crash: Option<usize>,
+    further_names: Vec<&'static str>,
 }
 
 impl Calls {
+    /// Lets tests name the calls of a fake that is not part of the engine.
+    pub fn add_names(&self, names: &[&'static str]) {
+        self.0.lock().further_names.extend(names);
+    }
+
     pub fn count(&self, name: &'static str) -> usize {
-        self.0.lock().counts.get(check_name(name)).copied().unwrap_or(0)
+        let state = self.0.lock();
+        state.counts.get(state.check_name(name)).copied().unwrap_or(0)
     }
 
     /// The fault lasts until `heal`.
     pub fn inject(&self, name: &'static str, fault: Fault) {
-        self.0.lock().faults.insert(check_name(name), fault);
+        let mut state = self.0.lock();
+        let name = state.check_name(name);
+        state.faults.insert(name, fault);
     }
 
     /// After so many steps all changing calls hang, as if their caller had crashed. Each of them
@@ -55,7 +67,7 @@ impl Calls {
     }
 
     /// Runs `effect` before it returns, unless a fault prevents that.
-    pub(crate) fn answer<'a, T: Send + 'a>(
+    pub fn answer<'a, T: Send + 'a>(
         &self,
         role: &'static str,
         call: &'static str,
@@ -89,20 +101,20 @@ impl CallsState {
             lasting => Some(lasting.clone()),
         }
     }
-}
 
-/// A misspelt name would let a test pass without its fault.
-fn check_name(name: &'static str) -> &'static str {
-    let known = [
-        &["sessions", "presence", "queueing", "routing", "desk"][..],
-        &["attach_gateway", "read_event_page", "find_agent_view", "list_agent_views"],
-        &CHANGING_CALLS,
-        <dyn Sessions>::CALLS,
-        <dyn Queueing>::CALLS,
-        <dyn Routing>::CALLS,
-        <dyn Desk>::CALLS,
-        <dyn VisitorData>::CALLS,
-    ];
-    assert!(known.concat().contains(&name), "no role or call is named {name}");
-    name
+    /// A misspelt name would let a test pass without its fault.
+    fn check_name(&self, name: &'static str) -> &'static str {
+        let known = [
+            &["sessions", "presence", "queueing", "routing", "desk"][..],
+            &["attach_gateway", "read_event_page", "find_agent_view", "list_agent_views"],
+            &CHANGING_CALLS,
+            <dyn Sessions>::CALLS,
+            <dyn Queueing>::CALLS,
+            <dyn Routing>::CALLS,
+            &["find_site_config", "list_site_configs", "load_changed_sites", "report_bug"],
+            &self.further_names,
+        ];
+        assert!(known.concat().contains(&name), "no role or call is named {name}");
+        name
+    }
 }

@@ -1,4 +1,4 @@
-//! The roles in memory, for the tests of one real role. The state machines of `core` make their
+//! The engine's roles in memory, for the tests of one real role. The state machines of `core` make their
 //! decisions, so a fake refuses what the real role refuses.
 //!
 //! A test changes a fake through its inherent methods, which take effect at once. The role under
@@ -9,46 +9,44 @@
 mod calls;
 mod clock;
 mod deliveries;
-mod desk;
 mod presence;
 mod queueing;
 mod routing;
 mod samples;
-mod scripted_model;
 mod sessions;
 mod sessions_calls;
-mod site;
+mod sites;
 mod stored_samples;
 
 pub use calls::{Calls, Fault};
 pub use clock::TestClock;
-pub use desk::FakeDesk;
 pub use presence::FakePresence;
 pub use queueing::FakeQueueing;
 pub use routing::FakeRouting;
-pub use samples::*;
-pub use scripted_model::ScriptedModel;
+pub use samples::{
+    agent_id, at_minute, at_second, conversation_id, demo_site, new_message, queue_id,
+    start_request, test_agent_id, test_gateway_id, test_principal,
+};
 pub use sessions::FakeSessions;
-pub use site::*;
+pub use sites::{FakeSites, find_or_add_queue};
 pub use stored_samples::{check_stored_samples, check_stored_samples_with};
 
 use frontdesk_bus::LocalBus;
 use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
 
-/// All fakes, connected to each other.
-pub struct FakeRoles {
+/// All fakes of the engine, connected to each other.
+pub struct FakeEngine {
     pub calls: Arc<Calls>,
     pub bus: Arc<LocalBus>,
     pub sessions: Arc<FakeSessions>,
     pub presence: Arc<FakePresence>,
     pub queueing: Arc<FakeQueueing>,
     pub routing: Arc<FakeRouting>,
-    pub desk: Arc<FakeDesk>,
+    pub sites: Arc<FakeSites>,
 }
 
-impl FakeRoles {
-    /// The desk has the default [`TestSite`].
+impl FakeEngine {
     pub fn new(clock: Arc<dyn Clock>) -> Self {
         let calls = Arc::<Calls>::default();
         let bus = Arc::new(LocalBus::new());
@@ -59,7 +57,7 @@ impl FakeRoles {
         Self {
             presence: Arc::new(FakePresence::new(calls.clone(), clock)),
             routing: Arc::new(FakeRouting { calls: calls.clone(), sessions: sessions.clone() }),
-            desk: Arc::new(FakeDesk::new(calls.clone(), TestSite::default())),
+            sites: Arc::new(FakeSites::new(calls.clone())),
             calls,
             bus,
             sessions,

@@ -8,7 +8,8 @@ use frontdesk_core::presence::{
     AgentKey, AgentProfile, AgentStatus, AgentView, NodeRole, PresenceAction, PresenceCommand,
     PresenceReply, PresenceState, RequestId,
 };
-use frontdesk_rpc::{ApiError, Presence, PresenceChange};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::presence::{Presence, PresenceChange};
 use frontdesk_runtime::clock::Clock;
 use parking_lot::Mutex;
 use std::sync::Arc;

@@ -5,10 +5,11 @@ use async_trait::async_trait;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, QueueId, SiteId};
 use frontdesk_core::queue::{PriorityAndWeight, SiteQueues};
-use frontdesk_rpc::{
-    ApiError, ConversationObserver, QueueChange, QueueChangeSource, QueueKey, QueuePosition,
-    QueueView, Queueing, WaitingEntry,
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::queueing::{
+    QueueChange, QueueChangeSource, QueueKey, QueuePosition, QueueView, Queueing, WaitingEntry,
 };
+use frontdesk_rpc::api::routing::ConversationObserver;
 use parking_lot::Mutex;
 use std::sync::Arc;
 use tokio::sync::broadcast;

@@ -50,3 +50,7 @@ pub fn new_message(text: &str) -> Command {
 pub fn demo_site() -> SiteId {
     "demo".parse().unwrap()
 }
+
+pub fn test_agent_id() -> AgentId {
+    agent_id(0xA)
+}

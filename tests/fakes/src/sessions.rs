@@ -6,13 +6,14 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
     Command, CommandOutcome, Conversation, ConversationSummary, Event, VisitorConnection,
 };
+use frontdesk_core::erasure::PendingErasure;
 use frontdesk_core::ids::{AgentId, ConversationId, NodeId, OfferId};
 use frontdesk_core::principal::{Origin, Participant, Principal};
 use frontdesk_core::rules::RuleEngine;
-use frontdesk_core::site::privacy::PendingErasure;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_rpc::{ApiError, ConversationObserver};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::routing::ConversationObserver;
 use frontdesk_runtime::clock::Clock;
 use futures::FutureExt as _;
 use parking_lot::Mutex;

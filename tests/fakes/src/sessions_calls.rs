@@ -5,16 +5,22 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
-    ConversationOpening, ConversationSummary, Event, TicketFilter, TicketPosition,
+    CommandEnvelope, ConversationOpening, ConversationSummary, Event, TicketFilter, TicketPosition,
     may_open_conversation,
 };
+use frontdesk_core::conversation_record::RecordBuilder;
+use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{ConversationId, NodeId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Audience, Principal, UserRole};
-use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
-use frontdesk_core::statistics::RecordBuilder;
+use frontdesk_proto::ApiError;
 use frontdesk_proto::convert::{encode_event, event_to_proto};
 use frontdesk_proto::v1::ServerFrame;
-use frontdesk_rpc::*;
+use frontdesk_rpc::api::sessions::{
+    CommandReplyFuture, ConversationFilter, ConversationOwner, ConversationPageStart,
+    ConversationSummaryPage, EventPage, EventPageEntry, EventPageQuery, FollowedEvent,
+    FollowedEventPage, GatewayAttachReply, GatewayAttachRequest, ScannedEventPage, Sessions,
+    StatisticsRecordPage, TicketPage,
+};
 use prost::Message as _;
 use std::cmp::Reverse;
 use tokio::sync::broadcast;

@@ -8,6 +8,7 @@ use frontdesk_bus::fuzzing as bus;
 use frontdesk_core::conversation::{self, CommandEnvelope};
 use frontdesk_core::presence::PresenceCommand;
 use frontdesk_core::principal::Origin;
+use frontdesk_desk_rpc::fuzzing as rpc;
 use frontdesk_gateway::fuzzing as gateway;
 use frontdesk_presence::fuzzing as presence;
 use frontdesk_proto::convert::{
@@ -20,7 +21,6 @@ use frontdesk_proto::internal::{
     OwnerReplyBatch, OwnerRequest,
 };
 use frontdesk_proto::v1::{Ping, ServerFrame, server_frame::Frame};
-use frontdesk_rpc::fuzzing as rpc;
 use prost::Message as _;
 
 pub(crate) fn cluster_fuzz_targets() -> Vec<FuzzTarget> {

@@ -6,8 +6,8 @@ use frontdesk_core::conversation::{Command, Conversation, StartRequest};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::{Origin, Principal, UserRole};
-use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_proto::convert::{decode_event, encode_event};
 use frontdesk_proto::v1::Event;
 use frontdesk_store::sqlite::fuzzing as store;
@@ -36,7 +36,7 @@ pub(crate) fn storage_fuzz_targets() -> Vec<FuzzTarget> {
         new_fuzz_target("packed-segment", [segment], store::fuzz_packed_segment),
         new_fuzz_target("stored-site", [site], fuzz_json::<SiteConfig>),
         new_fuzz_target("account-profile", [profile], fuzz_json::<AgentProfile>),
-        new_fuzz_target("manifest", [manifest], store::fuzz_manifest),
+        new_fuzz_target("manifest", [manifest], frontdesk_desk_store::sqlite::fuzz_manifest),
     ]
 }
 

@@ -3,7 +3,7 @@
 
 use super::{assert_no_violations, read_files_with_endings};
 
-const DEFINING_FILES: [&str; 2] = ["l1_basics/addresses.rs", "l1_basics/visitor_ids.rs"];
+const DEFINING_FILES: [&str; 2] = ["core/src/addresses.rs", "core/src/visitor_ids.rs"];
 
 /// A piece of code, and parts of the paths that may contain it.
 const ALLOWED_CALLERS: &[(&str, &[&str])] = &[
@@ -30,7 +30,7 @@ const ALLOWED_CALLERS: &[(&str, &[&str])] = &[
             "channels/incoming.rs",
             "desk/src/blocks/mod.rs",
             "desk/customers/releases.rs",
-            "l3_features/customers/",
+            "desk-core/src/customers/",
         ],
     ),
     (

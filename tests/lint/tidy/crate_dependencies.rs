@@ -5,21 +5,22 @@ use crate::{assert_no_violations, run_program};
 use serde::Deserialize;
 
 /// Crates that all roles may import.
-const SHARED_CRATES: [&str; 8] =
+const ENGINE_CRATES: [&str; 8] =
     ["bus", "core", "macros", "proto", "rpc", "runtime", "store", "telemetry"];
-/// The tests of every crate may import these.
-const TEST_SUPPORT_CRATES: [&str; 2] = ["frontdesk-fakes", "frontdesk-workspace-hack"];
+/// The roles of the engine must not import these, not even in their tests.
+const DESK_CRATES: [&str; 3] = ["desk-core", "desk-rpc", "desk-store"];
 /// No role may import another.
 const ROLE_CRATES: [&str; 8] =
     ["assistant", "courier", "desk", "gateway", "presence", "queueing", "routing", "sessions"];
 
-/// Dependencies that `core` may have. They only process data, without waiting, clocks, random
+/// Dependencies that `core` and `desk-core` may have. They only process data, without waiting, clocks, random
 /// numbers or input and output. `jiff` is built with its own time zones and without access to those
 /// of the machine. `boon` gets a loader that reads nothing.
-const PURE_DEPENDENCIES: [&str; 19] = [
+const PURE_DEPENDENCIES: [&str; 20] = [
     "base64",
     "boon",
     "derive_more",
+    "frontdesk-core",
     "hashlink",
     "html5gum",
     "humantime",
@@ -58,6 +59,7 @@ struct CargoDependency {
 
 /// The crates of this repository that this one may import.
 fn allowed_imports(package: &str) -> Vec<&'static str> {
+    let shared = [ENGINE_CRATES.as_slice(), &DESK_CRATES].concat();
     match package {
         "codegen" | "embeddings" | "macros" | "schema" | "web" | "tidy" | "workspace-hack" => {
             vec![]
@@ -69,23 +71,26 @@ fn allowed_imports(package: &str) -> Vec<&'static str> {
         "bus" => vec!["core", "runtime", "telemetry"],
         "store" => vec!["core", "proto", "runtime", "telemetry"],
         "rpc" => vec!["core", "proto", "runtime", "telemetry"],
+        "desk-core" => vec!["core"],
+        "desk-rpc" => vec!["core", "desk-core", "proto", "rpc", "runtime", "telemetry"],
+        "desk-store" => vec!["core", "desk-core", "runtime", "store", "telemetry"],
+        "presence" | "queueing" | "routing" | "sessions" => ENGINE_CRATES.to_vec(),
         // The gateway serves the web pages.
-        "gateway" => [SHARED_CRATES.as_slice(), &["web"]].concat(),
-        "assistant" => [SHARED_CRATES.as_slice(), &["embeddings"]].concat(),
-        role if ROLE_CRATES.contains(&role) => SHARED_CRATES.to_vec(),
-        "wiring" => [SHARED_CRATES.as_slice(), &ROLE_CRATES].concat(),
-        "node" => [SHARED_CRATES.as_slice(), &ROLE_CRATES, &["client", "web", "wiring"]].concat(),
+        "gateway" => [shared.as_slice(), &["web"]].concat(),
+        "assistant" => [shared.as_slice(), &["embeddings"]].concat(),
+        role if ROLE_CRATES.contains(&role) => shared,
+        "wiring" => [shared.as_slice(), &ROLE_CRATES].concat(),
+        "node" => [shared.as_slice(), &ROLE_CRATES, &["client", "web", "wiring"]].concat(),
         "fakes" => vec!["bus", "core", "proto", "rpc", "runtime"],
+        "desk-fakes" => [shared.as_slice(), &["fakes"]].concat(),
         "client" => vec!["schema"],
         "loadtest" => vec!["client", "proto"],
         "rivals" => vec!["client", "loadtest", "proto", "store"],
-        "microbench" => {
-            [SHARED_CRATES.as_slice(), &["client", "loadtest", "presence", "tests"]].concat()
-        }
-        "fuzz" => [SHARED_CRATES.as_slice(), &ROLE_CRATES, &["client", "loadtest"]].concat(),
-        "tests" => [SHARED_CRATES.as_slice(), &["client", "loadtest", "presence"]].concat(),
+        "microbench" => [shared.as_slice(), &["client", "loadtest", "presence", "tests"]].concat(),
+        "fuzz" => [shared.as_slice(), &ROLE_CRATES, &["client", "loadtest"]].concat(),
+        "tests" => [shared.as_slice(), &["client", "loadtest", "presence"]].concat(),
         "permissions" | "simulation" => {
-            [SHARED_CRATES.as_slice(), &ROLE_CRATES, &["client", "tests", "wiring"]].concat()
+            [shared.as_slice(), &ROLE_CRATES, &["client", "tests", "wiring"]].concat()
         }
         unknown => {
             panic!("add the crate {unknown} to the table in ARCHITECTURE.md and to this function")
@@ -115,7 +120,12 @@ fn crates_have_only_allowed_imports() {
             .expect("the crate's name does not begin with frontdesk-");
         let allowed = allowed_imports(name);
         let is_test_support = |d: &&CargoDependency| {
-            TEST_SUPPORT_CRATES.contains(&d.name.as_str()) && d.kind.as_deref() == Some("dev")
+            let may_be_imported = match d.name.as_str() {
+                "frontdesk-fakes" | "frontdesk-workspace-hack" => true,
+                "frontdesk-desk-fakes" => allowed.contains(&"desk-rpc"),
+                _ => false,
+            };
+            may_be_imported && d.kind.as_deref() == Some("dev")
         };
         let dependencies = package.dependencies.iter().filter(|d| !is_test_support(d));
         for dependency in dependencies.filter_map(|d| crate_short_name(&d.name)) {
@@ -130,15 +140,16 @@ fn crates_have_only_allowed_imports() {
 #[test]
 fn core_has_no_async_clock_or_io() {
     let packages = read_workspace_packages();
-    let core = packages
-        .iter()
-        .find(|p| p.name == "frontdesk-core")
-        .expect("cargo metadata lists no frontdesk-core");
+    let is_core = |p: &&CargoPackage| ["frontdesk-core", "frontdesk-desk-core"].contains(&&*p.name);
+    let cores: Vec<_> = packages.iter().filter(is_core).collect();
+    assert_eq!(cores.len(), 2, "a crate of pure rules has another name");
     // The build script runs the code generator, of which nothing ends up in the binary.
     let is_generator =
         |d: &CargoDependency| d.name == "frontdesk-codegen" && d.kind.as_deref() == Some("build");
-    let runtime_dependencies =
-        core.dependencies.iter().filter(|d| d.kind.as_deref() != Some("dev") && !is_generator(d));
+    let runtime_dependencies = cores
+        .iter()
+        .flat_map(|core| &core.dependencies)
+        .filter(|d| d.kind.as_deref() != Some("dev") && !is_generator(d));
     let forbidden_dependencies = runtime_dependencies
         .map(|d| d.name.clone())
         .filter(|name| !PURE_DEPENDENCIES.contains(&name.as_str()));
@@ -166,7 +177,10 @@ fn core_has_no_async_clock_or_io() {
     ];
     let mut violations = Vec::new();
     for file in crate::read_files_with_endings(&[".rs"]) {
-        if !file.path.starts_with("services/lib/core/src/") || file.path.contains("tests") {
+        let folders = ["services/lib/core/src/", "services/lib/desk-core/src/"];
+        if !folders.iter().any(|folder| file.path.starts_with(folder))
+            || file.path.contains("tests")
+        {
             continue;
         }
         // A name such as `awaits_argument` is no keyword.

@@ -8,8 +8,14 @@ use crate::{assert_no_violations, read_files_with_endings, repository_path};
 use std::collections::{BTreeMap, BTreeSet};
 
 const SNAPSHOT: &str = "tests/lint/tidy/json_calls.txt";
-const SOURCE_FOLDERS: [&str; 4] =
-    ["services/lib/runtime/", "services/lib/core/", "services/lib/rpc/", "proto/src/"];
+const SOURCE_FOLDERS: [&str; 6] = [
+    "services/lib/runtime/",
+    "services/lib/core/",
+    "services/lib/desk-core/",
+    "services/lib/rpc/",
+    "services/lib/desk-rpc/",
+    "proto/src/",
+];
 /// These travel as JSON inside `CallVoterRequest`.
 const EMBEDDED_TYPES: &str = "PresenceCommand PresenceReply MembershipChange";
 /// A hand-written serializer may name the type that it writes with this attribute.

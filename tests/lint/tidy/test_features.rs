@@ -8,8 +8,9 @@ use crate::{assert_no_violations, run_program};
 use std::collections::BTreeSet;
 
 /// Tidy must build without the other libraries. The others have no tests in the usual build.
-const EXEMPT_PACKAGES: [&str; 7] = [
+const EXEMPT_PACKAGES: [&str; 8] = [
     "frontdesk-codegen",
+    "frontdesk-desk-fakes",
     "frontdesk-fakes",
     "frontdesk-macros",
     "frontdesk-microbench",

@@ -1,7 +1,7 @@
 //! Tests conversations in which a chat model decides, also one that behaves badly.
 
 use frontdesk_client::Transport;
-use frontdesk_fakes::ScriptedModel;
+use frontdesk_desk_fakes::ScriptedModel;
 use frontdesk_tests::server::ServerOptions;
 use frontdesk_tests::test_connection::message_texts;
 use serde_json::json;

@@ -1,6 +1,6 @@
 //! Tests suggested replies with a model that misbehaves.
 
-use frontdesk_fakes::ScriptedModel;
+use frontdesk_desk_fakes::ScriptedModel;
 use frontdesk_tests::server::ServerOptions;
 use serde_json::json;
 

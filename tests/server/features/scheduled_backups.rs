@@ -1,10 +1,10 @@
 //! Tests scheduled backups to a folder and to a bucket.
 
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_store::s3::BackupBucket;
+use frontdesk_desk_store::s3::test_server::TestS3Server;
+use frontdesk_desk_store::sqlite::backup::BackupTarget;
 use frontdesk_proto::v1::GetHealthRequest;
-use frontdesk_store::s3::BackupBucket;
-use frontdesk_store::s3::test_server::TestS3Server;
-use frontdesk_store::sqlite::backup::BackupTarget;
 use frontdesk_tests::binary_paths::frontdesk_command;
 use frontdesk_tests::process::expect_success;
 use frontdesk_tests::server::ServerOptions;

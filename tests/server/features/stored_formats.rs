@@ -4,10 +4,12 @@
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use frontdesk_core as model;
 use frontdesk_core::ids::Seq;
-use frontdesk_core::statistics::{CountStatistic, Dimension, DurationStatistic};
+use frontdesk_desk_core as desk_model;
+use frontdesk_desk_core::statistics::{CountStatistic, Dimension, DurationStatistic};
 use frontdesk_fakes::{check_stored_samples_with, test_stored_samples};
-use frontdesk_proto::convert::{decode_event, encode_event, event_from_proto, event_to_proto};
-use frontdesk_proto::convert::{decode_summary, encode_summary};
+use frontdesk_proto::convert::{
+    decode_event, decode_summary, encode_event, encode_summary, event_from_proto, event_to_proto,
+};
 use frontdesk_proto::v1;
 use frontdesk_tests::caller::live_requests;
 use serde_json::{Value, json};
@@ -15,19 +17,19 @@ use strum::IntoEnumIterator as _;
 
 test_stored_samples! {
     agent_profile: model::presence::AgentProfile,
-    article: model::articles::Article,
-    attachment_state: model::site::AttachmentState,
+    article: desk_model::articles::Article,
+    attachment_state: desk_model::site::AttachmentState,
     block_details: model::limits::visitor_block::VisitorBlockDetails,
-    call: model::voice_calls::VoiceCallState,
-    config_version: model::site::history::ConfigVersion,
+    call: desk_model::voice_calls::VoiceCallState,
+    config_version: desk_model::site::history::ConfigVersion,
     counted_step: model::rules::counts::CountedStep,
-    customer: model::customers::CustomerRecord,
+    customer: desk_model::customers::CustomerRecord,
     kept_out_email: v1::KeptOutEmail,
-    link_purpose: model::identity::password_link::LinkPurpose,
+    link_purpose: desk_model::identity::password_link::LinkPurpose,
     review: v1::Review,
-    two_factor: model::identity::two_factor::TwoFactorState,
-    site: model::site::SiteConfig,
-    staff_role: model::site::agents::StaffRole,
+    two_factor: desk_model::identity::two_factor::TwoFactorState,
+    site: desk_model::site::SiteConfig,
+    staff_role: desk_model::site::agents::StaffRole,
     user_role: model::principal::UserRole,
     view_query: v1::ListConversationsRequest,
 }
@@ -67,7 +69,7 @@ fn stored_samples_of_summaries_keep_their_meaning() {
 /// Reports store the positions of variants, and lists the names of phases.
 #[test]
 fn stored_samples_of_codes_keep_their_meaning() {
-    use frontdesk_core::inbox::ListedPhase::*;
+    use frontdesk_desk_core::inbox::ListedPhase::*;
     check_stored_samples_with("codes", |line| {
         let phases = [Waiting, Offered, Assigned, Inbox, Snoozed, Resolved, Erased];
         let mut codes = json!({ "phases": phases });

@@ -3,7 +3,7 @@
 use super::permission_fixture::{PermissionFixture, STAFF_PASSWORD};
 use super::{CallerRole, ConversationScope};
 use bytes::Bytes;
-use frontdesk_proto::api_methods::ApiMethod;
+use frontdesk_desk_rpc::api_methods::ApiMethod;
 use frontdesk_proto::raw_codec::RawCodec;
 use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::test_connection::new_uuid;

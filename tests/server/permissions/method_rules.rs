@@ -1,7 +1,7 @@
 //! Reviews the rules in the schema. The other tests show that the server obeys them; these fail when
 //! a rule opens a method to more callers, or hides it from the audit log, without a decision here.
 
-use frontdesk_proto::api_methods::ApiMethod;
+use frontdesk_desk_rpc::api_methods::ApiMethod;
 use frontdesk_proto::v1::{ApiKeyScope, Callers};
 use frontdesk_tests::caller::all_methods;
 use http::Method;

@@ -6,7 +6,7 @@ use super::method_requests::{
 };
 use super::permission_fixture::PermissionFixture;
 use super::{CallerRole, ConversationScope, all_key_scopes};
-use frontdesk_proto::api_methods::ApiMethod;
+use frontdesk_desk_rpc::api_methods::ApiMethod;
 use frontdesk_proto::grpc_error::error_of_status;
 use frontdesk_proto::v1::{ApiKeyScope, Callers, Error, ErrorCode};
 use frontdesk_tests::caller::{TestCaller, all_methods};

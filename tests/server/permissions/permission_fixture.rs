@@ -2,19 +2,20 @@
 
 use super::{CALLER_CASES, CallerRole, ConversationScope};
 use frontdesk_client::Transport;
-use frontdesk_core::identity::oidc_identity::{OidcIdentity, ProviderEmailTrust};
 use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk::{DeskService, DeskSettings, NewAgent, PasswordCost};
+use frontdesk_desk_core::identity::oidc_identity::{OidcIdentity, ProviderEmailTrust};
+use frontdesk_desk_rpc::desk::Desk as _;
+use frontdesk_desk_rpc::sign_in::ProviderSignIn;
+use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{
     AgentStatus, ApiKeyScope, CreateApiKeyRequest, ListAuditEntriesRequest, SignInRequest,
     TakeOver, Token,
 };
-use frontdesk_rpc::{Desk as _, ProviderSignIn};
-use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::sqlite::{DataFolder, SqliteJournal};
 use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::gateway::TestGateway;

@@ -8,13 +8,13 @@ use async_trait::async_trait;
 use frontdesk_assistant::BuiltInModel;
 use frontdesk_core::ids::{AttachmentId, SiteId};
 use frontdesk_core::presence::build_node_id;
+use frontdesk_desk_store::attachments::{
+    AttachmentBody, AttachmentError, AttachmentStore, IncomingFile,
+};
+use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_gateway::{AttachmentBlobs, FileChunks, Gateway, RunningGateway};
 use frontdesk_presence::{LocalRouter, MemoryDisk, PresenceService, PresenceSettings, VoterDisk};
 use frontdesk_rpc::ApiError;
-use frontdesk_store::attachments::{
-    AttachmentBody, AttachmentError, AttachmentStore, IncomingFile,
-};
-use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::journal::Journal;
 use frontdesk_store::sqlite::{DataFolder, SqliteJournal};
 use frontdesk_wiring::{OneProcessParts, RoleSettings, Wiring, schemas_of_roles, start_all_roles};

@@ -1,12 +1,13 @@
 //! A site with the real assistant, which replies as it does to a customer's first message.
 
 use frontdesk_assistant::{AssistantService, BuiltInModel};
-use frontdesk_core::article_matcher::{ArticleMatch, Passage, SitePassages, cut_matched_text};
-use frontdesk_core::articles::{Article, ArticleText};
-use frontdesk_core::assistant::{DialogueQuestions, MatchedTexts, Transcript};
 use frontdesk_core::ids::ArticleId;
-use frontdesk_fakes::{FakeDesk, demo_site};
-use frontdesk_rpc::Assistant as _;
+use frontdesk_desk_core::article_matcher::{ArticleMatch, Passage, SitePassages, cut_matched_text};
+use frontdesk_desk_core::articles::{Article, ArticleText};
+use frontdesk_desk_core::assistant::{DialogueQuestions, MatchedTexts, Transcript};
+use frontdesk_desk_fakes::FakeDesk;
+use frontdesk_desk_rpc::assistant::Assistant as _;
+use frontdesk_fakes::demo_site;
 use frontdesk_runtime::outbound::OutboundClient;
 use std::sync::Arc;
 

@@ -3,9 +3,9 @@
 use crate::bench_site::{BenchSite, write_article};
 use crate::{BenchTable, percent, read_json_lines};
 use frontdesk_assistant::BuiltInModel;
-use frontdesk_core::help::{ArticleLibrary, HelpQuery};
+use frontdesk_desk_core::help::{ArticleLibrary, HelpQuery};
+use frontdesk_desk_rpc::assistant::Assistant as _;
 use frontdesk_fakes::demo_site;
-use frontdesk_rpc::Assistant as _;
 use std::sync::Arc;
 
 const PAGES: usize = 1_000;

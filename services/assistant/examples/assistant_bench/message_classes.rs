@@ -3,9 +3,8 @@
 use crate::question_sets::{QuestionLine, find_question_sets};
 use crate::{BenchTable, data_folder, percent, read_json_lines};
 use frontdesk_assistant::matcher::message_classes::read_message;
-use frontdesk_core::assistant::MessageClass::{
-    self, Complaint, Greeting, Person, Question, Thanks,
-};
+use frontdesk_desk_core::assistant::MessageClass;
+use frontdesk_desk_core::assistant::MessageClass::{Complaint, Greeting, Person, Question, Thanks};
 use serde::Deserialize;
 use std::path::Path;
 

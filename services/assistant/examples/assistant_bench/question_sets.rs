@@ -3,10 +3,10 @@
 use crate::bench_site::{BenchSite, article_named, write_article};
 use crate::{BenchTable, data_folder, percent, read_json_lines};
 use frontdesk_assistant::BuiltInModel;
-use frontdesk_core::article_matcher::{Passage, PassageKind, cut_matched_text};
-use frontdesk_core::articles::Article;
 use frontdesk_core::stable_hash::hash_bytes;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::article_matcher::{Passage, PassageKind, cut_matched_text};
+use frontdesk_desk_core::articles::Article;
 use serde::Deserialize;
 use std::ops::RangeInclusive;
 use std::path::Path;

@@ -1,8 +1,8 @@
 //! Shares the processor between the users of a loaded model. Background work must never delay a
 //! question or a chat.
 
+use frontdesk_desk_rpc::api_keys::encode_hex;
 use frontdesk_embeddings::{MODEL_FILES, ModelFileError, TextEncoder, TextRole};
-use frontdesk_rpc::encode_hex;
 use frontdesk_runtime::tasks::spawn_blocking;
 use ring::digest::{Context, SHA256};
 use std::error::Error;

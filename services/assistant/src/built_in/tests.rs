@@ -8,9 +8,9 @@ use axum::extract::Path as UrlPath;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Redirect;
 use axum::routing::get;
-use frontdesk_core::models::ModelEndpoint;
+use frontdesk_desk_core::models::ModelEndpoint;
+use frontdesk_desk_fakes::FakeDesk;
 use frontdesk_embeddings::MODEL_FILES;
-use frontdesk_fakes::FakeDesk;
 use frontdesk_runtime::tasks;
 use std::fs;
 

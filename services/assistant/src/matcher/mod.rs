@@ -16,8 +16,8 @@ pub(crate) mod tests;
 pub(crate) use meanings::{Embedding, Meanings};
 
 use classifier::{Classifier, FeatureVector, squared_length};
-use frontdesk_core::article_matcher::{ArticleMatch, Passage};
 use frontdesk_core::ids::ArticleId;
+use frontdesk_desk_core::article_matcher::{ArticleMatch, Passage};
 use letters::Vocabulary;
 use ranking::{Blend, Comparison, Evidence};
 use std::collections::BTreeMap;

@@ -3,7 +3,7 @@
 
 use super::classifier::softmax;
 use super::{Candidate, Matcher};
-use frontdesk_core::article_matcher::{
+use frontdesk_desk_core::article_matcher::{
     ArticleMatch, MIN_OFFER_CONFIDENCE, PROBABLE_CONFIDENCE, Passage,
 };
 

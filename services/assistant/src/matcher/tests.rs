@@ -1,9 +1,9 @@
 //! Tests the matcher on a small shop.
 
 use super::*;
-use frontdesk_core::article_matcher::{MIN_OFFER_CONFIDENCE, PassageKind, SitePassages};
-use frontdesk_core::articles::{Article, ArticleText};
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::article_matcher::{MIN_OFFER_CONFIDENCE, PassageKind, SitePassages};
+use frontdesk_desk_core::articles::{Article, ArticleText};
 use std::sync::Arc;
 
 pub(crate) fn article(number: u128) -> ArticleId {

@@ -3,7 +3,8 @@
 use super::Models;
 use crate::built_in::{BuiltInModel, EmbeddingWork, LoadedModel};
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::models::{ModelAccess, ModelCaller, ModelJob};
+use frontdesk_desk_core::models::{ModelAccess, ModelCaller, ModelJob};
+use frontdesk_desk_rpc::model_calls::requests::{read_model_answer, start_model_request};
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use frontdesk_runtime::outbound::OutboundClient;
@@ -116,13 +117,16 @@ async fn request_embeddings(
     texts: &[String],
 ) -> Result<Vec<Vec<f32>>, OutboundError> {
     let body = json!({ "model": access.model, "input": texts });
-    let request = client
-        .start_model_request(access, "embeddings")?
+    let request = start_model_request(&client, access, "embeddings")?
         .header("content-type", "application/json")
         .body(body.to_string());
-    let bytes = client
-        .read_model_answer(access, request.timeout(EMBEDDINGS_TIMEOUT), MAX_EMBEDDINGS_BYTES)
-        .await?;
+    let bytes = read_model_answer(
+        &client,
+        access,
+        request.timeout(EMBEDDINGS_TIMEOUT),
+        MAX_EMBEDDINGS_BYTES,
+    )
+    .await?;
     let EmbeddingsAnswer { mut data } =
         serde_json::from_slice(&bytes).map_err(|_| UnusableAnswer)?;
     data.sort_by_key(|item| item.index);
@@ -138,7 +142,7 @@ async fn request_embeddings(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_fakes::ScriptedModel;
+    use frontdesk_desk_fakes::ScriptedModel;
 
     #[tokio::test]
     async fn embeddings_are_normalized_and_need_an_allowed_address() {

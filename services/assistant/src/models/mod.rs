@@ -8,15 +8,17 @@ pub use embeddings::EmbeddingModel;
 
 use crate::built_in::BuiltInModel;
 use crate::chat_requests::ChatClient;
-use frontdesk_core::assistant::{ModelTurn, is_model_step};
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::models::{ChatAnswer, ChatPrompt, ModelJob, ModelUsage};
+use frontdesk_core::model_usage::ModelUsage;
 use frontdesk_core::problem;
-use frontdesk_rpc::{ApiError, Desk, with_deadline};
+use frontdesk_desk_core::assistant::{ModelTurn, is_model_step};
+use frontdesk_desk_core::models::{ChatAnswer, ChatPrompt, ModelJob};
+use frontdesk_desk_rpc::desk::Desk;
+use frontdesk_desk_rpc::model_calls::metrics::measure_model_call;
+use frontdesk_desk_rpc::model_calls::speech::request_transcription;
+use frontdesk_rpc::{ApiError, with_deadline};
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
-use frontdesk_runtime::outbound::{
-    OutboundClient, OutboundError, measure_model_call, request_transcription,
-};
+use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
 use std::sync::Arc;
 use std::time::Duration;
 

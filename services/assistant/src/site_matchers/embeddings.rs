@@ -4,10 +4,10 @@
 use super::{CachedSite, SiteArticleMatchers, SiteIndex};
 use crate::matcher::{Embedding, Meanings};
 use crate::models::{EmbeddingModel, EmbeddingWork};
-use frontdesk_core::article_matcher::{
+use frontdesk_core::ids::SiteId;
+use frontdesk_desk_core::article_matcher::{
     Passage, PassageKind, StoredVector, VectorChange, VectorKey, cut_matched_text,
 };
-use frontdesk_core::ids::SiteId;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::{Job, tasks, with_clone};
 use std::collections::{HashMap, HashSet};

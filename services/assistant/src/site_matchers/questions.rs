@@ -5,14 +5,14 @@ use super::embeddings::SiteMeanings;
 use super::{IndexVersion, SiteArticleMatchers, SiteIndex, task_failure};
 use crate::matcher::{Embedding, Matcher, Meanings};
 use crate::models::{EmbeddingModel, EmbeddingWork};
-use frontdesk_core::article_matcher::{
-    ArticleMatch, FoundSection, FoundSections, MAX_MATCHED_QUESTIONS, MIN_OFFER_CONFIDENCE,
-    Passage, Procedure, cut_matched_text,
-};
-use frontdesk_core::assistant::choose_answer_language;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::stable_hash::hash_bytes;
 use frontdesk_core::text::fold_words;
+use frontdesk_desk_core::article_matcher::{
+    ArticleMatch, FoundSection, FoundSections, MAX_MATCHED_QUESTIONS, MIN_OFFER_CONFIDENCE,
+    Passage, Procedure, cut_matched_text,
+};
+use frontdesk_desk_core::assistant::choose_answer_language;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::tasks::spawn_blocking;
 use std::collections::{BTreeSet, HashMap, HashSet};

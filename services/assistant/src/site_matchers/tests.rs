@@ -2,13 +2,13 @@
 
 use super::*;
 use crate::matcher::tests::{article, example, shop_examples};
-use frontdesk_core::article_matcher::PassageKind;
 use frontdesk_core::ids::ArticleId;
-use frontdesk_core::models::ModelEndpoint;
-use frontdesk_fakes::{FakeRoles, ScriptedModel, demo_site};
+use frontdesk_desk_core::article_matcher::PassageKind;
+use frontdesk_desk_core::models::ModelEndpoint;
+use frontdesk_desk_fakes::{FakeRoles, ScriptedModel};
+use frontdesk_fakes::demo_site;
 use frontdesk_runtime::clock::SystemClock;
-use frontdesk_runtime::outbound::NetworkRange;
-use frontdesk_runtime::outbound::OutboundClient;
+use frontdesk_runtime::outbound::{NetworkRange, OutboundClient};
 
 struct MatchedShop {
     roles: FakeRoles,

@@ -3,13 +3,14 @@
 
 use super::has_released_address;
 use crate::CourierContext;
-use crate::event_pages::READ_DEADLINE;
-use frontdesk_core::actions::{ActionForm, ActionPage, ActionProposal};
 use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::principal::Origin;
-use frontdesk_rpc::{ApiError, build_password_token, hash_secret, with_deadline};
+use frontdesk_desk_core::actions::{ActionForm, ActionPage, ActionProposal};
+use frontdesk_desk_rpc::api_keys::hash_secret;
+use frontdesk_desk_rpc::link_secret::build_password_token;
+use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 
 fn secret_purpose(conversation: ConversationId, ask_seq: Seq) -> String {
@@ -66,8 +67,7 @@ pub(crate) async fn answer_action_link(
     if has_released_address(context, &summary, proposal.customer()).await? {
         return Ok(ActionPage::Ended);
     }
-    let site =
-        with_deadline(READ_DEADLINE, "desk", context.desk.find_site_config(&summary.site)).await?;
+    let site = context.desk.find_site_config(&summary.site).await?;
     let site = site.filter(|site| {
         let action = site.find_action(proposal.action.as_str());
         site.rules.assistant.enabled

@@ -2,19 +2,20 @@
 //! never do so with another idempotency key.
 
 pub(crate) mod links;
-mod shop;
+pub(super) mod shop;
 
 use crate::CourierContext;
 use crate::signed_requests::{DeliveryError, WebhookSender};
 use crate::store::store_error_to_api_error;
-use frontdesk_core::actions::{ActionCall, ActionCustomer, ActionKind, ActionOutcome};
 use frontdesk_core::conversation::{
     ActionReport, AfterAction, Command, ConversationSummary, EndedAction, PendingAction,
 };
-use frontdesk_core::health::{HealthKind, HealthSubject};
+use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::VisitorId;
 use frontdesk_core::principal::Origin;
-use frontdesk_core::site::SiteConfig;
+use frontdesk_desk_core::actions::{ActionCall, ActionCustomer, ActionKind, ActionOutcome};
+use frontdesk_desk_core::health::HealthSubject;
+use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_rpc::ApiError;
 use uuid::Uuid;
 

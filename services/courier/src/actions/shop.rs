@@ -2,19 +2,19 @@
 
 use crate::customer_cards::shopify::ShopifyShop;
 use crate::signed_requests::{DeliveryError, WebhookSender};
-use frontdesk_core::actions::{ActionCall, ActionOutcome};
 use frontdesk_core::addresses::VerifiedAddress;
-use frontdesk_core::customer_cards::shopify::{ShopifyOrders, build_order_queries};
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::text::cut_to_bytes;
-use frontdesk_core::webhooks::{WebhookFormat, parse_webhook_url};
+use frontdesk_desk_core::actions::{ActionCall, ActionOutcome};
+use frontdesk_desk_core::customer_cards::shopify::{ShopifyOrders, build_order_queries};
+use frontdesk_desk_core::webhooks::{WebhookFormat, parse_webhook_url};
 use frontdesk_runtime::outbound::{OutboundError, read_limited_body};
 use reqwest::{Response, StatusCode};
 use serde_json::{Value, json};
 use std::time::Duration;
 use uuid::Uuid;
 
-const READ_DEADLINE: Duration = Duration::from_secs(3);
+pub(crate) const READ_DEADLINE: Duration = Duration::from_secs(3);
 const CONFIRMED_DEADLINE: Duration = Duration::from_secs(10);
 const MAX_RESULT_BYTES: usize = 32 * 1024;
 const MAX_REASON_BYTES: usize = 500;

@@ -1,9 +1,9 @@
 //! Answers with the action that an article names. This needs no chat model.
 
 use super::turn::AssistantTurn;
-use frontdesk_core::actions::{ActionOutcome, PreparedAction};
-use frontdesk_core::articles::{Article, ArticleText};
 use frontdesk_core::conversation::AssistantReply;
+use frontdesk_desk_core::actions::{ActionOutcome, PreparedAction};
+use frontdesk_desk_core::articles::{Article, ArticleText};
 
 impl AssistantTurn<'_> {
     /// Nobody can choose an offer in an email, so it also proposes the action of its best article.

@@ -6,14 +6,14 @@ use crate::CourierContext;
 use crate::actions::{ActionRunner, has_released_address};
 use crate::event_pages::read_events_before;
 use crate::signed_requests::WebhookSender;
-use frontdesk_core::actions::{ActionCall, ActionCustomer, ActionOutcome};
-use frontdesk_core::assistant::Transcript;
 use frontdesk_core::conversation::{
     AssistantReply, Command, ConversationSummary, Event, EventBody, ModelStepRecord,
 };
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::{Origin, ParticipantKind};
-use frontdesk_core::site::SiteConfig;
+use frontdesk_desk_core::actions::{ActionCall, ActionCustomer, ActionOutcome};
+use frontdesk_desk_core::assistant::Transcript;
+use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
 

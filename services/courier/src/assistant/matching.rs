@@ -1,11 +1,12 @@
 //! Finds the articles for a question. The questions that a site gets at once share their calls.
 
 use crate::follow::CallGroup;
-use frontdesk_core::article_matcher::MAX_MATCHED_QUESTIONS;
-use frontdesk_core::assistant::MatchedTexts;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_core::site::SiteConfig;
-use frontdesk_rpc::{ApiError, Assistant, with_deadline};
+use frontdesk_desk_core::article_matcher::MAX_MATCHED_QUESTIONS;
+use frontdesk_desk_core::assistant::MatchedTexts;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::assistant::Assistant;
+use frontdesk_rpc::{ApiError, with_deadline};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -66,8 +67,8 @@ impl SharedMatching {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_core::article_matcher::ArticleMatch;
     use frontdesk_core::ids::{ArticleId, SiteId};
+    use frontdesk_desk_core::article_matcher::ArticleMatch;
     use frontdesk_fakes::conversation_id;
 
     struct PairMatcher;

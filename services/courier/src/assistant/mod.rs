@@ -18,7 +18,7 @@ use crate::follow::{
 use crate::signed_requests::WebhookSender;
 use frontdesk_core::conversation::{AssistantReply, Command, CommandEnvelope};
 use frontdesk_core::principal::Origin;
-use frontdesk_core::site::SiteConfig;
+use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::with_deadline;
 use live_turn::LiveTurn;
@@ -83,8 +83,7 @@ impl Subscriber for AssistantSubscriber {
         };
 
         // The batch may lack a model or a secret that is a second old.
-        let latest =
-            with_deadline(STEP_DEADLINE, "desk", self.context.desk.find_site_config(&site.id));
+        let latest = self.context.desk.find_site_config(&site.id);
         let site = &latest.await.ok().flatten().unwrap_or_else(|| site.clone());
         let Self { context, sender, matching } = self;
         let work = LiveTurn { context, sender, matching, site, summary };
@@ -104,8 +103,7 @@ impl Subscriber for AssistantSubscriber {
         let command = Command::ReplyAsAssistant { turn, reply: Box::new(reply) };
         let envelope =
             CommandEnvelope { conversation: summary.id, origin: Origin::System, command };
-        let sent = self.context.sessions.submit_command(envelope);
-        let sent = with_deadline(STEP_DEADLINE, "sessions", sent).await;
+        let sent = self.context.sessions.submit_command(envelope).await;
         BatchOutcome::done_or_retried(batch, sent.map(drop))
     }
 }

@@ -2,12 +2,12 @@
 //! A write must never run here: it only becomes a proposal.
 
 use super::turn::AssistantTurn;
-use frontdesk_core::actions::PreparedAction;
-use frontdesk_core::assistant::{
+use frontdesk_core::conversation::{ActionOutcome, AssistantReply, ModelStepRecord};
+use frontdesk_desk_core::actions::PreparedAction;
+use frontdesk_desk_core::assistant::{
     ActionLine, ModelAnswerPart, ModelDecision, ModelTurn, Transcript, choose_answer_language,
 };
-use frontdesk_core::conversation::{ActionOutcome, AssistantReply, ModelStepRecord};
-use frontdesk_core::models::ChatAnswer;
+use frontdesk_desk_core::models::ChatAnswer;
 use frontdesk_rpc::ApiError;
 use serde_json::Value;
 use uuid::Uuid;

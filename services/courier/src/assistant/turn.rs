@@ -4,15 +4,15 @@
 use super::matching::SharedMatching;
 use crate::CourierContext;
 use async_trait::async_trait;
-use frontdesk_core::actions::{ActionCall, ActionCustomer, ActionOutcome};
-use frontdesk_core::articles::{Article, ArticleSection, ArticleText};
-use frontdesk_core::assistant::{
+use frontdesk_core::conversation::{AssistantReply, CitedArticle, ModelStepRecord};
+use frontdesk_core::ids::ConversationId;
+use frontdesk_desk_core::actions::{ActionCall, ActionCustomer, ActionOutcome};
+use frontdesk_desk_core::articles::{Article, ArticleSection, ArticleText};
+use frontdesk_desk_core::assistant::{
     ArticlePassage, DialogueQuestions, MessageReading, Transcript, join_reply_parts,
 };
-use frontdesk_core::conversation::{AssistantReply, CitedArticle, ModelStepRecord};
-use frontdesk_core::help::article_url;
-use frontdesk_core::ids::ConversationId;
-use frontdesk_core::site::SiteConfig;
+use frontdesk_desk_core::help::article_url;
+use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_rpc::ApiError;
 
 /// All that a turn does to the shop or to the conversation.

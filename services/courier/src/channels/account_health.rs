@@ -4,10 +4,11 @@
 use super::PlatformError;
 use super::channel::{Channel, ChannelEntry};
 use crate::store::store_error_to_api_error;
-use frontdesk_core::channels::DeliveryRecord;
-use frontdesk_core::health::{HealthEntry, HealthKind, HealthSubject};
+use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::channels::DeliveryRecord;
+use frontdesk_desk_core::health::{HealthEntry, HealthSubject};
 use frontdesk_rpc::ApiError;
 
 /// Longer than the pause between two retries.

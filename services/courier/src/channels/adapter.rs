@@ -4,10 +4,10 @@
 use super::items::{ChannelItem, IncomingFile, OutgoingPart};
 use super::platform::{Platform, PlatformAnswer, PlatformRequest};
 use async_trait::async_trait;
-use frontdesk_core::channels::ChannelLimits;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::channels::ChannelLimits;
+use frontdesk_desk_rpc::channels::{HookAnswer, HookRequest};
 use frontdesk_proto::v1::ChannelTemplate;
-use frontdesk_rpc::{HookAnswer, HookRequest};
 use std::collections::BTreeMap;
 
 pub(crate) type PlatformResult<T> = Result<T, PlatformError>;

@@ -5,9 +5,9 @@ use super::channel::Channel;
 use super::conversations::{hash_fields, hashed_message_id, submit_unless_erased};
 use super::store::SenderThread;
 use crate::store::store_error_to_api_error;
-use frontdesk_core::channels::CHANNEL_PATIENCE;
 use frontdesk_core::conversation::{Command, ConversationSummary};
-use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
+use frontdesk_desk_core::channels::CHANNEL_PATIENCE;
+use frontdesk_desk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_rpc::ApiError;
 
 impl Channel {

@@ -7,17 +7,18 @@ use crate::event_pages::read_events;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::conversation::{
-    Activity, Command, CommandOutcome, CompanyFacts, ConversationSummary, DeliveryReport,
-    EventBody, LinkedSummaries, StartRequest,
+    Activity, Command, CommandEnvelope, CommandOutcome, CompanyFacts, ConversationSummary,
+    DeliveryReport, EventBody, LinkedSummaries, StartRequest,
 };
-use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq, SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::WriteAttempt;
 use frontdesk_core::principal::{Origin, Principal, UserRole};
-use frontdesk_core::site::AttachmentState::{Sending, Sent, Uploaded};
-use frontdesk_rpc::{
-    ApiError, CommandEnvelope, EventPageQuery, SiteConfig, encode_hex, with_deadline,
-};
+use frontdesk_desk_core::customers::CustomerFacts;
+use frontdesk_desk_core::site::AttachmentState::{Sending, Sent, Uploaded};
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::api_keys::encode_hex;
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::EventPageQuery;
 use sha2::{Digest as _, Sha256};
 use std::sync::Arc;
 use std::time::Duration;
@@ -70,8 +71,7 @@ impl CourierContext {
         &self,
         conversation: ConversationId,
     ) -> Result<Option<ConversationSummary>, ApiError> {
-        let call = self.sessions.read_conversation_summary(conversation, None);
-        match with_deadline(CALL_DEADLINE, "sessions", call).await {
+        match self.sessions.read_conversation_summary(conversation, None).await {
             Err(ApiError::NotFound(_)) => Ok(None),
             result => result.map(Some),
         }
@@ -118,8 +118,7 @@ impl CourierContext {
         &self,
         attempts: Vec<WriteAttempt>,
     ) -> Result<bool, ApiError> {
-        let call = self.desk.are_visitors_blocked(attempts, self.clock.now());
-        Ok(with_deadline(CALL_DEADLINE, "desk", call).await?.contains(&true))
+        Ok(self.desk.are_visitors_blocked(attempts, self.clock.now()).await?.contains(&true))
     }
 
     pub(crate) async fn submit_command(
@@ -128,8 +127,7 @@ impl CourierContext {
         origin: Origin,
         command: Command,
     ) -> Result<CommandOutcome, ApiError> {
-        let call = self.sessions.submit_command(CommandEnvelope { conversation, origin, command });
-        with_deadline(CALL_DEADLINE, "sessions", call).await
+        self.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await
     }
 
     /// Submits a message that names `files`. The sweep removes those of a rejected or repeated one.

@@ -8,13 +8,13 @@ use super::store::SenderThread;
 use super::{
     FILE_TOO_LARGE, IncomingFile, Platform, PlatformError, PlatformResult, unsupported_text,
 };
-use frontdesk_core::channels::ChannelHistory;
 use frontdesk_core::conversation::{
     Command, FILES_OF_KEY, MAX_ATTACHMENTS, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
 };
 use frontdesk_core::files::file_name::clean_file_name;
 use frontdesk_core::ids::{ClientMsgId, VisitorId};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::channels::ChannelHistory;
 use frontdesk_rpc::ApiError;
 use std::time::Duration;
 use tokio::sync::{Semaphore, SemaphorePermit};

@@ -1,7 +1,6 @@
 //! Stores the files of every channel as an upload does: the record exists before the first byte, and
 //! the desk's sweep removes whatever no message names.
 
-use super::conversations::CALL_DEADLINE;
 use crate::CourierContext;
 use crate::budgets::CourierBudgets;
 use bytes::Bytes;
@@ -10,8 +9,9 @@ use frontdesk_core::files::file_name::clean_file_name;
 use frontdesk_core::files::file_type::FileTypeDetector;
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
-use frontdesk_rpc::{ApiError, AttachmentRecord, AttachmentState, SiteConfig, with_deadline};
-use frontdesk_store::attachments::measure_file_operation;
+use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState, SiteConfig};
+use frontdesk_desk_store::attachments::measure_file_operation;
+use frontdesk_rpc::{ApiError, with_deadline};
 use futures::TryStreamExt as _;
 use std::time::Duration;
 use uuid::Uuid;
@@ -67,8 +67,7 @@ impl StoredFiles {
     ) -> Result<(), ApiError> {
         for record in &self.records {
             let changed = AttachmentRecord { state: to, ..record.clone() };
-            let call = context.desk.advance_attachment_record(changed, from);
-            with_deadline(CALL_DEADLINE, "desk", call).await?;
+            context.desk.advance_attachment_record(changed, from).await?;
         }
         Ok(())
     }
@@ -142,7 +141,7 @@ pub(crate) async fn store_file(
         is_from_staff: false,
     };
 
-    with_deadline(CALL_DEADLINE, "desk", desk.add_attachment_record(pending.clone())).await?;
+    desk.add_attachment_record(pending.clone()).await?;
     let storing = async {
         let storing = context.files.store_file(site, id, file.content.clone().into());
         let stored = measure_file_operation("put", id, storing).await;
@@ -157,8 +156,9 @@ pub(crate) async fn store_file(
         state: AttachmentState::Uploaded,
         ..pending
     };
-    let advancing = desk.advance_attachment_record(uploaded.clone(), AttachmentState::Pending);
-    with_deadline(CALL_DEADLINE, "desk", advancing).await.map(|()| uploaded)
+    desk.advance_attachment_record(uploaded.clone(), AttachmentState::Pending)
+        .await
+        .map(|()| uploaded)
 }
 
 pub(crate) async fn read_file(

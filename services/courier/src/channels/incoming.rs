@@ -2,13 +2,10 @@
 //! must not hold up the others.
 
 use super::channel::{Channel, ChannelEntry};
-use super::conversations::{
-    Arrival, CALL_DEADLINE, hash_fields, hashed_message_id, visitor_origin,
-};
+use super::conversations::{Arrival, hash_fields, hashed_message_id, visitor_origin};
 use super::store::SenderThread;
 use super::{ChannelItem, IncomingMessage, Referral};
 use frontdesk_core::addresses::CustomerAddress;
-use frontdesk_core::channels::{CHANNEL_PATIENCE, ChannelHistory, OptChoice};
 use frontdesk_core::conversation::{
     BUTTON_KEY, Command, ContactDetails, ConversationPhase, ConversationSummary, MAX_EMAIL_BYTES,
     MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MessageOrigin, QUOTED_SEQ_KEY, REFERRAL_KEYS,
@@ -19,7 +16,8 @@ use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::messages::escape_markdown;
 use frontdesk_core::principal::{Origin, Principal, UserRole};
-use frontdesk_rpc::{ApiError, with_deadline};
+use frontdesk_desk_core::channels::{CHANNEL_PATIENCE, ChannelHistory, OptChoice};
+use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
 use std::time::Duration;
@@ -408,9 +406,7 @@ impl Channel {
             let echo = history.find_event(&hashed_message_id("echo", &[id.as_bytes()]));
             let messages: Vec<_> = found.into_iter().map(|(event, _)| event).chain(echo).collect();
             for message in messages {
-                let call =
-                    context.visitor_data.remove_unsent_message(site, conversation, message.seq);
-                with_deadline(CALL_DEADLINE, "desk", call).await?;
+                context.visitor_data.remove_unsent_message(site, conversation, message.seq).await?;
             }
         }
         Ok(())

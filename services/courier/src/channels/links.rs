@@ -13,8 +13,8 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::principal::Origin;
+use frontdesk_desk_store::desk::{ChangeAttempts, empty_customer_record};
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::{ChangeAttempts, empty_customer_record};
 use uuid::Uuid;
 
 const CODE_PREFIX: &str = "fd-";

@@ -49,9 +49,9 @@ pub(crate) mod waiting;
 mod write_first;
 
 use adapter::*;
-use frontdesk_core::channels::{ChannelLimits, TextLimit};
+use frontdesk_desk_core::channels::{ChannelLimits, TextLimit};
+use frontdesk_desk_rpc::channels::{HookAnswer, HookRequest};
 use frontdesk_proto::v1::ChannelTemplate;
-use frontdesk_rpc::{HookAnswer, HookRequest};
 use items::*;
 use platform::*;
 

@@ -4,8 +4,8 @@
 use super::IncomingMessage;
 use super::channel::Channel;
 use crate::store::store_error_to_api_error;
-use frontdesk_core::channels::{OptChoice, comparable_address};
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::channels::{OptChoice, comparable_address};
 use frontdesk_rpc::ApiError;
 use ring::hmac;
 

@@ -17,10 +17,6 @@ use crate::event_pages::read_events;
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
-use frontdesk_core::channels::{
-    ChannelConfig, ChannelHistory, DeliveryRecord, DeliveryStep, PlannedPart, PlannedPartContent,
-    match_template,
-};
 use frontdesk_core::conversation::{Command, DeliveryState, Event, EventBody, SENDING_PATIENCE};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Resource;
@@ -28,8 +24,13 @@ use frontdesk_core::messages::markdown_to_text;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::problem::Problem;
 use frontdesk_core::time::Millis;
+use frontdesk_desk_core::channels::{
+    ChannelConfig, ChannelHistory, DeliveryRecord, DeliveryStep, PlannedPart, PlannedPartContent,
+    match_template,
+};
 use frontdesk_macros::async_impl;
-use frontdesk_rpc::{ApiError, EventPageQuery};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::EventPageQuery;
 use frontdesk_telemetry::metric_catalog;
 
 const EVENTS_PER_PAGE: u32 = 200;

@@ -5,12 +5,13 @@ use super::account_health::FailedStep;
 use super::channel::Channel;
 use super::outgoing::{part_id, problem_of_error};
 use super::{IncomingMessage, ReceiptState, ReceiptTarget};
-use frontdesk_core::channels::{
-    ChannelHistory, DeliveryRecord, DeliveryStep, PlannedPart, PlannedPartContent,
-};
 use frontdesk_core::conversation::DeliveryState;
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_rpc::{ApiError, LINK_SECRET_PREFIX};
+use frontdesk_desk_core::channels::{
+    ChannelHistory, DeliveryRecord, DeliveryStep, PlannedPart, PlannedPartContent,
+};
+use frontdesk_desk_rpc::link_secret::LINK_SECRET_PREFIX;
+use frontdesk_rpc::ApiError;
 use std::time::Duration;
 use tokio::time::Instant;
 

@@ -7,10 +7,12 @@ use crate::CourierContext;
 use crate::event_pages::read_events;
 use crate::follow::EventBatch;
 use crate::store::store_error_to_api_error;
-use frontdesk_core::channels::{CHANNEL_PATIENCE, ChannelHistory};
 use frontdesk_core::conversation::{EventBody, is_messenger};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
-use frontdesk_rpc::{ApiError, EventPageQuery, SiteConfig};
+use frontdesk_desk_core::channels::{CHANNEL_PATIENCE, ChannelHistory};
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::EventPageQuery;
 
 pub(super) async fn fail_waiting_answers(
     context: &CourierContext,

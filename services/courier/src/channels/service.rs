@@ -8,13 +8,15 @@ use super::{ChannelTemplate, HookAnswer, HookRejection, HookRequest, TextLimit, 
 use crate::follow::{FailureStreak, Subject, Subscriber};
 use crate::store::store_error_to_api_error;
 use crate::{CourierContext, CourierStartError};
-use frontdesk_core::channels::ChannelConfig;
 use frontdesk_core::conversation::StaffOpening;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_desk_core::channels::ChannelConfig;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::channels::{ChannelProblem, ChannelValues, Channels};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, ChannelProblem, ChannelValues, Channels, SiteConfig};
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::outbound::OutboundClient;
 use futures::future::{join_all, join3, try_join_all};
 use parking_lot::Mutex;

@@ -5,12 +5,13 @@ use super::{Adapter, SettingType};
 use crate::CourierContext;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use frontdesk_core::channels::ChannelConfig;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::webhooks::parse_webhook_url;
+use frontdesk_desk_core::channels::ChannelConfig;
+use frontdesk_desk_core::webhooks::parse_webhook_url;
+use frontdesk_desk_rpc::api_keys::encode_hex;
+use frontdesk_desk_rpc::channels::{ChannelProblem, ChannelValues};
+use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ChannelProblem, ChannelValues, encode_hex};
-use frontdesk_store::desk::DeskDatabase;
 
 const MAX_VALUE_BYTES: usize = 2_048;
 

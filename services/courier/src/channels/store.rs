@@ -1,12 +1,12 @@
 //! The statements of the channel engine.
 
 use crate::store::{CourierStore, store_error_to_api_error};
-use frontdesk_core::channels::{CHANNEL_PATIENCE, OptChoice};
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::channels::{CHANNEL_PATIENCE, OptChoice};
+use frontdesk_desk_store::desk::{FeatureTables, PersonalData, as_list};
+use frontdesk_desk_store::sql;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::{FeatureTables, PersonalData, as_list};
-use frontdesk_store::sql;
 
 pub(crate) const TABLES: FeatureTables = FeatureTables {
     schema: Some(frontdesk_store::schema!("channels")),
@@ -198,10 +198,11 @@ impl CourierStore {
 mod tests {
     use super::*;
     use crate::store::TestStore;
-    use frontdesk_store::conformance::desk::{add_sites, site_id};
+    use frontdesk_desk_store::conformance::desk::add_sites;
+    use frontdesk_store::conformance::sample_data::site_id;
     use uuid::Uuid;
 
-    frontdesk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
+    frontdesk_desk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
         first_of_two_new_threads_wins, entry_is_replaced_and_deleted, removal_expires,
         latest_opt_choice_holds);
 

@@ -3,12 +3,13 @@
 use super::conversations::visitor_origin;
 use super::{ChannelEngine, ChannelItem, IncomingMessage, links};
 use crate::email::incoming::link_tests::{build_context, start_chat_that_claims_ada};
-use frontdesk_core::channels::ChannelConfig;
 use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::AttachmentId;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::visitor_ids::email_visitor_id;
-use frontdesk_fakes::{TestClock, TestSite, at_second, demo_site};
+use frontdesk_desk_core::channels::ChannelConfig;
+use frontdesk_desk_fakes::TestSite;
+use frontdesk_fakes::{TestClock, at_second, demo_site};
 
 const DAY: u64 = 86_400;
 

@@ -7,14 +7,14 @@ use super::conversations::visitor_origin;
 use super::outgoing::choose_template;
 use super::store::SenderThread;
 use crate::store::store_error_to_api_error;
-use frontdesk_core::channels::{
-    CHANNEL_PATIENCE, TEMPLATE_PREFIX, comparable_address, parse_phone_number,
-};
 use frontdesk_core::conversation::{Command, ConversationPhase, StaffOpening};
-use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::problem;
+use frontdesk_desk_core::channels::{
+    CHANNEL_PATIENCE, TEMPLATE_PREFIX, comparable_address, parse_phone_number,
+};
+use frontdesk_desk_core::customers::CustomerFacts;
 use frontdesk_rpc::ApiError;
 
 fn conflict_with(conversation: ConversationId) -> ApiError {

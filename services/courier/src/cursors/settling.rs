@@ -12,8 +12,8 @@ use super::records::SubscriberCursor;
 use super::store::{CURSOR_COLUMNS, OF_SUBSCRIBER, ROWS_PER_STEP, read_cursor};
 use crate::store::CourierStore;
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_store::desk::{Row, StoreResult, as_list};
-use frontdesk_store::sql;
+use frontdesk_desk_store::desk::{Row, StoreResult, as_list};
+use frontdesk_desk_store::sql;
 use std::collections::BTreeMap;
 
 const POSITION: &str = "conversation, seq, head, generation, revision";

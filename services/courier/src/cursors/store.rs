@@ -11,10 +11,10 @@ use super::records::{
 use crate::store::CourierStore;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_store::desk::{
+use frontdesk_desk_store::desk::{
     FeatureTables, PersonalData, Row, Statement, StoreResult, as_json, as_list,
 };
-use frontdesk_store::sql;
+use frontdesk_desk_store::sql;
 use std::cmp::Reverse;
 use uuid::Uuid;
 
@@ -42,7 +42,7 @@ pub(crate) const TABLES: FeatureTables = FeatureTables {
                 sql!("DELETE FROM settled_cursors {OF_CONVERSATIONS}", site, as_list(ids))
             },
         },
-        frontdesk_store::searched_texts!(
+        frontdesk_desk_store::searched_texts!(
             "webhook",
             "SELECT '', NULL::text, NULL::uuid, '[]' FROM subscriptions
             WHERE site = $1 AND name LIKE 'webhook:%'"

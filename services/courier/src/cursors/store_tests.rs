@@ -6,12 +6,12 @@ use super::records::{
 use crate::store::{CourierStore, TestStore};
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_store::conformance::desk::add_sites;
+use frontdesk_desk_store::desk::{DeskStoreError, PersonalDataCatalog};
 use frontdesk_fakes::conversation_id;
-use frontdesk_store::conformance::desk::{add_sites, site_id};
-use frontdesk_store::desk::DeskStoreError;
-use frontdesk_store::desk::PersonalDataCatalog;
+use frontdesk_store::conformance::sample_data::site_id;
 
-frontdesk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
+frontdesk_desk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
     subscriptions_keep_their_start_and_replays,
     new_heads_make_cursors_due,
     late_failed_or_many_cursors_are_a_backlog,

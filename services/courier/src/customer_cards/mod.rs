@@ -3,11 +3,11 @@
 pub(crate) mod shopify;
 
 use crate::signed_requests::{DeliveryError, WebhookSender};
-use frontdesk_core::customer_cards::CustomerCardIdentity;
-use frontdesk_core::customer_cards::shopify::{ShopifyOrders, build_order_queries};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::text::cut_to_bytes;
-use frontdesk_core::webhooks::{WebhookConfig, WebhookFormat, parse_webhook_url};
+use frontdesk_desk_core::customer_cards::CustomerCardIdentity;
+use frontdesk_desk_core::customer_cards::shopify::{ShopifyOrders, build_order_queries};
+use frontdesk_desk_core::webhooks::{WebhookConfig, WebhookFormat, parse_webhook_url};
 use frontdesk_proto::v1;
 use frontdesk_runtime::outbound::OutboundError;
 use serde_json::{Value, json};

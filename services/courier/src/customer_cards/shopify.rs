@@ -2,10 +2,10 @@
 
 use super::CARD_DEADLINE;
 use crate::signed_requests::{DeliveryError, WebhookSender, with_json_body};
-use frontdesk_core::customer_cards::shopify::SHOPIFY_QUERY_PATH;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::text::cut_to_bytes;
-use frontdesk_core::webhooks::{WebhookConfig, parse_webhook_url};
+use frontdesk_desk_core::customer_cards::shopify::SHOPIFY_QUERY_PATH;
+use frontdesk_desk_core::webhooks::{WebhookConfig, parse_webhook_url};
 use frontdesk_runtime::outbound::OutboundError;
 use reqwest::RequestBuilder;
 use serde_json::{Value, json};

@@ -7,10 +7,11 @@ use crate::follow::EventBatch;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress};
 use frontdesk_core::conversation::{AddressCorrection, Command, ConversationSummary, EventBody};
-use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::ids::{Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Audience, Origin};
-use frontdesk_rpc::{ApiError, ConversationFilter};
+use frontdesk_desk_core::customers::{CustomerFacts, CustomerRecord};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::ConversationFilter;
 
 /// A verification is searched in this many of the latest conversations of a visitor.
 const MAX_EARLIER_CONVERSATIONS: u32 = 20;

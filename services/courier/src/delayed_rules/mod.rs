@@ -18,14 +18,13 @@ use frontdesk_core::conversation::{
 use frontdesk_core::principal::Origin;
 use frontdesk_core::problem::Problem;
 use frontdesk_core::rules::{DelayState, Rule, RuleTrigger, SiteRules};
-use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_macros::async_impl;
-use frontdesk_rpc::{ApiError, Sessions, count_visitor_chats, with_deadline};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{Sessions, count_visitor_chats};
 use std::sync::Arc;
-use std::time::Duration;
 
-const SESSIONS_DEADLINE: Duration = Duration::from_secs(10);
 /// Follow-ups are not urgent, and each one loads a conversation.
 const MAX_CONCURRENT_PROPOSALS: usize = 4;
 /// These take about a minute. Retries end when the rule is outdated.
@@ -76,7 +75,7 @@ impl DelayedRuleSubscriber {
                 return NextCall::At(due_at);
             }
             let proposal = self.submit_proposal(summary, Command::FireResolveRules);
-            if let Err(error) = with_deadline(SESSIONS_DEADLINE, "sessions", proposal).await {
+            if let Err(error) = proposal.await {
                 return retry_after_failure(summary, &error, attempts, now);
             }
         }
@@ -88,8 +87,7 @@ impl DelayedRuleSubscriber {
                 DelayState::Waiting(due_at) => later_times.push(due_at),
                 DelayState::Due(_) => {
                     let proposal = self.propose_rule(rule, summary);
-                    if let Err(error) = with_deadline(SESSIONS_DEADLINE, "sessions", proposal).await
-                    {
+                    if let Err(error) = proposal.await {
                         return retry_after_failure(summary, &error, attempts, now);
                     }
                 }

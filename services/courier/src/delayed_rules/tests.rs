@@ -5,6 +5,7 @@ use frontdesk_core::conversation::EventBody;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::rules::{NumberRange, RuleAction, RuleEngine, RuleTrigger};
 use frontdesk_core::time::Millis;
+use frontdesk_desk_fakes::FakeRoles;
 use frontdesk_fakes::*;
 use uuid::Uuid;
 
@@ -43,7 +44,7 @@ impl AssigneeOfResolvedChat {
     }
 
     fn subscriber(&self) -> Option<DelayedRuleSubscriber> {
-        let sessions: Arc<dyn Sessions> = self.roles.sessions.clone();
+        let sessions = <dyn Sessions>::with_deadlines(self.roles.sessions.clone());
         DelayedRuleSubscriber::for_rules(&sessions, &self.rules)
     }
 

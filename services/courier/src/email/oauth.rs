@@ -2,9 +2,9 @@
 //! error repeats a secret.
 
 use crate::{CourierContext, CourierSettings, EmailOauthSettings};
-use frontdesk_core::email::mailbox::{MailboxConnection, is_this_machine};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::text::cut_to_bytes;
+use frontdesk_desk_core::email::mailbox::{MailboxConnection, is_this_machine};
 use frontdesk_proto::v1;
 use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
 use parking_lot::Mutex;

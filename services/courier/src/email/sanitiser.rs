@@ -1,7 +1,7 @@
 //! The HTML that may remain of a customer's email, in the workspace and in a forward.
 
 use ammonia::{Builder, UrlRelative};
-use frontdesk_core::html::text_elements;
+use frontdesk_desk_core::html::text_elements;
 
 pub(super) const ATTRIBUTES: &str = "align alt bgcolor border cellpadding cellspacing color colspan dir face \
     height lang reversed rowspan size start style title type valign value width";

@@ -2,10 +2,10 @@
 
 use super::EMAIL_CHANNEL;
 use crate::channels::conversations::hash_fields;
-use frontdesk_core::channels::clean_reason;
 use frontdesk_core::conversation::{DeliveryAttempt, DeliveryReport, Event};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, Seq};
+use frontdesk_desk_core::channels::clean_reason;
 use strum::IntoStaticStr;
 
 pub(crate) use frontdesk_core::conversation::DeliveryContent as EmailKind;

@@ -7,7 +7,9 @@ use super::lane::LaneHandle;
 use crate::cursors::records::{CatchUp, CatchUpStage, Subscription};
 use crate::store::store_error_to_api_error;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{ApiError, ConversationPageStart, HeadNotice};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::courier::HeadNotice;
+use frontdesk_rpc::api::sessions::ConversationPageStart;
 use std::sync::Arc;
 
 /// Takes one step and stores the new position. Returns whether there was progress.

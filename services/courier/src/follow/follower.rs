@@ -9,14 +9,13 @@ use crate::CourierContext;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, SiteId};
-use frontdesk_core::site::SiteConfig;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_store::desk::{DeskStoreError, Versioned};
 use frontdesk_macros::async_impl;
-use frontdesk_rpc::{
-    AcquireError, ApiError, COURIER_SINGLETON_SHARD, Courier, HeadNotice, ShardHost, ShardOwnership,
-};
+use frontdesk_rpc::api::courier::{COURIER_SINGLETON_SHARD, Courier, HeadNotice};
+use frontdesk_rpc::{AcquireError, ApiError, ShardHost, ShardOwnership};
 use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites, MAX_SPREAD_WAIT};
 use frontdesk_runtime::{Supervisor, with_clone};
-use frontdesk_store::desk::{DeskStoreError, Versioned};
 use parking_lot::Mutex;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;

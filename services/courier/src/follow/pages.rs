@@ -3,7 +3,8 @@
 
 use frontdesk_core::conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_rpc::{ApiError, FollowedEvent, FollowedEventPage, Sessions};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{FollowedEvent, FollowedEventPage, Sessions};
 use frontdesk_runtime::CallGatherer;
 use parking_lot::Mutex;
 use std::collections::HashMap;

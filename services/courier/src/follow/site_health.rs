@@ -4,8 +4,9 @@
 use super::followed_site::FollowedSite;
 use super::lane::LaneHandle;
 use crate::store::store_error_to_api_error;
-use frontdesk_core::health::{HealthKind, HealthSubject, ScheduledSuccess};
+use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::health::{HealthSubject, ScheduledSuccess};
 use frontdesk_rpc::ApiError;
 use std::time::Duration;
 

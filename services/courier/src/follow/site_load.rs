@@ -14,7 +14,7 @@
 //! second. Above 500 messages a second, search leaves them to the check too.
 
 use super::Pace;
-use frontdesk_rpc::HeadNotice;
+use frontdesk_rpc::api::courier::HeadNotice;
 use std::time::Duration;
 use tokio::time::Instant;
 

@@ -4,17 +4,18 @@
 pub(crate) mod store;
 
 use crate::CourierContext;
-use crate::channels::conversations::CALL_DEADLINE;
 use crate::email::outgoing::OutgoingEmailService;
 use crate::follow::{FailureStreak, Subject};
 use crate::store::store_error_to_api_error;
 use crate::webhooks::WebhookService;
-use frontdesk_core::health::HealthEntry;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::health::HealthEntry;
+use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_desk_rpc::staff_pushes::{StaffAlert, StaffPushes};
+use frontdesk_desk_store::desk::StoreResult;
 use frontdesk_macros::async_impl;
-use frontdesk_rpc::{AgentAccount, ApiError, SiteConfig, StaffAlert, StaffPushes, with_deadline};
-use frontdesk_store::desk::StoreResult;
+use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::metric_catalog;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -61,8 +62,7 @@ impl HealthMonitor {
 
     /// A failure in one site does not stop the others. Returns the first error.
     async fn check_all_sites(&self, judged_at: Timestamp) -> Result<(), ApiError> {
-        let sites =
-            with_deadline(CALL_DEADLINE, "desk", self.context.desk.list_site_configs()).await?;
+        let sites = self.context.desk.list_site_configs().await?;
         let mut result = Ok(());
         for site in &sites {
             result = result.and(self.webhooks.report_webhook_health(site).await);
@@ -134,8 +134,7 @@ impl HealthMonitor {
         medium: NoticeMedium,
         entries: &[HealthEntry],
     ) -> Result<bool, ApiError> {
-        let accounts = self.context.desk.list_site_accounts(&site.id);
-        let mut administrators = with_deadline(CALL_DEADLINE, "desk", accounts).await?;
+        let mut administrators = self.context.desk.list_site_accounts(&site.id).await?;
         administrators.retain(is_active_administrator);
 
         let mut is_done = false;

@@ -1,11 +1,12 @@
 //! Remembers the notices to administrators, so that a restart repeats none.
 
 use crate::store::CourierStore;
-use frontdesk_core::health::{HealthEntry, NOTICE_PAUSE};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::{FeatureTables, Row, StoreResult, as_name};
-use frontdesk_store::{schema, sql};
+use frontdesk_desk_core::health::{HealthEntry, NOTICE_PAUSE};
+use frontdesk_desk_store::desk::{FeatureTables, Row, StoreResult, as_name};
+use frontdesk_desk_store::sql;
+use frontdesk_store::schema;
 
 pub(crate) const TABLES: FeatureTables =
     FeatureTables { schema: Some(schema!("health_notices")), personal_data: &[] };
@@ -78,11 +79,13 @@ impl CourierStore {
 mod tests {
     use super::NoticeMedium::{Email, Push};
     use crate::store::TestStore;
-    use frontdesk_core::health::{HealthKind, HealthSubject};
+    use frontdesk_core::health_kind::HealthKind;
+    use frontdesk_desk_core::health::HealthSubject;
+    use frontdesk_desk_store::conformance::desk::add_sites;
     use frontdesk_fakes::at_minute;
-    use frontdesk_store::conformance::desk::{add_sites, site_id};
+    use frontdesk_store::conformance::sample_data::site_id;
 
-    frontdesk_store::test_on_both_databases!(crate::COURIER_SCHEMAS; notice_counts_for_one_site_and_medium);
+    frontdesk_desk_store::test_on_both_databases!(crate::COURIER_SCHEMAS; notice_counts_for_one_site_and_medium);
 
     async fn notice_counts_for_one_site_and_medium(desk: &mut TestStore) {
         add_sites(desk, &["one", "two"]).await;

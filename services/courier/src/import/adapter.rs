@@ -2,9 +2,9 @@
 
 use super::client::OldDeskClient;
 use async_trait::async_trait;
-use frontdesk_core::import_jobs::{ImportKind, OldDeskFailure};
+use frontdesk_desk_core::import_jobs::{ImportKind, OldDeskFailure};
+use frontdesk_desk_rpc::old_desks::{OldDeskCredential, OldDeskPage, OldDeskRecords};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{OldDeskCredential, OldDeskPage, OldDeskRecords};
 use serde_json::Value;
 use url::Url;
 

@@ -2,10 +2,10 @@
 //! a redirect, a link to the next page, or the address of a file.
 
 use super::rate_limits::OldDeskHolds;
-use frontdesk_core::import_jobs::OldDeskFailure;
 use frontdesk_core::time::Millis;
+use frontdesk_desk_core::import_jobs::OldDeskFailure;
+use frontdesk_desk_rpc::old_desks::{OldDeskAccess, OldDeskCredential};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{OldDeskAccess, OldDeskCredential};
 use frontdesk_runtime::outbound::{OutboundClient, OutboundError, read_limited_body};
 use reqwest::header::{ACCEPT, CONTENT_TYPE};
 use reqwest::{Method, RequestBuilder, Response};

@@ -1,10 +1,10 @@
 //! Tests of the requests to an old desk, against servers on this machine.
 
 use super::client::OldDeskClient;
-use frontdesk_core::import_jobs::OldDeskFailure;
 use frontdesk_core::time::Millis;
+use frontdesk_desk_core::import_jobs::OldDeskFailure;
+use frontdesk_desk_rpc::old_desks::{OldDeskAccess, OldDeskCredential};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{OldDeskAccess, OldDeskCredential};
 use frontdesk_runtime::outbound::OutboundClient;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpListener;

@@ -11,10 +11,13 @@ use adapter::{OldDeskAdapter, OldDeskResult};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use client::OldDeskClient;
-use frontdesk_core::import_jobs::{ImportKind, OldDeskFailure};
+use frontdesk_desk_core::import_jobs::{ImportKind, OldDeskFailure};
+use frontdesk_desk_rpc::old_desks::{
+    OldDeskAccess, OldDeskFile, OldDeskPage, OldDeskRecords, OldDesks,
+};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, OldDeskAccess, OldDeskFile, OldDeskPage, OldDeskRecords, OldDesks};
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::outbound::OutboundClient;
 use rate_limits::OldDeskHolds;
 use serde_json::Value;

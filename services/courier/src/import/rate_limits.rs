@@ -1,8 +1,8 @@
 //! Waits out the short rate limits of old desks. A call that needs many requests would otherwise begin
 //! again after each limit, and might never end. The job waits out the long ones.
 
-use frontdesk_core::import_jobs::OldDeskFailure;
 use frontdesk_core::time::Millis;
+use frontdesk_desk_core::import_jobs::OldDeskFailure;
 use frontdesk_proto::v1;
 use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};

@@ -4,10 +4,10 @@
 use crate::CourierContext;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::{ConversationSummary, LinkedSummaries};
-use frontdesk_core::inbox::InboxRow;
 use frontdesk_core::principal::Origin;
+use frontdesk_desk_core::inbox::InboxRow;
+use frontdesk_desk_store::desk::inbox_row_statements;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::inbox_row_statements;
 
 /// Enough to link, assign, answer and resolve. Each change also causes another call.
 const MAX_ROUNDS: usize = 5;

@@ -22,18 +22,18 @@ use crate::signed_requests::WebhookSender;
 use frontdesk_core::ids::{AgentId, QueueId, Seq, SiteId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::presence::AgentView;
-use frontdesk_core::push::{PushKey, PushRecipients};
-use frontdesk_core::push_plan::{PlannedPush, PushOccasion, PushPlanner};
 use frontdesk_core::visitor_ids::derive_visitor_id;
+use frontdesk_desk_core::push::{PushKey, PushRecipients};
+use frontdesk_desk_core::push_plan::{PlannedPush, PushOccasion, PushPlanner};
+use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_macros::async_impl;
-use frontdesk_rpc::{ApiError, SiteConfig, with_deadline};
+use frontdesk_rpc::ApiError;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-const CALL_DEADLINE: Duration = Duration::from_secs(5);
 const MAX_CONCURRENT_CONVERSATIONS: usize = 32;
 /// A busy site asks `presence` once in this time, and not for each message.
 const AGENT_LIST_LIFETIME: Duration = Duration::from_secs(1);
@@ -108,7 +108,7 @@ impl PushSubscriber {
         if !plan.pushes.is_empty() {
             // The batch may lack the staff's read position.
             let call = self.context.sessions.read_conversation_summary(batch.summary.id, None);
-            let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+            let summary = call.await?;
             plan = PushPlanner { summary: &summary, ..planner }.plan_pushes(&batch.events);
         }
 
@@ -136,8 +136,7 @@ impl PushSubscriber {
         if let Some((_, agents)) = cached.filter(|(at, _)| at.elapsed() < AGENT_LIST_LIFETIME) {
             return Ok(agents);
         }
-        let call = self.context.presence.list_recent_agents(site);
-        let agents = AgentList::from(with_deadline(CALL_DEADLINE, "presence", call).await?);
+        let agents = AgentList::from(self.context.presence.list_recent_agents(site).await?);
         *self.cached_agents.lock() = Some((Instant::now(), agents.clone()));
         Ok(agents)
     }

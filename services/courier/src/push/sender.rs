@@ -2,22 +2,24 @@
 //! pass the webhooks' address filter. A late push is useless, so none is kept for later.
 
 use super::protocol::{choose_contact, encrypt_push, vapid_authorization};
-use super::{CALL_DEADLINE, PushSubject, PushSubscriber};
+use super::{PushSubject, PushSubscriber};
 use crate::follow::EventBatch;
 use crate::signed_requests::DeliveryError;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::health::{HealthKind, HealthSubject};
+use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::push::{PushKey, PushRecipients, PushSubscription};
-use frontdesk_core::push_plan::{PUSH_LIFETIME, PlannedPush};
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::webhooks::parse_webhook_url;
+use frontdesk_desk_core::health::HealthSubject;
+use frontdesk_desk_core::push::{PushKey, PushRecipients, PushSubscription};
+use frontdesk_desk_core::push_plan::{PUSH_LIFETIME, PlannedPush};
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::webhooks::parse_webhook_url;
+use frontdesk_desk_rpc::outgoing_email::EMAIL_CALL_DEADLINE;
+use frontdesk_desk_rpc::staff_pushes::{StaffAlert, StaffPushes};
 use frontdesk_macros::async_impl;
-use frontdesk_rpc::{
-    ApiError, EMAIL_CALL_DEADLINE, SiteConfig, StaffAlert, StaffPushes, with_deadline,
-};
+use frontdesk_rpc::{ApiError, with_deadline};
 use frontdesk_runtime::outbound::OutboundError::{Status, Unreachable};
 use frontdesk_telemetry::metric_catalog;
 use std::time::Duration;
@@ -56,7 +58,7 @@ impl PushSubscriber {
         let desk = &self.context.desk;
         let site = &batch.site.id;
         let devices = desk.list_push_subscriptions(site, push.recipients.clone(), batch.now);
-        let devices = with_deadline(CALL_DEADLINE, "desk", devices).await?;
+        let devices = devices.await?;
         if devices.is_empty() {
             return Ok(false);
         }
@@ -111,12 +113,12 @@ impl StaffPushes for PushSubject {
 
         let desk = &self.context.desk;
         let now = self.context.clock.now();
-        let config = with_deadline(CALL_DEADLINE, "desk", desk.find_site_config(site)).await?;
+        let config = desk.find_site_config(site).await?;
         let Some(site @ SiteConfig { push_key: Some(key), .. }) = config.as_deref() else {
             return Ok(());
         };
         let devices = desk.list_push_subscriptions(&site.id, PushRecipients::Agent(agent), now);
-        let devices = with_deadline(CALL_DEADLINE, "desk", devices).await?;
+        let devices = devices.await?;
 
         let StaffAlert { topic, occasion, href, name } = alert;
         let payload = serde_json::json!({ "occasion": occasion, "href": href, "name": name });
@@ -132,8 +134,7 @@ impl StaffPushes for PushSubject {
         site: &SiteId,
         device: PushSubscription,
     ) -> Result<Option<String>, ApiError> {
-        let config = self.context.desk.find_site_config(site);
-        let config = with_deadline(CALL_DEADLINE, "desk", config).await?;
+        let config = self.context.desk.find_site_config(site).await?;
         let Some(site @ SiteConfig { push_key: Some(key), .. }) = config.as_deref() else {
             return Ok(Some("the site has no push key".into()));
         };

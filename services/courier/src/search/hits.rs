@@ -7,17 +7,18 @@ use frontdesk_core::conversation::email_facts::{FOLDED, SUBJECT};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::messages::markdown_to_text;
 use frontdesk_core::principal::{Audience, ParticipantKind, Principal};
-use frontdesk_core::search::{
+use frontdesk_desk_core::search::{
     ExcerptFinder, ExcerptPart, IndexPosition, IndexQuery, SearchFilter, name_matches_query,
     searchable_text,
 };
-use frontdesk_core::site::queue_limit::ReadableQueues;
+use frontdesk_desk_core::site::queue_limit::ReadableQueues;
+use frontdesk_desk_rpc::search::SearchPageRequest;
 use frontdesk_proto::convert::{
     customer_address_to_proto, event_from_proto, participant_to_proto,
     summary_to_conversation_state,
 };
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, SearchPageRequest};
+use frontdesk_rpc::ApiError;
 use futures::future::try_join_all;
 use std::cmp::Reverse;
 

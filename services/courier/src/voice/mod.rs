@@ -8,17 +8,17 @@ use crate::follow::{
     BatchOutcome, EventBatch, Pace, Subject, Subscriber, SubscriberProfile, SubscriberStart,
 };
 use frontdesk_core::conversation::{Attachment, Command, Event, EventBody};
-use frontdesk_core::health::HealthSubject;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::limits::{Requester, Resource};
-use frontdesk_core::models::{ModelCaller, ModelJob};
 use frontdesk_core::principal::ParticipantKind;
-use frontdesk_core::site::SiteConfig;
+use frontdesk_desk_core::health::HealthSubject;
+use frontdesk_desk_core::models::{ModelCaller, ModelJob};
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::model_calls::metrics::measure_model_call;
+use frontdesk_desk_rpc::model_calls::speech::request_transcription;
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::{ApiError, with_deadline};
-use frontdesk_runtime::outbound::{
-    OutboundClient, OutboundError, measure_model_call, request_transcription,
-};
+use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -11,18 +11,17 @@ use crate::follow::{
 use crate::signed_requests::{DeliveryError, WebhookRequest, WebhookSender};
 use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::{Event, EventBody};
-use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::ids::{ConversationId, Seq, WebhookId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::rules::QuestionKind;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_core::webhooks::{
+use frontdesk_desk_core::customers::{CustomerFacts, CustomerRecord};
+use frontdesk_desk_core::webhooks::{
     FailurePacer, MAX_WEBHOOK_CONCURRENCY, WebhookConfig, WebhookFormat, next_webhook_attempt,
 };
+use frontdesk_desk_rpc::convert::customer::customer_record_to_proto;
 use frontdesk_macros::async_impl;
-use frontdesk_proto::convert::{
-    customer_record_to_proto, event_to_proto, summary_to_conversation_state,
-};
+use frontdesk_proto::convert::{event_to_proto, summary_to_conversation_state};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -3,7 +3,7 @@
 use crate::signed_requests::{DeliveryError, WebhookRequest, WebhookSender};
 use crate::store::TestStore;
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::webhooks::{EncryptedWebhookKey, WebhookConfig};
+use frontdesk_desk_core::webhooks::{EncryptedWebhookKey, WebhookConfig};
 use frontdesk_runtime::clock::SystemClock;
 use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
 use std::sync::Arc;

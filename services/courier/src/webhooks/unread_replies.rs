@@ -2,12 +2,12 @@
 //! report a reply that an email or a messenger carries, because those notify by themselves.
 
 use crate::CourierContext;
-use crate::event_pages::{READ_DEADLINE, read_events_before};
+use crate::event_pages::read_events_before;
 use crate::follow::EventBatch;
 use frontdesk_core::conversation::{ConversationSummary, Event, EventBody};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{ApiError, with_deadline};
+use frontdesk_rpc::ApiError;
 
 /// A badge shows no higher number.
 const MAX_UNREAD_COUNT: usize = 99;
@@ -32,8 +32,7 @@ pub(super) async fn find_unread_step<'e>(
     }
 
     // Reading is no event, so only the conversation's owner knows the present position.
-    let call = context.sessions.read_conversation_summary(batch.summary.id, None);
-    let summary = with_deadline(READ_DEADLINE, "sessions", call).await?;
+    let summary = context.sessions.read_conversation_summary(batch.summary.id, None).await?;
     if list_unread(&summary, &batch.events).is_empty() {
         return Ok(UnreadStep::Nothing);
     }

@@ -3,7 +3,7 @@
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use dom_query::{Document, NodeId};
 use flate2::read::GzDecoder;
-use frontdesk_core::websites::{PageOutcome, WebResource};
+use frontdesk_desk_core::websites::{PageOutcome, WebResource};
 use html5ever::TokenizerResult;
 use html5ever::tokenizer::{BufferQueue, Token, TokenSink, TokenSinkResult, Tokenizer};
 use html5ever::tree_builder::TreeBuilder;

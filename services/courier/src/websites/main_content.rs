@@ -3,10 +3,10 @@
 use super::markdown::{HEADINGS, mark_headings, resolve_addresses, write_markdown};
 use dom_query::{Document, Selection};
 use dom_smoothie::{Config, Readability};
-use frontdesk_core::articles::MAX_BODY_BYTES;
 use frontdesk_core::language::Language;
 use frontdesk_core::text::cut_to_bytes;
-use frontdesk_core::websites::{CrawledPage, PageOutcome, WebResource};
+use frontdesk_desk_core::articles::MAX_BODY_BYTES;
+use frontdesk_desk_core::websites::{CrawledPage, PageOutcome, WebResource};
 use std::collections::HashSet;
 use url::Url;
 

@@ -6,10 +6,11 @@ pub(crate) mod markdown;
 #[cfg(test)]
 mod tests;
 
-use frontdesk_core::images::MAX_IMAGE_BYTES;
-use frontdesk_core::websites::{PageOutcome, WebFailure, WebResource, WebResourceKind};
+use frontdesk_desk_core::images::MAX_IMAGE_BYTES;
+use frontdesk_desk_core::websites::{PageOutcome, WebFailure, WebResource, WebResourceKind};
+use frontdesk_desk_rpc::websites::Websites;
 use frontdesk_macros::async_impl;
-use frontdesk_rpc::{ApiError, Websites};
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
 use frontdesk_runtime::tasks::spawn_blocking;
 use reqwest::{Method, Response};

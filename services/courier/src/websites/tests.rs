@@ -1,8 +1,8 @@
 //! Reads pages as generators write them, and as an attacker would.
 
 use super::*;
-use frontdesk_core::articles::render_article;
-use frontdesk_core::websites::CrawledPage;
+use frontdesk_desk_core::articles::render_article;
+use frontdesk_desk_core::websites::CrawledPage;
 
 const TEXT: &str = "We refund you within two working days.";
 

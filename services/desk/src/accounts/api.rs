@@ -6,18 +6,20 @@ use crate::api::{Call, CallTo, Handlers};
 use crate::error::DeskError;
 use crate::images::store_agent_picture;
 use crate::validate;
-use frontdesk_core::identity::oidc_identity::OidcIdentity;
-use frontdesk_core::identity::password_link::LinkPurpose;
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::{Participant, UserRole};
 use frontdesk_core::problem;
-use frontdesk_core::site::agents::default_capacity;
+use frontdesk_desk_core::identity::oidc_identity::OidcIdentity;
+use frontdesk_desk_core::identity::password_link::LinkPurpose;
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_core::site::agents::default_capacity;
+use frontdesk_desk_rpc::api_keys::hash_secret;
+use frontdesk_desk_rpc::convert::password_link_to_proto;
+use frontdesk_desk_rpc::link_secret::build_password_token;
+use frontdesk_desk_rpc::people::PasswordLinkWithAccount;
 use frontdesk_proto::convert::participant_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::convert::password_link_to_proto;
-use frontdesk_rpc::{
-    AgentAccount, ApiError, PasswordLinkWithAccount, build_password_token, hash_secret,
-};
+use frontdesk_rpc::ApiError;
 use serde_json::json;
 use std::collections::{BTreeSet, HashMap};
 
@@ -186,7 +188,8 @@ mod tests {
     use super::*;
     use crate::test_api::TestApi;
     use crate::tests::{demo_site_id, operator_author, sample_new_agent};
-    use frontdesk_rpc::{Desk as _, SignInTimeAndAddress};
+    use frontdesk_desk_rpc::desk::Desk as _;
+    use frontdesk_desk_rpc::sign_in::SignInTimeAndAddress;
 
     #[tokio::test]
     async fn agent_that_a_key_creates_cannot_reset_the_password() {

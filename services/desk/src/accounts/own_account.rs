@@ -5,9 +5,9 @@ use crate::audit::account_change_audit_entry;
 use crate::error::DeskError;
 use crate::passwords::Password;
 use crate::validate;
-use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::ids::SiteId;
-use frontdesk_rpc::AgentAccount;
+use frontdesk_desk_core::audit::{AuditAction, AuditAuthor};
+use frontdesk_desk_core::site::AgentAccount;
 use serde_json::json;
 
 impl Accounts {

@@ -4,11 +4,13 @@
 use super::Accounts;
 use crate::audit::account_change_audit_entry;
 use crate::error::DeskError;
-use frontdesk_core::audit::{AuditAction, AuditAuthor};
-use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash, PasswordLinkRecord};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::PasswordLinkWithAccount;
+use frontdesk_desk_core::audit::{AuditAction, AuditAuthor};
+use frontdesk_desk_core::identity::password_link::{
+    LinkPurpose, LinkTokenHash, PasswordLinkRecord,
+};
+use frontdesk_desk_rpc::people::PasswordLinkWithAccount;
 use serde_json::json;
 
 impl Accounts {

@@ -1,22 +1,23 @@
 //! Tests the tables of accounts and password links on both databases.
 
 use crate::store::{DeskStore, TestStore};
-use frontdesk_core::identity::password_link::{LinkPurpose, PasswordLinkRecord};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::language::Language;
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::site::AgentAccount;
 use frontdesk_core::skills::SkillLevel;
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::conformance::desk::{HARD_TO_ENCODE_TEXTS, add_sites, site_id};
-use frontdesk_store::desk::DeskStoreError::Missing;
-use frontdesk_store::desk::{DeskStoreError, StoreResult};
+use frontdesk_desk_core::identity::password_link::{LinkPurpose, PasswordLinkRecord};
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_store::conformance::desk::{HARD_TO_ENCODE_TEXTS, add_sites};
+use frontdesk_desk_store::desk::DeskStoreError::Missing;
+use frontdesk_desk_store::desk::{DeskStoreError, StoreResult};
+use frontdesk_store::conformance::sample_data::site_id;
 use futures::future::join_all;
 use std::collections::BTreeMap;
 use uuid::Uuid;
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     accounts_are_visible_only_in_their_site,
     email_is_unique_within_site,
     one_of_concurrent_accounts_gets_email,

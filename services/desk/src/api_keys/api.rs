@@ -5,19 +5,21 @@ use crate::accounts::NewAgent;
 use crate::api::{Call, CallTo, Handlers};
 use crate::error::DeskError;
 use crate::validate;
-use frontdesk_core::audit::{AuditAction, AuditEntry};
-use frontdesk_core::identity::sign_in_settings::{
-    ApiKeyId, ApiKeyRecord, ApiKeyScope, MAX_API_KEYS, SignInSettings,
-};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::presence::limits::MAX_CAPACITY;
 use frontdesk_core::principal::{Participant, UserRole};
 use frontdesk_core::problem;
+use frontdesk_desk_core::audit::{AuditAction, AuditEntry};
+use frontdesk_desk_core::identity::sign_in_settings::{
+    ApiKeyId, ApiKeyRecord, ApiKeyScope, MAX_API_KEYS, SignInSettings,
+};
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_rpc::api_keys::{API_KEY_PREFIX, encode_hex, hash_secret};
+use frontdesk_desk_rpc::convert::{enums::scope_from_proto, enums::scope_to_proto};
 use frontdesk_proto::convert::{participant_to_proto, timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
-use frontdesk_rpc::convert::{scope_from_proto, scope_to_proto};
-use frontdesk_rpc::{API_KEY_PREFIX, AgentAccount, ApiError, encode_hex, hash_secret};
+use frontdesk_rpc::ApiError;
 use serde_json::json;
 use std::collections::BTreeSet;
 

@@ -2,11 +2,11 @@
 
 use super::ApiKeys;
 use crate::store::DeskStore;
-use frontdesk_core::identity::sign_in_settings::ApiKeyId;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::StoreResult;
-use frontdesk_store::sql;
+use frontdesk_desk_core::identity::sign_in_settings::ApiKeyId;
+use frontdesk_desk_store::desk::StoreResult;
+use frontdesk_desk_store::sql;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -64,9 +64,10 @@ impl DeskStore {
 mod tests {
     use super::*;
     use crate::store::TestStore;
-    use frontdesk_store::conformance::desk::{add_sites, site_id};
+    use frontdesk_desk_store::conformance::desk::add_sites;
+    use frontdesk_store::conformance::sample_data::site_id;
 
-    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; key_has_one_last_use);
+    frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; key_has_one_last_use);
 
     async fn key_has_one_last_use(desk: &mut TestStore) {
         add_sites(desk, &["one", "two"]).await;

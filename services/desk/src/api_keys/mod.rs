@@ -12,12 +12,14 @@ use crate::metrics::{self, SignInOutcome};
 use crate::sign_in::SignIns;
 use crate::state::DeskState;
 use derive_more::Deref;
-use frontdesk_core::identity::sign_in_settings::ApiKeyRecord;
 use frontdesk_core::ids::SiteId;
-use frontdesk_rpc::{ApiError, ApiKeyWithAccount, SentApiKey, SignInTimeAndAddress};
+use frontdesk_desk_core::identity::sign_in_settings::ApiKeyRecord;
+use frontdesk_desk_rpc::api_keys::{ApiKeyWithAccount, SentApiKey};
+use frontdesk_desk_rpc::sign_in::SignInTimeAndAddress;
+use frontdesk_desk_store::desk::FeatureTables;
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::ExpiringCache;
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
-use frontdesk_store::desk::FeatureTables;
 use frontdesk_store::schema;
 use std::sync::Arc;
 

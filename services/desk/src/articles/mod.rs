@@ -12,12 +12,13 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::state::DeskState;
 use derive_more::Deref;
-use frontdesk_core::articles::Article;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::language::Language;
+use frontdesk_desk_core::articles::Article;
+use frontdesk_desk_store::desk::{FeatureTables, PersonalData, Row};
+use frontdesk_desk_store::{searched_texts, sql};
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::{FeatureTables, PersonalData, Row};
-use frontdesk_store::{schema, searched_texts, sql};
+use frontdesk_store::schema;
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 

@@ -2,10 +2,10 @@
 
 use super::SiteArticles;
 use crate::store::DeskStore;
-use frontdesk_core::articles::Article;
 use frontdesk_core::ids::{ArticleId, SiteId};
-use frontdesk_store::desk::{DeskStoreError, Row, Statement, StoreResult, as_json, as_list};
-use frontdesk_store::sql;
+use frontdesk_desk_core::articles::Article;
+use frontdesk_desk_store::desk::{DeskStoreError, Row, Statement, StoreResult, as_json, as_list};
+use frontdesk_desk_store::sql;
 use std::collections::HashMap;
 use std::sync::Arc;
 

@@ -3,15 +3,16 @@
 use super::*;
 use crate::store::TestStore;
 use crate::test_api::TestApi;
-use frontdesk_core::articles::{ArticleText, PICTURE_PATH};
 use frontdesk_core::ids::ArticleId;
-use frontdesk_core::images::{ImageId, ImageKey};
 use frontdesk_core::principal::UserRole;
-use frontdesk_proto::convert::article_to_proto;
+use frontdesk_desk_core::articles::{ArticleText, PICTURE_PATH};
+use frontdesk_desk_core::images::{ImageId, ImageKey};
+use frontdesk_desk_rpc::convert::articles::article_to_proto;
+use frontdesk_desk_store::conformance::desk::add_sites;
+use frontdesk_desk_store::desk::DeskStoreError::Taken;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::conformance::desk::{add_sites, site_id};
-use frontdesk_store::desk::DeskStoreError::Taken;
+use frontdesk_store::conformance::sample_data::site_id;
 
 fn new_article(slug: &str) -> Article {
     let body = format!("![]({PICTURE_PATH}{})", ImageId(1));
@@ -33,7 +34,7 @@ fn edit(article: &v1::Article, change: fn(&mut v1::Article)) -> v1::UpdateArticl
     v1::UpdateArticleRequest { article_id: article.article_id.clone(), article: Some(article) }
 }
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; article_keeps_versions_and_pictures, position_outlasts_a_new_version);
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; article_keeps_versions_and_pictures, position_outlasts_a_new_version);
 
 async fn position_outlasts_a_new_version(desk: &mut TestStore) {
     add_sites(desk, &["one", "two"]).await;

@@ -1,10 +1,10 @@
 //! Stores the embeddings of articles, so that a restart or another process need not compute them.
 
 use crate::store::DeskStore;
-use frontdesk_core::article_matcher::{StoredVector, VectorChange, VectorKey};
 use frontdesk_core::ids::SiteId;
-use frontdesk_store::desk::{Row, Statement, StoreResult, as_list};
-use frontdesk_store::sql;
+use frontdesk_desk_core::article_matcher::{StoredVector, VectorChange, VectorKey};
+use frontdesk_desk_store::desk::{Row, Statement, StoreResult, as_list};
+use frontdesk_desk_store::sql;
 use std::collections::HashSet;
 
 /// Other writers get their turn in between.
@@ -85,11 +85,12 @@ fn read_vector(row: &mut Row) -> StoreResult<StoredVector> {
 mod tests {
     use super::*;
     use crate::store::TestStore;
-    use frontdesk_core::articles::Article;
     use frontdesk_core::ids::ArticleId;
-    use frontdesk_store::conformance::desk::{add_sites, site_id};
+    use frontdesk_desk_core::articles::Article;
+    use frontdesk_desk_store::conformance::desk::add_sites;
+    use frontdesk_store::conformance::sample_data::site_id;
 
-    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; vectors_end_with_their_article);
+    frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; vectors_end_with_their_article);
 
     async fn vectors_end_with_their_article(desk: &mut TestStore) {
         add_sites(desk, &["one", "two"]).await;

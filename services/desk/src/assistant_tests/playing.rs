@@ -5,10 +5,12 @@ use crate::configuration::SiteDocuments;
 use crate::configuration::api::invalid_document_error;
 use crate::configuration::outcome::ApplyOptions;
 use crate::error::DeskError;
-use frontdesk_core::assistant_trial::{MAX_TRIAL_MESSAGES, TrialOutcome, TrialReply, TrialScript};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::problem;
-use frontdesk_core::site::SiteConfig;
+use frontdesk_desk_core::assistant_trial::{
+    MAX_TRIAL_MESSAGES, TrialOutcome, TrialReply, TrialScript,
+};
+use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use serde_json::{Value, json};

@@ -2,11 +2,11 @@
 
 use crate::store::DeskStore;
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_proto::v1;
-use frontdesk_store::desk::{
+use frontdesk_desk_store::desk::{
     DataErasure, ErasureTarget, ExportedCustomer, Row, StoreResult, as_json, as_list,
 };
-use frontdesk_store::sql;
+use frontdesk_desk_store::sql;
+use frontdesk_proto::v1;
 use prost::Message as _;
 use uuid::Uuid;
 
@@ -82,9 +82,10 @@ pub(super) async fn erase_tests(store: DeskStore, erasure: DataErasure<'_>) -> S
 mod tests {
     use super::*;
     use crate::store::TestStore;
-    use frontdesk_store::conformance::desk::{add_sites, site_id};
+    use frontdesk_desk_store::conformance::desk::add_sites;
+    use frontdesk_store::conformance::sample_data::site_id;
 
-    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; only_its_site_erases_a_test);
+    frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; only_its_site_erases_a_test);
 
     async fn only_its_site_erases_a_test(desk: &mut TestStore) {
         add_sites(desk, &["one", "two"]).await;

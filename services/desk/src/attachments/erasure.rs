@@ -6,8 +6,8 @@ use crate::metrics;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::attachments::{AttachmentStore, measure_file_operation};
-use frontdesk_store::desk::{DataErasure, DeskStoreError, ErasureTarget, StoreResult};
+use frontdesk_desk_store::attachments::{AttachmentStore, measure_file_operation};
+use frontdesk_desk_store::desk::{DataErasure, DeskStoreError, ErasureTarget, StoreResult};
 
 /// Failures after which a list of deletions ends early, because the store may be unavailable.
 const MAX_FAILURES: u32 = 10;

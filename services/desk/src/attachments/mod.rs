@@ -10,7 +10,7 @@ pub(crate) use erasure::{delete_all_files, delete_files_and_records, list_conver
 
 use crate::feature::Feature;
 use erasure::erase_files;
-use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData};
+use frontdesk_desk_store::desk::{CustomerExport, FeatureTables, PersonalData};
 use frontdesk_store::schema;
 
 pub(crate) const FEATURE: Feature = Feature {

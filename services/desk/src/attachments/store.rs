@@ -2,10 +2,10 @@
 
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId};
-use frontdesk_core::site::{AttachmentRecord, AttachmentState};
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::{Row, StoreResult, as_list, as_name, confirm_if_unanswered};
-use frontdesk_store::sql;
+use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState};
+use frontdesk_desk_store::desk::{Row, StoreResult, as_list, as_name, confirm_if_unanswered};
+use frontdesk_desk_store::sql;
 
 /// Records that one transaction removes: 400 KiB of SQLite's pages.
 const REMOVALS_PER_TRANSACTION: usize = 100;

@@ -3,14 +3,15 @@
 use super::store::AttachmentListQuery::{InConversation, UnsentBefore, UploadedBefore};
 use crate::store::TestStore;
 use frontdesk_core::ids::{AttachmentId, ConversationId};
-use frontdesk_core::site::AttachmentRecord;
-use frontdesk_core::site::AttachmentState::{Discarded, Pending, Sending, Sent, Uploaded};
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::conformance::desk::{HARD_TO_ENCODE_TEXTS, add_sites, site_id};
-use frontdesk_store::desk::DeskStoreError;
+use frontdesk_desk_core::site::AttachmentRecord;
+use frontdesk_desk_core::site::AttachmentState::{Discarded, Pending, Sending, Sent, Uploaded};
+use frontdesk_desk_store::conformance::desk::{HARD_TO_ENCODE_TEXTS, add_sites};
+use frontdesk_desk_store::desk::DeskStoreError;
+use frontdesk_store::conformance::sample_data::site_id;
 use uuid::Uuid;
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     attachment_records_are_visible_only_in_their_site,
     all_attachment_record_fields_survive_crash,
     attachment_records_are_listed_and_removed,

@@ -6,12 +6,12 @@ use crate::attachments::store::AttachmentListQuery;
 use crate::metrics;
 use crate::state::DeskState;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::site::{AttachmentRecord, AttachmentState, UNSENT_ATTACHMENT_LIFETIME};
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState, UNSENT_ATTACHMENT_LIFETIME};
+use frontdesk_desk_store::attachments::{AttachmentStore, measure_file_operation};
+use frontdesk_desk_store::desk::DeskStoreError;
 use frontdesk_runtime::Job;
 use frontdesk_runtime::clock::Clock;
-use frontdesk_store::attachments::{AttachmentStore, measure_file_operation};
-use frontdesk_store::desk::DeskStoreError;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -115,8 +115,8 @@ mod tests {
     use crate::tests::start_desk;
     use AttachmentState::{Discarded, Pending, Sending, Sent, Uploaded};
     use bytes::Bytes;
+    use frontdesk_desk_store::attachments::LocalAttachments;
     use frontdesk_fakes::{TestClock, at_minute};
-    use frontdesk_store::attachments::LocalAttachments;
     use std::path::Path;
     use uuid::Uuid;
 

@@ -1,15 +1,15 @@
 //! Lists the audit log of the caller's site, page by page.
 
-use crate::api::parse_optional;
-use crate::api::{Call, Handlers};
+use crate::api::{Call, Handlers, parse_optional};
 use crate::error::DeskError;
-use frontdesk_core::audit::{
+use frontdesk_core::principal::Principal;
+use frontdesk_desk_core::audit::{
     AuditActorFilter, AuditAuthor, AuditEntry, AuditQuery, MAX_PAGE_ENTRIES,
 };
-use frontdesk_core::principal::Principal;
+use frontdesk_desk_rpc::desk_api::resolve_page_limit;
 use frontdesk_proto::convert::{participant_to_proto, timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{resolve_page_limit, truncate_list_by_bytes};
+use frontdesk_rpc::api::list_size::truncate_list_by_bytes;
 
 pub(crate) fn add_handlers(handlers: &mut Handlers) {
     handlers.add(list_audit_entries);

@@ -8,15 +8,17 @@ mod store_tests;
 
 use crate::feature::Feature;
 use crate::state::site_change_audit_entry;
-use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
-use frontdesk_core::identity::oidc_identity::OidcIdentity;
-use frontdesk_core::identity::sign_in_settings::ApiKeyId;
 use frontdesk_core::ids::{AgentId, CustomerId, SiteId};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{AgentAccount, ProviderSignIn, SignInTimeAndAddress};
-use frontdesk_store::desk::{FeatureTables, PersonalData};
-use frontdesk_store::{schema, searched_texts};
+use frontdesk_desk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
+use frontdesk_desk_core::identity::oidc_identity::OidcIdentity;
+use frontdesk_desk_core::identity::sign_in_settings::ApiKeyId;
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_rpc::sign_in::{ProviderSignIn, SignInTimeAndAddress};
+use frontdesk_desk_store::desk::{FeatureTables, PersonalData};
+use frontdesk_desk_store::searched_texts;
+use frontdesk_store::schema;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use uuid::Uuid;
@@ -222,9 +224,10 @@ mod tests {
     use super::*;
     use crate::test_api::TestApi;
     use crate::tests::{demo_site_id, operator_author, read_audit_log, start_demo_desk};
-    use frontdesk_core::audit::MAX_DETAILS_BYTES;
+    use frontdesk_desk_core::audit::MAX_DETAILS_BYTES;
+    use frontdesk_desk_rpc::desk::Desk;
     use frontdesk_proto::v1;
-    use frontdesk_rpc::{ApiError, Desk};
+    use frontdesk_rpc::ApiError;
 
     fn author_at(at: u64) -> AuditAuthor {
         AuditAuthor { at: Timestamp::from_millis(at), ..operator_author() }

@@ -1,11 +1,11 @@
 //! The table of the audit log. Entries are added and read, never changed.
 
 use crate::store::DeskStore;
-use frontdesk_core::audit::{AuditActorFilter, AuditAuthor, AuditEntry, AuditQuery};
 use frontdesk_core::ids::AuditId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::{DeskStoreError, Row, StoreResult, as_name};
-use frontdesk_store::sql;
+use frontdesk_desk_core::audit::{AuditActorFilter, AuditAuthor, AuditEntry, AuditQuery};
+use frontdesk_desk_store::desk::{DeskStoreError, Row, StoreResult, as_name};
+use frontdesk_desk_store::sql;
 use uuid::Uuid;
 
 const COLUMNS: &str =

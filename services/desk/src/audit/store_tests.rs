@@ -2,15 +2,18 @@
 
 use crate::accounts::store_tests::agent_id;
 use crate::store::{DeskStore, TestStore};
-use frontdesk_core::audit::{AuditAction, AuditActorFilter, AuditAuthor, AuditEntry, AuditQuery};
 use frontdesk_core::ids::AuditId;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::conformance::desk::{HARD_TO_ENCODE_TEXTS, add_sites, site_id};
-use frontdesk_store::desk::DeskStoreError;
+use frontdesk_desk_core::audit::{
+    AuditAction, AuditActorFilter, AuditAuthor, AuditEntry, AuditQuery,
+};
+use frontdesk_desk_store::conformance::desk::{HARD_TO_ENCODE_TEXTS, add_sites};
+use frontdesk_desk_store::desk::DeskStoreError;
+use frontdesk_store::conformance::sample_data::site_id;
 use uuid::Uuid;
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     repeated_audit_entry_is_stored_once,
     audit_entries_are_paged_newest_first,
     audit_entries_are_filtered_by_each_condition,

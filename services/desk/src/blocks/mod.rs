@@ -12,19 +12,20 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::conversation::{
-    Command, CommandError, ConversationPhase, ConversationSummary, EventBody,
+    Command, CommandEnvelope, CommandError, ConversationPhase, ConversationSummary, EventBody,
 };
-use frontdesk_core::customers::find_doubtful_sender;
 use frontdesk_core::ids::{Seq, VisitorId};
 use frontdesk_core::limits::visitor_block::{
     BLOCK_DURATIONS, BlockReach, MAX_BLOCK_REASON_BYTES, VisitorBlockDetails, VisitorBlockRecord,
 };
 use frontdesk_core::principal::{Origin, ParticipantKind, Principal};
 use frontdesk_core::time::Millis;
+use frontdesk_desk_core::customers::find_doubtful_sender;
+use frontdesk_desk_store::desk::{CustomerExport, FeatureTables, PersonalData};
 use frontdesk_proto::convert::{decode_event, timestamp_to_proto};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, CommandEnvelope, ConversationFilter, EventPageQuery, Sessions};
-use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{ConversationFilter, EventPageQuery, Sessions};
 use frontdesk_store::schema;
 use serde_json::json;
 use store::erase_blocks;

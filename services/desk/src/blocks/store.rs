@@ -4,12 +4,12 @@ use crate::store::DeskStore;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::{BlockReach, VisitorBlockRecord, WriteAttempt};
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::convert::timestamp_to_proto;
-use frontdesk_proto::v1;
-use frontdesk_store::desk::{
+use frontdesk_desk_store::desk::{
     DataErasure, ErasureTarget, ExportedCustomer, Row, StoreResult, as_json, as_list,
 };
-use frontdesk_store::sql;
+use frontdesk_desk_store::sql;
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1;
 use prost::Message as _;
 use uuid::Uuid;
 

@@ -7,11 +7,12 @@ use frontdesk_core::limits::visitor_block::{
     BlockReach, VisitorBlockDetails, VisitorBlockRecord, WriteAttempt,
 };
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::conformance::desk::{add_sites, site_id};
-use frontdesk_store::desk::DeskStoreError;
+use frontdesk_desk_store::conformance::desk::add_sites;
+use frontdesk_desk_store::desk::DeskStoreError;
+use frontdesk_store::conformance::sample_data::site_id;
 use uuid::Uuid;
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     visitor_blocks_end_and_are_removed,
     narrow_block_replaces_no_wide_one,
 );

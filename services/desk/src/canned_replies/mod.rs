@@ -9,10 +9,11 @@ use frontdesk_core::ids::{ClientMsgId, ConversationId};
 use frontdesk_core::messages::escape_markdown;
 use frontdesk_core::problem;
 use frontdesk_core::rules::fill_in_name;
+use frontdesk_desk_store::desk::{FeatureTables, PersonalData, Row, StoreResult};
+use frontdesk_desk_store::{searched_texts, sql};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::{FeatureTables, PersonalData, Row, StoreResult};
-use frontdesk_store::{schema, searched_texts, sql};
+use frontdesk_store::schema;
 
 pub(crate) const FEATURE: Feature = Feature {
     tables: FeatureTables { schema: Some(schema!("canned_replies")), personal_data: PERSONAL_DATA },

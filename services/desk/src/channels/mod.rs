@@ -5,17 +5,17 @@ use crate::api::{Call, Handlers, parse_optional};
 use crate::customers::{find_queue_limit, require_right_to_vouch};
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::channels::{ChannelConfig, MAX_CHANNELS};
 use frontdesk_core::conversation::{
     ConversationSummary, Disclosure, MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, is_messenger,
     is_valid_channel_name,
 };
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::problem;
-use frontdesk_core::site::SiteConfig;
+use frontdesk_desk_core::channels::{ChannelConfig, MAX_CHANNELS};
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::FeatureTables;
 use serde_json::json;
 
 pub(crate) const FEATURE: Feature =

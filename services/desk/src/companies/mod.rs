@@ -12,17 +12,18 @@ use crate::customers::{
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::validate::check_filter_text;
-use frontdesk_core::companies::{
-    CompanyKey, CompanyRecord, MAX_COMPANY_DOMAINS, parse_company_domain,
-};
 use frontdesk_core::ids::CompanyId;
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::problem;
-use frontdesk_core::site::SiteConfig;
-use frontdesk_proto::convert::{company_to_proto, customer_record_to_proto};
+use frontdesk_desk_core::companies::{
+    CompanyKey, CompanyRecord, MAX_COMPANY_DOMAINS, parse_company_domain,
+};
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::convert::customer::{company_to_proto, customer_record_to_proto};
+use frontdesk_desk_rpc::desk_api::resolve_page_limit;
+use frontdesk_desk_store::desk::{ChangeAttempts, FeatureTables};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, resolve_page_limit};
-use frontdesk_store::desk::{ChangeAttempts, FeatureTables};
+use frontdesk_rpc::ApiError;
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::sync::Arc;

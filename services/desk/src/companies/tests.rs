@@ -5,17 +5,18 @@ use crate::store::TestStore;
 use crate::test_api::TestApi;
 use crate::test_chats::TestChats;
 use frontdesk_core::addresses::{CustomerAddress, SenderCheck};
-use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::ids::VisitorId;
-use frontdesk_core::inbox::{InboxRow, ListIndex, ListTerm};
-use frontdesk_core::statistics::{Dimension, StatisticsTable};
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::conformance::desk::{add_sites, site_id};
-use frontdesk_store::desk::inbox_row_statements;
+use frontdesk_desk_core::customers::CustomerFacts;
+use frontdesk_desk_core::inbox::{InboxRow, ListIndex, ListTerm};
+use frontdesk_desk_core::statistics::{Dimension, StatisticsTable};
+use frontdesk_desk_store::conformance::desk::add_sites;
+use frontdesk_desk_store::desk::inbox_row_statements;
+use frontdesk_store::conformance::sample_data::site_id;
 use serde_json::{Value, from_value};
 use uuid::Uuid;
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; only_a_verified_domain_makes_a_member);
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; only_a_verified_domain_makes_a_member);
 
 async fn only_a_verified_domain_makes_a_member(desk: &mut TestStore) {
     add_sites(desk, &["one", "two"]).await;

@@ -5,8 +5,9 @@ pub(crate) mod store;
 mod store_tests;
 
 use crate::feature::Feature;
-use frontdesk_store::desk::{FeatureTables, PersonalData};
-use frontdesk_store::{schema, searched_texts};
+use frontdesk_desk_store::desk::{FeatureTables, PersonalData};
+use frontdesk_desk_store::searched_texts;
+use frontdesk_store::schema;
 
 pub(crate) const FEATURE: Feature = Feature {
     tables: FeatureTables { schema: Some(schema!("config_history")), personal_data: PERSONAL_DATA },

@@ -5,10 +5,10 @@ use crate::account_store::{
 };
 use crate::store::DeskStore;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::site::history::ConfigVersion;
-use frontdesk_core::site::{AgentAccount, SiteConfig};
-use frontdesk_store::desk::{Row, StoreResult, Versioned, as_json, confirm_if_unanswered};
-use frontdesk_store::sql;
+use frontdesk_desk_core::site::history::ConfigVersion;
+use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_desk_store::desk::{Row, StoreResult, Versioned, as_json, confirm_if_unanswered};
+use frontdesk_desk_store::sql;
 
 /// A version with its whole document.
 #[derive(Debug, Clone, PartialEq, Eq)]

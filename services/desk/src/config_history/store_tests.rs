@@ -4,13 +4,14 @@ use super::store::{ConfigChange, StoredConfigVersion};
 use crate::accounts::store_tests::{add_account, sample_account};
 use crate::store::{DeskStore, TestStore};
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::site::history::ConfigVersion;
-use frontdesk_core::site::{AgentAccount, SiteConfig};
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::conformance::desk::{add_sites, sample_site, site_id};
-use frontdesk_store::desk::{DeskStoreError, Versioned};
+use frontdesk_desk_core::site::history::ConfigVersion;
+use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_desk_store::conformance::desk::{add_sites, sample_site};
+use frontdesk_desk_store::desk::{DeskStoreError, Versioned};
+use frontdesk_store::conformance::sample_data::site_id;
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     config_change_is_stored_whole_or_not_at_all,
     config_change_stores_each_of_many_accounts,
     config_history_is_limited_by_count_and_bytes,

@@ -4,8 +4,9 @@ use super::SiteDocuments;
 use crate::api::{CallTo, Handlers, parse_optional};
 use crate::configuration::outcome::{ApplyOptions, SiteConfigProblem};
 use crate::error::DeskError;
+use frontdesk_desk_rpc::desk_api::resolve_page_limit;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, resolve_page_limit};
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::changes::Spread;
 
 const DEFAULT_HISTORY_PAGE: u32 = 20;

@@ -15,13 +15,12 @@ use crate::configuration::outcome::{
 use crate::error::DeskError;
 use crate::images::sweep_unused_images;
 use crate::passwords::Password;
-use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::site::SiteDocument;
-use frontdesk_rpc::{AgentAccount, SiteConfig};
+use frontdesk_desk_core::audit::AuditAuthor;
+use frontdesk_desk_core::site::{AgentAccount, SiteConfig, SiteDocument};
+use frontdesk_desk_store::desk::{ChangeAttempts, Versioned};
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
-use frontdesk_store::desk::{ChangeAttempts, Versioned};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

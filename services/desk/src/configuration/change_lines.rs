@@ -1,8 +1,8 @@
 //! Describes the differences between two exported documents, for people.
 
 use super::item_kind_and_key;
-use frontdesk_core::site::schema::SITE_SCHEMA;
-use frontdesk_core::webhooks::parse_webhook_url;
+use frontdesk_desk_core::site::schema::SITE_SCHEMA;
+use frontdesk_desk_core::webhooks::parse_webhook_url;
 use serde_json::Value;
 use std::collections::{BTreeSet, HashMap};
 

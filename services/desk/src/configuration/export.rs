@@ -2,10 +2,9 @@
 
 use super::document_tree::DocumentTree;
 use crate::error::DeskError;
-use frontdesk_core::site::SiteDocument;
-use frontdesk_core::site::agents::AgentSettings;
-use frontdesk_core::site::schema::{SITE_SCHEMA, schema_variants};
-use frontdesk_rpc::{AgentAccount, SiteConfig};
+use frontdesk_desk_core::site::agents::AgentSettings;
+use frontdesk_desk_core::site::schema::{SITE_SCHEMA, schema_variants};
+use frontdesk_desk_core::site::{AgentAccount, SiteConfig, SiteDocument};
 use serde_json::Value;
 
 /// The document as JSON, without values that equal their defaults. The same configuration always

@@ -8,13 +8,13 @@ use super::{SiteDocuments, change_lines, export};
 use crate::config_history::store::{ConfigChange, StoredConfigVersion};
 use crate::error::DeskError;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::site::history::{ConfigAuthor, ConfigVersion};
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::site::history::{ConfigAuthor, ConfigVersion};
+use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_desk_store::desk::{ChangeAttempts, DeskStoreError, Versioned};
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{AgentAccount, SiteConfig};
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
-use frontdesk_store::desk::{ChangeAttempts, DeskStoreError, Versioned};
 use serde_json::Value;
 
 /// Limits for the history of a site.

@@ -4,7 +4,8 @@
 use super::change_lines::field_names;
 use super::history::CurrentConfig;
 use frontdesk_core::principal::UserRole;
-use frontdesk_rpc::{AgentAccount, ApiError};
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_rpc::ApiError;
 use serde_json::Value;
 
 /// Each with everything below it. `check_account_of_key` limits `agents` further.
@@ -93,7 +94,7 @@ pub(super) fn check_account_of_key(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_core::site::schema::SITE_SCHEMA;
+    use frontdesk_desk_core::site::schema::SITE_SCHEMA;
 
     #[test]
     fn setting_is_closed_to_keys_until_it_is_listed() {

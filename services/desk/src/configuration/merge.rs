@@ -4,7 +4,7 @@
 use super::document_tree::{DocumentNode, DocumentTree, scalar_text, without_position};
 use super::item_kind_and_key;
 use super::read_document::DocumentBase;
-use frontdesk_core::site::schema::SITE_SCHEMA;
+use frontdesk_desk_core::site::schema::SITE_SCHEMA;
 
 type Sections = Vec<(String, DocumentNode)>;
 

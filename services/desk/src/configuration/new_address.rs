@@ -2,9 +2,9 @@
 
 use super::{MailboxServers, SiteDocuments};
 use crate::error::DeskError;
-use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
+use frontdesk_desk_core::audit::AuditAuthor;
 use frontdesk_rpc::ApiError;
 use serde_json::json;
 

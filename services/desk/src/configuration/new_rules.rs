@@ -3,8 +3,8 @@
 use super::SiteDocuments;
 use super::outcome::SiteConfigProblem;
 use crate::error::DeskError;
-use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::ids::SiteId;
+use frontdesk_desk_core::audit::AuditAuthor;
 use serde_json::{Value, json};
 
 impl SiteDocuments {

@@ -8,9 +8,10 @@ use crate::error::DeskError;
 use crate::passwords::random_characters;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::UserRole;
+use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_core::tickets::TicketSettings;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{AgentAccount, QueueConfig, SiteConfig};
+use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
 
 const FIRST_QUEUE: &str = "general";
 /// Length of the site's public key, without the prefix `pk_`.

@@ -7,7 +7,7 @@ use super::read_document::{DocumentBase, read_document};
 use crate::configuration::outcome::SiteConfigProblem;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{AgentAccount, SiteConfig};
+use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
 use uuid::Uuid;
 
 /// The configuration that a document would produce.

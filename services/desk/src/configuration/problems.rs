@@ -6,7 +6,7 @@ use super::history::shorten_line;
 use super::item_kind_and_key;
 use crate::configuration::outcome::SiteConfigProblem;
 use frontdesk_core::problem::Problem;
-use frontdesk_core::site::schema::SITE_SCHEMA;
+use frontdesk_desk_core::site::schema::SITE_SCHEMA;
 use frontdesk_proto::convert::problem_to_cause;
 
 const MAX_PROBLEMS: usize = 100;

@@ -6,9 +6,8 @@ use super::problems::{Problems, problem_at};
 use super::{merge, schema_check};
 use crate::configuration::outcome::SiteConfigProblem;
 use frontdesk_core::problem::{self, Problem};
-use frontdesk_core::site::SiteDocument;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{AgentAccount, SiteConfig};
+use frontdesk_desk_core::site::{AgentAccount, SiteConfig, SiteDocument};
 use serde_saphyr::{NonFiniteFloatPolicy, UserMessageFormatter};
 
 /// 10,000 agents at 200 bytes are 2 MB.

@@ -6,8 +6,9 @@ use super::history::shorten_line;
 use super::problems::{MAX_QUOTED_BYTES, Problems};
 use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::setting_schema::{DurationText, Format};
-use frontdesk_core::site::schema::{SITE_SCHEMA, schema_variants, schema_words};
 use frontdesk_core::time::Millis;
+use frontdesk_desk_core::site::schema::formats::check_value_format;
+use frontdesk_desk_core::site::schema::{SITE_SCHEMA, schema_variants, schema_words};
 use serde::Deserialize as _;
 use serde_json::Value;
 use std::collections::HashSet;
@@ -224,8 +225,7 @@ fn find_field_schema<'s>(schema: &'s Value, key: &str, shown: &str) -> Result<&'
     let key_schema = &schema["propertyNames"];
     check_text(key, key_schema, shown)?;
     if let Some(format) = text_format(key_schema) {
-        format
-            .check_value(&key.into())
+        check_value_format(format, &key.into())
             .map_err(|reason| reason.with_prefix(&format!("{shown}: ")))?;
     }
     Ok(&schema["additionalProperties"])
@@ -261,7 +261,7 @@ fn check_text(text: &str, schema: &Value, name: &str) -> Result<(), Problem> {
 
 fn check_format(problems: &mut Problems, tree: &mut DocumentTree, schema: &Value, name: &str) {
     let Some(format) = text_format(schema) else { return };
-    let replacement = match format.check_value(&tree.to_value()) {
+    let replacement = match check_value_format(format, &tree.to_value()) {
         Ok(stored_form) => stored_form.map(Value::from),
         Err(reason) => {
             // The problems of a named item begin with its name anyway.

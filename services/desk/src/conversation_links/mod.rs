@@ -8,11 +8,13 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::passwords::random_characters;
 use crate::state::DeskState;
-use frontdesk_core::identity::conversation_link::{CONVERSATION_LINK_LIFETIME, ConversationLink};
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{LINK_RANDOM_CHARS, build_link_secret};
-use frontdesk_store::desk::{FeatureTables, PersonalData};
+use frontdesk_desk_core::identity::conversation_link::{
+    CONVERSATION_LINK_LIFETIME, ConversationLink,
+};
+use frontdesk_desk_rpc::link_secret::{LINK_RANDOM_CHARS, build_link_secret};
+use frontdesk_desk_store::desk::{FeatureTables, PersonalData};
 use frontdesk_store::schema;
 use sha2::{Digest as _, Sha256};
 
@@ -57,7 +59,8 @@ pub(crate) async fn load_conversation_link(
 mod tests {
     use super::*;
     use crate::tests::{demo_site_id, start_demo_desk};
-    use frontdesk_rpc::{ApiError, Desk as _};
+    use frontdesk_desk_rpc::desk::Desk as _;
+    use frontdesk_rpc::ApiError;
 
     #[tokio::test]
     async fn link_opens_its_conversation_until_it_expires() {

@@ -1,11 +1,11 @@
 //! The table of the links that open a conversation.
 
 use crate::store::DeskStore;
-use frontdesk_core::identity::conversation_link::ConversationLink;
-use frontdesk_core::identity::password_link::LinkTokenHash;
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::{Row, StoreResult};
-use frontdesk_store::sql;
+use frontdesk_desk_core::identity::conversation_link::ConversationLink;
+use frontdesk_desk_core::identity::password_link::LinkTokenHash;
+use frontdesk_desk_store::desk::{Row, StoreResult};
+use frontdesk_desk_store::sql;
 
 /// Each new link removes at most this many expired ones, so that no call takes long.
 const MAX_REMOVED_LINKS: u32 = 16;

@@ -1,14 +1,15 @@
 //! Tests the table of links on both databases.
 
 use crate::store::TestStore;
-use frontdesk_core::identity::conversation_link::ConversationLink;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::conformance::desk::{add_sites, site_id};
-use frontdesk_store::desk::DeskStoreError;
+use frontdesk_desk_core::identity::conversation_link::ConversationLink;
+use frontdesk_desk_store::conformance::desk::add_sites;
+use frontdesk_desk_store::desk::DeskStoreError;
+use frontdesk_store::conformance::sample_data::site_id;
 use uuid::Uuid;
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     new_conversation_link_removes_only_expired_ones,
 );
 

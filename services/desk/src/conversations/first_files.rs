@@ -6,8 +6,8 @@ use crate::error::DeskError;
 use frontdesk_core::conversation::{Attachment, MAX_ATTACHMENTS};
 use frontdesk_core::files::draft_conversation_id;
 use frontdesk_core::ids::{AttachmentId, ConversationId};
+use frontdesk_desk_store::sql;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::sql;
 
 /// Moves all files or none.
 pub(super) async fn take_draft_files(

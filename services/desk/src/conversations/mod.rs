@@ -15,18 +15,19 @@ use crate::feature::Feature;
 use first_files::{return_draft_files, take_draft_files};
 use frontdesk_core::addresses::ClaimedAddress;
 use frontdesk_core::conversation::{
-    Command, ContactDetails, EMAIL_ATTRIBUTE, MAX_NAME_CHARS, MAX_TEXT_BYTES, MessageOrigin,
-    ReceivedMessage, SUBJECT_ATTRIBUTE, SenderCheck, SignedCustomer, StaffOpening, StartRequest,
-    check_subject, is_valid_channel_name,
+    Command, CommandEnvelope, ContactDetails, EMAIL_ATTRIBUTE, MAX_NAME_CHARS, MAX_TEXT_BYTES,
+    MessageOrigin, ReceivedMessage, SUBJECT_ATTRIBUTE, SenderCheck, SignedCustomer, StaffOpening,
+    StartRequest, check_subject, is_valid_channel_name,
 };
-use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
+use frontdesk_desk_core::customers::CustomerFacts;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1::{self, CreateConversationRequest, FirstMessageKind};
-use frontdesk_rpc::{ApiError, CommandEnvelope, SiteConfig};
-use frontdesk_store::desk::FeatureTables;
+use frontdesk_rpc::ApiError;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;

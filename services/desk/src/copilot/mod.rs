@@ -5,14 +5,14 @@ use crate::api::{Call, Handlers};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::models::read_settings;
-use frontdesk_core::article_matcher::MIN_OFFER_CONFIDENCE;
-use frontdesk_core::articles::{ArticleSection, ArticleText};
-use frontdesk_core::assistant::is_backed_by_source;
 use frontdesk_core::ids::ArticleId;
-use frontdesk_core::models::ChatPrompt;
+use frontdesk_desk_core::article_matcher::MIN_OFFER_CONFIDENCE;
+use frontdesk_desk_core::articles::{ArticleSection, ArticleText};
+use frontdesk_desk_core::assistant::is_backed_by_source;
+use frontdesk_desk_core::models::ChatPrompt;
+use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::FeatureTables;
 use serde_json::json;
 
 pub(crate) const FEATURE: Feature =

@@ -7,14 +7,16 @@ use crate::error::DeskError;
 use bytes::Bytes;
 use frontdesk_core::conversation::email_facts::{FILE_FACTS, HTML, INLINE_PICTURES};
 use frontdesk_core::conversation::{
-    Attachment, Command, ConversationSummary, CopiedMessage, Event, LinkKind, LinkedOpening,
+    Attachment, Command, CommandEnvelope, ConversationSummary, CopiedMessage, Event, LinkKind,
+    LinkedOpening,
 };
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Origin, Participant, Principal, UserRole};
-use frontdesk_core::site::AttachmentState::{Pending, Sending, Sent, Uploaded};
+use frontdesk_desk_core::site::AttachmentState::{Pending, Sending, Sent, Uploaded};
+use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState};
+use frontdesk_desk_store::attachments::{IncomingFile, measure_file_operation};
 use frontdesk_proto::convert::event_from_proto;
-use frontdesk_rpc::{ApiError, AttachmentRecord, AttachmentState, CommandEnvelope};
-use frontdesk_store::attachments::{IncomingFile, measure_file_operation};
+use frontdesk_rpc::ApiError;
 use futures::TryStreamExt as _;
 use std::collections::BTreeSet;
 use uuid::Uuid;

@@ -22,15 +22,15 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use copies::{read_originals, start_linked_conversation};
 use frontdesk_core::conversation::{
-    Command, CommandError, ConversationSummary, LinkKind, LinkedOpening,
+    Command, CommandEnvelope, CommandError, ConversationSummary, LinkKind, LinkedOpening,
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::{Audience, Origin, Participant};
+use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, CommandEnvelope};
-use frontdesk_store::desk::FeatureTables;
+use frontdesk_rpc::ApiError;
 use serde_json::json;
 
 pub(crate) const FEATURE: Feature =

@@ -5,10 +5,10 @@ use crate::customers::{CustomerView, load_customer_view};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::conversation::MAX_LANGUAGE_BYTES;
-use frontdesk_core::customer_cards::CustomerCardIdentity;
+use frontdesk_desk_core::customer_cards::CustomerCardIdentity;
+use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::FeatureTables;
 use serde_json::json;
 
 pub(crate) const FEATURE: Feature =

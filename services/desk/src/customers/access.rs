@@ -8,8 +8,8 @@ use super::{
 };
 use crate::api::Call;
 use crate::error::DeskError;
-use frontdesk_core::customers::{AddressReleases, CustomerFacts, CustomerRecord};
 use frontdesk_core::ids::{CustomerId, VisitorId};
+use frontdesk_desk_core::customers::{AddressReleases, CustomerFacts, CustomerRecord};
 
 pub(crate) enum CustomerView {
     Stored(CustomerRecord),

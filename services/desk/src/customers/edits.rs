@@ -2,9 +2,11 @@
 
 use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, EMAIL_CHANNEL};
 use frontdesk_core::conversation::MAX_CHANNEL_BYTES;
-use frontdesk_core::customers::{AddressReleases, CustomerAttribute, CustomerEdit, CustomerRecord};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
+use frontdesk_desk_core::customers::{
+    AddressReleases, CustomerAttribute, CustomerEdit, CustomerRecord,
+};
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1::{self, customer_attribute::Value};
 use frontdesk_rpc::ApiError;

@@ -3,12 +3,13 @@
 use super::edits::{address_from_proto, attribute_from_proto, check_address};
 use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::conversation::{MAX_NAME_CHARS, MAX_PHONE_BYTES};
-use frontdesk_core::customers::{AddressReleases, CustomerEdit, CustomerRecord};
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_core::visitor_ids::{customer_visitor_id, derive_visitor_id};
+use frontdesk_desk_core::customers::{AddressReleases, CustomerEdit, CustomerRecord};
+use frontdesk_desk_rpc::desk_api::parse_optional;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, parse_optional};
+use frontdesk_rpc::ApiError;
 use std::collections::BTreeMap;
 
 /// Leaves room in a record's 32 KiB.

@@ -4,12 +4,12 @@
 use super::{EXTERNAL_ID_PREFIX, find_queue_limit, require_right_to_vouch};
 use crate::api::Call;
 use crate::error::DeskError;
-use frontdesk_core::companies::{CompanyKey, CompanyRecord, Membership};
-use frontdesk_core::customers::CustomerRecord;
 use frontdesk_core::ids::SiteId;
-use frontdesk_proto::convert::{company_to_proto, customer_record_to_proto};
+use frontdesk_desk_core::companies::{CompanyKey, CompanyRecord, Membership};
+use frontdesk_desk_core::customers::CustomerRecord;
+use frontdesk_desk_rpc::convert::customer::{company_to_proto, customer_record_to_proto};
+use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_proto::v1;
-use frontdesk_store::desk::DeskDatabase;
 
 pub(crate) async fn load_visible_company(
     call: &Call,

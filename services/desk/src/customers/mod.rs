@@ -25,17 +25,18 @@ use crate::feature::Feature;
 use access::{load_visible_customer, may_see_customer};
 use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, EMAIL_CHANNEL, VerifiedAddress};
 use frontdesk_core::conversation::{ConversationSummary, SignedCustomer};
-use frontdesk_core::customers::{AddressReleases, CustomerFacts, CustomerRecord};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{AgentId, QueueId, SiteId, VisitorId};
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::{customer_visitor_id, email_visitor_id};
+use frontdesk_desk_core::customers::{AddressReleases, CustomerFacts, CustomerRecord};
+use frontdesk_desk_core::site::queue_limit::ReadableQueues;
+use frontdesk_desk_store::desk::{DeskDatabase, FeatureTables, as_list, empty_customer_record};
+use frontdesk_desk_store::sql;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, ConversationFilter, ConversationPageStart, Sessions};
-use frontdesk_store::desk::{DeskDatabase, FeatureTables, as_list, empty_customer_record};
-use frontdesk_store::sql;
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{ConversationFilter, ConversationPageStart, Sessions};
 use std::sync::Arc;
 
 pub(crate) const FEATURE: Feature =

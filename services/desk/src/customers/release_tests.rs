@@ -5,14 +5,15 @@ use crate::store::TestStore;
 use crate::test_api::TestApi;
 use frontdesk_core::addresses::{SenderCheck, Verification};
 use frontdesk_core::ids::ConversationId;
-use frontdesk_store::conformance::desk::{add_sites, site_id};
+use frontdesk_desk_store::conformance::desk::add_sites;
+use frontdesk_store::conformance::sample_data::site_id;
 use serde_json::{from_value, json};
 use uuid::Uuid;
 
 const OLD: &str = "office@shop.example";
 const NEW: &str = "ben@shop.example";
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; old_evidence_takes_no_address_back);
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; old_evidence_takes_no_address_back);
 
 fn facts_of_chat(account: &str, email: &str, millis: u64) -> CustomerFacts {
     let visitor = customer_visitor_id(&site_id("one"), account);

@@ -6,13 +6,14 @@ use super::{find_queue_limit, list_conversations_of_record, parse_customer_id};
 use crate::api::Call;
 use crate::error::DeskError;
 use frontdesk_core::addresses::CustomerAddress;
-use frontdesk_core::audit::{AuditAction, AuditEntry};
-use frontdesk_core::conversation::{AddressCorrection, Command, ConversationSummary, Disclosure};
-use frontdesk_core::customers::CustomerRecord;
+use frontdesk_core::conversation::{
+    AddressCorrection, Command, CommandEnvelope, ConversationSummary, Disclosure,
+};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::principal::Origin;
+use frontdesk_desk_core::audit::{AuditAction, AuditEntry};
+use frontdesk_desk_core::customers::CustomerRecord;
 use frontdesk_proto::v1;
-use frontdesk_rpc::CommandEnvelope;
 use uuid::Uuid;
 
 /// A release reaches so many of the newest records that name its address.

@@ -6,13 +6,14 @@ use crate::test_api::TestApi;
 use crate::tests::demo_site_id;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::conformance::desk::{add_sites, site_id};
+use frontdesk_desk_store::conformance::desk::add_sites;
+use frontdesk_store::conformance::sample_data::site_id;
 use serde_json::{Value, from_value, json};
 use uuid::Uuid;
 
 const ADA: &str = "ada@shop.example";
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; only_proof_joins_records);
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; only_proof_joins_records);
 
 fn facts_with_address(visitor: VisitorId, name: &str, is_verified: bool) -> CustomerFacts {
     let name = name.into();

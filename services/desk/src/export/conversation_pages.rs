@@ -6,12 +6,14 @@ use crate::api::Call;
 use crate::attachments::list_conversation_files;
 use crate::error::DeskError;
 use frontdesk_core::conversation::{ConversationSummary, Event, EventBody};
-use frontdesk_core::customers::CustomerRecord;
 use frontdesk_core::ids::{ConversationId, Seq, VisitorId};
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::customers::CustomerRecord;
+use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_proto::v1::import_record::Record;
 use frontdesk_proto::v1::{self, ExportRecordsResponse};
-use frontdesk_rpc::{AgentAccount, ApiError, ConversationPageStart, FollowedEventPage};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{ConversationPageStart, FollowedEventPage};
 use prost::Message as _;
 use serde::{Deserialize, Serialize};
 

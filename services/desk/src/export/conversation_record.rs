@@ -8,16 +8,16 @@ use frontdesk_core::conversation::{
     IMPORTED_MESSAGE_PREFIX, ImportRun, MAX_SNOOZE_TIME, Outcome, QuestionPart, SUBJECT_ATTRIBUTE,
     is_reserved_attribute,
 };
-use frontdesk_core::customers::CustomerRecord;
 use frontdesk_core::ids::{AttachmentId, ClientMsgId};
 use frontdesk_core::principal::{Audience, Participant, ParticipantKind};
 use frontdesk_core::rules::QuestionKind;
 use frontdesk_core::tickets::Target;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::derive_visitor_id;
+use frontdesk_desk_core::customers::CustomerRecord;
+use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_proto::convert::{WireEnum as _, timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
-use frontdesk_rpc::AgentAccount;
 
 /// The author of a rule's message.
 const SYSTEM_NAME: &str = "Frontdesk";

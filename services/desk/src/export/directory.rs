@@ -4,9 +4,9 @@ use super::{ExportPage, RECORDS_PER_PAGE};
 use crate::api::{Call, parse_optional};
 use crate::companies::company_to_imported;
 use crate::error::DeskError;
-use frontdesk_core::companies::Membership;
-use frontdesk_core::customers::CustomerRecord;
-use frontdesk_proto::convert::customer_record_to_proto;
+use frontdesk_desk_core::companies::Membership;
+use frontdesk_desk_core::customers::CustomerRecord;
+use frontdesk_desk_rpc::convert::customer::customer_record_to_proto;
 use frontdesk_proto::v1::import_record::Record;
 use frontdesk_proto::v1::{self, ExportRecordsResponse};
 

@@ -4,7 +4,7 @@ use crate::api::Call;
 use crate::error::DeskError;
 use crate::import::audit_once_an_hour;
 use frontdesk_core::ids::AttachmentId;
-use frontdesk_core::images::ImageKey;
+use frontdesk_desk_core::images::ImageKey;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use futures::TryStreamExt as _;

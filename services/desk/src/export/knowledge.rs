@@ -3,10 +3,10 @@
 use super::ExportPage;
 use crate::api::Call;
 use crate::error::DeskError;
-use frontdesk_core::articles::{Article, PICTURE_PATH, replace_address};
 use frontdesk_core::language::Language;
 use frontdesk_core::rules::RuleAction;
-use frontdesk_proto::convert::article_to_proto;
+use frontdesk_desk_core::articles::{Article, PICTURE_PATH, replace_address};
+use frontdesk_desk_rpc::convert::articles::article_to_proto;
 use frontdesk_proto::v1::import_record::Record;
 use frontdesk_proto::v1::{self, ExportRecordsResponse};
 use std::sync::Arc;

@@ -17,10 +17,10 @@ use crate::articles::ArticleCache;
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::import::audit_once_an_hour;
+use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_proto::v1::import_record::Record;
 use frontdesk_proto::v1::{self, ExportRecordsResponse, RecordKind};
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::FeatureTables;
 use prost::Message as _;
 use serde_json::json;
 

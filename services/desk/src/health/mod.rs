@@ -3,11 +3,12 @@
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::health::{HealthEntry, HealthKind};
+use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::principal::UserRole;
+use frontdesk_desk_core::health::HealthEntry;
+use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_store::desk::FeatureTables;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;

@@ -2,11 +2,11 @@
 
 use crate::error::DeskError;
 use crate::state::{DeskState, site_change_audit_entry};
-use frontdesk_core::audit::{AuditAction, AuditAuthor};
-use frontdesk_core::identity::sign_in_settings::{IdentitySecretRecord, MAX_IDENTITY_SECRETS};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::problem;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::audit::{AuditAction, AuditAuthor};
+use frontdesk_desk_core::identity::sign_in_settings::{IdentitySecretRecord, MAX_IDENTITY_SECRETS};
 use serde_json::json;
 
 pub(crate) async fn store_identity_secret(

@@ -11,10 +11,10 @@ use crate::feature::Feature;
 use crate::state::DeskState;
 use cleaning::clean_image;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::images::{ImageId, ImageKey, MAX_IMAGE_BYTES};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::images::{ImageId, ImageKey, MAX_IMAGE_BYTES};
+use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
-use frontdesk_store::desk::FeatureTables;
 use frontdesk_store::schema;
 use sha2::{Digest as _, Sha256};
 

@@ -2,11 +2,11 @@
 
 use crate::store::DeskStore;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::images::{ImageId, ImageKey};
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::images::{ImageId, ImageKey};
+use frontdesk_desk_store::desk::{Row, Statement, StoreResult};
+use frontdesk_desk_store::sql;
 use frontdesk_runtime::changes::ChangeTopic;
-use frontdesk_store::desk::{Row, Statement, StoreResult};
-use frontdesk_store::sql;
 
 impl DeskStore {
     pub(crate) async fn put_image(

@@ -2,11 +2,12 @@
 
 use crate::accounts::store_tests::agent_id;
 use crate::store::TestStore;
-use frontdesk_core::images::{ImageId, ImageKey};
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::conformance::desk::{add_sites, site_id};
+use frontdesk_desk_core::images::{ImageId, ImageKey};
+use frontdesk_desk_store::conformance::desk::add_sites;
+use frontdesk_store::conformance::sample_data::site_id;
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     image_is_kept_while_any_site_has_it,
 );
 

@@ -4,15 +4,17 @@ use super::{Importer, derive_uuid, import_result};
 use crate::articles::article_version_statements;
 use crate::error::DeskError;
 use crate::images::store_image_up_to;
-use frontdesk_core::articles::{Article, PICTURE_PATH, address_path, make_slug, replace_address};
 use frontdesk_core::ids::{ArticleId, slug_problem};
-use frontdesk_core::images::ImageId;
 use frontdesk_core::language::Language;
-use frontdesk_proto::convert::article_from_proto;
+use frontdesk_desk_core::articles::{
+    Article, PICTURE_PATH, address_path, make_slug, replace_address,
+};
+use frontdesk_desk_core::images::ImageId;
+use frontdesk_desk_rpc::convert::articles::article_from_proto;
+use frontdesk_desk_store::desk::Row;
+use frontdesk_desk_store::sql;
 use frontdesk_proto::v1::{self, ImportOutcome};
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::Row;
-use frontdesk_store::sql;
 use std::collections::BTreeSet;
 
 /// The author of a version that a later import may replace.

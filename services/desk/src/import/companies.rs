@@ -3,15 +3,15 @@
 use super::{Importer, import_result};
 use crate::companies::{company_contention_error, edit_company};
 use crate::error::DeskError;
-use frontdesk_core::companies::{
+use frontdesk_core::ids::CompanyId;
+use frontdesk_core::text::cut_to_bytes;
+use frontdesk_desk_core::companies::{
     CompanyKey, CompanyRecord, MAX_COMPANY_DOMAINS, MAX_COMPANY_NAME_BYTES, MAX_COMPANY_NOTE_BYTES,
     parse_company_domain,
 };
-use frontdesk_core::ids::CompanyId;
-use frontdesk_core::text::cut_to_bytes;
+use frontdesk_desk_store::desk::ChangeAttempts;
 use frontdesk_proto::v1::{self, ImportOutcome, UpdateCompanyRequest};
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::ChangeAttempts;
 use std::collections::BTreeMap;
 use uuid::Uuid;
 

@@ -12,9 +12,9 @@ use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationHistory, ConversationSummary, EMAIL_ATTRIBUTE,
     HistoricMessage, MAX_IMPORTED_MESSAGES, MAX_NAME_CHARS,
 };
-use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_desk_core::customers::CustomerFacts;
 use frontdesk_proto::v1::{self, ImportOutcome};
 use frontdesk_rpc::ApiError;
 use futures::future::join_all;

@@ -3,12 +3,12 @@
 use super::{Importer, import_result};
 use crate::customers::ImportedValues;
 use crate::error::DeskError;
-use frontdesk_core::companies::Membership;
 use frontdesk_core::payment_cards::mask_card_numbers;
+use frontdesk_desk_core::companies::Membership;
+use frontdesk_desk_store::desk::{ChangeAttempts, empty_customer_record};
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1::{self, ImportOutcome};
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::{ChangeAttempts, empty_customer_record};
 use std::sync::Arc;
 
 impl Importer<'_> {

@@ -11,13 +11,13 @@ use frontdesk_core::files::file_name::clean_file_name;
 use frontdesk_core::files::file_type::FileTypeDetector;
 use frontdesk_core::ids::{AttachmentId, ClientMsgId, ConversationId, SiteId};
 use frontdesk_core::payment_cards::mask_card_numbers;
-use frontdesk_core::site::{AttachmentRecord, AttachmentState};
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState};
+use frontdesk_desk_store::attachments::measure_file_operation;
+use frontdesk_desk_store::desk::DeskStoreError;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::attachments::measure_file_operation;
-use frontdesk_store::desk::DeskStoreError;
 use std::future::ready;
 
 pub(crate) const MAX_FILE_BYTES: usize = 50 * 1024 * 1024;

@@ -9,9 +9,10 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::ids::{AgentId, Seq};
 use frontdesk_core::principal::{Participant, ParticipantKind};
+use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{AgentAccount, ApiError};
+use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 
 impl Importer<'_> {

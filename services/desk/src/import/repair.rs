@@ -13,10 +13,10 @@ use frontdesk_core::ids::FieldId;
 use frontdesk_core::text::{cut_to_bytes, fold_words};
 use frontdesk_core::tickets::{FieldDefinition, MAX_FIELD_TEXT_BYTES, MAX_FIELDS};
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_proto::convert::{timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1;
-use frontdesk_rpc::SiteConfig;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::mem::take;
 

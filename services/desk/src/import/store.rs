@@ -2,11 +2,12 @@
 
 use crate::store::DeskStore;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
-use frontdesk_store::desk::{
+use frontdesk_desk_store::desk::{
     CustomerExport, DataErasure, DeskDatabase, ErasureTarget, FeatureTables, PersonalData, Row,
     Statement, StoreResult, as_list,
 };
-use frontdesk_store::{schema, sql};
+use frontdesk_desk_store::sql;
+use frontdesk_store::schema;
 use uuid::Uuid;
 
 pub(super) const TABLES: FeatureTables =

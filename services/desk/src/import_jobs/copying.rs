@@ -7,12 +7,13 @@ use super::store::{ImportClaim, ImportRemark};
 use crate::api::DeskContext;
 use crate::error::DeskError;
 use crate::import::{ImportTargets, Importer};
-use frontdesk_core::audit::AuditAuthor;
-use frontdesk_core::import_jobs::{ImportKind, ImportPhase, ImportProgress, OldDeskFailure};
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::audit::AuditAuthor;
+use frontdesk_desk_core::import_jobs::{ImportKind, ImportPhase, ImportProgress, OldDeskFailure};
+use frontdesk_desk_rpc::old_desks::{OldDeskPage, OldDeskRecords, OldDesks};
+use frontdesk_desk_store::desk::{DeskStoreError, Statement};
 use frontdesk_proto::v1::{self, ImportOutcome};
-use frontdesk_rpc::{ApiError, OldDeskPage, OldDeskRecords, OldDesks};
-use frontdesk_store::desk::{DeskStoreError, Statement};
+use frontdesk_rpc::ApiError;
 use futures::{StreamExt as _, TryStreamExt as _};
 use serde_json::Value;
 

@@ -25,7 +25,7 @@ mod tests;
 pub(crate) use runner::ImportRunner;
 
 use crate::feature::Feature;
-use frontdesk_store::desk::FeatureTables;
+use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_store::schema;
 use tokio::sync::Notify;
 

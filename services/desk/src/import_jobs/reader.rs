@@ -5,14 +5,12 @@ use super::store::ImportClaim;
 use crate::api::DeskContext;
 use crate::import::{FileSource, MAX_FILE_BYTES};
 use bytes::Bytes;
-use frontdesk_core::import_jobs::{ImportFileHosts, ImportHost, ImportKind, OldDeskFailure};
 use frontdesk_core::time::Millis;
+use frontdesk_desk_core::import_jobs::{ImportFileHosts, ImportHost, ImportKind, OldDeskFailure};
+use frontdesk_desk_rpc::old_desks::{OldDeskAccess, OldDeskPage, OldDeskRecords, OldDesks};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{
-    ApiError, OLD_DESK_DEADLINE, OldDeskAccess, OldDeskPage, OldDeskRecords, OldDesks,
-    with_deadline,
-};
+use frontdesk_rpc::ApiError;
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use serde_json::Value;
@@ -154,8 +152,7 @@ impl<'a> OldDeskReader<'a> {
 }
 
 async fn await_courier<T>(answer: CourierAnswer<'_, T>) -> ReadResult<T> {
-    let answer = with_deadline(OLD_DESK_DEADLINE, "the courier", answer).await;
-    answer.map_err(|error| OldDeskFailure::Unreachable(error.to_string()))?
+    answer.await.map_err(|error| OldDeskFailure::Unreachable(error.to_string()))?
 }
 
 #[async_impl]

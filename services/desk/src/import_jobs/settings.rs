@@ -1,7 +1,7 @@
 //! An administrator's choices for a run: the old desk, and the mapping of its agents and inboxes.
 
-use frontdesk_core::audit::AuditAuthor;
-use frontdesk_core::websites::parse_website_url;
+use frontdesk_desk_core::audit::AuditAuthor;
+use frontdesk_desk_core::websites::parse_website_url;
 use frontdesk_proto::v1::{self, import_record::Record};
 use frontdesk_rpc::ApiError;
 use serde::{Deserialize, Serialize};

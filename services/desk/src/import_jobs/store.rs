@@ -2,14 +2,15 @@
 
 use super::settings::{ImportSettings, name_old_desk};
 use crate::store::DeskStore;
-use frontdesk_core::health::{HealthKind, HealthSubject};
+use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::import_jobs::{ImportPhase, ImportProgress};
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::health::HealthSubject;
+use frontdesk_desk_core::import_jobs::{ImportPhase, ImportProgress};
+use frontdesk_desk_store::desk::{Row, Statement, StoreResult, as_json, as_name};
+use frontdesk_desk_store::sql;
 use frontdesk_proto::v1;
-use frontdesk_store::desk::{Row, Statement, StoreResult, as_json, as_name};
-use frontdesk_store::sql;
 use parking_lot::Mutex;
 use prost::Message as _;
 use uuid::Uuid;

@@ -7,13 +7,15 @@ use crate::store::TestStore;
 use crate::test_api::TestApi;
 use crate::tests::operator_author;
 use async_trait::async_trait;
-use frontdesk_core::import_jobs::{ImportKind, ImportProgress, OldDeskFailure};
 use frontdesk_core::time::Millis;
+use frontdesk_desk_core::import_jobs::{ImportKind, ImportProgress, OldDeskFailure};
+use frontdesk_desk_rpc::old_desks::{OldDeskAccess, OldDeskPage, OldDeskRecords, OldDesks};
+use frontdesk_desk_store::conformance::desk::add_sites;
 use frontdesk_fakes::at_minute;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::{self, ImportJobState, import_record::Record};
-use frontdesk_rpc::{ApiError, OldDeskAccess, OldDeskPage, OldDeskRecords, OldDesks};
-use frontdesk_store::conformance::desk::{add_sites, site_id};
+use frontdesk_rpc::ApiError;
+use frontdesk_store::conformance::sample_data::site_id;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use uuid::Uuid;
@@ -155,7 +157,7 @@ fn pasted_address_is_cut_to_that_of_the_desk() {
     }
 }
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; expired_claim_passes_to_another_desk);
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; expired_claim_passes_to_another_desk);
 
 async fn expired_claim_passes_to_another_desk(desk: &mut TestStore) {
     add_sites(desk, &["one"]).await;

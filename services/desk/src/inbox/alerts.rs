@@ -4,12 +4,12 @@ use crate::api::Call;
 use crate::error::DeskError;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::inbox::{AlertReader, MAX_COUNTED_ALERTS, MAX_LISTED_ALERTS};
-use frontdesk_core::site::queue_limit::ReadableQueues;
+use frontdesk_desk_core::inbox::{AlertReader, MAX_COUNTED_ALERTS, MAX_LISTED_ALERTS};
+use frontdesk_desk_core::site::queue_limit::ReadableQueues;
+use frontdesk_desk_rpc::list_requests::alert_to_proto;
+use frontdesk_desk_store::desk::{Row, StoreResult, as_json};
+use frontdesk_desk_store::sql;
 use frontdesk_proto::v1;
-use frontdesk_rpc::alert_to_proto;
-use frontdesk_store::desk::{Row, StoreResult, as_json};
-use frontdesk_store::sql;
 
 pub(super) async fn list_alerts(
     call: Call,

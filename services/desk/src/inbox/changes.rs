@@ -3,12 +3,12 @@
 use crate::api::DeskContext;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{CompanyId, ConversationId, SiteId};
-use frontdesk_core::inbox::{
+use frontdesk_desk_core::inbox::{
     IndexedRow, LAST_SORT_VALUE, ListChanges, ListCursor, ListIndex, ListTerm, RowSlice,
 };
+use frontdesk_desk_store::desk::{COMPANY_OF_INBOX_ROW, Row, StoreResult};
+use frontdesk_desk_store::sql;
 use frontdesk_runtime::Job;
-use frontdesk_store::desk::{COMPANY_OF_INBOX_ROW, Row, StoreResult};
-use frontdesk_store::sql;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;

@@ -35,17 +35,22 @@ use crate::feature::Feature;
 use changes::CachedListIndexes;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
-use frontdesk_core::inbox::{DEFAULT_LIST_SIZE, InboxReader, ListAudience, customer_waiting_since};
 use frontdesk_core::principal::Audience;
-use frontdesk_core::site::queue_limit::ReadableQueues;
+use frontdesk_desk_core::inbox::{
+    DEFAULT_LIST_SIZE, InboxReader, ListAudience, customer_waiting_since,
+};
+use frontdesk_desk_core::site::queue_limit::ReadableQueues;
+use frontdesk_desk_rpc::desk_api::{ListEntry, resolve_page_limit};
+use frontdesk_desk_rpc::list_requests::{
+    format_list_token, micros_to_proto, parse_list_filter, parse_list_token, sorting_from_proto,
+};
+use frontdesk_desk_store::desk::{FeatureTables, PersonalData};
+use frontdesk_desk_store::searched_texts;
 use frontdesk_proto::convert::{summary_to_conversation_state, timestamp_to_proto};
 use frontdesk_proto::v1::{self, event::Body};
-use frontdesk_rpc::{
-    ApiError, ConversationFilter, ListEntry, format_list_token, micros_to_proto, parse_list_filter,
-    parse_list_token, resolve_page_limit, sorting_from_proto,
-};
-use frontdesk_store::desk::{FeatureTables, PersonalData};
-use frontdesk_store::{schema, searched_texts};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::ConversationFilter;
+use frontdesk_store::schema;
 use serde_json::json;
 use store::{InboxList, UnresolvedRows};
 

@@ -3,10 +3,10 @@
 use crate::error::DeskError;
 use crate::state::DeskState;
 use frontdesk_core::ids::SiteId;
+use frontdesk_desk_rpc::list_requests::micros_to_proto;
+use frontdesk_desk_store::desk::Statement;
+use frontdesk_desk_store::sql;
 use frontdesk_proto::v1;
-use frontdesk_rpc::micros_to_proto;
-use frontdesk_store::desk::Statement;
-use frontdesk_store::sql;
 
 /// A method that does this often needs `BUDGET_BROADCASTS`.
 pub(crate) fn raise_feature_revision(site: &SiteId, feature: &str) -> Statement {

@@ -4,13 +4,13 @@
 use crate::store::DeskStore;
 use frontdesk_core::conversation::NO_TIMER;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
-use frontdesk_core::inbox::{
+use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::inbox::{
     InboxFilter, InboxReader, LAST_SORT_VALUE, ListPosition, ListTerm, ListedPhase,
 };
-use frontdesk_core::time::Timestamp;
+use frontdesk_desk_store::desk::{Row, StoreResult, as_json};
+use frontdesk_desk_store::sql;
 use frontdesk_proto::v1::ListOrder;
-use frontdesk_store::desk::{Row, StoreResult, as_json};
-use frontdesk_store::sql;
 use std::collections::BTreeSet;
 use uuid::Uuid;
 

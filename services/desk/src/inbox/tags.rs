@@ -5,13 +5,14 @@ use crate::api::{Call, CallTo, Handlers};
 use crate::configuration::SiteDocuments;
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::conversation::{Command, MAX_TAG_BYTES};
+use frontdesk_core::conversation::{Command, CommandEnvelope, MAX_TAG_BYTES};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Origin, UserRole};
+use frontdesk_desk_rpc::list_requests::{format_list_token, parse_list_token};
+use frontdesk_desk_store::desk::{FeatureTables, Row, as_json};
+use frontdesk_desk_store::sql;
 use frontdesk_proto::v1::{self, ListConversationsRequest};
-use frontdesk_rpc::{ApiError, CommandEnvelope, format_list_token, parse_list_token};
-use frontdesk_store::desk::{FeatureTables, Row, as_json};
-use frontdesk_store::sql;
+use frontdesk_rpc::ApiError;
 use futures::future::try_join_all;
 use uuid::Uuid;
 

@@ -6,25 +6,25 @@ use crate::test_api::TestApi;
 use crate::test_chats::TestChats;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, VisitorId};
-use frontdesk_core::inbox::{AlertReader, InboxReader, InboxRow, ListIndex, ListedPhase};
 use frontdesk_core::principal::UserRole;
-use frontdesk_core::site::SiteConfig;
-use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_core::stable_hash::hash_bytes;
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::work_alerts::AlertKind;
+use frontdesk_desk_core::inbox::{AlertReader, InboxReader, InboxRow, ListIndex, ListedPhase};
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::site::queue_limit::ReadableQueues;
+use frontdesk_desk_core::work_alerts::AlertKind;
+use frontdesk_desk_rpc::desk_api::ForwardedCall;
+use frontdesk_desk_rpc::list_requests::{alert_to_proto, parse_list_filter, sorting_from_proto};
+use frontdesk_desk_store::conformance::desk::{add_sites, sample_site};
+use frontdesk_desk_store::desk::inbox_row_statements;
 use frontdesk_fakes::test_principal;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{
-    ApiError, ForwardedCall, alert_to_proto, parse_list_filter, sorting_from_proto,
-};
-use frontdesk_store::conformance::desk::{add_sites, sample_site};
-use frontdesk_store::desk::inbox_row_statements;
+use frontdesk_rpc::ApiError;
 use serde_json::{Value, from_value, json};
 use std::sync::LazyLock;
 use uuid::Uuid;
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     lists_agree_with_their_definitions,
     conversation_that_is_reopened_during_a_call_is_listed,
     index_agrees_with_the_sql_after_random_changes,

@@ -8,12 +8,12 @@ use crate::error::DeskError;
 use crate::state::DeskState;
 use crate::validate::normalize_name;
 use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_desk_rpc::desk_api::AgentsListViews;
+use frontdesk_desk_rpc::list_requests::{VIEWS_FEATURE, check_lasting_query, sorting_from_proto};
+use frontdesk_desk_store::desk::{Row, Statement, StoreResult, Value, as_json};
+use frontdesk_desk_store::sql;
 use frontdesk_proto::v1::{self, ListConversationsRequest, ListOrder, ListedState};
-use frontdesk_rpc::{
-    AgentsListViews, ApiError, VIEWS_FEATURE, check_lasting_query, sorting_from_proto,
-};
-use frontdesk_store::desk::{Row, Statement, StoreResult, Value, as_json};
-use frontdesk_store::sql;
+use frontdesk_rpc::ApiError;
 use uuid::Uuid;
 
 /// For each account, and shared.

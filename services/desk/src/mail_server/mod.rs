@@ -7,10 +7,12 @@ use crate::api::{Call, Handlers, parse_optional};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::email_address::EmailAddress;
+use frontdesk_desk_rpc::incoming_email::EmailReceipt;
+use frontdesk_desk_store::desk::{CustomerExport, FeatureTables, PersonalData};
+use frontdesk_desk_store::searched_texts;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, EmailReceipt};
-use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData};
-use frontdesk_store::{schema, searched_texts};
+use frontdesk_rpc::ApiError;
+use frontdesk_store::schema;
 use store::{erase_emails, export_emails};
 
 pub(crate) const FEATURE: Feature = Feature {

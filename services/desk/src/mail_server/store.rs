@@ -4,12 +4,12 @@ use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_core::visitor_ids::email_visitor_id;
-use frontdesk_proto::v1::{ExportCustomerPage, KeptOutEmail, Leftover};
-use frontdesk_rpc::{KeptOutSources, RawEmail};
-use frontdesk_store::desk::{
+use frontdesk_desk_rpc::incoming_email::{KeptOutSources, RawEmail};
+use frontdesk_desk_store::desk::{
     DataErasure, ErasureTarget, ExportedCustomer, Row, StoreResult, as_json,
 };
-use frontdesk_store::sql;
+use frontdesk_desk_store::sql;
+use frontdesk_proto::v1::{ExportCustomerPage, KeptOutEmail, Leftover};
 use prost::Message as _;
 
 const KEPT_OUT_LIFETIME: Millis = Millis::from_mins(30 * 24 * 60);
@@ -277,10 +277,11 @@ pub(super) async fn erase_emails(store: DeskStore, erasure: DataErasure<'_>) -> 
 mod tests {
     use super::*;
     use crate::store::TestStore;
+    use frontdesk_desk_store::conformance::desk::add_sites;
     use frontdesk_fakes::{at_minute, conversation_id};
-    use frontdesk_store::conformance::desk::{add_sites, site_id};
+    use frontdesk_store::conformance::sample_data::site_id;
 
-    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+    frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
         kept_out_emails_expire,
         agents_find_no_bounce,
         erasure_of_a_conversation_takes_its_bounce_but_no_foreign_reply,

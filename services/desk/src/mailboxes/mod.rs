@@ -5,15 +5,15 @@ use crate::api::{Call, CallTo, Handlers};
 use crate::configuration::{MailboxServers, SiteDocuments};
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::email::mailbox::{MailEndpoint, MailboxConnection};
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::health::{HealthEntry, HealthSubject};
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::site::SiteConfig;
+use frontdesk_desk_core::email::mailbox::{MailEndpoint, MailboxConnection};
+use frontdesk_desk_core::health::{HealthEntry, HealthSubject};
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::FeatureTables;
 use serde_json::json;
 
 pub(crate) const FEATURE: Feature<SiteDocuments> =

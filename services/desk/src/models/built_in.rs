@@ -2,8 +2,8 @@
 
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
-use frontdesk_core::health::HealthSubject;
-use frontdesk_core::models::{BuiltInModelState, ModelJob};
+use frontdesk_desk_core::health::HealthSubject;
+use frontdesk_desk_core::models::{BuiltInModelState, ModelJob};
 use frontdesk_proto::v1::{self, BuiltInModelPhase as Phase};
 use serde_json::json;
 

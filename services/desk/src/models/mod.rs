@@ -7,18 +7,20 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::state::DeskState;
 use crate::store::DeskStore;
-use frontdesk_core::health::HealthSubject;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::models::{
-    ModelAccess, ModelCaller, ModelEndpoint, ModelJob, ModelSettings, ModelUsage,
-};
+use frontdesk_core::model_usage::ModelUsage;
 use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::webhooks::parse_webhook_url;
+use frontdesk_desk_core::health::HealthSubject;
+use frontdesk_desk_core::models::{
+    ModelAccess, ModelCaller, ModelEndpoint, ModelJob, ModelSettings,
+};
+use frontdesk_desk_core::webhooks::parse_webhook_url;
+use frontdesk_desk_store::desk::{FeatureTables, Row, StoreResult};
+use frontdesk_desk_store::sql;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::{FeatureTables, Row, StoreResult};
-use frontdesk_store::{schema, sql};
+use frontdesk_store::schema;
 use serde_json::json;
 
 pub(crate) const FEATURE: Feature = Feature {
@@ -240,10 +242,11 @@ mod tests {
     use super::*;
     use crate::store::TestStore;
     use crate::test_api::TestApi;
-    use frontdesk_core::models::ModelCaller::{Assistant, Staff};
-    use frontdesk_store::conformance::desk::{add_sites, site_id};
+    use frontdesk_desk_core::models::ModelCaller::{Assistant, Staff};
+    use frontdesk_desk_store::conformance::desk::add_sites;
+    use frontdesk_store::conformance::sample_data::site_id;
 
-    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; budget_lasts_for_a_site_and_a_day);
+    frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; budget_lasts_for_a_site_and_a_day);
 
     async fn budget_lasts_for_a_site_and_a_day(desk: &mut TestStore) {
         add_sites(desk, &["one", "two"]).await;

@@ -5,15 +5,18 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
-use frontdesk_core::notifications::{NotificationKind, NotificationState};
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::convert::WireEnum as _;
-use frontdesk_proto::v1;
-use frontdesk_store::desk::{
+use frontdesk_desk_core::notifications::{NotificationKind, NotificationState};
+use frontdesk_desk_rpc::convert::enums::{
+    notification_kind_from_proto, notification_kind_to_proto,
+};
+use frontdesk_desk_store::desk::{
     CustomerExport, DataErasure, ErasureTarget, FeatureTables, PersonalData, Row, StoreResult,
     as_json,
 };
-use frontdesk_store::{schema, sql};
+use frontdesk_desk_store::sql;
+use frontdesk_proto::v1;
+use frontdesk_store::schema;
 use std::collections::BTreeSet;
 
 pub(crate) const FEATURE: Feature = Feature {
@@ -49,7 +52,7 @@ async fn set_own_notifications(
     call: Call,
     request: v1::SetOwnNotificationsRequest,
 ) -> Result<v1::NotificationChoices, DeskError> {
-    let muted: BTreeSet<_> = request.muted().filter_map(NotificationKind::from_proto).collect();
+    let muted: BTreeSet<_> = request.muted().filter_map(notification_kind_from_proto).collect();
     let insert = sql!(
         "INSERT INTO notification_choices (site, account, muted) VALUES ($1, $2, $3)
         ON CONFLICT (site, account) DO UPDATE SET muted = $3",
@@ -62,7 +65,9 @@ async fn set_own_notifications(
 }
 
 fn choices_to_proto(muted: &BTreeSet<NotificationKind>) -> v1::NotificationChoices {
-    v1::NotificationChoices { muted: muted.iter().map(|kind| i32::from(kind.to_proto())).collect() }
+    v1::NotificationChoices {
+        muted: muted.iter().map(|kind| i32::from(notification_kind_to_proto(*kind))).collect(),
+    }
 }
 
 /// It needs no access to the conversation, because it reveals nothing and affects only the caller.
@@ -154,10 +159,11 @@ async fn erase_dismissals(store: DeskStore, erasure: DataErasure<'_>) -> StoreRe
 mod tests {
     use super::*;
     use crate::store::TestStore;
+    use frontdesk_desk_store::conformance::desk::add_sites;
     use frontdesk_fakes::{at_minute, conversation_id};
-    use frontdesk_store::conformance::desk::{add_sites, site_id};
+    use frontdesk_store::conformance::sample_data::site_id;
 
-    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; dismissal_never_moves_back);
+    frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; dismissal_never_moves_back);
 
     async fn dismissal_never_moves_back(desk: &mut TestStore) {
         add_sites(desk, &["one"]).await;

@@ -2,14 +2,14 @@
 
 use crate::inbox::raise_feature_revision;
 use crate::store::DeskStore;
-use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::AgentProfile;
-use frontdesk_core::push::{PushRecipients, PushSubscription};
-use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::{Row, StoreResult};
-use frontdesk_store::sql;
+use frontdesk_desk_core::identity::open_sign_ins::SignInId;
+use frontdesk_desk_core::push::{PushRecipients, PushSubscription};
+use frontdesk_desk_core::site::queue_limit::ReadableQueues;
+use frontdesk_desk_store::desk::{Row, StoreResult};
+use frontdesk_desk_store::sql;
 
 const MAX_DEVICES_OF_ACCOUNT: u32 = 10;
 /// Keeps a list below 1 MB.
@@ -144,10 +144,10 @@ mod tests {
     use crate::account_store::revoke_tokens_statement;
     use crate::accounts::store_tests::{add_account, sample_account};
     use crate::store::TestStore;
-    use frontdesk_rpc::NewSignIn;
-    use frontdesk_store::conformance::desk::add_sites;
+    use frontdesk_desk_rpc::sign_in::NewSignIn;
+    use frontdesk_desk_store::conformance::desk::add_sites;
 
-    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; subscription_ends_with_its_sign_in);
+    frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; subscription_ends_with_its_sign_in);
 
     async fn subscription_ends_with_its_sign_in(desk: &mut TestStore) {
         add_sites(desk, &["one"]).await;

@@ -7,9 +7,9 @@ use crate::store::DeskStore;
 use frontdesk_core::ids::{ArticleId, SiteId};
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_store::desk::StoreResult;
+use frontdesk_desk_store::sql;
 use frontdesk_proto::v1;
-use frontdesk_store::desk::StoreResult;
-use frontdesk_store::sql;
 
 /// For each site and kind. Later signals of the day are dropped.
 const MAX_SUBJECTS_PER_DAY: u32 = 1_000;
@@ -94,9 +94,10 @@ pub(super) async fn get_help_signals(
 mod tests {
     use super::*;
     use crate::store::TestStore;
-    use frontdesk_store::conformance::desk::{add_sites, site_id};
+    use frontdesk_desk_store::conformance::desk::add_sites;
+    use frontdesk_store::conformance::sample_data::site_id;
 
-    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; searches_are_anonymous_and_expire);
+    frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; searches_are_anonymous_and_expire);
 
     async fn searches_are_anonymous_and_expire(desk: &mut TestStore) {
         add_sites(desk, &["one"]).await;

@@ -11,18 +11,19 @@ use crate::api::{Call, CallTo, Handlers, parse_optional};
 use crate::articles::ArticleCache;
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::article_matcher::{
-    MAX_MATCHED_QUESTIONS, PROBABLE_CONFIDENCE, cut_matched_text,
-};
 use frontdesk_core::conversation::EventBody;
 use frontdesk_core::ids::{ArticleId, ConversationId, Seq};
-use frontdesk_core::sorted_questions::has_three_words;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::article_matcher::{
+    MAX_MATCHED_QUESTIONS, PROBABLE_CONFIDENCE, cut_matched_text,
+};
+use frontdesk_desk_core::sorted_questions::has_three_words;
+use frontdesk_desk_store::desk::{CustomerExport, FeatureTables, PersonalData};
+use frontdesk_desk_store::searched_texts;
 use frontdesk_proto::convert::{event_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData};
-use frontdesk_store::{schema, searched_texts};
+use frontdesk_store::schema;
 use std::collections::HashMap;
 use store::erase_questions;
 

@@ -3,13 +3,13 @@
 use super::FirstQuestion;
 use crate::articles::raise_revision;
 use crate::store::DeskStore;
-use frontdesk_core::article_matcher::{Passage, PassageKind};
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::{
+use frontdesk_desk_core::article_matcher::{Passage, PassageKind};
+use frontdesk_desk_store::desk::{
     DataErasure, DeskStoreError, ErasureTarget, MERGED_SHARES, Row, StoreResult, as_json,
 };
-use frontdesk_store::sql;
+use frontdesk_desk_store::sql;
 use std::collections::HashSet;
 
 /// Older questions no longer count as examples.
@@ -124,10 +124,11 @@ mod tests {
     use super::*;
     use crate::store::TestStore;
     use frontdesk_core::ids::Seq;
-    use frontdesk_store::conformance::desk::{add_sites, site_id};
-    use frontdesk_store::desk::{ReportShare, report_share_statements};
+    use frontdesk_desk_store::conformance::desk::add_sites;
+    use frontdesk_desk_store::desk::{ReportShare, report_share_statements};
+    use frontdesk_store::conformance::sample_data::site_id;
 
-    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; samples_sorts_and_erases);
+    frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; samples_sorts_and_erases);
 
     async fn samples_sorts_and_erases(desk: &mut TestStore) {
         add_sites(desk, &["one", "two"]).await;

@@ -2,9 +2,9 @@
 
 use crate::api::Call;
 use crate::error::DeskError;
-use frontdesk_core::article_matcher::ArticleMatch;
-use frontdesk_core::assistant::AssistantOutcome;
-use frontdesk_core::sorted_questions::Accuracy;
+use frontdesk_desk_core::article_matcher::ArticleMatch;
+use frontdesk_desk_core::assistant::AssistantOutcome;
+use frontdesk_desk_core::sorted_questions::Accuracy;
 use frontdesk_proto::v1;
 
 /// Also returns the precision that the site asks for.

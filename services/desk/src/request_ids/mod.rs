@@ -6,13 +6,14 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::problem;
 use frontdesk_core::time::Millis;
-use frontdesk_proto::method::UnaryRequest;
-use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::{
+use frontdesk_desk_store::desk::{
     CustomerExport, DataErasure, DeskDatabase, ErasureTarget, FeatureTables, PersonalData,
     Statement, StoreResult,
 };
-use frontdesk_store::{schema, sql};
+use frontdesk_desk_store::sql;
+use frontdesk_proto::method::UnaryRequest;
+use frontdesk_rpc::ApiError;
+use frontdesk_store::schema;
 use serde::Serialize;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};

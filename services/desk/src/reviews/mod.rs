@@ -8,11 +8,12 @@ use crate::api::{Call, Handlers, parse_optional};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::inbox::raise_views_revision;
-use frontdesk_core::reviews::ScorecardConfig;
+use frontdesk_desk_core::reviews::ScorecardConfig;
+use frontdesk_desk_store::desk::{CustomerExport, FeatureTables, PersonalData, Statement, as_list};
+use frontdesk_desk_store::{searched_texts, sql};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData, Statement, as_list};
-use frontdesk_store::{schema, searched_texts, sql};
+use frontdesk_store::schema;
 use store::{erase_comments, export_comments};
 use uuid::Uuid;
 

@@ -5,13 +5,13 @@ use crate::error::DeskError;
 use crate::inbox::load_summaries;
 use frontdesk_core::ids::{AgentId, ConversationId};
 use frontdesk_core::principal::Participant;
-use frontdesk_core::reviews::{SampleDraw, WEEK, week_containing};
-use frontdesk_core::statistics::list_replying_agents;
 use frontdesk_core::time::TimeRange;
+use frontdesk_desk_core::reviews::{SampleDraw, WEEK, week_containing};
+use frontdesk_desk_core::statistics::list_replying_agents;
+use frontdesk_desk_store::desk::{as_list, damaged_report_error};
+use frontdesk_desk_store::sql;
 use frontdesk_proto::convert::{participant_to_proto, timestamp_from_proto};
 use frontdesk_proto::v1;
-use frontdesk_store::desk::{as_list, damaged_report_error};
-use frontdesk_store::sql;
 use std::collections::HashMap;
 use uuid::Uuid;
 

@@ -9,13 +9,13 @@ use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::principal::{Audience, Participant};
-use frontdesk_core::statistics::{ShareStarts, replying_person};
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::statistics::{ShareStarts, replying_person};
+use frontdesk_desk_store::desk::{Statement, as_json, as_list};
+use frontdesk_desk_store::sql;
 use frontdesk_proto::convert::{event_from_proto, participant_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::{Statement, as_json, as_list};
-use frontdesk_store::sql;
 use std::collections::HashSet;
 use uuid::Uuid;
 

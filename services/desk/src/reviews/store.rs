@@ -2,14 +2,14 @@
 
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
-use frontdesk_core::statistics::{StatisticsTable, write_review_cell};
 use frontdesk_core::time::{TimeRange, Timestamp};
-use frontdesk_proto::convert::timestamp_to_proto;
-use frontdesk_proto::v1;
-use frontdesk_store::desk::{
+use frontdesk_desk_core::statistics::{StatisticsTable, write_review_cell};
+use frontdesk_desk_store::desk::{
     DataErasure, ErasureTarget, ExportedCustomer, Row, StoreResult, as_list, damaged_report_error,
 };
-use frontdesk_store::sql;
+use frontdesk_desk_store::sql;
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1;
 use prost::Message as _;
 use std::collections::BTreeMap;
 use uuid::Uuid;

@@ -22,13 +22,15 @@ use frontdesk_core::conversation::MAX_MENTIONS;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::tickets::ConversationReference;
-use frontdesk_proto::convert::timestamp_to_proto;
-use frontdesk_proto::v1::{self, Room};
-use frontdesk_rpc::{ApiError, StaffAlert};
-use frontdesk_store::desk::{
+use frontdesk_desk_rpc::staff_pushes::StaffAlert;
+use frontdesk_desk_store::desk::{
     CustomerExport, DeskStoreError, FeatureTables, PersonalData, Row, StoreResult, as_json,
 };
-use frontdesk_store::{schema, searched_texts, sql};
+use frontdesk_desk_store::{searched_texts, sql};
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1::{self, Room};
+use frontdesk_rpc::ApiError;
+use frontdesk_store::schema;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;

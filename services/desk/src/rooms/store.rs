@@ -4,13 +4,13 @@ use crate::inbox::raise_feature_revision;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::convert::timestamp_to_proto;
-use frontdesk_proto::v1;
-use frontdesk_rpc::RoomChanges;
-use frontdesk_store::desk::{
+use frontdesk_desk_rpc::desk::RoomChanges;
+use frontdesk_desk_store::desk::{
     DataErasure, ErasureTarget, ExportedCustomer, Row, Statement, StoreResult, as_list,
 };
-use frontdesk_store::sql;
+use frontdesk_desk_store::sql;
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1;
 use prost::Message as _;
 use std::collections::BTreeSet;
 use uuid::Uuid;

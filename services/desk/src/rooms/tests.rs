@@ -2,8 +2,9 @@
 
 use crate::test_api::TestApi;
 use frontdesk_core::time::Millis;
+use frontdesk_desk_rpc::desk::Desk as _;
+use frontdesk_desk_rpc::visitor_data::VisitorData as _;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{Desk as _, VisitorData as _};
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
 
 async fn ensure_room(api: &TestApi) -> String {

@@ -5,8 +5,8 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::statistics::StatisticsService;
 use crate::statistics::rule_counts::DEFAULT_PERIOD_DAYS;
+use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_proto::v1;
-use frontdesk_store::desk::FeatureTables;
 
 pub(crate) const FEATURE: Feature<StatisticsService> =
     Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };

@@ -1,18 +1,19 @@
 //! Checks searches for conversations. The courier's index answers them. The audit log
 //! gets the ids of the results. It must never get the searched words, which may be personal data.
 
-use crate::api::parse_optional;
-use crate::api::{Call, Handlers};
+use crate::api::{Call, Handlers, parse_optional};
 use crate::customers::{DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, load_customer_view};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::validate::check_filter_text;
-use frontdesk_core::search::{IndexPosition, SearchFilter, SearchedState};
 use frontdesk_core::tickets::ConversationReference;
+use frontdesk_desk_core::search::{IndexPosition, SearchFilter, SearchedState};
+use frontdesk_desk_rpc::desk_api::resolve_page_limit;
+use frontdesk_desk_rpc::search::SearchPageRequest;
+use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, SearchPageRequest, resolve_page_limit};
-use frontdesk_store::desk::FeatureTables;
+use frontdesk_rpc::ApiError;
 use serde_json::{Value, json};
 
 pub(crate) const FEATURE: Feature =

@@ -5,7 +5,7 @@ mod store;
 mod store_tests;
 
 use crate::feature::Feature;
-use frontdesk_store::desk::FeatureTables;
+use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_store::schema;
 
 pub(crate) const FEATURE: Feature = Feature {

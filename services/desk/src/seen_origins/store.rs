@@ -3,8 +3,8 @@
 use crate::store::DeskStore;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::StoreResult;
-use frontdesk_store::sql;
+use frontdesk_desk_store::desk::StoreResult;
+use frontdesk_desk_store::sql;
 
 const LATEST_FIRST: &str = "FROM seen_origins WHERE site = $1 ORDER BY seen_at DESC, origin";
 

@@ -2,9 +2,10 @@
 
 use crate::store::TestStore;
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::conformance::desk::{add_sites, site_id};
+use frontdesk_desk_store::conformance::desk::add_sites;
+use frontdesk_store::conformance::sample_data::site_id;
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     only_latest_seen_origins_are_kept,
 );
 

@@ -4,10 +4,10 @@ use super::{SiteSetup, new_administrator};
 use crate::error::DeskError;
 use crate::passwords::Password;
 use crate::validate;
-use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_rpc::SiteConfig;
-use frontdesk_store::sql;
+use frontdesk_desk_core::audit::AuditAuthor;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_store::sql;
 use serde_json::json;
 
 impl SiteSetup {

@@ -4,13 +4,13 @@ use super::*;
 use crate::store::TestStore;
 use crate::tests::{cheap_hash_settings, operator_author, sign_in_origin};
 use crate::{DeskService, DeskSettings};
-use frontdesk_core::audit::AuditQuery;
-use frontdesk_store::desk::DeskDatabase;
+use frontdesk_desk_core::audit::AuditQuery;
+use frontdesk_desk_store::desk::DeskDatabase;
 
 const TOKEN: &str = "0123456789abcdef01234567";
 const PASSWORD: &str = "kettle marmot violin";
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; link_works_once, declared_site_is_created_once);
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; link_works_once, declared_site_is_created_once);
 
 async fn start_desk(store: &DeskDatabase, setup: SetupSettings) -> DeskService {
     DeskService::new(store.clone(), &DeskSettings { setup, ..cheap_hash_settings() }).await.unwrap()

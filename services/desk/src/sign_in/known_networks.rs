@@ -4,11 +4,11 @@
 
 use crate::sign_in::throttle::typed_account_name;
 use crate::store::DeskStore;
-use frontdesk_core::audit::{AuditAction, AuditQuery, MAX_PAGE_ENTRIES};
 use frontdesk_core::limits::Network;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::AgentAccount;
-use frontdesk_store::desk::DeskStoreError;
+use frontdesk_desk_core::audit::{AuditAction, AuditQuery, MAX_PAGE_ENTRIES};
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_store::desk::DeskStoreError;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::net::IpAddr;

@@ -19,7 +19,7 @@ use crate::feature::Feature;
 use crate::passwords::PasswordChecker;
 use crate::state::DeskState;
 use derive_more::Deref;
-use frontdesk_store::desk::FeatureTables;
+use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_store::schema;
 use known_networks::KnownNetworks;
 use rejections::RejectedSignInLog;

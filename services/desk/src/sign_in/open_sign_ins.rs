@@ -4,15 +4,15 @@ use super::SignIns;
 use crate::api::{Call, Handlers, parse_optional};
 use crate::error::DeskError;
 use crate::store::DeskStore;
-use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::identity::open_sign_ins::SignInId;
+use frontdesk_desk_rpc::sign_in::NewSignIn;
+use frontdesk_desk_store::desk::{DeskStoreError, Statement, StoreResult};
+use frontdesk_desk_store::sql;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::NewSignIn;
 use frontdesk_runtime::changes::ChangeTopic;
-use frontdesk_store::desk::{DeskStoreError, Statement, StoreResult};
-use frontdesk_store::sql;
 use serde_json::json;
 
 /// Their ids travel with the account, in about 1 KB.

@@ -2,11 +2,11 @@
 
 use crate::account_store::{SELECT_ACCOUNTS, read_account, revoke_tokens_statement};
 use crate::store::DeskStore;
-use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::site::AgentAccount;
-use frontdesk_store::desk::{DeskStoreError, StoreResult};
-use frontdesk_store::sql;
+use frontdesk_desk_core::identity::oidc_identity::OidcIdentity;
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_store::desk::{DeskStoreError, StoreResult};
+use frontdesk_desk_store::sql;
 
 impl DeskStore {
     pub(crate) async fn find_account_by_identity(

@@ -4,15 +4,16 @@ use super::open_sign_ins::MAX_OPEN_SIGN_INS;
 use crate::account_store::end_password_only_sign_ins_statement;
 use crate::accounts::store_tests::{add_account, add_two_accounts, agent_id, sample_account};
 use crate::store::{DeskStore, TestStore};
-use frontdesk_core::identity::oidc_identity::OidcIdentity;
-use frontdesk_core::site::AgentAccount;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::NewSignIn;
-use frontdesk_store::conformance::desk::{add_sites, site_id};
-use frontdesk_store::desk::DeskStoreError;
+use frontdesk_desk_core::identity::oidc_identity::OidcIdentity;
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_rpc::sign_in::NewSignIn;
+use frontdesk_desk_store::conformance::desk::add_sites;
+use frontdesk_desk_store::desk::DeskStoreError;
+use frontdesk_store::conformance::sample_data::site_id;
 use futures::future::join_all;
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     account_is_found_by_bound_identity,
     account_has_one_identity_per_provider,
     one_of_concurrent_identity_bindings_succeeds,

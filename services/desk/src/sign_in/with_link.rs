@@ -4,7 +4,7 @@ use super::SignIns;
 use crate::audit::{SignInMethod, account_as_author};
 use crate::error::DeskError;
 use crate::validate;
-use frontdesk_rpc::{PasswordLinkUse, PasswordOutcome, VerifiedAccount};
+use frontdesk_desk_rpc::people::{PasswordLinkUse, PasswordOutcome, VerifiedAccount};
 
 impl SignIns {
     /// The link stays usable if the name, the password or the code is rejected.

@@ -8,10 +8,10 @@ use crate::metrics::{self, SignInOutcome};
 use crate::sign_in::throttle::{SignInAllowance, SignInThrottleKey, typed_account_name};
 use crate::validate;
 use frontdesk_core::ids::SiteId;
-use frontdesk_rpc::{
-    AgentAccount, ApiError, PasswordOutcome, PasswordSignIn, SignInTimeAndAddress, TwoFactorProof,
-    VerifiedAccount,
-};
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_rpc::people::{PasswordOutcome, VerifiedAccount};
+use frontdesk_desk_rpc::sign_in::{PasswordSignIn, SignInTimeAndAddress, TwoFactorProof};
+use frontdesk_rpc::ApiError;
 use std::time::Duration;
 
 /// Time after which clients may retry if there were too many concurrent sign-ins.
@@ -23,7 +23,7 @@ impl SignIns {
         &self,
         attempt: PasswordSignIn,
     ) -> Result<PasswordOutcome, ApiError> {
-        if attempt.password.len() > frontdesk_rpc::MAX_PASSWORD_BYTES {
+        if attempt.password.len() > frontdesk_desk_rpc::people::MAX_PASSWORD_BYTES {
             return Err(ApiError::InvalidArgument("the password is too long".into()));
         }
 
@@ -145,7 +145,8 @@ mod tests {
     use crate::tests::{
         cheap_hash_settings, demo_site_id, password_sign_in, sample_new_agent, start_demo_desk,
     };
-    use frontdesk_rpc::{ApiError, Desk as _};
+    use frontdesk_desk_rpc::desk::Desk as _;
+    use frontdesk_rpc::ApiError;
 
     async fn sign_in(
         desk: &DeskService,

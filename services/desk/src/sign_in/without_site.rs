@@ -9,7 +9,10 @@ use crate::sign_in::throttle::{SignInThrottleKey, typed_account_name};
 use crate::sign_in::with_password::RETRY_AFTER_OVERLOAD;
 use crate::validate;
 use frontdesk_core::ids::SiteId;
-use frontdesk_rpc::{AgentAccount, ApiError, PasswordOutcome, PasswordSignIn};
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_rpc::people::PasswordOutcome;
+use frontdesk_desk_rpc::sign_in::PasswordSignIn;
+use frontdesk_rpc::ApiError;
 
 /// Each attempt costs one hash for each of them. The oldest accounts count, so that another site
 /// cannot push an account out by adding the same address.
@@ -115,12 +118,11 @@ impl SignIns {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::DeskService;
-    use crate::NewAgent;
     use crate::tests::{
         demo_site_id, password_sign_in, sample_new_agent, signed_in_account, start_demo_desk,
     };
-    use frontdesk_rpc::Desk as _;
+    use crate::{DeskService, NewAgent};
+    use frontdesk_desk_rpc::desk::Desk as _;
 
     const EMAIL: &str = "kim@demo.example";
 

@@ -3,9 +3,9 @@
 use crate::store::DeskStore;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_store::desk::{Row, StoreResult};
+use frontdesk_desk_store::sql;
 use frontdesk_runtime::changes::ChangeTopic;
-use frontdesk_store::desk::{Row, StoreResult};
-use frontdesk_store::sql;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SiteDeletion {
@@ -98,10 +98,11 @@ impl DeskStore {
 mod tests {
     use super::*;
     use crate::store::TestStore;
-    use frontdesk_store::conformance::desk::{add_sites, site_id};
-    use frontdesk_store::desk::{DeskStoreError, as_list};
+    use frontdesk_desk_store::conformance::desk::add_sites;
+    use frontdesk_desk_store::desk::{DeskStoreError, as_list};
+    use frontdesk_store::conformance::sample_data::site_id;
 
-    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+    frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
         deletion_spares_other_sites_and_retires_the_id,
         one_desk_at_a_time_makes_two_passes
     );

@@ -2,11 +2,11 @@
 
 use super::DeskState;
 use crate::error::DeskError;
-use frontdesk_core::audit::{
+use frontdesk_core::ids::{AuditId, SiteId};
+use frontdesk_desk_core::audit::{
     AuditAction, AuditAuthor, AuditEntry, MAX_DETAILS_BYTES, MAX_NETWORK_ADDRESS_BYTES,
     MAX_SUBJECT_BYTES,
 };
-use frontdesk_core::ids::{AuditId, SiteId};
 use serde_json::Value;
 use uuid::Uuid;
 

@@ -3,7 +3,8 @@
 use crate::error::DeskError;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_rpc::{AgentAccount, SiteConfig, TokenRevocations};
+use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_desk_rpc::sign_in::TokenRevocations;
 use frontdesk_runtime::changes::ChangeCache;
 use frontdesk_runtime::changes::ChangeTopic::{Accounts, Settings, SignIns};
 use std::collections::BTreeMap;

@@ -10,8 +10,9 @@ use crate::error::DeskError;
 use crate::store::DeskStore;
 use cached_reads::CachedReads;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_rpc::{AgentAccount, ApiError, SiteConfig};
-use frontdesk_store::desk::DeskDatabase;
+use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_desk_store::desk::DeskDatabase;
+use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 
 pub struct DeskState {

@@ -3,11 +3,11 @@
 
 use super::DeskState;
 use crate::error::DeskError;
-use frontdesk_core::audit::AuditEntry;
-use frontdesk_core::identity::sign_in_settings::SignInSettings;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::site::SiteConfig;
-use frontdesk_store::desk::{ChangeAttempts, DeskStoreError};
+use frontdesk_desk_core::audit::AuditEntry;
+use frontdesk_desk_core::identity::sign_in_settings::SignInSettings;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_store::desk::{ChangeAttempts, DeskStoreError};
 
 impl DeskState {
     /// Reads the settings from the store, not from a cache.

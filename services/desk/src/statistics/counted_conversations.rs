@@ -8,14 +8,15 @@ use crate::inbox::{load_summaries, summary_to_list_entry};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::rules::QuestionKind;
-use frontdesk_core::statistics::{
+use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::statistics::{
     CountStatistic, DurationStatistic, SHARE_SPAN, StatisticsRow, SumPeriod,
 };
-use frontdesk_core::time::Timestamp;
+use frontdesk_desk_rpc::desk_api::resolve_page_limit;
+use frontdesk_desk_store::desk::damaged_report_error;
 use frontdesk_proto::convert::{event_from_proto, millis_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, resolve_page_limit};
-use frontdesk_store::desk::damaged_report_error;
+use frontdesk_rpc::ApiError;
 use serde_json::json;
 use uuid::Uuid;
 

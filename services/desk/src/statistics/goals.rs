@@ -6,15 +6,15 @@ use super::report::MAX_REPORT_ROWS;
 use super::rule_counts::variant_result_to_proto;
 use crate::api::{Call, CallTo};
 use crate::error::DeskError;
-use frontdesk_core::inbox::ListFact;
 use frontdesk_core::rules::counts::CountedStep::{Joined, Reached, Value};
 use frontdesk_core::rules::counts::goals::{HUNDREDTHS, SITE_GROUPS};
 use frontdesk_core::rules::counts::{RuleCountKey, UtcDay, VariantCounts, compare_variants};
-use frontdesk_core::statistics::CountStatistic::{Rated, Satisfied};
-use frontdesk_core::statistics::{Dimension, StatisticsTable};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::inbox::ListFact;
+use frontdesk_desk_core::statistics::CountStatistic::{Rated, Satisfied};
+use frontdesk_desk_core::statistics::{Dimension, StatisticsTable};
+use frontdesk_desk_store::desk::damaged_report_error;
 use frontdesk_proto::v1;
-use frontdesk_store::desk::damaged_report_error;
 use std::collections::BTreeMap;
 
 /// A group's size, its successes, and their value in hundredths.

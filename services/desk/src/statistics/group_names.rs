@@ -4,11 +4,12 @@
 use crate::api::Call;
 use crate::error::DeskError;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_core::inbox::ListFact;
+use frontdesk_desk_core::inbox::ListFact;
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_store::desk::{Row, as_list};
+use frontdesk_desk_store::sql;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{AgentAccount, ConversationFilter};
-use frontdesk_store::desk::{Row, as_list};
-use frontdesk_store::sql;
+use frontdesk_rpc::api::sessions::ConversationFilter;
 use std::collections::{BTreeSet, HashMap};
 
 const NAMES_PER_READ: u32 = 50;

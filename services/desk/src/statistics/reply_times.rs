@@ -3,8 +3,8 @@
 use super::StatisticsService;
 use crate::error::DeskError;
 use frontdesk_core::ids::{QueueId, SiteId};
-use frontdesk_core::statistics::{Dimension, DurationStatistic, StatisticsTable};
 use frontdesk_core::time::Millis;
+use frontdesk_desk_core::statistics::{Dimension, DurationStatistic, StatisticsTable};
 use std::collections::HashMap;
 
 const MEASURED_PERIOD: Millis = Millis::from_mins(7 * 24 * 60);

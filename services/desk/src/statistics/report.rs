@@ -6,15 +6,17 @@ use crate::api::{CallTo, Handlers};
 use crate::error::DeskError;
 use frontdesk_core::ids::{AgentId, QueueId, SiteId};
 use frontdesk_core::opening_hours::day_bounds;
-use frontdesk_core::statistics::{
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_core::statistics::{
     AgentConcurrency, CountStatistic, Dimension, DurationDistribution, DurationStatistic,
     HandlingTimeByConcurrency, StatisticsRow, StatisticsTable, UnknownDimensionError,
 };
+use frontdesk_desk_rpc::statistics::QueueDayCounts;
+use frontdesk_desk_store::desk::damaged_report_error;
 use frontdesk_proto::convert::millis_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{AgentAccount, ApiError, QueueDayCounts};
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::tasks::spawn_blocking;
-use frontdesk_store::desk::damaged_report_error;
 use std::collections::{BTreeMap, HashMap};
 
 const MAX_REPORT_DIMENSIONS: usize = 4;

@@ -3,8 +3,8 @@
 use crate::store::DeskStore;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::rules::counts::{COUNT_RETENTION_DAYS, RuleCount, RuleCountKey, UtcDay};
-use frontdesk_store::desk::{Row, StoreResult, as_list, as_name};
-use frontdesk_store::sql;
+use frontdesk_desk_store::desk::{Row, StoreResult, as_list, as_name};
+use frontdesk_desk_store::sql;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 

@@ -5,10 +5,11 @@ use frontdesk_core::rules::counts::CountedStep::{Clicked, Shown, Started, Used};
 use frontdesk_core::rules::counts::{
     COUNT_RETENTION_DAYS, CountedStep, RuleCount, RuleCountKey, UtcDay,
 };
-use frontdesk_store::conformance::desk::{add_sites, site_id};
-use frontdesk_store::desk::DeskStoreError;
+use frontdesk_desk_store::conformance::desk::add_sites;
+use frontdesk_desk_store::desk::DeskStoreError;
+use frontdesk_store::conformance::sample_data::site_id;
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     rule_counts_add_up_by_site_and_period,
     old_rule_counts_are_removed,
 );

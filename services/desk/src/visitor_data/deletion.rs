@@ -10,11 +10,11 @@
 
 use super::VisitorDataService;
 use crate::error::DeskError;
-use frontdesk_core::channels::CHANNEL_PATIENCE;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_store::desk::{Row, as_list};
-use frontdesk_store::sql;
+use frontdesk_desk_core::channels::CHANNEL_PATIENCE;
+use frontdesk_desk_store::desk::{Row, as_list};
+use frontdesk_desk_store::sql;
 
 /// During this time, webhooks and the list of changes report the erasure, and the conversation
 /// rejects repeated messages. Messengers repeat for longest.

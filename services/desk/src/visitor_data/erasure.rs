@@ -7,16 +7,16 @@ use crate::api::{CallTo, Handlers};
 use crate::attachments::list_conversation_files;
 use crate::audit;
 use crate::error::DeskError;
-use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::conversation::ErasedReason;
-use frontdesk_core::customers::CustomerRecord;
+use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
-use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::convert::customer_record_to_proto;
+use frontdesk_desk_core::audit::AuditAuthor;
+use frontdesk_desk_core::customers::CustomerRecord;
+use frontdesk_desk_rpc::convert::customer::customer_record_to_proto;
+use frontdesk_desk_store::desk::{ChangeAttempts, ErasureTarget};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::{ChangeAttempts, ErasureTarget};
 
 pub(crate) fn add_handlers(handlers: &mut Handlers<VisitorDataService>) {
     handlers.add(erase_customer);

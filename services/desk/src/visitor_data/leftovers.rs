@@ -6,10 +6,10 @@ use super::selection::CustomerSelection;
 use crate::error::DeskError;
 use frontdesk_core::conversation::LinkKind;
 use frontdesk_core::ids::{SiteId, VisitorId};
-use frontdesk_core::search::{IndexQuery, SearchFilter};
 use frontdesk_core::text::cut_to_bytes;
+use frontdesk_desk_core::search::{IndexQuery, SearchFilter};
+use frontdesk_desk_store::desk::{MAX_FOUND_TEXTS, TextPlace};
 use frontdesk_proto::v1::Leftover;
-use frontdesk_store::desk::{MAX_FOUND_TEXTS, TextPlace};
 use std::collections::BTreeSet;
 
 const MAX_NAMES_OF_PLACE: usize = 20;

@@ -5,9 +5,9 @@ use super::VisitorDataService;
 use frontdesk_core::conversation::{
     ConversationSummary, ErasedReason, Event, EventBody, LinkKind, copy_message_id,
 };
+use frontdesk_core::erasure::PendingErasure;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::principal::Audience;
-use frontdesk_core::site::privacy::PendingErasure;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::ApiError;
 use futures::future::BoxFuture;

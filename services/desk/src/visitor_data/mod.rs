@@ -34,18 +34,20 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::state::DeskState;
 use frontdesk_core::conversation::CompanyFacts;
-use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_macros::async_impl;
-use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, Sessions, VisitorData};
-use frontdesk_runtime::clock::Clock;
-use frontdesk_store::attachments::AttachmentStore;
-use frontdesk_store::desk::{
+use frontdesk_desk_core::customers::{CustomerFacts, CustomerRecord};
+use frontdesk_desk_rpc::visitor_data::VisitorData;
+use frontdesk_desk_store::attachments::AttachmentStore;
+use frontdesk_desk_store::desk::{
     DataErasure, ErasureTarget, ExportedCustomer, FeatureTables, PersonalData, PersonalDataCatalog,
 };
-use frontdesk_store::erasure_log::ErasureLog;
+use frontdesk_desk_store::erasure_log::ErasureLog;
+use frontdesk_macros::async_impl;
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::Sessions;
+use frontdesk_runtime::clock::Clock;
 use frontdesk_store::schema;
 use parking_lot::Mutex;
 use std::sync::Arc;

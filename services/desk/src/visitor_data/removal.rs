@@ -5,19 +5,21 @@ use super::VisitorDataService;
 use super::logged_erasures::{ErasedIds, LoggedErasure};
 use crate::api::{Call, CallTo, Handlers};
 use crate::error::DeskError;
-use frontdesk_core::audit::AuditEntry;
 use frontdesk_core::conversation::email_facts::FILE_FACTS;
-use frontdesk_core::conversation::{Command, ConversationSummary, ErasedReason, EventBody};
+use frontdesk_core::conversation::{
+    Command, CommandEnvelope, ConversationSummary, ErasedReason, EventBody,
+};
+use frontdesk_core::erasure::PendingErasure;
 use frontdesk_core::ids::{AttachmentId, AuditId, ConversationId, Seq, SiteId};
 use frontdesk_core::principal::{Audience, Origin};
-use frontdesk_core::site::privacy::PendingErasure;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::audit::AuditEntry;
+use frontdesk_desk_store::desk::{ErasureTarget, Row, as_json};
+use frontdesk_desk_store::sql;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::event::Body;
-use frontdesk_rpc::{ApiError, CommandEnvelope};
-use frontdesk_store::desk::{ErasureTarget, Row, as_json};
-use frontdesk_store::sql;
+use frontdesk_rpc::ApiError;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 

@@ -6,14 +6,15 @@ use crate::customers::{EMAIL_PREFIX, load_customer, resolve_customer_id};
 use crate::error::DeskError;
 use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::conversation::{ConversationSummary, EventBody, LinkKind};
-use frontdesk_core::customers::{CustomerRecord, may_belong_to_address_owner};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::customers::{CustomerRecord, may_belong_to_address_owner};
+use frontdesk_desk_store::desk::empty_customer_record;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, ConversationPageStart};
-use frontdesk_store::desk::empty_customer_record;
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::ConversationPageStart;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Maximum number of conversations of one customer: 20 MiB at about 1 KiB each.

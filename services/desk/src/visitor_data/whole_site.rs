@@ -5,11 +5,11 @@ use super::VisitorDataService;
 use super::deletion::DELETIONS_PER_STEP;
 use crate::error::DeskError;
 use frontdesk_core::conversation::ErasedReason;
+use frontdesk_core::erasure::PendingErasure;
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_core::site::privacy::PendingErasure;
-use frontdesk_rpc::ConversationFilter;
-use frontdesk_store::desk::as_list;
-use frontdesk_store::sql;
+use frontdesk_desk_store::desk::as_list;
+use frontdesk_desk_store::sql;
+use frontdesk_rpc::api::sessions::ConversationFilter;
 use futures::future::join_all;
 
 const CONVERSATIONS_PER_PAGE: u32 = 100;

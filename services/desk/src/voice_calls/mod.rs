@@ -20,16 +20,18 @@ use crate::feature::Feature;
 use crate::passwords::random_characters;
 use crate::settings::RelaySettings;
 use crate::state::DeskState;
-use frontdesk_core::conversation::Command;
-use frontdesk_core::identity::open_sign_ins::TokenOrigin;
+use frontdesk_core::conversation::{Command, CommandEnvelope};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::voice_calls::{VoiceCallEndReason, VoiceCallReport, VoiceCallState};
+use frontdesk_desk_core::identity::open_sign_ins::TokenOrigin;
+use frontdesk_desk_core::voice_calls::{VoiceCallEndReason, VoiceCallReport, VoiceCallState};
+use frontdesk_desk_rpc::api_keys::hash_secret;
+use frontdesk_desk_store::desk::{CustomerExport, FeatureTables, PersonalData};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, CommandEnvelope, Sessions, hash_secret, with_deadline};
+use frontdesk_rpc::api::sessions::Sessions;
+use frontdesk_rpc::{ApiError, with_deadline};
 use frontdesk_runtime::Job;
-use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData};
 use frontdesk_store::schema;
 use std::sync::Arc;
 use std::time::Duration;
@@ -231,7 +233,7 @@ mod tests {
         let api = TestApi::start().await;
         let site = demo_site_id();
         let agent = api.desk.store.list_accounts(&site).await.unwrap()[0].id;
-        let sessions = frontdesk_fakes::FakeRoles::new(std::sync::Arc::new(
+        let sessions = frontdesk_fakes::FakeEngine::new(std::sync::Arc::new(
             frontdesk_runtime::clock::SystemClock,
         ))
         .sessions;

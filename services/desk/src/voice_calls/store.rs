@@ -3,10 +3,10 @@
 use crate::store::DeskStore;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::voice_calls::VoiceCallState;
-use frontdesk_rpc::hash_secret;
-use frontdesk_store::desk::{DataErasure, ErasureTarget, Row, Statement, StoreResult};
-use frontdesk_store::sql;
+use frontdesk_desk_core::voice_calls::VoiceCallState;
+use frontdesk_desk_rpc::api_keys::hash_secret;
+use frontdesk_desk_store::desk::{DataErasure, ErasureTarget, Row, Statement, StoreResult};
+use frontdesk_desk_store::sql;
 
 const ENCRYPTION_CONTEXT: &str = "call";
 const SELECT_CALLS: &str = "SELECT agent_hash, state, version FROM calls";
@@ -119,9 +119,10 @@ mod tests {
     use super::*;
     use crate::store::TestStore;
     use frontdesk_core::ids::AgentId;
-    use frontdesk_store::conformance::desk::{add_sites, site_id};
+    use frontdesk_desk_store::conformance::desk::add_sites;
+    use frontdesk_store::conformance::sample_data::site_id;
 
-    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; conversation_has_one_open_call);
+    frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; conversation_has_one_open_call);
 
     async fn conversation_has_one_open_call(desk: &mut TestStore) {
         add_sites(desk, &["one"]).await;

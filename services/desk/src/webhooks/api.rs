@@ -8,11 +8,12 @@ use base64::engine::general_purpose::STANDARD;
 use frontdesk_core::ids::WebhookId;
 use frontdesk_core::problem;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_core::webhooks::{EncryptedWebhookKey, WebhookConfig, WebhookFormat};
+use frontdesk_desk_core::webhooks::{EncryptedWebhookKey, WebhookConfig, WebhookFormat};
+use frontdesk_desk_rpc::webhooks::WebhookBacklog;
 use frontdesk_proto::convert::{problem_to_cause, timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::WebhookState;
-use frontdesk_rpc::{ApiError, WebhookBacklog};
+use frontdesk_rpc::ApiError;
 use serde_json::{Value, json};
 
 const SECRET_PREFIX: &str = "whsec_";

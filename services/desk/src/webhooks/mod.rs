@@ -4,7 +4,7 @@ mod api;
 pub(crate) mod recovery;
 
 use crate::feature::Feature;
-use frontdesk_store::desk::FeatureTables;
+use frontdesk_desk_store::desk::FeatureTables;
 
 pub(crate) const FEATURE: Feature =
     Feature { tables: FeatureTables::NONE, handlers: &[api::add_handlers], jobs: &[] };

@@ -2,8 +2,8 @@
 
 use crate::error::DeskError;
 use crate::state::{DeskState, site_change_audit_entry};
-use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::ids::{SiteId, WebhookId};
+use frontdesk_desk_core::audit::{AuditAction, AuditAuthor};
 use serde_json::json;
 
 /// Returns the webhooks that have lost their newest secret. Readable secrets stay.

@@ -4,13 +4,14 @@ use super::page_import::import_pages;
 use super::store::{CrawlClaim, PageUse};
 use crate::articles::ArticleCache;
 use crate::error::DeskError;
-use frontdesk_core::health::{HealthKind, HealthSubject};
+use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::time::Millis;
-use frontdesk_core::websites::{
+use frontdesk_desk_core::health::HealthSubject;
+use frontdesk_desk_core::websites::{
     Crawl, CrawlHarvest, CrawlLine, CrawlReport, WebFailure, WebResource, WebResourceKind,
     parse_website_url,
 };
-use frontdesk_rpc::{WEB_FETCH_DEADLINE, Websites, with_deadline};
+use frontdesk_desk_rpc::websites::Websites;
 use frontdesk_runtime::Job;
 use frontdesk_runtime::clock::Clock;
 use frontdesk_runtime::tasks::spawn_blocking;
@@ -45,11 +46,7 @@ impl WebsiteCrawler {
         url: String,
         kind: WebResourceKind,
     ) -> Result<WebResource, WebFailure> {
-        let answer = with_deadline(
-            WEB_FETCH_DEADLINE,
-            "the courier",
-            self.courier.fetch_web_resource(url, kind),
-        );
+        let answer = self.courier.fetch_web_resource(url, kind);
         answer.await.map_err(|error| WebFailure::Unreachable(error.to_string()))?
     }
 

@@ -5,12 +5,12 @@ use super::crawler::{WebsiteCrawler, compute_aside};
 use super::store::{CrawlClaim, PageUse};
 use crate::error::DeskError;
 use crate::images::store_uploaded_image;
-use frontdesk_core::articles::{Article, PICTURE_PATH, find_addresses, replace_address};
 use frontdesk_core::ids::ArticleId;
-use frontdesk_core::images::ImageId;
 use frontdesk_core::language::Language;
 use frontdesk_core::time::Millis;
-use frontdesk_core::websites::{
+use frontdesk_desk_core::articles::{Article, PICTURE_PATH, find_addresses, replace_address};
+use frontdesk_desk_core::images::ImageId;
+use frontdesk_desk_core::websites::{
     CrawlHarvest, CrawlLine, CrawlReport, CrawledPage, PageOutcome, WebResource, WebResourceKind,
     choose_page_slugs, page_article_id,
 };

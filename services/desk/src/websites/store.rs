@@ -2,12 +2,12 @@
 
 use crate::articles::{article_version_statements, raise_revisions};
 use crate::store::DeskStore;
-use frontdesk_core::articles::Article;
 use frontdesk_core::ids::{ArticleId, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_core::websites::CrawlReport;
-use frontdesk_store::desk::{Row, Statement, StoreResult, as_json, as_list};
-use frontdesk_store::sql;
+use frontdesk_desk_core::articles::Article;
+use frontdesk_desk_core::websites::CrawlReport;
+use frontdesk_desk_store::desk::{Row, Statement, StoreResult, as_json, as_list};
+use frontdesk_desk_store::sql;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
@@ -224,11 +224,12 @@ impl DeskStore {
 mod tests {
     use super::*;
     use crate::store::TestStore;
-    use frontdesk_core::websites::page_article_id;
-    use frontdesk_store::conformance::desk::{add_sites, site_id};
-    use frontdesk_store::desk::DeskStoreError::Missing;
+    use frontdesk_desk_core::websites::page_article_id;
+    use frontdesk_desk_store::conformance::desk::add_sites;
+    use frontdesk_desk_store::desk::DeskStoreError::Missing;
+    use frontdesk_store::conformance::sample_data::site_id;
 
-    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; only_the_latest_crawl_writes);
+    frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; only_the_latest_crawl_writes);
 
     async fn only_the_latest_crawl_writes(desk: &mut TestStore) {
         add_sites(desk, &["one"]).await;

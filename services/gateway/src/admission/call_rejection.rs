@@ -1,8 +1,9 @@
 //! A rejected request, with the reason by which clients tell its causes apart.
 
+use frontdesk_desk_rpc::people::WEAK_PASSWORD_PROBLEM;
 use frontdesk_proto::client_errors::{error_to_client_error, grpc_status_with_body};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, WEAK_PASSWORD_PROBLEM};
+use frontdesk_rpc::ApiError;
 use std::collections::BTreeMap;
 use tonic::Status;
 

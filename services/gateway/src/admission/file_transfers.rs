@@ -2,11 +2,11 @@
 
 use crate::admission::AdmissionState;
 use crate::admission::limiter::LimitPermit;
-use crate::deps::FileChunks;
-use crate::deps::with_deadline;
+use crate::deps::{FileChunks, with_deadline};
 use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_desk_core::site::AttachmentRecord;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, AttachmentRecord};
+use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -7,7 +7,7 @@ use crate::deps::CALL_DEADLINE;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use frontdesk_proto::api_methods::api_methods;
+use frontdesk_desk_rpc::api_methods::api_methods;
 use futures::stream::{self, BoxStream, StreamExt as _};
 use std::sync::Arc;
 use std::time::Duration;

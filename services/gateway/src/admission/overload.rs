@@ -4,7 +4,8 @@
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::start_throttle::{ArrivalStep, StartThrottle, TimedRequest};
 use frontdesk_proto::client_errors::OVERLOADED_REASON;
-use frontdesk_rpc::{ApiError, MAX_RESERVATION_BATCHING};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::proposal_sender::MAX_RESERVATION_BATCHING;
 use frontdesk_runtime::{FairTurns, TurnLimits};
 use frontdesk_telemetry::{LogLimit, metric_catalog};
 use parking_lot::Mutex;

@@ -5,7 +5,7 @@
 use axum::http::{HeaderMap, HeaderName};
 use frontdesk_core::limits::Requester;
 use frontdesk_core::principal::Principal;
-use frontdesk_core::webhooks::is_public_address;
+use frontdesk_core::public_addresses::is_public_address;
 use frontdesk_runtime::outbound::NetworkRange;
 use frontdesk_telemetry::{LogLimit, metric_catalog};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};

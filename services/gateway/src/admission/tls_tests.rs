@@ -1,7 +1,8 @@
 //! Tests of the listener with certificates: WebSocket and gRPC over TLS, and new certificates
 //! during open connections.
 
-use crate::testing::{GatewayFixture, SITE_KEY, TestClient, hello_request};
+use crate::testing::{GatewayFixture, TestClient, hello_request};
+use frontdesk_desk_fakes::SITE_KEY;
 use frontdesk_proto::v1::auth_service_client::AuthServiceClient;
 use frontdesk_proto::v1::{IssueVisitorTokenRequest, ListConversations};
 use frontdesk_proto::v1::{client_frame::Request, server_frame::Frame};

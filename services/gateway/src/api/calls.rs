@@ -7,7 +7,6 @@ use super::streams::{AnswerStream, StreamPermit};
 use crate::admission::call_rejection::CallRejection;
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::audit;
 use crate::identity::auth::MAX_SITE_KEY_BYTES;
 use crate::identity::http_callers::{apply_key_scope, authenticate_request};
@@ -17,15 +16,18 @@ use crate::identity::tokens::VerifiedToken;
 use crate::live::requests::conversation_editor::ConversationEditor;
 use axum::http::{HeaderMap, HeaderValue, Method};
 use derive_more::Deref;
-use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::conversation::COLLABORATOR_REJECTION;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Principal, UserRole};
-use frontdesk_proto::api_methods::ApiMethod;
+use frontdesk_desk_core::audit::{AuditAction, AuditAuthor};
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::api_methods::ApiMethod;
+use frontdesk_desk_rpc::convert::enums::scope_from_proto;
+use frontdesk_desk_rpc::desk::SAVING_DEADLINE;
+use frontdesk_desk_rpc::desk_api::ForwardedCall;
 use frontdesk_proto::v1::{ApiKeyScope, Budget, CallRules, Callers};
-use frontdesk_rpc::convert::scope_from_proto;
-use frontdesk_rpc::{ApiError, ForwardedCall, SAVING_DEADLINE, SiteConfig};
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::FairTurn;
 use frontdesk_runtime::changes::Spread;
 use prost_reflect::{DynamicMessage, SerializeOptions};
@@ -35,8 +37,6 @@ use std::time::Duration;
 
 /// Marks the answer to a saved change that a process has not confirmed in time.
 const STILL_SPREADING_HEADER: &str = "frontdesk-still-spreading";
-/// Lets the error of a remote desk arrive before the gateway gives up.
-const TIMEOUT_MARGIN: Duration = Duration::from_secs(1);
 
 /// The messages are Protobuf.
 pub(super) enum Answer {
@@ -148,8 +148,7 @@ impl PublicCall {
         if key.is_empty() || key.len() > MAX_SITE_KEY_BYTES {
             return Err(ApiError::InvalidArgument("site_key is missing or too long".into()));
         }
-        let call = self.deps.desk.find_site_by_widget_key(key);
-        let site = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let site = self.deps.desk.find_site_by_widget_key(key).await?;
         let site =
             site.ok_or_else(|| ApiError::Unauthenticated("no site has this site_key".into()))?;
         check_page_origin(self, &site, self.page.as_ref())?;
@@ -258,7 +257,7 @@ impl Call {
             random_bytes: rand::random(),
             timeout,
         });
-        let answer = with_deadline(timeout + TIMEOUT_MARGIN, "desk", call).await?;
+        let answer = call.await?;
 
         let mut headers = HeaderMap::new();
         if answer.spread() == Spread::StillSpreading {

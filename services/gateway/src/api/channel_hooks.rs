@@ -6,18 +6,18 @@ use crate::admission::peer_address::PeerAddress;
 use crate::admission::route_list::RouteList;
 use crate::admission::small_bodies::read_limited_body;
 use crate::api::ApiState;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::http_callers::authenticate_request;
 use crate::pages::files::attachments::serve_linked_file;
 use axum::Extension;
 use axum::extract::{Path, Request, State};
 use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
-use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::visitor_ids::derive_visitor_id;
-use frontdesk_rpc::{ApiError, CHANNEL_DEADLINE, HookRequest};
+use frontdesk_desk_core::customers::CustomerFacts;
+use frontdesk_desk_rpc::channels::HookRequest;
+use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 
 const HOOK_PATH: &str = "/v1/hooks/{site}/{channel}";
@@ -41,7 +41,7 @@ async fn serve_hook(
 ) -> Result<Response, HttpError> {
     let site: SiteId = site.parse()?;
     let (head, body) = request.into_parts();
-    let found = with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_site_config(&site));
+    let found = shared.deps.desk.find_site_config(&site);
     found.await?.ok_or_else(|| ApiError::NotFound("channel".into()))?;
     let request = HookRequest {
         body: read_limited_body(body, MAX_HOOK_BYTES).await?.into(),
@@ -62,8 +62,7 @@ async fn serve_hook(
         shared.limiter.spend(Resource::UnsignedHookBytes, &requester, bytes)?;
     }
 
-    let call = shared.deps.courier.channels.answer_hook(&site, &channel, request);
-    let answer = with_deadline(CHANNEL_DEADLINE, "courier", call).await?;
+    let answer = shared.deps.courier.channels.answer_hook(&site, &channel, request).await?;
     if answer.has_signed_items {
         shared.limiter.refund_signed_request(&requester);
         if let Some(bytes) = counted_bytes {
@@ -104,9 +103,7 @@ async fn use_customer_link(
         addresses: Vec::from_iter(customer.address()),
         ..CustomerFacts::nothing_about(visitor, shared.deps.clock.now())
     };
-    let call = shared.deps.visitor_data.learn_customer_facts(site, facts);
-    with_deadline(CALL_DEADLINE, "desk", call).await?;
-    let call = shared.deps.courier.channels.use_customer_code(site, &code, visitor);
-    with_deadline(CALL_DEADLINE, "courier", call).await?;
+    shared.deps.visitor_data.learn_customer_facts(site, facts).await?;
+    shared.deps.courier.channels.use_customer_code(site, &code, visitor).await?;
     Ok(json_response(StatusCode::OK, &serde_json::json!({})))
 }

@@ -1,9 +1,11 @@
 //! Tests that a live frame and the RPC for the same action have the same audit entry.
 
 use super::tests::call;
-use crate::testing::{GatewayFixture, test_agent_id, test_principal, test_supervisor_id};
+use crate::testing::{GatewayFixture, test_principal};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::UserRole;
+use frontdesk_desk_fakes::test_supervisor_id;
+use frontdesk_fakes::test_agent_id;
 use frontdesk_proto::v1;
 use serde_json::{Value, json};
 

@@ -4,7 +4,6 @@
 use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
 use crate::api::ApiState;
-use crate::deps::with_deadline;
 use crate::identity::http_callers::authenticate_request;
 use crate::identity::tokens::VerifiedToken;
 use crate::pages::files::upload_body::unfinished_upload_error;
@@ -13,10 +12,11 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::Response;
-use frontdesk_core::email::incoming::MAX_INCOMING_EMAIL_BYTES;
-use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::limits::{Requester, Resource};
-use frontdesk_rpc::{ApiError, EmailReceipt, RECEIVE_EMAIL_DEADLINE, RawEmail};
+use frontdesk_desk_core::email::incoming::MAX_INCOMING_EMAIL_BYTES;
+use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_desk_rpc::incoming_email::{EmailReceipt, RawEmail};
+use frontdesk_rpc::ApiError;
 use futures::StreamExt as _;
 use serde_json::json;
 use std::sync::Arc;
@@ -53,7 +53,7 @@ pub(crate) async fn serve_incoming_email(
     let reading = timeout(BODY_DEADLINE, read_email_body(&shared, &requester, body));
     let email = reading.await.map_err(|_| unfinished_upload_error())??;
     let call = shared.deps.courier.incoming_email.receive_email(&caller.site, email);
-    let receipt = with_deadline(RECEIVE_EMAIL_DEADLINE, "courier", call).await?;
+    let receipt = call.await?;
     let outcome: &str = (&receipt).into();
     let answer = match receipt {
         EmailReceipt::Started(id) | EmailReceipt::Continued(id) => {

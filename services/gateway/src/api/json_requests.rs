@@ -5,7 +5,7 @@ use super::request_check::check_bytes_outside_texts;
 use crate::admission::client_json::parse_client_json;
 use axum::extract::Query;
 use axum::http::Uri;
-use frontdesk_proto::api_methods::ApiMethod;
+use frontdesk_desk_rpc::api_methods::ApiMethod;
 use frontdesk_rpc::ApiError;
 use percent_encoding::percent_decode_str;
 use prost::Message as _;

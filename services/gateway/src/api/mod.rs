@@ -42,7 +42,7 @@ use crate::admission::route_list::RouteList;
 use crate::pages::PagesState;
 use axum::routing::any;
 use derive_more::Deref;
-use frontdesk_proto::api_methods::{ApiMethod, SchemaError, api_methods};
+use frontdesk_desk_rpc::api_methods::{ApiMethod, SchemaError, api_methods};
 use frontdesk_runtime::with_clone;
 use handlers::Handlers;
 use over_http::HttpMethods;

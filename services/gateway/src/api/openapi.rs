@@ -4,11 +4,11 @@
 use crate::admission::http_error::HttpError;
 use axum::http::header;
 use axum::response::IntoResponse;
-use frontdesk_core::site::schema::SITE_SCHEMA;
-use frontdesk_proto::api_methods::{ApiMethod, SchemaError, api_methods};
+use frontdesk_desk_core::site::schema::SITE_SCHEMA;
+use frontdesk_desk_rpc::api_methods::{ApiMethod, SchemaError, api_methods};
+use frontdesk_desk_rpc::convert::enums::scope_from_proto;
 use frontdesk_proto::v1::Callers;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::convert::scope_from_proto;
 use prost_reflect::{DescriptorPool, FieldDescriptor, FileDescriptor, Kind};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;

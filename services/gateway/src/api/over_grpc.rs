@@ -14,7 +14,7 @@ use axum::middleware::from_fn;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, post};
 use bytes::Bytes;
-use frontdesk_proto::api_methods::ApiMethod;
+use frontdesk_desk_rpc::api_methods::ApiMethod;
 use frontdesk_proto::raw_codec::RawCodec;
 use frontdesk_rpc::ApiError;
 use futures::stream::{self, BoxStream};

@@ -19,7 +19,7 @@ use axum::http::{Method, StatusCode, header};
 use axum::middleware::from_fn_with_state;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, any};
-use frontdesk_proto::api_methods::ApiMethod;
+use frontdesk_desk_rpc::api_methods::ApiMethod;
 use frontdesk_rpc::ApiError;
 use futures::StreamExt as _;
 use prost_reflect::DynamicMessage;

@@ -1,7 +1,7 @@
 //! Rejects requests that Protobuf would read in silence: with unknown fields or enum values, or
 //! with impossible times. A misspelt `dry_run` must never erase anything.
 
-use frontdesk_proto::api_methods::ApiMethod;
+use frontdesk_desk_rpc::api_methods::ApiMethod;
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_rpc::ApiError;
 use prost::DecodeError;

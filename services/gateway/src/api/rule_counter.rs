@@ -2,7 +2,6 @@
 //! Counts may be lost when `desk` is away, but they are never stored twice.
 
 use crate::api::ApiState;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::rules::counts::{RuleCount, RuleCountKey};
 use parking_lot::Mutex;
@@ -50,8 +49,7 @@ pub(crate) async fn flush_rule_counts_regularly(shared: Arc<ApiState>) {
 
 async fn flush_rule_counts(shared: &ApiState) {
     for (site, counts) in shared.rule_counter.take_counts_by_site() {
-        let call = shared.deps.statistics.add_rule_counts(&site, counts);
-        if let Err(error) = with_deadline(CALL_DEADLINE, "desk", call).await {
+        if let Err(error) = shared.deps.statistics.add_rule_counts(&site, counts).await {
             tracing::warn!(
                 event = "gateway.rule_counts_lost",
                 %site,

@@ -1,7 +1,6 @@
 //! Checks the API keys of bots. Only the hash of a key's secret leaves this module.
 
 use crate::admission::call_rejection::CallRejection;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
 use crate::identity::auth::{issue_account_token, principal_of_account};
 use crate::identity::session_basis::SessionBasis;
@@ -9,9 +8,11 @@ use crate::identity::token_lifetimes::token_lifetime;
 use crate::identity::tokens::VerifiedToken;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_desk_rpc::api_keys::{ApiKeyWithAccount, SentApiKey};
+use frontdesk_desk_rpc::convert::enums::scope_to_proto;
+use frontdesk_desk_rpc::sign_in::SignInTimeAndAddress;
 use frontdesk_proto::v1;
-use frontdesk_rpc::convert::scope_to_proto;
-use frontdesk_rpc::{ApiError, ApiKeyWithAccount, SentApiKey, SignInTimeAndAddress};
+use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::metric_catalog;
 use std::net::IpAddr;
 
@@ -30,7 +31,7 @@ pub(crate) async fn verify_api_key(
     let key = parse_api_key(key)?;
     let requester = Requester::from_address(address);
     shared.limiter.spend(Resource::SignInAttempts, &requester, 1)?;
-    let found = with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_api_key(key)).await;
+    let found = shared.deps.desk.find_api_key(key).await;
     if !matches!(found, Err(ApiError::Unauthenticated(_))) {
         shared.limiter.correct_spending(Resource::SignInAttempts, &requester, 1, 0);
     }
@@ -62,7 +63,7 @@ pub(crate) async fn sign_in_with_api_key(
     let origin = SignInTimeAndAddress { at: shared.now(), client_address: address.to_string() };
     let sign_in =
         async { shared.deps.desk.sign_in_with_api_key(parse_api_key(key)?, origin).await };
-    let result = with_deadline(CALL_DEADLINE, "desk", sign_in).await;
+    let result = sign_in.await;
     if let Ok(_) | Err(ApiError::Unauthenticated(_)) = result {
         let label = if result.is_ok() { "ok" } else { "rejected" };
         metric_catalog::GATEWAY_SIGN_INS.with_labels([label]).increment(1);

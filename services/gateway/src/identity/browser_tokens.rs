@@ -5,8 +5,8 @@ use crate::identity::IdentityState;
 use crate::identity::tokens::{ClientTokenError, TokenIssuer};
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::site::AgentAccount;
 use frontdesk_proto::v1::SignInRequest;
-use frontdesk_rpc::AgentAccount;
 use serde::{Deserialize, Serialize};
 
 /// Differs from the audience of all other tokens, so that neither kind is accepted as the other.
@@ -71,8 +71,9 @@ frontdesk_fakes::test_stored_samples!(browser_claims: BrowserClaims);
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::{GatewayFixture, demo_site, test_agent_id};
-    use frontdesk_rpc::Desk as _;
+    use crate::testing::{GatewayFixture, demo_site};
+    use frontdesk_desk_rpc::desk::Desk as _;
+    use frontdesk_fakes::test_agent_id;
 
     #[tokio::test]
     async fn browser_token_is_valid_only_for_its_account_generation_and_purpose() {

@@ -2,7 +2,6 @@
 
 use super::IdentityState;
 use super::session_basis::SessionBasis;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_rpc::ApiError;
 use ring::digest::{SHA256, digest};
@@ -30,8 +29,7 @@ pub(crate) async fn check_link_not_ended(
     basis: &SessionBasis,
 ) -> Result<(), ApiError> {
     let SessionBasis::ConversationLink { conversation, .. } = basis else { return Ok(()) };
-    let call = shared.deps.sessions.read_conversation_summary(*conversation, None);
-    match with_deadline(CALL_DEADLINE, "sessions", call).await {
+    match shared.deps.sessions.read_conversation_summary(*conversation, None).await {
         Ok(summary) if is_link_current(basis, &summary) => Ok(()),
         Err(error) if error.is_retryable() => Err(error),
         _ => Err(ApiError::Unauthenticated("the link is no longer valid".into())),

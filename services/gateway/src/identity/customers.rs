@@ -3,20 +3,21 @@
 
 use crate::admission::call_rejection::CallRejection;
 use crate::admission::peer_address::PeerAddress;
-use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
 use crate::identity::auth::{issue_token_with_lifetime, visitor_principal};
 use crate::identity::identity_secrets::derive_valid_secrets;
 use crate::identity::identity_token::{IdentityKeys, VerifiedIdentity, verify_identity_token};
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::tokens::TokenContent;
-use frontdesk_core::conversation::{Command, ConversationPhase, CustomerSignIn};
+use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationPhase, CustomerSignIn};
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Origin, Principal};
 use frontdesk_core::visitor_ids::customer_visitor_id;
+use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, CommandEnvelope, ConversationFilter, SiteConfig};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::ConversationFilter;
 use std::sync::Arc;
 
 /// The open conversations of an anonymous visitor are searched among this many newest ones.
@@ -80,14 +81,14 @@ async fn move_open_conversations(
     let filter = ConversationFilter::OfVisitor(sign_in.anonymous_visitor);
     let call =
         sessions.list_conversation_summaries(site.clone(), filter, MAX_SEARCHED_CONVERSATIONS);
-    let mut summaries = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+    let mut summaries = call.await?;
     summaries.retain(|summary| !matches!(summary.phase, ConversationPhase::Resolved { .. }));
 
     for summary in summaries {
         let command = Command::IdentifyCustomer(sign_in.clone());
         let envelope =
             CommandEnvelope { conversation: summary.id, origin: Origin::System, command };
-        match with_deadline(COMMAND_DEADLINE, "sessions", sessions.submit_command(envelope)).await {
+        match sessions.submit_command(envelope).await {
             // It was resolved meanwhile, or another customer was first.
             Ok(_) | Err(ApiError::InvalidState(_) | ApiError::NotFound(_)) => {}
             Err(error) => return Err(error),

@@ -7,9 +7,10 @@ use super::tokens::VerifiedToken;
 use crate::admission::peer_address::PeerAddress;
 use crate::identity::IdentityState;
 use axum::http::{HeaderMap, header};
-use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::principal::{Principal, UserRole};
-use frontdesk_rpc::{ApiError, SentApiKey};
+use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_desk_rpc::api_keys::SentApiKey;
+use frontdesk_rpc::ApiError;
 
 /// The caller, and the conversations for which the token is valid. An API key needs `scope`.
 pub(crate) async fn authenticate_participant(

@@ -2,10 +2,11 @@
 //! and never stored, so a reader of the database cannot sign in as a customer.
 
 use crate::identity::tokens::TokenIssuer;
-use frontdesk_core::identity::sign_in_settings::IdentitySecretRecord;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{SiteConfig, encode_hex};
+use frontdesk_desk_core::identity::sign_in_settings::IdentitySecretRecord;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::api_keys::encode_hex;
 
 /// Lets scanners recognise a leaked secret.
 const SECRET_PREFIX: &str = "fds_";

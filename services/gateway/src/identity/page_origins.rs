@@ -2,9 +2,10 @@
 
 use crate::identity::IdentityState;
 use axum::http::{HeaderMap, header};
-use frontdesk_core::identity::page_origins::PageOrigin;
 use frontdesk_core::ids::SiteId;
-use frontdesk_rpc::{ApiError, SiteConfig};
+use frontdesk_desk_core::identity::page_origins::PageOrigin;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_rpc::ApiError;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::time::Duration;

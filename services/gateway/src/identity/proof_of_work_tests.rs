@@ -1,10 +1,11 @@
 //! Tests of the proof of work for new visitors.
 
 use super::*;
-use crate::testing::{GatewayFixture, SITE_KEY};
+use crate::testing::GatewayFixture;
+use frontdesk_desk_fakes::SITE_KEY;
+use frontdesk_desk_rpc::desk::Desk as _;
 use frontdesk_proto::v1::auth_service_client::AuthServiceClient;
 use frontdesk_proto::v1::{IssueVisitorChallengeRequest, IssueVisitorTokenRequest};
-use frontdesk_rpc::Desk as _;
 use tonic::Code;
 
 const BITS: u32 = 6;

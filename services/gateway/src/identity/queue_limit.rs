@@ -1,11 +1,11 @@
 //! Applies `limit_agents_to_own_queues`, which the owner of a conversation does not know. Each way
 //! on which a client names a conversation to read must pass here.
 
-use crate::deps::{CALL_DEADLINE, GatewayDeps, with_deadline};
+use crate::deps::GatewayDeps;
 use frontdesk_core::conversation::{CommandError, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId};
 use frontdesk_core::principal::Principal;
-use frontdesk_core::site::queue_limit::{ReadableQueues, is_uninvolved_agent};
+use frontdesk_desk_core::site::queue_limit::{ReadableQueues, is_uninvolved_agent};
 use frontdesk_rpc::ApiError;
 
 /// `NotFound` if the reader may not know of the conversation.
@@ -14,8 +14,7 @@ pub(crate) async fn load_readable_summary(
     reader: &Principal,
     id: ConversationId,
 ) -> Result<ConversationSummary, ApiError> {
-    let call = deps.sessions.read_conversation_summary(id, Some(reader.clone()));
-    let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+    let summary = deps.sessions.read_conversation_summary(id, Some(reader.clone())).await?;
     check_queue_limit(deps, reader, &summary).await?;
     Ok(summary)
 }

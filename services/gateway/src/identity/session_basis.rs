@@ -2,10 +2,10 @@
 //! conversation. Both only take rights away: they never allow what the caller's role forbids.
 
 use frontdesk_core::conversation::SignedCustomer;
-use frontdesk_core::identity::open_sign_ins::SignInId;
-use frontdesk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyScope};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
+use frontdesk_desk_core::identity::open_sign_ins::SignInId;
+use frontdesk_desk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyScope};
 use frontdesk_rpc::ApiError;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;

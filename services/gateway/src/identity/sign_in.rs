@@ -2,7 +2,6 @@
 
 use crate::admission::call_rejection::CallRejection;
 use crate::admission::peer_address::PeerAddress;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
 use crate::identity::auth::{
     admit_password_check, check_password_allowed, describe_token, principal_of_account,
@@ -15,11 +14,14 @@ use axum::http::{HeaderMap, header};
 use frontdesk_core::conversation::MAX_EMAIL_BYTES;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::v1;
-use frontdesk_rpc::{
-    AgentAccount, ApiError, MAX_PASSWORD_BYTES, NewSignIn, PasswordOutcome, PasswordSignIn,
-    SignInTimeAndAddress, TwoFactorProof, TwoFactorRejection, TwoFactorStep, VerifiedAccount,
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_rpc::people::{MAX_PASSWORD_BYTES, PasswordOutcome, VerifiedAccount};
+use frontdesk_desk_rpc::sign_in::{
+    NewSignIn, PasswordSignIn, SignInTimeAndAddress, TwoFactorProof, TwoFactorRejection,
+    TwoFactorStep,
 };
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::metric_catalog;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -85,7 +87,7 @@ pub(crate) async fn verify_password(
         }
         shared.deps.desk.sign_in_with_password(attempt).await
     };
-    let result = with_deadline(CALL_DEADLINE, "desk", call).await;
+    let result = call.await;
     if !matches!(result, Err(ApiError::Unauthenticated(_))) {
         shared.login_throttle.forgive_attempt(address);
     }
@@ -180,7 +182,7 @@ pub(crate) async fn issue_staff_token(
         expires_at,
     });
 
-    let basis = &SessionBasis::SignIn(with_deadline(CALL_DEADLINE, "desk", added).await?);
+    let basis = &SessionBasis::SignIn(added.await?);
     let principal = &principal_of_account(account);
     // Each arriving colleague makes up for one mistyped password, or a large office is locked out.
     if shared.limiter.count_as_active(&PeerAddress(device.address).signed_in_requester(principal)) {

@@ -45,7 +45,8 @@ mod tests {
     use super::*;
     use crate::identity::session_basis::SessionBasis;
     use crate::identity::tokens::TokenContent;
-    use crate::testing::{GatewayFixture, system_time, test_agent_id, test_principal};
+    use crate::testing::{GatewayFixture, system_time, test_principal};
+    use frontdesk_fakes::test_agent_id;
     use frontdesk_proto::v1::{self, client_frame::Request, server_frame::Frame};
 
     #[tokio::test]

@@ -1,14 +1,14 @@
 //! Tells people about changes in the rooms that they see. A direct message must cause no push to a
 //! third person, and a bot gets none at all.
 
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
 use crate::live::agents::pollers::POLLER_LINGER;
 use crate::live::delivery::registry::ReaderConnection;
 use crate::live::site_watchers::{SiteWatcher, SiteWatchers};
 use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_desk_rpc::desk::RoomChanges;
 use frontdesk_proto::v1::{self, server_frame::Frame};
-use frontdesk_rpc::{ApiError, RoomChanges};
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::with_clone;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -62,8 +62,7 @@ async fn load_rooms(live: &LiveState, site: &SiteId) -> Result<Arc<SiteRooms>, A
         known => known.unwrap_or_default(),
     };
 
-    let call = live.deps.desk.read_room_changes(site, known.revision);
-    let changes = with_deadline(CALL_DEADLINE, "desk", call).await?;
+    let changes = live.deps.desk.read_room_changes(site, known.revision).await?;
     Ok(Arc::new(known.with_changes(changes)))
 }
 

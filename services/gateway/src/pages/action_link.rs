@@ -4,7 +4,6 @@
 use crate::admission::http_error::HttpError;
 use crate::admission::peer_address::PeerAddress;
 use crate::admission::small_bodies::read_limited_body;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::pages::PagesState;
 use crate::pages::mailbox::parse_form;
 use crate::pages::plain_page::build_plain_page;
@@ -13,11 +12,11 @@ use axum::body::Body;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
-use frontdesk_core::actions::{ActionForm, ActionPage, ActionProposal};
 use frontdesk_core::conversation::{ActionField, ActionLinkTexts};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::messages::markdown_to_html;
+use frontdesk_desk_core::actions::{ActionForm, ActionPage, ActionProposal};
 use maud::{Markup, PreEscaped, html};
 use std::sync::Arc;
 
@@ -39,7 +38,7 @@ pub(crate) async fn serve_action_link(
 
     let submitted = (method == Method::POST).then(|| form.clone());
     let call = shared.deps.courier.webhooks.use_action_link(conversation, secret, submitted);
-    let (status, page) = match with_deadline(CALL_DEADLINE, "courier", call).await? {
+    let (status, page) = match call.await? {
         ActionPage::Open { site_title, proposal, invalid } => {
             let status = if invalid.is_empty() { StatusCode::OK } else { StatusCode::BAD_REQUEST };
             (status, build_form_page(&site_title, &proposal, &form, &invalid))

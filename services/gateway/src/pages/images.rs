@@ -1,14 +1,13 @@
 //! The logo and team picture of a site, and the pictures of its agents. Any page may show them.
 
 use crate::admission::http_error::HttpError;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::pages::PagesState;
 use axum::extract::{Path, State};
 use axum::http::{HeaderName, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::images::{ImageId, ImageKey, image_media_type};
+use frontdesk_desk_core::images::{ImageId, ImageKey, image_media_type};
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::ExpiringCache;
 use frontdesk_runtime::changes::{ChangeCache, ChangeFeed, ChangeTopic};
@@ -72,7 +71,7 @@ pub(crate) async fn serve_agent_picture(
 }
 
 async fn load_image(shared: &PagesState, key: ImageKey) -> Result<Option<Bytes>, ApiError> {
-    let stored = with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_image(key)).await?;
+    let stored = shared.deps.desk.find_image(key).await?;
     Ok(stored.map(Bytes::from))
 }
 

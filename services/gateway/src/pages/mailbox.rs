@@ -4,7 +4,6 @@
 
 use crate::admission::http_error::HttpError;
 use crate::admission::small_bodies::read_limited_body;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::pages::PagesState;
 use crate::pages::mailbox_page::{MailboxView, build_locked_page, build_mailbox_page};
 use axum::body::Body;
@@ -12,7 +11,9 @@ use axum::extract::{Query, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Redirect, Response};
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_rpc::{ApiError, DevEmailDraft, EMAIL_CALL_DEADLINE, EmailReceipt, RawEmail};
+use frontdesk_desk_rpc::incoming_email::{EmailReceipt, RawEmail};
+use frontdesk_desk_rpc::outgoing_email::DevEmailDraft;
+use frontdesk_rpc::ApiError;
 use ring::digest::{SHA256, digest};
 use serde::Deserialize;
 use std::sync::Arc;
@@ -112,10 +113,8 @@ async fn submit_email(shared: &PagesState, form: MailboxForm) -> Result<EmailRec
         }
     };
     let courier = &shared.deps.courier;
-    let call = courier.outgoing_email.encode_dev_email(draft);
-    let (site, mime) = with_deadline(CALL_DEADLINE, "courier", call).await?;
-    let call = courier.incoming_email.receive_email(&site, RawEmail::from_bytes(mime));
-    with_deadline(EMAIL_CALL_DEADLINE, "courier", call).await
+    let (site, mime) = courier.outgoing_email.encode_dev_email(draft).await?;
+    courier.incoming_email.receive_email(&site, RawEmail::from_bytes(mime)).await
 }
 
 async fn show_mailbox(
@@ -123,9 +122,8 @@ async fn show_mailbox(
     query: &MailboxQuery,
     notice: Option<&str>,
 ) -> Result<Response, ApiError> {
-    let call = shared.deps.courier.outgoing_email.list_dev_emails();
-    let emails = with_deadline(CALL_DEADLINE, "courier", call).await?;
-    let sites = with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.list_site_configs()).await?;
+    let emails = shared.deps.courier.outgoing_email.list_dev_emails().await?;
+    let sites = shared.deps.desk.list_site_configs().await?;
     let addresses = sites.iter().flat_map(|site| &site.email.addresses);
     let chosen = emails.iter().find(|email| Some(email.number) == query.email).or(emails.first());
     let view = MailboxView {

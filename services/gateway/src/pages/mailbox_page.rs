@@ -4,7 +4,7 @@ use crate::pages::plain_page::build_plain_page;
 use axum::http::{HeaderValue, header};
 use axum::response::Response;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::DevEmail;
+use frontdesk_desk_rpc::outgoing_email::DevEmail;
 use maud::{Markup, html};
 
 const TITLE: &str = "Mailbox · Frontdesk";

@@ -3,7 +3,6 @@
 //! 8058).
 
 use crate::admission::http_error::HttpError;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::pages::PagesState;
 use crate::pages::plain_page::build_plain_page;
 use axum::extract::{Path, Query, State};
@@ -112,11 +111,9 @@ pub(crate) async fn serve_unsubscribe(
     let courier = &shared.deps.courier.outgoing_email;
     let is_confirmed = method == Method::POST;
     if is_confirmed {
-        let call = courier.unsubscribe_email_address(&site, &token);
-        with_deadline(CALL_DEADLINE, "courier", call).await?;
+        courier.unsubscribe_email_address(&site, &token).await?;
     } else {
-        let call = courier.check_unsubscribe_token(&site, &token);
-        with_deadline(CALL_DEADLINE, "courier", call).await?;
+        courier.check_unsubscribe_token(&site, &token).await?;
     }
 
     let site = shared.deps.load_site(&site).await?;

@@ -4,7 +4,6 @@
 //! nothing about the visitors.
 
 use crate::admission::http_error::HttpError;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::auth::MAX_SITE_KEY_BYTES;
 use crate::identity::page_origins::CallingPage;
 use crate::pages::PagesState;
@@ -13,12 +12,13 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use frontdesk_core::identity::page_origins::PageOrigin;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::rules::PublicInvitation;
-use frontdesk_core::site::widget::WidgetSettings;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{ApiError, SiteConfig};
+use frontdesk_desk_core::identity::page_origins::PageOrigin;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::site::widget::WidgetSettings;
+use frontdesk_rpc::ApiError;
 use parking_lot::Mutex;
 use serde::Serialize;
 use std::collections::HashMap;
@@ -105,8 +105,7 @@ pub(crate) async fn serve_widget_document(
         return Err(unknown_key().into());
     }
 
-    let call = shared.deps.desk.find_site_by_widget_key(&key);
-    let site = with_deadline(CALL_DEADLINE, "desk", call).await?.ok_or_else(unknown_key)?;
+    let site = shared.deps.desk.find_site_by_widget_key(&key).await?.ok_or_else(unknown_key)?;
     let page = CallingPage::from_headers(&headers).filter(|page| !page.is_served_by_gateway());
     if let Some(page) = &page {
         report_origin(&shared, &site.id, &page.origin);
@@ -135,8 +134,7 @@ fn report_origin(shared: &PagesState, site: &SiteId, origin: &PageOrigin) {
     let origin = origin.to_string();
     let now = shared.now();
     shared.tasks.spawn("gateway.report_origin", async move {
-        let call = desk.record_seen_origin(&site, &origin, now);
-        if let Err(error) = with_deadline(CALL_DEADLINE, "desk", call).await {
+        if let Err(error) = desk.record_seen_origin(&site, &origin, now).await {
             tracing::debug!(%site, %origin, %error, "failed to record the origin of a page");
         }
     });

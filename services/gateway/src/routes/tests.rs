@@ -4,14 +4,15 @@ use super::routes_of_all_layers;
 use crate::openapi_document;
 use crate::settings::DemoSettings;
 use crate::testing::{
-    AGENT_EMAIL, GatewayFixture, PASSWORD, SITE_KEY, test_agent_id, text_message,
+    GatewayFixture, HttpAnswer, request_transcript_status, send_get, send_request, text_message,
 };
-use crate::testing::{HttpAnswer, request_transcript_status, send_get, send_request};
 use axum::body::Body;
 use axum::http::{Method, StatusCode, header};
-use frontdesk_core::audit::AuditAction;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
+use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_fakes::{AGENT_EMAIL, PASSWORD, SITE_KEY};
+use frontdesk_fakes::test_agent_id;
 use frontdesk_proto::v1::{self, client_frame::Request as Ask};
 use frontdesk_rpc::ApiError;
 use std::collections::BTreeSet;

@@ -5,8 +5,9 @@ mod http_calls;
 mod test_client;
 
 pub(crate) use frontdesk_fakes::*;
-pub(crate) use http_calls::with_token;
-pub(crate) use http_calls::{HttpAnswer, request_transcript_status, send_get, send_request};
+pub(crate) use http_calls::{
+    HttpAnswer, request_transcript_status, send_get, send_request, with_token,
+};
 pub(crate) use test_client::{TestClient, hello_request, text_message};
 
 use crate::deps::GatewayDeps;
@@ -23,8 +24,14 @@ use fake_blobs::FakeAttachmentBlobs;
 use frontdesk_core::ids::ConnectionId;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_fakes::{AGENT_EMAIL, FakeDesk, FakeRoles, PASSWORD, test_supervisor_id};
+use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_proto::v1::SignInRequest;
 use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::presence::Presence;
+use frontdesk_rpc::api::queueing::Queueing;
+use frontdesk_rpc::api::routing::Routing;
+use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use serde_json::Value;
 use std::sync::Arc;
@@ -97,22 +104,22 @@ impl GatewayFixture {
         // On a busy machine, a debug build would reach this limit by chance.
         settings.limits.set_limit("network_busy_microseconds_per_second", u64::MAX).unwrap();
         change(&mut settings);
-        let FakeRoles { calls, bus, sessions, presence, queueing, routing, desk } =
-            FakeRoles::new(Arc::new(SystemClock));
+        let FakeRoles { engine, desk } = FakeRoles::new(Arc::new(SystemClock));
+        let FakeEngine { calls, bus, sessions, presence, queueing, routing, .. } = engine;
         *sessions.page_length.lock() = usize::MAX;
 
         let blobs = Arc::new(FakeAttachmentBlobs::default());
         let (rejoin_count, rejoin_count_receiver) = watch::channel(0);
         let deps = GatewayDeps {
-            sessions: sessions.clone(),
-            presence: presence.clone(),
-            queueing,
-            routing,
-            desk: desk.clone(),
+            sessions: <dyn Sessions>::with_deadlines(sessions.clone()),
+            presence: <dyn Presence>::with_deadlines(presence.clone()),
+            queueing: <dyn Queueing>::with_deadlines(queueing),
+            routing: <dyn Routing>::with_deadlines(routing),
+            desk: <dyn Desk>::with_deadlines(desk.clone()),
             desk_api: desk.clone(),
             statistics: desk.clone(),
             visitor_data: desk.clone(),
-            courier: frontdesk_rpc::CourierCalls::absent(),
+            courier: frontdesk_desk_rpc::courier::CourierCalls::absent(),
             bus,
             blobs: blobs.clone(),
             node_id: test_gateway_id(),

@@ -1,41 +1,57 @@
-//! The rules of Frontdesk as pure, deterministic state machines.
+//! The rules of the chat engine as pure, deterministic state machines.
 //!
 //! Nothing here is async, reads a clock, draws a random number or does I/O. Times and ids come with
-//! the commands.
+//! the commands. The rules of the support desk are in `frontdesk-desk-core`, which builds on this
+//! crate, so you can read the engine without them.
 //!
-//! The folders are layers: a module uses only its own layer and lower ones. Paths leave the layer
-//! out, as in `frontdesk_core::ids`.
-//!
-//! | layer | holds |
+//! | to learn about | begin with |
 //! |---|---|
-//! | `l5_workflows` | work across features or with a whole site: lists, search, reports, plans |
-//! | `l4_site` | a site's configuration, which assembles the settings of all lower layers |
-//! | `l3_features` | single features, such as articles, customers, email and messengers |
-//! | `l2_engine` | presence, rules, conversations, queues and agent matching |
-//! | `l1_basics` | ids, times, texts, limits, languages and opening hours |
+//! | the events and commands of a conversation | `conversation`, and `rules` for its automation |
+//! | agents' status, and the owners of shards | `presence` |
+//! | the order of waiting chats, and who gets one | `queue` and `agent_matching` |
+//! | the settings that a site gives the engine | `engine_config` |
+//! | rate limits and load shedding | `limits` |
 //!
-//! Some subjects have their rules here and act in a role under another name:
-//!
-//! - Load shedding is `limits/start_throttle.rs`, and the gateway's `admission/overload.rs`.
-//! - Limited and restricted agents are the conversation's `decisions/permissions.rs`,
-//!   `site/queue_limit.rs`, and the gateway's `live/requests/request_scopes.rs`.
-//! - Rules and macros are `rules` and the conversation's `reactions`. The role `sessions` loads
-//!   them in `site_rules.rs`.
-//! - Staffing plans and the simulation of past chats are `planning`, and the desk's `statistics`.
-//! - Emails to agents who have not looked are `notifications`, and the courier's
-//!   `email/outgoing/notifications.rs`.
-//! - The help centre is `help`, the desk's `help`, and the gateway's `pages/help`.
+//! The other modules are the values that these share, such as ids, times and opening hours.
 
-mod l1_basics;
-mod l2_engine;
-mod l3_features;
-mod l4_site;
-mod l5_workflows;
+// The fixtures in `conversation/tests` are also compiled into the tests of the desk's rules.
 #[cfg(test)]
-mod test_support;
+extern crate self as frontdesk_core;
 
-pub use l1_basics::*;
-pub use l2_engine::*;
-pub use l3_features::*;
-pub use l4_site::*;
-pub use l5_workflows::*;
+pub mod addresses;
+pub mod agent_matching;
+pub mod cluster;
+pub mod conversation;
+pub mod conversation_record;
+pub mod email_address;
+pub mod engine_config;
+pub mod erasure;
+pub mod files;
+pub mod format;
+pub mod health_kind;
+pub mod ids;
+pub mod language;
+pub mod limits;
+pub mod localized_text;
+pub mod messages;
+pub mod model_usage;
+pub mod opening_hours;
+pub mod payment_cards;
+pub mod presence;
+pub mod principal;
+pub mod problem;
+pub mod protocol_limits;
+pub mod public_addresses;
+pub mod queue;
+pub mod queue_config;
+pub mod queue_routes;
+pub mod rules;
+pub mod setting_schema;
+pub mod skills;
+pub mod stable_hash;
+#[cfg(test)]
+pub mod test_support;
+pub mod text;
+pub mod tickets;
+pub mod time;
+pub mod visitor_ids;

@@ -1,10 +1,13 @@
 //! Small values that the tests of several modules need.
 
-use crate::ids::{AgentId, QueueId};
-use crate::planning::staffing::ChatLoad;
-use crate::presence::{AgentProfile, AgentStatus, AgentView};
-use crate::skills::Skills;
-use crate::time::Timestamp;
+use frontdesk_core::agent_matching::MatchRequest;
+use frontdesk_core::conversation::{ContactStatus, QueueArrival, QueuedReason};
+use frontdesk_core::ids::{AgentId, ConversationId, QueueId, Seq};
+use frontdesk_core::presence::{AgentProfile, AgentStatus, AgentView};
+use frontdesk_core::queue::WaitingConversation;
+use frontdesk_core::skills::Skills;
+use frontdesk_core::time::Timestamp;
+use std::sync::Arc;
 use uuid::Uuid;
 
 pub(crate) fn at_secs(secs: u64) -> Timestamp {
@@ -32,10 +35,25 @@ pub(crate) fn agent_view(id: u128, capacity: u32, load: u32, status: AgentStatus
     AgentView { status, used_slots: load, gateways, revision: 1, ..offline }
 }
 
-pub(crate) const fn chat_load(per_second: f64, seconds: f64, patience: Option<f64>) -> ChatLoad {
-    ChatLoad {
-        arrivals_per_second: per_second,
-        handling_seconds: seconds,
-        patience_seconds: patience,
+pub(crate) fn waiting_request(id: u128, since: u64) -> MatchRequest {
+    MatchRequest {
+        queue: queue_id("sales"),
+        entry: WaitingConversation {
+            conversation: ConversationId::from_uuid(Uuid::from_u128(id)),
+            version: Seq::new(1),
+            waiting_since: at_secs(since),
+            arrival: QueueArrival { at: at_secs(since), reason: QueuedReason::Started },
+            contact_status: ContactStatus::NotRequested,
+            priority_minutes: 0,
+            extra_priority_minutes: 0,
+            weight: 1,
+            excluded_agents: vec![],
+            reserved_for: None,
+            previous_agent: None,
+            transfer_skills: Skills::default(),
+            language: None,
+        },
+        ask_again_at: None,
+        rules: Arc::default(),
     }
 }

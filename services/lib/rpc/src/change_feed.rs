@@ -1,21 +1,15 @@
-//! Carries the change feed between processes: a desk announces a change to every live process, and
-//! every process polls the change log. Neither needs Redis.
+//! Carries the change feed between processes: a desk announces a change to every live process. That
+//! needs no Redis. A process that misses an announcement finds the change in the desk's log.
 
-use crate::calls::{CallRoute, role_calls};
-use crate::{ApiError, ClusterClient, Desk, with_deadline};
+use crate::calls::{CallRoute, ToProcess};
+use crate::{ApiError, ClusterClient, role_calls};
 use async_trait::async_trait;
 use frontdesk_core::presence::ClusterNode;
 use frontdesk_runtime::changes::{Change, ChangeFeed, ChangePeers, MAX_SPREAD_WAIT};
 use futures::future::join_all;
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// Revoked access lasts this long if its announcement is lost.
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
-const POLL_DEADLINE: Duration = Duration::from_secs(5);
-/// A desk may be restarting, so the first failures are no news.
-const FAILED_POLLS_BEFORE_WARNING: u32 = 60;
 const DELIVERY_RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 role_calls! {
@@ -60,27 +54,5 @@ async fn deliver_to_node(cluster: &ClusterClient, node: &ClusterNode, changes: &
     tokio::select! {
         () = confirmed => {}
         _ = view.wait_for(|view| view.find_node(&node.id).is_none()) => {}
-    }
-}
-
-/// Finds the changes whose announcement was lost. Each process runs it once. It never returns.
-pub async fn poll_change_log(desk: Arc<dyn Desk>) {
-    let mut failures = 0_u32;
-    loop {
-        let poll = desk.change_feed().catch_up(|after| desk.read_change_log(after));
-        match with_deadline(POLL_DEADLINE, "desk", poll).await {
-            Ok(()) => failures = 0,
-            Err(error) => {
-                failures = failures.saturating_add(1);
-                if failures == FAILED_POLLS_BEFORE_WARNING {
-                    tracing::warn!(
-                        event = "changes.poll_failed",
-                        %error,
-                        "failed to ask desk for changed settings, keeping the last known ones"
-                    );
-                }
-            }
-        }
-        sleep(POLL_INTERVAL).await;
     }
 }

@@ -1,7 +1,14 @@
-//! A deadline for any call to a role, in this process or another.
+//! The deadlines of calls to other roles.
+//!
+//! Each call declares its deadline once, beside its route. A process reaches every role through
+//! `with_deadlines`, which enforces them also for a role in the same process. A caller therefore
+//! needs `with_deadline` only if it can wait less than that, or to limit several steps together.
 
 use crate::ApiError;
+use std::sync::Arc;
 use std::time::Duration;
+
+pub(crate) struct WithDeadlines<Role: ?Sized>(pub(crate) Arc<Role>);
 
 /// Waits for a call for at most `limit`. After that it returns `Unavailable`, with `callee` in the
 /// message.

@@ -1,4 +1,5 @@
-//! Calls between roles. A caller cannot tell whether the other role runs in the same process.
+//! Calls between the roles of the engine, and their transport.
+//! A caller cannot tell whether the other role runs in the same process.
 //!
 //! `api` declares the trait of each role. `services` connects those of the engine with their gRPC
 //! services. `remote` and `commands` have the clients for roles in other processes. `LocalRoles`
@@ -7,17 +8,15 @@
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tasks of tests need no names"))]
 
-mod api;
-mod calls;
+pub mod api;
+pub mod calls;
 mod change_feed;
 mod cluster;
 mod commands;
-pub mod convert;
 mod deadline;
 mod direct_deliveries;
 mod fair_channel;
 mod format_gate;
-pub mod fuzzing;
 mod local_roles;
 mod metrics;
 mod placement;
@@ -29,9 +28,8 @@ mod wire;
 
 use wire::WireOwner;
 
-pub use api::*;
 pub use calls::{CallTraceLabels, MAX_MESSAGE_BYTES, answer_traced_call, send_traced_call};
-pub use change_feed::{ChangeListener, poll_change_log};
+pub use change_feed::ChangeListener;
 pub use cluster::{
     ChannelPool, ClusterClient, ClusterSettings, ProcessClient, VoterClient, VoterClocks,
     find_stuck_shard_task,
@@ -47,4 +45,4 @@ pub use frontdesk_proto::ApiError;
 pub use local_roles::LocalRoles;
 pub use placement::{AcquireError, ShardHost, ShardOwnership, follow_placement};
 pub use private_file::write_file_durably;
-pub use remote::{RemoteConversationObserver, RemoteDesk, RemotePresence, RemoteQueueing};
+pub use remote::{RemoteConversationObserver, RemotePresence, RemoteQueueing};

@@ -1,16 +1,15 @@
 //! Serves the roles of this process to other processes.
 
-use crate::api::GroupUpdateStreamFn;
+use crate::api::voter::{GroupUpdateStreamFn, Voter};
 use crate::calls::{MAX_MESSAGE_BYTES, RoleService};
 use crate::change_feed::ChangeListener;
 use crate::direct_deliveries::direct_delivery_service;
-use crate::remote::answer_desk_call;
+
+use crate::api::process::ProcessCalls;
+use crate::api::queueing::Queueing;
+use crate::api::routing::{ConversationObserver, Routing};
+use crate::api::sessions::Sessions;
 use crate::services::{PresenceServer, QueueingServer, RoutingServer, SessionsServer};
-use crate::{
-    Assistant, AssistantTrials, Channels, ConversationObserver, Courier, CourierCalls, Desk,
-    DeskApi, IncomingEmail, OldDesks, OutgoingEmail, ProcessCalls, Queueing, Routing, Search,
-    Sessions, StaffPushes, Statistics, VisitorData, Voter, Webhooks, Websites,
-};
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
 use frontdesk_proto::internal::presence_service_server::PresenceServiceServer;
@@ -28,20 +27,9 @@ pub struct LocalRoles {
     routes: Routes,
 }
 
-/// Passes each request of a gRPC service to the role's `answer_call`.
-macro_rules! role_service {
-    ($role:expr, $Role:ident) => {{
-        let role: Arc<dyn $Role> = $role;
-        RoleService::new(<dyn $Role>::SERVICE, move |call, request| {
-            let role = role.clone();
-            async move { role.answer_call(&call, &request).await }
-        })
-    }};
-}
-
 impl LocalRoles {
     pub fn add_process(self, process: Arc<dyn ProcessCalls>) -> Self {
-        self.add_service(role_service!(process, ProcessCalls))
+        self.add_service(process.into_service())
     }
 
     pub fn add_sessions(mut self, role: Arc<dyn Sessions>) -> Self {
@@ -72,41 +60,9 @@ impl LocalRoles {
         self
     }
 
-    /// Also adds the desk's services for the public API, statistics and visitor data.
-    pub fn add_desk(
-        self,
-        desk: Arc<dyn Desk>,
-        api: Arc<dyn DeskApi>,
-        statistics: Arc<dyn Statistics>,
-        visitor_data: Arc<dyn VisitorData>,
-    ) -> Self {
-        let answer = move |call, request| answer_desk_call(desk.clone(), call, request);
-        self.add_service(RoleService::new(<dyn Desk>::SERVICE, answer))
-            .add_service(role_service!(api, DeskApi))
-            .add_service(role_service!(statistics, Statistics))
-            .add_service(role_service!(visitor_data, VisitorData))
-    }
-
     /// Every member of a cluster needs it, because a desk waits for all of them after a change.
     pub fn add_change_feed(self, feed: &ChangeFeed) -> Self {
-        self.add_service(role_service!(Arc::new(feed.clone()), ChangeListener))
-    }
-
-    pub fn add_courier(self, calls: CourierCalls) -> Self {
-        self.add_service(role_service!(calls.notices, Courier))
-            .add_service(role_service!(calls.webhooks, Webhooks))
-            .add_service(role_service!(calls.pushes, StaffPushes))
-            .add_service(role_service!(calls.websites, Websites))
-            .add_service(role_service!(calls.old_desks, OldDesks))
-            .add_service(role_service!(calls.trials, AssistantTrials))
-            .add_service(role_service!(calls.search, Search))
-            .add_service(role_service!(calls.outgoing_email, OutgoingEmail))
-            .add_service(role_service!(calls.incoming_email, IncomingEmail))
-            .add_service(role_service!(calls.channels, Channels))
-    }
-
-    pub fn add_assistant(self, assistant: Arc<dyn Assistant>) -> Self {
-        self.add_service(role_service!(assistant, Assistant))
+        self.add_service(<dyn ChangeListener>::into_service(Arc::new(feed.clone())))
     }
 
     /// `batch_sender` gets the direct deliveries for the gateway `node`.
@@ -136,7 +92,8 @@ impl LocalRoles {
         self.routes
     }
 
-    fn add_service(mut self, service: RoleService) -> Self {
+    /// Adds the calls that `role_calls!` has declared.
+    pub fn add_service(mut self, service: RoleService) -> Self {
         self.routes = service.add_to_routes(self.routes);
         self
     }

@@ -20,7 +20,7 @@ const SQLITE_REPLACEMENTS: [(&str, &str); 5] = [
 ];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Dialect {
+pub enum Dialect {
     Sqlite,
     Postgres,
 }
@@ -56,8 +56,8 @@ impl Dialect {
 /// A statement in both dialects. `sql!` makes it once.
 #[derive(Debug)]
 pub struct SqlText {
-    pub(crate) sqlite: String,
-    pub(crate) postgres: String,
+    pub sqlite: String,
+    pub postgres: String,
 }
 
 impl SqlText {

@@ -60,11 +60,11 @@ impl Schema {
     }
 
     /// In the SQL of one database.
-    pub(crate) const fn untranslated(name: &'static str, first_sql: &'static str) -> Self {
+    pub const fn untranslated(name: &'static str, first_sql: &'static str) -> Self {
         Self { is_translated: false, ..Self::new(name, first_sql) }
     }
 
-    pub(crate) fn count_migrations(&self) -> usize {
+    pub fn count_migrations(&self) -> usize {
         1 + self.later_migrations.len()
     }
 
@@ -92,17 +92,17 @@ pub enum MigrationError {
 /// A row of `SELECT_APPLIED_MIGRATIONS`.
 pub(crate) type AppliedMigration = (String, i64, String, i64);
 
-pub(crate) struct PendingMigration {
+pub struct PendingMigration {
     /// Such as "migration 2 of journal".
-    pub(crate) label: String,
-    pub(crate) sql: String,
-    pub(crate) only_adds_tables: bool,
+    pub label: String,
+    pub sql: String,
+    pub only_adds_tables: bool,
     /// Lists the migration as applied.
-    pub(crate) record_sql: String,
+    pub record_sql: String,
 }
 
 impl PendingMigration {
-    pub(crate) fn to_error(&self, reason: impl ToString) -> MigrationError {
+    pub fn to_error(&self, reason: impl ToString) -> MigrationError {
         MigrationError::Failed { migration: self.label.clone(), reason: reason.to_string() }
     }
 }
@@ -112,7 +112,7 @@ pub(crate) fn require_known_format(format: i64) -> Result<(), MigrationError> {
 }
 
 /// Rejects a missing migration that would break an older program which may still run.
-pub(crate) fn require_active_format(
+pub fn require_active_format(
     active: DataFormat,
     schemas: &[Schema],
     applied: &[AppliedMigration],
@@ -127,7 +127,7 @@ pub(crate) fn require_active_format(
 }
 
 /// The missing migrations, in order. Unknown ones are accepted if they allow this program.
-pub(crate) fn plan_migrations(
+pub fn plan_migrations(
     dialect: Dialect,
     schemas: &[Schema],
     applied: &[AppliedMigration],

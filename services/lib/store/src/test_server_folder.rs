@@ -12,7 +12,7 @@ const CLEANUP_SCRIPT: &str = r#"cat >/dev/null
 read -r pid <"$0/$1" 2>/dev/null && kill "$2" "$pid" 2>/dev/null
 rm -rf "$0""#;
 
-pub(crate) struct TestServerFolder {
+pub struct TestServerFolder {
     path: PathBuf,
     cleanup_process: Child,
 }
@@ -20,7 +20,7 @@ pub(crate) struct TestServerFolder {
 impl TestServerFolder {
     /// Creates the folder. While the server runs, `pid_file` in it contains its process id.
     /// `stop_signal` ends the server.
-    pub(crate) fn new(pid_file: &str, stop_signal: &str) -> io::Result<Self> {
+    pub fn new(pid_file: &str, stop_signal: &str) -> io::Result<Self> {
         let path = tempfile::tempdir()?.keep();
         let cleanup_process = Command::new("sh")
             .args(["-c", CLEANUP_SCRIPT])
@@ -36,7 +36,7 @@ impl TestServerFolder {
         Ok(Self { path, cleanup_process })
     }
 
-    pub(crate) fn path(&self) -> &Path {
+    pub fn path(&self) -> &Path {
         &self.path
     }
 }

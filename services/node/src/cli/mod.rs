@@ -33,8 +33,8 @@ pub(crate) use webhooks::WebhooksCommand;
 use crate::process_role::ProcessRole;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use frontdesk_client::{GatewayAddress, GatewayAddressError, TlsServerName};
-use frontdesk_core::identity::page_origins::OriginRule;
 use frontdesk_core::ids::SiteId;
+use frontdesk_desk_core::identity::page_origins::OriginRule;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 

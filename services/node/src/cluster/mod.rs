@@ -42,7 +42,7 @@ pub(crate) enum ClusterRoleError {
     #[error(transparent)]
     Store(#[from] frontdesk_store::postgres::PostgresOpenError),
     #[error(transparent)]
-    Files(#[from] frontdesk_store::s3::S3SettingsError),
+    Files(#[from] frontdesk_desk_store::s3::S3SettingsError),
     #[error(transparent)]
     Bus(#[from] frontdesk_bus::RedisSettingsError),
     #[error(transparent)]

@@ -12,9 +12,10 @@ use crate::health_listener::DebugPages;
 use crate::private_folder::create_private_folder;
 use frontdesk_core::presence::{FoundingProgress, FoundingStep, next_founding_step};
 use frontdesk_presence::{FounderSettings, has_raft_log};
+use frontdesk_rpc::api::process::ProcessCalls as _;
+use frontdesk_rpc::api::voter::{Voter as _, VoterId, VoterStatus};
 use frontdesk_rpc::{
-    ChannelPool, ClusterClient, ClusterSettings, LocalRoles, ProcessCalls as _, Voter as _,
-    VoterClient, VoterId, VoterStatus, write_file_durably,
+    ChannelPool, ClusterClient, ClusterSettings, LocalRoles, VoterClient, write_file_durably,
 };
 use frontdesk_runtime::Supervisor;
 use futures::FutureExt as _;

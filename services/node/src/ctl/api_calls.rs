@@ -1,7 +1,7 @@
 //! `frontdesk ctl call` makes any call that the schema declares, and prints its answers as JSON.
 
 use super::{ApiClient, CtlError, print_json};
-use frontdesk_proto::api_methods::api_methods;
+use frontdesk_desk_rpc::api_methods::api_methods;
 use frontdesk_rpc::ApiError;
 use prost_reflect::DynamicMessage;
 use prost_reflect::prost::Message as _;

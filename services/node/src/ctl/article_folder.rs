@@ -2,8 +2,8 @@
 
 use super::CtlError;
 use super::article_paths::{ArticlePlace, list_markdown_files, report_left_out};
-use frontdesk_core::articles::{Article, ArticleText, PortableMarkdown};
 use frontdesk_core::ids::ArticleId;
+use frontdesk_desk_core::articles::{Article, ArticleText, PortableMarkdown};
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;

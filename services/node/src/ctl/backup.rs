@@ -7,11 +7,12 @@ use crate::clock::now;
 use crate::keys::encryption::ENCRYPTION_KEY_FILE;
 use crate::plural::format_count;
 use crate::settings::{self, ERASURE_LOG_FOLDER};
-use frontdesk_store::erasure_log::ErasureLog;
-use frontdesk_store::postgres::PostgresSettings;
-use frontdesk_store::sqlite::backup::{
-    self, BackupContentCounts, BackupError, BackupManifest, BackupTarget,
+use frontdesk_desk_store::erasure_log::ErasureLog;
+use frontdesk_desk_store::sqlite::backup;
+use frontdesk_desk_store::sqlite::backup::{
+    BackupContentCounts, BackupError, BackupManifest, BackupTarget,
 };
+use frontdesk_store::postgres::PostgresSettings;
 use std::io;
 use std::path::{Path, PathBuf};
 

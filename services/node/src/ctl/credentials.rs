@@ -6,10 +6,10 @@ use super::terminal::replace_control_characters;
 use super::{ApiClient, CtlError, print_answer};
 use crate::cli::{ApiKeyScopeArgument, BotsCommand, IdentityCommand, OutputFormat};
 use frontdesk_core::time::Millis;
+use frontdesk_desk_rpc::convert::enums::scope_from_proto;
 use frontdesk_proto::convert::{duration_to_proto, timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::{self, ApiKeyScope};
-use frontdesk_rpc::convert::scope_from_proto;
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use std::time::{Duration, SystemTime};
 

@@ -4,7 +4,7 @@
 use super::{ApiClient, CtlError, print_answer};
 use crate::cli::OutputFormat;
 use frontdesk_core::conversation::MAX_IMPORTS_PER_REQUEST;
-use frontdesk_proto::api_methods::api_methods;
+use frontdesk_desk_rpc::api_methods::api_methods;
 use frontdesk_proto::client_errors::grpc_retry_delay;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1::import_record::Record;

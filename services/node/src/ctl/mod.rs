@@ -37,10 +37,10 @@ use crate::sign_in::{SignInError, fetch_staff_token, sign_out};
 use conversation_status::print_conversation_status;
 use frontdesk_client::{ApiClient, ConnectError, GatewayAddressError};
 use frontdesk_core::ids::InvalidId;
+use frontdesk_desk_store::sqlite::backup::BackupError;
 use frontdesk_proto::v1::{ListAgentsRequest, ListQueuesRequest, RebuildIndexesRequest};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::tls::TlsError;
-use frontdesk_store::sqlite::backup::BackupError;
 use serde::Serialize;
 use tonic::Status;
 

@@ -4,8 +4,8 @@
 use super::times::{find_time_zone, parse_date_time_or_age};
 use super::{ApiClient, CtlError, print_json, table};
 use crate::cli::{OutputFormat, StaffingArgs};
-use frontdesk_core::planning::staffing::WebsiteTraffic;
 use frontdesk_desk::{plan_expected_load, simulate_staffing_row};
+use frontdesk_desk_core::planning::staffing::WebsiteTraffic;
 use frontdesk_proto::v1::{ExpectedLoad, PlanStaffingRequest, StaffingEstimate, StaffingRow};
 use serde::Serialize;
 use std::time::Duration;

@@ -3,7 +3,7 @@
 use super::finding::DoctorFinding;
 use crate::settings::FrontdeskSettings;
 use frontdesk_bus::RedisSettings;
-use frontdesk_store::desk::{DeskDatabase, StoreResult, UnreadableSecret};
+use frontdesk_desk_store::desk::{DeskDatabase, StoreResult, UnreadableSecret};
 use frontdesk_store::postgres::PostgresSettings;
 
 pub(super) async fn check_stored_secrets(

@@ -2,7 +2,7 @@
 
 use super::encryption::evaluate_encryption;
 use super::finding::{DoctorFinding, DoctorVerdict};
-use frontdesk_store::s3::{
+use frontdesk_desk_store::s3::{
     BucketExamination, BucketStepResult, BucketVersioning, S3Settings, examine_bucket,
 };
 use std::time::Instant;

@@ -3,8 +3,8 @@
 use super::finding::DoctorFinding;
 use crate::clock::now;
 use crate::plural::format_count;
-use frontdesk_core::health::HealthEntry;
-use frontdesk_store::desk::DeskDatabase;
+use frontdesk_desk_core::health::HealthEntry;
+use frontdesk_desk_store::desk::DeskDatabase;
 
 /// They are warnings, because one site's broken webhook must not fail the check of a deployment.
 pub(super) async fn check_health_entries(database: &DeskDatabase) -> Vec<DoctorFinding> {

@@ -25,7 +25,7 @@ use crate::process_role::ProcessRole;
 use crate::settings::{self, FrontdeskSettings, SettingsError};
 use finding::{DoctorFinding, DoctorVerdict};
 use frontdesk_core::presence::NodeRole;
-use frontdesk_store::desk::DeskDatabase;
+use frontdesk_desk_store::desk::DeskDatabase;
 use std::cmp::Reverse;
 use std::path::Path;
 

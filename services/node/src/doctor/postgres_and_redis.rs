@@ -281,7 +281,7 @@ mod tests {
     fn postgres_settings_are_evaluated() {
         use DoctorVerdict::{Fail, Ok, Warn};
         assert_eq!(verdicts(&healthy_postgres()), [Ok, Ok, Ok, Ok]);
-        let edited = frontdesk_store::desk::MigrationError::Edited("migration 1".into());
+        let edited = frontdesk_desk_store::desk::MigrationError::Edited("migration 1".into());
         for (examination, index, verdict) in [
             (PostgresExamination { major_version: 14, ..healthy_postgres() }, 0, Fail),
             (PostgresExamination { fsync: false, ..healthy_postgres() }, 1, Fail),

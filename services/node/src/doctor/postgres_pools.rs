@@ -2,7 +2,8 @@
 
 use super::finding::{DoctorFinding, DoctorVerdict};
 use frontdesk_core::presence::NodeRole;
-use frontdesk_store::postgres::{PostgresExamination, PostgresSettings, rehearse_connections};
+use frontdesk_desk_store::postgres::rehearse_connections;
+use frontdesk_store::postgres::{PostgresExamination, PostgresSettings};
 
 const CHECK: &str = "postgres pools";
 /// Connections reserved for other programs.
@@ -17,7 +18,7 @@ pub(super) async fn check_journal_pools(
     count_processes: impl Fn(NodeRole) -> usize,
 ) -> DoctorFinding {
     let is_separate = examination.has_separate_desk || settings.separate_desk_settings().is_some();
-    let desk = if is_separate { 0 } else { PostgresSettings::DESK_CONNECTIONS };
+    let desk = if is_separate { 0 } else { frontdesk_desk_store::postgres::DESK_CONNECTIONS };
     check_pools(settings, examination, &list_journal_pools(settings, desk), count_processes).await
 }
 
@@ -27,8 +28,8 @@ pub(super) async fn check_desk_pools(
     examination: &PostgresExamination,
     count_processes: impl Fn(NodeRole) -> usize,
 ) -> DoctorFinding {
-    let pools =
-        [NodeRole::Desk, NodeRole::Courier].map(|role| (role, PostgresSettings::DESK_CONNECTIONS));
+    let pools = [NodeRole::Desk, NodeRole::Courier]
+        .map(|role| (role, frontdesk_desk_store::postgres::DESK_CONNECTIONS));
     check_pools(settings, examination, &pools, count_processes).await
 }
 

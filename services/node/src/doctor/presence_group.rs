@@ -6,7 +6,9 @@ use crate::ctl::ClusterLink;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::presence::{NodeRole, node_name};
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{ApiError, ClusterView, PresenceGroupStatus, Voter as _};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::cluster_view::ClusterView;
+use frontdesk_rpc::api::voter::{PresenceGroupStatus, Voter as _};
 use futures::future::join_all;
 use std::time::{Duration, Instant};
 
@@ -193,7 +195,7 @@ fn check_shard_owners(view: &ClusterView, role: NodeRole) -> DoctorFinding {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_rpc::VoterStatus;
+    use frontdesk_rpc::api::voter::VoterStatus;
 
     fn sample_answer(voter_id: u64, voters: &[(u64, Option<u64>)]) -> VoterAnswer {
         let voters = voters.iter().map(|(id, silent_ms)| VoterStatus {

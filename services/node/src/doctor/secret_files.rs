@@ -71,7 +71,7 @@ fn check_file_mode(path: &Path, mode: u32) -> Option<DoctorFinding> {
 mod tests {
     use super::*;
     use crate::doctor::finding::DoctorVerdict;
-    use frontdesk_store::s3::S3Settings;
+    use frontdesk_desk_store::s3::S3Settings;
     use std::fs::{self, Permissions};
 
     #[test]

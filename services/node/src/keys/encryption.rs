@@ -1,9 +1,10 @@
 //! Finds the keys that encrypt stored secrets. A lost or wrong key must never prevent a start.
 
 use super::{TOKEN_KEY_FILE, load_or_create_token_key};
-use frontdesk_rpc::{encode_hex, write_file_durably};
-use frontdesk_store::desk::{DeskDatabase, REVOKED_KEY_MARK};
-use frontdesk_store::sqlite::backup::ENCRYPTED_TOKEN_KEY_FILE;
+use frontdesk_desk_rpc::api_keys::encode_hex;
+use frontdesk_desk_store::desk::{DeskDatabase, REVOKED_KEY_MARK};
+use frontdesk_desk_store::sqlite::backup::ENCRYPTED_TOKEN_KEY_FILE;
+use frontdesk_rpc::write_file_durably;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::io::{self, ErrorKind};

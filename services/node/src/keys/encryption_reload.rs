@@ -2,10 +2,10 @@
 
 use super::encryption::EncryptionSettings;
 use crate::clock::now;
-use frontdesk_runtime::Supervisor;
-use frontdesk_store::desk::{
+use frontdesk_desk_store::desk::{
     DeskDatabase, HeldKeys, KEY_REPORT_INTERVAL, KeyRotationError, UnreadableSecret,
 };
+use frontdesk_runtime::Supervisor;
 use futures::FutureExt as _;
 use std::io;
 use std::path::PathBuf;

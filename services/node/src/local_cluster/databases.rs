@@ -7,7 +7,7 @@ use super::layout::ClusterLayout;
 use super::supervised_process::ProcessSpec;
 use crate::desk_schemas::all_desk_schemas;
 use frontdesk_core::format::DataFormat;
-use frontdesk_store::desk::DeskDatabase;
+use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_store::postgres::PostgresSettings;
 use frontdesk_store::postgres::local_server::{
     LocalLogin, LocalPostgres, find_postgres_binary, find_postgres_user,

@@ -10,10 +10,10 @@ use crate::cli::{DemoSiteArgs, OutputFormat};
 use crate::demo_accounts;
 use crate::desk_schemas::all_desk_schemas;
 use crate::settings::FrontdeskSettings;
-use frontdesk_core::identity::page_origins::OriginRule;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk::{DeskService, DeskSettings, PasswordCost};
-use frontdesk_store::desk::DeskDatabase;
+use frontdesk_desk_core::identity::page_origins::OriginRule;
+use frontdesk_desk_store::desk::DeskDatabase;
 use serde::Serialize;
 use std::io::{self, Write as _};
 

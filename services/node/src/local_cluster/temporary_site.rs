@@ -5,7 +5,7 @@ use crate::operator_identity::current_operator;
 use crate::sites::wait_for_site_deletion;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk::{DeskService, DeskSettings};
-use frontdesk_store::desk::DeskDatabase;
+use frontdesk_desk_store::desk::DeskDatabase;
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::signal::unix::{SignalKind, signal};
 

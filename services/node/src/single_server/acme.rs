@@ -6,8 +6,9 @@ use super::acme_http::AcmeHttpClient;
 use crate::clock::now;
 use crate::serve_settings::ServeSettings;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_rpc::api_keys::{encode_hex, hash_secret};
 use frontdesk_rpc::tls::{TlsError, TlsFiles, TlsIdentity, read_validities_in_file};
-use frontdesk_rpc::{encode_hex, hash_secret, write_file_durably};
+use frontdesk_rpc::write_file_durably;
 use instant_acme::{
     Account, AuthorizationStatus, ChallengeType, Error, Identifier, NewAccount, NewOrder, Order,
     OrderStatus, RetryPolicy,

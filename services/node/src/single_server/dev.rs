@@ -9,8 +9,8 @@ use crate::demo_accounts::prepare_demo_accounts;
 use crate::keys;
 use crate::server_mode::ServerMode;
 use crate::settings::{FrontdeskSettings, SettingsError, load_settings};
+use frontdesk_desk_rpc::api_keys::encode_hex;
 use frontdesk_gateway::DemoSettings;
-use frontdesk_rpc::encode_hex;
 use frontdesk_runtime::outbound::NetworkRange;
 use std::sync::Arc;
 

@@ -28,15 +28,15 @@ use frontdesk_assistant::BuiltInModel;
 use frontdesk_core::ids::InvalidId;
 use frontdesk_core::presence::build_node_id;
 use frontdesk_desk::DeskError;
+use frontdesk_desk_store::attachments::{ATTACHMENTS_FOLDER, AttachmentStore, LocalAttachments};
+use frontdesk_desk_store::desk::DeskDatabase;
+use frontdesk_desk_store::sqlite::backup::{BackupError, BackupTarget};
 use frontdesk_gateway::{Gateway, GatewayStartError, ReadinessCheck};
 use frontdesk_presence::{LocalRouter, PresenceService, PresenceSettings, PresenceStartError};
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::clock::SteadyClock;
 use frontdesk_runtime::supervision::check_tasks_are_running;
-use frontdesk_store::attachments::{ATTACHMENTS_FOLDER, AttachmentStore, LocalAttachments};
-use frontdesk_store::desk::DeskDatabase;
-use frontdesk_store::sqlite::backup::{BackupError, BackupTarget};
 use frontdesk_store::sqlite::{DataFolder, SqliteJournal, SqliteOpenError};
 use frontdesk_telemetry::traces::ProcessIdentity;
 use frontdesk_wiring::{

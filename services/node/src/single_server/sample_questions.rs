@@ -4,9 +4,9 @@ use super::sample_week::{DAY_SECONDS, build_import_request, call_desk, set_sampl
 use super::{SingleServer, SingleServerError};
 use crate::operator_identity::current_operator;
 use frontdesk_core::ids::SiteId;
+use frontdesk_desk_rpc::desk::Desk as _;
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::{self, HelpOutcome};
-use frontdesk_rpc::Desk as _;
 use serde_json::json;
 
 /// The slug of the article, or the answer of a person; the outcome; the days ago; the question.

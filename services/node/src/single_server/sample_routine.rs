@@ -2,7 +2,7 @@
 //! week before. They are all resolved.
 
 use super::sample_week::DAY_SECONDS;
-use frontdesk_core::planning::simulator::SeededRandom;
+use frontdesk_desk_core::planning::simulator::SeededRandom;
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::{CustomerReference, ImportedAgent, ImportedConversation};
 use serde::Deserialize;

@@ -3,8 +3,8 @@
 use super::sample_week::call_desk;
 use super::{SingleServer, SingleServerError};
 use crate::keys::derive_dev_key;
-use frontdesk_core::identity::sign_in_settings::IdentityPublicKey;
-use frontdesk_core::site::SiteConfig;
+use frontdesk_desk_core::identity::sign_in_settings::IdentityPublicKey;
+use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_proto::v1::{
     ApplyConfigurationRequest, CreateWebhookSecretRequest, SaveAssistantTestRequest,
 };

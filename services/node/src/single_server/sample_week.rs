@@ -9,7 +9,8 @@ use frontdesk_core::conversation::MAX_IMPORTS_PER_REQUEST;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Principal;
 use frontdesk_desk::DevSite;
-use frontdesk_proto::api_methods::api_methods;
+use frontdesk_desk_rpc::api_methods::api_methods;
+use frontdesk_desk_rpc::desk_api::ForwardedCall;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1::import_record::Record;
@@ -18,7 +19,7 @@ use frontdesk_proto::v1::{
     ImportRecordsRequest, ImportResult, ImportedConversation, Outcome, PostToRoomRequest,
     ReviewComment, SetReviewRequest, UpdateCustomerRequest,
 };
-use frontdesk_rpc::{ApiError, ForwardedCall};
+use frontdesk_rpc::ApiError;
 
 /// The present in the file: 2026-01-08T00:00:00Z.
 const FILE_END_SECONDS: i64 = 1_767_830_400;

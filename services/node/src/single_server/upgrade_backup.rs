@@ -3,10 +3,11 @@
 use super::SingleServerError;
 use crate::desk_schemas::all_desk_schemas;
 use crate::settings::FrontdeskSettings;
+use frontdesk_desk_store::desk::MigrationError;
+use frontdesk_desk_store::sqlite::backup::BackupTarget;
+use frontdesk_desk_store::sqlite::find_outdated_state;
 use frontdesk_runtime::Job;
-use frontdesk_store::desk::MigrationError;
-use frontdesk_store::sqlite::backup::BackupTarget;
-use frontdesk_store::sqlite::{SqliteOpenError, find_outdated_state};
+use frontdesk_store::sqlite::SqliteOpenError;
 use std::path::PathBuf;
 use std::time::Duration;
 

@@ -5,7 +5,7 @@ use frontdesk_core::presence::{
     ShardPlacement,
 };
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::PresenceChange;
+use frontdesk_rpc::api::presence::PresenceChange;
 use parking_lot::RwLock;
 use std::sync::Arc;
 use tokio::sync::{broadcast, watch};

@@ -5,7 +5,7 @@ use crate::raft::network::{decode_json, decode_snapshot, encode_json, encode_sna
 use crate::raft::types::{LogEntry, RaftSnapshotMeta, TypeConfig, Vote};
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{PresenceAction, PresenceCommand, PresenceState, RequestId};
-use frontdesk_rpc::MembershipChange;
+use frontdesk_rpc::api::voter::MembershipChange;
 use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest, VoteRequest};
 use serde::Serialize;
 use serde::de::DeserializeOwned;

@@ -2,7 +2,7 @@
 
 use super::{PresenceGroup, RaftTransport, RaftTransportError, VoterAddress, VoterRequest};
 use async_trait::async_trait;
-use frontdesk_rpc::VoterId;
+use frontdesk_rpc::api::voter::VoterId;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::time::Duration;

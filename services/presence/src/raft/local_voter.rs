@@ -10,7 +10,7 @@ use super::{
 use crate::raft::node_liveness::NodeLiveness;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{PresenceCommand, PresenceReply};
-use frontdesk_rpc::{MembershipChange, PresenceProposal, VoterId};
+use frontdesk_rpc::api::voter::{MembershipChange, PresenceProposal, VoterId};
 use frontdesk_runtime::clock::Clock;
 use futures::TryStreamExt as _;
 use openraft::ReadPolicy;

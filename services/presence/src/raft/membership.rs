@@ -6,7 +6,7 @@ use super::local_voter::{LocalVoter, fatal_to_group_error};
 use super::types::{Raft, TypeConfig};
 use frontdesk_core::presence::{PresenceAction, RequestId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{MembershipChange, PresenceGroupStatus, VoterId, VoterStatus};
+use frontdesk_rpc::api::voter::{MembershipChange, PresenceGroupStatus, VoterId, VoterStatus};
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{ClientWriteError, RaftError};
 use openraft::{BasicNode, ChangeMembers, Instant as _, LogIdOptionExt, RaftMetrics};

@@ -5,20 +5,21 @@
 
 use super::applied_state::PlacementChange;
 use super::local_voter::{LocalVoter, fatal_to_group_error};
-use super::membership;
 use super::network::VoterConnector;
 use super::node_liveness::NodeLiveness;
 use super::storage::VoterDisk;
 use super::types::Raft;
 use super::{
-    GroupError, GroupSettings, RaftTransport, VoterAddress, VoterRequest, leadership, storage,
+    GroupError, GroupSettings, RaftTransport, VoterAddress, VoterRequest, leadership, membership,
+    storage,
 };
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{
     FoundingProgress, PresenceAction, PresenceReply, PresenceState, RequestId,
 };
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{MembershipChange, PresenceChange, PresenceGroupStatus, VoterId};
+use frontdesk_rpc::api::presence::PresenceChange;
+use frontdesk_rpc::api::voter::{MembershipChange, PresenceGroupStatus, VoterId};
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::clock::Clock;
 use frontdesk_telemetry::metric_catalog;

@@ -2,7 +2,7 @@
 //! requests.
 
 use async_trait::async_trait;
-use frontdesk_rpc::VoterId;
+use frontdesk_rpc::api::voter::VoterId;
 use std::time::Duration;
 
 pub use frontdesk_proto::internal::call_voter_request::Kind as VoterRequestKind;

@@ -3,9 +3,10 @@
 use super::{PlacementChange, PresenceGroup};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::presence::{AgentDelta, AgentView, PresenceState};
-use frontdesk_rpc::{ApiError, ClusterUpdate, PresenceChange};
-use frontdesk_runtime::Pacer;
-use frontdesk_runtime::tasks;
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::presence::PresenceChange;
+use frontdesk_rpc::api::voter::ClusterUpdate;
+use frontdesk_runtime::{Pacer, tasks};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;

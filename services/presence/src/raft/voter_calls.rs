@@ -8,10 +8,11 @@ use async_trait::async_trait;
 use frontdesk_core::ids::{NodeId, SiteId};
 use frontdesk_core::presence::{AgentKey, AgentView, PresenceAction, PresenceReply, RequestId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{
-    ApiError, ClusterView, LocalRoles, MembershipChange, PresenceGroupStatus, PresenceProposal,
-    Voter, VoterId,
+use frontdesk_rpc::api::cluster_view::ClusterView;
+use frontdesk_rpc::api::voter::{
+    MembershipChange, PresenceGroupStatus, PresenceProposal, Voter, VoterId,
 };
+use frontdesk_rpc::{ApiError, LocalRoles};
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use std::sync::Arc;
 

@@ -14,7 +14,7 @@ use frontdesk_presence::{
     GroupError, GroupSettings, LocalRouter, PresenceGroup, RaftTransport, RaftTransportError,
     VoterAddress, VoterDisk, VoterRequest, VoterRequestKind,
 };
-use frontdesk_rpc::VoterId;
+use frontdesk_rpc::api::voter::VoterId;
 use frontdesk_runtime::clock::SystemClock;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashSet};

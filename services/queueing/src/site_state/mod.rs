@@ -5,6 +5,7 @@ mod wait_estimates;
 
 use crate::overflow::UnservedConversation;
 use crate::position_updates::{self, PositionUpdateFilter};
+use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId};
 use frontdesk_core::opening_hours::{OpeningHours, OpeningState};
 use frontdesk_core::presence::AgentView;
@@ -12,9 +13,10 @@ use frontdesk_core::queue::{
     AlarmSchedule, OfferState, OnlineAgentCounts, OrderKey, SharedCapacity, SiteQueues,
     WaitEstimate,
 };
+use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_core::rules::AlarmTime;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{QueueConfig, QueueKey, QueuePosition, QueueView, SiteConfig};
+use frontdesk_rpc::api::queueing::{QueueKey, QueuePosition, QueueView};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,7 +31,7 @@ pub(crate) struct SiteState {
     agents: HashMap<AgentId, Arc<AgentView>>,
     /// The total capacity of `agents`.
     agent_counts: OnlineAgentCounts,
-    pub(crate) config: Option<Arc<SiteConfig>>,
+    pub(crate) config: Option<Arc<EngineConfig>>,
     /// By queue, and by the target for the first answer that the queue or a priority sets.
     pub(crate) alarm_times: HashMap<QueueId, BTreeMap<Option<Millis>, Vec<AlarmTime>>>,
     pub(crate) position_updates: PositionUpdateFilter,
@@ -54,7 +56,7 @@ pub(crate) struct UnservedCheckResult {
 }
 
 impl SiteState {
-    pub(crate) fn set_config(&mut self, config: Arc<SiteConfig>) {
+    pub(crate) fn set_config(&mut self, config: Arc<EngineConfig>) {
         if self.config.as_ref().is_some_and(|known| Arc::ptr_eq(known, &config)) {
             return;
         }
@@ -224,7 +226,11 @@ impl SiteState {
     }
 
     /// The state of all configured queues.
-    pub(crate) fn build_queue_views(&self, config: &SiteConfig, now: Timestamp) -> Vec<QueueView> {
+    pub(crate) fn build_queue_views(
+        &self,
+        config: &EngineConfig,
+        now: Timestamp,
+    ) -> Vec<QueueView> {
         let (queues, shared_capacity) =
             self.queues_and_shared_capacity(config.queues.iter().map(|queue| queue.id.clone()));
         let build_view = |queue: &QueueConfig| {

@@ -125,7 +125,7 @@ async fn question_of_a_lost_visitor_moves_to_the_inbox() {
 #[tokio::test(start_paused = true)]
 async fn new_owner_finds_the_alarms_of_the_inbox_in_the_journal() {
     let fixture = QueueingFixture::new();
-    fixture.roles.desk.site.lock().queue("sales").answer_within = None;
+    fixture.roles.sites.queue("sales").answer_within = None;
     fixture.set_rules([alarm_rule(AlarmKind::Unanswered, 600, &[RuleAction::Notify])]);
     fixture.open_conversation(1, 0);
     fixture.send_message(1, true);
@@ -180,7 +180,7 @@ async fn new_alarm_rules_apply_to_waiting_conversations() {
     let (_queueing, _running) = fixture.start_queueing();
     sleep_secs(100).await;
     fixture.set_rules([alarm_rule(AlarmKind::LongWait, 60, &[RuleAction::Notify])]);
-    fixture.roles.desk.announce(ChangeTopic::Settings).await;
+    fixture.roles.sites.announce(ChangeTopic::Settings).await;
     sleep_secs(1).await;
     assert_eq!(raised_alarms(&fixture, 1), [AlarmKind::LongWait]);
 }
@@ -188,9 +188,11 @@ async fn new_alarm_rules_apply_to_waiting_conversations() {
 #[tokio::test(start_paused = true)]
 async fn unaccepted_transfer_returns_when_its_agent_is_online() {
     let fixture = QueueingFixture::new();
-    for queue in &mut fixture.roles.desk.site.lock().config.queues {
-        queue.return_transfer_after = Some(Millis::from_secs(120));
-    }
+    fixture.roles.sites.change_config(|site| {
+        for queue in &mut site.queues {
+            queue.return_transfer_after = Some(Millis::from_secs(120));
+        }
+    });
 
     let (queueing, _running) = fixture.start_ready_queueing().await;
     fixture.open_conversation(1, 1);

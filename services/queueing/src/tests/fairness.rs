@@ -6,7 +6,7 @@ use crate::overflow::{UnservedCommandSender, UnservedConversation};
 use crate::settings::QueueingSettings;
 use frontdesk_core::conversation::{UnservedAction, UnservedReason};
 use frontdesk_core::ids::SiteId;
-use frontdesk_rpc::Queueing as _;
+use frontdesk_rpc::api::queueing::Queueing as _;
 use futures::FutureExt as _;
 
 fn quiet_site() -> SiteId {

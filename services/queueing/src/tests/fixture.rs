@@ -13,18 +13,18 @@ use frontdesk_core::presence::{AgentProfile, PresenceAction};
 use frontdesk_core::principal::{Origin, Participant, UserRole};
 use frontdesk_core::queue::QueueLimits;
 use frontdesk_core::rules::{Rule, RuleEngine};
-use frontdesk_core::tickets::TicketPolicy;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_fakes::{
-    FakePresence, FakeRoles, TestClock, new_message, start_request, test_principal,
+    FakeEngine, FakePresence, TestClock, new_message, start_request, test_principal,
 };
 use frontdesk_proto::v1::{self, server_frame::Frame};
-use frontdesk_rpc::{
-    ConversationObserver as _, QueueKey, QueuePosition, Queueing as _, ShardOwnership, WaitingEntry,
-};
-use frontdesk_runtime::Supervisor;
+use frontdesk_rpc::ShardOwnership;
+use frontdesk_rpc::api::presence::Presence;
+use frontdesk_rpc::api::queueing::{QueueKey, QueuePosition, Queueing as _, WaitingEntry};
+use frontdesk_rpc::api::routing::ConversationObserver as _;
+use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_runtime::clock::Clock as _;
-use frontdesk_runtime::tasks;
+use frontdesk_runtime::{Supervisor, tasks};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{broadcast, mpsc};
@@ -65,7 +65,7 @@ fn agent() -> Origin {
 }
 
 pub(super) struct QueueingFixture {
-    pub(super) roles: FakeRoles,
+    pub(super) roles: FakeEngine,
     clock: Arc<TestClock>,
 }
 
@@ -73,17 +73,17 @@ impl QueueingFixture {
     /// The site has the queues `sales`, whose target is one minute, and `night`.
     pub(super) fn new() -> Self {
         let clock = TestClock::running_from(Timestamp::ZERO);
-        let roles = FakeRoles::new(clock.clone());
-        roles.desk.site.lock().queue("sales").answer_within = Some(Millis::from_secs(60));
-        roles.desk.site.lock().queue("night");
+        let roles = FakeEngine::new(clock.clone());
+        roles.sites.queue("sales").answer_within = Some(Millis::from_secs(60));
+        drop(roles.sites.queue("night"));
         Self { roles, clock }
     }
 
     pub(super) fn queueing_deps(&self) -> QueueingDeps {
         QueueingDeps {
-            sessions: self.roles.sessions.clone(),
-            presence: self.roles.presence.clone(),
-            desk: self.roles.desk.clone(),
+            sessions: <dyn Sessions>::with_deadlines(self.roles.sessions.clone()),
+            presence: <dyn Presence>::with_deadlines(self.roles.presence.clone()),
+            sites: self.roles.sites.clone(),
             owned_shards: ShardOwnership::owning_all_shards(),
             clock: self.clock.clone(),
         }
@@ -119,20 +119,19 @@ impl QueueingFixture {
 
     /// Applies to the queue `sales`.
     pub(super) fn set_queue_limits(&self, limits: QueueLimits) {
-        self.roles.desk.site.lock().queue("sales").limits = limits;
+        self.roles.sites.queue("sales").limits = limits;
     }
 
     pub(super) fn set_rules(&self, rules: impl Into<Vec<Rule>>) {
-        self.roles.desk.change_config(|site| Arc::make_mut(&mut site.rules).rules = rules.into());
-        let site = self.roles.desk.site_config();
+        self.roles.sites.change_config(|site| Arc::make_mut(&mut site.rules).rules = rules.into());
+        let site = self.roles.sites.site_config();
         let engine = RuleEngine::new(site.rules.clone(), site.calendars.clone());
-        *self.roles.sessions.rules.lock() =
-            Some(engine.with_ticket_policy(TicketPolicy::of_site(&site)));
+        *self.roles.sessions.rules.lock() = Some(engine.with_ticket_policy(site.ticket_policy()));
     }
 
     /// Applies to the queue `sales`.
     pub(super) fn set_visitor_gone_after(&self, secs: u64) {
-        self.roles.desk.site.lock().queue("sales").visitor_gone_after = Millis::from_secs(secs);
+        self.roles.sites.queue("sales").visitor_gone_after = Millis::from_secs(secs);
     }
 
     pub(super) fn set_visitor_connection(&self, connection: VisitorConnection) {

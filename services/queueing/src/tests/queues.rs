@@ -4,15 +4,13 @@ use super::fixture::*;
 use crate::service::QueueingService;
 use crate::site_group::SiteGroupMessage;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::ids::ConversationId;
-use frontdesk_core::ids::Epoch;
+use frontdesk_core::ids::{ConversationId, Epoch};
 use frontdesk_core::presence::AgentStatus::{Offline, Online};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::{
-    ApiError, ConversationObserver, QueueChangeSource as _, Queueing, ShardHost as _,
-    ShardOwnership,
-};
+use frontdesk_rpc::api::queueing::{QueueChangeSource as _, Queueing};
+use frontdesk_rpc::api::routing::ConversationObserver;
+use frontdesk_rpc::{ApiError, ShardHost as _, ShardOwnership};
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::changes::ChangeTopic;
 use std::sync::Arc;
@@ -176,7 +174,7 @@ async fn recorded_chats_are_read_again_when_site_returns() {
 async fn late_update_does_not_bring_released_site_back() {
     let fixture = QueueingFixture::new();
     let group = fixture.start_site_group(ShardOwnership::owning_no_shards());
-    let config = fixture.roles.desk.site_config();
+    let config = fixture.roles.sites.site_config();
     let updates = vec![(fixture.open_conversation(1, 10), config)];
     group.send(SiteGroupMessage::UpdateConversations(updates)).await.unwrap();
     let (reply, open_conversations) = oneshot::channel();
@@ -202,8 +200,8 @@ async fn new_priority_applies_to_waiting_conversations() {
     let fixture = QueueingFixture::new();
     fixture.open_conversation(1, 10);
     let (queueing, _running) = start_and_wait(&fixture).await;
-    fixture.roles.desk.site.lock().queue("sales").priority_minutes = 7;
-    fixture.roles.desk.announce(ChangeTopic::Settings).await;
+    fixture.roles.sites.queue("sales").priority_minutes = 7;
+    fixture.roles.sites.announce(ChangeTopic::Settings).await;
     let waiting = waiting_in(&queueing, "sales").await;
     assert_eq!(waiting[0].priority_minutes, 7);
 }

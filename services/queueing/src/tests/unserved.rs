@@ -4,11 +4,12 @@
 use super::fixture::*;
 use crate::site_group::SiteGroupMessage;
 use frontdesk_core::conversation::{ContactStatus, ConversationPhase, ConversationSummary};
+use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::CalendarId;
 use frontdesk_core::opening_hours::OpeningHours;
 use frontdesk_core::queue::{QueueLimits, UnservedPolicy};
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::{ShardOwnership, SiteConfig};
+use frontdesk_rpc::ShardOwnership;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -72,8 +73,8 @@ async fn unserved_command_is_retried_after_outage() {
 async fn many_unserved_conversations_do_not_block_other_sites() {
     let fixture = QueueingFixture::new();
     fixture.set_queue_limits(QueueLimits { max_waiting: Some(1), ..QueueLimits::NONE });
-    let shop = fixture.roles.desk.site_config();
-    let bank = Arc::new(SiteConfig { id: "bank".parse().unwrap(), ..SiteConfig::clone(&shop) });
+    let shop = fixture.roles.sites.site_config();
+    let bank = Arc::new(EngineConfig { id: "bank".parse().unwrap(), ..EngineConfig::clone(&shop) });
     let group = fixture.start_site_group(ShardOwnership::owning_all_shards());
     // Each site has more of them than the group handles at the same time.
     (1..=260).for_each(|n| drop(fixture.open_conversation(n, 0)));
@@ -99,8 +100,8 @@ async fn closed_queue_reports_its_next_opening_time() {
     fixture
         .set_queue_limits(QueueLimits { when_closed: UnservedPolicy::Wait, ..QueueLimits::NONE });
     let office: CalendarId = "office".parse().unwrap();
-    fixture.roles.desk.site.lock().queue("sales").hours = Some(office.clone());
-    fixture.roles.desk.change_config(|site| site.calendars = [(office, Arc::new(hours))].into());
+    fixture.roles.sites.queue("sales").hours = Some(office.clone());
+    fixture.roles.sites.change_config(|site| site.calendars = [(office, Arc::new(hours))].into());
     let (queueing, _running) = fixture.start_ready_queueing().await;
     notify(&queueing, [fixture.open_conversation(1, 1)]).await;
     sleep(Duration::from_millis(100)).await;

@@ -5,7 +5,8 @@ use super::{RETRY_PAUSE, Router};
 use crate::matching_input::{self, MatchingInput};
 use crate::operations::{ConversationOperation, RoutingTaskResult};
 use frontdesk_core::ids::SiteId;
-use frontdesk_rpc::{ApiError, QueueChange, QueueKey};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::queueing::{QueueChange, QueueKey};
 use tokio::sync::broadcast::error::RecvError;
 
 impl Router {

@@ -7,23 +7,23 @@ mod restart;
 
 pub(crate) use restart::start_router;
 
-use crate::agent_notices;
 use crate::agent_views::{AgentUpdateEffect, AgentViews};
 use crate::deps::RoutingDeps;
 use crate::operations::{ConversationOperation, OperationRunner, RoutingTaskResult};
-use crate::reconcile;
 use crate::routed_conversations::RoutedConversations;
 use crate::saga::{SagaReport, SagaRunner};
 use crate::site_agent_matcher::SiteAgentMatcher;
+use crate::{agent_notices, reconcile};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{FairReceiver, OpenConversationPager, PresenceChange};
-use frontdesk_runtime::Pacer;
-use frontdesk_runtime::Quarantine;
+use frontdesk_rpc::FairReceiver;
+use frontdesk_rpc::api::paging::OpenConversationPager;
+use frontdesk_rpc::api::presence::PresenceChange;
 use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites};
+use frontdesk_runtime::{Pacer, Quarantine};
 use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
 use std::time::Duration;
@@ -107,7 +107,7 @@ impl Router {
     ) {
         let mut agent_changes = self.saga.deps().presence.subscribe_presence_changes();
         let mut queue_changes = self.saga.deps().queueing.subscribe_queue_changes();
-        let feed = self.saga.deps().desk.change_feed();
+        let feed = self.saga.deps().sites.change_feed();
         let mut settings = ChangeWatch::new(feed, &[ChangeTopic::Settings]);
         let mut rounds = Pacer::with_free_turns(BUSY_ROUND_INTERVAL, ROUNDS_WITHOUT_PAUSE);
         loop {

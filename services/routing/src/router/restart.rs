@@ -4,13 +4,10 @@
 use super::{Router, RouterMessage, STOP_TIMEOUT};
 use crate::deps::RoutingDeps;
 use frontdesk_core::ids::SiteId;
-use frontdesk_rpc::{FairReceiver, with_deadline};
+use frontdesk_rpc::FairReceiver;
 use frontdesk_runtime::{Blame, Restartable, Supervisor};
-use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
-
-const REPORT_DEADLINE: Duration = Duration::from_secs(2);
 
 struct RouterTask {
     router: Router,
@@ -58,7 +55,7 @@ impl Restartable for RouterTask {
 
 async fn report_set_aside_sites(deps: &RoutingDeps, sites: Vec<SiteId>) {
     for site in sites {
-        let report = deps.desk.report_bug(&site, None, deps.clock.now());
-        let _again_after_the_next_panic = with_deadline(REPORT_DEADLINE, "desk", report).await;
+        let report = deps.sites.report_bug(&site, None, deps.clock.now());
+        let _again_after_the_next_panic = report.await;
     }
 }

@@ -10,7 +10,8 @@ use frontdesk_core::conversation::{
 use frontdesk_core::ids::{AgentId, ConversationId};
 use frontdesk_core::presence::AgentQueueLimit;
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::{ApiError, ReserveRequest};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::presence::ReserveRequest;
 use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
 

@@ -46,12 +46,14 @@ pub(crate) use offer::{OfferPlan, build_agent_queue_limit};
 use crate::calls;
 use crate::deps::RoutingDeps;
 use crate::routed_conversations::HeldCapacity;
-use frontdesk_core::conversation::{Command, CommandOutcome, ConversationSummary};
+use frontdesk_core::conversation::{Command, CommandEnvelope, CommandOutcome, ConversationSummary};
+use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{ApiError, CommandEnvelope, ReserveRequest, SiteConfig};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::presence::ReserveRequest;
 use offer_answer::report_with_summary;
 use parking_lot::Mutex;
 use std::collections::HashMap;
@@ -94,7 +96,7 @@ impl SagaReport {
 #[derive(Clone)]
 pub(crate) struct SagaRunner {
     deps: RoutingDeps,
-    last_configs: Arc<Mutex<HashMap<SiteId, Arc<SiteConfig>>>>,
+    last_configs: Arc<Mutex<HashMap<SiteId, Arc<EngineConfig>>>>,
 }
 
 impl SagaRunner {
@@ -114,8 +116,8 @@ impl SagaRunner {
     pub(crate) async fn fetch_site_config(
         &self,
         site: &SiteId,
-    ) -> Result<Arc<SiteConfig>, ApiError> {
-        match calls::call_with_retries("desk.site", || self.deps.desk.find_site_config(site)).await
+    ) -> Result<Arc<EngineConfig>, ApiError> {
+        match calls::call_with_retries("desk.site", || self.deps.sites.find_site_config(site)).await
         {
             Ok(Some(config)) => {
                 self.last_configs.lock().insert(site.clone(), config.clone());

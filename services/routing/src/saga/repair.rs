@@ -10,7 +10,8 @@ use frontdesk_core::conversation::{Command, ConversationPhase, ConversationSumma
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::{ApiError, ReserveRequest};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::presence::ReserveRequest;
 use std::sync::Arc;
 
 /// Limit for confirming capacity that is reserved again.

@@ -10,7 +10,8 @@ use frontdesk_core::conversation::{
 use frontdesk_core::presence::{AgentStatus, ReservationState};
 use frontdesk_core::principal::{Participant, UserRole};
 use frontdesk_proto::v1::{OfferOutcome, server_frame::Frame};
-use frontdesk_rpc::{ApiError, Routing};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::routing::Routing;
 use std::sync::Arc;
 
 /// There are also more of them than one round reads from a queue.

@@ -8,7 +8,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::presence::{AgentStatus, ReservationState};
 use frontdesk_core::principal::UserRole;
-use frontdesk_rpc::Routing;
+use frontdesk_rpc::api::routing::Routing;
 use proptest::prelude::*;
 use std::collections::HashMap;
 use std::time::Duration;

@@ -8,16 +8,21 @@ use frontdesk_bus::{Bus as _, Subscription, SubscriptionItem};
 use frontdesk_core::conversation::{
     Command, ConversationPhase, ConversationSummary, Offer, StartRequest,
 };
+use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::OfferId;
 use frontdesk_core::presence::{AgentProfile, AgentStatus, AgentView, PresenceAction};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_core::time::Millis;
 use frontdesk_fakes::{
-    FakePresence, FakeRoles, TestClock, at_second, start_request, test_gateway_id, test_principal,
+    FakeEngine, FakePresence, TestClock, at_second, start_request, test_gateway_id, test_principal,
 };
 use frontdesk_proto::internal::{DeliveryBatch, delivery::Kind};
 use frontdesk_proto::v1::{ServerFrame, server_frame::Frame};
-use frontdesk_rpc::{ApiError, Routing as _, ShardOwnership, SiteConfig};
+use frontdesk_rpc::api::presence::Presence;
+use frontdesk_rpc::api::queueing::Queueing;
+use frontdesk_rpc::api::routing::Routing as _;
+use frontdesk_rpc::api::sessions::Sessions;
+use frontdesk_rpc::{ApiError, ShardOwnership};
 use frontdesk_runtime::Supervisor;
 use futures::FutureExt as _;
 use prost::Message as _;
@@ -40,7 +45,7 @@ pub(super) fn principal(role: UserRole, n: u128) -> Principal {
 }
 
 pub(super) struct RoutingFixture {
-    pub(super) roles: FakeRoles,
+    pub(super) roles: FakeEngine,
     pub(super) clock: Arc<TestClock>,
     routing: RefCell<Option<(Arc<RoutingService>, Supervisor)>>,
     gateway: RefCell<Box<dyn Subscription>>,
@@ -50,9 +55,9 @@ impl RoutingFixture {
     /// Routing does not run yet.
     pub(super) fn new() -> Self {
         let clock = TestClock::running_from(at_second(1_700_000_000));
-        let roles = FakeRoles::new(clock.clone());
-        roles.desk.site.lock().queue("sales").offer_timeout = Millis::from_secs(OFFER_SECS);
-        roles.desk.site.lock().queue("sales").wrap_up = Millis::from_secs(WRAP_UP_SECS);
+        let roles = FakeEngine::new(clock.clone());
+        roles.sites.queue("sales").offer_timeout = Millis::from_secs(OFFER_SECS);
+        roles.sites.queue("sales").wrap_up = Millis::from_secs(WRAP_UP_SECS);
         let gateway = roles.bus.subscribe_as_gateway(test_gateway_id()).into();
         Self { roles, clock, routing: RefCell::default(), gateway }
     }
@@ -61,9 +66,9 @@ impl RoutingFixture {
         Self::start_with_config(|_| {})
     }
 
-    pub(super) fn start_with_config(change: impl FnOnce(&mut SiteConfig)) -> Self {
+    pub(super) fn start_with_config(change: impl FnOnce(&mut EngineConfig)) -> Self {
         let fixture = Self::new();
-        fixture.roles.desk.change_config(change);
+        fixture.roles.sites.change_config(change);
         fixture.restart_routing();
         fixture
     }
@@ -79,10 +84,10 @@ impl RoutingFixture {
 
     pub(super) fn routing_deps(&self) -> RoutingDeps {
         RoutingDeps {
-            sessions: self.roles.sessions.clone(),
-            presence: self.roles.presence.clone(),
-            queueing: self.roles.queueing.clone(),
-            desk: self.roles.desk.clone(),
+            sessions: <dyn Sessions>::with_deadlines(self.roles.sessions.clone()),
+            presence: <dyn Presence>::with_deadlines(self.roles.presence.clone()),
+            queueing: <dyn Queueing>::with_deadlines(self.roles.queueing.clone()),
+            sites: self.roles.sites.clone(),
             bus: self.roles.bus.clone(),
             owned_shards: ShardOwnership::owning_all_shards(),
             clock: self.clock.clone(),

@@ -3,11 +3,11 @@
 use super::fixture::*;
 use frontdesk_core::agent_matching::{AcceptanceMode, LanguageRequirement, MatchingRules};
 use frontdesk_core::conversation::ConversationPhase;
+use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::presence::{AgentProfile, AgentStatus, ReservationState};
-use frontdesk_rpc::SiteConfig;
 use std::sync::Arc;
 
-fn matching_rules(rules: MatchingRules) -> impl FnOnce(&mut SiteConfig) {
+fn matching_rules(rules: MatchingRules) -> impl FnOnce(&mut EngineConfig) {
     move |config| config.queues[0].rules = Arc::new(rules)
 }
 

@@ -5,7 +5,7 @@ use crate::router::{Router, RouterMessage, start_router};
 use frontdesk_core::conversation::Offer;
 use frontdesk_core::queue::SiteQueues;
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::Routing as _;
+use frontdesk_rpc::api::routing::Routing as _;
 use frontdesk_runtime::clock::Clock as _;
 use std::time::Duration;
 

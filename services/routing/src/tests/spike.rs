@@ -1,7 +1,7 @@
 //! Tests that the work of routing stays bounded when there are many conversations.
 
 use super::fixture::*;
-use frontdesk_rpc::OpenConversationPager;
+use frontdesk_rpc::api::paging::OpenConversationPager;
 use frontdesk_runtime::clock::Clock as _;
 
 #[tokio::test(start_paused = true)]

@@ -5,7 +5,8 @@ use frontdesk_core::conversation::{Command, QueuedReason};
 use frontdesk_core::presence::{AgentStatus, ReservationState};
 use frontdesk_core::principal::{Participant, UserRole};
 use frontdesk_proto::v1::{OfferOutcome, ServerFrame, server_frame::Frame};
-use frontdesk_rpc::{ApiError, Routing};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::routing::Routing;
 use prost::Message as _;
 
 async fn take_over(fixture: &RoutingFixture, role: UserRole, id: u128) -> Result<(), ApiError> {

@@ -6,7 +6,7 @@ use super::submit::{AppendInFlight, FinishedAppend};
 use super::{JOURNAL_TIMEOUT, MAX_LATE_APPENDS, Shard};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_rpc::HeadNotice;
+use frontdesk_rpc::api::courier::HeadNotice;
 use frontdesk_store::journal::AppendOutcome;
 use frontdesk_telemetry::slow_steps::MessageStep;
 use futures::FutureExt as _;

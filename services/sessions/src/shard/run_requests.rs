@@ -18,7 +18,8 @@ use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
 use frontdesk_core::tickets::ConversationReference;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{ApiError, GatewayAttachReply, GatewayAttachRequest};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{GatewayAttachReply, GatewayAttachRequest};
 use std::collections::VecDeque;
 
 const TOO_MANY_WAITING: &str = "too many commands wait for this conversation";

@@ -8,7 +8,8 @@ use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::v1::ServerFrame;
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_rpc::{ApiError, ConversationOwner as _};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::ConversationOwner as _;
 use futures::FutureExt as _;
 use prost::Message as _;
 

@@ -5,7 +5,8 @@ use crate::SessionsSettings;
 use crate::testing::*;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::Epoch;
-use frontdesk_rpc::{ApiError, ConversationOwner as _, ShardHost as _};
+use frontdesk_rpc::api::sessions::ConversationOwner as _;
+use frontdesk_rpc::{ApiError, ShardHost as _};
 use std::collections::BTreeSet;
 use std::time::Duration;
 

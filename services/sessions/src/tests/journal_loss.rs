@@ -7,7 +7,8 @@ use frontdesk_core::conversation::{Command, ErasedReason};
 use frontdesk_core::ids::{ConversationId, OfferId, Seq};
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{ApiError, ConversationOwner as _, EventPage, EventPageQuery};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{ConversationOwner as _, EventPage, EventPageQuery};
 use std::time::Duration;
 use tokio::time::sleep;
 

@@ -3,7 +3,7 @@
 use crate::testing::{SessionsFixture, conversation_id, start_command, test_visitor};
 use frontdesk_core::conversation::{Command, StartRequest};
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{ConversationFilter, ConversationPageStart, Sessions as _};
+use frontdesk_rpc::api::sessions::{ConversationFilter, ConversationPageStart, Sessions as _};
 
 /// With the largest attributes, so many conversations take more than `MAX_LIST_BYTES`.
 const CONVERSATION_COUNT: usize = 100;

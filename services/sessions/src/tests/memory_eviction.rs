@@ -5,7 +5,8 @@ use crate::SessionsSettings;
 use crate::testing::*;
 use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::{AgentId, Seq};
-use frontdesk_rpc::{ApiError, ConversationFilter, Sessions as _};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{ConversationFilter, Sessions as _};
 use frontdesk_store::journal::Snapshot;
 use std::time::Duration;
 

@@ -4,10 +4,12 @@ use crate::testing::{
     SessionsFixture, conversation_id, gateway_id, message_command, run_ready_tasks, test_agent,
 };
 use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{ApiError, Desk};
-use frontdesk_runtime::changes::{ChangeFeed, HasChangeFeed};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sites::SiteDirectory;
+use frontdesk_runtime::changes::{ChangeFeed, ChangedSites, HasChangeFeed};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
@@ -103,7 +105,22 @@ impl HasChangeFeed for DeskWithHealth {
 }
 
 #[async_trait::async_trait]
-impl Desk for DeskWithHealth {
+impl SiteDirectory for DeskWithHealth {
+    async fn find_site_config(&self, _: &SiteId) -> Result<Option<Arc<EngineConfig>>, ApiError> {
+        Ok(None)
+    }
+
+    async fn list_site_configs(&self) -> Result<Vec<Arc<EngineConfig>>, ApiError> {
+        Ok(Vec::new())
+    }
+
+    async fn load_changed_sites(
+        &self,
+        _: &ChangedSites,
+    ) -> Result<Vec<Arc<EngineConfig>>, ApiError> {
+        Ok(Vec::new())
+    }
+
     async fn report_bug(
         &self,
         _: &SiteId,

@@ -5,7 +5,8 @@ use frontdesk_core::conversation::{Activity, Command, CommandOutcome, Conversati
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Origin;
 use frontdesk_proto::convert::{decode_event, encode_event};
-use frontdesk_rpc::{ApiError, Sessions as _};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::Sessions as _;
 use frontdesk_store::journal::Record;
 use std::time::Duration;
 use tokio::time::Instant;

@@ -3,9 +3,13 @@
 use crate::testing::*;
 use async_trait::async_trait;
 use frontdesk_core::conversation::Command;
+use frontdesk_core::engine_config::EngineConfig;
+use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_core::rules::{Rule, RuleAction, RuleTrigger, SiteRules};
-use frontdesk_core::time::Millis;
-use frontdesk_rpc::{ApiError, Desk, SiteConfig};
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sites::SiteDirectory;
 use frontdesk_runtime::changes::{
     Change, ChangeFeed, ChangeTopic, ChangeVersion, ChangedSites, HasChangeFeed,
 };
@@ -25,15 +29,36 @@ impl HasChangeFeed for SlowDesk {
 }
 
 #[async_trait]
-impl Desk for SlowDesk {
-    async fn load_changed_sites(&self, _: &ChangedSites) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
+impl SiteDirectory for SlowDesk {
+    async fn find_site_config(&self, _: &SiteId) -> Result<Option<Arc<EngineConfig>>, ApiError> {
+        Ok(None)
+    }
+
+    async fn list_site_configs(&self) -> Result<Vec<Arc<EngineConfig>>, ApiError> {
+        Ok(Vec::new())
+    }
+
+    async fn report_bug(
+        &self,
+        _: &SiteId,
+        _: Option<ConversationId>,
+        _: Timestamp,
+    ) -> Result<(), ApiError> {
+        Ok(())
+    }
+
+    async fn load_changed_sites(
+        &self,
+        _: &ChangedSites,
+    ) -> Result<Vec<Arc<EngineConfig>>, ApiError> {
         tokio::time::sleep(Duration::from_millis(500)).await;
         let tag = self.0.lock().ok_or_else(|| ApiError::unavailable("no desk answers"))?;
         let rule = Rule::new("tag", RuleTrigger::Started, vec![RuleAction::Tag(tag.into())]);
         let slow = Rule::new("slow", RuleTrigger::Unanswered, vec![RuleAction::Notify]);
         let slow = Rule { after: Some(Millis::from_mins(1)), ..slow };
         let rules = Arc::new(SiteRules { rules: vec![rule, slow], ..SiteRules::default() });
-        Ok(vec![Arc::new(SiteConfig { id: test_visitor(1).site, rules, ..SiteConfig::default() })])
+        let site = EngineConfig::with_one_queue(test_visitor(1).site, QueueConfig::default());
+        Ok(vec![Arc::new(EngineConfig { rules, ..site })])
     }
 }
 

@@ -8,15 +8,18 @@ use crate::testing::{
 use crate::{SessionsDeps, SessionsService, SessionsSettings};
 use frontdesk_bus::{Bus as _, LocalBus, Subscription, SubscriptionItem};
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::{Command, CommandOutcome, ConversationSummary, ErasedReason};
+use frontdesk_core::conversation::{
+    Command, CommandEnvelope, CommandOutcome, ConversationSummary, ErasedReason,
+};
+use frontdesk_core::erasure::PendingErasure;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::principal::{Audience, Origin, Principal};
-use frontdesk_core::site::privacy::PendingErasure;
 use frontdesk_proto::internal::DeliveryBatch;
 use frontdesk_proto::internal::delivery::Kind;
-use frontdesk_rpc::{
-    ApiError, CommandEnvelope, CommandReplyFuture, ConversationFilter, ConversationOwner as _,
-    GatewayAttachRequest, Sessions as _,
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{
+    CommandReplyFuture, ConversationFilter, ConversationOwner as _, GatewayAttachRequest,
+    Sessions as _,
 };
 use frontdesk_runtime::clock::SystemClock;
 use frontdesk_store::conformance::all_records_query;

@@ -5,7 +5,8 @@ use frontdesk_core::conversation::{Command, ConversationPhase, VisitorConnection
 use frontdesk_core::ids::{ConversationId, NodeId, Seq};
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{ApiError, ConversationOwner as _, GatewayAttachRequest, Sessions as _};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{ConversationOwner as _, GatewayAttachRequest, Sessions as _};
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::sleep;

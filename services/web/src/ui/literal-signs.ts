@@ -1,5 +1,5 @@
 // Escapes the signs that belong to a figure, a path or an address, which Markdown would take for
-// formatting. `services/lib/core/src/l1_basics/messages/literal_signs.rs` has the same rules. Pure.
+// formatting. `services/lib/core/src/messages/literal_signs.rs` has the same rules. Pure.
 
 const ITEM_NUMBER = /^\s*((?:[>+*-][ \t>+*-]*)?\d{1,9})(?=[.)](?:\s|$))/;
 const ITEM_MARKS = /([ >]*)(?:(\d{1,9})[.)](?=\s|$)|[-+*](?= ))/gy;

@@ -21,7 +21,7 @@ mod web_imports;
 use crate::{assert_no_violations, read_files_with_endings};
 use graph::{Import, Sources, describe_cycles};
 use known_cycles::KNOWN_CYCLES;
-use rust_imports::{CrateGraphs, Graphs, layer_number};
+use rust_imports::{CrateGraphs, Graphs};
 use rust_modules::{Module, crate_roots, read_crate};
 use std::collections::BTreeSet;
 use web_imports::workspace_imports;
@@ -101,10 +101,8 @@ fn modules_form_layers() {
         // `KNOWN_CYCLES` never excuses a cycle of imports between top-level modules.
         let top_level = imports.top_level_edges();
         violations.extend(describe_cycles(top_level));
-        match root.as_str() {
-            CORE_ROOT => violations.extend(find_layer_violations(top_level, layer_number)),
-            GATEWAY_ROOT => violations.extend(find_layer_violations(top_level, gateway_layer)),
-            _ => {}
+        if root == GATEWAY_ROOT {
+            violations.extend(find_layer_violations(top_level, gateway_layer));
         }
 
         // A library and a binary may share their folder, so neither may replace the other's edges.

@@ -18,11 +18,6 @@ const OWN_CODE: &str = "(own code)";
 /// The edges between the children of each module, by the module's folder in the repository.
 pub(super) type Graphs = BTreeMap<String, Vec<Import>>;
 
-/// A folder such as `l2_engine` is a layer. The modules in it count as top-level modules.
-pub(super) fn layer_number(module: &str) -> Option<usize> {
-    module.strip_prefix('l')?.split_once('_')?.0.parse().ok()
-}
-
 pub(super) struct CrateGraphs<'m, 'a> {
     modules: &'m [Module<'a>],
     /// For each module, the nodes that contain it, from the top level downwards.
@@ -80,10 +75,8 @@ impl<'m, 'a> CrateGraphs<'m, 'a> {
 
         // A top-level module answers for all that it exports, so that nobody can reach a lower
         // layer by way of a higher one.
-        let is_other_top_level = |id: &ModuleId| {
-            !is_root_or_layer(&self.modules[*id])
-                && self.nodes[*id].first() != self.nodes[user].first()
-        };
+        let is_other_top_level =
+            |id: &ModuleId| *id != ROOT && self.nodes[*id].first() != self.nodes[user].first();
         let entered = resolution.way.into_iter().find(is_other_top_level);
         let used = entered.or(resolution.target.module())?;
 
@@ -108,22 +101,12 @@ impl<'m, 'a> CrateGraphs<'m, 'a> {
     }
 }
 
-fn is_root_or_layer(module: &Module) -> bool {
-    module.path.iter().all(|name| layer_number(name).is_some())
-}
-
 fn containing_nodes(modules: &[Module], module: &Module) -> Vec<String> {
     // Below the top level, an inline module such as `mod generated` is part of its file.
     let parent = &modules[module.parent];
-    if module.file == parent.file && !is_root_or_layer(parent) {
+    if module.file == parent.file && !parent.path.is_empty() {
         return containing_nodes(modules, parent);
     }
 
-    let mut nodes: Vec<_> = module.path.iter().map(|name| (*name).to_owned()).collect();
-    if let [layer, top_level, ..] = module.path[..]
-        && layer_number(layer).is_some()
-    {
-        nodes.splice(..2, [format!("{layer}/{top_level}")]);
-    }
-    nodes
+    module.path.iter().map(|name| (*name).to_owned()).collect()
 }

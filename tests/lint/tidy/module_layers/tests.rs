@@ -95,21 +95,6 @@ fn cycle_is_shown_with_an_import_for_each_step() {
 }
 
 #[test]
-fn layer_folders_hide_no_cycle_and_no_upward_import() {
-    let imports = imports_of(&[
-        ("lib.rs", "mod l1_low; mod l2_high; pub use l1_low::*; pub use l2_high::*;"),
-        ("l1_low/mod.rs", "pub mod a { use crate::b; } pub mod b { use super::a; use crate::c; }"),
-        ("l2_high/mod.rs", "pub mod c; pub mod d { use crate::a; }"),
-    ]);
-
-    assert_eq!(describe_cycles(&imports).len(), 1);
-    assert_eq!(
-        find_layer_violations(&imports, layer_number),
-        ["points upwards: l1_low/b -> l2_high/c (src/l1_low/mod.rs:1: crate::c)"]
-    );
-}
-
-#[test]
 fn gateway_layer_may_use_only_lower_ones() {
     let root = "mod identity; mod live; mod api; mod server; mod stray; pub use server::Gateway;";
     for (name, violations) in [("identity", 0), ("api", 1), ("Gateway", 1), ("stray", 1)] {

@@ -12,7 +12,7 @@ use frontdesk_client::{
     ClientSession, ClientSessionSettings, GatewayAddress, SessionUpdate, TokenClient, TokenError,
     Transport,
 };
-use frontdesk_fakes::{PASSWORD, SITE_KEY};
+use frontdesk_desk_fakes::{PASSWORD, SITE_KEY};
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;

@@ -6,7 +6,7 @@ use crate::simulated_time_and_randomness::elapsed_ms;
 use frontdesk_client::{
     ClientSession, ClientSessionSettings, SessionUpdate, TokenClient, Transport,
 };
-use frontdesk_fakes::SITE_KEY;
+use frontdesk_desk_fakes::SITE_KEY;
 use frontdesk_proto::v1::{self, client_frame::Request, event::Body};
 use futures::stream::{FuturesUnordered, TryStreamExt as _};
 use std::ops::Range;

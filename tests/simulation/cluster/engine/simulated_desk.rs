@@ -2,7 +2,8 @@
 
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
-use frontdesk_fakes::{FakeDesk, TestSite, agent_id};
+use frontdesk_desk_fakes::{FakeDesk, TestSite};
+use frontdesk_fakes::agent_id;
 use std::sync::Arc;
 
 /// How long an offer stays open. Short, because simulations are short.

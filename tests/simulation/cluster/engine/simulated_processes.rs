@@ -12,16 +12,15 @@ use axum::Router;
 use frontdesk_bus::FallbackBus;
 use frontdesk_core::ids::{AttachmentId, NodeId, SiteId};
 use frontdesk_core::presence::{NodeRole, build_node_id};
-use frontdesk_fakes::FakeDesk;
+use frontdesk_desk_fakes::FakeDesk;
+use frontdesk_desk_rpc::courier::CourierCalls;
 use frontdesk_gateway::{AttachmentBlobs, FileChunks, Gateway, GatewaySettings, TokenKey};
 use frontdesk_presence::{
     FounderSettings, GrpcTransport, MemoryDisk, PresenceGroup, PresenceService, PresenceSettings,
     VoterDisk,
 };
-use frontdesk_rpc::{
-    ApiError, ClusterClient, ClusterSettings, CourierCalls, LocalRoles, ProcessCalls,
-    RemotePresence,
-};
+use frontdesk_rpc::api::process::ProcessCalls;
+use frontdesk_rpc::{ApiError, ClusterClient, ClusterSettings, LocalRoles, RemotePresence};
 use frontdesk_runtime::clock::SystemClock;
 use frontdesk_wiring::Wiring;
 use futures::FutureExt as _;

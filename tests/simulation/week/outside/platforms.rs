@@ -5,7 +5,7 @@ use crate::week::api::{Api, text_of};
 use crate::week::articles::WRITE_ACTION;
 use crate::week::calendar::now;
 use crate::week::shop::FIRST_AGENT_ADDRESS;
-use frontdesk_rpc::encode_hex;
+use frontdesk_desk_rpc::api_keys::encode_hex;
 use ring::hmac;
 use serde_json::{Value, json};
 

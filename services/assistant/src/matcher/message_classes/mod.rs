@@ -6,8 +6,8 @@ mod clauses;
 mod tests;
 
 use clauses::{Clause, ClauseClassifier, LABELS};
-use frontdesk_core::assistant::{MessageClass, MessageReading, split_clauses};
 use frontdesk_core::text::cut_to_bytes;
+use frontdesk_desk_core::assistant::{MessageClass, MessageReading, split_clauses};
 use std::sync::LazyLock;
 
 const MAX_READ_BYTES: usize = 2_000;

@@ -6,7 +6,7 @@ use crate::channels::{
     PlatformRequest, PlatformResult, SettingType, is_same_secret,
 };
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::encode_hex;
+use frontdesk_desk_rpc::api_keys::encode_hex;
 use ring::hmac;
 use serde_json::Value;
 

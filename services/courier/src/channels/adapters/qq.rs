@@ -13,8 +13,8 @@ use crate::channels::{
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_rpc::api_keys::encode_hex;
 use frontdesk_macros::async_impl;
-use frontdesk_rpc::encode_hex;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use ring::signature::Ed25519KeyPair;
 use serde_json::{Value, json};

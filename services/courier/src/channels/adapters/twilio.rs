@@ -11,8 +11,8 @@ use crate::channels::{
 };
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use frontdesk_core::channels::OptChoice;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::channels::OptChoice;
 use frontdesk_macros::async_impl;
 use mail_parser::DateTime;
 use ring::hmac;

@@ -6,7 +6,7 @@ use aes::cipher::block_padding::NoPadding;
 use aes::cipher::{BlockModeDecrypt as _, KeyIvInit as _};
 use base64::Engine as _;
 use base64::engine::general_purpose::{GeneralPurpose, NO_PAD, STANDARD as BASE64};
-use frontdesk_rpc::encode_hex;
+use frontdesk_desk_rpc::api_keys::encode_hex;
 use quick_xml::events::Event;
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use std::collections::BTreeMap;

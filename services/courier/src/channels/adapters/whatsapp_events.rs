@@ -6,8 +6,8 @@ use crate::channels::{
     ChannelItem, IncomingFile, IncomingMessage, ReceiptState, ReceiptTarget, Referral,
     ReferralKind, json_text, unsupported_text,
 };
-use frontdesk_core::channels::OptChoice;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::channels::OptChoice;
 use serde_json::Value;
 
 /// An app gets the events of all its numbers. Only those of `phone_number_id` count.

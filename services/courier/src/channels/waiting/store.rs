@@ -4,17 +4,19 @@ use crate::channels::conversations::hash_fields;
 use crate::channels::items::IncomingMessage;
 use crate::channels::store::SenderThread;
 use crate::store::CourierStore;
-use frontdesk_core::channels::CHANNEL_PATIENCE;
-use frontdesk_core::health::{HealthKind, HealthSubject};
+use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_proto::convert::timestamp_to_proto;
-use frontdesk_proto::v1;
-use frontdesk_store::desk::{
+use frontdesk_desk_core::channels::CHANNEL_PATIENCE;
+use frontdesk_desk_core::health::HealthSubject;
+use frontdesk_desk_store::desk::{
     CustomerExport, DataErasure, DeskDatabase, ErasureTarget, ExportedCustomer, FeatureTables,
     PersonalData, Row, StoreResult, as_json, as_list,
 };
-use frontdesk_store::{schema, sql};
+use frontdesk_desk_store::sql;
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1;
+use frontdesk_store::schema;
 use prost::Message as _;
 
 pub(crate) const TABLES: FeatureTables = FeatureTables {
@@ -196,9 +198,10 @@ async fn erase_waiting_messages(
 mod tests {
     use super::*;
     use crate::store::TestStore;
-    use frontdesk_store::conformance::desk::{add_sites, site_id};
+    use frontdesk_desk_store::conformance::desk::add_sites;
+    use frontdesk_store::conformance::sample_data::site_id;
 
-    frontdesk_store::test_on_both_databases!(crate::COURIER_SCHEMAS; messages_wait_in_order_and_once);
+    frontdesk_desk_store::test_on_both_databases!(crate::COURIER_SCHEMAS; messages_wait_in_order_and_once);
 
     async fn messages_wait_in_order_and_once(store: &mut TestStore) {
         add_sites(store, &["one"]).await;

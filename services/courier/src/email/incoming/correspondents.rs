@@ -9,13 +9,12 @@ use super::thread_search::FoundThread;
 use super::threads::EmailSender;
 use crate::email::outgoing::EmailKey;
 use crate::event_pages::read_events_before;
-use frontdesk_core::conversation::MAX_COPIES;
-use frontdesk_core::conversation::SenderCheck;
 use frontdesk_core::conversation::email_facts::CC;
-use frontdesk_core::email::EmailSettings;
-use frontdesk_core::email::copies::is_in_copy;
+use frontdesk_core::conversation::{MAX_COPIES, SenderCheck};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::Seq;
+use frontdesk_desk_core::email::EmailSettings;
+use frontdesk_desk_core::email::copies::is_in_copy;
 use frontdesk_rpc::ApiError;
 
 /// Each costs several calls. "Reply to all" names the customer among the first.

@@ -3,7 +3,7 @@
 use super::automatic_email::EmailAuthor;
 use super::correspondents::is_own_address;
 use super::parsed_email::EmailOmission;
-use super::receiver::{CALL_DEADLINE, EmailReceiver, PersonalEmail};
+use super::receiver::{EmailReceiver, PersonalEmail};
 use super::threads::has_unanswered_starts;
 use crate::channels::conversations::{Arrival, visitor_origin};
 use crate::channels::files::{FileIntake, FileNeed, NewFile, store_file};
@@ -17,13 +17,16 @@ use frontdesk_core::conversation::{
     CONTINUES_CONVERSATION, Command, ContactDetails, ConversationSummary, MAX_TEXT_BYTES,
     MAX_UNANSWERED_MESSAGES, MessageOrigin, ReceivedMessage, StartRequest,
 };
-use frontdesk_core::email::copies::join_addresses;
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{ApiError, AttachmentRecord, ConversationFilter, EmailReceipt, with_deadline};
+use frontdesk_desk_core::email::copies::join_addresses;
+use frontdesk_desk_core::site::AttachmentRecord;
+use frontdesk_desk_rpc::incoming_email::EmailReceipt;
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::ConversationFilter;
 use std::sync::Arc;
 
 /// Mail servers give up after five days, so an older email comes from an archive.
@@ -51,7 +54,7 @@ impl EmailReceiver {
             ConversationFilter::OfVisitor(personal.sender.visitor),
             MAX_UNANSWERED_MESSAGES.into(),
         );
-        let mut latest = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        let mut latest = call.await?;
         latest.retain(|summary| !summary.has_weaker_evidence_than(personal.email.check));
         Ok(latest)
     }

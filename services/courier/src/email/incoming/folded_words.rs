@@ -1,7 +1,7 @@
 //! Compares the folded end of a reply with the conversation. Mere thanks leave it resolved, so a wish
 //! below the signature or inside Outlook's quotation must never pass as history.
 
-use super::receiver::{CALL_DEADLINE, EmailReceiver, PersonalEmail};
+use super::receiver::{EmailReceiver, PersonalEmail};
 use crate::email::is_reply_marker_line;
 use crate::email::outgoing::framing_words;
 use crate::quoted_text::typed_lines;
@@ -10,7 +10,7 @@ use frontdesk_core::conversation::{ConversationSummary, EventBody, MAX_TEXT_BYTE
 use frontdesk_core::ids::Seq;
 use frontdesk_core::messages::markdown_to_text;
 use frontdesk_core::principal::Participant;
-use frontdesk_rpc::{ApiError, with_deadline};
+use frontdesk_rpc::ApiError;
 
 /// Bounds the comparison. A longer quotation counts as new.
 const MAX_COMPARED_LINES: usize = 300;
@@ -42,8 +42,8 @@ impl EmailReceiver {
         summary: &ConversationSummary,
     ) -> Result<Vec<String>, ApiError> {
         let mut texts = Vec::new();
-        let call = self.context.sessions.follow_event_page(summary.id, Seq::ZERO);
-        for followed in with_deadline(CALL_DEADLINE, "sessions", call).await?.events {
+        for followed in self.context.sessions.follow_event_page(summary.id, Seq::ZERO).await?.events
+        {
             let event = followed.into_event()?;
             let EventBody::Message { text, .. } = &event.body else { continue };
             let is_plain = event.by.id == summary.visitor.id;
@@ -53,7 +53,7 @@ impl EmailReceiver {
 
         if let Some(agent) = summary.last_agent.as_ref().and_then(Participant::agent_id) {
             let call = self.context.desk.read_email_signature(&summary.site, agent);
-            texts.push(markdown_to_text(&with_deadline(CALL_DEADLINE, "desk", call).await?));
+            texts.push(markdown_to_text(&call.await?));
         }
         Ok(texts)
     }

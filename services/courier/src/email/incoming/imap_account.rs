@@ -4,7 +4,7 @@
 use crate::CourierSettings;
 use crate::email::mailboxes::SiteMailbox;
 use crate::email::oauth::EmailTokens;
-use frontdesk_core::email::mailbox::{MailEncryption, MailEndpoint, is_this_machine};
+use frontdesk_desk_core::email::mailbox::{MailEncryption, MailEndpoint, is_this_machine};
 use percent_encoding::percent_decode_str;
 use std::path::PathBuf;
 use std::sync::Arc;

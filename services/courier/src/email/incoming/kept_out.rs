@@ -2,7 +2,7 @@
 
 use super::automatic_email::EmailAuthor;
 use super::parsed_email::ParsedEmail;
-use super::receiver::{CALL_DEADLINE, EmailReceiver, ReceiveError};
+use super::receiver::{EmailReceiver, ReceiveError};
 use super::thread_search::FoundThread;
 use crate::channels::conversations::report_delivery;
 use crate::email::outgoing::EmailKey;
@@ -10,14 +10,17 @@ use crate::email::status::{EmailKind, EmailProblem, EmailState, EmailStatus, fin
 use crate::event_pages::read_events_before;
 use crate::quoted_text::clean_email_line;
 use frontdesk_core::conversation::{MAX_EMAIL_BYTES, MAX_TEXT_BYTES};
-use frontdesk_core::email::SmtpFailure;
-use frontdesk_core::health::{HealthKind, HealthSubject};
+use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::text::cut_to_bytes;
+use frontdesk_desk_core::email::SmtpFailure;
+use frontdesk_desk_core::health::HealthSubject;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::incoming_email::EmailReceipt;
 use frontdesk_proto::convert::{timestamp_to_proto, verification_to_proto};
 use frontdesk_proto::v1::KeptOutEmail;
-use frontdesk_rpc::{ApiError, EmailReceipt, SiteConfig, with_deadline};
+use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 
 pub(super) const NO_SENDER: &str = "the email needs a valid From address";
@@ -62,8 +65,7 @@ impl EmailReceiver {
             received
         {
             // An entry that stays is harmless, because restoring it finds a duplicate.
-            let removal = self.context.desk.remove_kept_out_email(&site.id, id.as_str());
-            let _ = with_deadline(CALL_DEADLINE, "desk", removal).await;
+            let _ = self.context.desk.remove_kept_out_email(&site.id, id.as_str()).await;
         }
 
         let Some(reason) = kept_out_reason(received, email.author) else { return Ok(()) };
@@ -88,8 +90,7 @@ impl EmailReceiver {
             text: cut_to_bytes(&text, MAX_LISTED_TEXT_BYTES).to_owned(),
             conversation_id: answered.map(|id| id.to_string()).unwrap_or_default(),
         };
-        let call = self.context.desk.add_kept_out_email(&site.id, listed, sources, now);
-        with_deadline(CALL_DEADLINE, "desk", call).await
+        self.context.desk.add_kept_out_email(&site.id, listed, sources, now).await
     }
 
     /// A report that names no email is about the last one to the customer, unless an earlier

@@ -12,13 +12,15 @@ use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::limits::visitor_block::WriteAttempt;
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_fakes::{FakeRoles, TestSite};
+use frontdesk_desk_rpc::desk::Desk;
+use frontdesk_desk_rpc::incoming_email::{EmailReceipt, IncomingEmail as _, RawEmail};
+use frontdesk_desk_store::attachments::LocalAttachments;
+use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_fakes::*;
-use frontdesk_rpc::{
-    ApiError, Desk, EmailReceipt, IncomingEmail as _, RawEmail, ShardOwnership, SiteConfig,
-};
+use frontdesk_rpc::{ApiError, ShardOwnership};
 use frontdesk_runtime::changes::{ChangeFeed, HasChangeFeed};
-use frontdesk_store::attachments::LocalAttachments;
-use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::sqlite::DataFolder;
 use std::sync::Arc;
 use uuid::Uuid;
@@ -56,7 +58,7 @@ pub(crate) fn build_context(
     let folder = DataFolder::lock(temp.path()).unwrap();
     let deps = CourierDeps {
         visitor_data: roles.desk.clone(),
-        assistant: Arc::new(frontdesk_rpc::AbsentAssistant),
+        assistant: Arc::new(frontdesk_desk_rpc::assistant::AbsentAssistant),
         presence: roles.presence.clone(),
         sessions: roles.sessions.clone(),
         desk: Arc::new(DeskWithoutBlocks(ChangeFeed::default())),

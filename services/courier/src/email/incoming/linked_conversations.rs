@@ -3,7 +3,7 @@
 
 use super::email_identity::link_id_of_sender;
 use super::parsed_email::ParsedEmail;
-use super::receiver::{CALL_DEADLINE, EmailReceiver, PersonalEmail};
+use super::receiver::{EmailReceiver, PersonalEmail};
 use super::store::IncomingEmailRecord;
 use super::thread_search::FoundThread;
 use crate::channels::conversations::submit_unless_erased;
@@ -13,7 +13,8 @@ use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::LinkKind::{ContinuedFrom, ContinuedIn};
 use frontdesk_core::conversation::{ConversationSummary, MAX_NAME_CHARS, SenderCheck};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
-use frontdesk_rpc::{ApiError, EmailReceipt, LinkReply, with_deadline};
+use frontdesk_desk_rpc::incoming_email::{EmailReceipt, LinkReply};
+use frontdesk_rpc::ApiError;
 use sha2::{Digest as _, Sha256};
 
 /// The way from a claimed conversation to the one in which a sender continues it.
@@ -31,7 +32,7 @@ impl EmailReceiver {
         site: &SiteId,
         reply: LinkReply,
     ) -> Result<ConversationId, ApiError> {
-        let site = with_deadline(CALL_DEADLINE, "desk", self.context.desk.find_site_config(site));
+        let site = self.context.desk.find_site_config(site);
         let site = site.await?.ok_or_else(|| ApiError::NotFound("site".into()))?;
         let threads = self.load_threads(vec![reply.claimed]).await?;
         let email = email_of_link_reply(reply);

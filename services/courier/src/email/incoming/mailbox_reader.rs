@@ -11,13 +11,15 @@ use super::postponed_emails::{
 use super::receiver::{EmailReceiver, ReceiveError};
 use super::store::PostponedEmail;
 use crate::channels::files::FileNeed;
-use frontdesk_core::email::incoming::{
+use frontdesk_core::health_kind::HealthKind;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::email::incoming::{
     EMAIL_BEGINNING_BYTES, EmailObstacle, MAX_INCOMING_EMAIL_BYTES, MailboxCursor, reconnect_delay,
 };
-use frontdesk_core::health::{HealthKind, HealthSubject};
-use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{ApiError, EmailReceipt, RawEmail};
-use frontdesk_store::desk::DeskStoreError;
+use frontdesk_desk_core::health::HealthSubject;
+use frontdesk_desk_rpc::incoming_email::{EmailReceipt, RawEmail};
+use frontdesk_desk_store::desk::DeskStoreError;
+use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::{LogLimit, metric_catalog};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap};

@@ -4,7 +4,7 @@
 //! follows attached emails to any depth, and dropping such a tree overflows the stack.
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
-use frontdesk_core::html::html_to_text;
+use frontdesk_desk_core::html::html_to_text;
 use mail_parser::decoders::charsets::map::charset_decoder;
 use mail_parser::parsers::MessageStream;
 use mail_parser::{Message, MessageParser, MimeHeaders as _};

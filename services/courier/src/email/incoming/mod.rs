@@ -56,16 +56,17 @@ use crate::email::mailboxes::round_trip::RoundTrip;
 use crate::follow::Subject;
 use crate::store::store_error_to_api_error;
 use crate::{CourierContext, CourierSettings, CourierStartError};
-use frontdesk_core::email::mailbox::MailboxConnection;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::email::mailbox::MailboxConnection;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::channels::ChannelProblem;
+use frontdesk_desk_rpc::incoming_email::{EmailReceipt, IncomingEmail, LinkReply, RawEmail};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::{ConnectMailboxRequest, KeptOutEmail, MailboxStatus};
-use frontdesk_rpc::{
-    ApiError, ChannelProblem, EmailReceipt, IncomingEmail, LinkReply, RawEmail, SiteConfig,
-};
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::outbound::OutboundClient;
 use imap_account::ImapAccount;
 use imap_connection::ImapConnection;

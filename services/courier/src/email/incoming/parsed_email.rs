@@ -19,7 +19,7 @@ use frontdesk_core::ids::ClientMsgId;
 use frontdesk_core::language::Language;
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::RawEmail;
+use frontdesk_desk_rpc::incoming_email::RawEmail;
 use mail_parser::{Address, Message, MimeHeaders as _};
 use sha2::{Digest as _, Sha256};
 use std::collections::BTreeSet;

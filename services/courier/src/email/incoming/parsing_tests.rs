@@ -1,10 +1,10 @@
 //! Ordinary and hostile mails through the parser.
 
 use super::automatic_email::EmailAuthor;
-use super::parsed_email::EmailOmission;
-use super::parsed_email::{ParsedEmail, parse_email};
-use frontdesk_core::email::incoming::MAX_INCOMING_EMAIL_BYTES;
-use frontdesk_rpc::{LINK_SECRET_PREFIX, RawEmail};
+use super::parsed_email::{EmailOmission, ParsedEmail, parse_email};
+use frontdesk_desk_core::email::incoming::MAX_INCOMING_EMAIL_BYTES;
+use frontdesk_desk_rpc::incoming_email::RawEmail;
+use frontdesk_desk_rpc::link_secret::LINK_SECRET_PREFIX;
 
 const FROM: &str = "From: =?utf-8?q?Ada_L=C3=B6w?= <Ada@Customer.example>\r\n";
 

@@ -3,10 +3,11 @@
 
 use super::store::PostponedEmail;
 use crate::store::CourierStore;
-use frontdesk_core::email::incoming::{EmailObstacle, MailboxCursor};
-use frontdesk_core::health::{HealthKind, HealthSubject};
+use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::DeskStoreError;
+use frontdesk_desk_core::email::incoming::{EmailObstacle, MailboxCursor};
+use frontdesk_desk_core::health::HealthSubject;
+use frontdesk_desk_store::desk::DeskStoreError;
 use frontdesk_telemetry::LogLimit;
 
 /// Is broken while an email cannot be read. It may belong to any site.
@@ -118,8 +119,8 @@ pub(super) async fn rewind_to_postponed_emails(
 mod tests {
     use super::*;
     use crate::store::TestStore;
-    use frontdesk_core::site::SiteConfig;
-    use frontdesk_fakes::TestSite;
+    use frontdesk_desk_core::site::SiteConfig;
+    use frontdesk_desk_fakes::TestSite;
 
     #[tokio::test]
     async fn postponed_email_counts_as_new_after_a_renumbering() {

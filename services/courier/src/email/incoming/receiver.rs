@@ -25,7 +25,9 @@ use frontdesk_core::limits::visitor_block::{BlockReach, WriteAttempt};
 use frontdesk_core::limits::{LimitExceeded, LimitScope, Requester, Resource};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::visitor_ids::{derive_visitor_id, email_visitor_id};
-use frontdesk_rpc::{ApiError, EmailReceipt, RawEmail, SiteConfig, with_deadline};
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::incoming_email::{EmailReceipt, RawEmail};
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::tasks::spawn_blocking;
 use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
@@ -167,10 +169,7 @@ impl EmailReceiver {
         let key = self.load_email_key().await?;
         let mut threads = self.find_signed_threads(email, key).await?;
         let site = match site {
-            Some(site) => {
-                let call = self.context.desk.find_site_config(site);
-                with_deadline(CALL_DEADLINE, "desk", call).await?
-            }
+            Some(site) => self.context.desk.find_site_config(site).await?,
             None => self.find_addressed_site(email, &threads).await?,
         };
 
@@ -211,10 +210,9 @@ impl EmailReceiver {
 
         let desk = &self.context.desk;
         if email.delivery_failure.is_some() {
-            with_deadline(CALL_DEADLINE, "desk", desk.end_conversation_links(hashes.clone()))
-                .await?;
+            desk.end_conversation_links(hashes.clone()).await?;
         }
-        with_deadline(CALL_DEADLINE, "desk", desk.end_password_links(hashes)).await
+        desk.end_password_links(hashes).await
     }
 
     async fn receive_email_for_site(

@@ -3,7 +3,7 @@
 
 use super::automatic_email::EmailAuthor;
 use super::parsed_email::{EmailOmission, ParsedEmail};
-use super::receiver::{CALL_DEADLINE, EmailReceiver};
+use super::receiver::EmailReceiver;
 use super::returned_secrets::ReturnedSecrets;
 use crate::channels::conversations::hash_fields;
 use crate::channels::files::FileNeed;
@@ -11,9 +11,11 @@ use bytes::Bytes;
 use frontdesk_core::conversation::SenderCheck;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::text::cut_to_bytes;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::incoming_email::{EmailReceipt, KeptOutSources, RawEmail};
 use frontdesk_proto::convert::verification_to_proto;
 use frontdesk_proto::v1::KeptOutEmail;
-use frontdesk_rpc::{ApiError, EmailReceipt, KeptOutSources, RawEmail, SiteConfig, with_deadline};
+use frontdesk_rpc::ApiError;
 
 const MAX_KEPT_SOURCE_BYTES: usize = 10 << 20;
 const MAX_FIELD_BYTES: usize = 2_000;
@@ -105,7 +107,7 @@ impl EmailReceiver {
         listed: &KeptOutEmail,
         source: RawEmail,
     ) -> Result<EmailReceipt, ApiError> {
-        let site = with_deadline(CALL_DEADLINE, "desk", self.context.desk.find_site_config(site));
+        let site = self.context.desk.find_site_config(site);
         let site = site.await?.ok_or_else(|| ApiError::NotFound("site".into()))?;
         let email = self.parse_on_thread(source).await;
         let mut email =

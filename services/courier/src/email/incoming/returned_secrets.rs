@@ -3,7 +3,8 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use frontdesk_rpc::{LINK_SECRET_CHARS, LINK_SECRET_PREFIX, hash_secret};
+use frontdesk_desk_rpc::api_keys::hash_secret;
+use frontdesk_desk_rpc::link_secret::{LINK_SECRET_CHARS, LINK_SECRET_PREFIX};
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -167,7 +168,7 @@ mod tests {
 
     #[test]
     fn link_is_found_and_overwritten_in_every_encoding() {
-        let secret = frontdesk_rpc::build_password_token(&[0x5c; 32]);
+        let secret = frontdesk_desk_rpc::link_secret::build_password_token(&[0x5c; 32]);
         let blank = format!("{LINK_SECRET_PREFIX}{}", "x".repeat(LINK_SECRET_CHARS));
         let encodings: [fn(&str) -> String; 9] = [
             |secret| format!("<a href=3D\"https://desk.example/#link=3D{secret}\">"),

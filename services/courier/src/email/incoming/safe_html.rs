@@ -4,8 +4,8 @@
 use super::returned_secrets::ReturnedSecrets;
 use crate::channels::files::NewFile;
 use crate::email::sanitiser::{ATTRIBUTES, build_sanitiser};
-use frontdesk_core::html::{HtmlTag, HtmlToken, read_visible_tokens};
-use frontdesk_rpc::AttachmentRecord;
+use frontdesk_desk_core::html::{HtmlTag, HtmlToken, read_visible_tokens};
+use frontdesk_desk_core::site::AttachmentRecord;
 use maud::Render as _;
 use percent_encoding::percent_decode_str;
 
@@ -129,7 +129,7 @@ fn simplify_style(style: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_rpc::LINK_SECRET_PREFIX;
+    use frontdesk_desk_rpc::link_secret::LINK_SECRET_PREFIX;
 
     fn sanitise(html: &str) -> Option<String> {
         let clean = SafeHtml::sanitise(html, &["a@b".into()], &mut ReturnedSecrets::default());

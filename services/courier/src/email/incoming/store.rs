@@ -5,14 +5,14 @@
 
 use crate::store::CourierStore;
 use frontdesk_core::conversation::MAX_UNANSWERED_MESSAGES;
-use frontdesk_core::email::incoming::{EMAIL_MEMORY, MailboxCursor};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::{
+use frontdesk_desk_core::email::incoming::{EMAIL_MEMORY, MailboxCursor};
+use frontdesk_desk_store::desk::{
     CustomerExport, DataErasure, DeskDatabase, ErasureTarget, FeatureTables, PersonalData, Row,
     StoreResult,
 };
-use frontdesk_store::{searched_texts, sql};
+use frontdesk_desk_store::{searched_texts, sql};
 use std::ops::RangeInclusive;
 
 pub(crate) const TABLES: FeatureTables = FeatureTables {

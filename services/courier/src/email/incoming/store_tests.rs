@@ -2,15 +2,16 @@
 
 use super::store::{IncomingEmailRecord, PostponedEmail};
 use crate::store::TestStore;
-use frontdesk_core::email::incoming::{EMAIL_MEMORY, MailboxCursor};
 use frontdesk_core::ids::ClientMsgId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::derive_visitor_id;
+use frontdesk_desk_core::email::incoming::{EMAIL_MEMORY, MailboxCursor};
+use frontdesk_desk_store::conformance::desk::add_sites;
+use frontdesk_desk_store::desk::DeskStoreError;
 use frontdesk_fakes::conversation_id;
-use frontdesk_store::conformance::desk::{add_sites, site_id};
-use frontdesk_store::desk::DeskStoreError;
+use frontdesk_store::conformance::sample_data::site_id;
 
-frontdesk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
+frontdesk_desk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
     incoming_email_keeps_its_first_conversation,
     mailbox_cursor_survives_crash,
     postponed_emails_are_durable_and_listed_by_site,

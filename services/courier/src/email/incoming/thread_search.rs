@@ -13,7 +13,8 @@ use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::tickets::ConversationReference;
-use frontdesk_rpc::{ApiError, SiteConfig, with_deadline};
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_rpc::{ApiError, with_deadline};
 use std::sync::Arc;
 
 /// For each way to search. Each costs a call, and the sender chooses how many there are.
@@ -147,8 +148,7 @@ impl EmailReceiver {
         email: &ParsedEmail,
         signed_threads: &[FoundThread],
     ) -> Result<Option<Arc<SiteConfig>>, ApiError> {
-        let call = self.context.desk.list_site_configs();
-        let sites = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let sites = self.context.desk.list_site_configs().await?;
         let sites_of_threads: Vec<_> = signed_threads.iter().map(|t| &t.summary.site).collect();
         let site = choose_site_by_envelope_first(&sites, email, &sites_of_threads);
         let mailbox = self.mailbox_address.as_ref();
@@ -159,8 +159,7 @@ impl EmailReceiver {
         &self,
         email: &ParsedEmail,
     ) -> Result<Vec<SiteId>, ApiError> {
-        let call = self.context.desk.list_site_configs();
-        let mut sites = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let mut sites = self.context.desk.list_site_configs().await?;
 
         let recipients = email.recipients.iter().chain(&self.mailbox_address);
         let domains = Vec::from_iter(recipients.map(EmailAddress::domain));
@@ -241,9 +240,9 @@ fn choose_addressed_site<'s>(
 mod tests {
     use super::super::parsed_email::parse_email;
     use super::*;
-    use frontdesk_core::email::{EmailSettings, IncomingAddress};
-    use frontdesk_fakes::TestSite;
-    use frontdesk_rpc::RawEmail;
+    use frontdesk_desk_core::email::{EmailSettings, IncomingAddress};
+    use frontdesk_desk_fakes::TestSite;
+    use frontdesk_desk_rpc::incoming_email::RawEmail;
 
     fn site_with_addresses(id: &str, addresses: &[&str]) -> Arc<SiteConfig> {
         let to_incoming = |to: &&str| IncomingAddress::from(to.parse::<EmailAddress>().unwrap());

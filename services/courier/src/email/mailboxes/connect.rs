@@ -5,15 +5,15 @@ use crate::email::incoming::check_imap_login;
 use crate::email::oauth::EmailTokens;
 use crate::email::outgoing::check_smtp_login;
 use crate::{CourierContext, EmailOauthSettings};
-use frontdesk_core::email::mailbox::{
-    MailEncryption, MailEndpoint, MailOauthClient, MailboxConnection, is_this_machine,
-};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::email::mailbox::{
+    MailEncryption, MailEndpoint, MailOauthClient, MailboxConnection, is_this_machine,
+};
+use frontdesk_desk_rpc::channels::ChannelProblem;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::ChannelProblem;
 use frontdesk_runtime::outbound::OutboundClient;
 
 const MAX_NAME_BYTES: usize = 254;

@@ -7,7 +7,8 @@ use crate::email::incoming::store::IncomingEmailRecord;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
-use frontdesk_rpc::{ApiError, encode_hex};
+use frontdesk_desk_rpc::api_keys::encode_hex;
+use frontdesk_rpc::ApiError;
 use std::time::Duration;
 use uuid::Uuid;
 

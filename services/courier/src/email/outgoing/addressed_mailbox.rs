@@ -9,8 +9,8 @@ use frontdesk_core::conversation::email_facts::TO;
 use frontdesk_core::conversation::{ConversationSummary, Event, LinkKind};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::Seq;
-use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::site::SiteConfig;
 
 /// The site's address to which the customer has last written. A conversation that staff have made
 /// from another one takes it from there.

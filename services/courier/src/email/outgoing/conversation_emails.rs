@@ -1,7 +1,6 @@
 //! Writes the emails of a conversation: unread answers, transcripts and templates of rules. It
 //! reads only messages, which the visitor may see, and never notes.
 
-use super::CALL_DEADLINE;
 use super::addressed_mailbox::find_addressed_mailbox;
 use super::email_key::{EmailRecipient, EmailReference};
 use super::forwarded_html::load_forwarded_html;
@@ -22,15 +21,15 @@ use frontdesk_core::conversation::{
     ActionLinkTexts, Attachment, ConversationSummary, Disclosure, Event, EventBody,
     SUBJECT_ATTRIBUTE,
 };
-use frontdesk_core::email::EmailClass;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::messages::escape_markdown;
 use frontdesk_core::opening_hours::NamedTimeZone;
 use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::rules::fill_in_name;
-use frontdesk_core::site::SiteConfig;
-use frontdesk_rpc::{ApiError, with_deadline};
+use frontdesk_desk_core::email::EmailClass;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_rpc::ApiError;
 
 /// A page has at most 200 events and about 256 KiB.
 const MAX_TRANSCRIPT_PAGES: usize = 4;
@@ -226,8 +225,7 @@ impl ConversationEmails<'_> {
             _ => None,
         });
         let Some((id, writer)) = writer else { return Ok(None) };
-        let call = self.mailer.context.desk.read_email_signature(&self.site.id, id);
-        let own = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let own = self.mailer.context.desk.read_email_signature(&self.site.id, id).await?;
         Ok(Some(if own.is_empty() { escape_markdown(&writer.name) } else { own }))
     }
 
@@ -321,7 +319,7 @@ impl ConversationEmails<'_> {
         let binding = self.summary.link_binding().unwrap_or_default();
         let call =
             context.desk.create_conversation_link(&self.site.id, id, &binding, context.clock.now());
-        let secret = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let secret = call.await?;
         let (label, query) = match kind {
             EmailKind::Verification => (self.texts().verify_address, "?verify"),
             _ => (self.texts().open_conversation, ""),

@@ -4,9 +4,10 @@
 use super::mime::{AnswerParts, ComposedEmail, EmailAuthor, reply_subject};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{ApiError, DevEmail, DevEmailDraft};
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::outgoing_email::{DevEmail, DevEmailDraft};
+use frontdesk_rpc::ApiError;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::sync::Arc;

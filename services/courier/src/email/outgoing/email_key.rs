@@ -3,11 +3,12 @@
 
 use crate::email::status::EmailKind;
 use crate::store::{CourierStore, store_error_to_api_error};
-use frontdesk_core::email::EmailAddressHash;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
-use frontdesk_rpc::{ApiError, LINK_SECRET_PREFIX};
-use frontdesk_store::desk::EncryptionKeyring;
+use frontdesk_desk_core::email::EmailAddressHash;
+use frontdesk_desk_rpc::link_secret::LINK_SECRET_PREFIX;
+use frontdesk_desk_store::desk::EncryptionKeyring;
+use frontdesk_rpc::ApiError;
 use ring::hmac;
 use uuid::Uuid;
 

@@ -11,7 +11,8 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq};
 use frontdesk_core::messages::markdown_to_html;
-use frontdesk_rpc::{ApiError, EventPageQuery};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::EventPageQuery;
 use frontdesk_runtime::tasks::spawn_blocking;
 use std::borrow::Cow;
 use std::collections::BTreeMap;

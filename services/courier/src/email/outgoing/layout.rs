@@ -7,7 +7,7 @@ use super::survey::SurveyScale;
 use super::texts::EmailTexts;
 use crate::email::reply_marker_line;
 use frontdesk_core::messages::{markdown_to_html, markdown_to_text};
-use frontdesk_core::site::SiteConfig;
+use frontdesk_desk_core::site::SiteConfig;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 const DEFAULT_COLOR: &str = "#0b6b63";

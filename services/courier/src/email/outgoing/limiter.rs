@@ -1,13 +1,12 @@
 //! Counts emails against their limits. The work for one email must not grow with its site's traffic.
 
-use super::CALL_DEADLINE;
 use crate::CourierContext;
 use crate::store::store_error_to_api_error;
-use frontdesk_core::email::{EmailClass, EmailLimit, EmailLimitScope};
 use frontdesk_core::ids::SiteId;
-use frontdesk_rpc::{ApiError, with_deadline};
+use frontdesk_desk_core::email::{EmailClass, EmailLimit, EmailLimitScope};
+use frontdesk_desk_store::desk::SentEmailRecord;
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::ExpiringCache;
-use frontdesk_store::desk::SentEmailRecord;
 use std::ops::Range;
 use std::time::Duration;
 use tokio::sync::Semaphore;
@@ -85,8 +84,7 @@ impl EmailLimiter {
     }
 
     async fn load_team_size(&self, site: &SiteId) -> Result<u32, ApiError> {
-        let accounts = self.context.desk.list_site_accounts(site);
-        let accounts = with_deadline(CALL_DEADLINE, "desk", accounts).await?;
+        let accounts = self.context.desk.list_site_accounts(site).await?;
 
         let size = accounts.iter().filter(|account| !account.disabled).count() as u32;
         self.team_sizes.put(site.clone(), size);

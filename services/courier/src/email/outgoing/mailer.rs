@@ -16,16 +16,17 @@ use crate::email::status::EmailProblem;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::addresses::SenderCheck;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::email::mailbox::MailboxConnection;
-use frontdesk_core::email::{EmailClass, EmailLimit, FailureBlame, SmtpFailure};
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::health::{HealthKind, HealthSubject};
+use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::problem;
-use frontdesk_core::site::SiteConfig;
+use frontdesk_desk_core::email::mailbox::MailboxConnection;
+use frontdesk_desk_core::email::{EmailClass, EmailLimit, FailureBlame, SmtpFailure};
+use frontdesk_desk_core::health::HealthSubject;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_store::desk::{DeskStoreError, SentEmailRecord};
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::outbound::OutboundClient;
-use frontdesk_store::desk::{DeskStoreError, SentEmailRecord};
 use frontdesk_telemetry::metric_catalog;
 use std::time::Duration;
 use tokio::sync::{OnceCell, OwnedSemaphorePermit};
@@ -409,9 +410,8 @@ mod tests {
     use frontdesk_core::addresses::CustomerAddress;
     use frontdesk_core::conversation::Command;
     use frontdesk_core::principal::{Origin, UserRole};
-    use frontdesk_fakes::{
-        FakeRoles, TestClock, at_second, conversation_id, start_request, test_principal,
-    };
+    use frontdesk_desk_fakes::FakeRoles;
+    use frontdesk_fakes::{TestClock, at_second, conversation_id, start_request, test_principal};
 
     #[tokio::test]
     async fn replies_to_a_forger_use_up_no_replies_to_the_owner() {

@@ -35,8 +35,3 @@ pub(crate) use email_key::{EmailKey, EmailRecipient};
 pub(crate) use service::OutgoingEmailService;
 pub(super) use site_servers::check_smtp_login;
 pub(crate) use texts::framing_words;
-
-use std::time::Duration;
-
-/// For calls to other roles.
-const CALL_DEADLINE: Duration = Duration::from_secs(10);

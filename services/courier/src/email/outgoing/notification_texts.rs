@@ -1,6 +1,6 @@
 //! The words of the emails that tell an agent of a conversation.
 
-use frontdesk_core::notifications::NotificationKind;
+use frontdesk_desk_core::notifications::NotificationKind;
 
 pub(super) struct NotificationTexts {
     assigned: &'static str,

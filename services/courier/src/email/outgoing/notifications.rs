@@ -1,7 +1,6 @@
 //! Emails agents who have not looked at a conversation that calls for them. The emails never have a
 //! customer's name or words, because no erasure reaches an agent's mailbox.
 
-use super::CALL_DEADLINE;
 use super::layout::EmailLink;
 use super::mailer::{EmailDraft, EmailFailure, Mailer, sender_address};
 use super::notification_texts::notification_texts;
@@ -10,18 +9,19 @@ use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::email::EmailClass;
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::health::{HealthKind, HealthSubject};
+use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::{AgentId, Seq};
-use frontdesk_core::notifications::{
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::email::EmailClass;
+use frontdesk_desk_core::health::HealthSubject;
+use frontdesk_desk_core::notifications::{
     NOTIFICATION_LIFETIME, NotificationKind, PlannedNotification, may_notify_account,
     plan_notifications,
 };
-use frontdesk_core::site::SiteConfig;
-use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_macros::async_impl;
-use frontdesk_rpc::{ApiError, with_deadline};
+use frontdesk_rpc::ApiError;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -68,7 +68,7 @@ impl NotificationSubscriber {
 
         // The batch may lack the assignee's read position.
         let call = self.0.context.sessions.read_conversation_summary(batch.summary.id, None);
-        let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        let summary = call.await?;
         let mut planned = plan_notifications(&summary, &followers, &batch.events);
         planned.retain(|one| batch.now.since(due_at(one)) < NOTIFICATION_LIFETIME);
         let (due, later): (Vec<_>, Vec<_>) =
@@ -117,8 +117,7 @@ impl NotificationSubscriber {
     ) -> Result<(), EmailFailure> {
         let mailer = &self.0;
         let desk = &mailer.context.desk;
-        let call = desk.read_notification_state(&site.id, agent, summary.id);
-        let state = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let state = desk.read_notification_state(&site.id, agent, summary.id).await?;
         let wanted = due.iter().find(|one| one.agent == agent && state.allows_notification(one));
         let Some(wanted) = wanted else { return Ok(()) };
         let Some(to) = self.find_recipient(site, summary, agent).await? else { return Ok(()) };
@@ -134,7 +133,7 @@ impl NotificationSubscriber {
 
         let now = mailer.context.clock.now();
         let call = desk.dismiss_notifications(&site.id, agent, summary.id, summary.head_seq, now);
-        Ok(with_deadline(CALL_DEADLINE, "desk", call).await?)
+        Ok(call.await?)
     }
 
     /// Health lists only the addresses that have failed.
@@ -160,8 +159,7 @@ impl NotificationSubscriber {
         summary: &ConversationSummary,
         agent: AgentId,
     ) -> Result<Option<EmailAddress>, ApiError> {
-        let call = self.0.context.desk.find_agent_account(&site.id, agent);
-        let account = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let account = self.0.context.desk.find_agent_account(&site.id, agent).await?;
         let account = account.filter(|account| may_notify_account(site, summary, account));
         let address = account.and_then(|account| account.email.parse::<EmailAddress>().ok());
         Ok(address.filter(|address| site.email.find_incoming_address(address).is_none()))

@@ -9,14 +9,14 @@ use frontdesk_core::conversation::{
     ContactStatus, ConversationSummary, Disclosure, Event, EventBody, MAX_COPIES,
     OPENING_MESSAGE_SEQ, Recipients, is_messenger,
 };
-use frontdesk_core::email::copies::was_removed_from_copy;
-use frontdesk_core::email::transcript::{may_email_transcript, transcript_recipient};
-use frontdesk_core::email::verification::verification_recipient;
-use frontdesk_core::email::{EmailClass, EmailLimitScope, EmailSettings};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::email::copies::was_removed_from_copy;
+use frontdesk_desk_core::email::transcript::{may_email_transcript, transcript_recipient};
+use frontdesk_desk_core::email::verification::verification_recipient;
+use frontdesk_desk_core::email::{EmailClass, EmailLimitScope, EmailSettings};
 use std::sync::Arc;
 
 /// Collects the lines of one answer to a visitor who has written by email or in a form.

@@ -6,13 +6,13 @@ use frontdesk_core::conversation::{
     AskedQuestion, Command, Conversation, ConversationSummary, Event, EventBody, FiredRule,
     MessageDelivery, QuestionPart, Recipients, StartRequest,
 };
-use frontdesk_core::email::transcript::decide_transcript_request;
-use frontdesk_core::email::{EmailClass, EmailLimitScope, EmailSettings};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::ParticipantKind::{self, Agent, Bot, System, Visitor};
 use frontdesk_core::principal::{Origin, Participant, UserRole};
 use frontdesk_core::rules::{QuestionKind, RuleAction, RuleTrigger};
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::email::transcript::decide_transcript_request;
+use frontdesk_desk_core::email::{EmailClass, EmailLimitScope, EmailSettings};
 use frontdesk_fakes::{at_second, conversation_id, test_principal};
 use uuid::Uuid;
 

@@ -1,6 +1,5 @@
 //! Starts outgoing email from the settings, and answers the gateway's calls about it.
 
-use super::CALL_DEADLINE;
 use super::dev_mailbox::DevMailbox;
 use super::mailer::{EmailFailure, EmailTransport, Mailer};
 use super::notifications::NotificationSubscriber;
@@ -10,18 +9,19 @@ use super::subscriber::EmailSubscriber;
 use crate::follow::{Subject, Subscriber};
 use crate::store::store_error_to_api_error;
 use crate::{CourierContext, CourierSettings, CourierStartError};
-use frontdesk_core::email::EmailAddressHash;
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::health::HealthEntry;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::problem;
-use frontdesk_core::site::SiteConfig;
+use frontdesk_desk_core::email::EmailAddressHash;
+use frontdesk_desk_core::health::HealthEntry;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::outgoing_email::{
+    DevEmail, DevEmailDraft, OutgoingEmail, PasswordLinkEmail,
+};
+use frontdesk_desk_rpc::sign_in::SignInTimeAndAddress;
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{
-    ApiError, DevEmail, DevEmailDraft, OutgoingEmail, PasswordLinkEmail, SignInTimeAndAddress,
-    with_deadline,
-};
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::outbound::OutboundClient;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
@@ -115,8 +115,7 @@ impl OutgoingEmailService {
             return Ok(true);
         }
 
-        let call = self.mailer.context.desk.list_site_configs();
-        let sites = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let sites = self.mailer.context.desk.list_site_configs().await?;
         Ok(sites.iter().any(|site| site.first_sending_mailbox().is_some()))
     }
 
@@ -246,8 +245,7 @@ impl OutgoingEmail for OutgoingEmailService {
         let sessions = &self.mailer.context.sessions;
         // The subscriber may not have seen an erasure yet.
         for conversation in mailbox.conversation_ids() {
-            let call = sessions.read_conversation_summary(conversation, None);
-            if with_deadline(CALL_DEADLINE, "sessions", call).await?.erased {
+            if sessions.read_conversation_summary(conversation, None).await?.erased {
                 mailbox.remove_conversation_emails(conversation);
             }
         }
@@ -255,8 +253,7 @@ impl OutgoingEmail for OutgoingEmailService {
     }
 
     async fn encode_dev_email(&self, draft: DevEmailDraft) -> Result<(SiteId, Vec<u8>), ApiError> {
-        let call = self.mailer.context.desk.list_site_configs();
-        let sites = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let sites = self.mailer.context.desk.list_site_configs().await?;
         self.dev_mailbox()?.encode_draft(draft, &sites)
     }
 }

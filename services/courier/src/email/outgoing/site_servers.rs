@@ -3,10 +3,11 @@
 use super::smtp::{NO_ANSWER, SmtpServer};
 use crate::CourierContext;
 use crate::email::mailboxes::SiteMailbox;
-use frontdesk_core::email::SmtpFailure;
-use frontdesk_core::email::mailbox::{MailEncryption, MailEndpoint, MailboxConnection};
 use frontdesk_core::ids::SiteId;
-use frontdesk_rpc::{ChannelProblem, SiteConfig};
+use frontdesk_desk_core::email::SmtpFailure;
+use frontdesk_desk_core::email::mailbox::{MailEncryption, MailEndpoint, MailboxConnection};
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::channels::ChannelProblem;
 use frontdesk_runtime::address_lists::connect_to_any_address;
 use frontdesk_runtime::outbound::OutboundClient;
 use lettre::Message;

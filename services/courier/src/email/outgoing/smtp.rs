@@ -4,8 +4,8 @@ use super::simulated_smtp::SimulatedSmtp;
 use crate::CourierSettings;
 use crate::email::mailboxes::SiteMailbox;
 use crate::email::oauth::EmailTokens;
-use frontdesk_core::email::SmtpFailure;
-use frontdesk_core::email::mailbox::is_this_machine;
+use frontdesk_desk_core::email::SmtpFailure;
+use frontdesk_desk_core::email::mailbox::is_this_machine;
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::{Certificate, Tls, TlsParameters};
 use lettre::transport::smtp::{self, AsyncSmtpTransportBuilder, PoolConfig};
@@ -158,7 +158,7 @@ fn read_failure(error: smtp::Error) -> SmtpFailure {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_core::email::FailureBlame;
+    use frontdesk_desk_core::email::FailureBlame;
     use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
     use tokio::net::TcpListener;
 

@@ -1,7 +1,6 @@
 //! Emails to the staff: invitations, links for a new password, notices and test emails. They are
 //! tried once. A link's token is never stored or logged.
 
-use super::CALL_DEADLINE;
 use super::layout::{EmailLink, ShownMessage};
 use super::mailer::{
     AdmittedEmail, EmailDraft, EmailFailure, Mailer, count_email, sender_address,
@@ -11,16 +10,18 @@ use super::mime::EmailAuthor;
 use super::texts::{fill_in_site, texts_for_language};
 use crate::channels::conversations::hash_fields;
 use crate::email::mailboxes::round_trip::RoundTrip;
-use frontdesk_core::email::EmailClass;
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::health::{HealthEntry, HealthKind, HealthSubject};
-use frontdesk_core::identity::password_link::LinkPurpose;
+use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_desk_core::email::EmailClass;
+use frontdesk_desk_core::health::{HealthEntry, HealthSubject};
+use frontdesk_desk_core::identity::password_link::LinkPurpose;
+use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_desk_rpc::link_secret::build_password_token;
+use frontdesk_desk_rpc::outgoing_email::PasswordLinkEmail;
+use frontdesk_desk_rpc::sign_in::SignInTimeAndAddress;
 use frontdesk_proto::v1::TestMailboxResponse;
-use frontdesk_rpc::{
-    ApiError, PasswordLinkEmail, SignInTimeAndAddress, build_password_token, with_deadline,
-};
+use frontdesk_rpc::ApiError;
 use sha2::{Digest as _, Sha256};
 use std::sync::Arc;
 use std::time::Duration;
@@ -161,7 +162,7 @@ impl Mailer {
     /// Nobody may learn the result, so a failure is only logged.
     pub(super) async fn send_password_resets(&self, request: PasswordResetRequest) {
         let call = self.context.desk.list_accounts_with_email(request.to.as_str());
-        let (accounts, mut failures) = match with_deadline(CALL_DEADLINE, "desk", call).await {
+        let (accounts, mut failures) = match call.await {
             Ok(accounts) => (accounts, Vec::new()),
             Err(error) => (Vec::new(), vec![EmailFailure::Api(error)]),
         };
@@ -192,8 +193,7 @@ impl Mailer {
         let hash = Sha256::digest(token.as_bytes()).into();
         let desk = &self.context.desk;
         let origin = request.origin.clone();
-        let call = desk.create_requested_password_link(&site.id, &account.email, hash, origin);
-        with_deadline(CALL_DEADLINE, "desk", call).await?;
+        desk.create_requested_password_link(&site.id, &account.email, hash, origin).await?;
         let link = PasswordLinkEmail { to, purpose, token, language: request.language.clone() };
         self.send_staff_email(&site, email, self.draft_password_link(&site, &link)?).await
     }
@@ -216,7 +216,7 @@ impl Mailer {
     }
 
     async fn load_site(&self, site: &SiteId) -> Result<Arc<SiteConfig>, ApiError> {
-        let site = with_deadline(CALL_DEADLINE, "desk", self.context.desk.find_site_config(site));
+        let site = self.context.desk.find_site_config(site);
         site.await?.ok_or_else(|| ApiError::NotFound("site".into()))
     }
 

@@ -2,10 +2,10 @@
 //! hashes, never an address or a text.
 
 use crate::store::CourierStore;
-use frontdesk_core::email::EmailAddressHash;
 use frontdesk_core::ids::SiteId;
-use frontdesk_store::desk::{FeatureTables, PersonalData, Row, StoreResult};
-use frontdesk_store::sql;
+use frontdesk_desk_core::email::EmailAddressHash;
+use frontdesk_desk_store::desk::{FeatureTables, PersonalData, Row, StoreResult};
+use frontdesk_desk_store::sql;
 
 pub(crate) const TABLES: FeatureTables = FeatureTables {
     schema: Some(frontdesk_store::schema!("email/outgoing")),

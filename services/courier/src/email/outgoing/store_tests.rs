@@ -1,10 +1,11 @@
 //! Tests the mail key and the suppressed addresses on both databases.
 
 use crate::store::TestStore;
-use frontdesk_store::conformance::desk::{add_sites, site_id};
-use frontdesk_store::desk::DeskStoreError;
+use frontdesk_desk_store::conformance::desk::add_sites;
+use frontdesk_desk_store::desk::DeskStoreError;
+use frontdesk_store::conformance::sample_data::site_id;
 
-frontdesk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
+frontdesk_desk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
     email_key_and_suppressions_are_durable,
 );
 

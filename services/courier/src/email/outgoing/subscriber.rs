@@ -2,7 +2,6 @@
 //! stays before the first event whose email is not finished, and each result is recorded as an
 //! event.
 
-use super::CALL_DEADLINE;
 use super::conversation_emails::ConversationEmails;
 use super::mailer::{EmailFailure, EmailTransport, Mailer, count_email};
 use super::plan::{
@@ -16,16 +15,16 @@ use crate::event_pages::read_events_before;
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
-use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
 use frontdesk_core::conversation::{
     ConversationSummary, Event, EventBody, Exchange, SENDING_PATIENCE, is_messenger,
 };
-use frontdesk_core::email::EmailSettings;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::problem::Problem;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
+use frontdesk_desk_core::email::EmailSettings;
 use frontdesk_macros::async_impl;
-use frontdesk_rpc::{ApiError, with_deadline};
+use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 
 /// An email that a limit holds back is tried again after this time.
@@ -177,7 +176,7 @@ impl EmailSubscriber {
             summary.id.to_string(),
             serde_json::json!({ "macro_seq": macro_seq, "to_other_address": false }).to_string(),
         );
-        with_deadline(CALL_DEADLINE, "desk", self.0.context.desk.record_audit_entry(entry)).await
+        self.0.context.desk.record_audit_entry(entry).await
     }
 
     /// The batch may lack the visitor's read position, and the status of an email that was just
@@ -188,8 +187,7 @@ impl EmailSubscriber {
     ) -> Result<(ConversationSummary, Vec<Event>), ApiError> {
         let context = &self.0.context;
         let conversation = batch.summary.id;
-        let call = context.sessions.read_conversation_summary(conversation, None);
-        let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        let summary = context.sessions.read_conversation_summary(conversation, None).await?;
         let mut events = batch.events.clone();
         if summary.head_seq > batch.last_seq() {
             // The newest events, because a status is always appended at the end.

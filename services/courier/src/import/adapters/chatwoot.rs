@@ -12,11 +12,11 @@ use super::records::{
 use super::rich_text::{OldText, file_at, picture_address};
 use crate::import::adapter::{OldDeskAdapter, OldDeskResult};
 use crate::import::client::OldDeskClient;
-use frontdesk_core::html::read_visible_tokens;
-use frontdesk_core::import_jobs::{ImportKind, OldDeskFailure};
+use frontdesk_desk_core::html::read_visible_tokens;
+use frontdesk_desk_core::import_jobs::{ImportKind, OldDeskFailure};
+use frontdesk_desk_rpc::old_desks::{OldDeskCredential, OldDeskPage, OldDeskRecords};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{OldDeskCredential, OldDeskPage, OldDeskRecords};
 use serde_json::Value;
 
 /// With the oldest first, a new record does not shift the numbered pages.

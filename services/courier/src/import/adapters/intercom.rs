@@ -14,12 +14,12 @@ use super::rich_text::OldText;
 use super::{bearer_credential, header_credential};
 use crate::import::adapter::{OldDeskAdapter, OldDeskResult};
 use crate::import::client::OldDeskClient;
-use frontdesk_core::html::html_to_text;
-use frontdesk_core::import_jobs::ImportKind;
+use frontdesk_desk_core::html::html_to_text;
+use frontdesk_desk_core::import_jobs::ImportKind;
+use frontdesk_desk_rpc::old_desks::{OldDeskCredential, OldDeskPage, OldDeskRecords};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::import_record::Record;
-use frontdesk_rpc::{OldDeskCredential, OldDeskPage, OldDeskRecords};
 use serde_json::Value;
 
 const API_VERSION: &str = "2.16";

@@ -15,8 +15,8 @@ mod zendesk;
 use super::adapter::OldDeskAdapter;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use frontdesk_desk_rpc::old_desks::OldDeskCredential;
 use frontdesk_proto::v1::ImportSource;
-use frontdesk_rpc::OldDeskCredential;
 
 pub(super) fn find_adapter(source: ImportSource) -> Option<&'static dyn OldDeskAdapter> {
     match source {

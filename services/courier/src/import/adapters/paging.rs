@@ -4,8 +4,8 @@
 use super::lenient_json::LenientJson as _;
 use crate::import::adapter::OldDeskResult;
 use crate::import::client::OldDeskClient;
-use frontdesk_core::import_jobs::OldDeskFailure;
-use frontdesk_rpc::OldDeskPage;
+use frontdesk_desk_core::import_jobs::OldDeskFailure;
+use frontdesk_desk_rpc::old_desks::OldDeskPage;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use url::form_urlencoded::Serializer;

@@ -3,11 +3,11 @@
 use super::lenient_json::LenientJson as _;
 use super::rich_text::{OldText, convert_placeholders, file_at, prepare_article, prepare_message};
 use crate::import::adapter::OldDeskResult;
-use frontdesk_core::import_jobs::{ImportKind, OldDeskFailure};
+use frontdesk_desk_core::import_jobs::{ImportKind, OldDeskFailure};
+use frontdesk_desk_rpc::old_desks::{OldDeskPage, OldDeskRecords};
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::customer_attribute::Value as AttributeValue;
 use frontdesk_proto::v1::import_record::Record;
-use frontdesk_rpc::{OldDeskPage, OldDeskRecords};
 use frontdesk_runtime::tasks::spawn_blocking;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};

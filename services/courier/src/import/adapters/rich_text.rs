@@ -3,9 +3,9 @@
 use crate::websites::decoding::parse_html;
 use crate::websites::markdown::{mark_headings, resolve_addresses, write_markdown};
 use dom_query::Document;
-use frontdesk_core::articles::replace_address;
-use frontdesk_core::html::{HtmlToken, html_to_text, read_visible_tokens};
 use frontdesk_core::messages::escape_markdown;
+use frontdesk_desk_core::articles::replace_address;
+use frontdesk_desk_core::html::{HtmlToken, html_to_text, read_visible_tokens};
 use frontdesk_proto::v1;
 use percent_encoding::percent_decode_str;
 use url::Url;

@@ -3,7 +3,7 @@
 use super::Problems;
 use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::rules::{PriorityChange, RuleAction, RuleActionKind};
-use frontdesk_core::site::SiteConfig;
+use frontdesk_desk_core::site::SiteConfig;
 
 /// `earlier` are the actions before it in its list.
 pub(super) fn check_action(

@@ -3,8 +3,9 @@
 use super::{DocumentBase, Problems, check_queue_exists};
 use frontdesk_core::ids::QueueId;
 use frontdesk_core::problem;
-use frontdesk_core::site::agents::{AgentSettings, StaffRole};
-use frontdesk_core::site::{QueueConfig, SiteDocument};
+use frontdesk_core::queue_config::QueueConfig;
+use frontdesk_desk_core::site::SiteDocument;
+use frontdesk_desk_core::site::agents::{AgentSettings, StaffRole};
 use std::collections::HashSet;
 
 pub(super) fn check_agents(

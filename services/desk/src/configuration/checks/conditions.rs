@@ -7,7 +7,7 @@ use frontdesk_core::rules::{
     AGREEING_CHOICE, MAX_COUNTED_CHATS, NumberRange, PERSON_CHOICE, Question, QuestionKind, Rule,
     RuleAction, RuleConditions, RuleTrigger, SiteRules,
 };
-use frontdesk_core::site::SiteConfig;
+use frontdesk_desk_core::site::SiteConfig;
 use serde_json::json;
 
 fn trigger_has_condition(trigger: RuleTrigger, condition: &str) -> bool {

@@ -14,14 +14,14 @@ pub(super) use taken_addresses::TakenEmailAddresses;
 
 use super::problems::Problems;
 use super::read_document::DocumentBase;
-use frontdesk_core::actions::{ActionConfig, ActionKind};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{CalendarId, QueueId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::problem;
-use frontdesk_core::site::{SiteConfig, SiteDocument};
 use frontdesk_core::tickets::{FieldKind, TicketSettings};
-use frontdesk_core::webhooks::{WebhookConfig, WebhookFormat};
+use frontdesk_desk_core::actions::{ActionConfig, ActionKind};
+use frontdesk_desk_core::site::{SiteConfig, SiteDocument};
+use frontdesk_desk_core::webhooks::{WebhookConfig, WebhookFormat};
 use frontdesk_proto::v1::event::Body;
 use serde::Serialize;
 

@@ -5,7 +5,8 @@ use super::{Problems, check_calendar_exists, check_queue_exists};
 use frontdesk_core::ids::QueueId;
 use frontdesk_core::problem;
 use frontdesk_core::queue::UnservedPolicy;
-use frontdesk_core::site::{QueueConfig, SiteConfig};
+use frontdesk_core::queue_config::QueueConfig;
+use frontdesk_desk_core::site::SiteConfig;
 
 pub(super) fn check_queue(problems: &mut Problems, queue: &QueueConfig, site: &SiteConfig) {
     check_calendar_exists(problems, "hours", &queue.hours, site);

@@ -8,8 +8,8 @@ use frontdesk_core::problem;
 use frontdesk_core::rules::{
     MAX_QUESTIONS, PERSON_CHOICE, Question, QuestionKind, RuleAction, SiteRules,
 };
-use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::site::SiteConfig;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Every owner of conversations keeps the rules of all sites in memory.

@@ -3,7 +3,7 @@
 
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::site::SiteConfig;
+use frontdesk_desk_core::site::SiteConfig;
 use std::collections::HashSet;
 
 #[derive(Debug, Default)]

@@ -3,11 +3,12 @@
 use super::Problems;
 use frontdesk_core::conversation::MAX_TAG_BYTES;
 use frontdesk_core::problem::{self, Problem};
+use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_core::rules::{Question, QuestionKind, Rule, RuleAction, RuleTrigger};
 use frontdesk_core::setting_schema::DurationText;
-use frontdesk_core::site::SiteConfig;
 use frontdesk_core::tickets::{QueueTargets, Target};
 use frontdesk_core::time::Millis;
+use frontdesk_desk_core::site::SiteConfig;
 use std::ops::RangeInclusive;
 
 const DAY_MINUTES: u64 = 24 * 60;
@@ -57,7 +58,7 @@ fn can_become_due(rule: &Rule, site: &SiteConfig) -> bool {
     let queues = site.queues.iter().filter(|queue| when.allows_queue(&queue.id));
     let of_priorities =
         site.tickets.priorities.iter().map(|one| one.replace_targets(&QueueTargets::default()));
-    let mut targets = queues.filter_map(QueueTargets::of_queue).chain(of_priorities);
+    let mut targets = queues.filter_map(QueueConfig::sla_targets).chain(of_priorities);
     targets.any(|targets| wanted.iter().any(|target| targets.allowed_time(*target).is_some()))
 }
 

@@ -5,7 +5,7 @@ use crate::configuration::export;
 use crate::configuration::outcome::{ApplyOptions, SiteConfigProblem};
 use crate::tests::{demo_site_id, operator_author, start_demo_desk};
 use frontdesk_core::ids::SiteId;
-use frontdesk_rpc::SiteConfig;
+use frontdesk_desk_core::site::SiteConfig;
 
 const REST: &str = "queues: [{ name: billing }]
 agents: [{ email: sue@shop.example, name: Sue, role: supervisor }]";

@@ -5,7 +5,7 @@ use super::{VALID_DOCUMENT, apply_document};
 use crate::configuration::export::{export_json, json_to_yaml};
 use crate::preview_config;
 use crate::tests::{demo_site_id, start_demo_desk};
-use frontdesk_rpc::{AgentAccount, SiteConfig};
+use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 

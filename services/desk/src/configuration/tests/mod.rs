@@ -17,10 +17,10 @@ use super::export::export_json;
 use crate::configuration::outcome::{ApplyOptions, ApplySiteConfigResult, SiteConfigProblem};
 use crate::tests::{demo_site_id, operator_author, sign_in, start_demo_desk};
 use frontdesk_core::agent_matching::SelectionPolicy;
-use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::SiteConfig;
+use frontdesk_desk_core::audit::AuditAuthor;
+use frontdesk_desk_core::site::SiteConfig;
 
 const VALID_DOCUMENT: &str = "
 title: Möbel

@@ -2,8 +2,8 @@
 
 use super::{assert_rejected, change_lines, check_text};
 use crate::configuration::export::{export_json, json_to_yaml};
-use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::site::SiteConfig;
 use serde_json::json;
 
 const QUEUES: &str = "

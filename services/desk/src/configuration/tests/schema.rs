@@ -4,7 +4,7 @@ use super::{check_text, supervisor_author};
 use crate::configuration::export::export_json;
 use crate::configuration::outcome::{ApplyOptions, SiteConfigProblem};
 use crate::tests::{demo_site_id, start_demo_desk};
-use frontdesk_core::site::schema::SITE_SCHEMA;
+use frontdesk_desk_core::site::schema::SITE_SCHEMA;
 use serde_json::Value;
 
 /// The keywords that `schema_check` enforces, and those that only describe.

@@ -4,8 +4,8 @@ use super::{change_lines, check_text};
 use crate::configuration::export::export_json;
 use crate::configuration::outcome::SiteConfigProblem;
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::webhooks::{EncryptedWebhookKey, MAX_WEBHOOKS};
-use frontdesk_rpc::SiteConfig;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::webhooks::{EncryptedWebhookKey, MAX_WEBHOOKS};
 
 fn preview(webhooks: &str) -> Result<SiteConfig, Vec<SiteConfigProblem>> {
     check_text(&format!("queues: [{{name: general}}]\nwebhooks: [{webhooks}]"))

@@ -14,14 +14,16 @@ use crate::error::DeskError;
 use crate::metrics::{self, SignInOutcome};
 use crate::sign_in::SignIns;
 use crate::sign_in::with_password::RETRY_AFTER_OVERLOAD;
-use frontdesk_core::audit::{AuditAction, AuditAuthor};
-use frontdesk_core::identity::two_factor::CodeAttempt;
 use frontdesk_core::ids::SiteId;
-use frontdesk_proto::v1;
-use frontdesk_rpc::{
-    AgentAccount, ApiError, SignInTimeAndAddress, TwoFactorProof, TwoFactorRejection,
-    TwoFactorStep, encode_hex, hash_secret,
+use frontdesk_desk_core::audit::{AuditAction, AuditAuthor};
+use frontdesk_desk_core::identity::two_factor::CodeAttempt;
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_rpc::api_keys::{encode_hex, hash_secret};
+use frontdesk_desk_rpc::sign_in::{
+    SignInTimeAndAddress, TwoFactorProof, TwoFactorRejection, TwoFactorStep,
 };
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
 use serde_json::json;
 use store::{StoredTwoFactor, delete_two_factor_statement};
 use totp_rs::{Builder, Totp};

@@ -2,10 +2,10 @@
 
 use crate::account_store::{SELECT_ACCOUNTS, read_account};
 use crate::store::DeskStore;
-use frontdesk_core::identity::two_factor::TwoFactorState;
-use frontdesk_core::site::AgentAccount;
-use frontdesk_store::desk::{Statement, StoreResult, as_json};
-use frontdesk_store::sql;
+use frontdesk_desk_core::identity::two_factor::TwoFactorState;
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_store::desk::{Statement, StoreResult, as_json};
+use frontdesk_desk_store::sql;
 
 #[derive(Default)]
 pub(super) struct StoredTwoFactor {

@@ -10,10 +10,12 @@ use crate::tests::{
 use TwoFactorRejection::{Missing, Setup, Unreadable, Wrong};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{Desk as _, PasswordLinkUse, PasswordOutcome, PasswordSignIn};
+use frontdesk_desk_rpc::desk::Desk as _;
+use frontdesk_desk_rpc::people::{PasswordLinkUse, PasswordOutcome};
+use frontdesk_desk_rpc::sign_in::PasswordSignIn;
 use futures::future::join_all;
 
-frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     stored_form_stays,
     each_code_works_once,
     guesses_are_delayed_on_all_desks,
@@ -72,7 +74,7 @@ async fn set_up(store: &TestStore) -> (DeskService, Totp, Vec<String>) {
 
 async fn stored_form_stays(store: &mut TestStore) {
     let (desk, ..) = set_up(store).await;
-    let select = frontdesk_store::sql!("SELECT account, secret FROM two_factors");
+    let select = frontdesk_desk_store::sql!("SELECT account, secret FROM two_factors");
     let found = store.fetch_one(select, |row| Ok((row.read()?, row.read()?))).await;
     let (id, sealed): (AgentId, Vec<u8>) = found.unwrap();
     let secret = desk.store.decrypt_secret(&format!("second factor {id}"), &sealed).unwrap();
@@ -91,7 +93,7 @@ async fn each_code_works_once(store: &mut TestStore) {
     let outcomes = join_all(calls).await.into_iter().flatten();
     assert_eq!(outcomes.filter(|o| matches!(o, PasswordOutcome::SignedIn(_))).count(), 1);
 
-    frontdesk_store::conformance::desk::add_sites(store, &["other"]).await;
+    frontdesk_desk_store::conformance::desk::add_sites(store, &["other"]).await;
     let without_site = PasswordSignIn { site: String::new(), ..attempt("", 150) };
     assert_eq!(verdict_of(desk.sign_in_without_site(without_site).await), Err(Missing));
 }

@@ -14,16 +14,18 @@ use crate::error::DeskError;
 use crate::metrics::{self, SignInOutcome};
 use crate::sign_in::SignIns;
 use crate::validate;
-use frontdesk_core::audit::AuditAction;
-use frontdesk_core::identity::oidc_identity::{
-    AccountCandidates, AccountMatch, AccountProofKind, OidcIdentity, ProviderEmailTrust,
-    match_account,
-};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
-use frontdesk_rpc::{AgentAccount, ApiError, ProviderSignIn};
-use frontdesk_store::desk::DeskStoreError;
+use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::identity::oidc_identity::{
+    AccountCandidates, AccountMatch, AccountProofKind, OidcIdentity, ProviderEmailTrust,
+    match_account,
+};
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_rpc::sign_in::ProviderSignIn;
+use frontdesk_desk_store::desk::DeskStoreError;
+use frontdesk_rpc::ApiError;
 use serde_json::json;
 
 /// Slots of a new account, the same as the default in a document.

@@ -4,10 +4,10 @@ use super::*;
 use crate::DeskService;
 use crate::test_api::TestApi;
 use crate::tests::{demo_site_id, read_audit_log, start_demo_desk};
-use frontdesk_core::identity::oidc_identity::AccountProof;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::identity::oidc_identity::AccountProof;
+use frontdesk_desk_rpc::desk::Desk as _;
 use frontdesk_proto::v1;
-use frontdesk_rpc::Desk as _;
 use futures::future::join_all;
 
 /// The log, oldest first.

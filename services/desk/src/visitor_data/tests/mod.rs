@@ -13,21 +13,24 @@ use crate::tests::{demo_site_id, operator_author, read_audit_log, start_demo_des
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::addresses::{SenderCheck, Verification};
-use frontdesk_core::audit::{AuditAction, AuditAuthor};
-use frontdesk_core::conversation::{Attachment, LinkKind};
-use frontdesk_core::conversation::{Command, EventBody, SignedCustomer};
+use frontdesk_core::conversation::{Attachment, Command, EventBody, LinkKind, SignedCustomer};
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::customer_visitor_id;
-use frontdesk_fakes::at_minute;
-use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, AttachmentRecord, Desk as _, Sessions as _, VisitorData as _};
-use frontdesk_runtime::clock::Clock as _;
-use frontdesk_store::attachments::{
+use frontdesk_desk_core::audit::{AuditAction, AuditAuthor};
+use frontdesk_desk_core::site::AttachmentRecord;
+use frontdesk_desk_rpc::desk::Desk as _;
+use frontdesk_desk_rpc::visitor_data::VisitorData as _;
+use frontdesk_desk_store::attachments::{
     AttachmentBody, AttachmentError, AttachmentStore, IncomingFile, LocalAttachments,
 };
+use frontdesk_fakes::at_minute;
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::Sessions as _;
+use frontdesk_runtime::clock::Clock as _;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tempfile::TempDir;

@@ -1,9 +1,9 @@
 //! Tests that retention erases in time, and deletes the rows afterwards.
 
 use super::*;
-use frontdesk_core::inbox::InboxRow;
-use frontdesk_store::desk::{Row, inbox_row_statements};
-use frontdesk_store::sql;
+use frontdesk_desk_core::inbox::InboxRow;
+use frontdesk_desk_store::desk::{Row, inbox_row_statements};
+use frontdesk_desk_store::sql;
 
 #[tokio::test]
 async fn retention_erases_old_conversations_and_files_once() {

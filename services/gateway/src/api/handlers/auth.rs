@@ -8,8 +8,10 @@ use crate::identity::auth;
 use crate::identity::page_origins::check_sign_in_origin;
 use crate::identity::proof_of_work::issue_challenge;
 use crate::identity::sign_in::{SignInProof, issue_tokens_after_password, verify_password};
+use frontdesk_desk_rpc::api_keys::SentApiKey;
+use frontdesk_desk_rpc::sign_in::TwoFactorStep;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, SentApiKey, TwoFactorStep};
+use frontdesk_rpc::ApiError;
 
 pub(super) fn add_handlers(handlers: &mut Handlers) {
     handlers.public.add(issue_visitor_token);

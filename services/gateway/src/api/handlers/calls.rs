@@ -4,10 +4,9 @@
 use super::Handlers;
 use super::conversation_changes::{admit_change, create_message, submit_command};
 use crate::api::calls::{Call, PublicCall};
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use frontdesk_core::conversation::Command;
-use frontdesk_core::identity::open_sign_ins::TokenOrigin;
 use frontdesk_core::limits::Resource;
+use frontdesk_desk_core::identity::open_sign_ins::TokenOrigin;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 
@@ -28,8 +27,7 @@ async fn offer_call(
     let sign_in = call.token.basis.sign_in_id();
     let new_agent =
         (!text.is_empty()).then_some((call.author.id, TokenOrigin { generation, sign_in }));
-    let opening = desk.open_call(call.site(), id, new_agent, call.now());
-    let state = with_deadline(CALL_DEADLINE, "desk", opening).await?;
+    let state = desk.open_call(call.site(), id, new_agent, call.now()).await?;
     if state.agent_id != call.author.id {
         return Err(ApiError::InvalidState("a colleague has a call with this customer".into()));
     }
@@ -41,7 +39,7 @@ async fn offer_call(
             v1::CreateMessageRequest { conversation_id, text, request_id, ..Default::default() };
         let sent = create_message(&call, message).await;
         if sent.as_ref().is_err_and(|error| !error.is_retryable()) {
-            with_deadline(CALL_DEADLINE, "desk", desk.withdraw_call(&state.agent.secret)).await?;
+            desk.withdraw_call(&state.agent.secret).await?;
         }
         sent?;
         let offer = state.build_activity("call_offered", &[], "A call was offered");
@@ -66,5 +64,5 @@ async fn sync_call(
     request: v1::SyncCallRequest,
 ) -> Result<v1::SyncCallResponse, ApiError> {
     call.limiter.spend(Resource::Requests, &call.peer.anonymous_requester(), 1)?;
-    with_deadline(CALL_DEADLINE, "desk", call.deps.desk_api.sync_call(request, call.now())).await
+    call.deps.desk_api.sync_call(request, call.now()).await
 }

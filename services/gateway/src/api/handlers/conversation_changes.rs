@@ -4,29 +4,29 @@
 use super::Handlers;
 use super::conversations::{read_events, state_with_customer_name};
 use crate::api::calls::Call;
-use crate::deps::{COMMAND_DEADLINE, with_deadline};
+use crate::deps::COMMAND_DEADLINE;
 use crate::identity::queue_limit::load_readable_summary;
 use crate::live::requests::common::parse_reply_id;
 use crate::live::requests::conversation_editor::ConversationChange;
 use crate::live::requests::guests::notify_mentioned_agents;
 use crate::live::requests::message_files::MessageFiles;
-use frontdesk_core::audit::AuditAction;
-use frontdesk_core::channels::TEMPLATE_PREFIX;
 use frontdesk_core::conversation::{
-    Attachment, Command, CommandError, CommandOutcome, MAX_COPIES, MAX_TEXT_BYTES, RESEND_MARK,
-    check_subject,
+    Attachment, Command, CommandEnvelope, CommandError, CommandOutcome, MAX_COPIES, MAX_TEXT_BYTES,
+    RESEND_MARK, check_subject,
 };
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_core::problem;
+use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::channels::TEMPLATE_PREFIX;
 use frontdesk_proto::client_errors::error_to_client_error;
 use frontdesk_proto::convert::{
     field_values_from_proto, snooze_request_from_proto, timestamp_to_proto,
 };
 use frontdesk_proto::v1::{self, batch_update_conversations_request::Change};
-use frontdesk_rpc::{ApiError, CommandEnvelope};
+use frontdesk_rpc::ApiError;
 use futures::stream::{StreamExt as _, iter};
 use serde_json::json;
 use std::sync::Arc;
@@ -345,8 +345,7 @@ pub(super) async fn check_repetition(
 
     let id = sent.conversation_id.parse()?;
     let before = Seq::new(sent.seq.saturating_sub(1));
-    let scan = call.deps.sessions.scan_event_page(id, Audience::Internal, before);
-    let page = with_deadline(COMMAND_DEADLINE, "sessions", scan).await?;
+    let page = call.deps.sessions.scan_event_page(id, Audience::Internal, before).await?;
     let conflict = || ApiError::Conflict(problem::used_for_other_content("request_id").into());
     let (first_text, files) = match page.events.into_iter().next().and_then(|event| event.body) {
         Some(v1::event::Body::Message(first)) if audience == Audience::Public => {
@@ -395,7 +394,7 @@ pub(super) async fn submit_command(
     }
     let origin = Origin::Client(call.caller().clone());
     let envelope = CommandEnvelope { conversation, origin, command };
-    with_deadline(COMMAND_DEADLINE, "sessions", call.deps.sessions.submit_command(envelope)).await
+    call.deps.sessions.submit_command(envelope).await
 }
 
 async fn submit_for_sent(

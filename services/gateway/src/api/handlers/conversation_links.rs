@@ -4,7 +4,6 @@
 use super::Handlers;
 use crate::api::ApiState;
 use crate::api::calls::PublicCall;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::audit::{ConversationAccess, record_conversation_access};
 use crate::identity::auth::{
     EXPIRED_VISITOR_TOKEN_GRACE, issue_token_with_lifetime, visitor_principal,
@@ -14,18 +13,20 @@ use crate::identity::page_origins::is_origin_allowed;
 use crate::identity::session_basis::ConversationScope;
 use crate::identity::tokens::TokenContent;
 use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress};
-use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary, MAX_TEXT_BYTES};
-use frontdesk_core::customers::CustomerFacts;
-use frontdesk_core::identity::page_origins::PageOrigin;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_core::time::Millis;
+use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::customers::CustomerFacts;
+use frontdesk_desk_core::identity::page_origins::PageOrigin;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::api_keys::encode_hex;
+use frontdesk_desk_rpc::incoming_email::LinkReply;
+use frontdesk_desk_rpc::link_secret::is_link_for_address;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{
-    ApiError, LinkReply, RECEIVE_EMAIL_DEADLINE, SiteConfig, encode_hex, is_link_for_address,
-};
+use frontdesk_rpc::ApiError;
 use ring::digest::{SHA256, digest};
 
 /// An open page loses its access at most this long after its link has expired.
@@ -44,8 +45,7 @@ async fn load_summary(
     call: &PublicCall,
     id: ConversationId,
 ) -> Result<ConversationSummary, ApiError> {
-    let asked = call.deps.sessions.read_conversation_summary(id, None);
-    with_deadline(CALL_DEADLINE, "sessions", asked).await
+    call.deps.sessions.read_conversation_summary(id, None).await
 }
 
 async fn load_summary_of_link(
@@ -53,8 +53,7 @@ async fn load_summary_of_link(
     secret: &str,
 ) -> Result<ConversationSummary, ApiError> {
     call.limiter.spend(Resource::VisitorTokens, &call.peer.anonymous_requester(), 1)?;
-    let asked = call.deps.desk.read_conversation_link(secret, call.now());
-    let link = with_deadline(CALL_DEADLINE, "desk", asked).await?;
+    let link = call.deps.desk.read_conversation_link(secret, call.now()).await?;
     load_summary_for_secret(call, link.conversation, secret).await
 }
 
@@ -124,13 +123,13 @@ async fn reply_through_link(
         text: request.text,
     };
     let asked = call.deps.courier.incoming_email.receive_link_reply(&claimed.site, reply);
-    let id = with_deadline(RECEIVE_EMAIL_DEADLINE, "courier", asked).await?;
+    let id = asked.await?;
 
     let linked = load_summary(&call, id).await?;
     let binding = linked.link_binding().filter(|_| linked.reader_history.address_changes == 0);
     let binding = binding.ok_or_else(no_link)?;
     let asked = call.deps.desk.create_conversation_link(&linked.site, id, &binding, call.now());
-    Ok(v1::ReplyThroughLinkResponse { secret: with_deadline(CALL_DEADLINE, "desk", asked).await? })
+    Ok(v1::ReplyThroughLinkResponse { secret: asked.await? })
 }
 
 /// Each link gets one entry, so the limits on emails bound them. The hash only tells links apart.
@@ -167,12 +166,11 @@ async fn try_verifying_address(
     let verified = CustomerAddress::Verified(ClaimedAddress::email(address).verify_by_link());
     let mut facts = CustomerFacts::of_conversation(summary, &[]);
     facts.addresses.push(verified.clone());
-    let learning = call.deps.visitor_data.learn_customer_facts(&summary.site, facts);
-    with_deadline(CALL_DEADLINE, "desk", learning).await?;
+    call.deps.visitor_data.learn_customer_facts(&summary.site, facts).await?;
 
     let command = Command::SetVerification(Box::new(verified));
     let envelope = CommandEnvelope { conversation: summary.id, origin: Origin::System, command };
-    with_deadline(CALL_DEADLINE, "sessions", call.deps.sessions.submit_command(envelope)).await?;
+    call.deps.sessions.submit_command(envelope).await?;
     Ok(true)
 }
 
@@ -183,7 +181,7 @@ pub(super) async fn find_widget_page(
     conversation: ConversationId,
 ) -> Result<Option<String>, ApiError> {
     let asked = gateway.deps.sessions.scan_event_page(conversation, Audience::Public, Seq::ZERO);
-    let events = with_deadline(CALL_DEADLINE, "sessions", asked).await?.events;
+    let events = asked.await?.events;
     let first = events.into_iter().next().and_then(|event| event.body);
     let Some(v1::event::Body::Started(started)) = first else { return Ok(None) };
     let origin = PageOrigin::of_page(&started.page).filter(|origin| !origin.is_opaque());

@@ -15,9 +15,11 @@ use crate::live::requests::common::{
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::{Audience, UserRole};
+use frontdesk_desk_rpc::desk_api::resolve_page_limit;
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, EventPageQuery, resolve_page_limit};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::EventPageQuery;
 use std::time::Duration;
 use tokio::sync::mpsc;
 

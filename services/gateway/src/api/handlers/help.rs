@@ -3,11 +3,12 @@
 use super::Handlers;
 use crate::api::calls::PublicCall;
 use crate::pages::help::HelpVisit;
-use frontdesk_core::articles::render_article;
-use frontdesk_core::help::{ArticleLink, HelpQuery, article_url};
 use frontdesk_core::text::cut_to_bytes;
+use frontdesk_desk_core::articles::render_article;
+use frontdesk_desk_core::help::{ArticleLink, HelpQuery, article_url};
+use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, SiteConfig};
+use frontdesk_rpc::ApiError;
 
 /// The patterns of all articles are compared with it.
 const MAX_PAGE_BYTES: usize = 500;

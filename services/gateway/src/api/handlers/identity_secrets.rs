@@ -4,13 +4,13 @@
 use super::Handlers;
 use crate::api::ApiState;
 use crate::api::calls::Call;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::identity_secrets::derive_identity_secret;
-use frontdesk_core::identity::sign_in_settings::IdentitySecretRecord;
 use frontdesk_core::time::Millis;
+use frontdesk_desk_core::identity::sign_in_settings::IdentitySecretRecord;
+use frontdesk_desk_rpc::api_keys::encode_hex;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, encode_hex};
+use frontdesk_rpc::ApiError;
 
 /// Two secrets of a site with the same id would have the same value.
 const SECRET_ID_BYTES: usize = 8;
@@ -52,7 +52,7 @@ async fn create_identity_secret(
         others_expire_at,
         call.author.clone(),
     );
-    with_deadline(CALL_DEADLINE, "desk", asked).await?;
+    asked.await?;
     Ok(v1::CreateIdentitySecretResponse { secret, identity_secret })
 }
 
@@ -73,7 +73,7 @@ async fn remove_identity_secret(
 ) -> Result<v1::IdentitySecret, ApiError> {
     let asked =
         call.deps.desk.remove_identity_secret(call.site(), &request.secret_id, call.author.clone());
-    let removed = with_deadline(CALL_DEADLINE, "desk", asked).await?;
+    let removed = asked.await?;
     Ok(identity_secret_to_proto(&call, &removed))
 }
 

@@ -6,19 +6,19 @@ use super::routing::load_own_account;
 use crate::admission::call_rejection::CallRejection;
 use crate::api::ApiState;
 use crate::api::calls::{Call, PublicCall};
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::auth::{account_accepts_token, admit_password_check, check_password_allowed};
 use crate::identity::sign_in::{
     SignInProof, issue_tokens_after_password, require_verified_account, verify_password,
 };
 use crate::pages::mailbox::parse_email_address;
 use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_desk_rpc::api_keys::hash_secret;
+use frontdesk_desk_rpc::convert::password_link_to_proto;
+use frontdesk_desk_rpc::outgoing_email::PasswordLinkEmail;
+use frontdesk_desk_rpc::people::{PasswordLinkUse, PasswordLinkWithAccount, VerifiedAccount};
+use frontdesk_desk_rpc::sign_in::{SignInTimeAndAddress, TwoFactorProof, TwoFactorStep};
 use frontdesk_proto::v1;
-use frontdesk_rpc::convert::password_link_to_proto;
-use frontdesk_rpc::{
-    ApiError, EMAIL_CALL_DEADLINE, PasswordLinkEmail, PasswordLinkUse, PasswordLinkWithAccount,
-    SignInTimeAndAddress, TwoFactorProof, TwoFactorStep, VerifiedAccount, hash_secret,
-};
+use frontdesk_rpc::ApiError;
 
 pub(super) fn add_handlers(handlers: &mut Handlers) {
     handlers.public.add(read_password_link);
@@ -65,7 +65,7 @@ async fn use_password_link(
         origin: SignInTimeAndAddress { at: call.now(), client_address: address.to_string() },
     };
     let asked = call.deps.desk.use_password_link(link_use);
-    let verified = require_verified_account(with_deadline(CALL_DEADLINE, "desk", asked).await?)?;
+    let verified = require_verified_account(asked.await?)?;
     issue_tokens_after_password(&call, &call.device, "", verified, SignInProof::Password).await
 }
 
@@ -81,7 +81,7 @@ async fn request_password_reset(
     let origin = SignInTimeAndAddress { at: call.now(), client_address: address.to_string() };
     let asked =
         call.deps.courier.outgoing_email.request_password_reset(to, &request.language, origin);
-    with_deadline(EMAIL_CALL_DEADLINE, "courier", asked).await?;
+    asked.await?;
     Ok(v1::RequestPasswordResetResponse {})
 }
 
@@ -97,8 +97,7 @@ async fn email_password_link(
     }
     let to = parse_email_address(&found.account.email)?;
     let email = PasswordLinkEmail { to, purpose: found.link.purpose, token, language };
-    let asked = call.deps.courier.outgoing_email.email_password_link(site, email);
-    with_deadline(EMAIL_CALL_DEADLINE, "courier", asked).await?;
+    call.deps.courier.outgoing_email.email_password_link(site, email).await?;
     Ok(v1::EmailPasswordLinkResponse {})
 }
 
@@ -117,7 +116,7 @@ async fn change_own_password(
     }
     let asked =
         call.deps.desk.change_own_password(call.site(), &request.new_password, call.author.clone());
-    verified.account = with_deadline(CALL_DEADLINE, "desk", asked).await?;
+    verified.account = asked.await?;
     let proof = SignInProof::EarlierSession(call.token.signed_in_at);
     issue_tokens_after_password(&call, &call.device, "", verified, proof).await
 }
@@ -164,6 +163,5 @@ async fn load_usable_link(
     shared: &ApiState,
     token: &str,
 ) -> Result<PasswordLinkWithAccount, ApiError> {
-    let call = shared.deps.desk.read_password_link(hash_secret(token), shared.now());
-    with_deadline(CALL_DEADLINE, "desk", call).await
+    shared.deps.desk.read_password_link(hash_secret(token), shared.now()).await
 }

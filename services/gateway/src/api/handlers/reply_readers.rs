@@ -7,7 +7,7 @@ use super::conversations::state_with_customer_name;
 use crate::api::calls::Call;
 use crate::identity::queue_limit::load_readable_summary;
 use frontdesk_core::conversation::{Command, ConversationSummary};
-use frontdesk_core::email::verification::decide_verification_request;
+use frontdesk_desk_core::email::verification::decide_verification_request;
 use frontdesk_proto::convert::customer_address_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;

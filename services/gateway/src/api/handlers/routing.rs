@@ -2,16 +2,16 @@
 
 use super::Handlers;
 use crate::api::calls::Call;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use frontdesk_core::principal::Participant;
 use frontdesk_core::queue_routes::{VisitContext, choose_route};
-use frontdesk_core::site::queue_limit::ReadableQueues;
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_core::site::queue_limit::ReadableQueues;
+use frontdesk_desk_rpc::convert::{queue_view_to_proto, routing_explanation_to_proto};
 use frontdesk_proto::convert::{
     agent_view_to_agent_state, participant_to_proto, timestamp_from_proto, timestamp_to_proto,
 };
 use frontdesk_proto::v1;
-use frontdesk_rpc::convert::{queue_view_to_proto, routing_explanation_to_proto};
-use frontdesk_rpc::{AgentAccount, ApiError};
+use frontdesk_rpc::ApiError;
 use std::collections::HashMap;
 use std::sync::Arc;
 
@@ -28,11 +28,9 @@ async fn list_agents(
     call: Call,
     _: v1::ListAgentsRequest,
 ) -> Result<v1::ListAgentsResponse, ApiError> {
-    let agents = call.deps.presence.list_agents(Some(call.site()));
-    let agents = with_deadline(CALL_DEADLINE, "presence", agents).await?;
+    let agents = call.deps.presence.list_agents(Some(call.site())).await?;
     let agents: HashMap<_, _> = agents.iter().map(|agent| (agent.id, agent)).collect();
-    let accounts = call.deps.desk.list_site_accounts(call.site());
-    let accounts = with_deadline(CALL_DEADLINE, "desk", accounts).await?;
+    let accounts = call.deps.desk.list_site_accounts(call.site()).await?;
 
     // Presence knows only those who have connected, and their profile of that time.
     let offline =
@@ -53,15 +51,14 @@ async fn set_on_call(
     request: v1::SetOnCallRequest,
 ) -> Result<v1::AgentState, ApiError> {
     let change = call.deps.presence.set_on_call(call.site(), call.author.id, request.on_call);
-    Ok(agent_view_to_agent_state(&with_deadline(CALL_DEADLINE, "presence", change).await?))
+    Ok(agent_view_to_agent_state(&change.await?))
 }
 
 async fn list_queues(
     call: Call,
     _: v1::ListQueuesRequest,
 ) -> Result<v1::ListQueuesResponse, ApiError> {
-    let queues = call.deps.queueing.list_site_queues(call.site());
-    let queues = with_deadline(CALL_DEADLINE, "queueing", queues).await?;
+    let queues = call.deps.queueing.list_site_queues(call.site()).await?;
     Ok(v1::ListQueuesResponse { queues: queues.iter().map(queue_view_to_proto).collect() })
 }
 
@@ -70,8 +67,7 @@ async fn get_waiting_count(
     _: v1::GetWaitingCountRequest,
 ) -> Result<v1::WaitingCount, ApiError> {
     let account = load_own_account(&call).await?;
-    let queues = call.deps.queueing.list_site_queues(call.site());
-    let mut queues = with_deadline(CALL_DEADLINE, "queueing", queues).await?;
+    let mut queues = call.deps.queueing.list_site_queues(call.site()).await?;
     let own_queues = ReadableQueues::for_alerts(account.role, &account.profile.queues);
     queues.retain(|view| own_queues.include(&view.queue.queue));
     let longest_wait_since = queues.iter().filter_map(|view| view.longest_wait_since).min();
@@ -87,12 +83,11 @@ async fn explain_assignment(
 ) -> Result<v1::ExplainAssignmentResponse, ApiError> {
     let explained =
         call.deps.routing.explain_routing(call.site(), request.conversation_id.parse()?);
-    let explained = with_deadline(CALL_DEADLINE, "routing", explained).await?;
+    let explained = explained.await?;
     let explained = explained.ok_or_else(|| {
         ApiError::NotFound("no routing decision is recorded for this conversation".into())
     })?;
-    let agents = call.deps.presence.list_agents(Some(call.site()));
-    let agents = with_deadline(CALL_DEADLINE, "presence", agents).await?;
+    let agents = call.deps.presence.list_agents(Some(call.site())).await?;
     Ok(routing_explanation_to_proto(&explained, &agents))
 }
 

@@ -7,8 +7,9 @@ use crate::api::calls::{Call, PublicCall};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::rules::counts::goals::GoalReport;
 use frontdesk_core::rules::counts::{CountedStep, RuleCount, RuleCountKey};
+use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, SiteConfig};
+use frontdesk_rpc::ApiError;
 
 const MAX_GOAL_VALUE: f64 = 1e9;
 const MAX_GOAL_GROUPS: usize = 32;

@@ -7,11 +7,11 @@ use super::conversation_changes::{
 use super::conversations::state_with_customer_name;
 use crate::api::calls::Call;
 use crate::identity::queue_limit::load_readable_summary;
-use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{Command, ReplyContent, SendTime};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Millis;
+use frontdesk_desk_core::audit::AuditAction;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;

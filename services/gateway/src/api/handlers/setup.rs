@@ -2,15 +2,16 @@
 
 use super::Handlers;
 use crate::api::calls::{Call, PublicCall};
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::auth::admit_password_check;
 use crate::identity::page_origins::is_origin_allowed;
-use frontdesk_core::identity::page_origins::PageOrigin;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk_core::identity::page_origins::PageOrigin;
+use frontdesk_desk_rpc::sign_in::SignInTimeAndAddress;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, ConversationFilter, SignInTimeAndAddress};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::ConversationFilter;
 
 /// An origin that has not loaded the widget for this long is no longer listed.
 const SEEN_ORIGIN_LIFETIME: Millis = Millis::from_mins(7 * 24 * 60);
@@ -31,8 +32,7 @@ async fn set_up_site(
     call.login_throttle.forgive_attempt(address);
     let origin = SignInTimeAndAddress { at: call.now(), client_address: address.to_string() };
     let administrator = AgentId::from_uuid(uuid::Uuid::now_v7());
-    with_deadline(CALL_DEADLINE, "desk", call.deps.desk.set_up_site(request, administrator, origin))
-        .await
+    call.deps.desk.set_up_site(request, administrator, origin).await
 }
 
 /// Whether an origin is allowed depends on the gateway's settings.
@@ -44,7 +44,7 @@ async fn get_setup_status(
     let desk = &call.deps.desk;
     let sessions = &call.deps.sessions;
     let site = call.deps.load_site(id).await?;
-    let mut origins = with_deadline(CALL_DEADLINE, "desk", desk.list_seen_origins(id)).await?;
+    let mut origins = desk.list_seen_origins(id).await?;
     origins.retain(|(_, seen_at)| call.now().since(*seen_at) < SEEN_ORIGIN_LIFETIME);
 
     let to_seen_origin = |(origin, seen_at): (String, Timestamp)| v1::SeenOrigin {
@@ -54,7 +54,7 @@ async fn get_setup_status(
     };
     let seen_origins = origins.into_iter().map(to_seen_origin).collect();
     let asked = sessions.list_conversation_summaries(id.clone(), ConversationFilter::AllOfSite, 1);
-    let conversations = with_deadline(CALL_DEADLINE, "sessions", asked).await?;
+    let conversations = asked.await?;
     Ok(v1::SetupStatus {
         site: id.to_string(),
         widget_key: site.widget_key.clone(),

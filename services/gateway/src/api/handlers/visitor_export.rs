@@ -5,14 +5,15 @@ use crate::admission::file_transfers::{DownloadPlace, attachment_to_proto, open_
 use crate::api::ApiState;
 use crate::api::calls::Call;
 use crate::api::streams::{AnswerStream, stopping_error};
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use frontdesk_core::conversation::email_facts::{COLLEAGUE, ORIGINAL, SENT_BY};
 use frontdesk_core::conversation::{ConversationSummary, EventBody};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
+use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState};
+use frontdesk_desk_rpc::desk::AttachmentFilter;
 use frontdesk_proto::convert::{event_from_proto, summary_to_conversation_state};
 use frontdesk_proto::v1::{self, ExportCustomerPage};
-use frontdesk_rpc::{ApiError, AttachmentFilter, AttachmentRecord, AttachmentState};
+use frontdesk_rpc::ApiError;
 use futures::TryStreamExt as _;
 use serde_json::json;
 use tokio::sync::mpsc;
@@ -140,7 +141,7 @@ async fn send_conversation_pages(
     pages: &ExportPageSender,
 ) -> Result<(), ApiError> {
     let complete_summary = shared.deps.sessions.read_conversation_summary(conversation, None);
-    let summary = &with_deadline(CALL_DEADLINE, "sessions", complete_summary).await?;
+    let summary = &complete_summary.await?;
     let mut state = summary_to_conversation_state(summary, Audience::Internal);
     // The customer's own rating is among the events.
     if has_foreign_address(summary) {
@@ -158,7 +159,7 @@ async fn send_conversation_pages(
     let mut next_page = Some(Seq::ZERO);
     while let Some(after) = next_page {
         let call = shared.deps.sessions.scan_event_page(summary.id, Audience::Internal, after);
-        let page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        let page = call.await?;
         let mut exported = Vec::new();
         for event in page.events {
             named_files.add_files_of(&event);
@@ -178,8 +179,7 @@ async fn send_conversation_pages(
     }
 
     let filter = AttachmentFilter::InConversation(summary.id);
-    let files = shared.deps.desk.list_attachment_records(&summary.site, filter);
-    for file in with_deadline(CALL_DEADLINE, "desk", files).await? {
+    for file in shared.deps.desk.list_attachment_records(&summary.site, filter).await? {
         if file.state.is_available() && named_files.may_export(&file, with_notes) {
             send_file_pages(shared, file, pages).await?;
         }

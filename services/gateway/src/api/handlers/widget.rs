@@ -7,17 +7,19 @@ use crate::api::calls::PublicCall;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::customers::admit_customer;
 use crate::live::LiveState;
-use frontdesk_core::help::{HelpContent, HelpQuery};
 use frontdesk_core::ids::{QueueId, SiteId, VisitorId};
 use frontdesk_core::opening_hours::OpeningState;
-use frontdesk_core::page_input::PageInputCorrector;
 use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::queue_routes::{VisitContext, choose_route};
-use frontdesk_core::site::widget_home::rank_team;
 use frontdesk_core::time::Millis;
+use frontdesk_desk_core::help::{HelpContent, HelpQuery};
+use frontdesk_desk_core::page_input::PageInputCorrector;
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_core::site::widget_home::rank_team;
 use frontdesk_proto::convert::{millis_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{AgentAccount, ApiError, ConversationFilter};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::ConversationFilter;
 use frontdesk_runtime::changes::{ChangeTopic, FeedRevision};
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -169,7 +171,7 @@ async fn check_unseen_conversation(
         ConversationFilter::OfVisitor(VisitorId::from_uuid(principal.id)),
         MAX_CHECKED_CONVERSATIONS,
     );
-    let summaries = with_deadline(CALL_DEADLINE, "sessions", listed).await?;
+    let summaries = listed.await?;
     let exists = summaries
         .iter()
         .any(|summary| summary.phase.snooze().is_some() && summary.visitor_read_seq.get() == 0);

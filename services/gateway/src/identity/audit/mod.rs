@@ -6,16 +6,15 @@
 mod tests;
 
 use crate::admission::peer_address::PeerAddress;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
-use frontdesk_core::audit::{
-    AuditAction, AuditAuthor, AuditEntry, AuditFrequency, MAX_DETAILS_BYTES,
-};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AuditId, ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
-use frontdesk_core::site::queue_limit::is_uninvolved_agent;
 use frontdesk_core::text::cut_to_bytes;
+use frontdesk_desk_core::audit::{
+    AuditAction, AuditAuthor, AuditEntry, AuditFrequency, MAX_DETAILS_BYTES,
+};
+use frontdesk_desk_core::site::queue_limit::is_uninvolved_agent;
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::metric_catalog;
 use serde_json::{Value, json};
@@ -83,8 +82,7 @@ pub(crate) async fn record_action(
 async fn store_entry(shared: &IdentityState, entry: AuditEntry) -> Result<(), ApiError> {
     let site = entry.site.clone();
     let by = entry.author.id;
-    let call = shared.deps.desk.record_audit_entry(entry);
-    with_deadline(CALL_DEADLINE, "desk", call).await.map_err(|error| {
+    shared.deps.desk.record_audit_entry(entry).await.map_err(|error| {
         metric_catalog::GATEWAY_AUDIT_FAILURES.increment(1);
         tracing::warn!(
             event = "gateway.audit_failed",

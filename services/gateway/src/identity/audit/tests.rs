@@ -1,8 +1,10 @@
 //! Tests which actions and actors are recorded, and actions that cannot be recorded.
 
-use crate::testing::{GatewayFixture, TestClient, test_agent_id, test_supervisor_id, with_token};
-use frontdesk_core::audit::AuditAction;
+use crate::testing::{GatewayFixture, TestClient, with_token};
 use frontdesk_core::principal::UserRole;
+use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_fakes::test_supervisor_id;
+use frontdesk_fakes::test_agent_id;
 use frontdesk_proto::v1::conversation_service_client::ConversationServiceClient;
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
 use frontdesk_rpc::ApiError;

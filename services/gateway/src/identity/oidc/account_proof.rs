@@ -2,14 +2,14 @@
 //! asks for no 2FA, so nothing that avoids 2FA may count.
 
 use crate::admission::peer_address::PeerAddress;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
 use crate::identity::auth::authenticate_bearer;
 use crate::identity::session_basis::SessionBasis;
-use frontdesk_core::identity::oidc_identity::{AccountProof, AccountProofKind};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::{ApiError, hash_secret};
+use frontdesk_desk_core::identity::oidc_identity::{AccountProof, AccountProofKind};
+use frontdesk_desk_rpc::api_keys::hash_secret;
+use frontdesk_rpc::ApiError;
 
 /// An unattended browser must not be enough to link an account for good.
 const MAX_SIGN_IN_AGE: Millis = Millis::from_mins(10);
@@ -31,8 +31,7 @@ async fn verify_invitation(
     shared: &IdentityState,
     token: &str,
 ) -> Result<(SiteId, AccountProof), ApiError> {
-    let call = shared.deps.desk.read_password_link(hash_secret(token), shared.now());
-    let link = with_deadline(CALL_DEADLINE, "desk", call).await?.link;
+    let link = shared.deps.desk.read_password_link(hash_secret(token), shared.now()).await?.link;
     if link.creator.is_none() {
         return Err(ApiError::Forbidden("ask an administrator for an invitation".into()));
     }

@@ -4,10 +4,12 @@
 use super::rejection::{SignInProblem, SignInRejection};
 use crate::settings::{OidcSettings, SiteAccessGrant};
 use frontdesk_core::conversation::MAX_NAME_CHARS;
-use frontdesk_core::identity::oidc_identity::{AccountProof, OidcIdentity, ProviderEmailTrust};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::ProviderSignIn;
+use frontdesk_desk_core::identity::oidc_identity::{
+    AccountProof, OidcIdentity, ProviderEmailTrust,
+};
+use frontdesk_desk_rpc::sign_in::ProviderSignIn;
 use serde_json::{Map, Value};
 
 /// The claims of a person, by name.

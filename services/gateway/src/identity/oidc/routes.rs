@@ -4,7 +4,6 @@
 use super::account_proof::verify_account_proof;
 use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
 use crate::identity::auth::parse_bearer_token;
 use crate::identity::oidc::{
@@ -17,10 +16,10 @@ use axum::extract::rejection::QueryRejection;
 use axum::extract::{Extension, Query, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{AppendHeaders, IntoResponse, Response};
-use frontdesk_core::identity::page_origins::PageOrigin;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::time::Millis;
+use frontdesk_desk_core::identity::page_origins::PageOrigin;
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::metric_catalog;
 use serde::Deserialize;
@@ -183,8 +182,7 @@ async fn complete_sign_in(
 ) -> Result<String, SignInRejection> {
     let origin = peer.0.to_string();
     let verified_person = oidc.finish_sign_in(cookie, callback, (shared.now(), &origin)).await?;
-    let call = shared.deps.desk.sign_in_with_provider(verified_person);
-    let account = with_deadline(CALL_DEADLINE, "desk", call).await?;
+    let account = shared.deps.desk.sign_in_with_provider(verified_person).await?;
     oidc.issue_sign_in_ticket(&account, shared.now())
 }
 

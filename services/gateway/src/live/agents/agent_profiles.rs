@@ -1,12 +1,12 @@
 //! Keeps presence up to date about the agents who are connected here: repeats failed calls, sends
 //! changed profiles and removes closed connections. Notifies no other role.
 
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
 use crate::live::delivery::registry::{AgentConnection, ReaderConnection};
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::{AgentProfile, AgentStatus, AgentView};
-use frontdesk_rpc::{ApiError, NewAgentConnection};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::presence::NewAgentConnection;
 use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites};
 use futures::future::join_all;
 use std::collections::BTreeMap;
@@ -114,8 +114,7 @@ pub(crate) async fn register_agent(
         gateway: shared.deps.node_id.clone(),
         connection: reader.connection_id,
     };
-    let call = shared.deps.presence.add_agent_connection(request);
-    let view = with_deadline(CALL_DEADLINE, "presence", call).await?;
+    let view = shared.deps.presence.add_agent_connection(request).await?;
     if reader.principal.role.may_reply() {
         return Ok(view);
     }
@@ -123,7 +122,7 @@ pub(crate) async fn register_agent(
     // A collaborator's connection only carries mentions. Being offline keeps offers and transfers
     // away, and releases the live chats of an earlier role.
     let call = shared.deps.presence.set_agent_status(&view.site, agent, AgentStatus::Offline, "");
-    with_deadline(CALL_DEADLINE, "presence", call).await
+    call.await
 }
 
 /// Registers an open connection with presence again. After an error, `sync_profiles_to_presence`
@@ -158,8 +157,7 @@ pub(crate) async fn remove_closed_connection(
         let site = &reader.principal.site;
         let gateway = &shared.deps.node_id;
         let presence = &shared.deps.presence;
-        let call = presence.remove_agent_connection(site, agent, gateway, reader.connection_id);
-        with_deadline(CALL_DEADLINE, "presence", call)
+        presence.remove_agent_connection(site, agent, gateway, reader.connection_id)
     };
     let mut removed = remove_connection().await;
     if let Err(error) = &removed {
@@ -186,10 +184,11 @@ mod tests {
     use crate::admission::peer_address::PeerAddress;
     use crate::identity::session_basis::SessionBasis;
     use crate::live::connection::ConnectedClient;
-    use crate::testing::{Fault, GatewayFixture, demo_site, new_reader, test_agent_id};
+    use crate::testing::{Fault, GatewayFixture, demo_site, new_reader};
     use frontdesk_core::limits::Resource;
     use frontdesk_core::principal::UserRole;
-    use frontdesk_rpc::Desk as _;
+    use frontdesk_desk_rpc::desk::Desk as _;
+    use frontdesk_fakes::test_agent_id;
 
     fn connect_agent(fixture: &GatewayFixture, profile: AgentProfile) -> Arc<ConnectedClient> {
         let shared = fixture.gateway.shared.live.clone();

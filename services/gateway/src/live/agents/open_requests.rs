@@ -2,13 +2,13 @@
 //! mentions, routing lists the conversations, their owners know the open requests, and the journal
 //! has the text. Nothing waits for the result.
 
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
 use frontdesk_core::conversation::{AttentionRequest, ConversationSummary, EventBody};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
 use frontdesk_proto::convert::{build_invitation_push, build_mention_push, decode_event};
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_rpc::{ApiError, ConversationFilter, EventPageQuery};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{ConversationFilter, EventPageQuery};
 
 /// Maximum number of conversations that are checked for one agent. No page shows more cards.
 const MAX_CHECKED_CONVERSATIONS: usize = 20;
@@ -25,8 +25,7 @@ pub(crate) async fn list_open_conversations(
     let filter = ConversationFilter::OfAgent { agent, include_resolved: false };
     let sessions = &shared.deps.sessions;
     let site = site.clone();
-    let call = sessions.list_conversation_summaries(site, filter, MAX_AGENT_CONVERSATIONS);
-    with_deadline(CALL_DEADLINE, "sessions", call).await
+    sessions.list_conversation_summaries(site, filter, MAX_AGENT_CONVERSATIONS).await
 }
 
 /// The open invitations and mentions of an agent, oldest conversation first. Those that cannot be
@@ -37,7 +36,7 @@ pub(crate) async fn load_invitation_and_mention_frames(
     agent: AgentId,
 ) -> Vec<Frame> {
     let call = shared.deps.routing.list_invitations_and_mentions(site, agent);
-    let conversations = match with_deadline(CALL_DEADLINE, "routing", call).await {
+    let conversations = match call.await {
         Ok(conversations) => conversations,
         Err(error) => {
             tracing::debug!(%agent, %error, "failed to list agent's open invitations and mentions");
@@ -69,8 +68,7 @@ async fn load_conversation_invitations_and_mentions(
     agent: AgentId,
     id: ConversationId,
 ) -> Result<Vec<Frame>, ApiError> {
-    let summary = shared.deps.sessions.read_conversation_summary(id, None);
-    let summary = with_deadline(CALL_DEADLINE, "sessions", summary).await?;
+    let summary = shared.deps.sessions.read_conversation_summary(id, None).await?;
     let mut frames = Vec::new();
     // Only the conversation's owner has the current state, so it is asked again.
     for open_request in summary
@@ -90,8 +88,7 @@ async fn load_invitation_or_mention_frame(
     open_request: &AttentionRequest,
 ) -> Result<Option<Frame>, ApiError> {
     let query = EventPageQuery::single_event(summary.id, None, open_request.seq);
-    let call = shared.deps.sessions.read_event_page(query);
-    let page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+    let page = shared.deps.sessions.read_event_page(query).await?;
     let Some(event) = page.events.first().filter(|event| event.seq == open_request.seq) else {
         return Ok(None);
     };

@@ -3,7 +3,7 @@
 
 use crate::deps::{CALL_DEADLINE, GatewayDeps, with_deadline};
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::team_roster::{SiteAccounts, TeamRoster};
+use frontdesk_desk_core::team_roster::{SiteAccounts, TeamRoster};
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::ExpiringCache;
 use frontdesk_runtime::changes::{ChangeCache, ChangeFeed, ChangeTopic};
@@ -70,8 +70,7 @@ impl TeamCache {
             return Ok(roster);
         }
 
-        let call = deps.presence.list_recent_agents(site);
-        let agents = with_deadline(CALL_DEADLINE, "presence", call).await?;
+        let agents = deps.presence.list_recent_agents(site).await?;
         // Another request may have built it during the call.
         if let Some(roster) = self.rosters.get(site) {
             return Ok(roster);

@@ -5,7 +5,6 @@ use super::HttpMode;
 use super::client::ConnectedClient;
 use super::hello::{list_agent_conversations, push_to_client, send_open_invitations_and_mentions};
 use super::requests::RequestReply;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::frames::outbox::{FollowSignal, FrameDurability};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::OfferId;
@@ -31,8 +30,7 @@ pub(super) async fn open_if_poll(
     let stand_in = shared.pollers.find_or_register_stand_in(client, agent, profile).await;
     client.stand_in.get_or_init(|| stand_in);
     shared.registry.agent_connections.add_agent_poll(&client.reader, profile);
-    let call = shared.deps.presence.find_agent(&client.principal().site, agent);
-    with_deadline(CALL_DEADLINE, "presence", call).await.ok().flatten()
+    shared.deps.presence.find_agent(&client.principal().site, agent).await.ok().flatten()
 }
 
 /// Sends the offers and assignments that have changed since the previous poll.

@@ -3,7 +3,6 @@
 
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::queue_limit::load_readable_summary;
 use crate::identity::session_basis::SessionBasis;
 use crate::live::LiveState;
@@ -129,7 +128,7 @@ impl ConnectedClient {
         summary: &ConversationSummary,
     ) -> Option<v1::QueuePosition> {
         let call = self.shared.deps.queueing.find_queue_position(&summary.site, summary.id);
-        let position = with_deadline(CALL_DEADLINE, "queueing", call).await.ok()??;
+        let position = call.await.ok()??;
         Some(position.to_push(summary.id))
     }
 

@@ -9,8 +9,7 @@ use crate::identity::api_keys::is_api_key_revoked;
 use crate::identity::auth;
 use crate::identity::conversation_links::check_link_not_ended;
 use crate::identity::page_origins::{CallingPage, check_page_origin};
-use crate::identity::session_basis::ConnectionCredentials;
-use crate::identity::session_basis::SessionBasis;
+use crate::identity::session_basis::{ConnectionCredentials, SessionBasis};
 use crate::identity::token_lifetimes::TokenTimes;
 use crate::identity::tokens::{ClientTokenError, VerifiedToken};
 use crate::live::LiveState;
@@ -21,15 +20,16 @@ use crate::live::frames::codec::{self, build_push_frame};
 use crate::live::frames::outbox::{FrameDurability, Outbox};
 use crate::live::open_connections::revoked_sessions::close_when_link_ends;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, MAX_TEXT_BYTES};
-use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::ids::{ConnectionId, ConversationId};
 use frontdesk_core::limits::{LimitExceeded, Requester, Resource};
 use frontdesk_core::presence::{AgentProfile, AgentView};
 use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_desk_rpc::convert::consent::consent_text_to_proto;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::convert::{
-    agent_view_to_agent_state, build_offer_push, consent_text_to_proto, duration_to_proto,
-    field_definition_to_proto, named_priorities_to_proto, participant_to_proto, timestamp_to_proto,
+    agent_view_to_agent_state, build_offer_push, duration_to_proto, field_definition_to_proto,
+    named_priorities_to_proto, participant_to_proto, timestamp_to_proto,
 };
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;

@@ -172,7 +172,7 @@ mod tests {
     use super::*;
     use frontdesk_core::ids::{ConversationId, Seq};
     use frontdesk_core::time::Timestamp;
-    use frontdesk_rpc::CommandReplyFuture;
+    use frontdesk_rpc::api::sessions::CommandReplyFuture;
     use std::future::poll_fn;
     use tokio::sync::oneshot;
     use uuid::Uuid;

@@ -1,7 +1,9 @@
 //! Tests of guests and supervisors over real sockets, with fakes of the other roles.
 
 use super::tests::{assign_to_agent, cursor_at, send_message_request};
-use crate::testing::{Fault, GatewayFixture, TestClient, test_agent_id, test_supervisor_id};
+use crate::testing::{Fault, GatewayFixture, TestClient};
+use frontdesk_desk_fakes::test_supervisor_id;
+use frontdesk_fakes::test_agent_id;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
 

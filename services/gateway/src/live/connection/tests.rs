@@ -1,9 +1,10 @@
 //! Tests of whole connections over real sockets, with fakes of the other roles.
 
-use crate::testing::{GatewayFixture, TestClient, hello_request, test_agent_id, text_message};
+use crate::testing::{GatewayFixture, TestClient, hello_request, text_message};
 use frontdesk_core::ids::{ConversationId, OfferId};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Millis;
+use frontdesk_fakes::test_agent_id;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
 use tokio_websockets::Message;

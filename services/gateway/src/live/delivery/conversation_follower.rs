@@ -1,6 +1,5 @@
 //! Streams the events of a conversation to a supervisor: first its history, then new events.
 
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::session_basis::ConnectionCredentials;
 use crate::live::LiveState;
 use crate::live::delivery::following;
@@ -13,7 +12,8 @@ use frontdesk_core::ids::{ConnectionId, ConversationId};
 use frontdesk_core::principal::Principal;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::v1::{self, server_frame::Frame};
-use frontdesk_rpc::{ApiError, EventPageQuery};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::EventPageQuery;
 use prost::Message as _;
 use std::sync::Arc;
 use std::time::Duration;
@@ -112,8 +112,7 @@ impl ConversationFollower {
                 Some(HistoryReadStep::ReadPage { after, read_number }) => {
                     let principal = Some(&self.reader.principal);
                     let query = EventPageQuery::forwards(id, principal, after, MAX_PAGE_EVENTS);
-                    let call = self.shared.deps.sessions.read_event_page(query);
-                    match with_deadline(CALL_DEADLINE, "sessions", call).await {
+                    match self.shared.deps.sessions.read_event_page(query).await {
                         Ok(page) => {
                             let registry = &self.shared.registry;
                             let next =
@@ -178,9 +177,10 @@ impl Drop for ConversationFollower {
 mod tests {
     use super::*;
     use crate::live::open_connections::drain::drain_clients;
-    use crate::testing::{GatewayFixture, test_principal, test_supervisor_id, test_token_key};
+    use crate::testing::{GatewayFixture, test_principal, test_token_key};
     use frontdesk_core::ids::Seq;
     use frontdesk_core::principal::UserRole;
+    use frontdesk_desk_fakes::test_supervisor_id;
     use tokio::time::Instant;
 
     async fn ends_as_unavailable(

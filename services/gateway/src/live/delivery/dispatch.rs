@@ -1,7 +1,6 @@
 //! Forwards deliveries from the bus and from presence to the connections. Each source has one task,
 //! which never waits for a connection.
 
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
 use crate::live::agents::agent_profiles::{MAX_CONCURRENT_UPDATES, register_agent_again};
 use crate::live::delivery::following;
@@ -21,7 +20,7 @@ use frontdesk_proto::internal::{
     delivery::Kind,
 };
 use frontdesk_proto::v1::{self, server_frame::Frame};
-use frontdesk_rpc::PresenceChange;
+use frontdesk_rpc::api::presence::PresenceChange;
 use frontdesk_telemetry::slow_steps::MessageStep;
 use futures::future::join_all;
 use prost::Message as _;
@@ -329,8 +328,7 @@ fn send_own_state_to_agent(shared: &LiveState, agent: &AgentView) {
 
 async fn reload_and_send_agent_states(shared: &LiveState) {
     for (site, agent) in shared.registry.agent_connections.connected_agents() {
-        let call = shared.deps.presence.find_agent(&site, agent);
-        match with_deadline(CALL_DEADLINE, "presence", call).await {
+        match shared.deps.presence.find_agent(&site, agent).await {
             Ok(Some(view)) => send_own_state_to_agent(shared, &view),
             Ok(None) => {}
             Err(error) => tracing::warn!(

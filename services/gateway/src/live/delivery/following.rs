@@ -1,16 +1,17 @@
 //! Follows conversations: keeps this gateway attached at their owners while any connection here
 //! follows them.
 
-use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::queue_limit::{check_queue_limit, load_readable_summary};
 use crate::live::LiveState;
 use crate::live::connection::ConnectedClient;
 use crate::live::delivery::reader_cursor::ReaderCursor;
 use crate::live::delivery::registry::ReaderConnection;
 use crate::live::requests::audit::record_access_once_unless_own;
-use frontdesk_core::audit::AuditAction;
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_rpc::{ApiError, GatewayAttachReply, GatewayAttachRequest};
+use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{GatewayAttachReply, GatewayAttachRequest};
 use frontdesk_telemetry::{LogLimit, metric_catalog};
 use futures::stream::{StreamExt as _, iter};
 use std::collections::BTreeSet;
@@ -211,8 +212,7 @@ async fn reattach_conversation(
             cursor: Seq::ZERO,
         };
 
-        let call = shared.deps.sessions.attach_gateway(request);
-        match with_deadline(COMMAND_DEADLINE, "sessions", call).await {
+        match shared.deps.sessions.attach_gateway(request).await {
             Ok(GatewayAttachReply { summary, .. }) => {
                 shared.registry.detect_missed_events(id, summary.head_seq, summary.public_head_seq);
                 return Ok(());

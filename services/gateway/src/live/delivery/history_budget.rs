@@ -1,10 +1,10 @@
 //! Reads stored events for a client at the pace of its budget. A request of a few bytes asks for a
 //! whole chat, so without this a client could fill the gateway's memory and keep its CPU busy.
 
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
 use frontdesk_core::limits::{Requester, Resource};
-use frontdesk_rpc::{ApiError, EventPage, EventPageQuery};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{EventPage, EventPageQuery};
 use frontdesk_telemetry::slow_steps::MessageStep;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -26,8 +26,7 @@ pub(crate) async fn read_page_within_budget(
     }
     let conversation = query.conversation;
     let started_at = Instant::now();
-    let call = shared.deps.sessions.read_event_page(query);
-    let page = with_deadline(CALL_DEADLINE, "sessions", call).await;
+    let page = shared.deps.sessions.read_event_page(query).await;
     MessageStep::HistoryRead.report_if_slow(started_at.elapsed(), ("conversation", conversation));
     let bytes = page.as_ref().map_or(0, estimate_json_bytes);
     limiter.correct_spending(Resource::HistoryBytes, requester, FULL_PAGE_BYTES, bytes);

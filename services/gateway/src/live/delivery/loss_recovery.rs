@@ -1,7 +1,6 @@
 //! Finds the events and notices that the bus has lost. Overload is a common cause of a loss, so
 //! the recovery makes only a few calls at a time, and never holds back live events.
 
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
 use crate::live::agents::open_requests;
 use crate::live::frames::codec;
@@ -55,8 +54,7 @@ pub(crate) async fn check_heads_after_losses(shared: Arc<LiveState>) {
 async fn check_heads(shared: &LiveState, due: Vec<ConversationId>) -> BTreeSet<ConversationId> {
     let checks = iter(due).map(|id| async move {
         let registry = &shared.registry;
-        let call = shared.deps.sessions.read_conversation_summary(id, None);
-        match with_deadline(CALL_DEADLINE, "sessions", call).await {
+        match shared.deps.sessions.read_conversation_summary(id, None).await {
             Ok(summary) => {
                 registry.detect_missed_events(id, summary.head_seq, summary.public_head_seq);
             }
@@ -131,6 +129,7 @@ fn resend_offer_or_assignment(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::deps::CALL_DEADLINE;
     use crate::live::delivery::registry::{HistoryReadStep, ReaderConnection};
     use crate::testing::{Fault, GatewayFixture, new_reader};
     use frontdesk_core::conversation::Command;

@@ -9,7 +9,8 @@ use frontdesk_core::principal::Principal;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, EventPageQuery};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::EventPageQuery;
 
 /// The last event that a reader has received.
 #[derive(Debug, Clone, Copy)]

@@ -1,13 +1,14 @@
 //! The content of the rows that one round sends. It is loaded and encoded once for all connections.
 //! It must never outlive its round, or a snapshot could show erased or forbidden content.
 
-use crate::deps::{CALL_DEADLINE, GatewayDeps, with_deadline};
+use crate::deps::GatewayDeps;
 use crate::live::frames::codec::WireFormat;
 use bytes::Bytes;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::stable_hash::hash_bytes;
+use frontdesk_desk_rpc::desk_api::ListEntry;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, ListEntry};
+use frontdesk_rpc::ApiError;
 use prost::Message as _;
 use prost::encoding::bytes::encode as encode_field;
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,8 +36,7 @@ pub(super) async fn load_rows(
     let ids = Vec::from_iter(ids);
     let mut rows = LoadedRows::new();
     for chunk in ids.chunks(ROWS_PER_CALL) {
-        let call = deps.desk_api.load_list_entries(site, chunk.to_vec());
-        for entry in with_deadline(CALL_DEADLINE, "desk", call).await? {
+        for entry in deps.desk_api.load_list_entries(site, chunk.to_vec()).await? {
             rows.insert(entry.id, LoadedRow::new(entry));
         }
     }

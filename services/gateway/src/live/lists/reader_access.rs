@@ -1,14 +1,16 @@
 //! The settings that decide which rows a connection gets. Its lists are opened again when they change.
 
-use frontdesk_core::inbox::{
+use frontdesk_core::principal::Principal;
+use frontdesk_desk_core::inbox::{
     AlertReader, InboxFilter, InboxReader, ListAudience, ListIndex, OpenList,
 };
-use frontdesk_core::principal::Principal;
-use frontdesk_core::site::queue_limit::ReadableQueues;
-use frontdesk_proto::v1::ListConversationsRequest;
-use frontdesk_rpc::{
-    AgentAccount, ApiError, SiteConfig, check_lasting_query, parse_list_filter, sorting_from_proto,
+use frontdesk_desk_core::site::queue_limit::ReadableQueues;
+use frontdesk_desk_core::site::{AgentAccount, SiteConfig};
+use frontdesk_desk_rpc::list_requests::{
+    check_lasting_query, parse_list_filter, sorting_from_proto,
 };
+use frontdesk_proto::v1::ListConversationsRequest;
+use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 
 pub(super) struct ReaderAccess {

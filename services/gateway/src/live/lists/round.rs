@@ -4,10 +4,10 @@
 use super::encoded_rows::load_rows;
 use super::pushed_list::RoundPace;
 use super::watcher::InboxWatcher;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
-use frontdesk_core::inbox::ListIndex;
-use frontdesk_rpc::{ApiError, SiteConfig};
+use frontdesk_desk_core::inbox::ListIndex;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_rpc::ApiError;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tokio::task::yield_now;
@@ -101,8 +101,7 @@ impl PushRound<'_> {
         outdated.sort_by_key(|(_, views)| views.loaded_revision);
         outdated.truncate(AGENTS_PER_VIEWS_CALL);
         let agents = outdated.iter().map(|(agent, _)| *agent).collect();
-        let call = self.live.deps.desk_api.load_list_views(&self.site.id, agents);
-        let loaded = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let loaded = self.live.deps.desk_api.load_list_views(&self.site.id, agents).await?;
         for (agent, views) in outdated {
             views.set_definitions(revision, loaded.of_agent(agent));
         }

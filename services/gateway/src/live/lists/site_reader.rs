@@ -3,13 +3,15 @@
 use super::pushed_list::RoundPace;
 use super::round::PushRound;
 use super::watcher::InboxWatcher;
-use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::deps::with_deadline;
 use crate::live::LiveState;
 use frontdesk_core::ids::{ConnectionId, ConversationId, SiteId};
-use frontdesk_core::inbox::ListIndex;
 use frontdesk_core::stable_hash::hash_bytes;
+use frontdesk_desk_core::inbox::ListIndex;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_rpc::list_requests::VIEWS_FEATURE;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, SiteConfig, VIEWS_FEATURE};
+use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::LogLimit;
 use std::collections::BTreeMap;
 use std::mem::take;
@@ -167,8 +169,7 @@ impl SiteListReader {
 
     async fn read_revisions(&mut self) -> Result<(), ApiError> {
         let call = self.live.deps.desk.read_last_inbox_change(&self.site);
-        let v1::InboxPush { changed_at, mut feature_revisions, .. } =
-            with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let v1::InboxPush { changed_at, mut feature_revisions, .. } = call.await?;
 
         self.views_revision = feature_revisions.remove(VIEWS_FEATURE).unwrap_or(0);
         self.live.rooms.note_revision(&self.site, feature_revisions.remove("rooms").unwrap_or(0));
@@ -239,8 +240,7 @@ impl SiteListReader {
 
     async fn read_changes(&mut self, wants_repair: bool) -> Result<(), ApiError> {
         let cursor = self.index.next_cursor(wants_repair);
-        let call = self.live.deps.desk_api.read_list_changes(&self.site, cursor);
-        let changes = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let changes = self.live.deps.desk_api.read_list_changes(&self.site, cursor).await?;
 
         let has_more = changes.has_more;
         let had_overflowed = self.index.has_overflowed();

@@ -1,6 +1,5 @@
 //! Ends connections of ended sign-ins, of signed-out accounts, of revoked API keys and of deleted sites.
 
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::conversation_links::check_link_not_ended;
 use crate::identity::session_basis::SessionBasis;
 use crate::live::LiveState;
@@ -77,8 +76,7 @@ async fn close_revoked_sessions(shared: &LiveState, sites: &ChangedSites) -> Res
 }
 
 async fn close_signed_out_accounts(shared: &LiveState, site: &SiteId) -> Result<(), ApiError> {
-    let call = shared.deps.desk.list_token_revocations(site);
-    let revocations = with_deadline(CALL_DEADLINE, "desk", call).await?;
+    let revocations = shared.deps.desk.list_token_revocations(site).await?;
     shared.connection_table.close_signed_out_accounts(site, &revocations);
     Ok(())
 }
@@ -114,13 +112,15 @@ pub(crate) fn close_when_link_ends(
 mod tests {
     use super::*;
     use crate::identity::tokens::TokenContent;
-    use crate::testing::{GatewayFixture, demo_site, test_token_key};
-    use crate::testing::{hmac_key, request_transcript_status};
-    use crate::testing::{system_time, test_agent_id, test_principal};
-    use frontdesk_core::identity::open_sign_ins::SignInId;
-    use frontdesk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyScope};
+    use crate::testing::{
+        GatewayFixture, demo_site, hmac_key, request_transcript_status, system_time,
+        test_principal, test_token_key,
+    };
     use frontdesk_core::principal::UserRole;
     use frontdesk_core::time::Millis;
+    use frontdesk_desk_core::identity::open_sign_ins::SignInId;
+    use frontdesk_desk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyScope};
+    use frontdesk_fakes::test_agent_id;
     use frontdesk_proto::v1::RefreshToken;
     use frontdesk_proto::v1::client_frame::Request;
     use frontdesk_proto::v1::server_frame::Frame;

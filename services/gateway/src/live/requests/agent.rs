@@ -2,7 +2,6 @@
 
 use super::conversation_editor::ConversationChange;
 use super::{RequestExecution, RequestResult, agent_lookup, common, submit_change};
-use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::live::agents::team_cache::MAX_LISTED_COLLEAGUES;
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::conversation::{Command, MAX_REASON_BYTES};
@@ -10,7 +9,7 @@ use frontdesk_core::ids::{AgentId, ConversationId, OfferId};
 use frontdesk_core::limits::start_throttle::TimedRequest;
 use frontdesk_core::presence::AgentStatus;
 use frontdesk_core::principal::Participant;
-use frontdesk_core::team_roster::{NameQuery, TeamRoster};
+use frontdesk_desk_core::team_roster::{NameQuery, TeamRoster};
 use frontdesk_proto::convert::{
     agent_status_from_proto, agent_view_to_agent_state, field_definition_to_proto,
     named_priorities_to_proto, participant_to_proto,
@@ -35,7 +34,7 @@ pub(super) fn set_agent_status(client: &Arc<ConnectedClient>, r: v1::SetStatus) 
     Ok(RequestExecution::ordered(async move {
         let site = &client.principal().site;
         let call = client.shared.deps.presence.set_agent_status(site, agent, status, &r.reason);
-        let view = with_deadline(CALL_DEADLINE, "presence", call).await?;
+        let view = call.await?;
         Ok(Some(Frame::AgentState(agent_view_to_agent_state(&view))))
     }))
 }
@@ -48,7 +47,7 @@ pub(super) fn accept_offer(client: &Arc<ConnectedClient>, r: &v1::AcceptOffer) -
     let client = client.clone();
     Ok(RequestExecution::Concurrent(Box::pin(async move {
         let call = client.shared.deps.routing.accept_offer(client.principal(), id, offer);
-        let call = with_deadline(COMMAND_DEADLINE, "routing", call);
+        let call = call;
         client.shared.overload.measure_request(TimedRequest::AcceptOffer, call).await?;
         // The notice of the assignment may have arrived first. Then the connection follows already.
         common::ensure_following_and_return_state(&client, id).await
@@ -66,7 +65,7 @@ pub(super) fn decline_offer(client: &Arc<ConnectedClient>, r: v1::DeclineOffer) 
     Ok(RequestExecution::Concurrent(Box::pin(async move {
         let call =
             client.shared.deps.routing.decline_offer(client.principal(), id, offer, &r.reason);
-        with_deadline(COMMAND_DEADLINE, "routing", call).await?;
+        call.await?;
         Ok(Some(Frame::Done(v1::Done {})))
     })))
 }

@@ -1,14 +1,14 @@
 //! Looks up agents of the caller's site for requests that name them.
 
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::principal::Participant;
-use frontdesk_core::team_roster::NameQuery;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::team_roster::NameQuery;
 use frontdesk_proto::v1::{ServerFrame, server_frame::Frame};
-use frontdesk_rpc::{ApiError, SiteConfig};
+use frontdesk_rpc::ApiError;
 use prost::Message as _;
 use std::sync::Arc;
 
@@ -39,7 +39,7 @@ pub(super) async fn load_connected_agent(
     let participant =
         load_agent_participant(&client.shared, &client.principal().site, agent).await?;
     let call = client.shared.deps.presence.find_agent(&client.principal().site, agent);
-    let view = with_deadline(CALL_DEADLINE, "presence", call).await?;
+    let view = call.await?;
     if view.is_none_or(|view| view.status == AgentStatus::Offline) {
         return Err(ApiError::InvalidState("the agent is offline".into()));
     }
@@ -51,7 +51,7 @@ pub(super) async fn list_connected_agents(
     client: &ConnectedClient,
 ) -> Result<Vec<Arc<AgentView>>, ApiError> {
     let call = client.shared.deps.presence.list_recent_agents(&client.principal().site);
-    let mut agents = with_deadline(CALL_DEADLINE, "presence", call).await?;
+    let mut agents = call.await?;
     agents.retain(|agent| agent.status != AgentStatus::Offline);
     Ok(agents)
 }
@@ -75,8 +75,7 @@ pub(super) fn notify_agent_on_any_gateway(
     let routing = shared.deps.routing.clone();
     let site = site.clone();
     shared.tasks.spawn("gateway.notify_agent", async move {
-        let call = routing.push_frame_to_agent(&site, agent, frame);
-        if let Err(error) = with_deadline(CALL_DEADLINE, "routing", call).await {
+        if let Err(error) = routing.push_frame_to_agent(&site, agent, frame).await {
             tracing::debug!(%agent, %error, "failed to notify agent of an invitation or mention");
         }
     });

@@ -4,9 +4,9 @@ use crate::identity::audit::{
     ConversationAccess, record_conversation_access, record_conversation_read,
 };
 use crate::live::connection::ConnectedClient;
-use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::ConversationId;
+use frontdesk_desk_core::audit::AuditAction;
 use frontdesk_rpc::ApiError;
 use parking_lot::Mutex;
 use serde_json::Value;

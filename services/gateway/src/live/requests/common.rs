@@ -4,23 +4,24 @@ use super::message_files::MessageFiles;
 use super::{
     RequestAnswer, RequestExecution, RequestResult, StartedRequest, finished_with_frame, guests,
 };
-use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
 use crate::live::delivery::following;
 use crate::live::delivery::history_budget::read_page_within_budget;
 use crate::live::requests::audit;
-use frontdesk_core::audit::AuditAction;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
-    Attachment, Command, CommandOutcome, ConversationPhase, ECHO_PREFIX, SCHEDULED_PREFIX,
+    Attachment, Command, CommandEnvelope, CommandOutcome, ConversationPhase, ECHO_PREFIX,
+    SCHEDULED_PREFIX,
 };
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::{Origin, UserRole};
+use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_rpc::desk_api::resolve_page_limit;
 use frontdesk_proto::convert::MessageAcknowledgement;
 use frontdesk_proto::v1::{self, server_frame::Frame};
-use frontdesk_rpc::{
-    ApiError, CommandEnvelope, CommandReplyFuture, ConversationFilter, EventPageEntry,
-    EventPageQuery, resolve_page_limit,
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::{
+    CommandReplyFuture, ConversationFilter, EventPageEntry, EventPageQuery,
 };
 use frontdesk_telemetry::traces::{self, Span, TraceSpanKind};
 use prost::Message as _;
@@ -177,7 +178,7 @@ impl PendingMessage {
     }
 
     pub(super) async fn wait_for_answer(mut self) -> RequestAnswer {
-        let outcome = with_deadline(COMMAND_DEADLINE, "sessions", &mut self.outcome).await;
+        let outcome = (&mut self.outcome).await;
         let acknowledgement =
             outcome.and_then(|outcome| self.acknowledgement_from_outcome(outcome));
         self.finish_message_spans(acknowledgement.as_ref().map(drop));
@@ -282,7 +283,7 @@ pub(super) fn list_conversations(
             filter,
             MAX_LISTED_CONVERSATIONS,
         );
-        let mut summaries = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        let mut summaries = call.await?;
         drop(turn);
         guests::add_guest_conversations(&client, &mut summaries).await;
         if client.principal().role == UserRole::RestrictedAgent {

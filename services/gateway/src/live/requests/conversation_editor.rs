@@ -4,18 +4,17 @@
 
 use super::agent_lookup::load_agent_participant;
 use crate::admission::peer_address::PeerAddress;
-use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::identity::audit::{ConversationAccess, is_own_conversation, record_conversation_access};
 use crate::identity::queue_limit::load_readable_summary;
 use crate::live::LiveState;
 use crate::live::connection::ConnectedClient;
-use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{
     Command, CommandError, ConversationSummary, MAX_MENTIONS, Outcome, SnoozeRequest,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::principal::{Participant, Principal};
-use frontdesk_core::site::queue_limit::ReadableQueues;
+use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::site::queue_limit::ReadableQueues;
 use frontdesk_rpc::ApiError;
 use serde_json::{Value, json};
 
@@ -197,8 +196,7 @@ impl<'a> ConversationEditor<'a> {
 
         self.audit_change(&summary, AuditAction::ASSIGN, json!({ "agent": account.id })).await?;
         let assignee = Participant::from_agent_profile(account.id, &account.profile);
-        let assigned = deps.routing.assign_conversation(caller, id, &assignee, agent.is_none());
-        with_deadline(COMMAND_DEADLINE, "routing", assigned).await
+        deps.routing.assign_conversation(caller, id, &assignee, agent.is_none()).await
     }
 
     /// Checks only the site, and not whether the caller may read the conversation.
@@ -206,8 +204,7 @@ impl<'a> ConversationEditor<'a> {
         self,
         id: ConversationId,
     ) -> Result<ConversationSummary, ApiError> {
-        let summary = self.gateway.deps.sessions.read_conversation_summary(id, None);
-        let summary = with_deadline(CALL_DEADLINE, "sessions", summary).await?;
+        let summary = self.gateway.deps.sessions.read_conversation_summary(id, None).await?;
         if summary.site == self.caller.site {
             Ok(summary)
         } else {

@@ -2,13 +2,12 @@
 //! Every start and every reopening must go through here.
 
 use super::submit_command_envelope;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::connection::ConnectedClient;
-use frontdesk_core::conversation::ConversationOpening;
+use frontdesk_core::conversation::{CommandEnvelope, ConversationOpening};
 use frontdesk_core::ids::VisitorId;
 use frontdesk_core::limits::start_throttle::TimedRequest;
-use frontdesk_rpc::{ApiError, CommandEnvelope};
+use frontdesk_rpc::ApiError;
 use uuid::Uuid;
 
 pub(super) async fn submit_opening_command(
@@ -34,13 +33,12 @@ async fn submit_within_open_limit(
         conversation: envelope.conversation,
         attempt: Uuid::now_v7(),
     };
-    with_deadline(CALL_DEADLINE, "sessions", sessions.begin_conversation_opening(&opening)).await?;
+    sessions.begin_conversation_opening(&opening).await?;
 
     let outcome = submit_command_envelope(client, envelope).await;
     // A command without a final answer may still be committed, so its opening must keep counting.
     if !outcome.as_ref().is_err_and(ApiError::is_retryable) {
-        let ended = sessions.end_conversation_opening(&opening);
-        if let Err(error) = with_deadline(CALL_DEADLINE, "sessions", ended).await {
+        if let Err(error) = sessions.end_conversation_opening(&opening).await {
             tracing::debug!(%error, "failed to end an opening, it counts until it expires");
         }
     }

@@ -3,16 +3,15 @@
 
 use super::conversation_editor::ConversationEditor;
 use super::{RequestAnswer, RequestExecution, RequestResult, submit_command_envelope};
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::session_basis::link_of_claim_error;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::connection::ConnectedClient;
-use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{CommandEnvelope, Event};
-use frontdesk_core::email::transcript::{decide_transcript_request, transcript_recipient};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Audience, Origin, UserRole};
+use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::email::transcript::{decide_transcript_request, transcript_recipient};
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
@@ -83,7 +82,7 @@ async fn load_requests(
     let mut next_page = Some(Seq::ZERO);
     while let Some(after) = next_page {
         let call = client.shared.deps.sessions.scan_event_page(id, Audience::Internal, after);
-        let page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        let page = call.await?;
         let events = page.events.into_iter().flat_map(|event| event_from_proto(event, Seq::ZERO));
         requests.extend(events.filter(|event| transcript_recipient(event).is_some()));
         next_page = page.next_page;

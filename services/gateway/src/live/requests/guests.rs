@@ -10,12 +10,12 @@ use super::{
 use crate::deps::with_deadline;
 use crate::live::LiveState;
 use crate::live::connection::ConnectedClient;
-use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{
     AttentionRequestKind, Command, ConversationSummary, MAX_INVITATION_NOTE_BYTES,
 };
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq};
 use frontdesk_core::principal::{Participant, Principal};
+use frontdesk_desk_core::audit::AuditAction;
 use frontdesk_proto::convert::{build_invitation_push, build_mention_push};
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;

@@ -2,12 +2,13 @@
 //! so a file is marked before its message is submitted, and unmarked only after a rejection. The
 //! desk turns the mark of a second message into `Sent`, which no rejection undoes.
 
-use crate::deps::{CALL_DEADLINE, GatewayDeps, with_deadline};
+use crate::deps::GatewayDeps;
 use frontdesk_core::conversation::{Attachment, MAX_ATTACHMENTS};
 use frontdesk_core::ids::{AttachmentId, ConversationId};
 use frontdesk_core::principal::Principal;
-use frontdesk_core::site::AttachmentState::{Sending, Sent, Uploaded};
-use frontdesk_rpc::{ApiError, AttachmentRecord, AttachmentState};
+use frontdesk_desk_core::site::AttachmentState::{Sending, Sent, Uploaded};
+use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState};
+use frontdesk_rpc::ApiError;
 
 /// The files of one message, each in the state in which it was found.
 #[derive(Default)]
@@ -44,8 +45,9 @@ impl MessageFiles {
 
         for id in attachment_ids {
             let id: AttachmentId = id.parse()?;
-            let call = deps.desk.find_attachment_record(&sender.site, id);
-            let record = with_deadline(CALL_DEADLINE, "desk", call)
+            let record = deps
+                .desk
+                .find_attachment_record(&sender.site, id)
                 .await?
                 .filter(|record| record.conversation == conversation && record.state.is_available())
                 .filter(|record| !record.is_from_staff || sender.agent_id().is_some())
@@ -102,8 +104,7 @@ async fn change_file_state(
     to: AttachmentState,
 ) -> Result<(), ApiError> {
     let changed = AttachmentRecord { state: to, ..record.clone() };
-    let call = deps.desk.advance_attachment_record(changed, from);
-    with_deadline(CALL_DEADLINE, "desk", call).await
+    deps.desk.advance_attachment_record(changed, from).await
 }
 
 fn log_unchanged_file(record: &AttachmentRecord, result: Result<(), ApiError>) {

@@ -32,14 +32,13 @@ pub(crate) use request_names::{request_conversation_id, request_name};
 pub(crate) use request_scopes::{check_request_role, check_request_scope};
 pub(crate) use request_tracing::trace_request;
 
-use crate::deps::{COMMAND_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
 use conversation_editor::{ConversationChange, ConversationEditor};
-use frontdesk_core::conversation::{Command, CommandOutcome};
+use frontdesk_core::conversation::{Command, CommandEnvelope, CommandOutcome};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
 use frontdesk_core::principal::Origin;
 use frontdesk_proto::v1::{self, client_frame::Request, server_frame::Frame};
-use frontdesk_rpc::{ApiError, CommandEnvelope};
+use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::traces;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -167,7 +166,7 @@ fn submit_command_envelope(
         Some(command_span) => sessions.submit_traced_command(envelope, command_span.context()),
     };
     async move {
-        let outcome = with_deadline(COMMAND_DEADLINE, "sessions", call).await;
+        let outcome = call.await;
         if let Some(command_span) = command_span {
             command_span.end_with_outcome(outcome.as_ref().map_err(ApiError::metric_label));
         }

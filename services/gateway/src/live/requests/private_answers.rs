@@ -3,11 +3,11 @@
 
 use super::submit_command_envelope;
 use crate::live::connection::ConnectedClient;
-use frontdesk_core::conversation::{Command, CommandOutcome};
+use frontdesk_core::conversation::{Command, CommandEnvelope, CommandOutcome};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::rules::QuestionKind;
-use frontdesk_rpc::{ApiError, CommandEnvelope};
+use frontdesk_rpc::ApiError;
 
 /// `None` if the conversation has no other outside reader, and takes an ordinary answer.
 pub(super) async fn try_private_answer(

@@ -2,7 +2,6 @@
 //! does not know `limit_agents_to_own_queues`, and lets the whole team change what is not live.
 
 use super::{RequestExecution, StartedRequest, execute_request, request_conversation_id};
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::queue_limit::check_queue_limit;
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::ids::ConversationId;
@@ -56,5 +55,5 @@ async fn check_own_queues(client: &ConnectedClient, id: ConversationId) -> Resul
         return Ok(());
     }
     let call = deps.sessions.read_conversation_summary(id, None);
-    check_queue_limit(deps, caller, &with_deadline(CALL_DEADLINE, "sessions", call).await?).await
+    check_queue_limit(deps, caller, &call.await?).await
 }

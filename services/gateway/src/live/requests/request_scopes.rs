@@ -7,8 +7,8 @@ use crate::identity::session_basis::{
 };
 use crate::live::lists::asks_for_lists;
 use frontdesk_core::conversation::COLLABORATOR_REJECTION;
-use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::principal::UserRole;
+use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_rpc::ApiError;
 
@@ -88,7 +88,7 @@ pub(super) fn address_change_by_link_error() -> ApiError {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_core::identity::sign_in_settings::ApiKeyId;
+    use frontdesk_desk_core::identity::sign_in_settings::ApiKeyId;
     use frontdesk_proto::v1::WatchInbox;
 
     #[test]

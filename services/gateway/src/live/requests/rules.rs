@@ -16,7 +16,8 @@ use frontdesk_core::messages::escape_markdown;
 use frontdesk_core::rules::{AnswerInput, PERSON_CHOICE, QuestionKind, Rule};
 use frontdesk_proto::convert::{answer_input_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1::{self, event::Body, server_frame::Frame};
-use frontdesk_rpc::{ApiError, EventPageQuery};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::EventPageQuery;
 use std::sync::Arc;
 
 /// Keeps a list of 256 macros within one reply.

@@ -7,20 +7,19 @@ use super::private_answers::try_private_answer;
 use super::{
     RequestAnswer, RequestExecution, RequestResult, submit_command_envelope, submit_for_done,
 };
-use crate::deps::{COMMAND_DEADLINE, with_deadline};
 use crate::identity::customers::check_anonymous_visitors_allowed;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::connection::ConnectedClient;
-use frontdesk_core::audit::AuditAction;
-use frontdesk_core::conversation::{Command, ContactDetails, ConversationPhase};
+use frontdesk_core::conversation::{Command, CommandEnvelope, ContactDetails, ConversationPhase};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::limits::start_throttle::ArrivalStep;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::rules::QuestionKind;
-use frontdesk_core::visited_pages::clean_visited_pages;
+use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::visited_pages::clean_visited_pages;
 use frontdesk_proto::v1::{self, server_frame::Frame};
-use frontdesk_rpc::{ApiError, CommandEnvelope};
+use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -106,8 +105,7 @@ pub(super) fn provide_contact_details(
     let id = conversation_id.parse()?;
     Ok(RequestExecution::ordered(async move {
         let visitor = Some(client.principal().clone());
-        let call = client.shared.deps.sessions.read_conversation_summary(id, visitor);
-        let summary = with_deadline(COMMAND_DEADLINE, "sessions", call).await?;
+        let summary = client.shared.deps.sessions.read_conversation_summary(id, visitor).await?;
         let old_address = summary.email_address.as_deref().filter(|_| !contact.email.is_empty());
         if old_address.is_some_and(|old| !old.eq_ignore_ascii_case(&contact.email)) {
             let details = serde_json::json!({ "is_replaced": true });

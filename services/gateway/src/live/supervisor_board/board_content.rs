@@ -2,12 +2,14 @@
 
 use frontdesk_core::ids::QueueId;
 use frontdesk_core::presence::{AgentStatus, AgentView};
-use frontdesk_core::team_roster::TeamRoster;
+use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::site::SiteConfig;
+use frontdesk_desk_core::team_roster::TeamRoster;
+use frontdesk_desk_rpc::convert::queue_view_to_proto;
+use frontdesk_desk_rpc::statistics::QueueDayCounts;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{
-    QueueConfig, QueueDayCounts, QueueView, SiteConfig, convert::queue_view_to_proto,
-};
+use frontdesk_rpc::api::queueing::QueueView;
 use std::collections::HashMap;
 use std::sync::Arc;
 

@@ -1,10 +1,10 @@
 //! Collects the data of a board.
 
 use super::board_content::{self, BoardData, SiteBoard};
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
 use frontdesk_core::ids::{QueueId, SiteId};
-use frontdesk_rpc::{ApiError, QueueDayCounts};
+use frontdesk_desk_rpc::statistics::QueueDayCounts;
+use frontdesk_rpc::ApiError;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -47,7 +47,7 @@ pub(super) async fn load_board(
     let deps = &shared.deps;
     let (config, queues, roster) = tokio::try_join!(
         deps.find_site(site),
-        with_deadline(CALL_DEADLINE, "queueing", deps.queueing.list_site_queues(site)),
+        deps.queueing.list_site_queues(site),
         shared.teams.load_roster(deps, site),
     )?;
     let config = config.ok_or_else(|| ApiError::NotFound("site".into()))?;

@@ -4,7 +4,7 @@ use super::board_content::{SiteBoard, saturating_u32};
 use crate::live::site_watchers::SiteWatcher;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::presence::AgentView;
-use frontdesk_core::team_roster::NameQuery;
+use frontdesk_desk_core::team_roster::NameQuery;
 use frontdesk_proto::convert::{agent_view_to_agent_state, timestamp_to_proto};
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use std::collections::BTreeMap;

@@ -2,13 +2,14 @@
 
 use crate::admission::peer_address::PeerAddress;
 use crate::live::agents::pollers::POLLER_LINGER;
-use crate::testing::{GatewayFixture, test_agent_id, test_principal};
+use crate::testing::{GatewayFixture, test_principal};
 use axum::body::Body;
 use axum::http::Request;
 use axum::response::Response;
 use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Origin, UserRole};
+use frontdesk_fakes::test_agent_id;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use serde_json::{Value, json};
 use std::time::Duration;

@@ -1,6 +1,7 @@
 //! Tests of the gRPC transport with a tonic client.
 
-use crate::testing::{GatewayFixture, SITE_KEY, agent_sign_in_request, hello_request, with_token};
+use crate::testing::{GatewayFixture, agent_sign_in_request, hello_request, with_token};
+use frontdesk_desk_fakes::SITE_KEY;
 use frontdesk_proto::v1::auth_service_client::AuthServiceClient;
 use frontdesk_proto::v1::chat_service_client::ChatServiceClient;
 use frontdesk_proto::v1::client_frame::Request as Ask;

@@ -3,7 +3,6 @@
 use crate::admission::file_transfers::{DownloadPlace, attachment_to_proto, open_attachment};
 use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::audit;
 use crate::identity::http_callers::authenticate_participant;
 use crate::identity::queue_limit::load_readable_summary;
@@ -15,16 +14,18 @@ use axum::body::Body;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::EventBody;
 use frontdesk_core::files::draft_conversation_id;
 use frontdesk_core::files::file_name::clean_file_name;
-use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, SiteId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::principal::Principal;
+use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_desk_core::identity::sign_in_settings::ApiKeyScope;
+use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState};
 use frontdesk_proto::convert::decode_event;
-use frontdesk_rpc::{ApiError, AttachmentRecord, AttachmentState, EventPageQuery};
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::EventPageQuery;
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use std::sync::Arc;
 
@@ -74,8 +75,7 @@ pub(crate) async fn serve_linked_file(
     id: AttachmentId,
 ) -> Result<Response, HttpError> {
     let not_found = || ApiError::NotFound("link".into());
-    let record =
-        with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_attachment_record(site, id));
+    let record = shared.deps.desk.find_attachment_record(site, id);
     let record =
         record.await?.filter(|record| record.state.is_available()).ok_or_else(not_found)?;
     let requester = requester.with_conversation(record.conversation);
@@ -95,8 +95,7 @@ pub(crate) async fn serve_attachment_download(
         authenticate_participant(&shared, peer, &headers, ApiKeyScope::Read).await?;
     let id: AttachmentId = id.parse()?;
     let not_found = || ApiError::NotFound(format!("attachment {id}"));
-    let call = shared.deps.desk.find_attachment_record(&principal.site, id);
-    let record = with_deadline(CALL_DEADLINE, "desk", call).await?;
+    let record = shared.deps.desk.find_attachment_record(&principal.site, id).await?;
     let record = record.filter(|record| record.state.is_available()).ok_or_else(not_found)?;
     scope.check_conversation(record.conversation).map_err(|_| not_found())?;
 
@@ -144,7 +143,7 @@ async fn may_read_file(
         let query = EventPageQuery::forwards(file.conversation, Some(reader), end, EVENTS_PER_PAGE);
         let call =
             shared.deps.sessions.read_event_page(EventPageQuery { backwards: true, ..query });
-        let page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        let page = call.await?;
         let bytes: usize = page.events.iter().map(|entry| entry.encoded_event.len()).sum();
         shared.limiter.spend(Resource::DownloadBytes, requester, bytes as u64)?;
 

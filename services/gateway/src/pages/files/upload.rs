@@ -15,8 +15,8 @@ use frontdesk_core::conversation::ConversationPhase;
 use frontdesk_core::files::draft_conversation_id;
 use frontdesk_core::ids::{AttachmentId, ConversationId};
 use frontdesk_core::principal::{Principal, UserRole};
-use frontdesk_core::site::UNSENT_ATTACHMENT_LIFETIME;
-use frontdesk_rpc::{ApiError, AttachmentRecord, AttachmentState};
+use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState, UNSENT_ATTACHMENT_LIFETIME};
+use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::traces;
 use futures::{StreamExt as _, stream};
 use std::io;
@@ -108,8 +108,7 @@ impl FileUpload {
             state: AttachmentState::Pending,
             is_from_staff: self.uploader.agent_id().is_some(),
         };
-        let adding = self.shared.deps.desk.add_attachment_record(record.clone());
-        with_deadline(CALL_DEADLINE, "desk", adding).await?;
+        self.shared.deps.desk.add_attachment_record(record.clone()).await?;
         Ok(record)
     }
 
@@ -152,8 +151,7 @@ impl FileUpload {
 
     async fn complete_record(&self, uploaded: &AttachmentRecord) -> Result<(), ApiError> {
         let desk = &self.shared.deps.desk;
-        let advancing = desk.advance_attachment_record(uploaded.clone(), AttachmentState::Pending);
-        with_deadline(CALL_DEADLINE, "desk", advancing).await?;
+        desk.advance_attachment_record(uploaded.clone(), AttachmentState::Pending).await?;
         check_conversation_open(&self.shared, &self.uploader, self.conversation).await
     }
 
@@ -164,9 +162,7 @@ impl FileUpload {
 
     async fn delete_bytes_and_record(&self, record: &AttachmentRecord) -> Result<(), ApiError> {
         self.delete_bytes(record).await?;
-        let removing =
-            self.shared.deps.desk.remove_attachment_records(&record.site, vec![record.id]);
-        with_deadline(CALL_DEADLINE, "desk", removing).await
+        self.shared.deps.desk.remove_attachment_records(&record.site, vec![record.id]).await
     }
 }
 

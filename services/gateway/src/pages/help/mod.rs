@@ -7,20 +7,20 @@ mod layout;
 
 use crate::admission::http_error::HttpError;
 use crate::admission::peer_address::PeerAddress;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::pages::PagesState;
 use crate::pages::unknown_paths::serve_unknown_path;
 use axum::Extension;
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, HeaderName, Uri, header};
 use axum::response::{IntoResponse, Redirect, Response};
-use frontdesk_core::help::{HelpContent, HelpQuery, article_url};
-use frontdesk_core::identity::page_origins::PageOrigin;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::language::Language;
 use frontdesk_core::limits::Resource;
+use frontdesk_desk_core::help::{HelpContent, HelpQuery, article_url};
+use frontdesk_desk_core::identity::page_origins::PageOrigin;
+use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_proto::v1::HelpOutcome;
-use frontdesk_rpc::{ApiError, SiteConfig};
+use frontdesk_rpc::ApiError;
 use layout::HelpPage;
 use maud::html;
 use serde::Deserialize;
@@ -76,8 +76,7 @@ impl<'s> HelpVisit<'s> {
         tag: &str,
     ) -> Result<HelpContent, ApiError> {
         self.shared.limiter.spend(Resource::HelpRequests, &self.peer.anonymous_requester(), 1)?;
-        let call = self.shared.deps.desk_api.read_help(&self.site.id, query, tag.into());
-        with_deadline(CALL_DEADLINE, "desk", call).await
+        self.shared.deps.desk_api.read_help(&self.site.id, query, tag.into()).await
     }
 
     pub(crate) async fn count_outcome(
@@ -89,7 +88,7 @@ impl<'s> HelpVisit<'s> {
         shared.limiter.spend(Resource::HelpOutcomes, &peer.anonymous_requester(), 1)?;
         let call =
             shared.deps.desk.count_help_outcome(&site.id, outcome, subject.into(), shared.now());
-        with_deadline(CALL_DEADLINE, "desk", call).await
+        call.await
     }
 
     /// Other sites cannot make their visitors count. A lost count does not cost a visitor the page.
@@ -231,8 +230,7 @@ async fn find_moved_article(
 
 /// The only site, or else the only one with this domain.
 async fn find_site_of_host(shared: &PagesState, host: &str) -> Result<SiteId, ApiError> {
-    let mut sites =
-        with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.list_site_configs()).await?;
+    let mut sites = shared.deps.desk.list_site_configs().await?;
     if sites.len() > 1 {
         sites.retain(|site| site.help_centre.domain.as_deref() == host.split(':').next());
     }

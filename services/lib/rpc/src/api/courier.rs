@@ -1,16 +1,12 @@
-//! The role `courier`: it follows conversations and runs everything that talks to the outside.
+//! How `sessions` tells the role `courier` of new events, and how a call finds its courier.
 
-use super::{
-    AssistantTrials, Channels, IncomingEmail, OldDesks, OutgoingEmail, Search, StaffPushes,
-    Webhooks, Websites,
-};
-use crate::calls::{CallRoute, CallTarget, role_calls};
+use crate::calls::{CallRoute, CallTarget, ToCluster};
+use crate::role_calls;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::presence::NodeRole;
 use serde::{Deserialize, Serialize};
-use std::sync::Arc;
 use std::time::Duration;
 
 /// The owner of this shard runs the tasks that only one courier may run.
@@ -72,15 +68,15 @@ impl HeadNotice {
     }
 }
 
-pub(super) fn courier_owner_route(site: &SiteId) -> CallRoute {
+pub fn courier_owner_route(site: &SiteId) -> CallRoute {
     CallRoute::to_site_owner(NodeRole::Courier, site)
 }
 
-pub(super) fn any_courier_route() -> CallRoute {
+pub fn any_courier_route() -> CallRoute {
     CallRoute::from_target(CallTarget::AnyNode(NodeRole::Courier))
 }
 
-pub(super) fn courier_singleton_route() -> CallRoute {
+pub fn courier_singleton_route() -> CallRoute {
     CallRoute::from_target(CallTarget::ShardOwner(NodeRole::Courier, COURIER_SINGLETON_SHARD))
 }
 
@@ -92,66 +88,3 @@ role_calls! {
             => courier_owner_route(site).with_deadline(NOTICE_DEADLINE);
     }
 }
-
-/// All calls of the role, by subject.
-#[derive(Clone)]
-pub struct CourierCalls {
-    pub notices: Arc<dyn Courier>,
-    pub webhooks: Arc<dyn Webhooks>,
-    pub pushes: Arc<dyn StaffPushes>,
-    pub trials: Arc<dyn AssistantTrials>,
-    pub channels: Arc<dyn Channels>,
-    pub websites: Arc<dyn Websites>,
-    pub old_desks: Arc<dyn OldDesks>,
-    pub search: Arc<dyn Search>,
-    pub outgoing_email: Arc<dyn OutgoingEmail>,
-    pub incoming_email: Arc<dyn IncomingEmail>,
-}
-
-impl CourierCalls {
-    /// Sends all calls to one object.
-    pub fn answered_by<T>(courier: Arc<T>) -> Self
-    where
-        T: Courier
-            + Channels
-            + Webhooks
-            + StaffPushes
-            + Search
-            + OutgoingEmail
-            + IncomingEmail
-            + Websites
-            + OldDesks
-            + AssistantTrials,
-    {
-        Self {
-            notices: courier.clone(),
-            webhooks: courier.clone(),
-            pushes: courier.clone(),
-            trials: courier.clone(),
-            channels: courier.clone(),
-            websites: courier.clone(),
-            old_desks: courier.clone(),
-            search: courier.clone(),
-            outgoing_email: courier.clone(),
-            incoming_email: courier,
-        }
-    }
-
-    /// For tests without a courier. Every call answers `Unimplemented`.
-    pub fn absent() -> Self {
-        Self::answered_by(Arc::new(AbsentCourier))
-    }
-}
-
-struct AbsentCourier;
-
-impl Courier for AbsentCourier {}
-impl Webhooks for AbsentCourier {}
-impl StaffPushes for AbsentCourier {}
-impl AssistantTrials for AbsentCourier {}
-impl Channels for AbsentCourier {}
-impl Websites for AbsentCourier {}
-impl OldDesks for AbsentCourier {}
-impl Search for AbsentCourier {}
-impl OutgoingEmail for AbsentCourier {}
-impl IncomingEmail for AbsentCourier {}

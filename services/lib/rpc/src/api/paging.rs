@@ -6,7 +6,7 @@
 //! changed, and only 2,000 of the others. With a check every 10 s, a pass through 100,000 open
 //! conversations takes about 500 s.
 
-use super::{ConversationPageStart, Sessions};
+use super::sessions::{ConversationPageStart, Sessions};
 use crate::ApiError;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::ConversationId;

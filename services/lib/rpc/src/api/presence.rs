@@ -2,6 +2,7 @@
 //! linearizable. Each request becomes one command to the presence group.
 
 use crate::ApiError;
+use crate::deadline::{WithDeadlines, with_deadline};
 use async_trait::async_trait;
 use frontdesk_core::ids::{AgentId, ConnectionId, ConversationId, NodeId, SiteId};
 use frontdesk_core::presence::{
@@ -10,7 +11,11 @@ use frontdesk_core::presence::{
 };
 use frontdesk_core::time::{Millis, Timestamp};
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::broadcast;
+
+/// Covers the election of a new leader.
+const PRESENCE_DEADLINE: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Clone)]
 pub struct NewAgentConnection {
@@ -239,4 +244,42 @@ async fn propose_and_return_agent(
 
 fn agent_key(site: &SiteId, agent: AgentId) -> AgentKey {
     AgentKey { site: site.clone(), agent }
+}
+
+impl dyn Presence {
+    /// Gives each call a deadline.
+    pub fn with_deadlines(self: Arc<Self>) -> Arc<Self> {
+        Arc::new(WithDeadlines(self))
+    }
+}
+
+#[async_trait]
+impl Presence for WithDeadlines<dyn Presence> {
+    async fn propose_action(&self, action: PresenceAction) -> Result<PresenceReply, ApiError> {
+        with_deadline(PRESENCE_DEADLINE, "propose_action", self.0.propose_action(action)).await
+    }
+
+    fn rejection_to_error(&self, rejection: PresenceRejection) -> ApiError {
+        self.0.rejection_to_error(rejection)
+    }
+
+    async fn find_agent(
+        &self,
+        site: &SiteId,
+        agent: AgentId,
+    ) -> Result<Option<AgentView>, ApiError> {
+        with_deadline(PRESENCE_DEADLINE, "find_agent", self.0.find_agent(site, agent)).await
+    }
+
+    async fn list_agents(&self, site: Option<&SiteId>) -> Result<Vec<Arc<AgentView>>, ApiError> {
+        with_deadline(PRESENCE_DEADLINE, "list_agents", self.0.list_agents(site)).await
+    }
+
+    async fn list_recent_agents(&self, site: &SiteId) -> Result<Vec<Arc<AgentView>>, ApiError> {
+        with_deadline(PRESENCE_DEADLINE, "list_agents", self.0.list_recent_agents(site)).await
+    }
+
+    fn subscribe_presence_changes(&self) -> broadcast::Receiver<PresenceChange> {
+        self.0.subscribe_presence_changes()
+    }
 }

@@ -1,6 +1,7 @@
 //! Calls that every process answers, whichever roles it has.
 
-use crate::calls::{CallRoute, role_calls};
+use crate::calls::{CallRoute, ToProcess};
+use crate::role_calls;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::FoundingProgress;

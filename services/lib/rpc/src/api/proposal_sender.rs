@@ -1,6 +1,6 @@
 //! Sends commands to the presence group, so that each takes effect once even if it is repeated.
 
-use super::{PresenceProposal, Voter};
+use super::voter::{PresenceProposal, Voter};
 use crate::ApiError;
 use frontdesk_core::presence::{PresenceAction, PresenceReply, RequestId};
 use frontdesk_runtime::CallGatherer;

@@ -10,11 +10,11 @@ use frontdesk_core::conversation::{
     CommandEnvelope, CommandOutcome, ConversationOpening, ConversationSummary, Event, TicketFilter,
     TicketPosition, count_chats_up_to,
 };
+use frontdesk_core::conversation_record::ConversationRecord;
+use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, NodeId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::rules::MAX_COUNTED_CHATS;
-use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
-use frontdesk_core::statistics::ConversationRecord;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_proto::v1;

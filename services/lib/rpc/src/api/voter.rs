@@ -1,6 +1,6 @@
 //! Calls that a voter of the presence group answers.
 
-use super::ClusterView;
+use super::cluster_view::ClusterView;
 use crate::ApiError;
 use async_trait::async_trait;
 use frontdesk_core::format::DataFormat;

@@ -6,13 +6,13 @@ use frontdesk_proto::ApiError;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-pub(crate) fn encode_json<T: Serialize + ?Sized>(value: &T) -> Result<Bytes, ApiError> {
+pub fn encode_json<T: Serialize + ?Sized>(value: &T) -> Result<Bytes, ApiError> {
     let encoded = serde_json::to_vec(value);
     encoded
         .map(Bytes::from)
         .map_err(|e| ApiError::Internal(format!("cannot encode a message to another process: {e}")))
 }
 
-pub(crate) fn decode_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, ApiError> {
+pub fn decode_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, ApiError> {
     serde_json::from_slice(bytes).map_err(decoding_error)
 }

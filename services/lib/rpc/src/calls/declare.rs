@@ -17,10 +17,12 @@
 /// - the trait `Desk`, whose methods return `Result<_, ApiError>`; a method that a role does not
 ///   implement returns `Unimplemented`;
 /// - `impl Desk` for the client that implements `JsonCallSender<ToDesk>`;
-/// - `<dyn Desk>::CALLS` and `<dyn Desk>::answer_call`, for the process that has the role.
+/// - `<dyn Desk>::with_deadlines`, so that no caller sets a deadline of its own;
+/// - `<dyn Desk>::into_service`, for the process that has the role.
+#[macro_export]
 macro_rules! role_calls {
     (
-        $service:literal, $Destination:ident;
+        $service:literal, $Destination:ty;
         $(#[$about:meta])*
         pub trait $Role:ident $(: $($Parent:path),+)? {
             $(
@@ -61,7 +63,7 @@ macro_rules! role_calls {
         #[async_trait::async_trait]
         impl<C> $Role for C
         where
-            C: $($($Parent +)+)? $crate::calls::JsonCallSender<$crate::calls::$Destination>,
+            C: $($($Parent +)+)? $crate::calls::JsonCallSender<$Destination>,
         {
             $(
                 async fn $call(
@@ -78,9 +80,38 @@ macro_rules! role_calls {
             )*
         }
 
+        struct WithDeadlines(std::sync::Arc<dyn $Role>);
+
+        #[async_trait::async_trait]
+        impl $Role for WithDeadlines {
+            $(
+                async fn $call(
+                    &self,
+                    $( $($borrowed: &$Type)? $($owned: $Type)? ),*
+                ) -> Result<$Answer, $crate::ApiError> {
+                    let deadline = $route.answer_deadline();
+                    let call = self.0.$call($( $($borrowed)? $($owned)? ),*);
+                    $crate::with_deadline(deadline, stringify!($call), call).await
+                }
+            )*
+        }
+
         impl dyn $Role {
             pub const CALLS: &[&str] = &[$(stringify!($call)),*];
-            pub(crate) const SERVICE: &str = $service;
+            pub const SERVICE: &str = $service;
+
+            /// Gives each call the deadline of its declaration.
+            pub fn with_deadlines(self: std::sync::Arc<Self>) -> std::sync::Arc<Self> {
+                std::sync::Arc::new(WithDeadlines(self))
+            }
+
+            /// Serves this role to other processes.
+            pub fn into_service(self: std::sync::Arc<Self>) -> $crate::calls::RoleService {
+                $crate::calls::RoleService::new($service, move |call, request| {
+                    let role = self.clone();
+                    async move { role.answer_call(&call, &request).await }
+                })
+            }
 
             /// Answers a call from another process. `request` is the encoded request.
             #[allow(unused_variables, reason = "a request without arguments is empty")]
@@ -105,5 +136,3 @@ macro_rules! role_calls {
         }
     };
 }
-
-pub(crate) use role_calls;

@@ -8,21 +8,21 @@ use prost::encoding;
 use tonic::codegen::http::uri::PathAndQuery;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct RpcMethod {
+pub struct RpcMethod {
     /// Example: `frontdesk.internal.v1.Desk`.
-    pub(crate) service: &'static str,
-    pub(crate) name: &'static str,
-    pub(crate) encoding: CallEncoding,
+    pub service: &'static str,
+    pub name: &'static str,
+    pub encoding: CallEncoding,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) enum CallEncoding {
+pub enum CallEncoding {
     Json,
     Protobuf { path: &'static str, batch_field: Option<u32> },
 }
 
 impl RpcMethod {
-    pub(crate) const fn json(service: &'static str, name: &'static str) -> Self {
+    pub const fn json(service: &'static str, name: &'static str) -> Self {
         Self { service, name, encoding: CallEncoding::Json }
     }
 

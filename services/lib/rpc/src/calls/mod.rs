@@ -15,15 +15,12 @@ mod shared_stream;
 mod trace;
 
 pub(crate) use client::{call_once, receive_updates};
-pub(crate) use codec::{decode_json, encode_json};
-pub(crate) use declare::role_calls;
-pub(crate) use method::{CallEncoding, RpcMethod};
-pub(crate) use route::{CallRoute, CallTarget};
-pub(crate) use senders::{
-    CallSender, EncodedAnswerFuture, JsonCallSender, ToCluster, ToDesk, ToProcess,
-    send_protobuf_call,
-};
-pub(crate) use service::RoleService;
+pub use codec::{decode_json, encode_json};
+pub use method::{CallEncoding, RpcMethod};
+pub use route::{CallRoute, CallTarget};
+pub(crate) use senders::send_protobuf_call;
+pub use senders::{CallSender, EncodedAnswerFuture, JsonCallSender, ToCluster, ToProcess};
+pub use service::RoleService;
 pub(crate) use shared_stream::{SharedStreams, answer_batches, answer_in_time};
 pub use trace::{CallTraceLabels, answer_traced_call, send_traced_call};
 

@@ -7,10 +7,11 @@ use std::time::Duration;
 
 /// Covers all attempts of a call.
 const DEFAULT_CALL_DEADLINE: Duration = Duration::from_secs(4);
+const ANSWER_MARGIN: Duration = Duration::from_secs(1);
 
 /// Selects the process that answers a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum CallTarget {
+pub enum CallTarget {
     ShardOwner(NodeRole, ShardId),
     /// Any live process of a role.
     AnyNode(NodeRole),
@@ -21,32 +22,38 @@ pub(crate) enum CallTarget {
 }
 
 #[derive(Debug, Clone)]
-pub(crate) struct CallRoute {
-    pub(crate) target: CallTarget,
-    pub(crate) deadline: Duration,
+pub struct CallRoute {
+    pub target: CallTarget,
+    pub deadline: Duration,
 }
 
 impl CallRoute {
-    pub(crate) fn from_target(target: CallTarget) -> Self {
+    pub fn from_target(target: CallTarget) -> Self {
         Self { target, deadline: DEFAULT_CALL_DEADLINE }
     }
 
-    pub(crate) fn to_connected_process() -> Self {
+    pub fn to_connected_process() -> Self {
         Self::from_target(CallTarget::ConnectedProcess)
     }
 
-    pub(crate) fn to_site_owner(role: NodeRole, site_id: &SiteId) -> Self {
+    pub fn to_site_owner(role: NodeRole, site_id: &SiteId) -> Self {
         Self::from_target(CallTarget::ShardOwner(role, ShardId::of_site(site_id)))
     }
 
-    pub(crate) fn to_conversation_owner(conversation_id: ConversationId) -> Self {
+    pub fn to_conversation_owner(conversation_id: ConversationId) -> Self {
         Self::from_target(CallTarget::ShardOwner(
             NodeRole::Sessions,
             ShardId::of_conversation(conversation_id),
         ))
     }
 
-    pub(crate) fn with_deadline(self, deadline: Duration) -> Self {
+    /// The longest wait for the answer, also if the role runs in this process. The margin lets a
+    /// remote client give up first, because it knows the cause and may have a cached answer.
+    pub fn answer_deadline(&self) -> Duration {
+        self.deadline + ANSWER_MARGIN
+    }
+
+    pub fn with_deadline(self, deadline: Duration) -> Self {
         Self { deadline, ..self }
     }
 }

@@ -11,9 +11,9 @@ use serde::de::DeserializeOwned;
 
 /// The path of a call is a deeply nested future. The box hides it from the function of each RPC,
 /// where the compiler would otherwise prove once more that all of it is `Send`.
-pub(crate) type EncodedAnswerFuture<'a> = BoxFuture<'a, Result<Bytes, ApiError>>;
+pub type EncodedAnswerFuture<'a> = BoxFuture<'a, Result<Bytes, ApiError>>;
 
-pub(crate) trait CallSender {
+pub trait CallSender {
     /// Sends a request to the processes that its route selects.
     fn send_encoded_call(
         &self,
@@ -34,7 +34,7 @@ pub(crate) async fn send_protobuf_call<R: RoleRequest, O, A: Wire<R::Response, O
 }
 
 /// Gives a client all traits whose `role_calls!` names `Destination`.
-pub(crate) trait JsonCallSender<Destination>: Send + Sync + 'static {
+pub trait JsonCallSender<Destination>: Send + Sync + 'static {
     fn send_json_call<T: DeserializeOwned + Clone + Send + Sync + 'static>(
         &self,
         route: CallRoute,
@@ -44,8 +44,7 @@ pub(crate) trait JsonCallSender<Destination>: Send + Sync + 'static {
 }
 
 /// `ClusterClient` sends these RPCs.
-pub(crate) enum ToCluster {}
-/// `RemoteDesk` sends these RPCs.
-pub(crate) enum ToDesk {}
+pub enum ToCluster {}
+
 /// `ProcessClient` sends these RPCs.
-pub(crate) enum ToProcess {}
+pub enum ToProcess {}

@@ -26,13 +26,13 @@ pub(super) type AnswerCallFn =
     dyn Fn(String, Bytes) -> BoxFuture<'static, Result<Bytes, ApiError>> + Send + Sync;
 
 #[derive(Clone)]
-pub(crate) struct RoleService {
+pub struct RoleService {
     service_name: &'static str,
     answer_call: Arc<AnswerCallFn>,
 }
 
 impl RoleService {
-    pub(crate) fn new<F>(
+    pub fn new<F>(
         name: &'static str,
         answer: impl Fn(String, Bytes) -> F + Send + Sync + 'static,
     ) -> Self

@@ -2,8 +2,10 @@
 //! another voter when the stream ends.
 
 use super::voters::VoterPool;
+use crate::api::cluster_view::ClusterView;
+use crate::api::presence::PresenceChange;
+use crate::api::voter::ClusterUpdate;
 use crate::calls::receive_updates;
-use crate::{ClusterUpdate, ClusterView, PresenceChange};
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::{AgentDelta, AgentView};
 use frontdesk_proto::ApiError;

@@ -3,7 +3,7 @@
 
 use super::voter_clocks::VoterClocks;
 use super::voters::VoterClient;
-use crate::Voter as _;
+use crate::api::voter::Voter as _;
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::NodeId;

@@ -34,8 +34,8 @@ pub use process_client::ProcessClient;
 pub use voter_clocks::VoterClocks;
 pub use voters::VoterClient;
 
-use crate::PresenceChange;
-use crate::api::ClusterView;
+use crate::api::cluster_view::ClusterView;
+use crate::api::presence::PresenceChange;
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::ids::{NodeId, SiteId};
 use frontdesk_core::presence::{AgentView, NodeRole, PresenceAction, PresenceReply};

@@ -1,6 +1,9 @@
 //! A client for the calls that every process answers.
 
-use crate::calls::{CallRoute, CallSender, EncodedAnswerFuture, RpcMethod, call_once, decode_json};
+use crate::calls::{
+    CallRoute, CallSender, EncodedAnswerFuture, JsonCallSender, RpcMethod, ToProcess, call_once,
+    decode_json,
+};
 use bytes::Bytes;
 use frontdesk_proto::ApiError;
 use serde::de::DeserializeOwned;
@@ -13,8 +16,10 @@ impl ProcessClient {
     pub fn new(channel: Channel) -> Self {
         Self(channel)
     }
+}
 
-    pub(crate) async fn send_call<T: DeserializeOwned>(
+impl JsonCallSender<ToProcess> for ProcessClient {
+    async fn send_json_call<T: DeserializeOwned>(
         &self,
         route: CallRoute,
         method: RpcMethod,

@@ -3,7 +3,8 @@
 
 use super::ClusterClient;
 use crate::calls::{
-    CallRoute, CallSender, CallTarget, EncodedAnswerFuture, RpcMethod, call_once, decode_json,
+    CallRoute, CallSender, CallTarget, EncodedAnswerFuture, JsonCallSender, RpcMethod, ToCluster,
+    call_once, decode_json,
 };
 use bytes::Bytes;
 use frontdesk_core::presence::NodeRole;
@@ -23,16 +24,6 @@ const MAX_RETRY_TIME: Duration = Duration::from_secs(4);
 const RETRY_PAUSE: Duration = Duration::from_millis(60);
 
 impl ClusterClient {
-    /// Sends a call to the processes that its route selects.
-    pub(crate) async fn send_call<T: DeserializeOwned>(
-        &self,
-        route: CallRoute,
-        method: RpcMethod,
-        request: Bytes,
-    ) -> Result<T, ApiError> {
-        decode_json(&self.send_encoded_call(route, method, request).await?)
-    }
-
     async fn send_call_to_every_node(
         &self,
         role: NodeRole,
@@ -80,6 +71,17 @@ impl ClusterClient {
             self.channel_pool().call_process(address, method, request.clone(), left).await
         });
         answer.await
+    }
+}
+
+impl JsonCallSender<ToCluster> for ClusterClient {
+    async fn send_json_call<T: DeserializeOwned>(
+        &self,
+        route: CallRoute,
+        method: RpcMethod,
+        request: Bytes,
+    ) -> Result<T, ApiError> {
+        decode_json(&self.send_encoded_call(route, method, request).await?)
     }
 }
 

@@ -7,7 +7,7 @@
 use super::membership::{HEARTBEAT_INTERVAL, STUCK_AFTER};
 use super::voters::{VoterPool, VoterTarget};
 use super::{ChannelPool, ClusterClient, VoterClient};
-use crate::Voter as _;
+use crate::api::voter::Voter as _;
 use frontdesk_runtime::supervision::spawn_vital_thread;
 use std::sync::Arc;
 use tokio::sync::watch;

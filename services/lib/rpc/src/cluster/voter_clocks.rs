@@ -3,11 +3,10 @@
 
 use super::channels::ChannelPool;
 use super::voters::VoterClient;
-use crate::Voter as _;
+use crate::api::voter::Voter as _;
 use frontdesk_core::cluster::steady_time::median_of_voter_times;
 use frontdesk_runtime::Job;
-use frontdesk_runtime::clock::SteadyClock;
-use frontdesk_runtime::clock::{COMPARISON_INTERVAL, read_system_time};
+use frontdesk_runtime::clock::{COMPARISON_INTERVAL, SteadyClock, read_system_time};
 use futures::future::join_all;
 use std::sync::Arc;
 use std::time::Duration;

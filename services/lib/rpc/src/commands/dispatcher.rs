@@ -4,7 +4,8 @@
 
 use super::link::{self, LinkSenders};
 use super::shard_queue::{LinkId, OwnerRoute, ShardQueues};
-use crate::{ClusterClient, ClusterView};
+use crate::ClusterClient;
+use crate::api::cluster_view::ClusterView;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, NodeId};
 use frontdesk_core::presence::NodeRole;

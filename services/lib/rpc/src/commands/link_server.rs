@@ -1,8 +1,9 @@
 //! The owner's end of links: it puts commands into their mailboxes in order and returns the answers
 //! as they complete.
 
+use crate::ApiError;
+use crate::api::sessions::Sessions;
 use crate::wire::{Wire as _, decoding_error};
-use crate::{ApiError, Sessions};
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
@@ -170,7 +171,8 @@ fn start_attach(
     epoch: Epoch,
     request: GatewayAttachRequest,
 ) -> Result<PendingAnswer, ApiError> {
-    let request = crate::GatewayAttachRequest::from_wire(request).map_err(decoding_error)?;
+    let request =
+        crate::api::sessions::GatewayAttachRequest::from_wire(request).map_err(decoding_error)?;
     check_epoch(&**sessions, request.conversation, epoch)?;
     let sessions = sessions.clone();
     let attaching = async move {

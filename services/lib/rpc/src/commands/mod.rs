@@ -14,16 +14,18 @@ mod shard_queue;
 
 pub(crate) use link_server::accept_link;
 
+use crate::api::sessions::{
+    CommandReplyFuture, ConversationOwner, EventPage, EventPageQuery, GatewayAttachReply,
+    GatewayAttachRequest,
+};
 use crate::calls::{CallRoute, CallSender, EncodedAnswerFuture, RpcMethod, send_protobuf_call};
 use crate::wire::{Wire, decoding_error};
-use crate::{
-    ApiError, ClusterClient, CommandEnvelope, CommandReplyFuture, ConversationOwner, EventPage,
-    EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
-};
+use crate::{ApiError, ClusterClient};
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
+use frontdesk_core::conversation::CommandEnvelope;
 use frontdesk_core::ids::{ConversationId, NodeId};
 use frontdesk_proto::convert::encode_command_envelope;
 use frontdesk_proto::internal::{GatewayDetachRequest, OwnerHint, ReadEventPageRequest};

@@ -2,8 +2,9 @@
 //! when a moving shard is ready for its next owner.
 
 use super::{AcquireError, ShardHost};
+use crate::ClusterClient;
+use crate::api::cluster_view::ClusterView;
 use crate::metrics::{ShardMoveStep, record_shard_move};
-use crate::{ClusterClient, ClusterView};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, NodeId};
 use frontdesk_core::presence::{NodeRole, PresenceAction, PresenceReply};

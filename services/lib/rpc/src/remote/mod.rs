@@ -2,14 +2,10 @@
 //! that the placement names, and repeat it where that is safe. Calls to the courier and to routing
 //! need no state, so `ClusterClient` itself implements them.
 
-mod desk;
-mod json_senders;
 mod observer;
 mod presence;
 mod queueing;
 
-pub use desk::RemoteDesk;
-pub(crate) use desk::answer_desk_call;
 pub use observer::RemoteConversationObserver;
 pub use presence::RemotePresence;
 pub use queueing::RemoteQueueing;

@@ -1,9 +1,10 @@
 //! Sends changed conversations to `queueing` or `routing`. Each summary goes to the owner
 //! of its site.
 
+use crate::api::routing::ConversationObserver;
 use crate::calls::{CallRoute, CallTarget, send_protobuf_call};
 use crate::wire::Wire as _;
-use crate::{ApiError, ClusterClient, ConversationObserver};
+use crate::{ApiError, ClusterClient};
 use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;

@@ -1,10 +1,10 @@
 //! A client for presence that asks any voter of the presence group. A repeated command takes effect
 //! once, because it keeps its request id.
 
-use crate::{
-    ApiError, ClusterClient, Presence, PresenceChange, ProposalSender, Voter as _,
-    rejection_to_default_error,
-};
+use crate::api::presence::{Presence, PresenceChange, rejection_to_default_error};
+use crate::api::proposal_sender::ProposalSender;
+use crate::api::voter::Voter as _;
+use crate::{ApiError, ClusterClient};
 use async_trait::async_trait;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::{

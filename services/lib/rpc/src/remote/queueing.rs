@@ -1,8 +1,9 @@
 //! A client for queueing. Calls go to the owner of the site; routing receives the changes of every
 //! node of the role.
 
+use crate::api::queueing::{QueueChange, QueueChangeSource, QueueKey, Queueing};
 use crate::calls::{CallRoute, CallSender, EncodedAnswerFuture, RpcMethod, receive_updates};
-use crate::{ApiError, ClusterClient, QueueChange, QueueChangeSource, QueueKey, Queueing};
+use crate::{ApiError, ClusterClient};
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::NodeRole;

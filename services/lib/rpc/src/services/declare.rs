@@ -33,7 +33,24 @@ macro_rules! grpc_service {
 
         impl dyn $Role {
             pub const CALLS: &[&str] = &[$(stringify!($call)),*];
+
+            /// Gives each call the deadline of its declaration.
+            pub fn with_deadlines(self: std::sync::Arc<Self>) -> std::sync::Arc<Self> {
+                std::sync::Arc::new($crate::deadline::WithDeadlines(self))
+            }
         }
+
+        #[async_trait::async_trait]
+        impl $Role for $crate::deadline::WithDeadlines<dyn $Role> {$(
+            async fn $call(
+                &self,
+                $( $($borrowed: &$Type)? $($owned: $Type)? ),*
+            ) -> Result<$Answer, frontdesk_proto::ApiError> {
+                let deadline = $route.answer_deadline();
+                let call = self.0.$call($( $($borrowed)? $($owned)? ),*);
+                $crate::with_deadline(deadline, stringify!($call), call).await
+            }
+        )*}
 
         #[async_trait::async_trait]
         impl $Role for $Client {$(

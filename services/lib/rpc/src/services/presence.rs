@@ -1,9 +1,10 @@
 //! Connects the trait `Voter` with `PresenceService` of `presence.proto`.
 
 use super::declare::{grpc_service, stream_updates};
-use crate::api::{
-    ClusterUpdate, ClusterView, GroupUpdateStreamFn, MembershipChange, PresenceGroupStatus,
-    PresenceProposal, Voter, VoterId, VoterStatus,
+use crate::api::cluster_view::ClusterView;
+use crate::api::voter::{
+    ClusterUpdate, GroupUpdateStreamFn, MembershipChange, PresenceGroupStatus, PresenceProposal,
+    Voter, VoterId, VoterStatus,
 };
 use crate::calls::CallRoute;
 use crate::cluster::VoterClient;

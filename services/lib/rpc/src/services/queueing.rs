@@ -1,10 +1,12 @@
 //! Connects the trait `Queueing` with `QueueingService` of `queueing.proto`.
 
 use super::declare::{answer_unary_call, grpc_service, read_request, stream_updates};
-use crate::api::{
-    ConversationObserver, QueueKey, QueuePosition, QueueView, Queueing, WaitingEntry,
+use crate::api::queueing::{
+    QueueChange, QueueChangeSource, QueueKey, QueuePosition, QueueView, Queueing, WaitingEntry,
 };
+use crate::api::routing::ConversationObserver;
 use crate::calls::{CallRoute, CallTarget};
+use crate::deadline::WithDeadlines;
 use crate::remote::{RemoteQueueing, stream_queue_changes};
 use crate::wire::{Wire, wire_struct, wire_tuple, wire_wrapper};
 use frontdesk_core::conversation::ConversationSummary;
@@ -17,6 +19,7 @@ use frontdesk_proto::internal::queueing_service_server::QueueingService;
 use futures::stream::BoxStream;
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use tokio::sync::broadcast;
 use tonic::{Request, Response, Status};
 
 fn queueing_owner_route(site: &SiteId) -> CallRoute {
@@ -112,3 +115,9 @@ wire_struct!(QueuePosition {
     estimated_wait_p90
 });
 wire_wrapper!(BTreeSet<QueueKey> = ChangedQueues.queues);
+
+impl QueueChangeSource for WithDeadlines<dyn Queueing> {
+    fn subscribe_queue_changes(&self) -> broadcast::Receiver<QueueChange> {
+        self.0.subscribe_queue_changes()
+    }
+}

@@ -1,14 +1,22 @@
 //! Tests that no value is lost between Rust and the internal schema.
 
 use super::presence::split_update;
-use crate::api::*;
+use crate::api::cluster_view::ClusterView;
+use crate::api::queueing::{QueuePosition, QueueView, WaitingEntry};
+use crate::api::routing::RoutingExplanation;
+use crate::api::sessions::{
+    ConversationFilter, ConversationPageStart, ConversationSummaryPage, EventPage, EventPageQuery,
+    FollowedEventPage, GatewayAttachReply, GatewayAttachRequest, ScannedEventPage,
+    StatisticsRecordPage, TicketPage,
+};
+use crate::api::voter::{ClusterUpdate, MembershipChange, PresenceGroupStatus, PresenceProposal};
 use crate::wire::Wire;
 use frontdesk_core::conversation::{
     Command, ConversationOpening, ConversationSummary, TicketFilter,
 };
+use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::presence::{PresenceAction, PresenceReply};
-use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::{event_from_proto, event_to_proto};
 use frontdesk_proto::protobuf_time::{ProtoDuration, ProtoTimestamp};

@@ -1,7 +1,7 @@
 //! Connects the trait `Routing` with `RoutingService` of `routing.proto`.
 
 use super::declare::{answer_unary_call, grpc_service, read_request};
-use crate::api::{ConversationObserver, Routing, RoutingExplanation};
+use crate::api::routing::{ConversationObserver, Routing, RoutingExplanation};
 use crate::calls::CallRoute;
 use crate::cluster::ClusterClient;
 use crate::wire::{wire_enum, wire_oneof, wire_struct, wire_tuple, wire_wrapper};

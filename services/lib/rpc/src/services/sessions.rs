@@ -1,31 +1,43 @@
 //! Connects the trait `Sessions` with `SessionsService` of `sessions.proto`.
 
 use super::declare::{answer_unary_call, grpc_service, read_request};
-use crate::api::{
-    ConversationFilter, ConversationPageStart, ConversationSummaryPage, EventPage, EventPageEntry,
-    EventPageQuery, FollowedEvent, FollowedEventPage, GatewayAttachReply, GatewayAttachRequest,
-    ScannedEventPage, Sessions, StatisticsRecordPage, TicketPage,
+use crate::api::sessions::{
+    CommandReplyFuture, ConversationFilter, ConversationOwner, ConversationPageStart,
+    ConversationSummaryPage, EventPage, EventPageEntry, EventPageQuery, FollowedEvent,
+    FollowedEventPage, GatewayAttachReply, GatewayAttachRequest, ScannedEventPage, Sessions,
+    StatisticsRecordPage, TicketPage,
 };
 use crate::calls::{CallRoute, CallTarget};
 use crate::commands::{RemoteSessions, accept_link};
+use crate::deadline::{WithDeadlines, with_deadline};
 use crate::wire::{wire_enum, wire_oneof, wire_struct, wire_tuple, wire_wrapper};
+use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
-    ConversationOpening, ConversationSummary, TicketFilter, TicketPosition,
+    CommandEnvelope, ConversationOpening, ConversationSummary, TicketFilter, TicketPosition,
 };
-use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
+use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
+use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq, SiteId, VisitorId};
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::principal::{Audience, Principal};
-use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
-use frontdesk_proto::internal;
 use frontdesk_proto::internal::sessions_service_server::SessionsService;
+use frontdesk_proto::{ApiError, internal};
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::broadcast;
+use tokio::time::timeout;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
 /// A list may have to wait for the database.
 const LIST_CONVERSATIONS_DEADLINE: Duration = Duration::from_secs(5);
+
+/// Covers the wait for a new owner after a crash, and then its commit.
+const COMMAND_DEADLINE: Duration = Duration::from_secs(10);
+const ATTACH_DEADLINE: Duration = Duration::from_secs(5);
+/// On SQLite, the last step of an erasure may have to wait for a backup.
+const FINISH_ERASURES_DEADLINE: Duration = Duration::from_secs(10 * 60);
 
 fn any_sessions_node_route() -> CallRoute {
     CallRoute::from_target(CallTarget::AnyNode(NodeRole::Sessions))
@@ -112,7 +124,8 @@ grpc_service! {
             => EraseRemovedMessageRequest -> Empty, any_sessions_node_route();
 
         fn finish_erasures(conversations: Vec<ConversationId>) -> ErasedDataRemnants
-            => FinishErasuresRequest -> FinishErasuresResponse.remnants, any_sessions_node_route();
+            => FinishErasuresRequest -> FinishErasuresResponse.remnants,
+            any_sessions_node_route().with_deadline(FINISH_ERASURES_DEADLINE);
 
         fn delete_erased_conversations(conversations: Vec<ConversationId>) -> Vec<ConversationId>
             => DeleteErasedConversationsRequest -> DeleteErasedConversationsResponse.kept,
@@ -177,3 +190,55 @@ wire_struct!(PendingErasure { conversation, site, reason, erased_up_to });
 wire_enum!(ErasedDataRemnants { None, UntilVacuum });
 wire_wrapper!(Option<FollowedEventPage> = OptionalFollowedEventPage.page);
 wire_wrapper!(Vec<ConversationId> = ConversationIdList.ids);
+
+#[async_trait::async_trait]
+impl ConversationOwner for WithDeadlines<dyn Sessions> {
+    fn submit_command(&self, envelope: CommandEnvelope) -> CommandReplyFuture {
+        limit_wait_for_reply(self.0.submit_command(envelope))
+    }
+
+    fn submit_traced_command(
+        &self,
+        envelope: CommandEnvelope,
+        trace: TraceContext,
+    ) -> CommandReplyFuture {
+        limit_wait_for_reply(self.0.submit_traced_command(envelope, trace))
+    }
+
+    async fn attach_gateway(
+        &self,
+        request: GatewayAttachRequest,
+    ) -> Result<GatewayAttachReply, ApiError> {
+        with_deadline(ATTACH_DEADLINE, "attach_gateway", self.0.attach_gateway(request)).await
+    }
+
+    async fn detach_gateway(&self, gateway: &NodeId, conversation: ConversationId) {
+        let _ = timeout(ATTACH_DEADLINE, self.0.detach_gateway(gateway, conversation)).await;
+    }
+
+    async fn notify_visitor_left(&self, gateway: &NodeId, conversation: ConversationId) {
+        let _ = timeout(ATTACH_DEADLINE, self.0.notify_visitor_left(gateway, conversation)).await;
+    }
+
+    async fn read_event_page(&self, query: EventPageQuery) -> Result<EventPage, ApiError> {
+        let deadline = CallRoute::to_conversation_owner(query.conversation).answer_deadline();
+        with_deadline(deadline, "read_event_page", self.0.read_event_page(query)).await
+    }
+
+    fn send_hint_to_gateways(&self, conversation: ConversationId, staff_only: bool, frame: Bytes) {
+        self.0.send_hint_to_gateways(conversation, staff_only, frame);
+    }
+
+    fn owned_shard_epoch(&self, shard: ShardId) -> Option<Epoch> {
+        self.0.owned_shard_epoch(shard)
+    }
+
+    fn subscribe_shard_owner_changes(&self) -> broadcast::Receiver<ShardId> {
+        self.0.subscribe_shard_owner_changes()
+    }
+}
+
+/// The command is already on its way, so it may still take effect after the deadline.
+fn limit_wait_for_reply(reply: CommandReplyFuture) -> CommandReplyFuture {
+    CommandReplyFuture::from_future(with_deadline(COMMAND_DEADLINE, "submit_command", reply))
+}

@@ -1,11 +1,11 @@
 //! Maps the messages of `statistics.proto`.
 
 use crate::wire::{wire_enum, wire_oneof, wire_struct, wire_tuple};
-use frontdesk_core::ids::AgentId;
-use frontdesk_core::statistics::{
+use frontdesk_core::conversation_record::{
     AssignmentPeriod, ConversationRecord, Episode, EpisodeEnd, EpisodeStart, RecordedOffer,
     RecordedOfferOutcome, RoutingFacts,
 };
+use frontdesk_core::ids::AgentId;
 use frontdesk_core::time::Timestamp;
 
 wire_struct!(ConversationRecord { conversation, language, episodes, channel, routing_facts });

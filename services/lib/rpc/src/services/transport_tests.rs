@@ -1,6 +1,9 @@
 //! Tests that a typed RPC gets the same answer alone and in a batch.
 
-use crate::api::*;
+use crate::api::queueing::{
+    QueueChange, QueueChangeSource, QueueKey, QueuePosition, QueueView, Queueing, WaitingEntry,
+};
+use crate::api::routing::ConversationObserver;
 use crate::calls::{CallRoute, CallSender, EncodedAnswerFuture, RpcMethod, send_protobuf_call};
 use crate::{ApiError, ChannelPool, LocalRoles};
 use async_trait::async_trait;

@@ -1,7 +1,8 @@
 //! Tests of certificate checks and of certificate renewal.
 
 use super::{TlsError, TlsFiles, TlsIdentity, create_local_ca_and_certificate};
-use crate::{ApiError, ChannelPool, LocalRoles, ProcessCalls as _, ProcessClient};
+use crate::api::process::ProcessCalls as _;
+use crate::{ApiError, ChannelPool, LocalRoles, ProcessClient};
 use std::fs;
 use std::net::SocketAddr;
 use std::path::Path;

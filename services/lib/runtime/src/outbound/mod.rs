@@ -1,21 +1,16 @@
 //! The one way out for HTTP. Every client is built here, with the rules for certificates, redirects
 //! and proxies. [`OutboundClient`] adds the rule for addresses.
 
-mod model_metrics;
-mod model_requests;
 mod name_lookups;
 mod network_range;
 mod proxy_variables;
-mod speech;
 pub mod trusted_certificates;
 
-pub use model_metrics::measure_model_call;
 pub use network_range::{InvalidNetworkRange, NetworkRange};
-pub use speech::request_transcription;
 
 use crate::simulation::simulated_surroundings;
 use frontdesk_core::problem::{self, Problem};
-use frontdesk_core::webhooks::{MAX_WEBHOOK_CONCURRENCY, is_public_address};
+use frontdesk_core::public_addresses::is_public_address;
 use futures::future::BoxFuture;
 use name_lookups::NameLookups;
 use proxy_variables::{ProxyVariables, parse_proxy_url};
@@ -37,6 +32,8 @@ use url::{Host, Url};
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// Many servers close an idle connection after 5 s. A request at that moment would fail.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(4);
+/// A webhook may have this many requests under way, and each should find an open connection.
+const MAX_IDLE_CONNECTIONS_PER_HOST: usize = 256;
 const MAX_CAUSE_CHARS: usize = 200;
 const LOOKUP_BEFORE_PROXY_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -188,7 +185,7 @@ impl OutboundClient {
             // The library divides this among the addresses of a name.
             .connect_timeout(REQUEST_TIMEOUT)
             .pool_idle_timeout(IDLE_TIMEOUT)
-            .pool_max_idle_per_host(MAX_WEBHOOK_CONCURRENCY);
+            .pool_max_idle_per_host(MAX_IDLE_CONNECTIONS_PER_HOST);
 
         if let Some(url) = proxy_url {
             builder =

@@ -1,10 +1,9 @@
 //! Lists of conversations, and their summaries.
 
 use super::JournalSubject;
-use super::desk::site_id;
 use super::sample_data::{
     append_with_summary, assigned_phase, in_phase, new_conversation_id, offered_phase,
-    resolved_phase, sample_agent, single_record_append, visitor_id, waiting_summary,
+    resolved_phase, sample_agent, single_record_append, site_id, visitor_id, waiting_summary,
 };
 use crate::journal::{Append, AppendOutcome, ConversationListQuery, Journal, ReadCursors};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};

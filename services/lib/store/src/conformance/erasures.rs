@@ -10,8 +10,8 @@ use super::{JournalShutdown, JournalSubject};
 use crate::journal::{AppendOutcome, PayloadReplacement, Record};
 use bytes::Bytes;
 use frontdesk_core::conversation::{ConversationSummary, ErasedReason};
+use frontdesk_core::erasure::PendingErasure;
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::site::privacy::PendingErasure;
 use std::ops::RangeInclusive;
 
 fn blank_payload(seq: u32) -> Bytes {

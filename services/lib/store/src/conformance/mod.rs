@@ -1,32 +1,60 @@
-//! Tests that every journal must pass. They use only the trait. The other stores have suites of
-//! their own beside this one.
+//! Tests that every journal must pass. They use only the trait.
 //!
 //! `journal_conformance!` makes a test of each function here. Each test gets an empty subject of
 //! its own.
 
 mod appends;
-pub mod attachments;
 mod claims;
 mod conversation_lists;
-pub mod desk;
 mod durability;
 mod erasures;
 mod journal_model;
 mod reads;
 mod reference_model;
-pub(crate) mod sample_data;
+pub mod sample_data;
 mod ticket_lists;
 
-pub use appends::*;
-pub use claims::*;
-pub use conversation_lists::*;
-pub use durability::*;
-pub use erasures::*;
+pub use appends::{
+    append_is_read_back_unchanged, dedup_keys_are_per_sender_and_conversation,
+    dropped_future_does_not_cancel_append, duplicate_key_rejects_whole_append,
+    duplicate_of_stored_key_is_rejected, interleaved_appends_of_many_conversations_succeed,
+    malformed_append_is_rejected, payloads_of_maximum_size_are_stored,
+    rejected_append_rejects_later_appends, wrong_expected_head_is_rejected,
+};
+pub use claims::{
+    appends_of_former_owner_are_fenced, claim_with_lower_epoch_is_rejected,
+    rejected_claim_changes_no_shard,
+};
+pub use conversation_lists::{
+    agent_list_has_current_and_optionally_resolved, changed_conversations_are_paged_by_change_time,
+    conversation_is_listed_for_its_latest_visitor, lists_contain_saved_read_cursors,
+    open_conversations_are_paged_by_change_time, rejected_append_changes_no_summary,
+    visitor_list_begins_with_latest_activity,
+    visitor_lists_are_paged_or_have_only_open_conversations,
+};
+pub use durability::{
+    all_data_survives_crash, all_data_survives_orderly_close, answered_appends_survive_crash,
+};
+pub use erasures::{
+    erasure_replaces_payloads_and_keeps_seqs, only_finished_erasures_are_deleted,
+    pending_erasures_are_kept_until_finished,
+};
 pub use journal_model::JournalModel;
-pub use reads::*;
+pub use reads::{
+    backward_pages_end_before_cursor, conversation_without_events_is_not_loaded,
+    forward_pages_begin_after_cursor, heads_are_scanned_in_the_given_order,
+    load_ignores_snapshot_ahead_of_events, load_returns_snapshot_cursors_and_later_records,
+    older_snapshot_does_not_replace_newer, pages_end_at_byte_limit,
+    pages_scanned_together_equal_single_ones, public_pages_omit_internal_records,
+    read_cursors_never_move_back,
+};
 pub use reference_model::journal_agrees_with_model;
 pub use sample_data::all_records_query;
-pub use ticket_lists::*;
+pub use ticket_lists::{
+    retention_lists_resolved_conversations_until_reopened_or_erased,
+    snoozed_conversations_are_not_listed_as_open,
+    ticket_lists_are_paged_in_the_order_of_their_filter,
+};
 
 use crate::journal::Journal;
 use async_trait::async_trait;

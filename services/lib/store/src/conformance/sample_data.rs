@@ -9,18 +9,18 @@ use frontdesk_core::conversation::{
     AlarmTracker, AttentionRequest, AttentionRequestKind, ContactStatus, ConversationPhase,
     ConversationSummary, Offer, QueueArrival, QueuedReason,
 };
-use frontdesk_core::ids::{AgentId, ConversationId, Epoch, OfferId, Seq, VisitorId};
+use frontdesk_core::ids::{AgentId, ConversationId, Epoch, OfferId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Audience, Participant};
 use frontdesk_core::time::Timestamp;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use uuid::Uuid;
 
-pub(crate) fn new_conversation_id() -> ConversationId {
+pub fn new_conversation_id() -> ConversationId {
     ConversationId::from_uuid(Uuid::now_v7())
 }
 
-pub(crate) fn dedup_key(sender: u128, client_msg_id: &str) -> DedupKey {
+pub fn dedup_key(sender: u128, client_msg_id: &str) -> DedupKey {
     DedupKey {
         sender: Uuid::from_u128(0xa11ce << 64 | sender),
         client_msg_id: client_msg_id.into(),
@@ -62,7 +62,7 @@ pub(super) fn build_append(conversation: ConversationId, records: Vec<Record>) -
 }
 
 /// An append of one public record after `head`.
-pub(crate) fn single_record_append(conversation: ConversationId, epoch: u64, head: u32) -> Append {
+pub fn single_record_append(conversation: ConversationId, epoch: u64, head: u32) -> Append {
     Append { epoch: Epoch::new(epoch), ..build_append(conversation, vec![public_record(head + 1)]) }
 }
 
@@ -80,10 +80,7 @@ pub(super) async fn append_first_records(journal: &dyn Journal, id: Conversation
     append_records(journal, id, (1..=count).map(public_record).collect()).await;
 }
 
-pub(crate) async fn read_all_records(
-    journal: &dyn Journal,
-    conversation: ConversationId,
-) -> Vec<Record> {
+pub async fn read_all_records(journal: &dyn Journal, conversation: ConversationId) -> Vec<Record> {
     read_page(journal, all_records_query(conversation)).await.records
 }
 
@@ -216,4 +213,8 @@ pub(crate) fn visitor_id(n: u128) -> VisitorId {
 pub(crate) fn erased_summary(id: ConversationId) -> ConversationSummary {
     let phase = ConversationPhase::Resolved { at: Timestamp::ZERO };
     ConversationSummary { phase, erased: true, ..waiting_summary(id, visitor_id(1), 1) }
+}
+
+pub fn site_id(name: &str) -> SiteId {
+    name.parse().expect("a site")
 }

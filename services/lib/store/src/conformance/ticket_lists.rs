@@ -1,7 +1,7 @@
 //! The list of timers, and lists by ids.
 
 use super::JournalSubject;
-use super::desk::site_id;
+use super::sample_data::site_id;
 use super::sample_data::*;
 use crate::journal::{ConversationListQuery, Journal};
 use frontdesk_core::conversation::{

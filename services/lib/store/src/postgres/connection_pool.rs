@@ -39,11 +39,11 @@ const SQL_BATCH_TIMEOUT: Duration = Duration::from_secs(90);
 /// therefore wait in the pool, or repeated calls could keep the server busy for ever.
 const PIPELINED_STATEMENTS_PER_CONNECTION: usize = 64;
 
-pub(super) type QueryParams<'a> = &'a [&'a (dyn ToSql + Sync)];
+pub type QueryParams<'a> = &'a [&'a (dyn ToSql + Sync)];
 
 /// A few connections to one database.
 #[derive(Clone)]
-pub(super) struct PostgresPool {
+pub struct PostgresPool {
     state: Arc<PostgresPoolState>,
 }
 
@@ -65,7 +65,7 @@ struct ConnectionSlot {
 }
 
 /// An open connection, with its prepared statements.
-pub(super) struct PostgresConnection {
+pub struct PostgresConnection {
     connection_task: AbortOnDropHandle<()>,
     client: Client,
     target: ConnectionTarget,
@@ -77,7 +77,7 @@ pub(super) struct PostgresConnection {
 
 impl PostgresPool {
     /// Does not connect yet.
-    pub(super) fn new(
+    pub fn new(
         settings: &PostgresSettings,
         connection_count: u8,
     ) -> Result<Self, PostgresOpenError> {
@@ -108,7 +108,7 @@ impl PostgresPool {
     }
 
     /// Returns another slot's connection if this one cannot be opened.
-    pub(super) async fn get_or_open_preferred_connection(
+    pub async fn get_or_open_preferred_connection(
         &self,
         own_slot: usize,
     ) -> Result<Arc<PostgresConnection>, StatementError> {
@@ -162,7 +162,7 @@ impl PostgresPool {
     }
 
     /// Runs a statement on any connection.
-    pub(super) async fn query_rows(
+    pub async fn query_rows(
         &self,
         sql: &'static str,
         params: QueryParams<'_>,
@@ -176,7 +176,7 @@ impl PostgresPool {
     }
 
     /// Runs a statement on any connection. Returns at most one row.
-    pub(super) async fn query_row(
+    pub async fn query_row(
         &self,
         sql: &'static str,
         params: QueryParams<'_>,
@@ -187,7 +187,7 @@ impl PostgresPool {
 
 impl PostgresConnection {
     /// Opens a separate connection.
-    pub(super) async fn connect(
+    pub async fn connect(
         connection_target: &ConnectionTarget,
         settings: &PostgresSettings,
     ) -> Result<Self, PostgresOpenError> {
@@ -196,7 +196,7 @@ impl PostgresConnection {
         Ok(connection)
     }
 
-    pub(super) async fn connect_without_setup(
+    pub async fn connect_without_setup(
         target: &ConnectionTarget,
         settings: &PostgresSettings,
     ) -> Result<Self, PostgresOpenError> {
@@ -230,12 +230,12 @@ impl PostgresConnection {
         result.map_err(|error| PostgresOpenError::Unreachable(error.to_string()))
     }
 
-    pub(super) fn is_open(&self) -> bool {
+    pub fn is_open(&self) -> bool {
         !self.client.is_closed() && !self.demoted.is_cancelled()
     }
 
     /// Every request waits here, so that none waits for a former primary or trusts its answer.
-    pub(super) async fn await_answer<T>(
+    pub async fn await_answer<T>(
         &self,
         limit: Duration,
         request: impl Future<Output = Result<T, tokio_postgres::Error>>,
@@ -276,7 +276,7 @@ impl PostgresConnection {
     }
 
     /// Runs a statement, which is prepared once for each connection.
-    pub(super) async fn query_rows(
+    pub async fn query_rows(
         &self,
         sql: &'static str,
         params: QueryParams<'_>,
@@ -285,7 +285,7 @@ impl PostgresConnection {
     }
 
     /// Also returns the number of rows that the statement has changed or found.
-    pub(super) async fn query_rows_and_count(
+    pub async fn query_rows_and_count(
         &self,
         sql: &'static str,
         params: QueryParams<'_>,
@@ -302,11 +302,11 @@ impl PostgresConnection {
     }
 
     /// Runs several statements without parameters, for a migration.
-    pub(super) async fn execute_sql_batch(&self, sql: &str) -> Result<(), StatementError> {
+    pub async fn execute_sql_batch(&self, sql: &str) -> Result<(), StatementError> {
         self.execute_sql_batch_within(sql, SQL_BATCH_TIMEOUT).await
     }
 
-    pub(super) async fn execute_sql_batch_within(
+    pub async fn execute_sql_batch_within(
         &self,
         sql: &str,
         limit: Duration,
@@ -315,14 +315,14 @@ impl PostgresConnection {
     }
 
     /// Returns the first value of a query's first row, without a prepared statement.
-    pub(super) async fn query_text_unprepared(&self, sql: &str) -> Result<String, StatementError> {
+    pub async fn query_text_unprepared(&self, sql: &str) -> Result<String, StatementError> {
         let messages =
             self.await_answer(self.answer_timeout, self.client.simple_query(sql)).await?;
         find_first_value(&messages).ok_or_else(|| StatementError::Damaged("empty answer".into()))
     }
 
     /// The connection runs nothing else until the copy is finished. Dropping it stores no row.
-    pub(super) async fn begin_copy(&self, sql: &str) -> Result<CopyInSink<Bytes>, StatementError> {
+    pub async fn begin_copy(&self, sql: &str) -> Result<CopyInSink<Bytes>, StatementError> {
         self.await_answer(self.answer_timeout, self.client.copy_in(sql)).await
     }
 

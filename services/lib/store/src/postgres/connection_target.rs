@@ -27,7 +27,7 @@ const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(2);
 const KEEP_ALIVE_PROBES: u32 = 3;
 
 #[derive(Clone)]
-pub(super) struct ConnectionTarget {
+pub struct ConnectionTarget {
     config: Config,
     password_file: Option<PathBuf>,
     /// At least one.
@@ -202,7 +202,7 @@ fn is_login_percent_encoded(url: &str) -> bool {
 }
 
 impl PostgresSettings {
-    pub(super) fn connection_target(&self) -> Result<ConnectionTarget, PostgresOpenError> {
+    pub fn connection_target(&self) -> Result<ConnectionTarget, PostgresOpenError> {
         let (config, tls) = parse_connection_url(self)?;
         if self.password_file.is_some() && config.get_password().is_some() {
             return Err(PostgresOpenError::PasswordSetTwice);

@@ -125,7 +125,7 @@ pub(super) fn describe_postgres_error(error: &Error) -> String {
 
 /// Why a statement failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(super) enum StatementError {
+pub enum StatementError {
     /// Nothing was changed: there was no connection, or the server has rejected the statement and
     /// rolled it back.
     #[error("{0}")]

@@ -11,7 +11,7 @@ const CHECK_ROUNDS: usize = 16;
 
 /// Opens a connection, and makes sure that it has a server session of its own. It changes the
 /// session only then, because a pooler would pass the settings on to other applications.
-pub(super) async fn connect_with_own_session(
+pub async fn connect_with_own_session(
     settings: &PostgresSettings,
 ) -> Result<PostgresConnection, PostgresOpenError> {
     let target = settings.connection_target()?;
@@ -117,7 +117,7 @@ mod tests {
         let settings = &pooler.settings;
 
         assert!(PostgresJournal::open(settings).await.is_err());
-        assert!(crate::desk::DeskDatabase::open_postgres(settings, &[]).await.is_err());
+        assert!(super::super::schema_migration::migrate_schemas(settings, &[]).await.is_err());
 
         let target = settings.connection_target().unwrap();
         let neighbour = PostgresConnection::connect_without_setup(&target, settings).await.unwrap();

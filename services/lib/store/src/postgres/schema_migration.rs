@@ -2,8 +2,8 @@
 //! Others wait for it only if they need these migrations too.
 
 use super::connection_pool::PostgresConnection;
-use super::data_move::reject_unfinished_move;
 use super::error::{PostgresOpenError, StatementError};
+use super::move_mark::reject_unfinished_move;
 use super::pooler_check::connect_with_own_session;
 use super::settings::PostgresSettings;
 use crate::dialect::{Dialect, split_sql_words};
@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep};
 use tokio_postgres::error::SqlState;
 
 /// The tables of the journal, of uploaded files and of the search index.
-pub(super) const POSTGRES_SCHEMAS: &[Schema] = &[
+pub const POSTGRES_SCHEMAS: &[Schema] = &[
     Schema::untranslated("journal", include_str!("schema.sql")),
     Schema::untranslated("search", include_str!("search_schema.sql")),
 ];
@@ -25,19 +25,19 @@ pub(super) const POSTGRES_SCHEMAS: &[Schema] = &[
 const MIGRATION_TIMEOUT: Duration = Duration::from_secs(3_600);
 /// The lock ends with the session. A statement that waited for it would deadlock with the building
 /// of an index, which waits for all older statements.
-pub(super) const TRY_MIGRATION_LOCK: &str = "SELECT pg_try_advisory_lock(7382085232076612979)";
+pub const TRY_MIGRATION_LOCK: &str = "SELECT pg_try_advisory_lock(7382085232076612979)";
 const MIGRATION_LOCK_PAUSE: Duration = Duration::from_millis(100);
 /// A frozen process loses the lock.
 const SET_UP_SESSION: &str = "SET idle_session_timeout = '60s'; SET statement_timeout = '1h'; \
     SET lock_timeout = 0; SET enable_seqscan = on";
 /// Writes queue behind a migration that waits for their table, so it gives up soon and tries again.
 /// Autovacuum yields after a second.
-pub(super) const SET_TRANSACTION_TIMEOUTS: &str =
+pub const SET_TRANSACTION_TIMEOUTS: &str =
     "SET LOCAL lock_timeout = '1200ms'; SET LOCAL statement_timeout = '60s'";
 const BUSY_TABLE_PAUSE: Duration = Duration::from_secs(5);
 
 /// Updates `POSTGRES_SCHEMAS`, and then `desk_schemas`.
-pub(super) async fn migrate_schemas(
+pub async fn migrate_schemas(
     settings: &PostgresSettings,
     desk_schemas: &[Schema],
 ) -> Result<(), PostgresOpenError> {
@@ -71,11 +71,11 @@ pub(super) async fn migrate_schemas(
     }
 }
 
-pub(super) fn to_unreachable_error(error: StatementError) -> PostgresOpenError {
+pub fn to_unreachable_error(error: StatementError) -> PostgresOpenError {
     PostgresOpenError::Unreachable(error.to_string())
 }
 
-pub(super) async fn read_applied_migrations(
+pub async fn read_applied_migrations(
     connection: &PostgresConnection,
 ) -> Result<Vec<AppliedMigration>, StatementError> {
     if connection.query_text_unprepared("SELECT to_regclass('migrations') IS NULL").await? == "t" {

@@ -109,7 +109,7 @@ impl PostgresSettings {
     }
 
     /// How long to wait for an answer: the server's own limit, plus a second for the network.
-    pub(super) fn answer_timeout(&self) -> Duration {
+    pub fn answer_timeout(&self) -> Duration {
         Duration::from_millis(self.statement_timeout_ms.max(1)) + Duration::from_secs(1)
     }
 

@@ -12,12 +12,12 @@ static SHARED_POSTGRES_SERVER: LazyLock<TestPostgresServer> = LazyLock::new(star
 static NEXT_DATABASE_NUMBER: AtomicU32 = AtomicU32::new(0);
 
 /// A separate server, for a test that stops it.
-pub(crate) fn start_server() -> TestPostgresServer {
+pub fn start_server() -> TestPostgresServer {
     TestPostgresServer::start().expect("the tests need PostgreSQL's programs")
 }
 
 /// An empty database on the shared server.
-pub(crate) async fn create_empty_database() -> PostgresSettings {
+pub async fn create_empty_database() -> PostgresSettings {
     create_empty_database_on(&SHARED_POSTGRES_SERVER).await
 }
 
@@ -33,7 +33,7 @@ fn settings_with_long_timeouts(url: String) -> PostgresSettings {
 }
 
 /// An empty database on `server`.
-pub(crate) async fn create_empty_database_on(server: &TestPostgresServer) -> PostgresSettings {
+pub async fn create_empty_database_on(server: &TestPostgresServer) -> PostgresSettings {
     let name = format!("fresh_{}", NEXT_DATABASE_NUMBER.fetch_add(1, Ordering::Relaxed));
     let settings = settings_with_long_timeouts(server.database_url("postgres"));
     let connection = open_connection(&settings).await;
@@ -50,7 +50,7 @@ pub(crate) async fn create_empty_database_on(server: &TestPostgresServer) -> Pos
 }
 
 /// Runs statements on a separate connection.
-pub(crate) async fn execute_sql(settings: &PostgresSettings, sql: &str) -> Result<(), String> {
+pub async fn execute_sql(settings: &PostgresSettings, sql: &str) -> Result<(), String> {
     open_connection(settings).await.execute_sql_batch(sql).await.map_err(|error| error.to_string())
 }
 

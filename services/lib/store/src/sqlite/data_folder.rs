@@ -51,7 +51,7 @@ impl DataFolder {
     }
 
     /// Keeps servers out, and writes nothing. Fails unless a server has used the folder.
-    pub(super) fn lock_for_reading(path: &Path) -> Result<Self, SqliteOpenError> {
+    pub fn lock_for_reading(path: &Path) -> Result<Self, SqliteOpenError> {
         let folder_error = |source| SqliteOpenError::Folder { path: path.into(), source };
         let lock = File::open(path.join(LOCK_FILE)).map_err(folder_error)?;
         match lock.try_lock_shared() {

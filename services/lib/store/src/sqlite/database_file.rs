@@ -9,7 +9,7 @@ use std::path::Path;
 use std::time::Duration;
 
 /// The page size of every file.
-pub(super) const PAGE_SIZE_BYTES: u32 = 4 * 1024;
+pub const PAGE_SIZE_BYTES: u32 = 4 * 1024;
 /// Longest wait for a lock of SQLite. Only a checkpoint holds one.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Prepared statements that each connection keeps. This is more than the code contains.
@@ -33,14 +33,14 @@ const WAL_TRUNCATE_PAUSE_FACTOR: u32 = 100;
 
 /// The format of a file.
 #[derive(Debug)]
-pub(super) struct DatabaseFormat<'a> {
+pub struct DatabaseFormat<'a> {
     /// Pages in the log that start a checkpoint; 0: never automatically.
-    pub(super) auto_checkpoint_pages: u32,
-    pub(super) schemas: &'a [Schema],
+    pub auto_checkpoint_pages: u32,
+    pub schemas: &'a [Schema],
 }
 
 /// Opens a file for writing, creates it if necessary, and migrates it to the newest format.
-pub(super) fn open_writer_connection(
+pub fn open_writer_connection(
     path: &Path,
     format: &DatabaseFormat<'_>,
 ) -> Result<Connection, SqliteOpenError> {
@@ -52,7 +52,7 @@ pub(super) fn open_writer_connection(
 }
 
 /// Opens an existing file for reading.
-pub(super) fn open_reader_connection(path: &Path) -> Result<Connection, SqliteOpenError> {
+pub fn open_reader_connection(path: &Path) -> Result<Connection, SqliteOpenError> {
     let connection = open_existing_file(path, READER_CACHE_KIB)?;
     let read_only = connection.pragma_update(None, "query_only", true);
     read_only.map_err(|source| SqliteOpenError::Sqlite { path: path.to_owned(), source })?;
@@ -80,7 +80,7 @@ pub(super) fn open_checkpoint_connection(path: &Path) -> Result<Connection, Sqli
 
 /// Repeats an attempt to truncate the log until it succeeds or `time_limit` is over. Each attempt
 /// gets the `reader_wait` for `truncate_wal`.
-pub(super) async fn retry_wal_truncation<E, F: Future<Output = Result<(), E>>>(
+pub async fn retry_wal_truncation<E, F: Future<Output = Result<(), E>>>(
     time_limit: Duration,
     attempt: impl Fn(Duration) -> F,
 ) -> Result<(), E> {
@@ -98,7 +98,7 @@ pub(super) async fn retry_wal_truncation<E, F: Future<Output = Result<(), E>>>(
 
 /// Copies the rest of the log into the file and empties the log, which contains earlier versions of
 /// pages. Fails if a reader uses the log for longer than `reader_wait`.
-pub(super) fn truncate_wal(connection: &Connection, reader_wait: Duration) -> rusqlite::Result<()> {
+pub fn truncate_wal(connection: &Connection, reader_wait: Duration) -> rusqlite::Result<()> {
     connection.busy_timeout(reader_wait)?;
     let result = connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |row| row.get(0));
     connection.busy_timeout(BUSY_TIMEOUT)?;
@@ -123,7 +123,7 @@ pub(super) fn truncate_wal(connection: &Connection, reader_wait: Duration) -> ru
 /// - It is emptied completely before an erasure counts as finished.
 /// - A page of padding comes before the data. The data is then on overflow pages, which are never
 ///   copied.
-pub(super) fn overwrite_removed_data(connection: &Connection) -> rusqlite::Result<()> {
+pub fn overwrite_removed_data(connection: &Connection) -> rusqlite::Result<()> {
     connection.pragma_update_and_check(None, "secure_delete", true, |_| Ok(()))
 }
 

@@ -39,7 +39,7 @@ pub enum SqliteOpenError {
 }
 
 /// Whether the stored data caused the error, so that another attempt cannot help.
-pub(super) fn is_data_corruption(error: &rusqlite::Error) -> bool {
+pub fn is_data_corruption(error: &rusqlite::Error) -> bool {
     use rusqlite::Error as E;
     match error {
         E::SqliteFailure(e, _) => {
@@ -71,7 +71,7 @@ pub(super) fn is_certainly_not_committed(error: &rusqlite::Error) -> bool {
 }
 
 /// An error for a stored value that cannot be read.
-pub(super) fn invalid_column_error(
+pub fn invalid_column_error(
     column: usize,
     error: impl std::error::Error + Send + Sync + 'static,
 ) -> rusqlite::Error {

@@ -1,12 +1,7 @@
 //! Runs the missing migrations of a file, and stamps it with this program's data format. A file with
 //! a newer stamp must never be written.
 
-use super::database_file::open_reader_connection;
-use super::desk::DESK_FILE_NAME;
 use super::error::SqliteOpenError;
-use super::journal::{JOURNAL_FILE_NAME, JOURNAL_FORMAT};
-use super::lost_data::require_no_lost_data;
-use crate::desk::SHARED_SCHEMAS;
 use crate::dialect::Dialect;
 use crate::migrations::{
     AppliedMigration, PendingMigration, SELECT_APPLIED_MIGRATIONS, Schema, plan_migrations,
@@ -16,29 +11,7 @@ use frontdesk_core::format::DataFormat;
 use rusqlite::{Connection, TransactionBehavior};
 use std::path::Path;
 
-/// If opening a data folder would upgrade it, this returns a name for its present state. It fails
-/// if this program may not use the folder, and it changes nothing.
-pub fn find_outdated_state(
-    data: &Path,
-    desk_schemas: &[Schema],
-) -> Result<Option<String>, SqliteOpenError> {
-    require_no_lost_data(data)?;
-    if !super::backup::is_data_folder(data) {
-        return Ok(None);
-    }
-    let plan = |name: &str, schemas: &[Schema]| {
-        let path = data.join(name);
-        FileUpgrade::plan(&open_reader_connection(&path)?, &path, schemas)
-    };
-    let desk = plan(DESK_FILE_NAME, &[SHARED_SCHEMAS, desk_schemas].concat())?;
-    let journal = plan(JOURNAL_FILE_NAME, JOURNAL_FORMAT.schemas)?;
-    let format = desk.stamp.max(journal.stamp);
-    let count = desk.applied + journal.applied;
-    let is_outdated = desk.changes_used_file() || journal.changes_used_file();
-    Ok(is_outdated.then(|| format!("format-{format}-migration-{count}")))
-}
-
-pub(super) fn has_exactly_these_migrations(
+pub fn has_exactly_these_migrations(
     connection: &Connection,
     path: &Path,
     schemas: &[Schema],
@@ -48,15 +21,15 @@ pub(super) fn has_exactly_these_migrations(
     Ok(upgrade.pending.is_empty() && upgrade.applied == known)
 }
 
-pub(super) struct FileUpgrade {
+pub struct FileUpgrade {
     /// The data format of the file; 0 until its first migrations are complete.
-    stamp: u32,
-    applied: usize,
+    pub stamp: u32,
+    pub applied: usize,
     pending: Vec<PendingMigration>,
 }
 
 impl FileUpgrade {
-    pub(super) fn plan(
+    pub fn plan(
         connection: &Connection,
         path: &Path,
         schemas: &[Schema],
@@ -69,15 +42,11 @@ impl FileUpgrade {
         Ok(Self { stamp, applied: applied.len(), pending })
     }
 
-    fn changes_used_file(&self) -> bool {
+    pub fn changes_used_file(&self) -> bool {
         self.stamp > 0 && (self.stamp < DataFormat::NEWEST.0 || !self.pending.is_empty())
     }
 
-    pub(super) fn run(
-        self,
-        connection: &mut Connection,
-        path: &Path,
-    ) -> Result<(), SqliteOpenError> {
+    pub fn run(self, connection: &mut Connection, path: &Path) -> Result<(), SqliteOpenError> {
         for migration in &self.pending {
             run_migration(connection, migration).map_err(|error| {
                 let source = match error {

@@ -15,7 +15,7 @@ type DatabaseTask = Box<dyn FnOnce(&mut Connection) + Send>;
 
 /// Why work was not done.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum DatabaseTaskError {
+pub enum DatabaseTaskError {
     /// The queue is full. Nothing was done.
     #[error("too many requests wait for the database")]
     QueueFull,
@@ -29,7 +29,7 @@ pub(super) enum DatabaseTaskError {
 
 /// Whether a live message may have to wait for the work of a thread.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum ThreadPriority {
+pub enum ThreadPriority {
     Live,
     /// On a busy machine, such a thread gets a third of the time that others get.
     Background,
@@ -44,7 +44,7 @@ enum DatabaseWorker {
 
 /// The threads and their queue.
 #[derive(Debug)]
-pub(super) struct DatabaseThreadPool {
+pub struct DatabaseThreadPool {
     /// `None` once stopped.
     worker: Mutex<Option<DatabaseWorker>>,
     threads: Mutex<Vec<JoinHandle<()>>>,
@@ -52,7 +52,7 @@ pub(super) struct DatabaseThreadPool {
 
 impl DatabaseThreadPool {
     /// Starts one thread for each connection. At most `max_queued_tasks` tasks may wait.
-    pub(super) fn start_threads(
+    pub fn start_threads(
         name: &'static str,
         priority: ThreadPriority,
         connections: Vec<Connection>,
@@ -84,7 +84,7 @@ impl DatabaseThreadPool {
     }
 
     /// Queues work before this returns. The future resolves when the work is done.
-    pub(super) fn run_task<T, F>(
+    pub fn run_task<T, F>(
         &self,
         work: F,
     ) -> impl Future<Output = Result<T, DatabaseTaskError>> + Send + use<T, F>
@@ -117,7 +117,7 @@ impl DatabaseThreadPool {
     }
 
     /// Completes all waiting work and ends the threads. Blocks until they have ended.
-    pub(super) fn finish_tasks_and_stop(&self) {
+    pub fn finish_tasks_and_stop(&self) {
         self.worker.lock().take();
         let threads = std::mem::take(&mut *self.threads.lock());
         for thread in threads {

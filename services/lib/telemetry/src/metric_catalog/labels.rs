@@ -40,7 +40,7 @@ declare_labels! {
     CHANNEL_ITEM_OUTCOME: "outcome" = &["handled", "postponed", "dropped", "forged"];
     DELIVERY_STATE: "state" =
         &["sending", "delayed", "overdue", "waiting", "sent", "delivered", "read", "failed"];
-    HEALTH_KIND: "kind" = frontdesk_core::health::HealthKind::VARIANTS;
+    HEALTH_KIND: "kind" = frontdesk_core::health_kind::HealthKind::VARIANTS;
     PUSH_OUTCOME: "outcome" = &["sent", "gone", "failed"];
     BATCH_OUTCOME: "outcome" = &["ok", "failed", "stuck", "unreadable"];
     SHARD_MOVE_STEP: "step" = &["acquired", "released", "release_reported", "acquire_failed"];

@@ -2,7 +2,7 @@
 
 use super::{ClusterLink, CtlError, find_live_process};
 use frontdesk_core::presence::{NodeRole, node_name};
-use frontdesk_rpc::ProcessCalls as _;
+use frontdesk_rpc::api::process::ProcessCalls as _;
 use futures::future::join_all;
 use std::net::SocketAddr;
 

@@ -20,9 +20,9 @@ use crate::format_check::check_format_with_voters;
 use crate::settings::{self, FrontdeskSettings};
 use frontdesk_core::presence::{ClusterNode, NodeRole, PresenceAction, PresenceReply, node_name};
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{
-    ApiError, ChannelPool, ClusterClient, ClusterSettings, ClusterView, Voter as _,
-};
+use frontdesk_rpc::api::cluster_view::ClusterView;
+use frontdesk_rpc::api::voter::Voter as _;
+use frontdesk_rpc::{ApiError, ChannelPool, ClusterClient, ClusterSettings};
 use frontdesk_runtime::Supervisor;
 use recorded_actions::RecordedActions;
 use std::path::PathBuf;

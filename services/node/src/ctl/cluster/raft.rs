@@ -4,8 +4,9 @@ use super::recorded_actions::record_action_in_audit_log;
 use super::{ClusterLink, CtlError, set_voters};
 use crate::cli::{OutputFormat, RaftCommand};
 use crate::ctl::{print_answer, print_json, table};
-use frontdesk_core::audit::AuditAction;
-use frontdesk_rpc::{ApiError, MembershipChange, PresenceGroupStatus, Voter as _, VoterStatus};
+use frontdesk_desk_core::audit::AuditAction;
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::voter::{MembershipChange, PresenceGroupStatus, Voter as _, VoterStatus};
 use serde_json::json;
 
 /// How many times the search for the leader follows the hint of a voter.

@@ -7,10 +7,12 @@
 
 use super::{ClusterLink, CtlError};
 use crate::operator_identity::{current_operator, truncate_text};
-use frontdesk_core::audit::{AuditAction, AuditEntry, MAX_SUBJECT_BYTES};
 use frontdesk_core::ids::AuditId;
 use frontdesk_core::presence::NodeRole;
-use frontdesk_rpc::{ApiError, Desk as _, RemoteDesk};
+use frontdesk_desk_core::audit::{AuditAction, AuditEntry, MAX_SUBJECT_BYTES};
+use frontdesk_desk_rpc::desk::Desk as _;
+use frontdesk_desk_rpc::remote_desk::RemoteDesk;
+use frontdesk_rpc::ApiError;
 use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::HashSet;

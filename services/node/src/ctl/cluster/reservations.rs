@@ -8,7 +8,7 @@ use frontdesk_core::presence::{AgentView, ReservationState};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::protobuf_time;
-use frontdesk_rpc::Voter as _;
+use frontdesk_rpc::api::voter::Voter as _;
 use serde::Serialize;
 use std::sync::Arc;
 

@@ -6,7 +6,7 @@ use super::raft::{change_voters, fetch_raft_group_status};
 use super::{ClusterLink, CtlError};
 use crate::cli::{OutputFormat, SetVotersArgs};
 use crate::ctl::print_json;
-use frontdesk_rpc::{MembershipChange, PresenceGroupStatus, VoterStatus};
+use frontdesk_rpc::api::voter::{MembershipChange, PresenceGroupStatus, VoterStatus};
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 

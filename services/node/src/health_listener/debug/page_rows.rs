@@ -7,7 +7,9 @@ use frontdesk_core::limits::BusyRequester;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::time::Timestamp;
 use frontdesk_gateway::ConnectionInspector;
-use frontdesk_rpc::{ApiError, ClusterClient, PresenceGroupStatus, QueueView, Queueing};
+use frontdesk_rpc::api::queueing::{QueueView, Queueing};
+use frontdesk_rpc::api::voter::PresenceGroupStatus;
+use frontdesk_rpc::{ApiError, ClusterClient};
 use frontdesk_runtime::tasks;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -94,7 +96,7 @@ fn queue_row(view: &QueueView, now: Timestamp) -> Value {
 
 /// One row for each voter or learner. This voter's row has additional fields that only it knows.
 pub(super) fn raft_rows(status: &PresenceGroupStatus) -> Value {
-    let row = |voter: &frontdesk_rpc::VoterStatus| {
+    let row = |voter: &frontdesk_rpc::api::voter::VoterStatus| {
         let is_own = voter.id == status.reported_by;
         let only_if_own = |value: u64| is_own.then_some(value);
         json!({
@@ -116,7 +118,7 @@ pub(super) fn raft_rows(status: &PresenceGroupStatus) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_rpc::VoterStatus;
+    use frontdesk_rpc::api::voter::VoterStatus;
 
     #[test]
     fn only_own_raft_row_has_log_state() {
@@ -147,7 +149,7 @@ mod tests {
     #[test]
     fn oldest_wait_is_measured_until_now() {
         let view = QueueView {
-            queue: frontdesk_rpc::QueueKey {
+            queue: frontdesk_rpc::api::queueing::QueueKey {
                 site: "demo".parse().unwrap(),
                 queue: "sales".parse().unwrap(),
             },

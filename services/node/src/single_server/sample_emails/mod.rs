@@ -2,10 +2,11 @@
 //! imported, because reports need their past dates.
 
 use super::{SingleServer, SingleServerError};
-use frontdesk_core::conversation::Command;
+use frontdesk_core::conversation::{Command, CommandEnvelope};
 use frontdesk_core::principal::{Origin, Principal};
 use frontdesk_desk::DevSite;
-use frontdesk_rpc::{AgentAccount, CommandEnvelope, EmailReceipt, RawEmail};
+use frontdesk_desk_core::site::AgentAccount;
+use frontdesk_desk_rpc::incoming_email::{EmailReceipt, RawEmail};
 
 /// Each with the name of its assignee, who adds the tag. Mei's two emails invite a merge.
 const SAMPLE_EMAILS: [(&str, Option<(&str, &str)>); 5] = [

@@ -14,7 +14,7 @@ mod spanish;
 use super::survey::SurveyScale;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::language::Language;
-use frontdesk_core::site::SiteConfig;
+use frontdesk_desk_core::site::SiteConfig;
 
 pub(super) struct EmailTexts {
     pub(super) language: &'static str,

@@ -5,8 +5,8 @@ use crate::admission::peer_address::PeerAddress;
 use crate::identity::sign_in::verify_password;
 use crate::testing::agent_sign_in_request;
 use axum::http::StatusCode;
+use frontdesk_desk_rpc::sign_in::TwoFactorStep::Check;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::TwoFactorStep::Check;
 
 #[tokio::test]
 async fn rejected_provider_sign_ins_throttle_the_address() {

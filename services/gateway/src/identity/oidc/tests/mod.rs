@@ -8,14 +8,16 @@ mod trusted_domains;
 
 use crate::identity::auth::authenticate_bearer;
 use crate::identity::sign_in::verify_password;
-use crate::testing::{AGENT_EMAIL, GatewayFixture, agent_sign_in_request, test_agent_id};
+use crate::testing::{GatewayFixture, agent_sign_in_request};
 use axum::http::{Method, StatusCode};
 use browser::{
     Browser, ORIGIN, oidc_settings, sign_in, start_gateway, start_gateway_with,
     start_provider_and_gateway,
 };
+use frontdesk_desk_fakes::AGENT_EMAIL;
+use frontdesk_desk_rpc::sign_in::TwoFactorStep::Check;
+use frontdesk_fakes::test_agent_id;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::TwoFactorStep::Check;
 use provider::{CLIENT_ID, CLIENT_SECRET, EMAIL, HostileProvider, SigningMode, parse_query};
 use serde_json::{Value, json};
 

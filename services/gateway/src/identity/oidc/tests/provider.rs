@@ -21,7 +21,7 @@ use tokio::task::JoinHandle;
 
 pub(super) const CLIENT_ID: &str = "frontdesk";
 pub(super) const CLIENT_SECRET: &str = "s3cret&more";
-pub(super) const EMAIL: &str = crate::testing::AGENT_EMAIL;
+pub(super) const EMAIL: &str = frontdesk_desk_fakes::AGENT_EMAIL;
 
 /// The signature of ID tokens.
 #[derive(Debug, Clone, Copy, Default)]

@@ -17,7 +17,7 @@ use crate::live::frames::outbox::{FollowSignal, FrameDurability, Outbox};
 use crate::live::open_connections::connection_inspector::ConversationReader;
 use frontdesk_core::ids::{ConnectionId, ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Principal, UserRole};
-use frontdesk_rpc::EventPage;
+use frontdesk_rpc::api::sessions::EventPage;
 use parking_lot::{Mutex, MutexGuard};
 use read_progress::{LiveEventAction, ReadProgress};
 use std::collections::{BTreeMap, HashMap};

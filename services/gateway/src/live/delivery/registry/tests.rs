@@ -9,7 +9,7 @@ use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole::{Agent, Supervisor, Visitor};
 use frontdesk_proto::convert::ReadAccessChange;
 use frontdesk_proto::v1::{self, server_frame::Frame};
-use frontdesk_rpc::EventPageEntry;
+use frontdesk_rpc::api::sessions::EventPageEntry;
 use prost::Message as _;
 use std::ops::RangeInclusive;
 use uuid::Uuid;

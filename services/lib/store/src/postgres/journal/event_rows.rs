@@ -17,38 +17,36 @@ const KEY_HASH_BYTES: usize = size_of::<KeyHash>();
 /// The first 8 bytes of the SHA-256 of a key. A new key has the hash of one of `n` others with a
 /// probability of n / 2⁶⁴. Its message is then rejected, not lost.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(in crate::postgres) struct KeyHash([u8; 8]);
+pub struct KeyHash([u8; 8]);
 
 impl KeyHash {
     /// Stands in the column `key_hashes` for a record without a key.
     const NO_KEY: Self = Self([0; 8]);
 
-    pub(in crate::postgres) fn of_key(key: &DedupKey) -> Self {
+    pub fn of_key(key: &DedupKey) -> Self {
         let digest = Sha256::new_with_prefix(key.sender).chain_update(&*key.client_msg_id);
         let mut hash = Self::NO_KEY;
         hash.0.copy_from_slice(&digest.finalize()[..KEY_HASH_BYTES]);
         hash
     }
 
-    pub(in crate::postgres) fn as_bytes(&self) -> &[u8] {
+    pub fn as_bytes(&self) -> &[u8] {
         &self.0
     }
 }
 
 #[derive(Debug)]
-pub(in crate::postgres) struct EventRow {
-    pub(in crate::postgres) first_seq: Seq,
-    pub(in crate::postgres) last_seq: Seq,
-    pub(in crate::postgres) has_public_record: bool,
+pub struct EventRow {
+    pub first_seq: Seq,
+    pub last_seq: Seq,
+    pub has_public_record: bool,
     /// One hash for each record.
-    pub(in crate::postgres) key_hashes: Vec<u8>,
-    pub(in crate::postgres) packed_records: Vec<u8>,
+    pub key_hashes: Vec<u8>,
+    pub packed_records: Vec<u8>,
 }
 
 /// Packs consecutive records into as few rows as possible.
-pub(in crate::postgres) fn pack_event_rows<'a>(
-    records: impl Iterator<Item = &'a Record>,
-) -> Vec<EventRow> {
+pub fn pack_event_rows<'a>(records: impl Iterator<Item = &'a Record>) -> Vec<EventRow> {
     let mut rows = Vec::<EventRow>::new();
     let mut packed = Vec::new();
     for record in records {

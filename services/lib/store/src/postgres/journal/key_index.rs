@@ -13,7 +13,7 @@ use tokio::time::Instant;
 
 /// Keys up to this `seq` are called early and are checked in memory. Later keys are checked in the
 /// table `late_keys`, so no search for keys reads more rows than this. Part of the stored format.
-pub(in crate::postgres) const LAST_EARLY_SEQ: Seq = Seq::new(2_048);
+pub const LAST_EARLY_SEQ: Seq = Seq::new(2_048);
 /// Keys of one append worker: about 40 MiB.
 const MAX_KEYS: usize = 2 * 1024 * 1024;
 /// How much a conversation counts besides its keys.

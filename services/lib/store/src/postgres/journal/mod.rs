@@ -12,8 +12,8 @@ mod append_queue;
 mod append_statement;
 mod append_worker;
 mod erase_statements;
-pub(super) mod event_rows;
-pub(super) mod key_index;
+pub mod event_rows;
+pub mod key_index;
 mod read_queries;
 #[cfg(test)]
 mod tests;
@@ -33,10 +33,9 @@ use append_worker::QueuedAppend;
 use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
-use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
-use frontdesk_runtime::CallGatherer;
-use frontdesk_runtime::Supervisor;
+use frontdesk_runtime::{CallGatherer, Supervisor};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use std::collections::BTreeMap;
@@ -136,7 +135,7 @@ impl Drop for PostgresJournal {
 }
 
 /// The shard of a conversation, as stored in its column.
-pub(super) fn shard_column_of_conversation(conversation: ConversationId) -> i16 {
+pub fn shard_column_of_conversation(conversation: ConversationId) -> i16 {
     i16::try_from(ShardId::of_conversation(conversation).get()).unwrap_or(i16::MAX)
 }
 

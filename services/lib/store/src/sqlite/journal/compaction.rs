@@ -291,7 +291,7 @@ fn count_in_batch(records: usize, bytes: usize) -> usize {
 }
 
 /// The number of records in a file.
-pub(crate) fn count_events(connection: &Connection) -> rusqlite::Result<u64> {
+pub fn count_events(connection: &Connection) -> rusqlite::Result<u64> {
     let compacted_records: i64 = connection.query_row(
         "SELECT coalesce(sum(last - first + 1), 0) FROM segments",
         [],

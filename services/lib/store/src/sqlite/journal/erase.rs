@@ -8,8 +8,8 @@ use super::tail_cache::{NewSegment, TailCache};
 use crate::journal::PayloadReplacement;
 use crate::sql_common::{erased_reason_from_name, erased_reason_name};
 use crate::sqlite::error::invalid_column_error;
+use frontdesk_core::erasure::PendingErasure;
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::site::privacy::PendingErasure;
 use rusqlite::{Connection, Row, params};
 use uuid::Uuid;
 

@@ -8,8 +8,8 @@ use crate::conformance::sample_data::{
 };
 use crate::journal::{AppendOutcome, Journal, PayloadReplacement, Snapshot};
 use bytes::Bytes;
+use frontdesk_core::erasure::ErasedDataRemnants;
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::site::privacy::ErasedDataRemnants;
 use futures::future::join_all;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};

@@ -9,25 +9,25 @@ use rusqlite::{Connection, Row, Statement};
 use uuid::Uuid;
 
 /// A `RecordScan` covers all rows of these tables.
-pub(crate) const RECORD_TABLES: [&str; 3] = ["segments", "recent_0", "recent_1"];
+pub const RECORD_TABLES: [&str; 3] = ["segments", "recent_0", "recent_1"];
 /// An abandoned row ends at 0.
 const SELECT_SEGMENTS: &str = "SELECT conversation, first, records FROM segments WHERE last > ?1";
 
 /// Consecutive records of one conversation.
 type RecordRun = (ConversationId, Vec<Record>);
 
-pub(crate) struct RecordScan<'a> {
+pub struct RecordScan<'a> {
     connection: &'a Connection,
     select_segments: Statement<'a>,
 }
 
 impl<'a> RecordScan<'a> {
-    pub(crate) fn new(connection: &'a Connection) -> rusqlite::Result<Self> {
+    pub fn new(connection: &'a Connection) -> rusqlite::Result<Self> {
         Ok(Self { connection, select_segments: connection.prepare(SELECT_SEGMENTS)? })
     }
 
     /// The same file always gives the same runs. A run may be empty.
-    pub(crate) fn read_records_after(
+    pub fn read_records_after(
         &mut self,
         after: Seq,
     ) -> rusqlite::Result<impl Iterator<Item = rusqlite::Result<RecordRun>>> {

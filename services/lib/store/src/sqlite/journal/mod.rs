@@ -15,7 +15,7 @@ mod full_scan;
 pub(in crate::sqlite) mod fuzzing;
 mod group_transaction;
 mod read_queries;
-mod schema;
+pub mod schema;
 mod segments;
 mod tail_cache;
 #[cfg(test)]
@@ -24,10 +24,10 @@ mod write_queue;
 mod writer;
 mod writer_jobs;
 
-pub(crate) use compaction::count_events;
-pub(crate) use full_scan::{RECORD_TABLES, RecordScan};
-pub(crate) use schema::JOURNAL_SCHEMAS;
-pub(in crate::sqlite) use schema::{JOURNAL_FILE_NAME, JOURNAL_FORMAT};
+pub use compaction::count_events;
+pub use full_scan::{RECORD_TABLES, RecordScan};
+pub(in crate::sqlite) use schema::JOURNAL_FORMAT;
+pub use schema::JOURNAL_SCHEMAS;
 
 use super::data_folder::DataFolder;
 use super::database_file::{
@@ -44,8 +44,8 @@ use async_trait::async_trait;
 use checkpoint::{CheckpointLimits, CheckpointThread};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
-use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_runtime::supervision::spawn_vital_thread;
 use frontdesk_telemetry::metric_catalog;
 use futures::FutureExt;

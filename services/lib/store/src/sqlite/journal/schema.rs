@@ -4,15 +4,15 @@ use crate::migrations::Schema;
 use crate::sqlite::database_file::DatabaseFormat;
 
 /// The name of the file in the data folder.
-pub(in crate::sqlite) const JOURNAL_FILE_NAME: &str = "journal.db";
+pub const JOURNAL_FILE_NAME: &str = "journal.db";
 
 /// The module `checkpoint` makes the checkpoints, not the connection that writes.
-pub(in crate::sqlite) const JOURNAL_FORMAT: DatabaseFormat = DatabaseFormat {
+pub const JOURNAL_FORMAT: DatabaseFormat = DatabaseFormat {
     auto_checkpoint_pages: 0,
     schemas: &[Schema::untranslated("journal", CREATE_JOURNAL_TABLES)],
 };
 
-pub(crate) const JOURNAL_SCHEMAS: &[Schema] = JOURNAL_FORMAT.schemas;
+pub const JOURNAL_SCHEMAS: &[Schema] = JOURNAL_FORMAT.schemas;
 
 /// Many records are packed into one row. A group is one row of a `recent` table, so that it changes
 /// only a few pages, however many conversations it contains. `compaction` later moves its records

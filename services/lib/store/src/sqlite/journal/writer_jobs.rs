@@ -5,8 +5,8 @@ use crate::journal::{
 };
 use crate::sql_common;
 use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::erasure::PendingErasure;
 use frontdesk_core::ids::{ConversationId, Epoch, SiteId};
-use frontdesk_core::site::privacy::PendingErasure;
 use frontdesk_proto::convert::encode_summary;
 use std::time::Duration;
 use tokio::sync::oneshot;

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import cases from "../../../../../lib/core/src/l1_basics/messages/literal_signs.json";
+import cases from "../../../../../lib/core/src/messages/literal_signs.json";
 import { FUZZ_RUNS, forAll } from "../../../fuzz/client-test-helpers";
 import { protectLiteralSigns } from "../../../ui/literal-signs";
 import { parseMarkdown, parsePlainText, writeMarkdown } from "./markdown";

@@ -90,7 +90,7 @@ interface ActionContext extends ChatProps {
   onDone(): void;
 }
 
-/** Follows `services/lib/core/src/l2_engine/conversation/decisions/permissions.rs`. */
+/** Follows `services/lib/core/src/conversation/decisions/permissions.rs`. */
 function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionName, boolean>> {
   if (!chat.phase || chat.isErased) return {};
   if (chat.isInaccessible)

@@ -1,0 +1,93 @@
+//! One conversation as a state machine. It is responsible for promises P2, P3, P6 and P10 of the
+//! README.
+//!
+//! `Conversation::apply_with_rules` turns a command into events, and applies them. Its owner then
+//! appends all of them in one commit, so a crash leaves either the whole step or none of it, and a
+//! replay of the events gives the same state. It must never reject the repetition of an accepted
+//! message, and never show an event to an audience that may not see it.
+//!
+//! The modules are layers, and each uses only those before it:
+//!
+//! | module | subject |
+//! |---|---|
+//! | `values`, `event`, `command` | the vocabulary. The two enums are generated from the schema |
+//! | `parts` | the state, in parts with private fields |
+//! | `state`, `summary` | the parts as one `Conversation`, and as other roles see it |
+//! | `intent`, `append` | how a decided body becomes the next event |
+//! | `decisions` | who may send a command, and which events it causes |
+//! | `reactions` | the events of routes, rules and the assistant that follow |
+//! | `openings`, `apply_command` | the first append, and each later one |
+//!
+//! For example, an agent's reply to an email is `Command::Send`. The `decisions` check her rights and
+//! return a `Message`. `append` adds its recipients and applies it, so the part `request` now waits
+//! for its delivery. Then the SLA target for a reply ends, which adds `DueTimesChanged`.
+//!
+//! CONTRIBUTING.md shows how to add an event with its command.
+
+mod append;
+mod apply_command;
+mod command;
+mod decisions;
+mod event;
+mod groups;
+mod intent;
+mod openings;
+pub mod parts;
+mod reactions;
+mod state;
+mod summary;
+#[cfg(test)]
+mod tests;
+mod values;
+
+pub use crate::addresses::SenderCheck;
+pub use crate::protocol_limits::*;
+pub use command::{AppliedCommand, Command, CommandEnvelope, CommandOutcome};
+pub use decisions::automation::count_chats_up_to;
+pub use decisions::permissions::COLLABORATOR_REJECTION;
+pub use event::{Event, EventBody, RESEND_MARK, SCHEDULED_PREFIX};
+pub use groups::LinkedSummaries;
+pub use openings::copies::{copy_message_id, quote_for_forward};
+pub use openings::import::{
+    IMPORTED_MESSAGE_PREFIX, MAX_IMPORTED_MESSAGES, MAX_IMPORTS_PER_REQUEST,
+};
+pub use openings::limit::{ConversationOpening, PendingOpenings, may_open_conversation};
+pub use parts::alarms::{AlarmTracker, PendingTransfer, VisitorConnection};
+pub use parts::automation::{UNDO_TIME, find_rule_cause};
+pub use parts::import_mark::ImportMark;
+pub use parts::involved_staff::{AttentionRequest, AttentionRequestKind};
+pub use parts::latest_messages::{MessagePreview, UNSEEN_MESSAGE};
+pub use parts::links::LinkHistory;
+pub use parts::phase::{
+    ContactStatus, ConversationPhase, CustomerState, Offer, QueueArrival, Snooze,
+};
+pub use parts::readers::ReaderHistory;
+pub use parts::request::{
+    AutomationHold, AutomationStep, Exchange, Request, RequestClocks, RequestParts, Turn,
+};
+pub use reactions::action_texts::ActionLinkTexts;
+pub use reactions::assistant::CONTINUES_CONVERSATION;
+pub use state::Conversation;
+pub use summary::disclosure::{Disclosure, VerifiedCustomer};
+pub use summary::fields::{ConversationSummary, TicketState};
+pub use summary::timers::{
+    AlarmInputs, ConversationPhaseKind, NO_TIMER, TicketFilter, TicketPosition,
+};
+pub use values::{
+    AcceptedInvitation, ActionCustomer, ActionEnd, ActionField, ActionFieldContent, ActionKind,
+    ActionOutcome, ActionProposal, ActionReport, ActionStage, Activity, AddressCorrection,
+    AfterAction, ArgumentSchema, AskedQuestion, AssignRequest, AssistantOutcome, AssistantReply,
+    AssistantReplyFacts, Attachment, BUTTON_KEY, CONFIRMATION_QUESTION, CitedArticle, CommandError,
+    CompanyFacts, Consent, ContactDetails, ConversationHistory, CopiedMessage, CustomerSignIn,
+    DeliveryAttempt, DeliveryContent, DeliveryOutcome, DeliveryReport, DeliveryResult,
+    DeliveryState, ECHO_PREFIX, EMAIL_ATTRIBUTE, EndedAction, ErasedReason, FILES_OF_KEY,
+    FiredRule, GroupStep, HistoricMessage, ImportRun, LinkKind, LinkedConversation, LinkedOpening,
+    MAX_COPIES, MessageDelivery, MessageIntent, MessageOrigin, MessengerPart, ModelStepRecord,
+    NewLink, OPENING_MESSAGE_SEQ, OfferOutcome, OfferedChoice, Outcome, PendingAction,
+    QUOTED_SEQ_KEY, QuestionPart, QueuedReason, REFERRAL_KEYS, RaisedAlarm, ReceivedMessage,
+    Recipients, ReleasedReason, ReplyContent, SENDING_PATIENCE, SUBJECT_ATTRIBUTE, ScheduledReply,
+    SendTime, SignedCustomer, SnoozeRequest, StaffOpening, StartRequest, TransferTarget,
+    UnassignedReason, UnservedAction, UnservedReason, VisitedPages, WINDOW_KEY, WRITTEN_AT_KEY,
+    WakeReason, WakesOn, check_subject, clean_visitor_name, email_facts, is_messenger,
+    is_reserved_attribute, is_valid_channel_name,
+};

@@ -1,0 +1,115 @@
+//! The parts of a message besides its text, and the other lines of a thread.
+
+use super::messenger_facts::{FILES_OF_KEY, WINDOW_KEY, WRITTEN_AT_KEY};
+use crate::addresses::{CustomerAddress, SenderCheck};
+use crate::ids::{AttachmentId, ClientMsgId, Seq};
+use crate::time::{Millis, Timestamp};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// Directly after `Started`, so it belongs to the command that has started the conversation.
+pub const OPENING_MESSAGE_SEQ: Seq = Seq::new(2);
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Attachment {
+    pub id: AttachmentId,
+    /// File name without path parts, at most 200 bytes.
+    pub name: Arc<str>,
+    /// Detected from the file's bytes.
+    pub media_type: Arc<str>,
+    /// In bytes.
+    pub size: u32,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum MessageIntent {
+    /// Anything that may need an answer. Messages of the staff and of rules have this value too.
+    #[default]
+    Question,
+    /// A hello before the first question of a request.
+    Greeting,
+    Thanks,
+    /// A friendly emoji.
+    Reaction,
+    /// The answer to a survey, without a further wish.
+    Rating,
+    OutOfOffice,
+}
+
+impl MessageIntent {
+    /// An aside is shown, but it begins no request and changes nobody's turn.
+    pub fn is_aside(self) -> bool {
+        !matches!(self, Self::Question | Self::Greeting)
+    }
+}
+
+/// Where a message came from.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct MessageOrigin {
+    pub channel: Arc<str>,
+    /// The channel's own id of the message. May be empty.
+    pub external_id: Arc<str>,
+    /// The sender's address on the channel. Empty for a form, which proves no address.
+    pub sender: Arc<str>,
+    pub sender_check: SenderCheck,
+    /// The sender has started several conversations in a row that no agent has taken.
+    pub may_be_robot: bool,
+    /// Facts that only this channel has.
+    pub data: BTreeMap<Arc<str>, Arc<str>>,
+}
+
+impl MessageOrigin {
+    /// Empty if the key is absent.
+    pub fn fact(&self, key: &str) -> &str {
+        self.data.get(key).map_or("", |value| value)
+    }
+
+    /// `None` for a form.
+    pub fn sender_address(&self) -> Option<CustomerAddress> {
+        let has_sender = !self.sender.is_empty();
+        has_sender
+            .then(|| CustomerAddress::of_sender(&self.channel, &self.sender, self.sender_check))
+    }
+
+    /// The reply window begins then. A platform may deliver late, and its clock may be ahead.
+    pub fn written_at(&self, received_at: Timestamp) -> Timestamp {
+        let told = self.data.get(WRITTEN_AT_KEY).and_then(|millis| millis.parse().ok());
+        told.map_or(received_at, Timestamp::from_millis).min(received_at)
+    }
+
+    pub(crate) fn window_closes_at(&self, received_at: Timestamp) -> Option<Timestamp> {
+        let window = self.data.get(WINDOW_KEY).filter(|_| !self.data.contains_key(FILES_OF_KEY))?;
+        Some(self.written_at(received_at) + Millis::new(window.parse().ok()?))
+    }
+}
+
+/// Pages of the website that the visitor has opened.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VisitedPages {
+    pub client_msg_id: ClientMsgId,
+    /// The newest last.
+    pub urls: Vec<String>,
+}
+
+/// A line for the staff to read, such as "The call began". No decision and no state may depend on
+/// it, so whatever matters to a rule needs an event of its own.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Activity {
+    /// The journal stores an activity once for each author and id.
+    pub client_msg_id: ClientMsgId,
+    /// Such as `call_started`. The workspace chooses its translation by this.
+    pub kind: Arc<str>,
+    pub data: BTreeMap<Arc<str>, Arc<str>>,
+    /// One line in English, for readers that do not know the kind.
+    pub text: Arc<str>,
+}
+
+impl Activity {
+    /// Empty values are left out of `data`.
+    pub fn for_staff(id: ClientMsgId, kind: &str, data: &[(&str, &str)], text: &str) -> Self {
+        let data = data.iter().filter(|(_, value)| !value.is_empty());
+        let data = data.map(|&(key, value)| (key.into(), value.into())).collect();
+        Self { client_msg_id: id, kind: kind.into(), data, text: text.into() }
+    }
+}

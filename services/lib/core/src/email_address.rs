@@ -1,0 +1,184 @@
+//! An email address that is safe in a header and in an SMTP command.
+
+use crate::problem;
+use crate::protocol_limits::MAX_EMAIL_BYTES;
+use crate::setting_schema::Format;
+use derive_more::Display;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::str::FromStr;
+use std::sync::Arc;
+use unicode_normalization::is_nfkc;
+use url::quirks::{domain_to_ascii, domain_to_unicode};
+
+const MAX_LOCAL_PART_BYTES: usize = 64;
+const MAX_LABEL_BYTES: usize = 63;
+
+/// In lower case, without quotes, comments or a display name. The domain is ASCII.
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema, Display)]
+#[serde(try_from = "String", into = "String")]
+#[schemars(transform = Format::EmailAddress)]
+pub struct EmailAddress(Arc<str>);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("{}", problem::invalid_email())]
+pub struct InvalidEmailAddress;
+
+impl EmailAddress {
+    /// Also accepts an international domain, and capitals outside ASCII. A look-alike such as the
+    /// Kelvin sign is rejected, because it would turn into another person's address.
+    pub fn from_header(text: &str) -> Option<Self> {
+        let lower_case = is_nfkc(text).then(|| text.to_lowercase())?;
+        let (local_part, domain) = lower_case.split_once('@')?;
+        if domain.is_ascii() || text.len() > MAX_EMAIL_BYTES {
+            return lower_case.parse().ok();
+        }
+
+        let ascii =
+            Some(domain_to_ascii(domain)).filter(|ascii| domain_to_unicode(ascii) == domain)?;
+        format!("{local_part}@{ascii}").parse().ok()
+    }
+
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    pub fn domain(&self) -> &str {
+        self.split_at_sign().1
+    }
+
+    /// The part between the first `+` and the `@`.
+    pub fn plus_tag(&self) -> Option<&str> {
+        self.split_at_sign().0.split_once('+').map(|(_, tag)| tag)
+    }
+
+    /// The mailbox to which most servers deliver this address.
+    pub fn without_plus_tag(&self) -> Self {
+        let (local_part, domain) = self.split_at_sign();
+        let name = local_part.split_once('+').map_or(local_part, |(name, _)| name);
+        format!("{name}@{domain}").parse().unwrap_or_else(|_| self.clone())
+    }
+
+    /// Replaces the tag. `None` if the result is too long.
+    pub fn with_plus_tag(&self, tag: &str) -> Option<Self> {
+        let mailbox = self.without_plus_tag();
+        let (name, domain) = mailbox.split_at_sign();
+        format!("{name}+{tag}@{domain}").parse().ok()
+    }
+
+    fn split_at_sign(&self) -> (&str, &str) {
+        self.0.split_once('@').unwrap_or_default()
+    }
+}
+
+impl FromStr for EmailAddress {
+    type Err = InvalidEmailAddress;
+
+    fn from_str(text: &str) -> Result<Self, InvalidEmailAddress> {
+        let (local_part, domain) = text.split_once('@').ok_or(InvalidEmailAddress)?;
+        // `%` and `!` are left out, because some servers read them as a route to another host.
+        let is_atom = |atom: &str| {
+            let is_allowed = |c: char| {
+                c.is_ascii_alphanumeric()
+                    || "#$&'*+-/=?^_`{|}~".contains(c)
+                    || is_distinct_letter(c)
+            };
+            !atom.is_empty() && atom.chars().all(is_allowed) && is_nfkc(atom)
+        };
+        let is_label = |label: &str| {
+            (1..=MAX_LABEL_BYTES).contains(&label.len())
+                && label.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-')
+                && !label.starts_with('-')
+                && !label.ends_with('-')
+        };
+        let is_valid = text.len() <= MAX_EMAIL_BYTES
+            && local_part.len() <= MAX_LOCAL_PART_BYTES
+            && local_part.split('.').all(is_atom)
+            && domain.contains('.')
+            && domain.split('.').all(is_label);
+        is_valid.then(|| Self(text.to_ascii_lowercase().into())).ok_or(InvalidEmailAddress)
+    }
+}
+
+/// A small Latin letter with an accent, or an East Asian one. Greek and Cyrillic have letters that
+/// look exactly like ASCII, and so like another person's address.
+fn is_distinct_letter(c: char) -> bool {
+    let is_accented = ('ß'..='ž').contains(&c) && c.is_lowercase() && c != 'ı';
+    is_accented
+        || matches!(c, '\u{3041}'..='\u{9fff}' | '\u{ac00}'..='\u{d7a3}') && c.is_alphabetic()
+}
+
+impl TryFrom<String> for EmailAddress {
+    type Error = InvalidEmailAddress;
+
+    fn try_from(text: String) -> Result<Self, InvalidEmailAddress> {
+        text.parse()
+    }
+}
+
+impl From<EmailAddress> for String {
+    fn from(address: EmailAddress) -> Self {
+        address.0.to_string()
+    }
+}
+
+/// Whether the whole text is one email address.
+pub fn is_address_text(text: &str) -> bool {
+    let is_plain = |c: char| !c.is_whitespace() && !c.is_control() && !"/<>,;".contains(c);
+    text.len() <= MAX_EMAIL_BYTES
+        && text.chars().all(is_plain)
+        && text.split_once('@').is_some_and(|(local, domain)| {
+            !local.is_empty() && domain.contains('.') && !domain.contains('@')
+        })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn address_cannot_carry_a_header_or_a_second_recipient() {
+        for hostile in [
+            "a@b.example\r\nBcc: c@d.example",
+            "a@b.example, c@d.example",
+            "Ada <a@b.example>",
+            "a%d.example@b.example",
+            "\"a b\"@b.example",
+            "root@localhost",
+            "a@[127.0.0.1]",
+            "a..b@b.example",
+            "@b.example",
+        ] {
+            assert_eq!(hostile.parse::<EmailAddress>(), Err(InvalidEmailAddress), "{hostile}");
+        }
+    }
+
+    #[test]
+    fn header_may_have_umlauts_but_no_look_alikes() {
+        let address = EmailAddress::from_header("Özlem@Bücher.example").unwrap();
+        assert_eq!(address.as_str(), "özlem@xn--bcher-kva.example");
+
+        for hostile in [
+            "\u{212a}im@b.example",
+            "\u{430}da@b.example",
+            "a@\u{ff42}.example",
+            "a@b\u{ad}.example",
+            "a\u{202e}@b.example",
+        ] {
+            assert_eq!(
+                EmailAddress::from_header(hostile).or(hostile.parse().ok()),
+                None,
+                "{hostile}"
+            );
+        }
+    }
+
+    #[test]
+    fn plus_tag_is_read_and_replaced() {
+        let address: EmailAddress = "O'Neil+Old@Shop.example".parse().unwrap();
+        assert_eq!((address.plus_tag(), address.domain()), (Some("old"), "shop.example"));
+        assert_eq!(address.without_plus_tag().as_str(), "o'neil@shop.example");
+        assert_eq!(address.with_plus_tag("new").unwrap().as_str(), "o'neil+new@shop.example");
+        assert_eq!(address.with_plus_tag(&"x".repeat(60)), None);
+    }
+}

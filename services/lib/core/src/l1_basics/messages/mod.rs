@@ -1,9 +1,0 @@
-//! The texts of messages: Markdown for each channel.
-
-mod bare_links;
-mod literal_signs;
-mod markdown;
-mod parser;
-
-pub use markdown::{escape_markdown, markdown_to_html, markdown_to_text};
-pub(crate) use parser::parse_within_limits;

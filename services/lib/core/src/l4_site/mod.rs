@@ -1,3 +1,0 @@
-//! A site, whose configuration assembles the settings of all lower layers.
-
-pub mod site;

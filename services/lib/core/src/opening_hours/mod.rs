@@ -1,0 +1,139 @@
+//! Opening hours: a week of shifts, and dates that differ from it, in one time zone. This module
+//! reads no clock and no file, because the time zones are compiled into the binary.
+
+mod local_day;
+mod named_time_zone;
+mod open_times;
+pub mod shift;
+pub mod stored_format;
+#[cfg(test)]
+mod tests;
+
+pub use local_day::day_bounds;
+pub use named_time_zone::NamedTimeZone;
+pub use open_times::OpeningState;
+pub use shift::OpeningShift;
+
+pub(crate) use shift::parse_day_shifts;
+pub(crate) use stored_format::{StoredOpeningHours, parse_weekdays};
+
+use crate::problem::{self, Problem};
+use crate::time::{Millis, Timestamp};
+use jiff::civil::{Date, Weekday};
+use jiff::tz::{TimeZone, TimeZoneDatabase};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+/// For one day.
+pub const MAX_SHIFTS: usize = 12;
+/// Dates that differ from their weekday.
+pub const MAX_HOLIDAYS: usize = 400;
+
+pub static TIME_ZONES: LazyLock<TimeZoneDatabase> = LazyLock::new(TimeZoneDatabase::bundled);
+
+/// Opening hours. Shifts of one day never overlap.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(try_from = "StoredOpeningHours", into = "StoredOpeningHours")]
+pub struct OpeningHours {
+    time_zone: TimeZone,
+    /// Begins with Monday.
+    weekday_shifts: [Vec<OpeningShift>; 7],
+    holiday_shifts: BTreeMap<Date, Vec<OpeningShift>>,
+}
+
+impl OpeningHours {
+    /// Always closed, in UTC.
+    pub fn new_always_closed() -> Self {
+        Self {
+            time_zone: TimeZone::UTC,
+            weekday_shifts: Default::default(),
+            holiday_shifts: BTreeMap::new(),
+        }
+    }
+
+    /// Closed until days are set.
+    ///
+    /// # Errors
+    /// The time zone does not exist.
+    pub fn new(zone: &str) -> Result<Self, Problem> {
+        let zone = TIME_ZONES.get(zone).map_err(|_| problem::unknown_time_zone(zone))?;
+        Ok(Self { time_zone: zone, ..Self::new_always_closed() })
+    }
+
+    /// Sets the shifts of a weekday such as `mon`, or of several such as `mon-fri`.
+    ///
+    /// # Errors
+    /// The days or a shift are invalid, two shifts overlap, or a day already has shifts.
+    pub fn set_weekday_shifts(
+        &mut self,
+        days: &str,
+        shifts: &[impl AsRef<str>],
+    ) -> Result<(), Problem> {
+        let shifts = parse_day_shifts(shifts)?;
+        for day in parse_weekdays(days)? {
+            let slot = &mut self.weekday_shifts[weekday_index(day)];
+            if !slot.is_empty() {
+                return Err(problem::listed_twice(stored_format::weekday_name(day)));
+            }
+            slot.clone_from(&shifts);
+        }
+        Ok(())
+    }
+
+    /// Sets the shifts of one date, which replace those of its weekday. Without shifts the date is
+    /// closed.
+    ///
+    /// # Errors
+    /// The date or a shift is invalid, two shifts overlap, or there are too many dates.
+    pub fn set_holiday_shifts(
+        &mut self,
+        date: &str,
+        shifts: &[impl AsRef<str>],
+    ) -> Result<(), Problem> {
+        let day: Date =
+            date.parse().map_err(|_| problem::invalid_date().with_prefix(&format!("{date:?} ")))?;
+        if self.holiday_shifts.len() >= MAX_HOLIDAYS {
+            return Err(problem::too_many_holidays(MAX_HOLIDAYS));
+        }
+        match self.holiday_shifts.insert(day, parse_day_shifts(shifts)?) {
+            None => Ok(()),
+            Some(_) => Err(problem::listed_twice(date)),
+        }
+    }
+
+    /// Whether there is no shift at all.
+    pub fn is_always_closed(&self) -> bool {
+        self.weekday_shifts.iter().all(Vec::is_empty)
+            && self.holiday_shifts.values().all(Vec::is_empty)
+    }
+
+    /// Name of the time zone, such as `Europe/Berlin`.
+    pub fn time_zone_name(&self) -> &str {
+        self.time_zone.iana_name().unwrap_or("UTC")
+    }
+
+    /// The local time, such as `2026-12-28 09:00`. `None` after the year 9999.
+    pub(crate) fn format_minute(&self, at: Timestamp) -> Option<String> {
+        let at = jiff::Timestamp::from_millisecond(i64::try_from(at.as_millis()).ok()?).ok()?;
+        Some(self.time_zone.to_datetime(at).strftime("%Y-%m-%d %H:%M").to_string())
+    }
+
+    fn shifts_on_date(&self, date: Date) -> &[OpeningShift] {
+        let of_weekday = || &self.weekday_shifts[weekday_index(date.weekday())];
+        self.holiday_shifts.get(&date).unwrap_or_else(of_weekday)
+    }
+}
+
+fn weekday_index(day: Weekday) -> usize {
+    usize::from(day.to_monday_zero_offset().unsigned_abs())
+}
+
+/// The waiting time, counted by the opening hours.
+pub fn open_time_since(hours: Option<&OpeningHours>, since: Timestamp, now: Timestamp) -> Millis {
+    match hours {
+        Some(hours) => hours.open_time_between(since, now),
+        None => now.since(since),
+    }
+}

@@ -1,0 +1,228 @@
+//! Rules and questions of a site: what happens (`on`), under which conditions (`when`), after which
+//! time (`after`), and what Frontdesk then does (`do`).
+//!
+//! This module selects rules, and `conversation` carries out their actions in the same append as
+//! their cause. A rule must never react to another rule or to a bot.
+
+mod action;
+mod alarm_kind;
+mod assistant_settings;
+pub mod conditions;
+pub mod counts;
+mod delay;
+mod engine;
+mod invitation;
+mod question;
+pub mod texts;
+mod variants;
+
+pub use action::{PriorityChange, RuleAction, RuleActionKind};
+pub use alarm_kind::{AlarmKind, AlarmTime};
+pub use assistant_settings::AssistantSettings;
+pub use conditions::{NumberRange, ResolvingSide, RuleConditions};
+pub use delay::{DelayState, MAX_COUNTED_CHATS};
+pub use engine::RuleEngine;
+pub use invitation::{CONTROL_GROUP, Invitation, PublicInvitation, PublicVariant};
+pub use question::{
+    AGREEING_CHOICE, AnswerInput, GivenAnswer, PERSON_CHOICE, Question, QuestionChoice,
+    QuestionKind,
+};
+pub use texts::fill_in_name;
+
+pub(crate) use conditions::{RuleCause, RuleFacts};
+pub(crate) use texts::{
+    ANYTHING_ELSE, BuiltInText, TALK_TO_A_PERSON, built_in_text, find_built_in_text,
+};
+
+use crate::ids::QuestionId;
+use crate::localized_text::LocalizedText;
+use crate::setting_schema::{Format, MaxBytes, OptionalDuration};
+use crate::time::{Millis, Timestamp};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+use strum::{IntoStaticStr, VariantArray};
+
+/// For one site.
+pub const MAX_RULES: usize = 256;
+pub const MAX_QUESTIONS: usize = 128;
+/// For one rule, question or choice.
+pub const MAX_ACTIONS: usize = 8;
+/// Bounds the events that one message can cause.
+pub const MAX_RULES_PER_CAUSE: usize = 8;
+pub const MAX_RULE_NAME_BYTES: usize = 80;
+
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    PartialEq,
+    Eq,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    IntoStaticStr,
+    VariantArray,
+)]
+#[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
+pub enum RuleTrigger {
+    /// A page is open. The widget evaluates it.
+    Visit,
+    /// The page reports an event. The widget evaluates it.
+    Event,
+    /// A conversation starts.
+    Started,
+    /// The visitor writes. An answer to a question does not count.
+    Message,
+    /// The visitor answers a question.
+    Answered,
+    /// The team does not answer. A live chat must have an agent.
+    Unanswered,
+    /// The conversation waits too long in its queue.
+    Late,
+    /// A target of the queue is missed.
+    Due,
+    /// A person ends the conversation. With `after`, the rule is a delayed rule.
+    Resolved,
+    /// The visitor rates the conversation.
+    Rated,
+    /// An agent runs the rule as a macro.
+    Hand,
+}
+
+impl RuleTrigger {
+    pub const ALL: &[Self] = Self::VARIANTS;
+
+    /// The name in the document and in the client protocol.
+    pub fn as_str(self) -> &'static str {
+        self.into()
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Rule", extend("x-key" = "name"))]
+pub struct Rule {
+    /// The name that staff see.
+    #[schemars(transform = Format::Line, transform = MaxBytes(MAX_RULE_NAME_BYTES))]
+    pub name: Arc<str>,
+    /// The cause of the rule.
+    #[serde(rename = "on")]
+    pub trigger: RuleTrigger,
+    /// The delay: up to 1h on `visit` and `event`, up to 7days on `late` and `unanswered`, and up
+    /// to 90days on `resolved`.
+    #[serde(default, with = "OptionalDuration")]
+    pub after: Option<Millis>,
+    /// How long a visitor does not see a greeting again. Forever if absent.
+    #[serde(default, with = "OptionalDuration")]
+    #[schemars(extend("x-range" = ["1m", "365days"]))]
+    pub every: Option<Millis>,
+    /// The rule does not fire.
+    #[serde(default)]
+    pub disabled: bool,
+    /// The conditions under which the rule fires. Not every cause has every condition.
+    #[serde(default, rename = "when")]
+    pub conditions: RuleConditions,
+    /// The actions, in this order.
+    #[serde(rename = "do")]
+    #[schemars(length(min = 1, max = MAX_ACTIONS))]
+    pub actions: Vec<RuleAction>,
+    /// Other wordings of the rule's only message, which count as `b`, `c` and `d`. Each
+    /// conversation gets one by chance.
+    #[serde(default)]
+    #[schemars(length(max = 3))]
+    pub variants: Vec<LocalizedText>,
+    /// A delayed rule ignores conversations that ended before this time.
+    #[serde(default)]
+    #[schemars(skip)]
+    pub in_force_since: Timestamp,
+}
+
+impl Rule {
+    /// An enabled rule without conditions.
+    pub fn new(name: &str, trigger: RuleTrigger, actions: Vec<RuleAction>) -> Self {
+        Self {
+            name: name.into(),
+            trigger,
+            after: None,
+            every: None,
+            disabled: false,
+            conditions: RuleConditions::default(),
+            actions,
+            variants: Vec::new(),
+            in_force_since: Timestamp::ZERO,
+        }
+    }
+
+    /// Only a rule on `Visit` or `Event` has one.
+    pub fn invitation(&self) -> Option<&Invitation> {
+        self.actions.iter().find_map(|action| match action {
+            RuleAction::Invite(invitation) => Some(&**invitation),
+            _ => None,
+        })
+    }
+
+    /// The alarm that is the cause of a rule about time, with its `after`.
+    pub fn causing_alarm(&self) -> Option<(AlarmKind, Option<Millis>)> {
+        let kind = match (self.trigger, self.after) {
+            (RuleTrigger::Late, None) => AlarmKind::AnswerOverdue,
+            (RuleTrigger::Late, Some(_)) => AlarmKind::LongWait,
+            (RuleTrigger::Unanswered, _) => AlarmKind::Unanswered,
+            _ => return None,
+        };
+        Some((kind, self.after))
+    }
+
+    /// The rule's messages as one text, for a visitor with this language and name.
+    pub fn message_text(&self, language: &str, visitor_name: &str) -> String {
+        let messages = self.actions.iter().filter_map(|action| match action {
+            RuleAction::Message(texts) => Some(texts.text_for_language(language)),
+            _ => None,
+        });
+        messages.map(|text| fill_in_name(&text, visitor_name)).collect::<Vec<_>>().join("\n\n")
+    }
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct SiteRules {
+    /// Greetings, automatic actions, macros and canned replies. Rules with the same cause fire in
+    /// this order.
+    #[schemars(length(max = MAX_RULES))]
+    pub rules: Vec<Rule>,
+    /// Questions that rules can ask.
+    #[schemars(length(max = MAX_QUESTIONS))]
+    pub questions: Vec<Question>,
+    /// Answers customers from the articles, or hands them over to the team.
+    pub assistant: AssistantSettings,
+}
+
+impl SiteRules {
+    pub fn is_empty(&self) -> bool {
+        self.rules.is_empty() && self.questions.is_empty() && !self.assistant.enabled
+    }
+
+    pub fn enabled_rules(&self) -> impl Iterator<Item = &Rule> {
+        self.rules.iter().filter(|rule| !rule.disabled)
+    }
+
+    /// The actions of the enabled rules and of the questions.
+    pub fn all_actions(&self) -> impl Iterator<Item = &RuleAction> {
+        let of_questions = self.questions.iter().flat_map(Question::all_actions);
+        self.enabled_rules().flat_map(|rule| &rule.actions).chain(of_questions)
+    }
+
+    /// Also finds a disabled rule.
+    pub fn find_rule(&self, name: &str) -> Option<&Rule> {
+        self.rules.iter().find(|rule| &*rule.name == name)
+    }
+
+    pub fn find_question(&self, name: &QuestionId) -> Option<&Question> {
+        self.questions.iter().find(|question| question.name == *name)
+    }
+
+    /// The rules that agents run by hand.
+    pub fn macros(&self) -> impl Iterator<Item = &Rule> {
+        self.enabled_rules().filter(|rule| rule.trigger == RuleTrigger::Hand)
+    }
+}

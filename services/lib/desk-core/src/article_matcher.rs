@@ -1,0 +1,234 @@
+//! The input and the results of the matcher, which finds the articles for a customer's question.
+
+use crate::articles::{
+    Article, ArticleSection, ArticleText, SectionKey, article_plain_text, drop_comments,
+};
+use frontdesk_core::ids::ArticleId;
+use frontdesk_core::stable_hash::hash_bytes;
+use frontdesk_core::time::Timestamp;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// If the best match is less confident, no article is worth offering.
+pub const MIN_OFFER_CONFIDENCE: f32 = 0.05;
+/// From this confidence on, an article probably answers the question.
+pub const PROBABLE_CONFIDENCE: f32 = 0.25;
+/// The most questions in one RPC.
+pub const MAX_MATCHED_QUESTIONS: usize = 500;
+const MAX_SITE_PASSAGES: usize = 60_000;
+/// A matcher takes about 16 times as much memory.
+const MAX_SITE_PASSAGE_BYTES: usize = 16 << 20;
+const MAX_PROCEDURE_BYTES: usize = 3_000;
+
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct ArticleMatch {
+    pub article: ArticleId,
+    /// The best one. `Article::public_section` returns its text.
+    pub section: SectionKey,
+    /// From 0 to 1. The same value means different precision on different sites.
+    pub confidence: f32,
+    /// Confidences with and without embeddings cannot be compared.
+    pub uses_embeddings: bool,
+}
+
+/// The material from which a chat model answers a question. The best comes first.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct FoundSections {
+    pub public: Vec<FoundSection>,
+    pub procedures: Vec<Procedure>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct FoundSection {
+    pub found: ArticleMatch,
+    pub title: String,
+    pub section: ArticleSection,
+}
+
+/// An article for staff. A model may follow it, but it is no section that an answer could quote.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Procedure(String);
+
+impl Procedure {
+    pub fn new(title: &str, steps: &str) -> Self {
+        Self(format!("{title}\n{steps}"))
+    }
+
+    /// The whole article if it is short, because a model needs all steps.
+    pub fn of_article(article: &Article, key: SectionKey, language_tag: &str) -> Option<Self> {
+        let (text, section) = article.published_section(key, language_tag)?;
+        let steps = match text.body.len() {
+            1..=MAX_PROCEDURE_BYTES => drop_comments(&text.body),
+            _ => text.read_on_from(&section, MAX_PROCEDURE_BYTES),
+        };
+        Some(Self::new(&text.title, &steps))
+    }
+
+    pub fn for_prompt(&self) -> &str {
+        &self.0
+    }
+}
+
+/// A text by which an article is found.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Passage {
+    /// `None` for a question that the team has sorted as "no article".
+    pub article: Option<ArticleId>,
+    pub kind: PassageKind,
+    pub text: String,
+    /// When the article was changed, or the question was sorted.
+    pub at: Timestamp,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum PassageKind {
+    Section(SectionKey),
+    Example,
+    /// A customer's words, so its vector is never stored.
+    SortedQuestion,
+}
+
+impl Passage {
+    /// `None` for a question.
+    pub fn section(&self) -> Option<SectionKey> {
+        match self.kind {
+            PassageKind::Section(key) => Some(key),
+            PassageKind::Example | PassageKind::SortedQuestion => None,
+        }
+    }
+
+    pub fn vector_key(&self, model_id: &str) -> VectorKey {
+        let article = self.article.map(|id| id.to_string()).unwrap_or_default();
+        let kind = if self.section().is_some() { "section" } else { "question" };
+        let content = [model_id, &article, kind, cut_matched_text(&self.text)].join("\n");
+        VectorKey(hash_bytes(content.as_bytes()) as i64)
+    }
+}
+
+/// The passages of a site's published articles in all languages, the most important first.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct SitePassages {
+    /// Changes whenever the passages do.
+    pub revision: u64,
+    pub public: Vec<Passage>,
+    pub staff: Vec<Passage>,
+}
+
+/// A hash of a passage and of the model that embeds it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct VectorKey(pub i64);
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct StoredVector {
+    pub key: VectorKey,
+    /// The vector is deleted with it.
+    pub article: ArticleId,
+    pub numbers: Vec<f32>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub enum VectorChange {
+    Add(Vec<StoredVector>),
+    KeepOnly(Vec<VectorKey>),
+}
+
+/// Only the beginning of a question or an example counts. It fits into the 512 tokens of a small
+/// model for embeddings.
+pub fn cut_matched_text(text: &str) -> &str {
+    frontdesk_core::text::cut_to_bytes(text.trim(), 500).trim_end()
+}
+
+impl SitePassages {
+    /// Titles, sorted questions, example questions and sections. A huge site loses the last ones.
+    pub fn collect(revision: u64, articles: &[Arc<Article>], mut sorted: Vec<Passage>) -> Self {
+        let public: BTreeSet<_> = articles.iter().filter(|a| a.is_public()).map(|a| a.id).collect();
+        let is_public = |passage: &Passage| passage.article.is_none_or(|id| public.contains(&id));
+        sorted.retain(is_public);
+
+        let mut bytes = 0;
+        let (public, staff) = read_passages(articles, read_title)
+            .chain(sorted)
+            .chain(read_passages(articles, read_examples))
+            .chain(read_passages(articles, read_sections))
+            .filter(|passage| !passage.text.trim().is_empty())
+            .take(MAX_SITE_PASSAGES)
+            .take_while(|passage| {
+                bytes += passage.text.len();
+                bytes <= MAX_SITE_PASSAGE_BYTES
+            })
+            .partition(is_public);
+        Self { revision, public, staff }
+    }
+}
+
+type PassageTexts = Vec<(PassageKind, String)>;
+
+fn read_passages(
+    articles: &[Arc<Article>],
+    read: fn(&ArticleText) -> PassageTexts,
+) -> impl Iterator<Item = Passage> {
+    articles.iter().flat_map(move |one| {
+        let texts = one.published_texts().flat_map(read);
+        texts.map(move |(kind, text)| Passage {
+            article: Some(one.id),
+            kind,
+            text,
+            at: one.updated_at,
+        })
+    })
+}
+
+fn read_title(text: &ArticleText) -> PassageTexts {
+    vec![(PassageKind::Section(SectionKey::default()), text.title.clone())]
+}
+
+fn read_examples(text: &ArticleText) -> PassageTexts {
+    text.examples.iter().map(|example| (PassageKind::Example, example.clone())).collect()
+}
+
+/// A heading is also a passage by itself, because it often is the very question.
+fn read_sections(text: &ArticleText) -> PassageTexts {
+    let mut passages = Vec::new();
+    let mut last_anchor = String::new();
+    for section in text.sections().into_iter().filter(|one| one.markdown != text.title) {
+        let kind = PassageKind::Section(section.key);
+        let name = format!("{}\n{}", text.title, section.heading).trim().to_owned();
+        passages.push((kind, format!("{name}\n{}", article_plain_text(&section.markdown))));
+        if section.anchor != last_anchor {
+            passages.push((kind, name));
+        }
+        last_anchor = section.anchor;
+    }
+    passages
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn drafts_and_articles_for_staff_give_no_public_passages() {
+        let mut articles = [1, 2, 3].map(|number| {
+            let id = ArticleId::from_uuid(uuid::Uuid::from_u128(number));
+            let text = ArticleText::new("en".parse().unwrap(), "Refunds", "In **5** days.");
+            Article::new(id, "refunds", vec![text])
+        });
+        articles[0].staff_only = true;
+        articles[1].texts[0].draft = true;
+        let ids = articles.each_ref().map(|article| Some(article.id));
+        let kind = PassageKind::SortedQuestion;
+        let sorted = ids.map(|article| Passage {
+            article,
+            kind,
+            text: "My money?".into(),
+            at: Timestamp::ZERO,
+        });
+
+        let site = SitePassages::collect(1, &articles.map(Arc::new), sorted.into());
+
+        let public = Vec::from_iter(site.public.iter().map(|one| (one.article, &*one.text)));
+        assert_eq!(public, ["Refunds", "My money?", "Refunds\nIn 5 days."].map(|t| (ids[2], t)));
+        assert_eq!(Vec::from_iter(site.staff.iter().map(|one| one.article)), [ids[0]; 2]);
+    }
+}

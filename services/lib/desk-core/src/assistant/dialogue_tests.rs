@@ -1,0 +1,140 @@
+//! Tests conversations without a chat model. A keyword stands in for the matcher.
+
+use super::*;
+use crate::articles::SectionKey;
+use frontdesk_core::conversation::{AssistantReply, OfferedChoice};
+use frontdesk_core::ids::ArticleId;
+
+const ABROAD: &str = "We ship to Norway for €14. Parcels need seven days.";
+const PAYMENT: &str = "We accept cards.";
+/// The title is the keyword.
+const ARTICLES: [(&str, &str); 3] = [("Norway", ABROAD), ("pay", PAYMENT), ("long", "Two days.")];
+
+struct KeywordChat {
+    transcript: Transcript,
+    articles: Vec<Article>,
+    threshold: Option<ArticleMatch>,
+}
+
+fn clear_match(article: &Article) -> ArticleMatch {
+    ArticleMatch {
+        article: article.id,
+        section: SectionKey::default(),
+        confidence: 0.9,
+        uses_embeddings: false,
+    }
+}
+
+impl KeywordChat {
+    fn that_offers() -> Self {
+        let articles = ARTICLES.into_iter().zip(1..).map(|((title, body), number)| {
+            let body = format!("{body}\n\n## Customs\n\nDuties may apply.");
+            let text = ArticleText::new("en".parse().unwrap(), title, &body);
+            Article::new(ArticleId::from_uuid(uuid::Uuid::from_u128(number)), title, vec![text])
+        });
+        Self { transcript: Transcript::new("en"), articles: articles.collect(), threshold: None }
+    }
+
+    fn that_answers() -> Self {
+        let chat = Self::that_offers();
+        Self { threshold: Some(clear_match(&chat.articles[0])), ..chat }
+    }
+
+    fn ask(&mut self, text: &str) -> Vec<String> {
+        self.transcript.push_customer_text(text);
+        self.reply()
+    }
+
+    fn click(&mut self, place: usize) -> Vec<String> {
+        let value = self.transcript.open_offer()[place].to_string().into();
+        self.transcript
+            .lines
+            .push(TranscriptLine::Choice(OfferedChoice { value, label: "".into() }));
+        self.reply()
+    }
+
+    fn reply(&mut self) -> Vec<String> {
+        let questions =
+            DialogueQuestions::new(&self.transcript, self.transcript.latest_customer_text());
+        let mut matched = MatchedTexts { threshold: self.threshold, ..MatchedTexts::default() };
+        for text in questions.texts_to_match() {
+            let found = self.articles.iter().filter(|one| text.contains(&one.texts[0].title));
+            matched.by_text.insert(text.clone(), found.map(clear_match).collect());
+        }
+        let plan = questions.plan_reply(&matched, &self.articles);
+
+        let mut said = Vec::from_iter(plan.answers.iter().map(|one| one.section.markdown.clone()));
+        said.extend(plan.offers.iter().map(|one| format!("offer {}", one.text.title)));
+        said.extend(plan.needs_person.then(|| "person".to_owned()));
+        self.transcript.lines.push(TranscriptLine::Assistant(AssistantLine {
+            text: said.join("\n") + "\n",
+            answered: plan.answers.iter().map(|one| one.article.id).collect(),
+            offered: plan.offers.iter().map(|one| one.article.id).collect(),
+        }));
+        said
+    }
+}
+
+#[test]
+fn follow_up_keeps_the_topic_until_the_customer_changes_it() {
+    let mut chat = KeywordChat::that_answers();
+    assert_eq!(chat.ask("Do you ship to Norway?"), [ABROAD]);
+    assert_eq!(chat.ask("how long does it take?"), ["Parcels need seven days."]);
+    assert_eq!(chat.ask("How much is that?"), ["We ship to Norway for €14."]);
+    assert_eq!(chat.ask("What about customs?"), ["Duties may apply."]);
+    assert_eq!(chat.ask("How do I pay for it?"), [PAYMENT]);
+}
+
+#[test]
+fn heading_in_the_question_chooses_its_section() {
+    assert_eq!(KeywordChat::that_answers().ask("Customs in Norway?"), ["Duties may apply."]);
+}
+
+#[test]
+fn repeated_question_gets_a_person() {
+    for mut chat in [KeywordChat::that_answers(), KeywordChat::that_offers()] {
+        chat.ask("Do you ship to Norway?");
+        assert_eq!(chat.ask("Do you ship to Norway?"), ["person"]);
+    }
+}
+
+#[test]
+fn each_question_gets_an_answer_or_a_person() {
+    let ask = |text: &str| KeywordChat::that_answers().ask(text);
+    assert_eq!(ask("Do you ship to Norway and how do I pay?"), [ABROAD, PAYMENT]);
+    assert_eq!(ask("Are you hiring? How do I pay?"), [PAYMENT, "person"]);
+}
+
+#[test]
+fn other_question_is_offered_again_after_a_click() {
+    let mut chat = KeywordChat::that_offers();
+    assert_eq!(chat.ask("Do you ship to Norway? How do I pay?"), ["offer Norway", "offer pay"]);
+    assert_eq!(chat.click(1), [PAYMENT, "offer Norway"]);
+    assert_eq!(chat.click(0), [ABROAD]);
+}
+
+#[test]
+fn article_that_is_now_for_staff_is_not_quoted() {
+    let mut chat = KeywordChat::that_answers();
+    chat.ask("Do you ship to Norway?");
+    chat.articles[0].staff_only = true;
+    assert!(chat.ask("What about customs?").is_empty());
+}
+
+#[test]
+fn only_sure_thanks_after_the_question_confirm() {
+    for (prompt, is_sure, expected) in [
+        (AssistantReply::AskIfSolved, true, Some(AssistantReply::AcceptThanks)),
+        (AssistantReply::AskIfSolved, false, None),
+        (AssistantReply::Ask("Is it order 7?".into()), true, None),
+    ] {
+        let mut transcript = Transcript::new("en");
+        let line = AssistantLine { text: prompt.plain_text("en"), ..AssistantLine::default() };
+        transcript.lines.push(TranscriptLine::Assistant(line));
+        transcript.push_customer_text("yep, thanks");
+        let reading =
+            MessageReading { class: MessageClass::Thanks, is_sure, question: String::new() };
+
+        assert_eq!(reading.reply_before_model(&transcript), expected);
+    }
+}

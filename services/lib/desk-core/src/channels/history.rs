@@ -1,0 +1,130 @@
+//! Reads the state of a channel from a conversation's events. The journal is its only store.
+
+use super::parts::{QuestionButton, question_buttons};
+use super::{ChannelLimits, DeliveryRecord};
+use frontdesk_core::conversation::{
+    DeliveryReport, DeliveryState, Event, EventBody, FILES_OF_KEY, MessageOrigin,
+};
+use frontdesk_core::ids::{ClientMsgId, Seq};
+use frontdesk_core::time::Timestamp;
+
+/// The end of an allowance, which rules, bots and the assistant leave to people.
+const PARTS_FOR_PEOPLE: u32 = 2;
+
+/// The latest events of a conversation, without a gap.
+pub struct ChannelHistory {
+    pub channel: String,
+    pub limits: ChannelLimits,
+    pub events: Vec<Event>,
+}
+
+/// The window and the allowance for one author. `None` is no limit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ReplyAllowance {
+    pub closes_at: Option<Timestamp>,
+    pub parts_left: Option<u32>,
+}
+
+#[derive(Clone, Copy, Default)]
+pub(super) struct CustomerMessage<'h> {
+    pub(super) seq: Seq,
+    pub(super) written_at: Timestamp,
+    pub(super) external_id: &'h str,
+    sender: &'h str,
+}
+
+impl ChannelHistory {
+    /// The messages that have come from this channel.
+    pub fn received_messages(&self) -> impl Iterator<Item = (&Event, &MessageOrigin)> {
+        self.events.iter().filter_map(|event| match &event.body {
+            EventBody::Message { origin: Some(origin), .. } if *origin.channel == self.channel => {
+                Some((event, &**origin))
+            }
+            _ => None,
+        })
+    }
+
+    pub(super) fn customer_messages(&self) -> impl Iterator<Item = CustomerMessage<'_>> {
+        let own = self.received_messages().filter(|(_, o)| !o.data.contains_key(FILES_OF_KEY));
+        own.map(|(event, origin)| {
+            let written_at = origin.written_at(event.at);
+            let external_id = &*origin.external_id;
+            let sender = &*origin.sender;
+            CustomerMessage { seq: event.seq, written_at, external_id, sender }
+        })
+    }
+
+    /// By the platform's time, because an old message may arrive late.
+    pub(super) fn last_customer_message(&self) -> CustomerMessage<'_> {
+        self.customer_messages().max_by_key(|message| message.written_at).unwrap_or_default()
+    }
+
+    pub fn recipient(&self) -> &str {
+        let last = self.last_customer_message();
+        let mut later = self.events.iter().rev().take_while(|event| event.seq > last.seq);
+        let alias = later.find_map(|event| match &event.body {
+            EventBody::MessengerAddressChanged { address, .. } => Some(&**address),
+            _ => None,
+        });
+        alias.unwrap_or(last.sender)
+    }
+
+    pub fn find_event(&self, id: &ClientMsgId) -> Option<&Event> {
+        self.events.iter().find(|event| event.body.client_msg_id() == Some(id))
+    }
+
+    pub fn find_button(&self, data: &str) -> Option<QuestionButton> {
+        self.events.iter().flat_map(question_buttons).find(|button| button.data == data)
+    }
+
+    pub fn delivery_records(&self, after: Seq) -> Vec<DeliveryRecord> {
+        let later = self.events.iter().filter(|event| event.seq > after);
+        let steps = later.filter_map(|event| event.body.delivery_step_on(&self.channel));
+        steps.filter_map(DeliveryRecord::from_step).collect()
+    }
+
+    pub fn report_of_record(&self, record: &DeliveryRecord) -> DeliveryReport {
+        let seqs = record.first_seq..=record.seq;
+        let mut messages =
+            self.events.iter().filter(|one| seqs.contains(&one.seq) && one.body.needs_delivery());
+        DeliveryReport {
+            step: record.to_step(&self.channel),
+            result: record.state.to_result(record.first_seq, record.seq),
+            is_automatic: !record.is_by_person && messages.all(|one| one.by.agent_id().is_none()),
+        }
+    }
+
+    pub(super) fn window_end(&self, opened_at: Timestamp, is_person: bool) -> Option<Timestamp> {
+        let window = self.limits.window_for_people.filter(|_| is_person).or(self.limits.window);
+        window.map(|window| opened_at + window)
+    }
+
+    pub fn reply_allowance(&self, is_person: bool) -> ReplyAllowance {
+        let last = self.last_customer_message();
+        let parts_left = self.limits.allowance.map(|allowance| {
+            let records = self.delivery_records(last.seq);
+            let used = records.iter().filter(|record| record.sent_at.is_some()).count() as u32;
+            allowance.saturating_sub(used + if is_person { 0 } else { PARTS_FOR_PEOPLE })
+        });
+        ReplyAllowance { closes_at: self.window_end(last.written_at, is_person), parts_left }
+    }
+
+    /// The records for a receipt about the sent parts that `is_meant` selects. Any part can fail a
+    /// message, but only its last part completes it.
+    pub fn records_for_receipt(
+        &self,
+        state: DeliveryState,
+        problem: &str,
+        reason: &str,
+        is_meant: impl Fn(&DeliveryRecord) -> bool,
+    ) -> Vec<DeliveryRecord> {
+        let records = self.delivery_records(Seq::ZERO);
+        let has_failed = state == DeliveryState::Failed;
+        let rises = |part: &&DeliveryRecord| {
+            (has_failed || part.state == DeliveryState::Sent)
+                && records.iter().all(|known| known.seq != part.seq || known.state < state)
+        };
+        let parts = records.iter().filter(|part| part.sent_at.is_some() && is_meant(part));
+        parts.filter(rises).map(|part| part.with_state(state, problem, reason)).collect()
+    }
+}

@@ -1,0 +1,188 @@
+//! The health of everything that can fail without anybody watching: connections to the outside,
+//! and work in the background. An entry must never name a customer.
+
+use crate::models::ModelJob;
+use frontdesk_core::health_kind::HealthKind;
+use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::text::cut_to_bytes;
+use frontdesk_core::time::{Millis, Timestamp};
+
+/// So many failures in a row mean that a connection is broken, whatever their reason.
+pub const FAILURES_UNTIL_BROKEN: u32 = 3;
+/// A connection that breaks again and again causes one notice in this time.
+pub const NOTICE_PAUSE: Millis = Millis::from_mins(6 * 60);
+const OVERDUE_WORDS: &str = "the work is overdue";
+const MAX_WORDS_BYTES: usize = 500;
+/// Error codes and ports are shorter.
+const MIN_PHONE_DIGITS: usize = 9;
+
+/// The thing that works or fails.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct HealthSubject {
+    /// `None` if all sites share it.
+    pub site: Option<SiteId>,
+    pub kind: HealthKind,
+    /// Empty for the only one of its kind. It must come from a bounded set, such as the settings.
+    pub name: String,
+}
+
+impl HealthSubject {
+    pub fn of_site(site: &SiteId, kind: HealthKind, name: &str) -> Self {
+        Self { site: Some(site.clone()), kind, name: name.into() }
+    }
+
+    pub fn of_server(kind: HealthKind) -> Self {
+        Self { site: None, kind, name: String::new() }
+    }
+
+    pub fn of_model(site: &SiteId, job: ModelJob) -> Self {
+        let name = match job {
+            ModelJob::Chat => "chat",
+            ModelJob::Embeddings => "embeddings",
+            ModelJob::Speech => "speech",
+        };
+        Self::of_site(site, HealthKind::Model, name)
+    }
+
+    pub fn title(&self) -> String {
+        let kind = self.kind.to_string().replace('_', " ");
+        format!("{kind} {}", self.name).trim_end().to_owned()
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct HealthEntry {
+    pub subject: HealthSubject,
+    /// In a row. 0 while it works.
+    pub failures: u32,
+    /// The first of these failures, or the time since which it works.
+    pub since: Timestamp,
+    /// The last report that was written.
+    pub reported_at: Timestamp,
+    /// The other side's words about the last failure.
+    pub words: String,
+    /// Only work with a schedule has it.
+    pub last_success: Option<ScheduledSuccess>,
+}
+
+/// Work that has stopped cannot report that, so each success promises the next one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ScheduledSuccess {
+    pub at: Timestamp,
+    pub next_due_at: Timestamp,
+}
+
+impl HealthEntry {
+    pub fn is_broken(&self) -> bool {
+        self.failures >= FAILURES_UNTIL_BROKEN
+    }
+
+    /// The stored entry as it stands at `now`: broken if it is overdue, and `None` if it has expired.
+    pub fn into_current(mut self, now: Timestamp) -> Option<Self> {
+        if let Some(success) = self.last_success.filter(|success| success.next_due_at < now) {
+            if self.failures == 0 {
+                self.since = success.next_due_at;
+                self.words = OVERDUE_WORDS.into();
+            }
+            self.failures = FAILURES_UNTIL_BROKEN;
+        }
+
+        let lifetime = self.subject.kind.lifetime();
+        lifetime.is_none_or(|lifetime| now < self.reported_at + lifetime).then_some(self)
+    }
+
+    pub fn needs_notice(&self, last_notice_at: Option<Timestamp>, now: Timestamp) -> bool {
+        let is_news = |at: Timestamp| at < self.since && at + NOTICE_PAUSE <= now;
+        self.is_broken() && last_notice_at.is_none_or(is_news)
+    }
+}
+
+/// Without a conversation, the bug concerns the whole site.
+pub fn describe_bug(conversation: Option<ConversationId>) -> String {
+    match conversation {
+        Some(id) => format!("cannot process the conversation {id}"),
+        None => "cannot offer live chats to agents".into(),
+    }
+}
+
+/// Makes one short line. Servers quote their recipient, so addresses and phone numbers are hidden.
+pub fn clean_health_words(words: &str) -> String {
+    let line = cut_to_bytes(words, 2 * MAX_WORDS_BYTES).replace(char::is_control, " ");
+    let hidden: Vec<_> = line.split_whitespace().map(hide_recipient).collect();
+    cut_to_bytes(&hidden.join(" "), MAX_WORDS_BYTES).to_owned()
+}
+
+fn hide_recipient(word: &str) -> &str {
+    let mut digit_runs = word.split(|letter: char| !letter.is_ascii_digit());
+    if word.contains('@') {
+        "[address]"
+    } else if digit_runs.any(|digits| digits.len() >= MIN_PHONE_DIGITS)
+        && word.parse::<ConversationId>().is_err()
+    {
+        "[number]"
+    } else {
+        word
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at_hour(hour: u64) -> Timestamp {
+        Timestamp::ZERO + Millis::from_mins(hour * 60)
+    }
+
+    fn failing_entry(kind: HealthKind, failures: u32) -> HealthEntry {
+        let subject = HealthSubject::of_server(kind);
+        let since = at_hour(10);
+        HealthEntry {
+            subject,
+            failures,
+            since,
+            reported_at: since,
+            words: "no".into(),
+            last_success: None,
+        }
+    }
+
+    #[test]
+    fn outage_causes_one_notice_and_flapping_causes_few() {
+        let broken = failing_entry(HealthKind::Mailbox, FAILURES_UNTIL_BROKEN);
+
+        assert!(!failing_entry(HealthKind::Mailbox, 1).needs_notice(None, at_hour(11)));
+        assert!(broken.needs_notice(None, at_hour(10)));
+        assert!(!broken.needs_notice(Some(at_hour(10)), at_hour(99)));
+        assert!(!broken.needs_notice(Some(at_hour(9)), at_hour(11)));
+        assert!(broken.needs_notice(Some(at_hour(9)), at_hour(15)));
+    }
+
+    #[test]
+    fn flood_ends_by_itself_and_an_outage_does_not() {
+        let lasts_until = |kind, hour| failing_entry(kind, 3).into_current(at_hour(hour)).is_some();
+
+        assert!(lasts_until(HealthKind::Flood, 10));
+        assert!(!lasts_until(HealthKind::Flood, 11));
+        assert!(lasts_until(HealthKind::Mailbox, 9_999));
+    }
+
+    #[test]
+    fn work_that_stops_reporting_becomes_broken() {
+        let last_success = Some(ScheduledSuccess { at: at_hour(10), next_due_at: at_hour(12) });
+        let working = HealthEntry { last_success, ..failing_entry(HealthKind::Backup, 0) };
+
+        let overdue = working.clone().into_current(at_hour(13)).unwrap();
+
+        assert_eq!(working.clone().into_current(at_hour(12)), Some(working));
+        assert!(overdue.is_broken() && overdue.since == at_hour(12));
+    }
+
+    #[test]
+    fn words_keep_codes_and_lose_recipients() {
+        let words =
+            clean_health_words("550 5.7.1 <ada@example.org>:\r\n131042\0for +4915112345678");
+
+        assert_eq!(words, "550 5.7.1 [address] 131042 for [number]");
+        assert!(clean_health_words(&"@ ".repeat(9_999)).len() <= MAX_WORDS_BYTES);
+    }
+}

@@ -1,0 +1,237 @@
+//! Decides which events of a conversation cause a push. A device must show every push, or iOS ends
+//! its subscription. So nothing is sent that is already settled, and no push takes another back.
+
+use crate::push::PushRecipients;
+use crate::site::SiteConfig;
+use crate::work_alerts::{AlertKind, current_alert, next_alert_at};
+use frontdesk_core::conversation::{
+    ConversationPhase, ConversationSummary, DeliveryOutcome, Event, EventBody,
+};
+use frontdesk_core::ids::{AgentId, Seq};
+use frontdesk_core::messages::markdown_to_text;
+use frontdesk_core::opening_hours::OpeningState;
+use frontdesk_core::presence::AgentView;
+use frontdesk_core::principal::{Participant, ParticipantKind};
+use frontdesk_core::time::{Millis, Timestamp};
+use serde::Serialize;
+use std::sync::Arc;
+
+/// A connected agent has this long to react in the workspace. A connection alone proves nothing,
+/// because that of a locked phone may stay open for longer than an offer lasts.
+const TIME_TO_REACT: Millis = Millis::from_secs(5);
+/// A device that was off gets nothing older.
+pub const PUSH_LIFETIME: Millis = Millis::from_mins(10);
+/// No event reports that the last agent of a queue has left.
+const WAITING_CHECK_INTERVAL: Millis = Millis::from_secs(30);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PushOccasion {
+    Offer,
+    Message,
+    Mention,
+    /// A customer waits, and nobody is online.
+    Waiting,
+    #[serde(untagged)]
+    Alert(AlertKind),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PlannedPush {
+    pub occasion: PushOccasion,
+    pub recipients: PushRecipients,
+    /// The colleague who has caused it. `None`: the push names the customer.
+    pub author: Option<Arc<str>>,
+    pub text: Arc<str>,
+    pub expires_at: Timestamp,
+}
+
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct PushPlan {
+    pub pushes: Vec<PlannedPush>,
+    /// This event and all later ones must be planned again.
+    pub first_postponed: Option<Seq>,
+    pub plan_again_at: Option<Timestamp>,
+}
+
+pub struct PushPlanner<'a> {
+    pub site: &'a SiteConfig,
+    pub summary: &'a ConversationSummary,
+    pub agents: &'a [Arc<AgentView>],
+    pub now: Timestamp,
+}
+
+impl PushPlanner<'_> {
+    /// `events` is empty if only `plan_again_at` has come.
+    pub fn plan_pushes(&self, events: &[Event]) -> PushPlan {
+        let mut plan = PushPlan::default();
+        if self.summary.erased {
+            return plan;
+        }
+        if events.is_empty() {
+            plan.pushes.extend(self.waiting_push());
+            // The timer of a live chat only looks for agents, again and again.
+            plan.pushes.extend(self.alert_push(|_| !self.summary.phase.is_live()));
+        }
+
+        for event in events {
+            let mut pushes = self.pushes_for_event(event);
+            pushes.extend(self.alert_push(|kind| may_raise_alert(event, kind)));
+            pushes.retain(|push| push.expires_at > self.now && !plan.pushes.contains(push));
+            let due_at = event.at + TIME_TO_REACT;
+            if due_at > self.now && pushes.iter().any(|push| self.may_settle_itself(push)) {
+                (plan.first_postponed, plan.plan_again_at) = (Some(event.seq), Some(due_at));
+                return plan;
+            }
+            plan.pushes.extend(pushes);
+        }
+
+        if self.waits_for_agent() && self.waiting_push().is_none() {
+            plan.plan_again_at = Some(self.now + WAITING_CHECK_INTERVAL);
+        } else {
+            let next_alert = next_alert_at(self.summary, self.now);
+            plan.plan_again_at = next_alert.into_iter().chain(self.alert_postponed_until()).min();
+        }
+        plan
+    }
+
+    fn alert_push(&self, is_new: impl Fn(AlertKind) -> bool) -> Option<PlannedPush> {
+        let kind = current_alert(self.summary, self.now).filter(|kind| is_new(*kind))?;
+        let assignee =
+            self.summary.assignee.as_ref().filter(|one| one.kind != ParticipantKind::Bot);
+        let recipients = match assignee.and_then(Participant::agent_id) {
+            Some(agent) => PushRecipients::Agent(agent),
+            None => {
+                PushRecipients::Queue(self.site.queue_or_default(&self.summary.queue)?.id.clone())
+            }
+        };
+        self.alert_postponed_until().is_none().then(|| PlannedPush {
+            occasion: PushOccasion::Alert(kind),
+            recipients,
+            author: None,
+            text: Arc::default(),
+            expires_at: self.now + PUSH_LIFETIME,
+        })
+    }
+
+    /// An email at night wakes nobody. Its push follows when the queue opens.
+    fn alert_postponed_until(&self) -> Option<Timestamp> {
+        current_alert(self.summary, self.now).filter(|kind| *kind == AlertKind::Unassigned)?;
+        let queue = self.site.queue_or_default(&self.summary.queue)?;
+        match self.site.opening_hours_of_queue(queue)?.opening_state(self.now) {
+            OpeningState::Closed { until } => until,
+            OpeningState::Open { .. } => None,
+        }
+    }
+
+    fn pushes_for_event(&self, event: &Event) -> Vec<PlannedPush> {
+        match &event.body {
+            EventBody::Offered { .. } => Vec::from_iter(self.offer_push()),
+            EventBody::Message { .. } if event.by.kind == ParticipantKind::Visitor => {
+                Vec::from_iter(self.message_push(event))
+            }
+            // A new email gets its assignee after its message.
+            EventBody::Assigned { agent }
+            | EventBody::AssigneeChanged { assignee: Some(agent), .. }
+                if agent.id != event.by.id =>
+            {
+                Vec::from_iter(self.message_push(event))
+            }
+            EventBody::Note { text, mentions, .. } => mention_pushes(event, mentions, text),
+            EventBody::Queued { .. } | EventBody::OfferEnded { .. } => {
+                Vec::from_iter(self.waiting_push())
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    fn offer_push(&self) -> Option<PlannedPush> {
+        let ConversationPhase::Offered(offer) = &self.summary.phase else { return None };
+        let last_message = self.summary.last_customer_message.as_ref();
+        Some(PlannedPush {
+            occasion: PushOccasion::Offer,
+            recipients: PushRecipients::Agent(offer.agent.agent_id()?),
+            author: None,
+            text: last_message.map(|message| message.text.clone()).unwrap_or_default(),
+            expires_at: offer.expires_at,
+        })
+    }
+
+    fn message_push(&self, event: &Event) -> Option<PlannedPush> {
+        let summary = self.summary;
+        let is_with_agent =
+            matches!(summary.phase, ConversationPhase::Assigned { .. } | ConversationPhase::Inbox);
+        if !is_with_agent || !summary.is_unread() || self.now.since(event.at) >= PUSH_LIFETIME {
+            return None;
+        }
+        Some(PlannedPush {
+            occasion: PushOccasion::Message,
+            recipients: PushRecipients::Agent(summary.working_agent()?),
+            author: None,
+            text: summary.last_customer_message.as_ref()?.text.clone(),
+            expires_at: self.now + PUSH_LIFETIME,
+        })
+    }
+
+    /// Has none of the customer's words, because its recipients may not read them before an offer.
+    fn waiting_push(&self) -> Option<PlannedPush> {
+        let queue = self.site.queue_or_default(&self.summary.queue)?;
+        let can_answer = |agent: &Arc<AgentView>| {
+            agent.is_online() && !agent.profile.bot && agent.serves_queue(&queue.id)
+        };
+        let needs_somebody = self.waits_for_agent()
+            && self.site.opening_hours_of_queue(queue).is_none_or(|hours| hours.is_open(self.now))
+            && !self.agents.iter().any(can_answer);
+        needs_somebody.then(|| PlannedPush {
+            occasion: PushOccasion::Waiting,
+            recipients: PushRecipients::Queue(queue.id.clone()),
+            author: None,
+            text: Arc::default(),
+            expires_at: self.now + PUSH_LIFETIME,
+        })
+    }
+
+    fn waits_for_agent(&self) -> bool {
+        self.summary.phase == ConversationPhase::Waiting && !self.summary.is_in_quick_replies()
+    }
+
+    fn may_settle_itself(&self, push: &PlannedPush) -> bool {
+        match push.recipients {
+            PushRecipients::Agent(id) => {
+                push.occasion != PushOccasion::Mention && self.is_agent_connected(id)
+            }
+            // A bot or another queue may take the conversation.
+            PushRecipients::Queue(_) => true,
+        }
+    }
+
+    fn is_agent_connected(&self, id: AgentId) -> bool {
+        self.agents.iter().any(|agent| agent.id == id && !agent.gateways.is_empty())
+    }
+}
+
+/// Notes, tags and the like must not repeat the push of an alert that lasts.
+fn may_raise_alert(event: &Event, kind: AlertKind) -> bool {
+    match &event.body {
+        EventBody::Message { intent, .. } => kind == AlertKind::Unassigned && !intent.is_aside(),
+        EventBody::AssistantHandedOver
+        | EventBody::TargetMissed { .. }
+        | EventBody::ContactProvided(_)
+        | EventBody::MovedToInbox { .. }
+        | EventBody::AssigneeChanged { assignee: None, .. } => true,
+        EventBody::DeliveryReported(result) => result.outcome != DeliveryOutcome::Sent,
+        _ => false,
+    }
+}
+
+fn mention_pushes(event: &Event, mentions: &[Participant], text: &str) -> Vec<PlannedPush> {
+    let others = mentions.iter().filter(|mentioned| mentioned.id != event.by.id);
+    let push_to = |agent| PlannedPush {
+        occasion: PushOccasion::Mention,
+        recipients: PushRecipients::Agent(agent),
+        author: Some(event.by.name.clone()),
+        text: markdown_to_text(text).into(),
+        expires_at: event.at + PUSH_LIFETIME,
+    };
+    others.filter_map(Participant::agent_id).map(push_to).collect()
+}

@@ -1,0 +1,420 @@
+//! The data of a site: configuration, accounts and uploaded files. The store keeps these values as
+//! they are, and the roles pass them on.
+
+pub mod agents;
+mod help_centre;
+pub mod history;
+pub mod privacy;
+pub mod queue_limit;
+pub mod schema;
+pub mod widget;
+pub mod widget_home;
+
+use frontdesk_core::queue_config::QueueConfig;
+pub use help_centre::HelpCentreSettings;
+
+use crate::actions::{ActionConfig, SiteAction};
+use crate::channels::ChannelConfig;
+use crate::email::EmailSettings;
+use crate::email::mailbox::MailboxConnection;
+use crate::health::HealthSubject;
+use crate::identity::open_sign_ins::{OpenSignIns, TokenOrigin};
+use crate::identity::page_origins::OriginRule;
+use crate::identity::sign_in_settings::{IdentitySettings, SignInSettings};
+use crate::models::ModelSettings;
+use crate::push::PushKey;
+use crate::reviews::ScorecardConfig;
+use crate::site::agents::AgentSettings;
+use crate::site::privacy::PrivacySettings;
+use crate::site::widget::WidgetSettings;
+use crate::webhooks::{MAX_WEBHOOKS, WebhookConfig};
+use frontdesk_core::conversation::Attachment;
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::engine_config::EngineConfig;
+use frontdesk_core::format::DataFormat;
+use frontdesk_core::health_kind::HealthKind;
+use frontdesk_core::ids::{AgentId, AttachmentId, CalendarId, ConversationId, QueueId, SiteId};
+use frontdesk_core::language::Language;
+use frontdesk_core::opening_hours::OpeningHours;
+use frontdesk_core::opening_hours::stored_format::CalendarList;
+use frontdesk_core::presence::AgentProfile;
+use frontdesk_core::principal::UserRole;
+use frontdesk_core::protocol_limits::MAX_SNOOZE_TIME;
+use frontdesk_core::queue_routes::{MAX_ROUTES, QueueRoute};
+use frontdesk_core::rules::SiteRules;
+use frontdesk_core::setting_schema::{Format, MapKeys};
+use frontdesk_core::tickets::TicketSettings;
+use frontdesk_core::time::{Millis, Timestamp};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// The settings of a site. A section or a named item that a document leaves out stays as it is,
+/// unless the document is applied with `--prune`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(title = "Site")]
+pub struct SiteDocument {
+    #[serde(flatten)]
+    pub site: SiteConfig,
+    /// Accounts to create or change. Other accounts stay as they are, also with `--prune`.
+    #[serde(default)]
+    pub agents: Vec<AgentSettings>,
+}
+
+/// The configuration of a site, which is a tenant. The store keeps it in the form of the site's
+/// document. No document contains the fields with `schemars(skip)`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct SiteConfig {
+    #[schemars(skip)]
+    pub id: SiteId,
+    /// Public key of the widget: `pk_` and at least 24 characters. Unique among all sites.
+    #[schemars(skip)]
+    pub widget_key: String,
+    #[schemars(skip)]
+    pub sign_in: SignInSettings,
+    /// Absent until somebody of the staff turns pushes on.
+    #[schemars(skip)]
+    pub push_key: Option<PushKey>,
+    #[schemars(skip)]
+    pub models: ModelSettings,
+    #[schemars(skip)]
+    pub channels: Vec<ChannelConfig>,
+    /// At most one for each of `email.addresses`.
+    #[schemars(skip)]
+    pub mailboxes: Vec<MailboxConnection>,
+    /// The time at which each address left `email.addresses`, while an earlier reply may be unsent.
+    #[schemars(skip)]
+    pub removed_addresses: BTreeMap<String, Timestamp>,
+    /// The name of the site in emails and pages. Stays as it is if absent.
+    #[schemars(extend("default" = null))]
+    pub title: String,
+    /// The languages in which the site writes to customers. The templates of the settings pages add
+    /// texts only in these. The administrator's own language if absent.
+    #[schemars(length(max = 64), extend("uniqueItems" = true))]
+    pub languages: Vec<Language>,
+    /// The settings pages note here which translations an edit has left behind: the checksum of
+    /// each text, with its language. Customers still get these texts.
+    #[schemars(transform = MapKeys(Format::Id, 10_000), transform = Format::LanguageTag)]
+    pub outdated_translations: BTreeMap<String, String>,
+    /// Pages that may show the widget, besides those of the gateway itself.
+    // Each call compares its page with all of them.
+    #[schemars(length(max = 1_000))]
+    pub origins: Vec<OriginRule>,
+    /// The queue for conversations that name no queue and match no route. At first, the first
+    /// queue.
+    #[schemars(extend("default" = null))]
+    pub default_queue: QueueId,
+    /// The look and the texts of the widget.
+    pub widget: WidgetSettings,
+    /// The pages that show the public articles. They take the colour and the logo of the widget.
+    pub help_centre: HelpCentreSettings,
+    /// The sender of emails, the incoming addresses and the templates.
+    pub email: Arc<EmailSettings>,
+    /// Opening hours to which queues, routes and rules can refer.
+    #[serde(with = "CalendarList")]
+    #[schemars(length(max = 64))]
+    pub calendars: BTreeMap<CalendarId, Arc<OpeningHours>>,
+    /// Choose the queue if a conversation names none. The first route that matches decides.
+    #[schemars(length(max = MAX_ROUTES))]
+    pub routes: Vec<QueueRoute>,
+    #[serde(flatten)]
+    pub tickets: Arc<TicketSettings>,
+    #[serde(flatten)]
+    pub rules: Arc<SiteRules>,
+    /// Services that get the events of conversations.
+    #[schemars(length(max = MAX_WEBHOOKS))]
+    pub webhooks: Vec<WebhookConfig>,
+    /// The calls to the shop that the assistant may make.
+    #[schemars(length(max = 32))]
+    pub actions: Vec<ActionConfig>,
+    /// The forms of quality reviews. A site without one has no reviews.
+    #[schemars(length(max = 16))]
+    pub scorecards: Vec<ScorecardConfig>,
+    /// The weekly sample for quality reviews has so many conversations of each agent.
+    #[schemars(range(min = 1, max = 20))]
+    pub weekly_reviews: u32,
+    /// An agent who misses so many offers in a row is set to Away. No limit if absent.
+    #[schemars(range(min = 1, max = 100))]
+    pub away_after_missed: Option<u32>,
+    /// The difficulty of the proof of work for new anonymous visitors. No proof if absent.
+    // 24 bits take 17 million hashes on average.
+    #[schemars(range(min = 1, max = 24))]
+    pub proof_of_work_bits: Option<u32>,
+    /// A sign-in with a password needs two-factor authentication. People without it are signed out,
+    /// and set it up at their next sign-in.
+    pub require_two_factor: bool,
+    #[serde(flatten)]
+    pub privacy: PrivacySettings,
+    /// How signed-in customers are recognised, and whether others may chat.
+    pub identity: IdentitySettings,
+    /// A site needs at least one queue.
+    #[serde(default)]
+    #[schemars(length(max = 256))]
+    pub queues: Vec<QueueConfig>,
+    /// Has no effect.
+    #[cfg(feature = "next-format")]
+    pub next_format: bool,
+}
+
+impl Default for SiteConfig {
+    fn default() -> Self {
+        let queue = QueueConfig::default();
+        Self {
+            id: "default".parse().expect("the name is valid"),
+            widget_key: String::new(),
+            sign_in: SignInSettings::default(),
+            push_key: None,
+            models: ModelSettings::default(),
+            channels: Vec::new(),
+            mailboxes: Vec::new(),
+            removed_addresses: BTreeMap::new(),
+            title: String::new(),
+            languages: Vec::new(),
+            outdated_translations: BTreeMap::new(),
+            origins: Vec::new(),
+            default_queue: queue.id.clone(),
+            widget: WidgetSettings::default(),
+            help_centre: HelpCentreSettings::default(),
+            email: Arc::default(),
+            calendars: BTreeMap::new(),
+            routes: Vec::new(),
+            tickets: Arc::default(),
+            rules: Arc::default(),
+            webhooks: Vec::new(),
+            actions: Vec::new(),
+            scorecards: Vec::new(),
+            weekly_reviews: 3,
+            away_after_missed: None,
+            proof_of_work_bits: None,
+            require_two_factor: false,
+            privacy: PrivacySettings::default(),
+            identity: IdentitySettings::default(),
+            queues: vec![queue],
+            #[cfg(feature = "next-format")]
+            next_format: false,
+        }
+    }
+}
+
+impl SiteConfig {
+    /// The oldest format that has all settings which this site uses.
+    pub fn needed_format(&self) -> DataFormat {
+        #[cfg(feature = "next-format")]
+        if self.next_format {
+            return DataFormat::NEWEST;
+        }
+        DataFormat::FIRST
+    }
+
+    /// The zone in which the page Live counts the day: that of the default queue's opening hours.
+    pub fn time_zone_of_today(&self) -> &str {
+        let queue = self.find_queue(&self.default_queue);
+        let hours = queue.and_then(|queue| self.opening_hours_of_queue(queue));
+        hours.map_or("UTC", |hours| hours.time_zone_name())
+    }
+
+    /// Takes over from the configuration in force what no document contains.
+    pub fn inherit_hidden_fields(&mut self, current: &Self, now: Timestamp) {
+        (self.id, self.widget_key) = (current.id.clone(), current.widget_key.clone());
+        (self.sign_in, self.push_key) = (current.sign_in.clone(), current.push_key.clone());
+        self.models = current.models.clone();
+        self.channels = current.channels.clone();
+        self.mailboxes = current.mailboxes.clone();
+        self.mailboxes.retain(|kept| self.email.find_incoming_address(&kept.address).is_some());
+
+        self.removed_addresses = current.removed_addresses.clone();
+        self.removed_addresses.retain(|_, at| now.since(*at) <= MAX_SNOOZE_TIME);
+        for old in &current.email.addresses {
+            if self.email.find_incoming_address(&old.address).is_none() {
+                self.removed_addresses.insert(old.address.to_string(), now);
+            }
+        }
+
+        for webhook in &mut self.webhooks {
+            let context = webhook.encryption_context();
+            let stored = current.webhooks.iter().find(|old| old.encryption_context() == context);
+            webhook.secrets = stored.map(|stored| stored.secrets.clone()).unwrap_or_default();
+            webhook.headers = stored.map(|stored| stored.headers.clone()).unwrap_or_default();
+        }
+        Arc::make_mut(&mut self.rules).set_in_force_times(&current.rules, now);
+    }
+
+    pub fn to_engine_config(&self) -> EngineConfig {
+        EngineConfig {
+            id: self.id.clone(),
+            queues: self.queues.clone(),
+            default_queue: self.default_queue.clone(),
+            routes: self.routes.clone(),
+            calendars: self.calendars.clone(),
+            rules: self.rules.clone(),
+            tickets: self.tickets.clone(),
+            away_after_missed: self.away_after_missed,
+            keep_card_numbers: self.privacy.keep_card_numbers,
+            has_prompt_subscribers: self.has_prompt_subscribers(),
+        }
+    }
+
+    pub fn has_prompt_subscribers(&self) -> bool {
+        self.webhooks.iter().any(|webhook| !webhook.format.is_card())
+            || self.push_key.is_some()
+            || self.models.speech.is_some()
+    }
+
+    pub fn find_action(&self, name: &str) -> Option<SiteAction<'_>> {
+        let config = self.actions.iter().find(|action| action.name.as_str() == name)?;
+        let webhook = self.webhooks.iter().find(|webhook| webhook.id == config.webhook)?;
+        Some(SiteAction { config, webhook })
+    }
+
+    /// The cards that have a secret.
+    pub fn active_customer_cards(&self) -> impl Iterator<Item = &WebhookConfig> {
+        let cards = self.webhooks.iter().filter(|webhook| webhook.format.is_card());
+        cards.filter(|card| card.secrets.newest_key().is_some())
+    }
+
+    /// Whether the site's staff should hear of it. False after its channel, webhook or card was removed.
+    pub fn has_health_subject(&self, subject: &HealthSubject) -> bool {
+        let name = subject.name.as_str();
+        let webhook = self.webhooks.iter().find(|webhook| webhook.id.as_str() == name);
+        match subject.kind {
+            _ if subject.site.as_ref().is_some_and(|site| *site != self.id) => false,
+            // Only the operator can place an email that points to no site.
+            HealthKind::UnplacedEmail => subject.site.is_some(),
+            HealthKind::Mailbox | HealthKind::MailServer if name.contains('@') => {
+                self.mailboxes.iter().any(|mailbox| mailbox.has_health_subject(&self.id, subject))
+            }
+            HealthKind::MailServer => !self.sends_only_through_own_servers(),
+            HealthKind::Messenger | HealthKind::Signature => {
+                self.channels.iter().any(|channel| channel.name == name)
+            }
+            HealthKind::Webhook => webhook.is_some_and(|webhook| !webhook.format.is_card()),
+            HealthKind::Action => self.find_action(name).is_some(),
+            HealthKind::Card => webhook.is_some_and(|webhook| webhook.format.is_card()),
+            _ => true,
+        }
+    }
+
+    /// Ignores a plus tag.
+    pub fn find_mailbox(&self, address: &EmailAddress) -> Option<&MailboxConnection> {
+        let address = address.without_plus_tag();
+        self.mailboxes.iter().find(|mailbox| mailbox.address == address)
+    }
+
+    /// `None` unless the address has an SMTP server of its own.
+    pub fn find_sending_mailbox(&self, from: &EmailAddress) -> Option<&MailboxConnection> {
+        self.find_mailbox(from).filter(|mailbox| mailbox.smtp.is_some())
+    }
+
+    /// It also sends for the site's other addresses, if the operator has no SMTP server.
+    pub fn first_sending_mailbox(&self) -> Option<&MailboxConnection> {
+        self.mailboxes.iter().find(|mailbox| mailbox.smtp.is_some())
+    }
+
+    fn sends_only_through_own_servers(&self) -> bool {
+        let has_server = |from: &EmailAddress| self.find_sending_mailbox(from).is_some();
+        self.email.sender_address.as_ref().is_some_and(has_server)
+            && self.email.addresses.iter().all(|listed| has_server(&listed.address))
+    }
+
+    pub fn find_queue(&self, id: &QueueId) -> Option<&QueueConfig> {
+        self.queues.iter().find(|queue| queue.id == *id)
+    }
+
+    /// A queue that was deleted is served like the default queue.
+    pub fn queue_or_default(&self, id: &QueueId) -> Option<&QueueConfig> {
+        self.find_queue(id).or_else(|| self.find_queue(&self.default_queue))
+    }
+
+    /// The opening hours of a queue; `None`: always open.
+    pub fn opening_hours_of_queue(&self, queue: &QueueConfig) -> Option<&Arc<OpeningHours>> {
+        queue.hours.as_ref().and_then(|name| self.calendars.get(name))
+    }
+}
+
+/// The account of a member of the staff, without the password.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AgentAccount {
+    pub id: AgentId,
+    pub site: SiteId,
+    /// In lower case, and unique within the site.
+    pub email: String,
+    /// Never `Visitor`.
+    pub role: UserRole,
+    pub profile: AgentProfile,
+    /// A disabled account cannot sign in, and its tokens are rejected.
+    pub disabled: bool,
+    /// Tokens of an earlier generation are rejected. 0 for a new account. Only the store changes
+    /// it.
+    pub token_generation: u32,
+    /// Tokens of an ended sign-in are rejected. Only the store changes it.
+    pub sign_ins: OpenSignIns,
+}
+
+impl AgentAccount {
+    pub fn accepts_token(&self, token: TokenOrigin) -> bool {
+        !self.disabled
+            && self.token_generation <= token.generation
+            && !token.sign_in.is_some_and(|id| self.sign_ins.has_ended(id))
+    }
+}
+
+/// An uploaded file. Its bytes are in the attachment store.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AttachmentRecord {
+    pub id: AttachmentId,
+    pub site: SiteId,
+    /// The conversation to which it was uploaded.
+    pub conversation: ConversationId,
+    /// File name without path parts, at most 200 bytes.
+    pub file_name: String,
+    /// Detected from the file's bytes.
+    pub media_type: String,
+    /// In bytes.
+    pub size_bytes: u32,
+    /// The start of the upload while it is pending, and then its end.
+    pub created_at: Timestamp,
+    pub state: AttachmentState,
+    /// Such a file may belong to a note, so a visitor gets it only through a message.
+    pub is_from_staff: bool,
+}
+
+impl AttachmentRecord {
+    pub fn to_attachment(&self) -> Attachment {
+        Attachment {
+            id: self.id,
+            name: self.file_name.as_str().into(),
+            media_type: self.media_type.as_str().into(),
+            size: self.size_bytes,
+        }
+    }
+}
+
+/// A file that no message names is removed after this time.
+pub const UNSENT_ATTACHMENT_LIFETIME: Millis = Millis::from_mins(60);
+
+/// A record exists before the first byte of its file is stored and after the last one is deleted.
+/// No failure can therefore leave bytes that nobody finds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AttachmentState {
+    /// The upload is running or has failed. The record has no name, type or size yet. An erasure
+    /// keeps such a record, because bytes may still arrive.
+    Pending,
+    /// The file is complete, and no message names it.
+    Uploaded,
+    /// A message that names the file was submitted, and may have been stored.
+    Sending,
+    /// A message names the file, or its sender never learned whether it was stored.
+    Sent,
+    /// The file was not sent in time and is being deleted.
+    Discarded,
+}
+
+impl AttachmentState {
+    /// Whether the file may be downloaded and sent.
+    pub fn is_available(self) -> bool {
+        matches!(self, Self::Uploaded | Self::Sending | Self::Sent)
+    }
+}

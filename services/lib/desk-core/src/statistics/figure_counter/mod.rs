@@ -1,0 +1,230 @@
+//! Decides what each event adds to the figures, and for which person. `Request` says whose turn it
+//! is and what is due. Bots and the assistant never count as persons.
+
+mod live_work;
+mod results;
+
+use super::cells::write_key_part;
+use super::definitions::{CountStatistic as Count, DurationStatistic};
+use super::ledger::{CountedShare, EntryRange, Figure, FigureLedger};
+use super::table::Dimension;
+use crate::site::SiteConfig;
+use frontdesk_core::conversation::{
+    ErasedReason, Event, EventBody, MessageIntent, QuestionPart, Request,
+};
+use frontdesk_core::conversation_record::{EpisodeStart, RecordBuilder};
+use frontdesk_core::ids::{AgentId, ConversationId};
+use frontdesk_core::principal::{Participant, ParticipantKind};
+use frontdesk_core::time::Timestamp;
+use live_work::LiveWork;
+use results::RequestResults;
+use std::collections::BTreeMap;
+
+/// Takes all events of a conversation, in order.
+pub struct FigureCounter {
+    record: RecordBuilder,
+    request: Option<Request>,
+    ledger: FigureLedger,
+    assignee: Option<Participant>,
+    /// These three begin again with each request.
+    progress: RequestProgress,
+    live_work: LiveWork,
+    results: RequestResults,
+}
+
+/// How far a request has come on its way to a person.
+#[derive(Default)]
+struct RequestProgress {
+    /// The request arrives with the episode that has this index.
+    first_episode: usize,
+    arrival: Option<EntryRange>,
+    arrived_at: Timestamp,
+    is_written_first: bool,
+    /// The arrival, or the moment at which a bot handed over.
+    waits_since: Timestamp,
+    is_with_bot: bool,
+    /// The last person who was the assignee, or else the first who replied.
+    person: Option<AgentId>,
+    is_served: bool,
+    has_first_response: bool,
+    /// Also during an earlier request.
+    was_merged: bool,
+}
+
+fn person_id(participant: &Participant) -> Option<AgentId> {
+    participant.agent_id().filter(|_| participant.kind != ParticipantKind::Bot)
+}
+
+/// The author, if this event counts as a reply.
+pub fn replying_person(event: &Event) -> Option<AgentId> {
+    person_id(&event.by).filter(|_| matches!(event.body, EventBody::Message { .. }))
+}
+
+impl RequestProgress {
+    fn set_with_bot(&mut self, is_with_bot: bool, at: Timestamp) {
+        if self.is_with_bot && self.person.is_none() {
+            self.waits_since = at;
+        }
+        self.is_with_bot = is_with_bot;
+    }
+
+    fn apply_assignee(&mut self, assignee: Option<&Participant>, at: Timestamp) {
+        self.set_with_bot(assignee.is_some_and(|one| one.kind == ParticipantKind::Bot), at);
+        self.person = assignee.and_then(person_id).or(self.person);
+    }
+}
+
+impl FigureCounter {
+    pub fn new(conversation: ConversationId) -> Self {
+        Self {
+            record: RecordBuilder::new(conversation),
+            request: None,
+            ledger: FigureLedger::default(),
+            assignee: None,
+            progress: RequestProgress::default(),
+            live_work: LiveWork::default(),
+            results: RequestResults::default(),
+        }
+    }
+
+    pub fn apply_event(&mut self, event: &Event) {
+        if matches!(event.body, EventBody::Reopened { continues: false }) {
+            let first_episode = self.record.episodes().len();
+            let was_merged = self.progress.was_merged;
+            self.progress =
+                RequestProgress { first_episode, was_merged, ..RequestProgress::default() };
+            self.live_work = LiveWork::default();
+            self.results = RequestResults::default();
+        }
+
+        self.record.apply_event(event);
+        self.count_arrival(event);
+        self.follow_progress(event);
+        self.count_served();
+        self.live_work.count_event(
+            event,
+            self.record.current_queue(),
+            &self.progress,
+            &mut self.ledger,
+        );
+
+        let Some(request) = &mut self.request else {
+            self.request = Some(Request::begin_at(event));
+            return;
+        };
+        self.results.judge_targets(event, request, &self.progress, &mut self.ledger);
+        self.results.count_event(event, &self.progress, &mut self.ledger);
+        request.apply_event(event);
+    }
+
+    /// The cells of each share, by its beginning. They have digests of tags, and no
+    /// personal data. `site` gives the opening hours and the weights of queues.
+    pub fn into_shares(self, site: &SiteConfig) -> BTreeMap<Timestamp, CountedShare> {
+        let record = self.record.into_record();
+        let mut key = Vec::new();
+        write_key_part(&mut key, Dimension::Language, record.language.as_bytes());
+        write_key_part(&mut key, Dimension::Channel, record.channel.as_bytes());
+
+        self.ledger.write_shares(&key, site)
+    }
+
+    /// An arrival is nobody's work, because its person may come days later.
+    fn count_arrival(&mut self, event: &Event) {
+        let at = event.at;
+        let progress = &mut self.progress;
+        let Some(episode) = self.record.episodes().get(progress.first_episode) else {
+            // The customer has not arrived yet, or has just been given quick replies instead.
+            self.ledger.begin_event(event, self.record.current_queue());
+            self.ledger.take_back(&mut progress.arrival);
+            return;
+        };
+        self.ledger.begin_event(event, Some(&episode.queue));
+        if progress.arrival.is_some() {
+            return;
+        }
+
+        let is_live = episode.start == EpisodeStart::Live;
+        if !is_live {
+            progress.apply_assignee(self.assignee.as_ref(), at);
+        }
+        progress.arrived_at = at;
+        progress.waits_since = at;
+
+        let counts = [
+            (Count::Conversations, u64::from(progress.first_episode == 0)),
+            (if progress.is_written_first { Count::WrittenFirst } else { Count::Arrivals }, 1),
+            (Count::LiveArrivals, u64::from(is_live && !progress.is_written_first)),
+        ];
+        let author = progress.person.filter(|_| progress.is_written_first);
+        progress.arrival = Some(self.ledger.add_counts(author, &counts));
+    }
+
+    fn follow_progress(&mut self, event: &Event) {
+        let at = event.at;
+        match &event.body {
+            EventBody::AssigneeChanged { assignee, .. } => self.set_assignee(assignee.as_ref(), at),
+            EventBody::Assigned { agent } => self.set_assignee(Some(agent), at),
+            EventBody::Released { .. } => self.set_assignee(None, at),
+            EventBody::Message { question, intent, .. }
+                if *intent != MessageIntent::Rating
+                    && !question.as_deref().is_some_and(QuestionPart::is_clicked_answer) =>
+            {
+                self.count_message(event);
+            }
+            step if step.is_assistant_step() => {
+                self.progress.set_with_bot(*step != EventBody::AssistantHandedOver, at);
+            }
+            EventBody::Reopened { .. } if event.by.kind == ParticipantKind::Visitor => {
+                self.progress.waits_since = at;
+            }
+            EventBody::TagsChanged { tags } => self.ledger.set_tags(tags),
+            EventBody::Erased { reason: ErasedReason::ImportUndone } => self.ledger.take_back_all(),
+            EventBody::Erased { .. } => self.ledger.erase_tags(),
+            // An import does not say when its tags were added.
+            EventBody::Imported(_) => self.ledger.apply_tags_since(Timestamp::ZERO),
+            EventBody::Linked(link) => self.progress.was_merged |= link.kind.is_grouping(),
+            _ => {}
+        }
+    }
+
+    fn set_assignee(&mut self, assignee: Option<&Participant>, at: Timestamp) {
+        self.assignee = assignee.cloned();
+        if self.request.as_ref().and_then(Request::outcome).is_none() {
+            self.progress.apply_assignee(assignee, at);
+        }
+    }
+
+    fn count_served(&mut self) {
+        let progress = &mut self.progress;
+        let has_arrived = progress.arrival.is_some() && !progress.is_written_first;
+        if has_arrived && progress.person.is_some() && !progress.is_served {
+            progress.is_served = true;
+            self.ledger.count_one(progress.person, Count::Served);
+        }
+    }
+
+    fn count_message(&mut self, event: &Event) {
+        let progress = &mut self.progress;
+        if event.by.kind == ParticipantKind::Visitor {
+            self.ledger.count_one(progress.person, Count::VisitorMessages);
+            return;
+        }
+
+        progress.is_written_first |=
+            event.by.agent_id().is_some() && self.record.current_queue().is_none();
+        let author @ Some(_) = replying_person(event) else { return };
+        progress.person = progress.person.or(author);
+        self.ledger.count_one(author, Count::StaffMessages);
+
+        if let Some(asked_at) = self.request.as_ref().and_then(Request::unanswered_since) {
+            let since = asked_at.max(progress.waits_since);
+            self.ledger.add_figure(author, Figure::Duration(DurationStatistic::Response, since));
+        }
+        if progress.arrival.is_some() && !progress.is_written_first && !progress.has_first_response
+        {
+            progress.has_first_response = true;
+            let figure = Figure::Duration(DurationStatistic::FirstResponse, progress.waits_since);
+            self.ledger.add_figure(author, figure);
+        }
+    }
+}

@@ -1,0 +1,258 @@
+//! The figures of one conversation, in the order of its events. An entry has the time of the event
+//! that made it, and is final after `CORRECTION_PERIOD`. So no later event can change a past report.
+
+use super::cells::{CellValues, write_key_part};
+use super::definitions::{CountStatistic, DurationStatistic};
+use super::periods::SumPeriod;
+use super::table::Dimension;
+use crate::inbox::ListFact;
+use crate::site::SiteConfig;
+use frontdesk_core::conversation::Event;
+use frontdesk_core::ids::{AgentId, QueueId, Seq};
+use frontdesk_core::time::{Millis, TimeRange, Timestamp};
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
+
+/// The hours and days of all time zones begin at a multiple of this.
+pub const SHARE_SPAN: Millis = Millis::from_mins(15);
+/// For so long, an Undo or a changed rating takes figures back, and changed tags apply to them.
+const CORRECTION_PERIOD: Millis = Millis::from_mins(60);
+
+/// Names the shares of a conversation. A share begins with the first event of its `SHARE_SPAN`.
+#[derive(Debug, Default)]
+pub struct ShareStarts(BTreeMap<SumPeriod, Timestamp>);
+
+impl ShareStarts {
+    /// Must get the times of all events, in their order.
+    pub fn start_for_event(&mut self, at: Timestamp) -> Timestamp {
+        *self.0.entry(SumPeriod::containing(at, SHARE_SPAN)).or_insert(at)
+    }
+}
+
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct CountedShare {
+    /// The last event that has changed the share. A stored share that knows this event must stay,
+    /// because it has the opening hours of its time.
+    pub changed_by: Seq,
+    pub cells: Vec<u8>,
+}
+
+/// Each duration ends at the time of its entry.
+pub(super) enum Figure {
+    Count(CountStatistic, u64),
+    Duration(DurationStatistic, Timestamp),
+    /// A duration without these snoozes.
+    Wait(DurationStatistic, Timestamp, Vec<TimeRange>),
+    /// An agent has had the live chat since then.
+    Handling(AgentId, Timestamp),
+}
+
+struct LedgerEntry {
+    at: Timestamp,
+    share: Timestamp,
+    queue: Option<QueueId>,
+    person: Option<AgentId>,
+    /// `None` if it was taken back. Its share remains, so that it replaces the stored one.
+    figure: Option<Figure>,
+}
+
+struct ShareState {
+    /// The part of its key that has the digests of its tags.
+    tag_key: Vec<u8>,
+    changed_by: Seq,
+}
+
+/// Positions of entries that one event has made.
+pub(super) type EntryRange = Range<usize>;
+
+#[derive(Default)]
+pub(super) struct FigureLedger {
+    entries: Vec<LedgerEntry>,
+    share_starts: ShareStarts,
+    shares: BTreeMap<Timestamp, ShareState>,
+    /// `None` if the conversation has never had a tag.
+    tag_key: Option<Vec<u8>>,
+    seq: Seq,
+    now: Timestamp,
+    share: Timestamp,
+    queue: Option<QueueId>,
+}
+
+impl FigureLedger {
+    /// The following entries count for this event and, unless they name another one, this queue.
+    pub(super) fn begin_event(&mut self, event: &Event, queue: Option<&QueueId>) {
+        // The first message comes before the first queue.
+        if self.queue.is_none() {
+            self.entries.iter_mut().for_each(|entry| entry.queue = queue.cloned());
+        }
+
+        self.seq = event.seq;
+        self.now = event.at;
+        self.share = self.share_starts.start_for_event(event.at);
+        self.queue = queue.cloned();
+    }
+
+    /// The tags apply to all figures that are not final.
+    pub(super) fn set_tags(&mut self, tags: &[Arc<str>]) {
+        let key = self.tag_key.insert(Vec::new());
+        for tag in tags {
+            write_key_part(key, Dimension::Tag, &ListFact::Tag.with_value(tag).0.to_be_bytes());
+        }
+
+        let first_open = self.now.as_millis().saturating_sub(CORRECTION_PERIOD.get());
+        self.apply_tags_since(Timestamp::from_millis(first_open));
+    }
+
+    /// An erasure also takes the tags from final figures.
+    pub(super) fn erase_tags(&mut self) {
+        self.tag_key.iter_mut().for_each(Vec::clear);
+        self.apply_tags_since(Timestamp::ZERO);
+    }
+
+    pub(super) fn apply_tags_since(&mut self, since: Timestamp) {
+        let Some(tag_key) = &self.tag_key else { return };
+        for (_, share) in self.shares.range_mut(since..) {
+            *share = ShareState { tag_key: tag_key.clone(), changed_by: self.seq };
+        }
+    }
+
+    fn mark_share_changed(&mut self, start: Timestamp) {
+        let share = self.shares.entry(start).or_insert_with(|| ShareState {
+            tag_key: self.tag_key.clone().unwrap_or_default(),
+            changed_by: self.seq,
+        });
+        share.changed_by = self.seq;
+    }
+
+    pub(super) fn add_in_queue(
+        &mut self,
+        queue: Option<&QueueId>,
+        person: Option<AgentId>,
+        figure: Figure,
+    ) {
+        self.mark_share_changed(self.share);
+        self.entries.push(LedgerEntry {
+            at: self.now,
+            share: self.share,
+            queue: queue.or(self.queue.as_ref()).cloned(),
+            person,
+            figure: Some(figure),
+        });
+    }
+
+    pub(super) fn add_figure(&mut self, person: Option<AgentId>, figure: Figure) {
+        self.add_in_queue(None, person, figure);
+    }
+
+    pub(super) fn add_counts(
+        &mut self,
+        person: Option<AgentId>,
+        counts: &[(CountStatistic, u64)],
+    ) -> EntryRange {
+        let first = self.next_position();
+        for (statistic, count) in counts {
+            self.add_figure(person, Figure::Count(*statistic, *count));
+        }
+        first..self.next_position()
+    }
+
+    pub(super) fn count_one(
+        &mut self,
+        person: Option<AgentId>,
+        statistic: CountStatistic,
+    ) -> EntryRange {
+        self.add_counts(person, &[(statistic, 1)])
+    }
+
+    pub(super) fn next_position(&self) -> usize {
+        self.entries.len()
+    }
+
+    /// Removes these entries and forgets their positions. Returns false if they are final.
+    pub(super) fn take_back(&mut self, counted: &mut Option<EntryRange>) -> bool {
+        let entries = &mut self.entries[counted.clone().unwrap_or_default()];
+        if entries.iter().any(|entry| self.now.since(entry.at) > CORRECTION_PERIOD) {
+            return false;
+        }
+
+        entries.iter_mut().for_each(|entry| entry.figure = None);
+        if let Some(start) = entries.first().map(|entry| entry.share) {
+            self.mark_share_changed(start);
+        }
+        *counted = None;
+        true
+    }
+
+    /// Also final figures, because a new import would count them again.
+    pub(super) fn take_back_all(&mut self) {
+        self.entries.iter_mut().for_each(|entry| entry.figure = None);
+        self.shares.values_mut().for_each(|share| share.changed_by = self.seq);
+    }
+
+    pub(super) fn write_shares(
+        &self,
+        common_key: &[u8],
+        site: &SiteConfig,
+    ) -> BTreeMap<Timestamp, CountedShare> {
+        let mut cells = BTreeMap::<_, CellValues>::new();
+        for entry in &self.entries {
+            let Some(queue) = &entry.queue else { continue };
+            entry.add_to_cell(
+                cells.entry((entry.share, queue, entry.person)).or_default(),
+                queue,
+                site,
+            );
+        }
+
+        let mut shares = BTreeMap::<Timestamp, CountedShare>::new();
+        for ((start, queue, person), values) in cells {
+            let Some(state) = self.shares.get(&start) else { continue };
+            let mut key = [common_key, state.tag_key.as_slice()].concat();
+            write_key_part(&mut key, Dimension::Queue, queue.as_str().as_bytes());
+            if let Some(person) = person {
+                write_key_part(&mut key, Dimension::Agent, person.as_uuid().as_bytes());
+            }
+
+            let share = shares.entry(start).or_default();
+            share.changed_by = state.changed_by;
+            if !values.figures.is_empty() {
+                values.write_cell(&key, &mut share.cells);
+            }
+        }
+        shares
+    }
+}
+
+impl LedgerEntry {
+    fn add_to_cell(&self, cell: &mut CellValues, queue: &QueueId, site: &SiteConfig) {
+        // The milliseconds by the clock, and those in which the queue was open.
+        let measure = |from: Timestamp, to: Timestamp| {
+            let hours = site.find_queue(queue).and_then(|queue| site.opening_hours_of_queue(queue));
+            let while_open =
+                hours.map_or(to.since(from), |hours| hours.open_time_between(from, to));
+            [to.since(from).get(), while_open.get()]
+        };
+
+        match &self.figure {
+            None => {}
+            Some(Figure::Count(statistic, count)) => cell.add_count(*statistic, *count),
+            Some(Figure::Duration(statistic, since)) => {
+                cell.add_duration(*statistic, measure(*since, self.at));
+            }
+            Some(Figure::Wait(statistic, since, snoozes)) => {
+                let snoozes = snoozes.iter().filter(|(from, _)| from >= since);
+                let wait = snoozes.fold(measure(*since, self.at), |wait, (from, to)| {
+                    let snoozed = measure(*from, *to);
+                    [wait[0].saturating_sub(snoozed[0]), wait[1].saturating_sub(snoozed[1])]
+                });
+                cell.add_duration(*statistic, wait);
+            }
+            Some(Figure::Handling(agent, since)) => {
+                let slots = site.find_queue(queue).map_or(1, |queue| queue.weight);
+                cell.add_duration(DurationStatistic::Handling, measure(*since, self.at));
+                cell.add_busy_period(*agent, (*since, self.at), slots);
+            }
+        }
+    }
+}

@@ -1,0 +1,29 @@
+//! The figures of reports. They are computed only from the events of conversations, so they can be
+//! computed again at any time. `services/docs/guides/reports.md` defines each figure, and only
+//! `figure_counter` computes it.
+//!
+//! Each figure counts at the time of its event. The figures of one conversation in one quarter of
+//! an hour are a *share*. A `StatisticsTable` adds up shares, and the stored sums of periods.
+
+mod agent_presence;
+mod cells;
+mod definitions;
+mod figure_counter;
+mod ledger;
+mod periods;
+mod review_cells;
+mod row;
+mod table;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use agent_presence::merge_close_ranges;
+pub use agent_presence::{ABSENT_AFTER, AgentActivity, AgentConcurrency};
+pub use cells::merge_cells;
+pub use definitions::{CountStatistic, DurationStatistic};
+pub use figure_counter::{FigureCounter, replying_person};
+pub use ledger::{CountedShare, SHARE_SPAN, ShareStarts};
+pub use periods::{SUM_SPANS, SumPeriod, SumSource, grouping_code, plan_reads, stored_groupings};
+pub use review_cells::{list_replying_agents, write_review_cell};
+pub use row::{DurationDistribution, HandlingTimeByConcurrency, StatisticsRow};
+pub use table::{Dimension, RowKey, StatisticsTable, UnknownDimensionError};

@@ -1,0 +1,220 @@
+//! The state of a voice call between two browsers: which devices have it, and when and why it ends.
+//! Descriptions contain network addresses, so they must never reach an activity.
+
+#[cfg(test)]
+mod tests;
+
+use crate::identity::open_sign_ins::TokenOrigin;
+use frontdesk_core::conversation::Activity;
+use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, SiteId};
+use frontdesk_core::time::{Millis, Timestamp};
+use serde::{Deserialize, Serialize};
+
+const ANSWER_TIME: Millis = Millis::from_mins(10);
+const MAX_DURATION: Millis = Millis::from_mins(4 * 60);
+/// A browser may run the timers of a hidden tab only once a minute.
+const MAX_SILENCE: Millis = Millis::from_secs(90);
+/// Saves a write for most reports.
+const SEEN_PRECISION: Millis = Millis::from_secs(15);
+/// The other side can read the reason for so long.
+const KEPT_AFTER_END: Millis = Millis::from_mins(3);
+/// Bounds the writes of one side. A browser needs about three.
+const MAX_DESCRIPTIONS: u8 = 30;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
+pub enum VoiceCallEndReason {
+    HungUp,
+    RelayFailed,
+    NoConnection,
+    ConnectionLost,
+    Declined,
+    Cancelled,
+    Unanswered,
+    TooLong,
+}
+
+impl VoiceCallEndReason {
+    /// Only the server gives the other reasons.
+    pub fn parse_reported(name: &str) -> Option<Self> {
+        let reported = [Self::HungUp, Self::RelayFailed, Self::NoConnection, Self::ConnectionLost];
+        reported.into_iter().find(|reason| <&str>::from(*reason) == name)
+    }
+}
+
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VoiceCallSide {
+    pub secret: String,
+    pub description: String,
+    device: String,
+    description_count: u8,
+    is_connected: bool,
+    seen_at: Timestamp,
+}
+
+impl VoiceCallSide {
+    pub fn is_open_to(&self, device: &str) -> bool {
+        self.device.is_empty() || self.device == device
+    }
+}
+
+#[derive(Clone, Copy, Default)]
+pub struct VoiceCallReport<'r> {
+    pub is_agent: bool,
+    /// Empty for a page that only looks.
+    pub device: &'r str,
+    pub description: &'r str,
+    pub is_connected: bool,
+    pub end_reason: Option<VoiceCallEndReason>,
+}
+
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VoiceCallState {
+    pub site: SiteId,
+    pub conversation: ConversationId,
+    pub agent_id: AgentId,
+    /// The call ends with the sign-in that has offered it.
+    #[serde(default)]
+    pub agent_token: TokenOrigin,
+    pub agent: VoiceCallSide,
+    pub customer: VoiceCallSide,
+    pub accepted_at: Option<Timestamp>,
+    pub end: Option<(VoiceCallEndReason, Timestamp)>,
+    /// How many of `list_activities` the journal has.
+    pub recorded: usize,
+    offered_at: Timestamp,
+}
+
+impl VoiceCallState {
+    pub fn new(
+        site: SiteId,
+        conversation: ConversationId,
+        (agent_id, agent_token): (AgentId, TokenOrigin),
+        secrets: [String; 2],
+        now: Timestamp,
+    ) -> Self {
+        let [agent, customer] = secrets.map(|secret| VoiceCallSide {
+            secret,
+            seen_at: now,
+            ..VoiceCallSide::default()
+        });
+
+        let accepted_at = None;
+        let end = None;
+        let recorded = 0;
+        let offered_at = now;
+        Self {
+            site,
+            conversation,
+            agent_id,
+            agent_token,
+            agent,
+            customer,
+            accepted_at,
+            end,
+            recorded,
+            offered_at,
+        }
+    }
+
+    /// The own side, and the other one.
+    pub fn sides_mut(&mut self, is_agent: bool) -> (&mut VoiceCallSide, &mut VoiceCallSide) {
+        let agent = &mut self.agent;
+        let customer = &mut self.customer;
+        if is_agent { (agent, customer) } else { (customer, agent) }
+    }
+
+    pub fn apply_report(&mut self, report: VoiceCallReport<'_>, now: Timestamp) {
+        let is_accepted = self.accepted_at.is_some();
+        let has_ended = self.end.is_some();
+        let (own, peer) = self.sides_mut(report.is_agent);
+        if has_ended || !own.is_open_to(report.device) {
+            return;
+        }
+
+        own.device = report.device.into();
+        own.is_connected |= is_accepted && report.is_connected;
+        if now.since(own.seen_at) >= SEEN_PRECISION {
+            own.seen_at = now;
+        }
+
+        let is_needed = is_accepted && !peer.is_connected && !report.description.is_empty();
+        if is_needed && own.description_count < MAX_DESCRIPTIONS {
+            own.description = report.description.into();
+            own.description_count += 1;
+        }
+        if own.is_connected {
+            peer.description.clear();
+        }
+        let begins = !is_accepted && !own.device.is_empty() && !peer.device.is_empty();
+        self.end_if_overdue(now);
+
+        match report.end_reason {
+            Some(reason) if is_accepted => self.end_call(reason, now),
+            Some(_) if report.is_agent => self.end_call(VoiceCallEndReason::Cancelled, now),
+            Some(_) => self.end_call(VoiceCallEndReason::Declined, now),
+            None if begins && self.end.is_none() => self.accepted_at = Some(now),
+            None => {}
+        }
+    }
+
+    /// The first reason stays, so both sides get the same.
+    pub fn end_call(&mut self, reason: VoiceCallEndReason, at: Timestamp) {
+        self.end.get_or_insert((reason, at));
+        self.agent.description.clear();
+        self.customer.description.clear();
+    }
+
+    pub fn end_if_overdue(&mut self, now: Timestamp) {
+        let (reason, deadline) = self.next_deadline();
+        if deadline <= now {
+            self.end_call(reason, deadline);
+        }
+    }
+
+    fn next_deadline(&self) -> (VoiceCallEndReason, Timestamp) {
+        let agent = &self.agent;
+        let customer = &self.customer;
+        let (limit, seen_at) = match self.accepted_at {
+            None => {
+                ((VoiceCallEndReason::Unanswered, self.offered_at + ANSWER_TIME), agent.seen_at)
+            }
+            // Connected browsers watch each other, so one of them is enough.
+            Some(at) if agent.is_connected && customer.is_connected => (
+                (VoiceCallEndReason::TooLong, at + MAX_DURATION),
+                agent.seen_at.max(customer.seen_at),
+            ),
+            Some(at) => return (VoiceCallEndReason::NoConnection, at + MAX_SILENCE),
+        };
+        let silence = (VoiceCallEndReason::ConnectionLost, seen_at + MAX_SILENCE);
+        std::cmp::min_by_key(limit, silence, |(_, at)| *at)
+    }
+
+    /// When the call ends without a further report, or when an ended call may be forgotten.
+    pub fn due_at(&self) -> Timestamp {
+        self.end.map_or(self.next_deadline().1, |(_, at)| at + KEPT_AFTER_END)
+    }
+
+    /// The same for each repetition of a step, so that the journal stores it once.
+    pub fn event_id(&self, step: &str) -> ClientMsgId {
+        format!("{step}:{}", self.offered_at.as_millis()).parse().expect("the step is short")
+    }
+
+    pub fn list_activities(&self) -> Vec<Activity> {
+        let start =
+            self.accepted_at.map(|_| self.build_activity("call_started", &[], "The call began"));
+        let end = self.end.map(|(reason, at)| {
+            let seconds = (at.since(self.accepted_at.unwrap_or(at)).get() / 1_000).to_string();
+            let reason = <&str>::from(reason);
+            let text = format!("The call ended: {}", reason.replace('_', " "));
+            self.build_activity("call_ended", &[("reason", reason), ("seconds", &seconds)], &text)
+        });
+        start.into_iter().chain(end).collect()
+    }
+
+    pub fn build_activity(&self, kind: &str, data: &[(&str, &str)], text: &str) -> Activity {
+        let mut activity = Activity::for_staff(self.event_id(kind), kind, data, text);
+        activity.data.insert("call_id".into(), self.offered_at.as_millis().to_string().into());
+        activity
+    }
+}

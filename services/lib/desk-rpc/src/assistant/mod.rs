@@ -1,0 +1,68 @@
+//! The role `assistant`: it matches questions with articles, and calls models.
+
+pub mod trials;
+
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::presence::NodeRole;
+use frontdesk_desk_core::article_matcher::{ArticleMatch, FoundSections};
+use frontdesk_desk_core::assistant::MessageReading;
+use frontdesk_desk_core::models::{BuiltInModelStatus, ChatAnswer, ChatPrompt, ModelJob};
+use frontdesk_desk_core::sorted_questions::Accuracy;
+use frontdesk_rpc::calls::{CallRoute, CallTarget, ToCluster};
+use frontdesk_rpc::role_calls;
+use std::time::Duration;
+
+fn any_assistant_route() -> CallRoute {
+    CallRoute::from_target(CallTarget::AnyNode(NodeRole::Assistant))
+        .with_deadline(Duration::from_secs(60))
+}
+
+role_calls! {
+    "frontdesk.internal.v1.Assistant", ToCluster;
+    pub trait Assistant {
+        /// `Conflict` if the site's model gives no usable answer.
+        async fn ask_chat_model(&site: SiteId, prompt: ChatPrompt) -> ChatAnswer
+            => any_assistant_route();
+
+        async fn test_model(&site: SiteId, job: ModelJob) -> () => any_assistant_route();
+
+        /// The state in the process that answers.
+        async fn read_built_in_model() -> BuiltInModelStatus => any_assistant_route();
+
+        /// Begins to load or free the model, as the sites' settings say.
+        async fn check_built_in_model() -> () => any_assistant_route();
+
+        /// Up to three published public articles for each question, the best first.
+        async fn match_questions(&site: SiteId, questions: Vec<String>) -> Vec<Vec<ArticleMatch>>
+            => any_assistant_route();
+
+        /// The best sections of ten public articles, and up to two articles for staff.
+        async fn find_sections(&site: SiteId, question: String, language_tag: String) -> FoundSections
+            => any_assistant_route();
+
+        /// The matches for a search box. They include articles for staff.
+        async fn search_sections(&site: SiteId, query: String) -> Vec<ArticleMatch>
+            => any_assistant_route();
+
+        /// Takes seconds after a change of the examples, and goes on if the caller gives up.
+        async fn measure_accuracy(&site: SiteId, wanted_percent: u8) -> Accuracy
+            => any_assistant_route();
+
+        /// Finds the built-in class of a message, which is the same on all sites.
+        async fn classify_message(text: String) -> MessageReading => any_assistant_route();
+
+        /// Questions with like wording get the same number.
+        async fn group_questions(questions: Vec<String>) -> Vec<u32> => any_assistant_route();
+
+        /// Matches each question as if it were no example. This takes seconds of CPU time.
+        async fn match_held_out_questions(
+            &site: SiteId,
+            questions: Vec<String>,
+        ) -> Vec<Vec<ArticleMatch>> => any_assistant_route();
+    }
+}
+
+/// For tests without an assistant. Every call answers `Unimplemented`.
+pub struct AbsentAssistant;
+
+impl Assistant for AbsentAssistant {}

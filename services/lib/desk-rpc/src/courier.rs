@@ -1,0 +1,92 @@
+//! The role `courier`: it follows conversations and runs everything that talks to the outside.
+
+use crate::assistant::trials::AssistantTrials;
+use crate::channels::Channels;
+use crate::incoming_email::IncomingEmail;
+use crate::old_desks::OldDesks;
+use crate::outgoing_email::OutgoingEmail;
+use crate::search::Search;
+use crate::staff_pushes::StaffPushes;
+use crate::webhooks::Webhooks;
+use crate::websites::Websites;
+use frontdesk_rpc::api::courier::Courier;
+use std::sync::Arc;
+
+/// All calls of the role, by subject.
+#[derive(Clone)]
+pub struct CourierCalls {
+    pub notices: Arc<dyn Courier>,
+    pub webhooks: Arc<dyn Webhooks>,
+    pub pushes: Arc<dyn StaffPushes>,
+    pub trials: Arc<dyn AssistantTrials>,
+    pub channels: Arc<dyn Channels>,
+    pub websites: Arc<dyn Websites>,
+    pub old_desks: Arc<dyn OldDesks>,
+    pub search: Arc<dyn Search>,
+    pub outgoing_email: Arc<dyn OutgoingEmail>,
+    pub incoming_email: Arc<dyn IncomingEmail>,
+}
+
+impl CourierCalls {
+    /// Sends all calls to one object.
+    pub fn answered_by<T>(courier: Arc<T>) -> Self
+    where
+        T: Courier
+            + Channels
+            + Webhooks
+            + StaffPushes
+            + Search
+            + OutgoingEmail
+            + IncomingEmail
+            + Websites
+            + OldDesks
+            + AssistantTrials,
+    {
+        Self {
+            notices: courier.clone(),
+            webhooks: courier.clone(),
+            pushes: courier.clone(),
+            trials: courier.clone(),
+            channels: courier.clone(),
+            websites: courier.clone(),
+            old_desks: courier.clone(),
+            search: courier.clone(),
+            outgoing_email: courier.clone(),
+            incoming_email: courier,
+        }
+    }
+
+    /// Gives each call the deadline of its declaration.
+    pub fn with_deadlines(self) -> Self {
+        Self {
+            notices: self.notices.with_deadlines(),
+            webhooks: self.webhooks.with_deadlines(),
+            pushes: self.pushes.with_deadlines(),
+            trials: self.trials.with_deadlines(),
+            channels: self.channels.with_deadlines(),
+            websites: self.websites.with_deadlines(),
+            old_desks: self.old_desks.with_deadlines(),
+            search: self.search.with_deadlines(),
+            outgoing_email: self.outgoing_email.with_deadlines(),
+            incoming_email: self.incoming_email.with_deadlines(),
+        }
+    }
+
+    /// For tests without a courier. Every call answers `Unimplemented`.
+    pub fn absent() -> Self {
+        Self::answered_by(Arc::new(AbsentCourier))
+    }
+}
+
+struct AbsentCourier;
+
+impl Courier for AbsentCourier {}
+impl Webhooks for AbsentCourier {}
+impl StaffPushes for AbsentCourier {}
+impl AssistantTrials for AbsentCourier {}
+impl Channels for AbsentCourier {}
+impl Websites for AbsentCourier {}
+impl OldDesks for AbsentCourier {}
+impl Search for AbsentCourier {}
+impl OutgoingEmail for AbsentCourier {}
+impl IncomingEmail for AbsentCourier {}

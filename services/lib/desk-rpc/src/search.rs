@@ -1,0 +1,39 @@
+//! Searches in the courier's index. An answer contains only what `reader` may read.
+
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::principal::Principal;
+use frontdesk_desk_core::search::{IndexPosition, SearchFilter};
+use frontdesk_proto::v1;
+use frontdesk_rpc::api::courier::courier_owner_route;
+use frontdesk_rpc::calls::{CallRoute, ToCluster};
+use frontdesk_rpc::role_calls;
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// The index takes a fraction of a second. Then up to 100 conversations are read.
+pub const SEARCH_DEADLINE: Duration = Duration::from_secs(10);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SearchPageRequest {
+    pub limit: u32,
+    /// The number in the previous page's `next_page_token`.
+    pub after: Option<IndexPosition>,
+}
+
+fn search_route(site: &SiteId) -> CallRoute {
+    courier_owner_route(site).with_deadline(SEARCH_DEADLINE)
+}
+
+role_calls! {
+    "frontdesk.internal.v1.Search", ToCluster;
+    pub trait Search {
+        async fn search_conversations(
+            &reader: Principal,
+            filter: SearchFilter,
+            page: SearchPageRequest,
+        ) -> v1::SearchConversationsResponse => search_route(&reader.site);
+
+        /// Computes the search index, the lists and the sums of reports again, in the background.
+        async fn rebuild_indexes(&site: SiteId) -> () => search_route(site);
+    }
+}

@@ -1,0 +1,43 @@
+//! The calls with which other roles reach the stored data of a customer.
+
+use super::desk::any_desk_route;
+use crate::desk::ToDesk;
+use frontdesk_rpc::role_calls;
+
+use frontdesk_core::conversation::CompanyFacts;
+use frontdesk_core::ids::{ConversationId, Seq, SiteId};
+use frontdesk_desk_core::customers::{CustomerFacts, CustomerRecord};
+use frontdesk_proto::v1;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// It may read the summaries of all conversations of the site.
+const EXPORT_DEADLINE: Duration = Duration::from_secs(600);
+
+role_calls! {
+    "frontdesk.internal.v1.VisitorData", ToDesk;
+    pub trait VisitorData {
+        /// The first page of an export, and the conversations that follow it.
+        async fn begin_customer_export(
+            &site: SiteId,
+            request: v1::ExportCustomerRequest,
+        ) -> (v1::ExportCustomerPage, Vec<ConversationId>)
+            => any_desk_route().with_deadline(EXPORT_DEADLINE);
+
+        /// Removes a message that its author has taken back, with its files.
+        async fn remove_unsent_message(&site: SiteId, conversation: ConversationId, seq: Seq) -> ()
+            => any_desk_route();
+
+        /// Returns the visitor's record, after it has learned the facts.
+        async fn learn_customer_facts(
+            &site: SiteId,
+            facts: CustomerFacts,
+        ) -> Option<CustomerRecord> => any_desk_route();
+
+        /// Changes no record.
+        async fn find_company_facts(
+            &site: SiteId,
+            customer: CustomerFacts,
+        ) -> Option<Arc<CompanyFacts>> => any_desk_route();
+    }
+}

@@ -1,0 +1,302 @@
+//! The shares and sums of reports. The courier writes them, and the desk reads them.
+//!
+//! A report over a year cannot read every conversation, but counters would go wrong whenever a
+//! courier repeats its work after a crash. So nothing is ever added to a stored number, and every
+//! write may be repeated.
+//!
+//! The courier computes from a conversation's events what it adds to the figures: its shares, one
+//! for each quarter of an hour. A figure has the time of its event, and is final after an hour.
+//! Only a share that an event has changed is stored again, so the past keeps its tags and opening
+//! hours. That happens in the commit of the lists, which also marks the share's hour, its day and
+//! its 16 days as stale.
+//!
+//! Every five minutes, one courier computes the sums of the stale periods again. It stores a sum
+//! only if its mark is unchanged, so overlapping couriers do no harm. A report covers its period
+//! with the longest sums that are not stale, and reads shares for the rest, so a stale sum makes it
+//! slower but never wrong. The list behind a figure reads the same shares, so it shows exactly the
+//! conversations that were counted.
+
+mod merging;
+#[cfg(test)]
+mod tests;
+
+pub use merging::MERGED_SHARES;
+
+use super::deletions::DELETED_AT;
+use super::{
+    DeskDatabase, DeskStoreError, FeatureTables, PersonalData, Row, Statement, StoreResult, as_list,
+};
+use crate::sql;
+use frontdesk_core::ids::{ConversationId, Seq, SiteId};
+use frontdesk_core::time::{Millis, TimeRange, Timestamp};
+use frontdesk_desk_core::statistics::{
+    SUM_SPANS, StatisticsTable, SumPeriod, SumSource, grouping_code, plan_reads, stored_groupings,
+};
+use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
+
+pub(super) const TABLES: FeatureTables = FeatureTables {
+    schema: Some(frontdesk_store::schema!("reports")),
+    personal_data: &[PersonalData::Kept {
+        tables: &["report_shares"],
+        reason: "the figures keep reports correct; a deletion merges them into anonymous ones",
+    }],
+};
+
+const SHARES_PER_READ: usize = 1_000;
+const RENEW_TOKEN: &str =
+    "ON CONFLICT (site, span, starts_at) DO UPDATE SET token = excluded.token";
+
+#[derive(Debug, Clone)]
+pub struct ReportShare {
+    pub site: SiteId,
+    pub conversation: ConversationId,
+    /// The last event that has changed it. A share never replaces one with a higher head.
+    pub head: Seq,
+    pub began_at: Timestamp,
+    pub cells: Vec<u8>,
+}
+
+#[derive(Debug)]
+pub struct StalePeriod {
+    site: SiteId,
+    period: SumPeriod,
+    token: i64,
+}
+
+/// They must run in one transaction.
+pub fn report_share_statements(shares: Vec<ReportShare>) -> Vec<Statement> {
+    if shares.is_empty() {
+        return Vec::new();
+    }
+    // All processes lock the periods in the same order, so they cannot deadlock.
+    let mut periods = BTreeSet::new();
+    for ReportShare { site, began_at, .. } in &shares {
+        periods.extend(SUM_SPANS.map(|span| (site, SumPeriod::containing(*began_at, span))));
+    }
+
+    let mark_periods = sql!(
+        "INSERT INTO stale_report_periods (site, span, starts_at, token)
+        SELECT unnest($1::text[]), unnest($2::bigint[]), unnest($3::bigint[]), $4::bigint
+        {RENEW_TOKEN}",
+        as_list(periods.iter().map(|(site, _)| site)),
+        as_list(periods.iter().map(|(_, period)| period.span.get())),
+        as_list(periods.iter().map(|(_, period)| period.start)),
+        rand::random::<i64>(),
+    );
+
+    let put_shares = sql!(
+        "INSERT INTO report_shares (site, began_at, conversation, head, cells)
+        SELECT * FROM (SELECT unnest($1::text[]), unnest($2::bigint[]) AS began_at,
+            unnest($3::uuid[]) AS id, unnest($4::bigint[]), unnest($5::bytea[])) AS given
+        WHERE began_at > coalesce(({DELETED_AT} = given.id), -1)
+        ON CONFLICT (site, began_at, conversation)
+        DO UPDATE SET head = excluded.head, cells = excluded.cells
+        WHERE report_shares.head <= excluded.head",
+        as_list(shares.iter().map(|share| &share.site)),
+        as_list(shares.iter().map(|share| share.began_at)),
+        as_list(shares.iter().map(|share| share.conversation)),
+        as_list(shares.iter().map(|share| share.head)),
+        as_list(shares.iter().map(|share| &share.cells)),
+    );
+    vec![mark_periods, put_shares]
+}
+
+pub fn damaged_report_error() -> DeskStoreError {
+    DeskStoreError::Damaged("the sums of reports are damaged: run frontdesk ctl rebuild".into())
+}
+
+impl DeskDatabase {
+    /// Keeps only those shares of one site that an event has changed since they were stored.
+    pub async fn drop_unchanged_shares(&self, shares: &mut Vec<ReportShare>) -> StoreResult<()> {
+        let Some(first) = shares.first() else { return Ok(()) };
+        let select = sql!(
+            "SELECT s.conversation, s.began_at, (SELECT head FROM report_shares
+                WHERE site = $1 AND began_at = s.began_at AND conversation = s.conversation)
+            FROM (SELECT unnest($2::bigint[]) AS began_at, unnest($3::uuid[]) AS conversation) AS s",
+            &first.site,
+            as_list(shares.iter().map(|share| share.began_at)),
+            as_list(shares.iter().map(|share| share.conversation)),
+        );
+        let stored: Vec<((ConversationId, Timestamp), Option<Seq>)> =
+            self.fetch_all(select, |row| Ok(((row.read()?, row.read()?), row.read()?))).await?;
+
+        let stored = BTreeMap::from_iter(stored);
+        shares.retain(|share| {
+            stored.get(&(share.conversation, share.began_at)).copied().flatten() < Some(share.head)
+        });
+        Ok(())
+    }
+
+    /// Adds the shares that began in the range. Stops when a table has more than `max_rows`.
+    pub async fn fill_report_tables(
+        &self,
+        site: &SiteId,
+        (from, to): TimeRange,
+        tables: &mut [StatisticsTable],
+        max_rows: usize,
+    ) -> StoreResult<()> {
+        let bounds = sql!(
+            "SELECT coalesce((SELECT min(began_at) FROM report_shares WHERE site = $1), 0),
+                coalesce((SELECT max(began_at) FROM report_shares WHERE site = $1), 0)",
+            site
+        );
+        let bounds = self.fetch_one(bounds.long_read(), |row| Ok([row.read()?, row.read()?]));
+        let [first, last] = bounds.await?.map(|at| SumPeriod::containing(at, SUM_SPANS[0]));
+        let range = (from.max(first.start), to.min(last.end()));
+        let stale = sql!("SELECT span, starts_at FROM stale_report_periods WHERE site = $1", site);
+        let stale = BTreeSet::from_iter(self.fetch_all(stale.long_read(), read_period).await?);
+        let mut tables_by_read = BTreeMap::<_, Vec<usize>>::new();
+        for (index, table) in tables.iter().enumerate() {
+            for read in plan_reads(table, range, &stale) {
+                tables_by_read.entry(read).or_default().push(index);
+            }
+        }
+
+        for ((source, range), indexes) in tables_by_read {
+            self.add_stored_cells(site, source, range, tables, &indexes).await?;
+            if tables.iter().any(|table| table.row_count() > max_rows) {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds to the tables with these indexes.
+    async fn add_stored_cells(
+        &self,
+        site: &SiteId,
+        source: SumSource,
+        (from, to): TimeRange,
+        tables: &mut [StatisticsTable],
+        indexes: &[usize],
+    ) -> StoreResult<()> {
+        let mut after = (from, Uuid::nil());
+        loop {
+            let select = match source {
+                SumSource::Shares => sql!(
+                    "SELECT began_at, conversation, cells FROM report_shares
+                    WHERE site = $1 AND (began_at, conversation) > ($2, $3) AND began_at < $4
+                    ORDER BY began_at, conversation LIMIT {SHARES_PER_READ}",
+                    site,
+                    after.0,
+                    after.1,
+                    to
+                ),
+                SumSource::Sums { span, grouping } => sql!(
+                    "SELECT starts_at, NULL::uuid, cells FROM report_sums WHERE site = $1
+                    AND span = $2 AND grouping_code = $3 AND starts_at >= $4 AND starts_at < $5",
+                    site,
+                    span.get(),
+                    grouping,
+                    from,
+                    to
+                ),
+            };
+
+            let rows: Vec<(Timestamp, Option<ConversationId>, Vec<u8>)> = self
+                .fetch_all(select.long_read(), |row| Ok((row.read()?, row.read()?, row.read()?)))
+                .await?;
+            let ids = Vec::from_iter(rows.iter().filter_map(|(_, id, _)| *id));
+            let companies = self.find_companies_for_report(site, tables, &ids).await?;
+            for (at, id, cells) in &rows {
+                let company = id.and_then(|id| companies.get(&id));
+                for index in indexes {
+                    let added = tables[*index].add_cells_of_company(*at, cells, company);
+                    added.ok_or_else(damaged_report_error)?;
+                }
+            }
+
+            match rows.get(SHARES_PER_READ - 1) {
+                Some((at, Some(conversation), _)) => after = (*at, conversation.as_uuid()),
+                _ => return Ok(()),
+            }
+        }
+    }
+
+    /// The next shares before a position, the latest first. Empty if none is left since `from`.
+    pub async fn list_report_shares(
+        &self,
+        site: &SiteId,
+        from: Timestamp,
+        before: (Timestamp, Uuid),
+    ) -> StoreResult<Vec<(Timestamp, ConversationId, Vec<u8>)>> {
+        let select = sql!(
+            "SELECT began_at, conversation, cells FROM report_shares
+            WHERE site = $1 AND (began_at, conversation) < ($2, $3) AND began_at >= $4
+                AND conversation <> $5
+            ORDER BY began_at DESC, conversation DESC LIMIT {SHARES_PER_READ}",
+            site,
+            before.0,
+            before.1,
+            from,
+            MERGED_SHARES
+        );
+        self.fetch_all(select.long_read(), |row| Ok((row.read()?, row.read()?, row.read()?))).await
+    }
+
+    /// The stale periods of all sites that have ended, the shortest first. A year has 9,148 periods.
+    pub async fn list_stale_report_periods(&self, now: Timestamp) -> StoreResult<Vec<StalePeriod>> {
+        let select = sql!(
+            "SELECT site, span, starts_at, token FROM stale_report_periods
+            WHERE starts_at + span <= $1 ORDER BY span, starts_at LIMIT 100000",
+            now
+        );
+        self.fetch_all(select.long_read(), |row| {
+            Ok(StalePeriod { site: row.read()?, period: read_period(row)?, token: row.read()? })
+        })
+        .await
+    }
+
+    /// Stores nothing if a share has changed since the period was listed.
+    pub async fn renew_report_sums(&self, stale: &StalePeriod) -> StoreResult<()> {
+        let StalePeriod { site, period, token } = stale;
+        let span = period.span;
+        let range = (period.start, period.end());
+        let mut tables: Vec<_> =
+            stored_groupings(span).into_iter().map(StatisticsTable::new).collect();
+        if span == SUM_SPANS[0] {
+            self.fill_report_tables(site, range, &mut tables, usize::MAX).await?;
+        } else {
+            let all = Vec::from_iter(0..tables.len());
+            self.add_stored_cells(site, SumSource::Shares, range, &mut tables, &all).await?;
+        }
+
+        let codes = as_list(tables.iter().map(|table| grouping_code(table.dimensions())));
+        let cells: Option<Vec<_>> = tables.into_iter().map(StatisticsTable::into_cells).collect();
+        let remove_mark = sql!(
+            "DELETE FROM stale_report_periods
+            WHERE site = $1 AND span = $2 AND starts_at = $3 AND token = $4",
+            site,
+            span.get(),
+            period.start,
+            token
+        );
+
+        let put_sums = sql!(
+            "INSERT INTO report_sums (site, span, starts_at, grouping_code, cells)
+            SELECT $1::text, $2::bigint, $3::bigint, unnest($4::bigint[]), unnest($5::bytea[])
+            ON CONFLICT (site, span, grouping_code, starts_at) DO UPDATE SET cells = excluded.cells",
+            site, span.get(), period.start, codes, as_list(cells.ok_or_else(damaged_report_error)?)
+        );
+        match self.transaction(vec![remove_mark.or_missing("mark"), put_sums]).await {
+            Ok(_) | Err(DeskStoreError::Missing(_)) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+
+    pub async fn mark_report_sums_stale(&self, site: &SiteId) -> StoreResult<()> {
+        let mark = sql!(
+            "INSERT INTO stale_report_periods (site, span, starts_at, token)
+            SELECT DISTINCT site, span, starts_at, $2::bigint FROM report_sums WHERE site = $1
+            ORDER BY span, starts_at {RENEW_TOKEN}",
+            site,
+            rand::random::<i64>()
+        );
+        self.execute(mark).await
+    }
+}
+
+fn read_period(row: &mut Row) -> StoreResult<SumPeriod> {
+    Ok(SumPeriod { span: Millis::new(row.read()?), start: row.read()? })
+}

@@ -1,0 +1,57 @@
+//! The interface of the search index. It stores numbers that `core` computes, and no text. It can
+//! be rebuilt from the journal at any time.
+
+use super::DeskStoreError;
+use async_trait::async_trait;
+use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_desk_core::search::{IndexEntry, IndexPosition, IndexQuery, Term};
+use std::collections::BTreeMap;
+
+/// An entry that matches a query.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct IndexMatch {
+    pub conversation: ConversationId,
+    /// Continues the query with `IndexQuery::after_page`.
+    pub position: IndexPosition,
+}
+
+/// Indexing and searching delay no short statement of the store.
+#[async_trait]
+pub trait SearchIndexStore: Send + Sync {
+    /// The sorted terms of those conversations that have an entry.
+    async fn load_index_terms(
+        &self,
+        site: &SiteId,
+        conversations: Vec<ConversationId>,
+    ) -> Result<BTreeMap<ConversationId, Vec<Term>>, DeskStoreError>;
+
+    /// Adds entries of different conversations, or replaces their terms, all or none. An entry
+    /// keeps its first position.
+    async fn put_index_entries(
+        &self,
+        site: &SiteId,
+        entries: Vec<IndexEntry>,
+    ) -> Result<(), DeskStoreError>;
+
+    /// Repeating it is harmless.
+    async fn erase_index_entry(
+        &self,
+        site: &SiteId,
+        conversation: ConversationId,
+    ) -> Result<(), DeskStoreError>;
+
+    /// At most `limit` matches, the highest position first.
+    async fn find_index_matches(
+        &self,
+        query: &IndexQuery,
+        limit: u32,
+    ) -> Result<Vec<IndexMatch>, DeskStoreError>;
+
+    /// Whether `mark_site_as_indexed` was called. The mark is lost together with the index.
+    async fn is_site_indexed(&self, site: &SiteId) -> Result<bool, DeskStoreError>;
+
+    /// Removes that mark. The entries go with their conversations.
+    async fn forget_indexed_site(&self, site: &SiteId) -> Result<(), DeskStoreError>;
+
+    async fn mark_site_as_indexed(&self, site: &SiteId) -> Result<(), DeskStoreError>;
+}

@@ -1,0 +1,12 @@
+//! The desk's files in a data folder, and the work on a whole folder: backups, upgrades and checks.
+
+pub mod backup;
+pub(crate) mod desk;
+mod lost_data;
+mod outdated_folder;
+mod search_index;
+mod stopped_folder;
+
+pub use backup::fuzzing::fuzz_manifest;
+pub use outdated_folder::find_outdated_state;
+pub use stopped_folder::StoppedFolder;

@@ -1,0 +1,359 @@
+//! The search index, on FTS5. It has a file of its own, because SQLite allows one writer for each
+//! file. Backups leave this file out.
+
+use super::desk::{MAX_WAITING_CALLS, SqliteDesk, WAL_TRUNCATE_TIMEOUT, task_error_to_desk_error};
+use crate::desk::search_index::{IndexMatch, SearchIndexStore};
+use crate::desk::{DeskStoreError, LONG_READ_TURNS};
+use async_trait::async_trait;
+use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_desk_core::search::{IndexEntry, IndexPosition, IndexQuery, Term};
+use frontdesk_runtime::FairTurns;
+use frontdesk_store::migrations::Schema;
+use frontdesk_store::sqlite::SqliteOpenError;
+use frontdesk_store::sqlite::database_file::{
+    DatabaseFormat, open_reader_connection, open_writer_connection, retry_wal_truncation,
+    truncate_wal,
+};
+use frontdesk_store::sqlite::error::is_data_corruption;
+use frontdesk_store::sqlite::thread_pool::{DatabaseThreadPool, ThreadPriority};
+use rusqlite::{Connection, OptionalExtension as _, params};
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+use std::path::Path;
+use uuid::Uuid;
+
+pub(super) const SEARCH_FILE_NAME: &str = "search.db";
+
+pub(super) const SEARCH_FORMAT: DatabaseFormat = DatabaseFormat {
+    auto_checkpoint_pages: 1024,
+    schemas: &[Schema::untranslated("search", CREATE_SEARCH_TABLES)],
+};
+
+/// `postings` keeps neither texts nor their lengths, only pairs of a term and a position. Single
+/// terms can therefore be added to an entry and removed from it. Its row ids are the positions, so
+/// a search reads the newest matches first and ends when the page is full. `secure-delete` removes
+/// a pair from its segment at once.
+const CREATE_SEARCH_TABLES: &str = "
+CREATE TABLE indexed_sites (site TEXT PRIMARY KEY) WITHOUT ROWID;
+
+CREATE TABLE entries (
+    position INTEGER PRIMARY KEY,
+    conversation BLOB NOT NULL UNIQUE,
+    site TEXT NOT NULL,
+    terms BLOB NOT NULL
+);
+
+CREATE VIRTUAL TABLE postings USING fts5(
+    terms, content = '', columnsize = 0, detail = none, tokenize = ascii
+);
+INSERT INTO postings (postings, rank) VALUES ('secure-delete', 1);
+";
+
+const SELECT_ENTRY: &str =
+    "SELECT position, terms FROM entries WHERE conversation = ?1 AND site = ?2";
+const INSERT_ENTRY: &str = "INSERT INTO entries (position, conversation, site, terms)
+    VALUES (?1, ?2, ?3, ?4) ON CONFLICT (position) DO NOTHING";
+const UPDATE_ENTRY: &str = "UPDATE entries SET terms = ?2 WHERE position = ?1";
+const DELETE_ENTRY: &str = "DELETE FROM entries WHERE position = ?1";
+const ADD_POSTINGS: &str = "INSERT INTO postings (rowid, terms) VALUES (?1, ?2)";
+const REMOVE_POSTINGS: &str =
+    "INSERT INTO postings (postings, rowid, terms) VALUES ('delete', ?1, ?2)";
+const SELECT_MATCHES: &str = "SELECT e.conversation, e.position
+    FROM postings CROSS JOIN entries e ON e.position = postings.rowid
+    WHERE postings MATCH ?1 AND postings.rowid >= ?2 AND postings.rowid <= ?3 AND e.site = ?4
+    ORDER BY postings.rowid DESC LIMIT ?5";
+const SELECT_SITE: &str = "SELECT 1 FROM indexed_sites WHERE site = ?1";
+const DELETE_SITE: &str = "DELETE FROM indexed_sites WHERE site = ?1";
+const INSERT_SITE: &str = "INSERT OR IGNORE INTO indexed_sites (site) VALUES (?1)";
+
+#[derive(Debug)]
+pub(super) struct SearchIndexFile {
+    writer_thread: DatabaseThreadPool,
+    reader_threads: DatabaseThreadPool,
+    search_turns: FairTurns,
+}
+
+impl SearchIndexFile {
+    /// Replaces a damaged file by an empty one.
+    pub(super) fn open(folder: &Path) -> Result<Self, SqliteOpenError> {
+        let path = folder.join(SEARCH_FILE_NAME);
+        let folder_error = |source| SqliteOpenError::Folder { path: path.clone(), source };
+        let writer = match open_writer_connection(&path, &SEARCH_FORMAT) {
+            Err(SqliteOpenError::Sqlite { source, .. }) if is_data_corruption(&source) => {
+                tracing::warn!(
+                    event = "search.index_damaged",
+                    error = %source,
+                    "the search index is damaged, rebuilding it"
+                );
+                // SQLite discards the log of a missing file.
+                std::fs::remove_file(&path).map_err(folder_error)?;
+                open_writer_connection(&path, &SEARCH_FORMAT)?
+            }
+            opened => opened?,
+        };
+
+        let readers = (0..LONG_READ_TURNS.slots).map(|_| open_reader_connection(&path));
+        let readers = readers.collect::<Result<Vec<_>, _>>()?;
+        let start = |name, connections| {
+            DatabaseThreadPool::start_threads(
+                name,
+                ThreadPriority::Background,
+                connections,
+                MAX_WAITING_CALLS,
+            )
+            .map_err(folder_error)
+        };
+        Ok(Self {
+            writer_thread: start("search-writer", vec![writer])?,
+            reader_threads: start("search-reader", readers)?,
+            search_turns: FairTurns::new(LONG_READ_TURNS),
+        })
+    }
+
+    pub(super) fn close(&self) {
+        self.writer_thread.finish_tasks_and_stop();
+        self.reader_threads.finish_tasks_and_stop();
+    }
+
+    async fn run_on_writer<T, F>(&self, work: F) -> Result<T, DeskStoreError>
+    where
+        T: Send + 'static,
+        F: FnOnce(&mut Connection) -> rusqlite::Result<T> + Send + 'static,
+    {
+        self.writer_thread.run_task(work).await.map_err(task_error_to_desk_error)
+    }
+}
+
+#[async_trait]
+impl SearchIndexStore for SqliteDesk {
+    async fn load_index_terms(
+        &self,
+        site: &SiteId,
+        conversations: Vec<ConversationId>,
+    ) -> Result<BTreeMap<ConversationId, Vec<Term>>, DeskStoreError> {
+        let site = site.clone();
+        let select_all = move |connection: &mut Connection| {
+            let entries = conversations.into_iter().map(|id| select_entry(connection, &site, id));
+            entries.collect::<rusqlite::Result<Vec<_>>>()
+        };
+        let stored = self.search_file.run_on_writer(select_all).await?;
+        Ok(stored.into_iter().flatten().map(|entry| (entry.conversation, entry.terms)).collect())
+    }
+
+    async fn put_index_entries(
+        &self,
+        site: &SiteId,
+        entries: Vec<IndexEntry>,
+    ) -> Result<(), DeskStoreError> {
+        let site = site.clone();
+        self.search_file.run_on_writer(move |c| upsert_entries(c, &site, entries)).await
+    }
+
+    /// Also empties the log, which contains earlier versions of the entry.
+    async fn erase_index_entry(
+        &self,
+        site: &SiteId,
+        conversation: ConversationId,
+    ) -> Result<(), DeskStoreError> {
+        let site = site.clone();
+        let file = &self.search_file;
+        file.run_on_writer(move |c| delete_entry(c, &site, conversation)).await?;
+        retry_wal_truncation(WAL_TRUNCATE_TIMEOUT, |reader_wait| {
+            file.run_on_writer(move |connection| truncate_wal(connection, reader_wait))
+        })
+        .await
+    }
+
+    async fn find_index_matches(
+        &self,
+        query: &IndexQuery,
+        limit: u32,
+    ) -> Result<Vec<IndexMatch>, DeskStoreError> {
+        let query = query.clone();
+        let readers = &self.search_file.reader_threads;
+        let turn = self.search_file.search_turns.take_turn(Some(&query.site)).await?;
+        let matches = readers.run_task(move |connection| {
+            let _held_until_done = turn;
+            select_matches(connection, &query, limit)
+        });
+        matches.await.map_err(task_error_to_desk_error)
+    }
+
+    async fn is_site_indexed(&self, site: &SiteId) -> Result<bool, DeskStoreError> {
+        let site = site.clone();
+        let select =
+            move |c: &mut Connection| c.prepare_cached(SELECT_SITE)?.exists([site.as_str()]);
+        self.search_file.reader_threads.run_task(select).await.map_err(task_error_to_desk_error)
+    }
+
+    async fn forget_indexed_site(&self, site: &SiteId) -> Result<(), DeskStoreError> {
+        let site = site.clone();
+        self.search_file.run_on_writer(move |c| c.execute(DELETE_SITE, [site.as_str()])).await?;
+        Ok(())
+    }
+
+    async fn mark_site_as_indexed(&self, site: &SiteId) -> Result<(), DeskStoreError> {
+        let site = site.clone();
+        self.search_file.run_on_writer(move |c| c.execute(INSERT_SITE, [site.as_str()])).await?;
+        Ok(())
+    }
+}
+
+fn select_entry(
+    connection: &Connection,
+    site: &SiteId,
+    conversation: ConversationId,
+) -> rusqlite::Result<Option<IndexEntry>> {
+    let mut statement = connection.prepare_cached(SELECT_ENTRY)?;
+    let entry = statement.query_row(params![conversation.as_bytes(), site.as_str()], |row| {
+        let bytes: Vec<u8> = row.get(1)?;
+        let terms = bytes.as_chunks::<8>().0.iter().map(|t| Term(i64::from_be_bytes(*t))).collect();
+        Ok(IndexEntry { conversation, position: IndexPosition(row.get(0)?), terms })
+    });
+    entry.optional()
+}
+
+fn upsert_entries(
+    connection: &mut Connection,
+    site: &SiteId,
+    mut entries: Vec<IndexEntry>,
+) -> rusqlite::Result<()> {
+    // FTS5 begins a new segment whenever the row ids fall.
+    entries.sort_by_key(|entry| entry.position);
+    let transaction = connection.transaction()?;
+    for entry in &entries {
+        match select_entry(&transaction, site, entry.conversation)? {
+            None => insert_entry(&transaction, site, entry)?,
+            Some(stored) if stored.terms == entry.terms => {}
+            Some(stored) => replace_terms(&transaction, &stored, &entry.terms)?,
+        }
+    }
+    transaction.commit()
+}
+
+fn insert_entry(connection: &Connection, site: &SiteId, new: &IndexEntry) -> rusqlite::Result<()> {
+    let mut position = new.position.0;
+    let id = new.conversation;
+    let terms = pack_terms(&new.terms);
+    let mut insert = connection.prepare_cached(INSERT_ENTRY)?;
+    // One pair in a million that start in the same millisecond has the same position.
+    while insert.execute(params![position, id.as_bytes(), site.as_str(), terms])? == 0 {
+        position += 1;
+    }
+    let tokens = join_tokens(&new.terms, " ");
+    connection.prepare_cached(ADD_POSTINGS)?.execute(params![position, tokens]).map(drop)
+}
+
+/// Touches only the postings that change, so that a long conversation costs no more than a short
+/// one.
+fn replace_terms(
+    connection: &Connection,
+    stored: &IndexEntry,
+    terms: &[Term],
+) -> rusqlite::Result<()> {
+    let tokens_only_in = |these: &[Term], others: &[Term]| {
+        join_tokens(these.iter().filter(|term| others.binary_search(term).is_err()), " ")
+    };
+    let position = stored.position.0;
+    // Both statements run even without tokens. FTS5 counts rows by them, and the count must not
+    // fall below zero.
+    let removed = tokens_only_in(&stored.terms, terms);
+    connection.prepare_cached(REMOVE_POSTINGS)?.execute(params![position, removed])?;
+    let added = tokens_only_in(terms, &stored.terms);
+    connection.prepare_cached(ADD_POSTINGS)?.execute(params![position, added])?;
+    connection.prepare_cached(UPDATE_ENTRY)?.execute(params![position, pack_terms(terms)]).map(drop)
+}
+
+fn delete_entry(
+    connection: &mut Connection,
+    site: &SiteId,
+    conversation: ConversationId,
+) -> rusqlite::Result<()> {
+    let transaction = connection.transaction()?;
+    if let Some(IndexEntry { position, terms, .. }) =
+        select_entry(&transaction, site, conversation)?
+    {
+        transaction.execute(REMOVE_POSTINGS, params![position.0, join_tokens(&terms, " ")])?;
+        transaction.execute(DELETE_ENTRY, [position.0])?;
+    }
+    transaction.commit()
+}
+
+fn select_matches(
+    connection: &Connection,
+    query: &IndexQuery,
+    limit: u32,
+) -> rusqlite::Result<Vec<IndexMatch>> {
+    let mut expression = join_tokens(&query.all_terms(), " AND ");
+    for choices in [&query.reader_terms, &query.person_terms] {
+        if !choices.is_empty() {
+            expression = format!("{expression} AND ({})", join_tokens(choices, " OR "));
+        }
+    }
+    let last = query.before.0.saturating_sub(1);
+    let mut statement = connection.prepare_cached(SELECT_MATCHES)?;
+    let params = params![expression, query.from.0, last, query.site.as_str(), limit];
+    let matches = statement.query_map(params, |row| {
+        let conversation = ConversationId::from_uuid(Uuid::from_bytes(row.get(0)?));
+        Ok(IndexMatch { conversation, position: IndexPosition(row.get(1)?) })
+    })?;
+    matches.collect()
+}
+
+fn pack_terms(terms: &[Term]) -> Vec<u8> {
+    terms.iter().flat_map(|term| term.0.to_be_bytes()).collect()
+}
+
+fn join_tokens<'t>(terms: impl IntoIterator<Item = &'t Term>, separator: &str) -> String {
+    let mut tokens = String::new();
+    for term in terms {
+        let separator = if tokens.is_empty() { "" } else { separator };
+        // Writing to a string cannot fail.
+        let _ = write!(tokens, "{separator}{:x}", term.0);
+    }
+    tokens
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use frontdesk_store::sqlite::DataFolder;
+
+    fn open_desk(folder: &Path) -> SqliteDesk {
+        SqliteDesk::open(&DataFolder::lock(folder).unwrap(), &[]).unwrap()
+    }
+
+    fn folder_contains(folder: &Path, wanted: &[u8]) -> bool {
+        let mut files = std::fs::read_dir(folder).unwrap();
+        files.any(|file| {
+            std::fs::read(file.unwrap().path()).unwrap().windows(wanted.len()).any(|w| w == wanted)
+        })
+    }
+
+    #[tokio::test]
+    async fn erased_terms_leave_rows_segments_and_log() {
+        let folder = tempfile::tempdir().unwrap();
+        let site = "shop".parse().unwrap();
+        let desk = open_desk(folder.path());
+        let conversation = |n: i64| ConversationId::from_uuid(Uuid::from_u128(n as u128));
+        let secret = Term(0x0712_3456_789a_bcde);
+        for n in 1..=20 {
+            let terms = if n == 7 { vec![Term(1), secret] } else { vec![Term(1)] };
+            let entry =
+                IndexEntry { conversation: conversation(n), position: IndexPosition(n), terms };
+            desk.put_index_entries(&site, vec![entry]).await.unwrap();
+        }
+        let stored_forms = [secret.0.to_be_bytes().to_vec(), b"3456789abcde".to_vec()];
+        assert!(stored_forms.iter().all(|form| folder_contains(folder.path(), form)));
+        desk.erase_index_entry(&site, conversation(7)).await.unwrap();
+        assert!(!stored_forms.iter().any(|form| folder_contains(folder.path(), form)));
+    }
+
+    #[tokio::test]
+    async fn damaged_file_is_replaced() {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join(SEARCH_FILE_NAME), "x".repeat(8_192)).unwrap();
+        let desk = open_desk(folder.path());
+        assert_eq!(desk.is_site_indexed(&"shop".parse().unwrap()).await, Ok(false));
+    }
+}
