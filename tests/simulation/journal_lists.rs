@@ -34,7 +34,7 @@ pub(crate) fn list_summaries(
         ConversationListQuery::ChangedSince { site, changed_since, after_id } => {
             row.site == *site && (row.last_event_at, Some(row.id)) > (*changed_since, *after_id)
         }
-        ConversationListQuery::Tickets(filter, after) => filter.position_of(row) > *after,
+        ConversationListQuery::Timers(filter, after) => filter.position_of(row) > *after,
         ConversationListQuery::OpenChangedSince { changed_since, after_id } => {
             is_open(row) && (row.last_event_at, Some(row.id)) > (*changed_since, *after_id)
         }
@@ -47,9 +47,7 @@ pub(crate) fn list_summaries(
         | ConversationListQuery::OpenChangedSince { .. } => {
             rows.sort_by_key(|row| (row.last_event_at, row.id))
         }
-        ConversationListQuery::Tickets(filter, _) => {
-            rows.sort_by_key(|row| filter.position_of(row))
-        }
+        ConversationListQuery::Timers(filter, _) => rows.sort_by_key(|row| filter.position_of(row)),
         _ => rows.sort_by_key(|row| std::cmp::Reverse(row.last_event_at)),
     }
     rows

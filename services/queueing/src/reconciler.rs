@@ -8,7 +8,7 @@ use crate::mailboxes::SiteGroupMailboxes;
 use crate::site_configs::SiteConfigCache;
 use crate::site_group::{SiteGroupMessage, SummariesWithConfigs};
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::{ConversationSummary, TicketFilter};
+use frontdesk_core::conversation::{ConversationSummary, TimerFilter};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::queue::SNOOZED_TIMER_HORIZON;
@@ -257,10 +257,10 @@ impl QueueingReconciler {
     /// The groups keep no other snoozed conversations, so their number costs nothing.
     async fn schedule_timers_of_snoozed_conversations(&self) -> Result<(), ApiError> {
         let timer_before = self.deps.clock.now() + SNOOZED_TIMER_HORIZON;
-        let filter = TicketFilter { timer_before, retained_by: None };
+        let filter = TimerFilter { timer_before, retained_by: None };
         let mut after = None;
         loop {
-            let page = self.deps.sessions.list_tickets(&filter, after, SNOOZED_PER_PAGE).await?;
+            let page = self.deps.sessions.list_timers(&filter, after, SNOOZED_PER_PAGE).await?;
             self.send_summaries_as(page.summaries, SiteGroupMessage::CompareWithJournal).await?;
             after = page.next_page;
             if after.is_none() {

@@ -7,7 +7,7 @@ use crate::service::SessionsService;
 use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
-    ConversationOpening, ConversationSummary, TicketFilter, TicketPosition,
+    ConversationOpening, ConversationSummary, TimerFilter, TimerPosition,
 };
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
@@ -15,7 +15,7 @@ use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::{
     ConversationFilter, ConversationPageStart, ConversationSummaryPage, FollowedEventPage,
-    ScannedEventPage, Sessions, StatisticsRecordPage, TicketPage,
+    ScannedEventPage, Sessions, StatisticsRecordPage, TimerPage,
 };
 use frontdesk_store::journal::ConversationListQuery;
 
@@ -66,17 +66,17 @@ impl Sessions for SessionsService {
         self.read_summary_page(query, limit).await
     }
 
-    async fn list_tickets(
+    async fn list_timers(
         &self,
-        filter: &TicketFilter,
-        after: Option<TicketPosition>,
+        filter: &TimerFilter,
+        after: Option<TimerPosition>,
         limit: u32,
-    ) -> Result<TicketPage, ApiError> {
-        let query = ConversationListQuery::Tickets(filter.clone(), after);
+    ) -> Result<TimerPage, ApiError> {
+        let query = ConversationListQuery::Timers(filter.clone(), after);
         let ConversationSummaryPage { summaries, next_page } =
             self.read_summary_page(query, limit).await?;
         let last = summaries.last().filter(|_| next_page.is_some());
-        Ok(TicketPage { next_page: last.and_then(|last| filter.position_of(last)), summaries })
+        Ok(TimerPage { next_page: last.and_then(|last| filter.position_of(last)), summaries })
     }
 
     async fn begin_conversation_opening(

@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
-    CommandEnvelope, ConversationOpening, ConversationSummary, Event, TicketFilter, TicketPosition,
+    CommandEnvelope, ConversationOpening, ConversationSummary, Event, TimerFilter, TimerPosition,
     may_open_conversation,
 };
 use frontdesk_core::conversation_record::RecordBuilder;
@@ -19,7 +19,7 @@ use frontdesk_rpc::api::sessions::{
     CommandReplyFuture, ConversationFilter, ConversationOwner, ConversationPageStart,
     ConversationSummaryPage, EventPage, EventPageEntry, EventPageQuery, FollowedEvent,
     FollowedEventPage, GatewayAttachReply, GatewayAttachRequest, ScannedEventPage, Sessions,
-    StatisticsRecordPage, TicketPage,
+    StatisticsRecordPage, TimerPage,
 };
 use prost::Message as _;
 use std::cmp::Reverse;
@@ -220,17 +220,17 @@ impl Sessions for FakeSessions {
         Ok(self.page_of_changes(from, |s| s.site == *site && s.visitor.id == visitor.as_uuid()))
     }
 
-    async fn list_tickets(
+    async fn list_timers(
         &self,
-        filter: &TicketFilter,
-        after: Option<TicketPosition>,
+        filter: &TimerFilter,
+        after: Option<TimerPosition>,
         _: u32,
-    ) -> Result<TicketPage, ApiError> {
-        self.admit("list_tickets").await?;
+    ) -> Result<TimerPage, ApiError> {
+        self.admit("list_timers").await?;
         let mut summaries = self.list(|summary| filter.position_of(summary) > after);
         summaries.sort_by_key(|summary| filter.position_of(summary));
         let next_page = self.cut_to_page(&mut summaries).and_then(|last| filter.position_of(last));
-        Ok(TicketPage { summaries, next_page })
+        Ok(TimerPage { summaries, next_page })
     }
 
     async fn begin_conversation_opening(

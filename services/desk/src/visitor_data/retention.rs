@@ -4,7 +4,7 @@
 use super::VisitorDataService;
 use crate::api::DeskContext;
 use crate::error::DeskError;
-use frontdesk_core::conversation::{ErasedReason, TicketFilter, TicketPosition};
+use frontdesk_core::conversation::{ErasedReason, TimerFilter, TimerPosition};
 use frontdesk_core::erasure::PendingErasure;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::SiteId;
@@ -31,7 +31,7 @@ const BEHIND_WORDS: &str = "expired data is left after an hour of erasing, and t
 enum RetentionStep {
     EraseRowsOfFeatures,
     DeleteConversations { after: u64 },
-    EraseConversations { after: Option<TicketPosition> },
+    EraseConversations { after: Option<TimerPosition> },
     EraseCustomers,
 }
 
@@ -149,16 +149,16 @@ impl VisitorDataService {
     async fn erase_expired_page(
         &self,
         site: &SiteConfig,
-        after: Option<TicketPosition>,
+        after: Option<TimerPosition>,
         now: Timestamp,
-    ) -> Result<Option<TicketPosition>, ApiError> {
+    ) -> Result<Option<TimerPosition>, ApiError> {
         let retention = site.privacy.retention;
         let Some(cutoff) = retention.conversation_retention_cutoff(now) else { return Ok(None) };
-        let filter = TicketFilter {
+        let filter = TimerFilter {
             timer_before: cutoff + Millis::new(1),
             retained_by: Some(site.id.clone()),
         };
-        let page = self.sessions.list_tickets(&filter, after, CONVERSATIONS_PER_PAGE).await?;
+        let page = self.sessions.list_timers(&filter, after, CONVERSATIONS_PER_PAGE).await?;
 
         let erasures: Vec<_> = page
             .summaries

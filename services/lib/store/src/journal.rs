@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::conversation::{ConversationSummary, TicketFilter, TicketPosition};
+use frontdesk_core::conversation::{ConversationSummary, TimerFilter, TimerPosition};
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::Audience;
@@ -217,7 +217,7 @@ pub enum ConversationListQuery {
     /// All conversations of a site.
     AllOfSite(SiteId),
     /// The conversations of a list after a position, in the order that the filter defines.
-    Tickets(TicketFilter, Option<TicketPosition>),
+    Timers(TimerFilter, Option<TimerPosition>),
     /// Open conversations of every site, in the order of their last change, beginning at a position
     /// like `ChangedSince`.
     OpenChangedSince {
@@ -250,7 +250,7 @@ impl ConversationListQuery {
     pub(crate) fn belongs_to_long_query(&self) -> bool {
         matches!(
             self,
-            Self::ChangedSince { .. } | Self::Tickets(TicketFilter { retained_by: Some(_), .. }, _)
+            Self::ChangedSince { .. } | Self::Timers(TimerFilter { retained_by: Some(_), .. }, _)
         )
     }
 }

@@ -3,7 +3,7 @@
 
 use crate::journal::{Append, DedupKey, MAX_PAYLOAD_BYTES, RecordPageQuery, Snapshot};
 use frontdesk_core::conversation::{
-    ConversationPhase, ConversationSummary, ErasedReason, NO_TIMER, TicketPosition,
+    ConversationPhase, ConversationSummary, ErasedReason, NO_TIMER, TimerPosition,
 };
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::time::Timestamp;
@@ -65,8 +65,8 @@ pub(crate) fn timer_column(summary: &ConversationSummary) -> i64 {
     }
 }
 
-/// The time and the id after which a page of tickets begins.
-pub(crate) fn ticket_page_start(after: Option<TicketPosition>) -> (i64, Uuid) {
+/// The time and the id after which a page of timers begins.
+pub(crate) fn timer_page_start(after: Option<TimerPosition>) -> (i64, Uuid) {
     after.map_or((-1, Uuid::nil()), |after| {
         (time_to_column(after.time), after.conversation.as_uuid())
     })

@@ -71,7 +71,7 @@ pub use state::Conversation;
 pub use summary::disclosure::{Disclosure, VerifiedCustomer};
 pub use summary::fields::{ConversationSummary, TicketState};
 pub use summary::timers::{
-    AlarmInputs, ConversationPhaseKind, NO_TIMER, TicketFilter, TicketPosition,
+    AlarmInputs, ConversationPhaseKind, NO_TIMER, TimerFilter, TimerPosition,
 };
 pub use values::{
     AcceptedInvitation, ActionCustomer, ActionEnd, ActionField, ActionFieldContent, ActionKind,

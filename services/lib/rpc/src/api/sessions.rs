@@ -7,8 +7,8 @@ use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
-    CommandEnvelope, CommandOutcome, ConversationOpening, ConversationSummary, Event, TicketFilter,
-    TicketPosition, count_chats_up_to,
+    CommandEnvelope, CommandOutcome, ConversationOpening, ConversationSummary, Event, TimerFilter,
+    TimerPosition, count_chats_up_to,
 };
 use frontdesk_core::conversation_record::ConversationRecord;
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
@@ -217,12 +217,12 @@ pub struct ConversationSummaryPage {
 
 /// A part of the list of timers.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct TicketPage {
+pub struct TimerPage {
     /// Without attributes. Read positions may be outdated, and so may head and last event of a
     /// conversation that is not snoozed.
     pub summaries: Vec<ConversationSummary>,
     /// `None` after the last page.
-    pub next_page: Option<TicketPosition>,
+    pub next_page: Option<TimerPosition>,
 }
 
 /// The frequent calls of `Sessions`. Between processes all but `read_event_page` use an ordered
@@ -318,12 +318,12 @@ pub trait Sessions: ConversationOwner + Send + Sync + 'static {
     ) -> Result<ConversationSummaryPage, ApiError>;
 
     /// At most `limit` conversations whose timer is due before a time, after a position.
-    async fn list_tickets(
+    async fn list_timers(
         &self,
-        filter: &TicketFilter,
-        after: Option<TicketPosition>,
+        filter: &TimerFilter,
+        after: Option<TimerPosition>,
         limit: u32,
-    ) -> Result<TicketPage, ApiError>;
+    ) -> Result<TimerPage, ApiError>;
 
     /// Must be called before a conversation is started or reopened. The conversation counts as
     /// open until `end_conversation_opening`, or for 30 s. `InvalidState` when the visitor has

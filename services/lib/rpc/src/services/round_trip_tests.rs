@@ -7,12 +7,12 @@ use crate::api::routing::RoutingExplanation;
 use crate::api::sessions::{
     ConversationFilter, ConversationPageStart, ConversationSummaryPage, EventPage, EventPageQuery,
     FollowedEventPage, GatewayAttachReply, GatewayAttachRequest, ScannedEventPage,
-    StatisticsRecordPage, TicketPage,
+    StatisticsRecordPage, TimerPage,
 };
 use crate::api::voter::{ClusterUpdate, MembershipChange, PresenceGroupStatus, PresenceProposal};
 use crate::wire::Wire;
 use frontdesk_core::conversation::{
-    Command, ConversationOpening, ConversationSummary, TicketFilter,
+    Command, ConversationOpening, ConversationSummary, TimerFilter,
 };
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{ConversationId, Seq};
@@ -127,7 +127,7 @@ fn every_field_of_the_schema_survives_its_rust_type() {
 
     check!(GatewayAttachRequest GatewayAttachReply EventPage ScannedEventPage FollowedEventPage);
     check!(ConversationFilter ConversationSummaryPage ConversationOpening StatisticsRecordPage);
-    check!(TicketFilter TicketPage PendingErasure QueueView QueuePosition RoutingExplanation);
+    check!(TimerFilter TimerPage PendingErasure QueueView QueuePosition RoutingExplanation);
     check!(PresenceProposal PresenceReply PresenceGroupStatus MembershipChange);
     check!(ClusterUpdate ClusterView);
     check!(EventPageQuery = ReadEventPageRequest);

@@ -5,7 +5,7 @@ use crate::api::sessions::{
     CommandReplyFuture, ConversationFilter, ConversationOwner, ConversationPageStart,
     ConversationSummaryPage, EventPage, EventPageEntry, EventPageQuery, FollowedEvent,
     FollowedEventPage, GatewayAttachReply, GatewayAttachRequest, ScannedEventPage, Sessions,
-    StatisticsRecordPage, TicketPage,
+    StatisticsRecordPage, TimerPage,
 };
 use crate::calls::{CallRoute, CallTarget};
 use crate::commands::{RemoteSessions, accept_link};
@@ -15,7 +15,7 @@ use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
-    CommandEnvelope, ConversationOpening, ConversationSummary, TicketFilter, TicketPosition,
+    CommandEnvelope, ConversationOpening, ConversationSummary, TimerFilter, TimerPosition,
 };
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq, SiteId, VisitorId};
@@ -79,10 +79,10 @@ grpc_service! {
             => ListVisitorConversationSummariesRequest -> ConversationSummaryPage,
             any_sessions_node_route();
 
-        fn list_tickets(
-            &filter: TicketFilter, after: Option<TicketPosition>, limit: u32
-        ) -> TicketPage
-            => ListTicketsRequest -> TicketPage, any_sessions_node_route();
+        fn list_timers(
+            &filter: TimerFilter, after: Option<TimerPosition>, limit: u32
+        ) -> TimerPage
+            => ListTimersRequest -> TimerPage, any_sessions_node_route();
 
         fn begin_conversation_opening(&opening: ConversationOpening) -> ()
             => BeginConversationOpeningRequest -> Empty, visitor_owner_route(opening.visitor);
@@ -177,9 +177,9 @@ wire_oneof!(ConversationFilter in conversation_filter {
 });
 wire_struct!(ConversationPageStart { changed_since, after_id });
 wire_struct!(ConversationSummaryPage { summaries, next_page });
-wire_struct!(TicketFilter { timer_before, retained_by });
-wire_struct!(TicketPosition { time, conversation });
-wire_struct!(TicketPage { summaries, next_page });
+wire_struct!(TimerFilter { timer_before, retained_by });
+wire_struct!(TimerPosition { time, conversation });
+wire_struct!(TimerPage { summaries, next_page });
 wire_struct!(ConversationOpening { site, visitor, conversation, attempt });
 wire_struct!(StatisticsRecordPage { records, next_page });
 wire_struct!(ScannedEventPage { events, next_page });

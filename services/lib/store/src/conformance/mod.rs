@@ -12,7 +12,7 @@ mod journal_model;
 mod reads;
 mod reference_model;
 pub mod sample_data;
-mod ticket_lists;
+mod timer_lists;
 
 pub use appends::{
     append_is_read_back_unchanged, dedup_keys_are_per_sender_and_conversation,
@@ -50,10 +50,10 @@ pub use reads::{
 };
 pub use reference_model::journal_agrees_with_model;
 pub use sample_data::all_records_query;
-pub use ticket_lists::{
+pub use timer_lists::{
     retention_lists_resolved_conversations_until_reopened_or_erased,
     snoozed_conversations_are_not_listed_as_open,
-    ticket_lists_are_paged_in_the_order_of_their_filter,
+    timer_lists_are_paged_in_the_order_of_their_filter,
 };
 
 use crate::journal::Journal;
@@ -113,7 +113,7 @@ macro_rules! journal_conformance {
             visitor_lists_are_paged_or_have_only_open_conversations,
             changed_conversations_are_paged_by_change_time,
             agent_list_has_current_and_optionally_resolved,
-            ticket_lists_are_paged_in_the_order_of_their_filter,
+            timer_lists_are_paged_in_the_order_of_their_filter,
             snoozed_conversations_are_not_listed_as_open,
             open_conversations_are_paged_by_change_time,
             conversation_is_listed_for_its_latest_visitor,

@@ -101,7 +101,7 @@ impl ConversationSummary {
 
 /// The open conversations of all sites that are not live, by their next timer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TicketFilter {
+pub struct TimerFilter {
     pub timer_before: Timestamp,
     /// Lists this site's resolved conversations instead, by the start of their retention.
     pub retained_by: Option<SiteId>,
@@ -109,19 +109,19 @@ pub struct TicketFilter {
 
 /// The place of a conversation in a list. A page begins after one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct TicketPosition {
+pub struct TimerPosition {
     pub time: Timestamp,
     pub conversation: ConversationId,
 }
 
-impl TicketFilter {
+impl TimerFilter {
     /// `None` if the list does not contain the conversation.
-    pub fn position_of(&self, summary: &ConversationSummary) -> Option<TicketPosition> {
+    pub fn position_of(&self, summary: &ConversationSummary) -> Option<TimerPosition> {
         let time = match &self.retained_by {
             Some(site) => summary.retention_starts_at().filter(|_| summary.site == *site)?,
             None => summary.next_timer_at().filter(|_| summary.phase.is_open_and_not_live())?,
         };
-        (time < self.timer_before).then_some(TicketPosition { time, conversation: summary.id })
+        (time < self.timer_before).then_some(TimerPosition { time, conversation: summary.id })
     }
 }
 

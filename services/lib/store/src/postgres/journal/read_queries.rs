@@ -10,7 +10,7 @@ use crate::journal::{
 use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::error::StatementError;
 use crate::sql_common::{
-    changes_page_start, query_after_snapshot, ticket_page_start, time_to_column,
+    changes_page_start, query_after_snapshot, time_to_column, timer_page_start,
 };
 use bytes::Bytes;
 use frontdesk_core::conversation::ConversationSummary;
@@ -291,8 +291,8 @@ pub(super) async fn list_conversation_summaries(
         ConversationListQuery::AllOfSite(site) => {
             pool.query_rows(SELECT_SUMMARIES_BY_SITE, &[&site.as_str(), &limit]).await
         }
-        ConversationListQuery::Tickets(filter, after) => {
-            let (time, id) = ticket_page_start(*after);
+        ConversationListQuery::Timers(filter, after) => {
+            let (time, id) = timer_page_start(*after);
             let end = time_to_column(filter.timer_before);
             match &filter.retained_by {
                 Some(site) => {

@@ -9,7 +9,7 @@ use crate::journal::{
 };
 use crate::packed_records::{PackedRecord, RecordUnpackError};
 use crate::sql_common::{
-    changes_page_start, query_after_snapshot, ticket_page_start, time_to_column,
+    changes_page_start, query_after_snapshot, time_to_column, timer_page_start,
 };
 use crate::sqlite::error::invalid_column_error;
 use frontdesk_core::conversation::ConversationSummary;
@@ -290,8 +290,8 @@ pub(super) fn list_conversation_summaries(
         ConversationListQuery::AllOfSite(site) => {
             select(SELECT_SUMMARIES_BY_SITE, params![site.as_str(), limit])
         }
-        ConversationListQuery::Tickets(filter, after) => {
-            let (time, id) = ticket_page_start(*after);
+        ConversationListQuery::Timers(filter, after) => {
+            let (time, id) = timer_page_start(*after);
             let end = time_to_column(filter.timer_before);
             match &filter.retained_by {
                 Some(site) => {

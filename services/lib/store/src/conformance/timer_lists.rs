@@ -5,7 +5,7 @@ use super::sample_data::site_id;
 use super::sample_data::*;
 use crate::journal::{ConversationListQuery, Journal};
 use frontdesk_core::conversation::{
-    ConversationPhase, ConversationSummary, Snooze, TicketFilter, TicketPosition, WakesOn,
+    ConversationPhase, ConversationSummary, Snooze, TimerFilter, TimerPosition, WakesOn,
 };
 use frontdesk_core::tickets::{DueTime, Target};
 use frontdesk_core::time::Timestamp;
@@ -37,10 +37,10 @@ fn mixed_summary(n: u64) -> ConversationSummary {
     ConversationSummary { last_agent: Some(agent), request: request.into(), ..summary }
 }
 
-async fn read_in_pages(journal: &dyn Journal, filter: &TicketFilter) -> Vec<TicketPosition> {
-    let mut listed: Vec<TicketPosition> = Vec::new();
+async fn read_in_pages(journal: &dyn Journal, filter: &TimerFilter) -> Vec<TimerPosition> {
+    let mut listed: Vec<TimerPosition> = Vec::new();
     loop {
-        let query = ConversationListQuery::Tickets(filter.clone(), listed.last().copied());
+        let query = ConversationListQuery::Timers(filter.clone(), listed.last().copied());
         let page = journal.list_conversation_summaries(query, 2).await.expect("readable");
         assert!(page.len() <= 2 && listed.len() < 100, "{filter:?}");
         if page.is_empty() {
@@ -50,7 +50,7 @@ async fn read_in_pages(journal: &dyn Journal, filter: &TicketFilter) -> Vec<Tick
     }
 }
 
-pub async fn ticket_lists_are_paged_in_the_order_of_their_filter(subject: &mut dyn JournalSubject) {
+pub async fn timer_lists_are_paged_in_the_order_of_their_filter(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
     let summaries: Vec<_> = (0..30).map(mixed_summary).collect();
     for summary in &summaries {
@@ -61,7 +61,7 @@ pub async fn ticket_lists_are_paged_in_the_order_of_their_filter(subject: &mut d
         append_with_summary(&*journal, 1, summary.clone()).await;
     }
 
-    let filter = TicketFilter { timer_before: Timestamp::from_millis(20), retained_by: None };
+    let filter = TimerFilter { timer_before: Timestamp::from_millis(20), retained_by: None };
     let mut expected: Vec<_> = summaries.iter().filter_map(|s| filter.position_of(s)).collect();
     expected.sort_unstable();
     assert!(expected.len() > 2);
@@ -104,7 +104,7 @@ pub async fn retention_lists_resolved_conversations_until_reopened_or_erased(
         in_phase(ConversationPhase::Resolved { at: Timestamp::from_millis(millis) }, open.clone())
     };
     let timer_before = Timestamp::from_millis(20);
-    let filter = |site| TicketFilter { timer_before, retained_by: Some(site_id(site)) };
+    let filter = |site| TimerFilter { timer_before, retained_by: Some(site_id(site)) };
     let steps = [
         (open.clone(), 0),
         (resolved(19), 1),
