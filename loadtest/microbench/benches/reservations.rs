@@ -13,7 +13,9 @@ use frontdesk_core::presence::{
     build_node_id,
 };
 use frontdesk_core::time::Millis;
-use frontdesk_presence::{GroupSettings, GrpcTransport, PresenceGroup, VoterAddress, VoterDisk};
+use frontdesk_presence::{
+    GroupSettings, GrpcRaftTransport, PresenceGroup, VoterAddress, VoterDisk,
+};
 use frontdesk_rpc::{ChannelPool, LocalRoles};
 use frontdesk_runtime::clock::SystemClock;
 use futures::future::join_all;
@@ -68,7 +70,7 @@ async fn start_voters(
             VoterDisk::Folder(folder.join(peer.id.to_string())),
             peer.id,
             founders.clone(),
-            Arc::new(GrpcTransport::new(Arc::new(ChannelPool::new(None)))),
+            Arc::new(GrpcRaftTransport::new(Arc::new(ChannelPool::new(None)))),
             Arc::new(SystemClock),
         )
         .await?;

@@ -1,22 +1,14 @@
 //! Events: what the journal holds.
 
 use super::ConvertError;
-use super::fast_encoding::encode_event_into;
 use crate::v1::{self, event::Body as ProtoEventBody};
 use crate::wire::enums::WireEnum as _;
 use crate::wire::error::parse_field;
 use crate::wire::{Wire as _, read_field};
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use frontdesk_core::conversation::Event;
 use frontdesk_core::ids::Seq;
 use prost::Message as _;
-
-/// Encodes an event as `frontdesk.v1.Event`.
-pub fn encode_event(event: &Event) -> Bytes {
-    let mut bytes = BytesMut::new();
-    encode_event_into(event, &mut bytes);
-    bytes.freeze()
-}
 
 /// The visitor's copy of an encoded event, if it differs. Discards and spam look like other
 /// resolves, so that a spammer cannot probe the rules.

@@ -2,6 +2,7 @@
 //! directions from one table.
 
 use super::*;
+use crate::convert::encode_event;
 use frontdesk_core::conversation::{
     Activity, Attachment, Consent, ContactDetails, DeliveryOutcome, DeliveryResult, ErasedReason,
     EventBody, MessageDelivery, OfferOutcome, Outcome, QueuedReason, RaisedAlarm, Recipients,

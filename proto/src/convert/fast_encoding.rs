@@ -9,7 +9,7 @@ use super::field_encoding::{
 use super::timestamp_to_proto;
 use crate::wire::enums::WireEnum as _;
 use crate::{protobuf_time, v1};
-use bytes::{BufMut, BytesMut};
+use bytes::{BufMut, Bytes, BytesMut};
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{Event, EventBody, MessageIntent};
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq, VisitorId};
@@ -301,6 +301,13 @@ pub fn encode_acknowledgement_into(
     write_number_field(batch, 3, sent.seq.get().into());
     write_timestamp_field(batch, 4, &at);
     write_number_field(batch, 5, u64::from(sent.is_duplicate));
+}
+
+/// Encodes an event as `frontdesk.v1.Event`.
+pub fn encode_event(event: &Event) -> Bytes {
+    let mut bytes = BytesMut::new();
+    encode_event_into(event, &mut bytes);
+    bytes.freeze()
 }
 
 #[cfg(test)]

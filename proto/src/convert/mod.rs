@@ -32,13 +32,13 @@ pub use client_views::{
     summary_to_conversation_state,
 };
 pub use envelope::{decode_command_envelope, encode_command_envelope};
-pub use event::{decode_event, disguise_outcome, encode_event, event_from_proto, event_to_proto};
+pub use event::{decode_event, disguise_outcome, event_from_proto, event_to_proto};
 pub use failure::{
     error_from_failure, error_from_rpc_status, error_to_failure, error_to_rpc_status,
 };
 pub use fast_encoding::{
     MessageAcknowledgement, OutgoingEventDelivery, ReadAccessChange, encode_acknowledgement_into,
-    encode_delivery_into, encode_event_into,
+    encode_delivery_into, encode_event, encode_event_into,
 };
 pub use skills_and_invitations::{build_invitation_push, build_mention_push, skills_from_proto};
 pub use summary::{decode_summary, encode_summary};

@@ -22,7 +22,7 @@ pub use error::PresenceStartError;
 pub use raft::MemoryDisk;
 pub use raft::fuzzing;
 pub use raft::{
-    GroupError, GroupSettings, GrpcTransport, LocalRouter, PlacementChange, PresenceGroup,
+    GroupError, GroupSettings, GrpcRaftTransport, LocalRouter, PlacementChange, PresenceGroup,
     RaftTransport, RaftTransportError, VoterAddress, VoterDisk, VoterRequest, VoterRequestKind,
     has_raft_log,
 };

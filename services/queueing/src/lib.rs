@@ -12,10 +12,12 @@
 //! this role loads it only in its last minute. Its memory therefore does not grow with the backlog.
 
 mod alarm_checks;
+mod check_intervals;
 mod deps;
 mod due_actions;
 mod error;
 mod finished_chats;
+mod group_loop;
 mod mailboxes;
 mod metrics;
 mod overflow;

@@ -1,5 +1,8 @@
-//! A group: the task that owns the queues of some sites.
+//! A group owns the queues of some sites. `group_loop.rs` runs it as one task.
 
+use crate::check_intervals::{
+    CHECK_DELAY, CHECK_PAUSE_FACTOR, MAX_CHECK_INTERVAL, UNSERVED_RECHECK_DELAY,
+};
 use crate::deps::QueueingDeps;
 use crate::due_actions::DueActionRunner;
 use crate::error::QueueingError;
@@ -15,32 +18,22 @@ use frontdesk_core::ids::{ConversationId, QueueId, Seq, SiteId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::queue::{OfferState, SiteQueues, WaitingConversation};
 use frontdesk_core::time::Timestamp;
+use frontdesk_rpc::ShardOwnership;
 use frontdesk_rpc::api::queueing::{QueueChange, QueueKey, QueuePosition, QueueView};
 use frontdesk_rpc::api::sessions::Sessions;
-use frontdesk_rpc::{FairReceiver, ShardOwnership};
 use frontdesk_runtime::clock::Clock;
 use frontdesk_telemetry::metric_catalog;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{broadcast, mpsc, oneshot};
-use tokio::time::{Instant, sleep_until};
+use tokio::sync::{broadcast, oneshot};
+use tokio::time::Instant;
 
 /// Messages of one site that may wait for a group. A batch of conversation updates counts as one message. At
 /// about 10 µs each, a full mailbox is 10 ms of work.
 pub(crate) const MAILBOX_CAPACITY: usize = 1_024;
 /// Shortest time between two position updates for a waiting visitor.
 const MIN_POSITION_UPDATE_INTERVAL: Duration = Duration::from_secs(1);
-/// Changes within this time are combined into one check for conversations that a queue does not
-/// serve.
-pub(crate) const CHECK_DELAY: Duration = Duration::from_millis(20);
-/// Longest time between two checks, because the system clock may be changed.
-pub(crate) const MAX_CHECK_INTERVAL: Duration = Duration::from_secs(60);
-/// After a walk through all waiting conversations, the group pauses for this many times its
-/// duration. The walks therefore use at most a twentieth of a core.
-const CHECK_PAUSE_FACTOR: u32 = 20;
-/// Pause before the unserved conversations of a site are checked again.
-const UNSERVED_RECHECK_DELAY: Duration = Duration::from_secs(1);
 
 type SiteGroupReplySender<T> = oneshot::Sender<Result<T, QueueingError>>;
 
@@ -74,7 +67,7 @@ pub(crate) struct SiteGroup {
     is_ready: bool,
     queue_changes: broadcast::Sender<QueueChange>,
     sessions: Arc<dyn Sessions>,
-    unserved_commands: UnservedCommandSender,
+    pub(crate) unserved_commands: UnservedCommandSender,
     pub(crate) due_actions: DueActionRunner,
     owned_shards: ShardOwnership,
     clock: Arc<dyn Clock>,
@@ -95,44 +88,7 @@ impl SiteGroup {
         }
     }
 
-    /// Runs until `stop`. No state must be saved, because all of it is derived from the
-    /// conversations.
-    pub(crate) async fn run_site_group(
-        mut self,
-        mut mailbox: mpsc::Receiver<SiteGroupMessage>,
-        mut site_mailbox: FairReceiver<SiteGroupMessage>,
-    ) {
-        loop {
-            let next_position_update = self.next_position_update_time();
-            let next_unserved_check =
-                self.sites.values().filter_map(|site| site.next_unserved_check).min();
-            let next_alarm_check =
-                self.sites.values().filter_map(|site| site.next_alarm_check).min();
-            tokio::select! {
-                message = mailbox.recv() => match message {
-                    Some(message) => self.handle_group_message(message),
-                    None => return,
-                },
-                Some(message) = site_mailbox.recv() => {
-                    // A request must not overtake the listing after which its shard became ready.
-                    while let Ok(earlier) = mailbox.try_recv() {
-                        self.handle_group_message(earlier);
-                    }
-                    self.handle_group_message(message);
-                }
-                () = sleep_until(next_position_update.unwrap_or_else(Instant::now)),
-                    if next_position_update.is_some() => self.send_due_position_updates(),
-                () = sleep_until(next_unserved_check.unwrap_or_else(Instant::now)),
-                    if next_unserved_check.is_some() => self.run_due_unserved_checks(),
-                () = sleep_until(next_alarm_check.unwrap_or_else(Instant::now)),
-                    if next_alarm_check.is_some() => self.run_due_alarm_checks(),
-                Some(site) = self.unserved_commands.next_finished_command() => self.schedule_unserved_check(&site, UNSERVED_RECHECK_DELAY),
-                Some(result) = self.due_actions.next_result() => self.handle_due_action_result(result),
-            }
-        }
-    }
-
-    fn handle_group_message(&mut self, message: SiteGroupMessage) {
+    pub(crate) fn handle_group_message(&mut self, message: SiteGroupMessage) {
         match message {
             SiteGroupMessage::UpdateConversations(updates) => {
                 self.apply_conversation_updates(&updates)
@@ -257,7 +213,12 @@ impl SiteGroup {
         }
     }
 
-    fn remove_conversation(&mut self, site: &SiteId, conversation: ConversationId, version: Seq) {
+    pub(crate) fn remove_conversation(
+        &mut self,
+        site: &SiteId,
+        conversation: ConversationId,
+        version: Seq,
+    ) {
         let Some(site_state) = self.sites.get_mut(site) else {
             return;
         };
@@ -379,7 +340,7 @@ impl SiteGroup {
 
     /// Schedules a check for conversations that the site's queues do not serve, at the latest after
     /// `delay` or the site's current pause.
-    fn schedule_unserved_check(&mut self, site: &SiteId, delay: Duration) {
+    pub(crate) fn schedule_unserved_check(&mut self, site: &SiteId, delay: Duration) {
         let Some(site) = self.sites.get_mut(site) else {
             return;
         };
@@ -388,7 +349,7 @@ impl SiteGroup {
             Some(site.next_unserved_check.map_or(at, |scheduled| scheduled.min(at)));
     }
 
-    fn run_due_unserved_checks(&mut self) {
+    pub(crate) fn run_due_unserved_checks(&mut self) {
         let now = Instant::now();
         let timestamp = self.now();
         let is_due = |site: &SiteState| site.next_unserved_check.is_some_and(|at| at <= now);
@@ -417,7 +378,7 @@ impl SiteGroup {
         }
     }
 
-    fn next_position_update_time(&self) -> Option<Instant> {
+    pub(crate) fn next_position_update_time(&self) -> Option<Instant> {
         let update_time = |site: &SiteId| {
             let site_state = self.sites.get(site)?;
             Some(site_state.next_position_update.unwrap_or_else(Instant::now))
@@ -425,7 +386,7 @@ impl SiteGroup {
         self.sites_with_stale_positions.iter().filter_map(update_time).min()
     }
 
-    fn send_due_position_updates(&mut self) {
+    pub(crate) fn send_due_position_updates(&mut self) {
         let now = Instant::now();
         let timestamp = self.now();
         for id in std::mem::take(&mut self.sites_with_stale_positions) {

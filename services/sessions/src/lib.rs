@@ -26,6 +26,7 @@ mod bug_reports;
 mod change_notifier;
 mod conversation_inspection;
 mod conversation_lists;
+mod conversation_owner;
 mod courier_notifier;
 mod erasure;
 mod error;

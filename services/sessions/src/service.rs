@@ -12,29 +12,22 @@ use crate::open_conversation_limit::OpenConversationLimit;
 use crate::settings::SessionsSettings;
 use crate::shard::{RemovedGateways, Shard, ShardDeps};
 use crate::shard_epochs::ShardEpochs;
-use crate::shard_requests::{PendingCommand, ReadersToDetach, ShardRequest};
+use crate::shard_requests::ShardRequest;
 use crate::shard_statistics::{ShardStatistics, ShardView, SlowCommit};
 use crate::site_rules::{SiteRulesReader, SiteRulesSender, refresh_site_rules};
 use async_trait::async_trait;
-use bytes::Bytes;
 use frontdesk_bus::Bus;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::conversation::{CommandEnvelope, ConversationSummary};
+use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, NodeId};
 use frontdesk_core::principal::Principal;
 use frontdesk_rpc::api::courier::Courier;
 use frontdesk_rpc::api::routing::ConversationObserver;
-use frontdesk_rpc::api::sessions::{
-    CommandReplyFuture, ConversationOwner, EventPage, EventPageQuery, GatewayAttachReply,
-    GatewayAttachRequest,
-};
 use frontdesk_rpc::api::sites::SiteDirectory;
 use frontdesk_rpc::{AcquireError, ApiError, ShardHost};
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::clock::Clock;
 use frontdesk_store::journal::{Journal, JournalError};
-use frontdesk_telemetry::traces;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
@@ -47,8 +40,7 @@ use tokio::time::Instant;
 
 /// A stopping shard empties its mailbox, and then waits for the journal a few times, 5 s each.
 const SHARD_STOP_GRACE: Duration = Duration::from_secs(30);
-/// The pause between attempts to put a detach into a full mailbox.
-const DETACH_RETRY_DELAY: Duration = Duration::from_millis(20);
+
 /// The maximum size of a page of events, in bytes.
 pub(crate) const MAX_PAGE_BYTES: usize = 256 * 1024;
 
@@ -62,7 +54,7 @@ pub struct SessionsDeps {
 }
 
 pub struct SessionsService {
-    mailboxes: ShardMailboxes<ShardRequest>,
+    pub(crate) mailboxes: ShardMailboxes<ShardRequest>,
     pub(crate) epochs: ShardEpochs,
     pub(crate) open_conversation_limit: OpenConversationLimit,
     pub(crate) journal: Arc<dyn Journal>,
@@ -268,28 +260,6 @@ impl SessionsService {
         }
     }
 
-    async fn post_detach(
-        &self,
-        gateway: &NodeId,
-        conversation: ConversationId,
-        scope: ReadersToDetach,
-    ) {
-        let shard = ShardId::of_conversation(conversation);
-        let mut request = ShardRequest::Detach(gateway.clone(), conversation, scope);
-        let retry_until = Instant::now() + ANSWER_TIMEOUT;
-        // After a lost detach, the shard would publish to that gateway forever. Therefore this
-        // waits for room in the mailbox.
-        while let Err(PostError::Full(returned_request)) =
-            self.mailboxes.post_request(shard, request)
-        {
-            if Instant::now() >= retry_until {
-                return;
-            }
-            request = returned_request;
-            tokio::time::sleep(DETACH_RETRY_DELAY).await;
-        }
-    }
-
     pub(crate) async fn read_summary(
         &self,
         conversation: ConversationId,
@@ -330,61 +300,5 @@ impl ShardHost for SessionsService {
         for task in ending_tasks {
             task.stop().await;
         }
-    }
-}
-
-#[async_trait]
-impl ConversationOwner for SessionsService {
-    fn owned_shard_epoch(&self, shard: ShardId) -> Option<Epoch> {
-        self.epochs.owned_epoch(shard)
-    }
-
-    fn submit_command(&self, envelope: CommandEnvelope) -> CommandReplyFuture {
-        if let Some(trace) = traces::current_trace_context() {
-            return self.submit_traced_command(envelope, trace);
-        }
-        let (answer, answered) = oneshot::channel();
-        self.post_request(ShardRequest::Command(PendingCommand::new(envelope, answer)));
-        CommandReplyFuture::from_channel(answered)
-    }
-
-    fn submit_traced_command(
-        &self,
-        envelope: CommandEnvelope,
-        trace: TraceContext,
-    ) -> CommandReplyFuture {
-        let (answer, answered) = oneshot::channel();
-        self.post_request(ShardRequest::Command(
-            PendingCommand::new(envelope, answer).with_trace(trace),
-        ));
-        CommandReplyFuture::from_channel(answered)
-    }
-
-    async fn attach_gateway(
-        &self,
-        request: GatewayAttachRequest,
-    ) -> Result<GatewayAttachReply, ApiError> {
-        self.attach_with_checked_cursor(request).await
-    }
-
-    async fn detach_gateway(&self, gateway: &NodeId, conversation: ConversationId) {
-        self.post_detach(gateway, conversation, ReadersToDetach::AllReaders).await;
-    }
-
-    async fn notify_visitor_left(&self, gateway: &NodeId, conversation: ConversationId) {
-        self.post_detach(gateway, conversation, ReadersToDetach::VisitorOnly).await;
-    }
-
-    async fn read_event_page(&self, query: EventPageQuery) -> Result<EventPage, ApiError> {
-        self.read_checked_event_page(query).await
-    }
-
-    fn send_hint_to_gateways(
-        &self,
-        conversation: ConversationId,
-        staff_only: bool,
-        encoded_frame: Bytes,
-    ) {
-        self.post_request(ShardRequest::Hint { conversation, staff_only, encoded_frame });
     }
 }

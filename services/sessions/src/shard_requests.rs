@@ -17,12 +17,12 @@ use frontdesk_telemetry::traces::{Span, TraceSpanKind};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
-pub(crate) type AnswerSender<T> = oneshot::Sender<Result<T, ApiError>>;
+pub(crate) type ShardAnswerSender<T> = oneshot::Sender<Result<T, ApiError>>;
 
 /// A command and the channel for its answer.
 pub(crate) struct PendingCommand {
     pub(crate) envelope: CommandEnvelope,
-    pub(crate) answer: AnswerSender<CommandOutcome>,
+    pub(crate) answer: ShardAnswerSender<CommandOutcome>,
     /// The number of rejected appends of this command.
     pub(crate) rejected_appends: u8,
     /// The command is not retried after this time. Set when an append is rejected for the first
@@ -39,7 +39,10 @@ pub(crate) enum CommandTrace {
 }
 
 impl PendingCommand {
-    pub(crate) fn new(envelope: CommandEnvelope, answer: AnswerSender<CommandOutcome>) -> Self {
+    pub(crate) fn new(
+        envelope: CommandEnvelope,
+        answer: ShardAnswerSender<CommandOutcome>,
+    ) -> Self {
         Self { envelope, answer, rejected_appends: 0, retry_until: None, trace: None }
     }
 
@@ -88,7 +91,7 @@ pub(crate) enum ReadersToDetach {
 
 pub(crate) enum ShardRequest {
     Command(PendingCommand),
-    Attach(GatewayAttachRequest, AnswerSender<GatewayAttachReply>),
+    Attach(GatewayAttachRequest, ShardAnswerSender<GatewayAttachReply>),
     Detach(NodeId, ConversationId, ReadersToDetach),
     /// Reads a conversation. With `only_in_memory`, a conversation that is not in memory is not
     /// loaded, and the answer is `NotFound`.
@@ -96,10 +99,10 @@ pub(crate) enum ShardRequest {
         conversation: ConversationId,
         principal: Option<Principal>,
         only_in_memory: bool,
-        answer: AnswerSender<Box<ConversationSummary>>,
+        answer: ShardAnswerSender<Box<ConversationSummary>>,
     },
     /// Answered at once, with `None` if the conversation is not in memory.
-    Inspect(ConversationId, AnswerSender<Option<ConversationView>>),
+    Inspect(ConversationId, ShardAnswerSender<Option<ConversationView>>),
     Hint {
         conversation: ConversationId,
         staff_only: bool,
@@ -157,13 +160,13 @@ pub(crate) enum DeferredReply {
     Command(PendingCommand, Result<CommandOutcome, CommandError>),
     Attach(
         GatewayAttachRequest,
-        AnswerSender<GatewayAttachReply>,
+        ShardAnswerSender<GatewayAttachReply>,
         Result<Box<GatewayAttachReply>, ApiError>,
     ),
     ReadSummary {
         conversation: ConversationId,
         principal: Option<Principal>,
-        answer: AnswerSender<Box<ConversationSummary>>,
+        answer: ShardAnswerSender<Box<ConversationSummary>>,
         result: Result<Box<ConversationSummary>, ApiError>,
     },
 }

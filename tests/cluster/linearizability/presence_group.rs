@@ -2,7 +2,7 @@
 
 use crate::cluster::linearizability::proxied_network::{HostNumber, ProxiedNetwork};
 use frontdesk_core::presence::build_node_id;
-use frontdesk_presence::{FounderSettings, GrpcTransport, PresenceService, PresenceSettings};
+use frontdesk_presence::{FounderSettings, GrpcRaftTransport, PresenceService, PresenceSettings};
 use frontdesk_rpc::api::voter::{MembershipChange, VoterId};
 use frontdesk_rpc::{ClusterClient, ClusterSettings, LocalRoles, RemotePresence};
 use frontdesk_runtime::Supervisor;
@@ -81,7 +81,7 @@ impl TestPresenceGroup {
             node_ttl_secs: NODE_TTL_SECS,
         };
 
-        let transport = GrpcTransport::new(Arc::new(self.network.channels_from_host(host)));
+        let transport = GrpcRaftTransport::new(Arc::new(self.network.channels_from_host(host)));
         let opening = PresenceService::start_without_waiting_for_leader(
             &settings,
             Arc::new(transport),

@@ -8,7 +8,6 @@
 
 mod calls;
 mod clock;
-mod deliveries;
 mod presence;
 mod queueing;
 mod routing;

@@ -1,29 +1,37 @@
 //! A fake `sessions`: conversations in memory, and the ways in which a test changes them.
 
-use crate::{Calls, FakeQueueing, start_request};
-use frontdesk_bus::LocalBus;
+use crate::{Calls, FakeQueueing, demo_site, start_request, test_gateway_id};
+use bytes::Bytes;
+use frontdesk_bus::{Bus as _, LocalBus};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
-    Command, CommandOutcome, Conversation, ConversationSummary, Event, VisitorConnection,
+    Command, CommandOutcome, Conversation, ConversationSummary, Event, EventBody, VisitorConnection,
 };
 use frontdesk_core::erasure::PendingErasure;
 use frontdesk_core::ids::{AgentId, ConversationId, NodeId, OfferId};
-use frontdesk_core::principal::{Origin, Participant, Principal};
+use frontdesk_core::principal::{Audience, Origin, Participant, Principal};
 use frontdesk_core::rules::RuleEngine;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_proto::convert::encode_event;
+use frontdesk_proto::internal::delivery::Kind;
+use frontdesk_proto::internal::{
+    AgentNotice, Delivery, DeliveryBatch, EventDelivery, HintDelivery,
+};
 use frontdesk_proto::v1::server_frame::Frame;
+use frontdesk_proto::v1::{ServerFrame, TypingPush};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::routing::ConversationObserver;
 use frontdesk_runtime::clock::Clock;
 use futures::FutureExt as _;
 use parking_lot::Mutex;
+use prost::Message as _;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tokio::sync::broadcast;
 use uuid::Uuid;
 
-pub(crate) struct StoredConversation {
+pub(crate) struct FakeConversation {
     pub(crate) conversation: Conversation,
     /// The content of lists.
     pub(crate) listed_summary: ConversationSummary,
@@ -36,7 +44,7 @@ pub struct FakeSessions {
     clock: Arc<dyn Clock>,
     pub(crate) bus: Arc<LocalBus>,
     queueing: Arc<FakeQueueing>,
-    pub(crate) conversations: Mutex<BTreeMap<ConversationId, StoredConversation>>,
+    pub(crate) conversations: Mutex<BTreeMap<ConversationId, FakeConversation>>,
     pub(crate) owner_changes: broadcast::Sender<ShardId>,
     /// The routing under test, which learns of each change at once.
     pub routing: Mutex<Option<Arc<dyn ConversationObserver>>>,
@@ -134,7 +142,7 @@ impl FakeSessions {
                 )?;
                 let listed_summary = conversation.summary();
                 let (events, gateways) = Default::default();
-                let new = StoredConversation { conversation, listed_summary, events, gateways };
+                let new = FakeConversation { conversation, listed_summary, events, gateways };
                 (entry.insert(new), applied)
             }
         };
@@ -188,4 +196,76 @@ impl FakeSessions {
     pub fn events(&self, id: ConversationId) -> Vec<Event> {
         self.conversations.lock()[&id].events.clone()
     }
+
+    pub(crate) fn publish_event(&self, stored: &FakeConversation, event: &Event) {
+        let (assigned, dismissed) = match &event.body {
+            EventBody::Assigned { agent } => (agent.agent_id(), None),
+            EventBody::GuestLeft { agent, dismissed: true } => (None, agent.agent_id()),
+            _ => (None, None),
+        };
+
+        let readers = stored.conversation.staff_reader_ids();
+        let delivery = EventDelivery {
+            conversation_id: conversation_bytes(event.conversation),
+            seq: event.seq.get(),
+            previous_public_seq: event.previous_public_seq.get(),
+            staff_only: event.body.audience() == Audience::Internal,
+            encoded_event: encode_event(event),
+            assigned_agent_id: assigned.map(agent_bytes).unwrap_or_default(),
+            remaining_reader_ids: readers.iter().map(|id| id.as_bytes().to_vec().into()).collect(),
+            dismissed_agent_id: dismissed.map(agent_bytes).unwrap_or_default(),
+            ..Default::default()
+        };
+        self.publish(&stored.gateways, &Kind::Event(delivery));
+
+        // In a cluster routing sends this, so a real routing under test sends it alone.
+        if let Some(agent) = assigned.filter(|_| self.routing.lock().is_none()) {
+            self.notify_agent(agent, Bytes::new(), Some(event.conversation));
+        }
+    }
+
+    pub(crate) fn publish_typing(&self, stored: &FakeConversation, by: &Principal, typing: bool) {
+        let id = stored.listed_summary.id;
+        let push = TypingPush { conversation_id: id.to_string(), typing, ..Default::default() };
+        let frame = ServerFrame { frame: Some(Frame::Typing(push)), ..Default::default() };
+        let hint = HintDelivery {
+            conversation_id: conversation_bytes(id),
+            staff_only: false,
+            excluded_participant_id: by.id.as_bytes().to_vec().into(),
+            encoded_frame: frame.encode_to_vec().into(),
+        };
+        self.publish(&stored.gateways, &Kind::Hint(hint));
+    }
+
+    /// Sends a frame to all connections of an agent.
+    pub(crate) fn notify_agent(
+        &self,
+        agent: AgentId,
+        frame: Bytes,
+        assigned: Option<ConversationId>,
+    ) {
+        let notice = AgentNotice {
+            site: demo_site().to_string(),
+            agent_id: agent_bytes(agent),
+            encoded_frame: frame,
+            assigned_conversation_id: assigned.map(conversation_bytes).unwrap_or_default(),
+        };
+        self.publish([&test_gateway_id()], &Kind::AgentNotice(notice));
+    }
+
+    fn publish<'a>(&self, gateways: impl IntoIterator<Item = &'a NodeId>, kind: &Kind) {
+        for gateway in gateways {
+            let deliveries = vec![Delivery { kind: Some(kind.clone()) }];
+            let batch = DeliveryBatch { deliveries, published_at_ms: 0 };
+            self.bus.publish_to_gateway(gateway, batch.encode_to_vec().into());
+        }
+    }
+}
+
+fn agent_bytes(agent: AgentId) -> Bytes {
+    agent.as_bytes().to_vec().into()
+}
+
+fn conversation_bytes(id: ConversationId) -> Bytes {
+    id.as_bytes().to_vec().into()
 }

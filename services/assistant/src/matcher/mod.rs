@@ -4,6 +4,8 @@
 //! This code is pure. It is outside `core` so that debug builds can optimise it alone. Check each
 //! change of a parameter with `make bench WHAT=assistant`.
 
+mod article_search;
+mod blend;
 mod classifier;
 pub(crate) mod groups;
 mod letters;
@@ -15,17 +17,16 @@ pub(crate) mod tests;
 
 pub(crate) use meanings::{Embedding, Meanings};
 
-use classifier::{Classifier, FeatureVector, squared_length};
+use blend::Blend;
+use classifier::{Classifier, FeatureVector};
 use frontdesk_core::ids::ArticleId;
-use frontdesk_desk_core::article_matcher::{ArticleMatch, Passage};
+use frontdesk_desk_core::article_matcher::Passage;
 use letters::Vocabulary;
-use ranking::{Blend, Comparison, Evidence};
 use std::collections::BTreeMap;
 
 /// The mean of a site's passages.
 const LONG_TEXT_BYTES: usize = 200;
-/// If the passages know less of a question's letters, it is probably in another language.
-const MIN_KNOWN_LETTERS: f32 = 0.3;
+
 /// A question covers little of a section with more runs of letters, so its cosine is raised.
 const USUAL_PASSAGE_RUNS: f32 = 200.0;
 /// These bound the time and the memory of the classifiers.
@@ -83,30 +84,6 @@ impl Matcher {
 
     pub(crate) fn passages(&self) -> &[Passage] {
         &self.passages
-    }
-
-    /// Up to ten articles with their best sections, the best first.
-    pub(crate) fn find_articles(
-        &self,
-        question: &str,
-        embedding: Option<(&Meanings, &[f32])>,
-    ) -> Vec<ArticleMatch> {
-        let runs = self.vocabulary.weigh_text(question);
-        let letters = self.compare_letters(&runs);
-        let meaning = embedding.map(|(meanings, vector)| meanings.compare(vector, &letters));
-        let is_foreign = squared_length(&runs) < MIN_KNOWN_LETTERS;
-        let blend = if is_foreign { Blend::FOREIGN } else { self.blend };
-        Evidence { matcher: self, letters, meaning, blend }.rank_articles()
-    }
-
-    fn compare_letters(&self, runs: &FeatureVector) -> Comparison {
-        let mut likeness = vec![0.0; self.passages.len()];
-        for &(run, value) in runs {
-            for &(place, weight) in &self.postings[run as usize] {
-                likeness[place as usize] += value * weight;
-            }
-        }
-        Comparison { likeness, class_scores: self.classifier.score_classes(runs) }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Turns the likeness of passages into an order of articles. A confidence is an article's
 //! probability times the likeness of its nearest passage.
 
+use super::blend::Blend;
 use super::classifier::softmax;
 use super::{Candidate, Matcher};
 use frontdesk_desk_core::article_matcher::{
@@ -17,21 +18,6 @@ const SECTION_SCORE: f32 = 17.0;
 /// With examples, the classifier knows better, unless a section is much like the question.
 const SECTION_SCORE_BESIDE_EXAMPLES: f32 = 12.0;
 const SAME_QUESTION_LIKENESS: f32 = 0.9;
-
-/// How letters and embeddings count together.
-#[derive(Clone, Copy)]
-pub(super) struct Blend {
-    letter_share: f32,
-    /// Embeddings find unrelated texts more alike than letters do. This power evens that out.
-    likeness_power: f32,
-}
-
-impl Blend {
-    pub(super) const SHORT_TEXTS: Self = Self { letter_share: 0.5, likeness_power: 1.5 };
-    /// Long pages share letters with any question by chance, and no question is much like them.
-    pub(super) const LONG_TEXTS: Self = Self { letter_share: 0.3, likeness_power: 1.25 };
-    pub(super) const FOREIGN: Self = Self { letter_share: 0.0, likeness_power: 1.75 };
-}
 
 /// A question as the letters see it, or as the embeddings do.
 pub(super) struct Comparison {

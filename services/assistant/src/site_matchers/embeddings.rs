@@ -1,8 +1,10 @@
 //! Embeds the passages of each site in the background, and has the desk store the vectors. Short
 //! passages come first, so all titles and headings are soon there.
 
-use super::{CachedSite, SiteArticleMatchers, SiteIndex};
-use crate::matcher::{Embedding, Meanings};
+use super::site_index::{SiteIndex, SiteMeanings};
+use super::vector_cache::{LockedVectors, VectorCache};
+use super::{CachedSite, SiteArticleMatchers};
+use crate::matcher::Meanings;
 use crate::models::{EmbeddingModel, EmbeddingWork};
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::article_matcher::{
@@ -10,73 +12,19 @@ use frontdesk_desk_core::article_matcher::{
 };
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::{Job, tasks, with_clone};
-use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::OwnedMutexGuard;
 use tokio::time::{Instant, timeout};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(30);
 const WAIT_FOR_FIRST_VECTORS: Duration = Duration::from_secs(3);
-/// The remaining passages of a site with more are found by their letters.
-const MAX_VECTOR_BYTES: usize = 128 << 20;
+
 /// A failure loses only this many vectors.
 const TEXTS_IN_A_CALL: usize = 64;
 /// After each step, questions use the new vectors.
 const TEXTS_IN_A_STEP: usize = 128;
 const TEXTS_IN_A_LONG_JOB: usize = 2 * TEXTS_IN_A_STEP;
-
-type LockedVectors = OwnedMutexGuard<VectorCache>;
-
-pub(super) struct SiteMeanings {
-    model_id: String,
-    pub(super) is_complete: bool,
-    pub(super) public: Meanings,
-    pub(super) staff: Meanings,
-}
-
-impl SiteIndex {
-    fn meanings_by(&self, model: &EmbeddingModel) -> Option<Arc<SiteMeanings>> {
-        self.meanings.lock().clone().filter(|meanings| meanings.model_id == model.id())
-    }
-}
-
-#[derive(Default)]
-pub(super) struct VectorCache {
-    model_id: String,
-    /// `keys` belong to this revision of the index.
-    revision: Option<u64>,
-    /// One for each passage.
-    keys: Vec<VectorKey>,
-    known: HashMap<VectorKey, Embedding>,
-    has_read_store: bool,
-    failed_at: Option<Instant>,
-}
-
-impl VectorCache {
-    pub(super) fn estimate_bytes(&self) -> usize {
-        self.known.values().next().map_or(0, |vector| size_of_val(&**vector)) * self.known.len()
-    }
-
-    fn align_with(&mut self, index: &SiteIndex) {
-        self.revision = Some(index.revision);
-        self.keys = index.passages().map(|passage| passage.vector_key(&self.model_id)).collect();
-        self.has_read_store = false;
-
-        let used: HashSet<_> = self.keys.iter().collect();
-        self.known.retain(|key, _| used.contains(key));
-    }
-
-    fn list_missing<'i>(&self, index: &'i SiteIndex) -> Vec<(VectorKey, &'i Passage)> {
-        let has_room = self.estimate_bytes() < MAX_VECTOR_BYTES;
-        let mut missing = Vec::from_iter(self.keys.iter().copied().zip(index.passages()));
-        missing.retain(|(key, _)| has_room && !self.known.contains_key(key));
-        missing.sort_by_key(|(key, one)| (one.section().is_some(), one.text.len(), key.0));
-        missing.dedup_by_key(|(key, _)| *key);
-        missing
-    }
-}
 
 impl SiteArticleMatchers {
     /// Embeds new articles before somebody asks.
@@ -170,22 +118,6 @@ impl SiteArticleMatchers {
             outcome?;
         }
         Ok(())
-    }
-
-    /// Forgets the vectors of passages that are gone.
-    pub(super) async fn align_vectors(
-        &self,
-        mut vectors: LockedVectors,
-        index: Arc<SiteIndex>,
-    ) -> Result<LockedVectors, ApiError> {
-        if vectors.model_id.is_empty() || vectors.revision == Some(index.revision) {
-            return Ok(vectors);
-        }
-        self.fit_in_turn(move || {
-            vectors.align_with(&index);
-            vectors
-        })
-        .await
     }
 }
 

@@ -19,26 +19,27 @@
 
 mod embeddings;
 mod questions;
+mod site_index;
 #[cfg(test)]
 mod tests;
+mod vector_cache;
 
-use crate::matcher::Matcher;
 use crate::models::Models;
-use embeddings::{SiteMeanings, VectorCache};
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk_core::article_matcher::{Passage, PassageKind, SitePassages};
-use frontdesk_desk_core::sorted_questions::{MIN_TESTED_ANSWERS, TestedQuestion};
+use frontdesk_desk_core::sorted_questions::TestedQuestion;
 use frontdesk_desk_rpc::desk::Desk;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::tasks::{self, spawn_blocking};
 use frontdesk_runtime::{Job, with_clone};
 use hashlink::LruCache;
+use site_index::{IndexVersion, SiteIndex};
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Mutex, OwnedMutexGuard, Semaphore};
 use tokio::task::JoinError;
 use tokio::time::Instant;
+use vector_cache::{LockedVectors, VectorCache};
 
 const MAX_CACHED_SITES: usize = 32;
 const MAX_CACHED_BYTES: usize = 400 << 20;
@@ -48,33 +49,6 @@ const REFRESH_INTERVAL: Duration = Duration::from_secs(60);
 const MAX_AWAITED_PASSAGES: usize = 3_000;
 /// Anybody can search, and must not hold up the customers' questions.
 const MAX_CONCURRENT_SEARCHES: usize = 2;
-
-/// The revision of the passages, and the model if it has embedded them all.
-pub(crate) type IndexVersion = (u64, Option<String>);
-
-/// Articles for staff have their own matcher, so they have no effect on what a customer gets.
-struct SiteIndex {
-    revision: u64,
-    public: Matcher,
-    staff: Matcher,
-    meanings: parking_lot::Mutex<Option<Arc<SiteMeanings>>>,
-}
-
-impl SiteIndex {
-    fn fit(SitePassages { revision, public, staff }: SitePassages) -> Self {
-        let meanings = None.into();
-        Self { revision, public: Matcher::fit(public), staff: Matcher::fit(staff), meanings }
-    }
-
-    fn may_earn_threshold(&self) -> bool {
-        let sorted = self.passages().filter(|one| one.kind == PassageKind::SortedQuestion);
-        sorted.count() >= MIN_TESTED_ANSWERS as usize
-    }
-
-    fn passages(&self) -> impl Iterator<Item = &Passage> {
-        self.public.passages().iter().chain(self.staff.passages())
-    }
-}
 
 #[derive(Clone, Default)]
 pub(crate) struct CachedSite {
@@ -229,6 +203,22 @@ impl SiteArticleMatchers {
             fit()
         });
         fitting.await.map_err(task_failure)
+    }
+
+    /// Forgets the vectors of passages that are gone.
+    async fn align_vectors(
+        &self,
+        mut vectors: LockedVectors,
+        index: Arc<SiteIndex>,
+    ) -> Result<LockedVectors, ApiError> {
+        if vectors.model_id.is_empty() || vectors.revision == Some(index.revision) {
+            return Ok(vectors);
+        }
+        self.fit_in_turn(move || {
+            vectors.align_with(&index);
+            vectors
+        })
+        .await
     }
 }
 

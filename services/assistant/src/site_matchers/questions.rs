@@ -1,8 +1,8 @@
 //! Answers questions and searches from a site's index. A slow or failing model never stops a match:
 //! the letters then decide alone.
 
-use super::embeddings::SiteMeanings;
-use super::{IndexVersion, SiteArticleMatchers, SiteIndex, task_failure};
+use super::site_index::{IndexVersion, SiteIndex, SiteMeanings};
+use super::{SiteArticleMatchers, task_failure};
 use crate::matcher::{Embedding, Matcher, Meanings};
 use crate::models::{EmbeddingModel, EmbeddingWork};
 use frontdesk_core::ids::SiteId;

@@ -3,7 +3,7 @@
 use super::*;
 use crate::matcher::tests::{article, example, shop_examples};
 use frontdesk_core::ids::ArticleId;
-use frontdesk_desk_core::article_matcher::PassageKind;
+use frontdesk_desk_core::article_matcher::{Passage, PassageKind, SitePassages};
 use frontdesk_desk_core::models::ModelEndpoint;
 use frontdesk_desk_fakes::{FakeRoles, ScriptedModel};
 use frontdesk_fakes::demo_site;

@@ -3,13 +3,13 @@
 //! A sender writes `Command::Join` and need not know the parts. The part matches on its own enum,
 //! such as `ColleaguesCommand`, so a command that it has forgotten does not compile.
 
-use crate::schema::{ConversationSchema, SchemaError, require_mark};
+use crate::schema::{CodegenError, ConversationSchema, require_mark};
 use crate::variants::{Variant, declare_enum, declare_getter};
 use heck::ToUpperCamelCase as _;
 use std::collections::BTreeMap;
 
 /// The code for the module `command` of `core`.
-pub fn generate_commands(schema: &ConversationSchema) -> Result<String, SchemaError> {
+pub fn generate_commands(schema: &ConversationSchema) -> Result<String, CodegenError> {
     let variants = Variant::list_of(schema, &schema.command);
     let header =
         "/// A request from a client or from another role. Every command may be repeated safely.

@@ -1,7 +1,7 @@
 //! Generates the erasure of events from the mark `(personal)`. A personal field gets its default
 //! value, and a message inside an event is searched for further marks.
 
-use crate::schema::{SchemaError, is_marked, plain_rust_type, read_mark, require_mark};
+use crate::schema::{CodegenError, is_marked, plain_rust_type, read_mark, require_mark};
 use crate::variants::{Variant, VariantField};
 use protox::prost_reflect::{FieldDescriptor, Kind, MessageDescriptor};
 use std::collections::BTreeMap;
@@ -13,7 +13,7 @@ const ERASED_BY_HAND: &str = "frontdesk.v1.Answer";
 #[derive(Default)]
 struct Erasures(BTreeMap<String, String>);
 
-pub(crate) fn generate_erasure(variants: &[Variant]) -> Result<String, SchemaError> {
+pub(crate) fn generate_erasure(variants: &[Variant]) -> Result<String, CodegenError> {
     let mut erasures = Erasures::default();
     let mut arms = String::new();
     for variant in variants {
@@ -44,7 +44,7 @@ impl Erasures {
         &mut self,
         field: &FieldDescriptor,
         place: &str,
-    ) -> Result<Option<String>, SchemaError> {
+    ) -> Result<Option<String>, CodegenError> {
         if is_marked(field, "personal") {
             return Ok(Some(format!("{place} = Default::default();")));
         }
@@ -61,7 +61,7 @@ impl Erasures {
     }
 
     /// Returns whether the message has personal fields.
-    fn add_message(&mut self, message: &MessageDescriptor) -> Result<bool, SchemaError> {
+    fn add_message(&mut self, message: &MessageDescriptor) -> Result<bool, CodegenError> {
         if message.full_name() == ERASED_BY_HAND {
             return Ok(true);
         }

@@ -1,12 +1,12 @@
 //! Generates `EventBody`, with the methods that follow from the marks in `event.proto`.
 
 use crate::erasure::generate_erasure;
-use crate::schema::{ConversationSchema, SchemaError, is_marked, require_mark};
+use crate::schema::{CodegenError, ConversationSchema, is_marked, require_mark};
 use crate::variants::{Variant, declare_enum, declare_getter};
 use heck::ToUpperCamelCase as _;
 
 /// The code for the module `event` of `core`.
-pub fn generate_events(schema: &ConversationSchema) -> Result<String, SchemaError> {
+pub fn generate_events(schema: &ConversationSchema) -> Result<String, CodegenError> {
     let variants = Variant::list_of(schema, &schema.event);
     let header =
         "/// The content of an event. `proto/frontdesk/v1/event.proto` declares and explains each.
@@ -45,7 +45,7 @@ pub fn generate_events(schema: &ConversationSchema) -> Result<String, SchemaErro
     Ok(declaration + &methods + &generate_erasure(&variants)?)
 }
 
-fn arm_for_audience(variant: &Variant) -> Result<String, SchemaError> {
+fn arm_for_audience(variant: &Variant) -> Result<String, CodegenError> {
     let name = &variant.name;
     if variant.find_field(|field| field.name() == "audience").is_some() {
         return Ok(format!("Self::{name} {{ audience, .. }} => *audience,\n"));

@@ -34,4 +34,4 @@ mod variants;
 pub use commands::generate_commands;
 pub use conversions::generate_conversions;
 pub use events::generate_events;
-pub use schema::{ConversationSchema, SchemaError};
+pub use schema::{CodegenError, ConversationSchema};

@@ -5,7 +5,7 @@ use std::error::Error;
 use std::path::Path;
 
 /// The schema does not compile, or lacks a mark. The text names the place.
-pub type SchemaError = Box<dyn Error>;
+pub type CodegenError = Box<dyn Error>;
 
 /// The messages that have a Rust type of their own under another name, or one that an enum holds
 /// behind a pointer. The message of an event that is not listed here becomes a variant with fields.
@@ -55,7 +55,7 @@ pub struct ConversationSchema {
 
 impl ConversationSchema {
     /// Compiles the files below the folder `proto`, and asks Cargo to watch exactly these.
-    pub fn load(proto: &Path) -> Result<Self, SchemaError> {
+    pub fn load(proto: &Path) -> Result<Self, CodegenError> {
         let roots =
             ["frontdesk/internal/v1/command.proto", "frontdesk/internal/v1/conversation.proto"];
         let mut compiler = protox::Compiler::new([proto])?;
@@ -81,7 +81,7 @@ impl ConversationSchema {
     }
 }
 
-fn find_message(pool: &DescriptorPool, name: &str) -> Result<MessageDescriptor, SchemaError> {
+fn find_message(pool: &DescriptorPool, name: &str) -> Result<MessageDescriptor, CodegenError> {
     Ok(pool.get_message_by_name(name).ok_or(format!("the schema has no {name}"))?)
 }
 
@@ -120,7 +120,7 @@ pub(crate) fn read_mark(field: &FieldDescriptor, mark: &str) -> Option<String> {
     }
 }
 
-pub(crate) fn require_mark(field: &FieldDescriptor, mark: &str) -> Result<String, SchemaError> {
+pub(crate) fn require_mark(field: &FieldDescriptor, mark: &str) -> Result<String, CodegenError> {
     Ok(read_mark(field, mark).ok_or(format!("{} needs the mark ({mark})", field.full_name()))?)
 }
 

@@ -78,3 +78,45 @@ impl SiteDirectory for EngineSites {
         self.desk.report_bug(site, conversation, now).await
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Like the desk's cache, it answers with the same allocation until the site changes.
+    #[derive(Default)]
+    struct OneSiteDesk {
+        site: Mutex<Arc<SiteConfig>>,
+        change_feed: ChangeFeed,
+    }
+
+    impl HasChangeFeed for OneSiteDesk {
+        fn change_feed(&self) -> &ChangeFeed {
+            &self.change_feed
+        }
+    }
+
+    #[async_trait]
+    impl Desk for OneSiteDesk {
+        async fn find_site_config(&self, _: &SiteId) -> Result<Option<Arc<SiteConfig>>, ApiError> {
+            Ok(Some(self.site.lock().clone()))
+        }
+    }
+
+    #[tokio::test]
+    async fn extract_is_reused_until_its_site_changes() {
+        let desk = Arc::new(OneSiteDesk::default());
+        let sites = EngineSites::new(desk.clone());
+        let id = desk.site.lock().id.clone();
+        let first = sites.find_site_config(&id).await.unwrap().unwrap();
+
+        let unchanged = sites.find_site_config(&id).await.unwrap().unwrap();
+        *desk.site.lock() =
+            Arc::new(SiteConfig { away_after_missed: Some(7), ..SiteConfig::default() });
+        let changed = sites.find_site_config(&id).await.unwrap().unwrap();
+
+        assert!(Arc::ptr_eq(&first, &unchanged));
+        assert_ne!(first.away_after_missed, Some(7));
+        assert_eq!(changed.away_after_missed, Some(7));
+    }
+}

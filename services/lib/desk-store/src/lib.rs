@@ -10,7 +10,6 @@ pub mod attachments;
 pub mod conformance;
 pub mod desk;
 pub mod erasure_log;
-mod open_desk;
 pub mod postgres;
 pub mod s3;
 pub mod sqlite;

@@ -1,8 +1,9 @@
 //! Calls between the roles of the engine, and their transport.
 //! A caller cannot tell whether the other role runs in the same process.
 //!
-//! `api` declares the trait of each role. `services` connects those of the engine with their gRPC
-//! services. `remote` and `commands` have the clients for roles in other processes. `LocalRoles`
+//! `api` declares the trait of each such role, and `services` connects it with its gRPC service.
+//! `frontdesk-desk-rpc` declares the calls to the other roles, and `calls` carries those too.
+//! `remote` and `commands` have the clients for roles in other processes. `LocalRoles`
 //! serves this process's roles to others, and `ClusterClient` knows which process owns each shard.
 //! This crate contains no business rules.
 

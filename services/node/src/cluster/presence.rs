@@ -7,7 +7,7 @@ use super::voter_identity::{self, NOT_A_VOTER, VoterIdentity};
 use crate::ctl::{ClusterLink, join_as_voter};
 use crate::health_listener::DebugPages;
 use crate::private_folder::create_private_folder;
-use frontdesk_presence::{GrpcTransport, PresenceGroup, PresenceService, PresenceSettings};
+use frontdesk_presence::{GrpcRaftTransport, PresenceGroup, PresenceService, PresenceSettings};
 use frontdesk_rpc::api::voter::VoterId;
 use frontdesk_rpc::{LocalRoles, VoterClocks};
 use frontdesk_runtime::Supervisor;
@@ -69,7 +69,7 @@ async fn run_voter(
         node_ttl_secs: section.node_ttl_seconds.max(1),
     };
 
-    let transport = Arc::new(GrpcTransport::new(process.channels.clone()));
+    let transport = Arc::new(GrpcRaftTransport::new(process.channels.clone()));
     let voter_clocks = VoterClocks::new(process.channels.clone(), section.voter_addresses());
     let presence = PresenceService::start_without_waiting_for_leader(
         &settings,

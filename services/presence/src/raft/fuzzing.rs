@@ -1,7 +1,7 @@
 //! Entry points for fuzzing the voters' messages. Each function takes bytes and returns whether
 //! they were valid. It panics if valid input breaks an invariant.
 
-use crate::raft::network::{decode_json, decode_snapshot, encode_json, encode_snapshot};
+use super::encoding::{decode_json, decode_snapshot, encode_json, encode_snapshot};
 use crate::raft::types::{LogEntry, RaftSnapshotMeta, TypeConfig, Vote};
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{PresenceAction, PresenceCommand, PresenceState, RequestId};

@@ -11,18 +11,18 @@ use std::sync::Arc;
 use std::time::Duration;
 use tonic::Code;
 
-pub struct GrpcTransport {
+pub struct GrpcRaftTransport {
     channels: Arc<ChannelPool>,
 }
 
-impl GrpcTransport {
+impl GrpcRaftTransport {
     pub fn new(channels: Arc<ChannelPool>) -> Self {
         Self { channels }
     }
 }
 
 #[async_trait]
-impl RaftTransport for GrpcTransport {
+impl RaftTransport for GrpcRaftTransport {
     async fn call_voter(
         &self,
         peer: &VoterAddress,

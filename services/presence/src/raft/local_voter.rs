@@ -1,24 +1,24 @@
 //! The work of one voter. If it is the leader, it carries out requests itself. Otherwise it
-//! forwards them to the leader. It also answers the other voters.
+//! forwards them to the leader.
 
 use super::applied_state::AppliedState;
-use super::network::{self, decode_json, encode_json};
-use super::types::{Raft, TypeConfig};
+use super::encoding::{decode_json, encode_json};
+use super::types::TypeConfig;
 use super::{
     GroupError, GroupSettings, RaftTransport, VoterAddress, VoterRequest, VoterRequestKind, storage,
 };
 use crate::raft::node_liveness::NodeLiveness;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{PresenceCommand, PresenceReply};
-use frontdesk_rpc::api::voter::{MembershipChange, PresenceProposal, VoterId};
+use frontdesk_rpc::api::voter::{PresenceProposal, VoterId};
 use frontdesk_runtime::clock::Clock;
 use futures::TryStreamExt as _;
 use openraft::ReadPolicy;
-use openraft::async_runtime::WatchReceiver;
+use openraft::async_runtime::WatchReceiver as _;
 use openraft::errors::{
     ClientWriteError, Fatal, ForwardToLeader, LinearizableReadError, RaftError,
 };
-use openraft::raft::{StreamAppendError, WriteOption};
+use openraft::raft::WriteOption;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Semaphore;
@@ -26,6 +26,8 @@ use tokio::time::{Instant, sleep};
 
 /// Pause before searching for a leader again. An election takes at least 600 ms.
 const LEADER_SEARCH_PAUSE: Duration = Duration::from_millis(50);
+
+pub(crate) type Raft = openraft::Raft<TypeConfig, super::storage::StateMachine>;
 
 /// The parts of a voter. Its methods have no deadlines of their own; callers must set them.
 pub(crate) struct LocalVoter {
@@ -43,7 +45,7 @@ pub(crate) struct LocalVoter {
 }
 
 /// The result of asking one voter.
-enum AnswerOrNotLeader<T> {
+pub(super) enum AnswerOrNotLeader<T> {
     Answered(T),
     /// This voter is not the leader. Contains the probable leader, if known.
     NotLeader(Option<VoterAddress>),
@@ -65,7 +67,7 @@ impl LocalVoter {
         }
     }
 
-    async fn propose_if_leader(
+    pub(super) async fn propose_if_leader(
         &self,
         proposals: Vec<PresenceProposal>,
     ) -> Result<AnswerOrNotLeader<Vec<PresenceReply>>, GroupError> {
@@ -101,7 +103,7 @@ impl LocalVoter {
         applied.map(|_| ()).map_err(|_| GroupError::Timeout(deadline))
     }
 
-    async fn read_index_if_leader(&self) -> Result<AnswerOrNotLeader<u64>, GroupError> {
+    pub(super) async fn read_index_if_leader(&self) -> Result<AnswerOrNotLeader<u64>, GroupError> {
         match self.raft.get_read_log_id(ReadPolicy::ReadIndex).await {
             Ok((read, _)) => Ok(AnswerOrNotLeader::Answered(read.index())),
             Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => {
@@ -126,7 +128,7 @@ impl LocalVoter {
         }
     }
 
-    fn record_heartbeat_if_leader(&self, node: &NodeId) -> AnswerOrNotLeader<bool> {
+    pub(super) fn record_heartbeat_if_leader(&self, node: &NodeId) -> AnswerOrNotLeader<bool> {
         match self.known_leader() {
             Some(leader) if leader.id == self.id => {
                 self.liveness.record_heartbeat(node, Instant::now());
@@ -138,28 +140,8 @@ impl LocalVoter {
         }
     }
 
-    /// Asks the leader to change the group's members.
-    pub(crate) async fn change_voters(
-        &self,
-        change: MembershipChange,
-    ) -> Result<VoterId, GroupError> {
-        loop {
-            let own = match self.change_voters_if_leader(change.clone()).await? {
-                Some(result) => AnswerOrNotLeader::Answered(result),
-                None => {
-                    AnswerOrNotLeader::NotLeader(self.known_leader().filter(|v| v.id != self.id))
-                }
-            };
-            let kind = VoterRequestKind::ChangeMembership;
-            let body = || encode_json(&change);
-            if let Some(result) = self.answer_or_forward(own, kind, body).await? {
-                return result.map_err(GroupError::Rejected);
-            }
-        }
-    }
-
     /// The current leader, as far as this voter knows.
-    fn known_leader(&self) -> Option<VoterAddress> {
+    pub(super) fn known_leader(&self) -> Option<VoterAddress> {
         let raft_metrics = self.raft.metrics();
         let raft_metrics = raft_metrics.borrow_watched();
         let id = raft_metrics.current_leader?;
@@ -170,7 +152,7 @@ impl LocalVoter {
 
     /// Returns this voter's own answer, or else the leader's. Returns `None` after a pause if no
     /// leader is reachable, or if the leader changes first. Requests must be safe to repeat.
-    async fn answer_or_forward<T: serde::de::DeserializeOwned>(
+    pub(super) async fn answer_or_forward<T: serde::de::DeserializeOwned>(
         &self,
         own: AnswerOrNotLeader<T>,
         kind: VoterRequestKind,
@@ -212,60 +194,6 @@ impl LocalVoter {
             }
         }
     }
-
-    /// Answers a request of another voter.
-    pub(crate) async fn handle_voter_request(
-        &self,
-        request: VoterRequest,
-    ) -> Result<Vec<u8>, GroupError> {
-        let body = &request.body;
-        let stopped = |_: RaftError<TypeConfig>| GroupError::Stopped;
-        let answer = match request.kind {
-            VoterRequestKind::Unspecified => Err(std::io::Error::other("unknown kind of request")),
-            VoterRequestKind::AppendEntries => {
-                let appended =
-                    self.raft.append_entries(decode_body(body)?).await.map_err(stopped)?;
-                encode_json(&appended.map_err(StreamAppendError::from))
-            }
-            VoterRequestKind::Vote => {
-                encode_json(&self.raft.vote(decode_body(body)?).await.map_err(stopped)?)
-            }
-            VoterRequestKind::PreVote => {
-                encode_json(&self.raft.pre_vote(decode_body(body)?).await.map_err(stopped)?)
-            }
-            VoterRequestKind::Snapshot => {
-                let (vote, snapshot) =
-                    network::decode_snapshot(body).map_err(malformed_to_group_error)?;
-                let installed = self.raft.install_full_snapshot(vote, snapshot).await;
-                encode_json(&installed.map_err(fatal_to_group_error)?)
-            }
-            VoterRequestKind::TransferLeader => {
-                let transferred = self.raft.handle_transfer_leader(decode_body(body)?).await;
-                encode_json(&transferred.map_err(fatal_to_group_error)?)
-            }
-            VoterRequestKind::Propose => {
-                encode_json(&answer_to_option(self.propose_if_leader(decode_body(body)?).await?))
-            }
-            VoterRequestKind::ReadIndex => {
-                encode_json(&answer_to_option(self.read_index_if_leader().await?))
-            }
-            VoterRequestKind::NodeHeartbeat => {
-                let node: NodeId = decode_body(body)?;
-                encode_json(&answer_to_option(self.record_heartbeat_if_leader(&node)))
-            }
-            VoterRequestKind::ChangeMembership => {
-                encode_json(&self.change_voters_if_leader(decode_body(body)?).await?)
-            }
-        };
-        answer.map_err(malformed_to_group_error)
-    }
-}
-
-fn answer_to_option<T>(attempt: AnswerOrNotLeader<T>) -> Option<T> {
-    match attempt {
-        AnswerOrNotLeader::Answered(answer) => Some(answer),
-        AnswerOrNotLeader::NotLeader(_) => None,
-    }
 }
 
 fn not_leader_from_forward<T>(forward: ForwardToLeader<TypeConfig>) -> AnswerOrNotLeader<T> {
@@ -277,10 +205,10 @@ pub(crate) fn fatal_to_group_error(_: Fatal<TypeConfig>) -> GroupError {
     GroupError::Stopped
 }
 
-fn decode_body<T: serde::de::DeserializeOwned>(body: &[u8]) -> Result<T, GroupError> {
+pub(super) fn decode_body<T: serde::de::DeserializeOwned>(body: &[u8]) -> Result<T, GroupError> {
     decode_json(body).map_err(malformed_to_group_error)
 }
 
-fn malformed_to_group_error(error: std::io::Error) -> GroupError {
+pub(super) fn malformed_to_group_error(error: std::io::Error) -> GroupError {
     GroupError::Malformed(error.to_string())
 }

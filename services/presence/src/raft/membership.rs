@@ -2,8 +2,8 @@
 //! the leader fails during a change, the next leader completes it.
 
 use super::GroupError;
-use super::local_voter::{LocalVoter, fatal_to_group_error};
-use super::types::{Raft, TypeConfig};
+use super::local_voter::{LocalVoter, Raft, fatal_to_group_error};
+use super::types::TypeConfig;
 use frontdesk_core::presence::{PresenceAction, RequestId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::api::voter::{MembershipChange, PresenceGroupStatus, VoterId, VoterStatus};

@@ -21,16 +21,17 @@ mod types;
 mod update_stream;
 mod voter_calls;
 
+mod encoding;
 pub mod fuzzing;
+mod voter_requests;
 
 pub use applied_state::PlacementChange;
 pub use error::GroupError;
-pub use grpc_transport::GrpcTransport;
+pub use grpc_transport::GrpcRaftTransport;
 pub use local_router::LocalRouter;
 pub use presence_group::PresenceGroup;
 pub use settings::GroupSettings;
-pub use storage::MemoryDisk;
-pub use storage::{VoterDisk, has_raft_log};
+pub use storage::{MemoryDisk, VoterDisk, has_raft_log};
 pub use transport::{
     RaftTransport, RaftTransportError, VoterAddress, VoterRequest, VoterRequestKind,
 };

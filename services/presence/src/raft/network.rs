@@ -1,10 +1,10 @@
 //! Connects the consensus library to a `RaftTransport`.
 
+use super::encoding::{decode_json, encode_json, encode_snapshot};
 use super::transport::{
     RaftTransport, RaftTransportError, VoterAddress, VoterRequest, VoterRequestKind,
 };
-use super::types::{RaftSnapshot, RaftSnapshotMeta, TypeConfig, Vote};
-use crate::raft::storage::SnapshotBytes;
+use super::types::{RaftSnapshot, SnapshotBytes, TypeConfig, Vote};
 use futures::FutureExt;
 use openraft::errors::{
     NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable,
@@ -17,7 +17,6 @@ use openraft::raft::{
 use openraft::{BasicNode, OptionalSend, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -143,30 +142,4 @@ impl RaftNetworkV2<TypeConfig> for VoterConnection {
     ) -> Result<TransferLeaderResponse<TypeConfig>, RPCError<TypeConfig>> {
         self.call_voter(VoterRequestKind::TransferLeader, &request, option.hard_ttl()).await
     }
-}
-
-pub(crate) fn encode_json<T: Serialize>(value: &T) -> io::Result<Vec<u8>> {
-    serde_json::to_vec(value).map_err(io::Error::from)
-}
-
-pub(crate) fn decode_json<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<T> {
-    serde_json::from_slice(bytes).map_err(io::Error::from)
-}
-
-/// Encodes a line of JSON (vote and metadata), followed by the raw snapshot bytes.
-pub(crate) fn encode_snapshot(vote: &Vote, snapshot: &RaftSnapshot) -> io::Result<Vec<u8>> {
-    let mut body = encode_json(&(vote, &snapshot.meta))?;
-    body.push(b'\n');
-    body.extend_from_slice(&snapshot.snapshot);
-    Ok(body)
-}
-
-/// Reverses `encode_snapshot`.
-pub(crate) fn decode_snapshot(body: &[u8]) -> io::Result<(Vote, RaftSnapshot)> {
-    let end = body
-        .iter()
-        .position(|b| *b == b'\n')
-        .ok_or_else(|| io::Error::from(io::ErrorKind::InvalidData))?;
-    let (vote, meta): (Vote, RaftSnapshotMeta) = decode_json(&body[..end])?;
-    Ok((vote, RaftSnapshot { meta, snapshot: Arc::from(&body[end + 1..]) }))
 }

@@ -4,11 +4,10 @@
 //! again, and with it most of openraft.
 
 use super::applied_state::PlacementChange;
-use super::local_voter::{LocalVoter, fatal_to_group_error};
+use super::local_voter::{LocalVoter, Raft, fatal_to_group_error};
 use super::network::VoterConnector;
 use super::node_liveness::NodeLiveness;
 use super::storage::VoterDisk;
-use super::types::Raft;
 use super::{
     GroupError, GroupSettings, RaftTransport, VoterAddress, VoterRequest, leadership, membership,
     storage,

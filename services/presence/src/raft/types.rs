@@ -1,6 +1,10 @@
 //! Configures the consensus library's types.
 
 use frontdesk_core::presence::{PresenceCommand, PresenceReply};
+use std::sync::Arc;
+
+/// A serialized state, shared by the code that sends it and the code that stores it.
+pub(crate) type SnapshotBytes = Arc<[u8]>;
 
 openraft::declare_raft_types!(
     /// The types that the group replicates.
@@ -17,9 +21,7 @@ pub(crate) type Vote = openraft::type_config::alias::VoteOf<TypeConfig>;
 pub(crate) type StoredMembership = openraft::type_config::alias::StoredMembershipOf<TypeConfig>;
 pub(crate) type RaftSnapshotMeta = openraft::type_config::alias::SnapshotMetaOf<TypeConfig>;
 /// A snapshot with its bytes.
-pub(crate) type RaftSnapshot =
-    openraft::type_config::alias::SnapshotOf<TypeConfig, crate::raft::storage::SnapshotBytes>;
-pub(crate) type Raft = openraft::Raft<TypeConfig, crate::raft::storage::StateMachine>;
+pub(crate) type RaftSnapshot = openraft::type_config::alias::SnapshotOf<TypeConfig, SnapshotBytes>;
 
 #[cfg(test)]
 frontdesk_fakes::test_stored_samples!(

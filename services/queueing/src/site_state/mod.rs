@@ -1,27 +1,26 @@
 //! One site within its group: its queues, the agents who serve them, and the conversations that the
 //! queues do not serve.
 
+mod queue_positions;
 mod wait_estimates;
 
 use crate::overflow::UnservedConversation;
 use crate::position_updates::{self, PositionUpdateFilter};
 use frontdesk_core::engine_config::EngineConfig;
-use frontdesk_core::ids::{AgentId, ConversationId, QueueId};
+use frontdesk_core::ids::{AgentId, QueueId};
 use frontdesk_core::opening_hours::{OpeningHours, OpeningState};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::queue::{
-    AlarmSchedule, OfferState, OnlineAgentCounts, OrderKey, SharedCapacity, SiteQueues,
-    WaitEstimate,
+    AlarmSchedule, OnlineAgentCounts, OrderKey, SharedCapacity, SiteQueues,
 };
 use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_core::rules::AlarmTime;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::api::queueing::{QueueKey, QueuePosition, QueueView};
+use frontdesk_rpc::api::queueing::{QueueKey, QueueView};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
-use wait_estimates::SiteWaitEstimator;
 
 #[derive(Default)]
 pub(crate) struct SiteState {
@@ -125,31 +124,6 @@ impl SiteState {
         queues.iter().map(|queue| self.queues.count_unoffered_before(queue, order_key)).collect()
     }
 
-    pub(crate) fn compute_queue_position(
-        &self,
-        conversation: ConversationId,
-        now: Timestamp,
-    ) -> Option<QueuePosition> {
-        let (queue, position) = self.queues.queue_position(conversation)?;
-        let order_key = self.queues.order_key_of(conversation)?;
-        let (queues, shared_capacity) = self.queues_and_shared_capacity([queue.clone()]);
-        let counts_ahead = self.count_ahead_by_queue(&queues, &order_key);
-        let mut estimator = SiteWaitEstimator::new(self, &shared_capacity, now);
-        let queued = self.queues.find_queued_conversation(conversation)?;
-        let steps = estimator.eligibility_steps(queue, &queued.entry);
-        if !steps.is_empty() {
-            estimator.add_conversations_before(
-                queue,
-                &order_key,
-                self.queues.count_unoffered_before(queue, &order_key),
-            );
-        }
-
-        let estimate = estimator.estimate_wait(queue, queued.offer_state, &counts_ahead, &steps);
-        let opens_at = self.next_opening_time(queue, now);
-        Some(build_queue_position(position, estimate, shared_capacity.agent_count(queue), opens_at))
-    }
-
     /// Finds the conversations that the queues do not serve at this time.
     pub(crate) fn find_unserved_conversations(&self, now: Timestamp) -> UnservedCheckResult {
         let mut result = UnservedCheckResult::default();
@@ -187,44 +161,6 @@ impl SiteState {
         result
     }
 
-    /// Calculates the positions of all waiting conversations, in one pass through all queues in the
-    /// order of their scores.
-    pub(crate) fn compute_all_queue_positions(
-        &self,
-        now: Timestamp,
-    ) -> Vec<(ConversationId, QueuePosition)> {
-        let (queues, shared_capacity) = self.queues_and_shared_capacity([]);
-        let mut queued = Vec::new();
-        for (i, queue) in queues.iter().enumerate() {
-            queued.extend(
-                self.queues.queued_conversations(queue).zip(1_u32..).map(|(p, at)| (i, p, at)),
-            );
-        }
-
-        queued.sort_unstable_by_key(|(_, queued, _)| queued.entry.order_key());
-        let opening_times: Vec<_> =
-            queues.iter().map(|queue| self.next_opening_time(queue, now)).collect();
-        let mut counts_ahead = vec![0; queues.len()];
-        let mut estimator = SiteWaitEstimator::new(self, &shared_capacity, now);
-        let mut positions = Vec::with_capacity(queued.len());
-        for (i, queued, position) in queued {
-            let queue = &queues[i];
-            let steps = estimator.eligibility_steps(queue, &queued.entry);
-            let estimate =
-                estimator.estimate_wait(queue, queued.offer_state, &counts_ahead, &steps);
-            estimator.add_earlier_conversation(queued.offer_state, &steps);
-            let position = build_queue_position(
-                position,
-                estimate,
-                shared_capacity.agent_count(queue),
-                opening_times[i],
-            );
-            positions.push((queued.entry.conversation, position));
-            counts_ahead[i] += u32::from(queued.offer_state == OfferState::NotOffered);
-        }
-        positions
-    }
-
     /// The state of all configured queues.
     pub(crate) fn build_queue_views(
         &self,
@@ -260,20 +196,5 @@ impl SiteState {
             }
         };
         config.queues.iter().map(build_view).collect()
-    }
-}
-
-fn build_queue_position(
-    position: u32,
-    estimate: Option<WaitEstimate>,
-    agent_count: u32,
-    opens_at: Option<Timestamp>,
-) -> QueuePosition {
-    QueuePosition {
-        position,
-        estimated_wait: estimate.map(|e| position_updates::round_up_estimate(e.mean)),
-        has_agents_online: agent_count > 0,
-        opens_at,
-        estimated_wait_p90: estimate.map(|e| position_updates::round_up_estimate(e.p90)),
     }
 }

@@ -1,6 +1,7 @@
 //! Starts the repair of conversations whose state contradicts that of their agents.
 
 use super::{RETRY_PAUSE, Router};
+use crate::agent_views::AgentUpdateEffect;
 use crate::operations::ConversationOperation;
 use crate::reconcile::{self, Inconsistency, ReconcileData};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
@@ -160,5 +161,14 @@ impl Router {
         for conversation in missing {
             self.repair_known_conversation(conversation, vec![]);
         }
+    }
+
+    pub(super) fn update_agent(&mut self, view: Arc<AgentView>) {
+        match self.agent_views.update_agent(view.clone()) {
+            AgentUpdateEffect::Outdated => return,
+            AgentUpdateEffect::Changed => {}
+            AgentUpdateEffect::WentOffline => self.repair_conversations_of_agent(&view),
+        }
+        self.matcher.mark_site_dirty(&view.site);
     }
 }

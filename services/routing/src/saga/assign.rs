@@ -1,8 +1,8 @@
 //! Assigns a conversation as the staff asks. For a live one it reserves the assignee's capacity,
 //! changes the agent, then releases the former agent's capacity.
 
-use super::offer_answer::{ReportAndAnswer, report_with_summary};
-use super::{SagaReport, SagaRunner};
+use super::offer_answer::ReportAndAnswer;
+use super::{SagaReport, SagaRunner, report_with_summary};
 use crate::routed_conversations::HeldCapacity;
 use frontdesk_core::conversation::{
     AssignRequest, Command, ConversationPhase, ConversationSummary,

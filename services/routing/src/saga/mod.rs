@@ -41,20 +41,20 @@ mod offer;
 mod offer_answer;
 mod repair;
 
-pub(crate) use offer::{OfferPlan, build_agent_queue_limit};
+pub(crate) use offer::OfferPlan;
 
 use crate::calls;
 use crate::deps::RoutingDeps;
 use crate::routed_conversations::HeldCapacity;
+use frontdesk_core::agent_matching::MatchingRules;
 use frontdesk_core::conversation::{Command, CommandEnvelope, CommandOutcome, ConversationSummary};
 use frontdesk_core::engine_config::EngineConfig;
-use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
-use frontdesk_core::presence::AgentView;
+use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
+use frontdesk_core::presence::{AgentQueueLimit, AgentView};
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::presence::ReserveRequest;
-use offer_answer::report_with_summary;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -203,4 +203,20 @@ impl SagaRunner {
             }
         }
     }
+}
+
+fn report_with_summary(summary: Arc<ConversationSummary>) -> SagaReport {
+    SagaReport { latest_summary: Some(summary), ..SagaReport::default() }
+}
+
+/// Returns the queue limit that an agent's reservation counts towards. `None` if the queue has no
+/// limits.
+pub(crate) fn build_agent_queue_limit(
+    rules: &MatchingRules,
+    queue: &QueueId,
+    agent: &AgentView,
+) -> Option<AgentQueueLimit> {
+    let build_limit =
+        || AgentQueueLimit { queue: queue.clone(), max_per_agent: rules.max_per_agent };
+    rules.has_conversation_limit(queue, agent).then(build_limit)
 }

@@ -1,14 +1,13 @@
 //! Makes an offer: reserves capacity, then offers the conversation to the agent.
 
-use super::offer_answer::report_with_summary;
-use super::{RESERVE_MARGIN, SagaReport, SagaRunner};
+use super::{RESERVE_MARGIN, SagaReport, SagaRunner, report_with_summary};
 use crate::calls;
 use crate::metrics::{self, OfferResult};
 use crate::routed_conversations::HeldCapacity;
-use frontdesk_core::agent_matching::{AcceptanceMode, MatchingRules};
+use frontdesk_core::agent_matching::AcceptanceMode;
 use frontdesk_core::conversation::{Command, ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, OfferId, QueueId, SiteId};
-use frontdesk_core::presence::{AgentQueueLimit, AgentView};
+use frontdesk_core::presence::AgentQueueLimit;
 use frontdesk_core::principal::Participant;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;
@@ -39,18 +38,6 @@ pub(crate) struct OfferPlan {
     pub(crate) participant: Participant,
     /// How long the agent may take to answer.
     pub(crate) answer_timeout: Millis,
-}
-
-/// Returns the queue limit that an agent's reservation counts towards. `None` if the queue has no
-/// limits.
-pub(crate) fn build_agent_queue_limit(
-    rules: &MatchingRules,
-    queue: &QueueId,
-    agent: &AgentView,
-) -> Option<AgentQueueLimit> {
-    let build_limit =
-        || AgentQueueLimit { queue: queue.clone(), max_per_agent: rules.max_per_agent };
-    rules.has_conversation_limit(queue, agent).then(build_limit)
 }
 
 const OFFER_SPAN_NAME: &str = "routing.offer";

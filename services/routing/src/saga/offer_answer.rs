@@ -1,6 +1,6 @@
 //! Handles an agent's answer to an offer.
 
-use super::{SagaReport, SagaRunner};
+use super::{SagaReport, SagaRunner, report_with_summary};
 use crate::metrics::{self, OfferResult};
 use crate::routed_conversations::HeldCapacity;
 use frontdesk_core::conversation::{
@@ -194,10 +194,6 @@ impl SagaRunner {
         };
         Ok((summary, agent, offer_state))
     }
-}
-
-pub(super) fn report_with_summary(summary: Arc<ConversationSummary>) -> SagaReport {
-    SagaReport { latest_summary: Some(summary), ..SagaReport::default() }
 }
 
 fn may_see_conversation(summary: &ConversationSummary, principal: &Principal) -> bool {

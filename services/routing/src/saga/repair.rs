@@ -1,7 +1,6 @@
 //! Makes a conversation and the capacity reserved for it consistent, whatever happened before.
 
-use super::offer_answer::report_with_summary;
-use super::{SagaReport, SagaRunner, build_agent_queue_limit};
+use super::{SagaReport, SagaRunner, build_agent_queue_limit, report_with_summary};
 use crate::agent_views::has_active_reservation;
 use crate::calls;
 use crate::metrics::{self, OfferResult};

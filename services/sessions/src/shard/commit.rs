@@ -1,12 +1,11 @@
 //! Handles the outcome of an append. Durable events are published and their answers sent; after a
 //! rejection the conversation is loaded again.
 
-use super::active_conversation::{AppendRejection, EncodedEvent, PendingAppend, Uncommitted};
-use super::submit::{AppendInFlight, FinishedAppend};
-use super::{JOURNAL_TIMEOUT, MAX_LATE_APPENDS, Shard};
-use frontdesk_core::conversation::ConversationSummary;
+use super::active_conversation::{AppendRejection, PendingAppend, Uncommitted};
+use super::append_in_flight::{AppendInFlight, FinishedAppend};
+use super::journal_limits::{JOURNAL_TIMEOUT, MAX_LATE_APPENDS};
+use super::shard_state::Shard;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_rpc::api::courier::HeadNotice;
 use frontdesk_store::journal::AppendOutcome;
 use frontdesk_telemetry::slow_steps::MessageStep;
 use futures::FutureExt as _;
@@ -110,24 +109,6 @@ impl Shard {
         for reply in append.deferred_replies {
             self.send_reply(id, reply);
         }
-    }
-
-    pub(super) fn queue_courier_notice(
-        &self,
-        id: ConversationId,
-        events: &[EncodedEvent],
-        changed_summary: Option<&ConversationSummary>,
-    ) {
-        let conversation = self.actors.get(id).and_then(|actor| actor.conversation.as_ref());
-        let (Some(conversation), Some(last)) = (conversation, events.last()) else { return };
-
-        let head = last.record.seq;
-        let is_start = events[0].record.seq.get() == 1;
-        let notice = match changed_summary {
-            Some(summary) => HeadNotice { head, is_start, ..HeadNotice::of_summary(summary) },
-            None => HeadNotice::of_plain_message(id, head),
-        };
-        self.deps.courier_notifier.queue_notice(conversation.site(), notice);
     }
 
     /// Gives up appends that the journal has not answered in time, to make room for others. Their

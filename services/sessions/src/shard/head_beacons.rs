@@ -1,15 +1,11 @@
 //! Sends the latest sequence numbers of conversations to the gateways, so that they notice a lost
 //! delivery within a second or two. Also removes gateways that have left the cluster.
 
-use super::Shard;
+use super::shard_state::Shard;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::internal::HeadBeacon;
 use frontdesk_proto::internal::delivery::Kind;
-
-/// Number of sweeps that send the sequence numbers after the last events. One is not enough: the
-/// first may run at once, and any message may be lost.
-pub(super) const BEACONS_PER_CHANGE: u8 = 3;
 
 impl Shard {
     /// Runs once per sweep, for conversations with recent events.

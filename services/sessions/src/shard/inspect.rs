@@ -1,8 +1,8 @@
 //! Describes one conversation for operators. The shard answers at once, even while the conversation
 //! waits for the journal. The description contains no chat text and no names.
 
-use super::Shard;
 use super::active_conversation::ActiveConversation;
+use super::shard_state::Shard;
 use crate::actor_map::ActorState;
 use crate::shard_statistics::ConversationView;
 use frontdesk_core::conversation::ConversationPhase;

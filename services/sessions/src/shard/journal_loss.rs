@@ -1,7 +1,7 @@
 //! Notices that the journal has lost acknowledged events, as after a failover of the database to a
 //! replica that was behind. The journal is then the truth, and readers must start again.
 
-use super::Shard;
+use super::shard_state::Shard;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_proto::internal::JournalLoss;
 use frontdesk_proto::internal::delivery::Kind;

@@ -1,7 +1,7 @@
 //! Loads a conversation from the journal: the snapshot, then all later events. Never writes.
 
-use super::JOURNAL_TIMEOUT;
 use super::active_conversation::{EncodedEvent, PendingAppend, access_change_from_event};
+use super::journal_limits::JOURNAL_TIMEOUT;
 use crate::shard_requests::DeferredReply;
 use frontdesk_core::conversation::{Conversation, Event};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};

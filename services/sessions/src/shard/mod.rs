@@ -3,198 +3,60 @@
 //! In each turn it takes a batch of requests, runs them, and submits one append per conversation.
 //! It goes on with other requests while commits are in flight. Never answers or publishes anything
 //! that is not on stable storage.
+//!
+//! This file has the loop. `shard_state.rs` has the fields, and the other files add the steps that
+//! the loop calls.
 
 mod active_conversation;
+mod append_in_flight;
 mod commit;
+mod deps;
 mod head_beacons;
 mod inspect;
+mod journal_limits;
 mod journal_loss;
 mod load;
 #[cfg(feature = "next-format")]
 mod next_format;
 mod outgoing;
+mod outgoing_batches;
 mod reload;
 mod replies;
 mod restart;
 mod run_requests;
+mod shard_state;
+mod snapshots;
 mod submit;
 mod sweep;
 mod trace_spans;
 mod visitor_presence;
 
-use crate::actor_map::ActorMap;
-use crate::bug_reports::BugReports;
-use crate::change_notifier::ChangeNotifier;
-use crate::courier_notifier::CourierNotifier;
-use crate::first_records::FirstRecords;
-use crate::load_turns::LoadTurns;
-use crate::mailboxes::MailboxReceiver;
-use crate::metrics::SessionsMetrics;
-use crate::settings::SessionsSettings;
-use crate::shard_requests::ShardRequest;
-use crate::shard_statistics::ShardStatistics;
-use crate::site_rules::SiteRulesReader;
-use active_conversation::{
-    ActiveConversation, EventEncoder, MAX_WAITING_REQUESTS, UncommittedPool,
-};
-use frontdesk_bus::Bus;
-use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq, SiteId};
-use frontdesk_rpc::ApiError;
-use frontdesk_runtime::Quarantine;
-use frontdesk_runtime::clock::Clock;
-use frontdesk_store::journal::{Journal, ReadCursors};
-use futures::future::BoxFuture;
-use futures::stream::{FuturesUnordered, StreamExt as _};
+pub(crate) use deps::{RemovedGateways, ShardDeps};
 pub(crate) use load::{decode_record, encode_snapshot, replay_conversation};
-use outgoing::OutgoingBatches;
 pub(crate) use run_requests::reader_audience;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+pub(crate) use shard_state::Shard;
+
+use crate::shard_requests::ShardRequest;
+use active_conversation::{EventEncoder, UncommittedPool};
+use frontdesk_core::ids::SiteId;
+use frontdesk_rpc::ApiError;
+use futures::stream::StreamExt as _;
+use journal_limits::{JOURNAL_TIMEOUT, MAX_BACKGROUND_TASKS, MAX_LOADS_IN_FLIGHT};
+use outgoing_batches::OutgoingBatches;
+use std::collections::BTreeMap;
 use std::pin::pin;
-use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
-use std::time::Duration;
-use submit::AppendInFlight;
-use tokio::sync::watch;
 use tokio::time::Instant;
-use visitor_presence::VisitorPresence;
 
 /// The maximum number of requests per turn.
 const MAX_REQUESTS_PER_TURN: usize = 128;
-/// When so many loads are in flight, busy sites must wait.
-const MAX_LOADS_IN_FLIGHT: usize = 256;
+
 /// When a limit of appends or loads in flight is reached, a site with this fraction of them is busy.
 const BUSY_SITE_SHARES: usize = 8;
 /// Beyond such a limit, the other sites may add the appends or loads of a few more turns.
 const EXTRA_CALLS_IN_FLIGHT: usize = 4 * MAX_REQUESTS_PER_TURN;
-/// Optional background writes are skipped while this many are in flight.
-const MAX_BACKGROUND_TASKS: usize = 256;
-/// The number of given-up appends whose late answers are still handled.
-const MAX_LATE_APPENDS: usize = 256;
-/// The time limit for a journal operation, and for retries of a command.
-const JOURNAL_TIMEOUT: Duration = Duration::from_secs(5);
-
-#[derive(Clone, Default)]
-pub(crate) struct RemovedGateways(pub(crate) Arc<BTreeSet<NodeId>>);
-
-/// Dependencies of a shard, shared by all shards of a node.
-#[derive(Clone)]
-pub(crate) struct ShardDeps {
-    pub(crate) settings: Arc<SessionsSettings>,
-    pub(crate) journal: Arc<dyn Journal>,
-    pub(crate) bus: Arc<dyn Bus>,
-    pub(crate) clock: Arc<dyn Clock>,
-    pub(crate) notifier: ChangeNotifier,
-    pub(crate) courier_notifier: Arc<CourierNotifier>,
-    pub(crate) bug_reports: BugReports,
-    pub(crate) first_records: Arc<FirstRecords>,
-    pub(crate) load_turns: Arc<LoadTurns>,
-    pub(crate) metrics: SessionsMetrics,
-    pub(crate) removed_gateways: watch::Receiver<RemovedGateways>,
-    pub(crate) site_rules: SiteRulesReader,
-    /// The sweeps of all shards count their times from this one.
-    pub(crate) sweep_origin: Instant,
-}
-
-pub(crate) struct Shard {
-    id: ShardId,
-    epoch: Epoch,
-    deps: ShardDeps,
-    mailbox: MailboxReceiver<ShardRequest>,
-    actors: ActorMap<ConversationId, Box<ActiveConversation>, ShardRequest>,
-    /// The gateways that follow each conversation. They are stored apart from the conversations, so
-    /// that they remain when a conversation is removed from memory.
-    attached_gateways: HashMap<ConversationId, Vec<NodeId>>,
-    visitor_presence: VisitorPresence,
-    appends_in_flight: FuturesUnordered<AppendInFlight>,
-    /// Appends that were given up. The journal may still apply them.
-    late_appends: FuturesUnordered<AppendInFlight>,
-    loads_in_flight: FuturesUnordered<BoxFuture<'static, load::LoadResult>>,
-    /// The site of the client whose request has started a load in flight.
-    sites_of_loads: HashMap<ConversationId, SiteId>,
-    /// Background reads and writes that no conversation waits for.
-    background_tasks: FuturesUnordered<BoxFuture<'static, ()>>,
-    /// Conversations whose events are submitted at the end of this turn.
-    unsubmitted_conversations: Vec<ConversationId>,
-    spare_boxes: UncommittedPool,
-    event_encoder: EventEncoder,
-    /// Read cursors that were sent to gateways but are not stored yet.
-    unsaved_cursors: HashMap<ConversationId, ReadCursors>,
-    cursor_saves: FuturesUnordered<BoxFuture<'static, sweep::CursorSaveResult>>,
-    /// Whether the last save of cursors failed. That is logged once.
-    cursor_failure_logged: bool,
-    /// The last published event of conversations whose later events may be durable but not in
-    /// memory. This happens after a failed load or a late append.
-    unpublished_after: HashMap<ConversationId, Seq>,
-    /// The same for loads in flight, which a restart drops.
-    unpublished_in_loads: HashMap<ConversationId, Seq>,
-    /// The last durable event of conversations that are being loaded again, or that have left memory
-    /// while gateways follow them.
-    durable_heads: HashMap<ConversationId, Seq>,
-    /// Whether the last load failed because the journal could not be read. That is logged once.
-    load_failure_logged: bool,
-    outgoing_batches: OutgoingBatches,
-    /// The number of sweeps that still send the latest sequence numbers of a conversation.
-    remaining_beacons: HashMap<ConversationId, u8>,
-    next_append_number: u64,
-    turn_started_at: Instant,
-    /// When idle conversations were last removed.
-    last_eviction_at: Instant,
-    /// The mailbox depth that the gauge shows.
-    reported_mailbox_depth: usize,
-    /// Whether another node owns the shard under a higher epoch. Then nothing may be answered from
-    /// memory any more.
-    fenced: bool,
-    /// Statistics for operators.
-    statistics: Arc<ShardStatistics>,
-    quarantine: Quarantine<ConversationId>,
-}
 
 impl Shard {
-    pub(crate) fn new(
-        id: ShardId,
-        epoch: Epoch,
-        deps: ShardDeps,
-        (mailbox, statistics): (MailboxReceiver<ShardRequest>, Arc<ShardStatistics>),
-    ) -> Self {
-        deps.metrics.mailbox_limit.increment(deps.settings.mailbox_commands.get() as f64);
-        let now = Instant::now();
-        let visitor_presence = VisitorPresence::new(deps.clock.now());
-        Self {
-            id,
-            epoch,
-            deps,
-            mailbox,
-            actors: ActorMap::new(MAX_WAITING_REQUESTS),
-            attached_gateways: HashMap::new(),
-            visitor_presence,
-            appends_in_flight: FuturesUnordered::new(),
-            late_appends: FuturesUnordered::new(),
-            loads_in_flight: FuturesUnordered::new(),
-            sites_of_loads: HashMap::new(),
-            background_tasks: FuturesUnordered::new(),
-            unsubmitted_conversations: Vec::new(),
-            spare_boxes: UncommittedPool::default(),
-            event_encoder: EventEncoder::default(),
-            unsaved_cursors: HashMap::new(),
-            cursor_saves: FuturesUnordered::new(),
-            cursor_failure_logged: false,
-            unpublished_after: HashMap::new(),
-            unpublished_in_loads: HashMap::new(),
-            durable_heads: HashMap::new(),
-            load_failure_logged: false,
-            outgoing_batches: OutgoingBatches::default(),
-            remaining_beacons: HashMap::new(),
-            next_append_number: 0,
-            turn_started_at: now,
-            last_eviction_at: now,
-            reported_mailbox_depth: 0,
-            fenced: false,
-            statistics,
-            quarantine: Quarantine::default(),
-        }
-    }
-
     /// Runs until the mailbox is closed and empty, then finishes the work in progress.
     async fn run_shard(&mut self) {
         let mut batch = Vec::new();

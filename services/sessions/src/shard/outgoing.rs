@@ -1,95 +1,24 @@
-//! Deliveries of a shard to the gateways. They are collected during a turn and published as one
-//! batch per gateway.
+//! Queues the deliveries of a shard to the gateways, and its notices to the courier. The deliveries
+//! are collected during a turn and published as one batch per gateway.
 
 use super::active_conversation::EncodedEvent;
-use super::head_beacons::BEACONS_PER_CHANGE;
+use super::shard_state::Shard;
 use super::trace_spans;
-use super::{Shard, ShardDeps};
 use crate::shard_requests::ReadersToDetach;
-use bytes::{BufMut as _, Bytes, BytesMut};
-use frontdesk_bus::PublishOutcome;
-use frontdesk_core::conversation::ConversationPhase;
+use bytes::Bytes;
+use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{ConversationId, NodeId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::convert::{OutgoingEventDelivery, encode_delivery_into, timestamp_to_proto};
+use frontdesk_proto::convert::{OutgoingEventDelivery, encode_delivery_into};
+use frontdesk_proto::internal::HintDelivery;
 use frontdesk_proto::internal::delivery::Kind;
-use frontdesk_proto::internal::{Delivery, DeliveryBatch, HintDelivery};
-use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{ServerFrame, VisitorPresencePush};
-use prost::Message as _;
+use frontdesk_rpc::api::courier::HeadNotice;
 use uuid::Uuid;
 
-/// The tag of the field `deliveries` of `DeliveryBatch` (field 1, length-delimited). Protobuf fields
-/// may come in any order, so each delivery can be appended to a batch separately.
-const DELIVERIES_FIELD_TAG: u8 = 1 << 3 | 2;
-
-/// The size of a batch buffer in bytes: enough for several turns of a busy shard.
-const BATCH_BUFFER_BYTES: usize = 4 * 1024;
-
-/// The encoded batches of one turn; their buffers are reused. A list is enough, because a cluster
-/// has few gateways.
-#[derive(Default)]
-pub(super) struct OutgoingBatches {
-    batches: Vec<(NodeId, BytesMut)>,
-}
-
-impl OutgoingBatches {
-    fn get_or_create_batch(&mut self, gateway: &NodeId) -> &mut BytesMut {
-        let index = self.batches.iter().position(|(to, _)| to == gateway);
-        let index = index.unwrap_or_else(|| {
-            self.batches.push((gateway.clone(), BytesMut::with_capacity(BATCH_BUFFER_BYTES)));
-            self.batches.len() - 1
-        });
-        &mut self.batches[index].1
-    }
-
-    /// Adds a delivery for each of these gateways. Events use the faster `encode_delivery_into`.
-    pub(super) fn add_delivery(&mut self, gateways: &[NodeId], kind: Kind) {
-        let delivery = Delivery { kind: Some(kind) };
-        for gateway in gateways {
-            let batch = self.get_or_create_batch(gateway);
-            // Tag and length take at most six bytes.
-            batch.reserve(delivery.encoded_len() + 6);
-            batch.put_u8(DELIVERIES_FIELD_TAG);
-            delivery
-                .encode_length_delimited(batch)
-                .expect("a growing buffer always has enough space");
-        }
-    }
-
-    /// Adds a hint for the staff. `left_at` is `None` if the visitor is connected.
-    pub(super) fn add_visitor_presence(
-        &mut self,
-        gateways: &[NodeId],
-        id: ConversationId,
-        left_at: Option<Timestamp>,
-    ) {
-        let left_at = left_at.map(timestamp_to_proto);
-        let push = VisitorPresencePush { conversation_id: id.to_string(), left_at };
-        let hint = HintDelivery {
-            conversation_id: Bytes::copy_from_slice(id.as_bytes()),
-            staff_only: true,
-            excluded_participant_id: Bytes::new(),
-            encoded_frame: encode_server_frame(Frame::VisitorPresence(push)),
-        };
-        self.add_delivery(gateways, Kind::Hint(hint));
-    }
-
-    pub(super) fn publish_batches(&mut self, deps: &ShardDeps) {
-        for (gateway, batch) in self.batches.iter_mut().filter(|(_, batch)| !batch.is_empty()) {
-            let published_at_ms = deps.clock.now().as_millis();
-            DeliveryBatch { deliveries: Vec::new(), published_at_ms }
-                .encode(batch)
-                .expect("a growing buffer always has enough space");
-            if deps.bus.publish_to_gateway(gateway, batch.split().freeze())
-                != PublishOutcome::Accepted
-            {
-                deps.metrics.lost_publishes.increment(1);
-            }
-        }
-    }
-}
+/// Number of sweeps that send the sequence numbers after the last events. One is not enough: the
+/// first may run at once, and any message may be lost.
+pub(super) const BEACONS_PER_CHANGE: u8 = 3;
 
 impl Shard {
     pub(super) fn queue_events_for_gateways(
@@ -173,8 +102,22 @@ impl Shard {
             self.outgoing_batches.add_visitor_presence(gateways, id, Some(left_at));
         }
     }
-}
 
-pub(super) fn encode_server_frame(frame: Frame) -> Bytes {
-    ServerFrame { id: 0, frame: Some(frame) }.encode_to_vec().into()
+    pub(super) fn queue_courier_notice(
+        &self,
+        id: ConversationId,
+        events: &[EncodedEvent],
+        changed_summary: Option<&ConversationSummary>,
+    ) {
+        let conversation = self.actors.get(id).and_then(|actor| actor.conversation.as_ref());
+        let (Some(conversation), Some(last)) = (conversation, events.last()) else { return };
+
+        let head = last.record.seq;
+        let is_start = events[0].record.seq.get() == 1;
+        let notice = match changed_summary {
+            Some(summary) => HeadNotice { head, is_start, ..HeadNotice::of_summary(summary) },
+            None => HeadNotice::of_plain_message(id, head),
+        };
+        self.deps.courier_notifier.queue_notice(conversation.site(), notice);
+    }
 }

@@ -4,17 +4,16 @@
 use super::active_conversation::{
     ActiveConversation, AppendRejection, EncodedEvent, PendingAppend, Uncommitted,
 };
-use super::load::{self, LoadResult, LoadedConversation, StoredMessagesByKey, UnsettledAppends};
-use super::{JOURNAL_TIMEOUT, MAX_LOADS_IN_FLIGHT, Shard};
+use super::journal_limits::{JOURNAL_TIMEOUT, MAX_LOADS_IN_FLIGHT};
+use super::load::{LoadResult, LoadedConversation, StoredMessagesByKey, UnsettledAppends};
+use super::shard_state::Shard;
 use crate::actor_map::ActorState;
-use crate::mailboxes::MailboxRequest as _;
 use crate::shard_requests::{DeferredReply, PendingCommand, ShardRequest};
 use frontdesk_core::conversation::CommandOutcome;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::journal::JournalError;
-use futures::FutureExt as _;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,31 +23,6 @@ use tracing::{error, info};
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(50);
 
 impl Shard {
-    /// Starts to load a conversation that is not in memory. Must not be called while it is being
-    /// loaded.
-    pub(super) fn start_loading(
-        &mut self,
-        id: ConversationId,
-        waiting_requests: VecDeque<ShardRequest>,
-        mut unsettled_appends: UnsettledAppends,
-    ) {
-        self.deps.first_records.forget_conversation(id);
-        let last_published = self.unpublished_after.remove(&id);
-        unsettled_appends.last_published =
-            unsettled_appends.last_published.into_iter().chain(last_published).min();
-        self.unpublished_in_loads.extend(unsettled_appends.last_published.map(|seq| (id, seq)));
-
-        let journal = self.deps.journal.clone();
-        let site = waiting_requests.front().and_then(|request| request.site().cloned());
-        self.sites_of_loads.extend(site.clone().map(|site| (id, site)));
-        let permits = self.deps.load_turns.permits_of_site(site);
-        let loading = load::load_conversation(journal, permits, id, unsettled_appends);
-        let rules_loaded = self.deps.site_rules.wait_for_first_load();
-        self.loads_in_flight.push(rules_loaded.then(|()| loading).boxed());
-        self.actors.begin_load(id, waiting_requests);
-        self.deps.metrics.conversations_loaded.increment(1);
-    }
-
     /// Loads conversations that may have unpublished events, because no request may ever do so.
     /// Conversations that are being loaded or committed are checked in a later sweep.
     pub(super) fn load_unpublished_conversations(&mut self) {
@@ -81,12 +55,6 @@ impl Shard {
                 }
             }
         }
-    }
-
-    /// Records that events after `last_published` may be durable but not published.
-    pub(super) fn mark_unpublished(&mut self, id: ConversationId, last_published: Seq) {
-        let earliest = self.unpublished_after.entry(id).or_insert(last_published);
-        *earliest = last_published.min(*earliest);
     }
 
     /// Whether memory has the events that the journal holds after `seq`.
@@ -170,18 +138,6 @@ impl Shard {
                 let waiting_requests = self.actors.finish_load(id, None);
                 self.reject_unanswered(unsettled_appends, waiting_requests, &rejection);
             }
-        }
-    }
-
-    pub(super) fn reject_unanswered(
-        &mut self,
-        appends: impl IntoIterator<Item = PendingAppend>,
-        later_requests: impl IntoIterator<Item = ShardRequest>,
-        error: &ApiError,
-    ) {
-        let replies = appends.into_iter().flat_map(|append| append.deferred_replies);
-        for request in replies.map(DeferredReply::into_request).chain(later_requests) {
-            self.reject_request(request, error.clone());
         }
     }
 

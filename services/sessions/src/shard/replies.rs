@@ -1,9 +1,11 @@
-//! Sends the answers of durable commands, and the hints that follow from them.
+//! Sends the answers of durable commands with the hints that follow from them, and rejects requests.
 
-use super::Shard;
+use super::active_conversation::PendingAppend;
+use super::journal_limits::{JOURNAL_TIMEOUT, MAX_BACKGROUND_TASKS};
 use super::load;
-use super::outgoing::encode_server_frame;
-use super::{JOURNAL_TIMEOUT, MAX_BACKGROUND_TASKS};
+use super::outgoing_batches::encode_server_frame;
+use super::shard_state::Shard;
+use crate::mailboxes::MailboxRequest as _;
 use crate::shard_requests::{DeferredReply, PendingCommand, ShardRequest};
 use frontdesk_core::conversation::{
     Command, CommandError, CommandOutcome, Conversation, ConversationPhase,
@@ -134,5 +136,36 @@ impl Shard {
             drop(pending_command.answer.send(result.map_err(ApiError::from)));
         };
         self.background_tasks.push(answer.boxed());
+    }
+
+    /// Rejects a request with an error. A request without an answer is carried out or dropped.
+    pub(super) fn reject_request(&mut self, request: ShardRequest, error: ApiError) {
+        if let (ShardRequest::Command(pending), ApiError::Internal(_)) = (&request, &error)
+            && let Origin::Client(client) = &pending.envelope.origin
+        {
+            let now = self.deps.clock.now();
+            self.deps.bug_reports.queue_report(&client.site, request.conversation_id(), now);
+        }
+
+        match request {
+            ShardRequest::Detach(gateway, id, scope) => self.detach_gateway(&gateway, id, scope),
+            ShardRequest::Command(_) => {
+                self.deps.metrics.commands_unavailable.increment(1);
+                request.answer_with_error(error);
+            }
+            request => request.answer_with_error(error),
+        }
+    }
+
+    pub(super) fn reject_unanswered(
+        &mut self,
+        appends: impl IntoIterator<Item = PendingAppend>,
+        later_requests: impl IntoIterator<Item = ShardRequest>,
+        error: &ApiError,
+    ) {
+        let replies = appends.into_iter().flat_map(|append| append.deferred_replies);
+        for request in replies.map(DeferredReply::into_request).chain(later_requests) {
+            self.reject_request(request, error.clone());
+        }
     }
 }

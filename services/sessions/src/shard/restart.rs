@@ -1,10 +1,10 @@
 //! Restarts a shard from its journal after a panic. The mailbox and the attached gateways stay, so
 //! that no client has to reconnect. No conversation in memory is trusted afterwards.
 
-use super::Shard;
 use super::active_conversation::{ActiveConversation, EventEncoder, UncommittedPool};
-use super::head_beacons::BEACONS_PER_CHANGE;
-use super::outgoing::OutgoingBatches;
+use super::outgoing::BEACONS_PER_CHANGE;
+use super::outgoing_batches::OutgoingBatches;
+use super::shard_state::Shard;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_runtime::{Blame, Restartable};
 

@@ -1,10 +1,11 @@
-//! Runs requests on the conversations in memory.
+//! Runs requests on the conversations in memory, and starts to load those that are missing.
 
-use super::Shard;
 use super::active_conversation::{
     ActiveConversation, EncodedEvent, EventEncoder, MAX_WAITING_REQUESTS, UncommittedPool,
 };
+use super::load;
 use super::load::UnsettledAppends;
+use super::shard_state::Shard;
 use crate::actor_map::ActorState;
 use crate::mailboxes::MailboxRequest as _;
 use crate::shard_requests::{DeferredReply, PendingCommand, ShardRequest};
@@ -20,6 +21,7 @@ use frontdesk_core::tickets::ConversationReference;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::{GatewayAttachReply, GatewayAttachRequest};
+use futures::FutureExt as _;
 use std::collections::VecDeque;
 
 const TOO_MANY_WAITING: &str = "too many commands wait for this conversation";
@@ -210,23 +212,29 @@ impl Shard {
         }
     }
 
-    /// Rejects a request with an error. A request without an answer is carried out or dropped.
-    pub(super) fn reject_request(&mut self, request: ShardRequest, error: ApiError) {
-        if let (ShardRequest::Command(pending), ApiError::Internal(_)) = (&request, &error)
-            && let Origin::Client(client) = &pending.envelope.origin
-        {
-            let now = self.deps.clock.now();
-            self.deps.bug_reports.queue_report(&client.site, request.conversation_id(), now);
-        }
+    /// Starts to load a conversation that is not in memory. Must not be called while it is being
+    /// loaded.
+    pub(super) fn start_loading(
+        &mut self,
+        id: ConversationId,
+        waiting_requests: VecDeque<ShardRequest>,
+        mut unsettled_appends: UnsettledAppends,
+    ) {
+        self.deps.first_records.forget_conversation(id);
+        let last_published = self.unpublished_after.remove(&id);
+        unsettled_appends.last_published =
+            unsettled_appends.last_published.into_iter().chain(last_published).min();
+        self.unpublished_in_loads.extend(unsettled_appends.last_published.map(|seq| (id, seq)));
 
-        match request {
-            ShardRequest::Detach(gateway, id, scope) => self.detach_gateway(&gateway, id, scope),
-            ShardRequest::Command(_) => {
-                self.deps.metrics.commands_unavailable.increment(1);
-                request.answer_with_error(error);
-            }
-            request => request.answer_with_error(error),
-        }
+        let journal = self.deps.journal.clone();
+        let site = waiting_requests.front().and_then(|request| request.site().cloned());
+        self.sites_of_loads.extend(site.clone().map(|site| (id, site)));
+        let permits = self.deps.load_turns.permits_of_site(site);
+        let loading = load::load_conversation(journal, permits, id, unsettled_appends);
+        let rules_loaded = self.deps.site_rules.wait_for_first_load();
+        self.loads_in_flight.push(rules_loaded.then(|()| loading).boxed());
+        self.actors.begin_load(id, waiting_requests);
+        self.deps.metrics.conversations_loaded.increment(1);
     }
 }
 

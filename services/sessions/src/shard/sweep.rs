@@ -2,16 +2,14 @@
 //! conversations from memory, gives up unanswered appends, and retries failed loads.
 
 use super::active_conversation::{ActiveConversation, Uncommitted};
-use super::load::encode_snapshot;
-use super::{JOURNAL_TIMEOUT, MAX_BACKGROUND_TASKS, Shard, ShardDeps};
+use super::journal_limits::{JOURNAL_TIMEOUT, MAX_BACKGROUND_TASKS, journal_timeout_error};
+use super::shard_state::{CursorSaveResult, Shard};
+use super::snapshots::snapshot_save_task;
 use crate::actor_map::ActorState;
 use crate::shard_requests::DeferredReply;
 use frontdesk_core::conversation::{Conversation, ConversationPhase};
-use frontdesk_core::ids::ConversationId;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::journal::{JournalError, ReadCursors};
 use futures::FutureExt as _;
-use futures::future::BoxFuture;
 use std::time::Duration;
 use tokio::time::Instant;
 use tracing::warn;
@@ -29,9 +27,6 @@ const IDLE_TIMES_OF_RUNNING_CHAT: u32 = 4;
 /// A conversation that is removed from memory gets a snapshot if it has at least this many events
 /// since the last one.
 const MIN_EVENTS_FOR_SNAPSHOT: u32 = 50;
-
-/// The cursors that are stored now.
-pub(super) type CursorSaveResult = Result<Vec<(ConversationId, ReadCursors)>, JournalError>;
 
 impl Shard {
     pub(super) fn needs_sweep(&self) -> bool {
@@ -164,19 +159,6 @@ impl Shard {
         self.reject_unanswered(appends, later.chain(waiting_requests), &ApiError::OwnedByOtherNode);
     }
 
-    /// Stores a snapshot after a commit, unless more events are in flight.
-    pub(super) fn save_snapshot_if_durable(&mut self, id: ConversationId) {
-        let Some(active) = self.actors.get_mut(id).filter(|active| active.is_durable()) else {
-            return;
-        };
-        // Snapshots are optional, so they are skipped when too many background writes are in
-        // flight.
-        if self.background_tasks.len() < MAX_BACKGROUND_TASKS {
-            active.snapshot_seq = active.last_seq();
-            self.background_tasks.extend(snapshot_save_task(&self.deps, active));
-        }
-    }
-
     pub(super) fn report_mailbox_depth(&mut self, depth: usize) {
         self.deps
             .metrics
@@ -190,31 +172,4 @@ impl Shard {
 fn is_untouched_import(conversation: &Conversation) -> bool {
     conversation.id().as_uuid().get_version_num() == 8
         && conversation.summary().ticket.is_untouched_import()
-}
-
-fn snapshot_save_task(
-    deps: &ShardDeps,
-    active: &ActiveConversation,
-) -> Option<BoxFuture<'static, ()>> {
-    let conversation = active.conversation.as_ref()?;
-    let id = conversation.id();
-    let snapshot = encode_snapshot(conversation)?;
-    let journal = deps.journal.clone();
-    let save_task = async move {
-        let save_result =
-            tokio::time::timeout(JOURNAL_TIMEOUT, journal.save_snapshot(id, snapshot)).await;
-        if let Err(error) = save_result.unwrap_or_else(|_| Err(journal_timeout_error())) {
-            warn!(
-                event = "sessions.snapshot_save_failed",
-                conversation = %id,
-                %error,
-                "failed to save a snapshot, loading the conversation takes longer"
-            );
-        }
-    };
-    Some(save_task.boxed())
-}
-
-fn journal_timeout_error() -> JournalError {
-    JournalError::Unavailable("the journal did not answer within 5 s".into())
 }

@@ -16,8 +16,8 @@ use frontdesk_desk_fakes::FakeDesk;
 use frontdesk_desk_rpc::courier::CourierCalls;
 use frontdesk_gateway::{AttachmentBlobs, FileChunks, Gateway, GatewaySettings, TokenKey};
 use frontdesk_presence::{
-    FounderSettings, GrpcTransport, MemoryDisk, PresenceGroup, PresenceService, PresenceSettings,
-    VoterDisk,
+    FounderSettings, GrpcRaftTransport, MemoryDisk, PresenceGroup, PresenceService,
+    PresenceSettings, VoterDisk,
 };
 use frontdesk_rpc::api::process::ProcessCalls;
 use frontdesk_rpc::{ApiError, ClusterClient, ClusterSettings, LocalRoles, RemotePresence};
@@ -137,7 +137,7 @@ pub(crate) async fn run_voter(services: SimulatedServices, voter_index: usize) -
         node_ttl_secs: 3,
     };
 
-    let transport = Arc::new(GrpcTransport::new(simulated_network::internal_channels()));
+    let transport = Arc::new(GrpcRaftTransport::new(simulated_network::internal_channels()));
     let disk = VoterDisk::Memory(services.voter_disks[voter_index].clone());
     let presence =
         PresenceService::start_with_voter_disk(disk, &settings, transport, Arc::new(SystemClock))

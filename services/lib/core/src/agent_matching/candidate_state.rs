@@ -1,6 +1,7 @@
 //! An agent within a round: the free slots, and the rank among the others.
 
-use super::{AgentCandidate, MatchRequest, MatchingRules, SelectionPolicy};
+use super::matching_rules::{MatchingRules, SelectionPolicy, count_active_conversations};
+use super::round_input::{AgentCandidate, MatchRequest};
 use crate::ids::{AgentId, QueueId};
 use crate::presence::{AgentStatus, AgentView, ReservationState};
 
@@ -101,12 +102,4 @@ impl<'a> CandidateState<'a> {
         };
         (agent.gateways.is_empty(), queue_rank, by_policy, agent.id)
     }
-}
-
-/// Conversations of the queue that the agent has, without those in wrap-up.
-pub(super) fn count_active_conversations(agent: &AgentView, queue: &QueueId) -> u32 {
-    let wraps_up = |state: &ReservationState| matches!(state, ReservationState::WrapUp(_));
-    let active =
-        agent.reservations_counted_for_limit(queue).filter(|r| !wraps_up(&r.state)).count();
-    u32::try_from(active).unwrap_or(u32::MAX)
 }

@@ -1,7 +1,7 @@
 //! Finds the agents who could take a waiting conversation, now and later when less is required.
 //! Estimates of the waiting time use this. This module assigns nothing.
 
-use super::MatchingRules;
+use super::matching_rules::MatchingRules;
 use super::requirements::{ConversationRequirements, CurrentRequirements, current_requirements};
 use crate::ids::QueueId;
 use crate::language::Language;

@@ -3,12 +3,16 @@
 
 use super::tests::*;
 use super::*;
+use crate::ids::AgentId;
+use crate::language::Language;
 use crate::presence::ReservationState::{Active, Reserved, WrapUp};
-use crate::presence::{AgentQueueLimit, Reservation, ReservationState};
-use crate::skills::SkillRequirementStep;
+use crate::presence::{AgentQueueLimit, AgentView, Reservation, ReservationState};
+use crate::skills::{SkillRequirementStep, SkillRequirements};
 use crate::test_support::waiting_request;
+use crate::time::Millis;
 use proptest::prelude::*;
 use std::collections::HashMap;
+use std::sync::Arc;
 
 fn candidate_speaking(id: u128, codes: &[&str]) -> AgentCandidate {
     let mut agent = agent_view(id, 3, 0, AgentStatus::Online);

@@ -3,8 +3,9 @@
 //! decrease and ranks only increase, which keeps the sorting cheap.
 
 use super::candidate_state::{CandidateRank, CandidateState};
+use super::matching_rules::MatchingRules;
 use super::requirements::CurrentRequirements;
-use super::{MatchRequest, MatchingRules};
+use super::round_input::MatchRequest;
 use crate::ids::{AgentId, QueueId};
 use crate::language::Language;
 use crate::skills::Skills;

@@ -2,7 +2,9 @@
 //! language. Both relax with time, and a requirement that no signed-in agent fulfils is skipped. An
 //! agent who is suitable now must also be suitable later.
 
-use super::{AgentRejection, MatchRequest, MatchingRules};
+use super::matching_rules::MatchingRules;
+use super::round_input::MatchRequest;
+use super::round_outcome::AgentRejection;
 use crate::language::Language;
 use crate::presence::AgentView;
 use crate::queue::WaitingConversation;
@@ -124,4 +126,11 @@ pub fn current_requirements<'r>(
 pub(super) fn next_relaxation_after(request: &MatchRequest, waited: Millis) -> Option<Millis> {
     ConversationRequirements::from_waiting_conversation(&request.rules, &request.entry)
         .next_relaxation_after(waited)
+}
+
+impl MatchingRules {
+    /// Whether every agent of the queue is suitable for this conversation.
+    pub fn is_every_agent_suitable(&self, entry: &WaitingConversation) -> bool {
+        ConversationRequirements::from_waiting_conversation(self, entry).is_met_by_every_agent()
+    }
 }

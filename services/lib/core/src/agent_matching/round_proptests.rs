@@ -2,6 +2,7 @@
 
 use super::tests::*;
 use super::*;
+use crate::ids::{AgentId, ConversationId};
 use crate::test_support::waiting_request;
 use SelectionPolicy::{BestProficiency, LeastLoaded, LongestIdle};
 use proptest::prelude::*;

@@ -1,11 +1,16 @@
 //! Tests which agent gets which offer, case by case.
 
+pub(super) use crate::presence::AgentStatus;
+pub(super) use crate::test_support::{agent_id, agent_view, at_secs, queue_id, skills};
+
 use super::*;
 use crate::conversation::{QueueArrival, QueuedReason};
-pub(super) use crate::presence::AgentStatus;
-use crate::skills::SkillRequirementStep;
+use crate::ids::AgentId;
+use crate::presence::AgentView;
+use crate::skills::{SkillRequirementStep, SkillRequirements};
 use crate::test_support::waiting_request;
-pub(super) use crate::test_support::{agent_id, agent_view, at_secs, queue_id, skills};
+use crate::time::Millis;
+use std::sync::Arc;
 
 pub(super) fn candidate_from_view(view: AgentView) -> AgentCandidate {
     AgentCandidate::new(Arc::new(view))

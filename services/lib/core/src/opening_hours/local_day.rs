@@ -1,6 +1,6 @@
 //! The days of a time zone.
 
-use super::TIME_ZONES;
+use super::named_time_zone::TIME_ZONES;
 use crate::time::Timestamp;
 use jiff::ToSpan as _;
 

@@ -1,6 +1,7 @@
 //! Opening hours: a week of shifts, and dates that differ from it, in one time zone. This module
 //! reads no clock and no file, because the time zones are compiled into the binary.
 
+mod calendars;
 mod local_day;
 mod named_time_zone;
 mod open_times;
@@ -8,30 +9,27 @@ pub mod shift;
 pub mod stored_format;
 #[cfg(test)]
 mod tests;
+mod weekdays;
 
+pub use calendars::CalendarList;
 pub use local_day::day_bounds;
-pub use named_time_zone::NamedTimeZone;
-pub use open_times::OpeningState;
-pub use shift::OpeningShift;
+pub use named_time_zone::{NamedTimeZone, TIME_ZONES};
+pub use open_times::{OpeningState, open_time_since};
+pub use shift::{MAX_SHIFTS, OpeningShift};
+pub use stored_format::MAX_HOLIDAYS;
+pub use weekdays::parse_weekdays;
 
 pub(crate) use shift::parse_day_shifts;
-pub(crate) use stored_format::{StoredOpeningHours, parse_weekdays};
+pub(crate) use stored_format::StoredOpeningHours;
 
 use crate::problem::{self, Problem};
-use crate::time::{Millis, Timestamp};
+use crate::time::Timestamp;
 use jiff::civil::{Date, Weekday};
-use jiff::tz::{TimeZone, TimeZoneDatabase};
+use jiff::tz::TimeZone;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
-
-/// For one day.
-pub const MAX_SHIFTS: usize = 12;
-/// Dates that differ from their weekday.
-pub const MAX_HOLIDAYS: usize = 400;
-
-pub static TIME_ZONES: LazyLock<TimeZoneDatabase> = LazyLock::new(TimeZoneDatabase::bundled);
+use weekdays::{WEEKDAYS, weekday_index, weekday_name};
 
 /// Opening hours. Shifts of one day never overlap.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -75,7 +73,7 @@ impl OpeningHours {
         for day in parse_weekdays(days)? {
             let slot = &mut self.weekday_shifts[weekday_index(day)];
             if !slot.is_empty() {
-                return Err(problem::listed_twice(stored_format::weekday_name(day)));
+                return Err(problem::listed_twice(weekday_name(day)));
             }
             slot.clone_from(&shifts);
         }
@@ -126,14 +124,35 @@ impl OpeningHours {
     }
 }
 
-fn weekday_index(day: Weekday) -> usize {
-    usize::from(day.to_monday_zero_offset().unsigned_abs())
+impl TryFrom<StoredOpeningHours> for OpeningHours {
+    type Error = Problem;
+
+    fn try_from(stored: StoredOpeningHours) -> Result<Self, Problem> {
+        let mut hours = Self::new(&stored.zone)?;
+        for (days, shifts) in &stored.week {
+            hours.set_weekday_shifts(days, shifts)?;
+        }
+        for (date, shifts) in &stored.holidays {
+            hours.set_holiday_shifts(date, shifts)?;
+        }
+        Ok(hours)
+    }
 }
 
-/// The waiting time, counted by the opening hours.
-pub fn open_time_since(hours: Option<&OpeningHours>, since: Timestamp, now: Timestamp) -> Millis {
-    match hours {
-        Some(hours) => hours.open_time_between(since, now),
-        None => now.since(since),
+impl From<OpeningHours> for StoredOpeningHours {
+    fn from(hours: OpeningHours) -> Self {
+        let texts = |shifts: &[OpeningShift]| shifts.iter().map(ToString::to_string).collect();
+        let of_day = |(name, day): &(&str, Weekday)| {
+            let shifts = &hours.weekday_shifts[weekday_index(*day)];
+            (!shifts.is_empty()).then(|| ((*name).to_owned(), texts(shifts)))
+        };
+        let of_date = |(date, shifts): (&jiff::civil::Date, &Vec<OpeningShift>)| {
+            (date.to_string(), texts(shifts))
+        };
+        Self {
+            zone: hours.time_zone_name().to_owned(),
+            week: WEEKDAYS.iter().filter_map(of_day).collect(),
+            holidays: hours.holiday_shifts.iter().map(of_date).collect(),
+        }
     }
 }

@@ -1,8 +1,10 @@
 //! A time zone of the database that is compiled into the binary.
 
-use super::TIME_ZONES;
 use crate::time::Timestamp;
-use jiff::tz::TimeZone;
+use jiff::tz::{TimeZone, TimeZoneDatabase};
+use std::sync::LazyLock;
+
+pub static TIME_ZONES: LazyLock<TimeZoneDatabase> = LazyLock::new(TimeZoneDatabase::bundled);
 
 #[derive(Debug, Clone)]
 pub struct NamedTimeZone(TimeZone);

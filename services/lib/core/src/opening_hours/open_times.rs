@@ -143,3 +143,11 @@ impl OpenInterval {
         }
     }
 }
+
+/// The waiting time, counted by the opening hours.
+pub fn open_time_since(hours: Option<&OpeningHours>, since: Timestamp, now: Timestamp) -> Millis {
+    match hours {
+        Some(hours) => hours.open_time_between(since, now),
+        None => now.since(since),
+    }
+}

@@ -7,6 +7,9 @@ use std::str::FromStr;
 /// In minutes.
 const MINUTES_PER_DAY: u16 = 24 * 60;
 
+/// For one day.
+pub const MAX_SHIFTS: usize = 12;
+
 /// A shift within one day, in local time. `to_minute` is not included.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct OpeningShift {
@@ -57,8 +60,8 @@ fn parse_minute_of_day(text: &str) -> Option<u16> {
 
 /// The shifts of one day, sorted.
 pub fn parse_day_shifts(texts: &[impl AsRef<str>]) -> Result<Vec<OpeningShift>, Problem> {
-    if texts.len() > super::MAX_SHIFTS {
-        return Err(problem::too_many_shifts(super::MAX_SHIFTS));
+    if texts.len() > MAX_SHIFTS {
+        return Err(problem::too_many_shifts(MAX_SHIFTS));
     }
     let shifts: Result<Vec<OpeningShift>, _> =
         texts.iter().map(|text| text.as_ref().parse()).collect();

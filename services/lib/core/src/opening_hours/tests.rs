@@ -93,7 +93,10 @@ fn invalid_hours_are_rejected() {
     }
     let overlap = rejected("mon", &["12:00-14:00", "09:00-12:01"]);
     assert_eq!(overlap.to_string(), "the shifts 09:00-12:01 and 12:00-14:00 overlap");
-    assert_eq!(rejected("mon", &["09:00-10:00"; 13]), problem::too_many_shifts(super::MAX_SHIFTS));
+    assert_eq!(
+        rejected("mon", &["09:00-10:00"; 13]),
+        problem::too_many_shifts(super::shift::MAX_SHIFTS)
+    );
 
     hours.set_weekday_shifts("fri-mon", &["09:00-10:00"]).unwrap();
     let again = hours.set_weekday_shifts("sun", &["11:00-12:00"]).unwrap_err();

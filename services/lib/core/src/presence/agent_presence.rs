@@ -3,12 +3,13 @@
 
 use super::agent_queue_limit::AgentQueueLimit;
 use super::agent_view::{AgentProfile, AgentStatus, AgentView, Reservation, ReservationState};
-use super::command::{AgentKey, PresenceRejection};
+use super::command::AgentKey;
 use super::limits::{
     DISCONNECT_GRACE, MAX_AGENT_CONNECTIONS, MAX_AGENT_LANGUAGES, MAX_AGENT_QUEUES, MAX_CAPACITY,
     MAX_EXPIRED_RESERVATIONS, MAX_NAME_CHARS, MAX_RESERVATION_TIME, MAX_STATUS_REASON_BYTES,
     MAX_WRAP_UP, MIN_CAPACITY, ON_CALL_GRACE,
 };
+use super::rejection::PresenceRejection;
 use crate::ids::{ConnectionId, ConversationId, NodeId};
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};

@@ -2,8 +2,8 @@
 //!
 //! This module does not detect dead nodes. `PresenceAction::RemoveNode` reports them.
 
-use super::command::PresenceRejection;
 use super::limits::{MAX_ADDRESS_BYTES, MAX_FORMER_NODES, MAX_NODES};
+use super::rejection::PresenceRejection;
 use crate::cluster::delivery_key::DeliveryKey;
 use crate::format::DataFormat;
 use crate::ids::{InvalidId, NodeId};

@@ -17,6 +17,7 @@ pub mod limits;
 mod placement;
 mod plan;
 mod recent_requests;
+mod rejection;
 mod state;
 #[cfg(test)]
 mod tests;
@@ -26,10 +27,10 @@ pub use agent_queue_limit::AgentQueueLimit;
 pub use agent_view::{AgentProfile, AgentStatus, AgentView, Reservation, ReservationState};
 pub use cluster_nodes::{ClusterNode, NodeRole, build_node_id, node_name};
 pub use command::{
-    AgentKey, AppliedPresenceCommand, PresenceAction, PresenceCommand, PresenceRejection,
-    PresenceReply, RequestId,
+    AgentKey, AppliedPresenceCommand, PresenceAction, PresenceCommand, PresenceReply, RequestId,
 };
 pub use founding::{FoundingProgress, FoundingStep, next_founding_step};
 pub use placement::{PlacedBy, RoleShard, ShardMove, ShardPlacement};
 pub use plan::plan_placement;
+pub use rejection::PresenceRejection;
 pub use state::PresenceState;

@@ -4,7 +4,7 @@
 //! epoch until the owner releases it or it is assigned again.
 
 use super::cluster_nodes::{ClusterNodes, NodeRole};
-use super::command::PresenceRejection;
+use super::rejection::PresenceRejection;
 use crate::cluster::shard::ShardId;
 use crate::ids::{Epoch, NodeId};
 use crate::time::Timestamp;

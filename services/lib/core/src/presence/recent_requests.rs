@@ -1,7 +1,8 @@
 //! Remembers the latest requests and their outcomes, so that a retried command acts only once.
 
-use super::command::{PresenceRejection, RequestId};
+use super::command::RequestId;
 use super::limits::MAX_REMEMBERED_REQUESTS;
+use super::rejection::PresenceRejection;
 use serde::{Deserialize, Serialize};
 use std::collections::{HashMap, VecDeque};
 

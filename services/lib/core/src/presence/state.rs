@@ -4,12 +4,12 @@ use super::agent_presence::{AgentPresence, check_agent_profile};
 use super::agent_view::AgentView;
 use super::cluster_nodes::{ClusterNode, ClusterNodes, NodeRole};
 use super::command::{
-    AgentKey, AppliedPresenceCommand, PresenceAction, PresenceCommand, PresenceRejection,
-    PresenceReply,
+    AgentKey, AppliedPresenceCommand, PresenceAction, PresenceCommand, PresenceReply,
 };
 use super::limits::MAX_AGENTS;
 use super::placement::{PlacementTable, RoleShard, ShardMove, ShardPlacement};
 use super::recent_requests::RecentRequests;
+use super::rejection::PresenceRejection;
 use crate::format::DataFormat;
 use crate::ids::{AgentId, Epoch, NodeId, SiteId};
 use crate::time::Timestamp;
@@ -362,15 +362,15 @@ impl PresenceState {
     fn build_reply(
         &self,
         outcome: Result<(), PresenceRejection>,
-        subject: ReplyContent,
+        subject: ReplySelection,
     ) -> PresenceReply {
         match (outcome, subject) {
             (Err(rejection), _) => PresenceReply::Rejected(rejection),
-            (Ok(()), ReplyContent::Nothing) => PresenceReply::Done,
-            (Ok(()), ReplyContent::Shards(shards)) => {
+            (Ok(()), ReplySelection::Nothing) => PresenceReply::Done,
+            (Ok(()), ReplySelection::Shards(shards)) => {
                 PresenceReply::Shards(self.collect_placements(&shards))
             }
-            (Ok(()), ReplyContent::Agent(key)) => match self.agents.get(&key) {
+            (Ok(()), ReplySelection::Agent(key)) => match self.agents.get(&key) {
                 Some(agent) => PresenceReply::Agent(agent.agent_view().clone()),
                 None => PresenceReply::Done,
             },
@@ -378,17 +378,17 @@ impl PresenceState {
     }
 }
 
-/// The content of a reply.
-enum ReplyContent {
+/// The part of the state that the reply to a command contains.
+enum ReplySelection {
     Nothing,
     Agent(AgentKey),
     Shards(Vec<RoleShard>),
 }
 
-fn choose_reply_content(action: &PresenceAction) -> ReplyContent {
+fn choose_reply_content(action: &PresenceAction) -> ReplySelection {
     match action {
         #[cfg(feature = "next-format")]
-        PresenceAction::NextFormat => ReplyContent::Nothing,
+        PresenceAction::NextFormat => ReplySelection::Nothing,
         PresenceAction::Expire
         | PresenceAction::ActivateFormat { .. }
         | PresenceAction::JoinNode { .. }
@@ -397,18 +397,18 @@ fn choose_reply_content(action: &PresenceAction) -> ReplyContent {
         | PresenceAction::RemoveSite { .. }
         | PresenceAction::Reserve { .. }
         | PresenceAction::Confirm { .. }
-        | PresenceAction::Release { .. } => ReplyContent::Nothing,
+        | PresenceAction::Release { .. } => ReplySelection::Nothing,
         PresenceAction::AssignShards { role, shards, .. }
-        | PresenceAction::MoveShards { role, shards, .. } => ReplyContent::Shards(
+        | PresenceAction::MoveShards { role, shards, .. } => ReplySelection::Shards(
             shards.iter().map(|s| RoleShard { role: *role, shard: *s }).collect(),
         ),
-        PresenceAction::ReleaseShards { role, shards, .. } => ReplyContent::Shards(
+        PresenceAction::ReleaseShards { role, shards, .. } => ReplySelection::Shards(
             shards.iter().map(|(s, _)| RoleShard { role: *role, shard: *s }).collect(),
         ),
         PresenceAction::Connect { key, .. }
         | PresenceAction::Disconnect { key, .. }
         | PresenceAction::SetStatus { key, .. }
-        | PresenceAction::SetOnCall { key, .. } => ReplyContent::Agent(key.clone()),
+        | PresenceAction::SetOnCall { key, .. } => ReplySelection::Agent(key.clone()),
     }
 }
 

@@ -25,10 +25,52 @@ mod rules;
 mod settings;
 mod values;
 
-pub use requests::*;
-pub use rules::*;
-pub use settings::*;
-pub use values::*;
+pub use requests::{
+    company_conflict, company_in_condition, import_being_undone, in_use, invalid_company_domain,
+    invalid_image, invalid_model_key, model_budget_used_up, model_returns_no_step, not_a_bot,
+    not_in_past, old_desk_busy, old_desk_failed, old_desk_rejects_token, old_desk_status,
+    provider_rejected, public_domain, receiver_not_public, receiver_status, receiver_timed_out,
+    receiver_unreachable, recipient_blocked, recipient_has_conversation, recipient_opted_out,
+    shopify_access_denied, stale_article, stale_configuration, unreadable_model_key,
+    unusable_answer, used_for_other_content, webhook_without_secret,
+};
+pub use rules::{
+    action_after_resolve, action_after_snooze, action_only_in_rule, after_erasure,
+    already_resolved, condition_needs_delay, condition_not_for_trigger, due_without_target,
+    every_not_for_trigger, invite_in_conversation, late_without_target, move_needs_late,
+    name_in_greeting, no_agreeing_choice, no_conversation_yet, no_such_question_asked,
+    question_answers_itself, question_not_asked, resolve_after_question, resolve_hides_question,
+    rule_answers_itself, same_hours, score_without_survey, served_at_start, snooze_hides_message,
+    snooze_needs_duration, snooze_while_overdue, stars_without_rating, tags_at_start,
+    too_many_delays, too_many_rule_times, variants_need_one_message, variants_need_shorter_name,
+    webhook_is_card,
+};
+pub use settings::{
+    action_without_sender, actions_beside_choices, address_of_other_site,
+    attachments_kept_too_long, choices_of_other_kind, delay_of_immediate_rule,
+    domain_of_other_site, events_with_only_from_rules, invalid_json_schema, last_administrator,
+    long_greetings, long_rules, long_widget_texts, needs_consent_question, needs_first_letter,
+    nobody_has_capacity, nobody_has_languages, nobody_has_skill, nobody_meets_last_step,
+    not_for_format, not_with_only_unread_after, plus_in_address, queue_cycle, queue_still_served,
+    relax_without_require, reserved_choice, same_priority, site_without_sender, step_not_later,
+    step_requires_more, supervising_bot, unknown_name, unreachable_route, wait_at_limit,
+    webhook_unfit_for_action,
+};
+pub use values::{
+    after_is_missing, control_characters_in_name, credentials_in_url, empty_list, empty_name,
+    empty_text, invalid_account_email, invalid_channel_name, invalid_characters, invalid_color,
+    invalid_date, invalid_domain, invalid_duration, invalid_email, invalid_language_tag,
+    invalid_link, invalid_model_url, invalid_origin, invalid_phone_number, invalid_public_key,
+    invalid_range, invalid_share, invalid_shift, invalid_slug, invalid_snooze, invalid_webhook_url,
+    invalid_website_url, invite_without_text, listed_twice, long_document, long_email, long_name,
+    long_text, long_url, misplaced_wildcard, missing_field, more_than_origin, needs_template,
+    never_in_range, never_opens, no_choices, no_events, no_queues, not_one_line, not_one_of,
+    not_trimmed_line, not_whole_minutes, not_whole_number, origin_without_scheme, out_of_range,
+    shift_ends_too_early, shifts_overlap, too_many_api_keys, too_many_assistant_tests,
+    too_many_canned_replies, too_many_channels, too_many_entries, too_many_holidays,
+    too_many_lines, too_many_names, too_many_secrets, too_many_shifts, too_many_steps,
+    too_many_websites, unknown_language, unknown_time_zone, unknown_weekday, wrong_length,
+};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("{text}")]

@@ -29,9 +29,7 @@ pub use alarm_schedule::{AlarmSchedule, SNOOZED_TIMER_HORIZON};
 pub use alarms::{AlarmAssessment, DueAction, ObservedConversation, QueueAlarmSettings};
 pub use queue_limits::{QueueLimits, UnservedConversations, UnservedPolicy};
 pub use shared_capacity::{OnlineAgentCounts, SharedCapacity};
-pub use site_queues::{
-    MAX_TOMBSTONES, OfferState, PriorityAndWeight, QueueCounts, QueuedConversation, SiteQueues,
-    SiteQueuesChange,
-};
+pub use site_queues::{MAX_TOMBSTONES, SiteQueues, SiteQueuesChange};
 pub use wait_estimate::{HandlingTimes, QueueChatSlots, WaitEstimate};
-pub use waiting_conversation::{OrderKey, WaitingConversation};
+pub use waiting_conversation::{OrderKey, PriorityAndWeight, WaitingConversation};
+pub use waiting_queue::{OfferState, QueueCounts, QueuedConversation};

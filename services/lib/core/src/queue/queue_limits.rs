@@ -2,8 +2,9 @@
 //! when the queue was full, or have waited for too long. The configuration decides what happens to
 //! them. A conversation that had an agent never leaves because of its time of arrival.
 
-use super::site_queues::{OfferState, SiteQueues};
+use super::site_queues::SiteQueues;
 use super::waiting_conversation::WaitingConversation;
+use super::waiting_queue::OfferState;
 use crate::conversation::{ContactStatus, QueuedReason, UnservedAction, UnservedReason};
 use crate::ids::{ConversationId, QueueId};
 use crate::opening_hours::{OpeningHours, OpeningState, open_time_since};

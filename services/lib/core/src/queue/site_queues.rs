@@ -1,8 +1,8 @@
 //! The waiting conversations of one site, by queue.
 
 use super::wait_estimate::{QueueChatSlots, WaitEstimate};
-use super::waiting_conversation::{OrderKey, WaitingConversation};
-use super::waiting_queue::WaitingQueue;
+use super::waiting_conversation::{OrderKey, PriorityAndWeight, WaitingConversation};
+use super::waiting_queue::{OfferState, QueueCounts, QueuedConversation, WaitingQueue};
 use crate::conversation::{ConversationPhase, ConversationSummary};
 use crate::ids::{ConversationId, QueueId, Seq};
 use crate::time::{Millis, Timestamp};
@@ -13,41 +13,6 @@ use std::collections::{HashMap, VecDeque};
 /// × about 100 bytes are 1 MB. The oldest is forgotten first. If its summary arrives even later,
 /// the reconciler of the role `queueing` removes the conversation again.
 pub const MAX_TOMBSTONES: usize = 10_000;
-
-/// The priority and weight that a queue's configuration gives to waiting conversations.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct PriorityAndWeight {
-    /// Priority, in minutes of waiting time.
-    pub priority_minutes: u32,
-    /// Slots of an agent that one chat takes.
-    pub weight: u32,
-}
-
-/// Whether a waiting conversation has an open offer.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum OfferState {
-    /// No agent has an open offer.
-    NotOffered,
-    /// An agent has an open offer. The conversation keeps its place.
-    Offered,
-}
-
-/// A waiting conversation, and whether it has an open offer.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct QueuedConversation {
-    pub entry: WaitingConversation,
-    pub offer_state: OfferState,
-}
-
-/// The number of conversations in a queue.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct QueueCounts {
-    /// Without an open offer.
-    pub waiting: u32,
-    pub offered: u32,
-    /// When the conversation that waits longest began to wait. It need not be the next one.
-    pub oldest_since: Option<Timestamp>,
-}
 
 /// How a summary has changed the queues.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

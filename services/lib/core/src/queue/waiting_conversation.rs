@@ -1,12 +1,20 @@
 //! A waiting conversation, and its place in the order.
 
-use super::site_queues::PriorityAndWeight;
 use crate::conversation::{ContactStatus, ConversationSummary, QueueArrival, QueuedReason};
 use crate::ids::{AgentId, ConversationId, Seq};
 use crate::language::Language;
 use crate::skills::Skills;
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
+
+/// The priority and weight that a queue's configuration gives to waiting conversations.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct PriorityAndWeight {
+    /// Priority, in minutes of waiting time.
+    pub priority_minutes: u32,
+    /// Slots of an agent that one chat takes.
+    pub weight: u32,
+}
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WaitingConversation {

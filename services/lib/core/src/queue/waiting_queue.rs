@@ -2,12 +2,37 @@
 //! going through all conversations.
 
 use super::order_statistic_set::OrderStatisticSet;
-use super::site_queues::{OfferState, QueueCounts, QueuedConversation};
 use super::wait_estimate::HandlingTimes;
-use super::waiting_conversation::OrderKey;
+use super::waiting_conversation::{OrderKey, WaitingConversation};
 use crate::ids::ConversationId;
 use crate::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
+
+/// The number of conversations in a queue.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct QueueCounts {
+    /// Without an open offer.
+    pub waiting: u32,
+    pub offered: u32,
+    /// When the conversation that waits longest began to wait. It need not be the next one.
+    pub oldest_since: Option<Timestamp>,
+}
+
+/// A waiting conversation, and whether it has an open offer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct QueuedConversation {
+    pub entry: WaitingConversation,
+    pub offer_state: OfferState,
+}
+
+/// Whether a waiting conversation has an open offer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OfferState {
+    /// No agent has an open offer.
+    NotOffered,
+    /// An agent has an open offer. The conversation keeps its place.
+    Offered,
+}
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct WaitingQueue {

@@ -1,7 +1,5 @@
 //! The waits to which rules on `late` and `unanswered` react.
 
-use super::{Rule, SiteRules};
-use crate::ids::QueueId;
 use crate::time::Millis;
 use serde::{Deserialize, Serialize};
 
@@ -21,18 +19,4 @@ pub enum AlarmKind {
 pub struct AlarmTime {
     pub kind: AlarmKind,
     pub after: Millis,
-}
-
-impl SiteRules {
-    /// Each time once, for a queue with this SLA target.
-    pub fn alarm_times(&self, queue: &QueueId, answer_within: Option<Millis>) -> Vec<AlarmTime> {
-        let rules = self.enabled_rules().filter(|rule| rule.conditions.allows_queue(queue));
-        let mut times: Vec<_> = rules
-            .filter_map(Rule::causing_alarm)
-            .filter_map(|(kind, after)| Some(AlarmTime { kind, after: after.or(answer_within)? }))
-            .collect();
-        times.sort_unstable();
-        times.dedup();
-        times
-    }
 }

@@ -1,10 +1,10 @@
 //! The causes to which rules react, and the conditions under which they fire.
 
-use super::{AlarmKind, GivenAnswer, MAX_RULES_PER_CAUSE, Rule, RuleTrigger};
+use super::{AlarmKind, GivenAnswer};
 use crate::ids::{CalendarId, QuestionId, QueueId};
 use crate::opening_hours::OpeningHours;
 use crate::problem::{self, Problem};
-use crate::queue_routes::{RouteConditions, VisitContext, WordIndex, alternatives};
+use crate::queue_routes::{RouteConditions, alternatives};
 use crate::setting_schema::Format;
 use crate::tickets::Target;
 use crate::time::{Millis, Timestamp};
@@ -113,67 +113,6 @@ pub enum RuleCause<'e> {
     Rated,
 }
 
-impl RuleCause<'_> {
-    /// Checks the trigger, and the conditions that belong to it.
-    fn triggers_rule(self, rule: &Rule) -> bool {
-        let when = &rule.conditions;
-        match (self, rule.trigger) {
-            (Self::Started { .. }, RuleTrigger::Started)
-            | (Self::Message(_), RuleTrigger::Message)
-            | (Self::Rated, RuleTrigger::Rated) => true,
-            (Self::Answered(answer), RuleTrigger::Answered) => when.answer_holds(answer),
-            (Self::Due(target), RuleTrigger::Due) => {
-                when.target.is_empty() || when.target.contains(&target)
-            }
-            (Self::Overdue { kind, after }, _) => {
-                let causing_alarm = rule.causing_alarm();
-                causing_alarm == Some((kind, None)) || causing_alarm == Some((kind, Some(after)))
-            }
-            (Self::Resolved(side), RuleTrigger::Resolved) => {
-                rule.after.is_none() && when.by.is_none_or(|by| by == side)
-            }
-            (Self::DelayEnded { side, chat_count }, RuleTrigger::Resolved) => {
-                when.by.is_none_or(|by| by == side)
-                    && when.chats.is_none_or(|range| range.contains(chat_count))
-            }
-            _ => false,
-        }
-    }
-
-    /// The rules among `candidates` that fire, in their order.
-    pub fn select_rules<'r>(
-        self,
-        candidates: impl Iterator<Item = &'r Rule>,
-        facts: &RuleFacts<'_>,
-        calendars: &BTreeMap<CalendarId, Arc<OpeningHours>>,
-        now: Timestamp,
-    ) -> Vec<&'r Rule> {
-        let text = match self {
-            Self::Started { first_message: text } | Self::Message(text) => text,
-            _ => "",
-        };
-        let visit = VisitContext {
-            page: facts.page,
-            language: facts.language,
-            attributes: &facts.attributes,
-            text,
-            channel: facts.channel,
-            now,
-            calendars,
-        };
-
-        let words = WordIndex::new(text);
-        let fires = |rule: &&Rule| {
-            let when = &rule.conditions;
-            self.triggers_rule(rule)
-                && when.state_holds(facts)
-                && when.visit.find_failed_condition(&visit, &words).is_none()
-                && when.hours_hold(calendars, now)
-        };
-        candidates.filter(fires).take(MAX_RULES_PER_CAUSE).collect()
-    }
-}
-
 /// The part of a conversation's state on which conditions depend.
 pub struct RuleFacts<'c> {
     pub page: &'c str,
@@ -208,7 +147,7 @@ impl RuleConditions {
             && !self.outside.as_ref().is_some_and(is_open)
     }
 
-    fn state_holds(&self, facts: &RuleFacts<'_>) -> bool {
+    pub(super) fn state_holds(&self, facts: &RuleFacts<'_>) -> bool {
         let has_tag = |wanted: &String| facts.tags.iter().any(|tag| &**tag == wanted.as_str());
         self.allows_queue(facts.queue)
             && (self.tag.is_empty() || self.tag.iter().any(has_tag))
@@ -218,7 +157,7 @@ impl RuleConditions {
             && self.agreed.as_ref().is_none_or(|name| facts.agreed_questions.contains(name))
     }
 
-    fn answer_holds(&self, answer: &GivenAnswer) -> bool {
+    pub(super) fn answer_holds(&self, answer: &GivenAnswer) -> bool {
         let is_chosen = |name: &String| answer.choice() == Some(name.as_str());
         let number = answer.survey_number().map(u32::from);
         self.allows_question(&answer.question)

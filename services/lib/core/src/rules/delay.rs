@@ -1,7 +1,8 @@
 //! Delayed rules: `on: resolved` with `after`. Decides when such a rule is due. It must never be
 //! due for a conversation that ended before the rule came into force, or long after its time.
 
-use super::{Rule, RuleTrigger, SiteRules};
+use super::trigger::RuleTrigger;
+use super::{Rule, SiteRules};
 use crate::time::{Millis, Timestamp};
 
 /// A rule may fire late by its own delay, within these bounds.

@@ -2,10 +2,11 @@
 //! each rule about words that it does not contain.
 
 use super::conditions::{RuleCause, RuleFacts};
-use super::{Rule, RuleTrigger, SiteRules};
+use super::trigger::RuleTrigger;
+use super::{MAX_RULES_PER_CAUSE, Rule, SiteRules};
 use crate::ids::{CalendarId, QueueId};
 use crate::opening_hours::OpeningHours;
-use crate::queue_routes::{ReceptionPolicy, WordFilter};
+use crate::queue_routes::{ReceptionPolicy, VisitContext, WordFilter, WordIndex};
 use crate::tickets::TicketPolicy;
 use crate::time::Timestamp;
 use std::collections::BTreeMap;
@@ -100,5 +101,66 @@ impl RuleEngine {
         positions.dedup();
         let candidates = positions.into_iter().map(|position| &self.site_rules.rules[position]);
         cause.select_rules(candidates, &collect_facts(), &self.calendars, now)
+    }
+}
+
+impl RuleCause<'_> {
+    /// Checks the trigger, and the conditions that belong to it.
+    fn triggers_rule(self, rule: &Rule) -> bool {
+        let when = &rule.conditions;
+        match (self, rule.trigger) {
+            (Self::Started { .. }, RuleTrigger::Started)
+            | (Self::Message(_), RuleTrigger::Message)
+            | (Self::Rated, RuleTrigger::Rated) => true,
+            (Self::Answered(answer), RuleTrigger::Answered) => when.answer_holds(answer),
+            (Self::Due(target), RuleTrigger::Due) => {
+                when.target.is_empty() || when.target.contains(&target)
+            }
+            (Self::Overdue { kind, after }, _) => {
+                let causing_alarm = rule.causing_alarm();
+                causing_alarm == Some((kind, None)) || causing_alarm == Some((kind, Some(after)))
+            }
+            (Self::Resolved(side), RuleTrigger::Resolved) => {
+                rule.after.is_none() && when.by.is_none_or(|by| by == side)
+            }
+            (Self::DelayEnded { side, chat_count }, RuleTrigger::Resolved) => {
+                when.by.is_none_or(|by| by == side)
+                    && when.chats.is_none_or(|range| range.contains(chat_count))
+            }
+            _ => false,
+        }
+    }
+
+    /// The rules among `candidates` that fire, in their order.
+    pub fn select_rules<'r>(
+        self,
+        candidates: impl Iterator<Item = &'r Rule>,
+        facts: &RuleFacts<'_>,
+        calendars: &BTreeMap<CalendarId, Arc<OpeningHours>>,
+        now: Timestamp,
+    ) -> Vec<&'r Rule> {
+        let text = match self {
+            Self::Started { first_message: text } | Self::Message(text) => text,
+            _ => "",
+        };
+        let visit = VisitContext {
+            page: facts.page,
+            language: facts.language,
+            attributes: &facts.attributes,
+            text,
+            channel: facts.channel,
+            now,
+            calendars,
+        };
+
+        let words = WordIndex::new(text);
+        let fires = |rule: &&Rule| {
+            let when = &rule.conditions;
+            self.triggers_rule(rule)
+                && when.state_holds(facts)
+                && when.visit.find_failed_condition(&visit, &words).is_none()
+                && when.hours_hold(calendars, now)
+        };
+        candidates.filter(fires).take(MAX_RULES_PER_CAUSE).collect()
     }
 }

@@ -1,15 +1,11 @@
 //! Invitations, which the widget shows without a connection. Their public form must never contain
 //! another rule.
 
-use super::{Rule, RuleTrigger, SiteRules};
-use crate::ids::CalendarId;
+use super::trigger::RuleTrigger;
 use crate::localized_text::LocalizedText;
-use crate::opening_hours::OpeningHours;
 use crate::setting_schema::{MaxBytes, PercentText};
-use crate::time::{Millis, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The name of the variant that shows nothing.
@@ -87,7 +83,7 @@ impl Invitation {
         self.variant_text(name).is_some() || name == CONTROL_GROUP && self.control_percent > 0
     }
 
-    fn public_variants(&self) -> Vec<PublicVariant> {
+    pub(super) fn public_variants(&self) -> Vec<PublicVariant> {
         let shown_percent = 100_u32.saturating_sub(self.control_percent);
         let count = self.variants().count() as u32;
         let shown = self.variants().zip(0_u32..).map(|((name, text), nth)| PublicVariant {
@@ -98,32 +94,5 @@ impl Invitation {
         let control =
             PublicVariant { name: CONTROL_GROUP.into(), weight: self.control_percent, text: None };
         shown.chain((control.weight > 0).then_some(control)).collect()
-    }
-}
-
-impl SiteRules {
-    pub fn public_invitations(
-        &self,
-        calendars: &BTreeMap<CalendarId, Arc<OpeningHours>>,
-        now: Timestamp,
-    ) -> Vec<PublicInvitation> {
-        let to_public = |rule: &Rule| {
-            let variants = rule.invitation()?.public_variants();
-            let when = &rule.conditions;
-            Some(PublicInvitation {
-                rule: rule.name.clone(),
-                on: rule.trigger,
-                after_ms: rule.after.map_or(0, Millis::get),
-                every_ms: rule.every.map(Millis::get),
-                page: when.visit.page.clone(),
-                language: when.visit.language.clone(),
-                event: when.event.clone(),
-                min_visits: when.visits.and_then(|visits| visits.min),
-                max_visits: when.visits.and_then(|visits| visits.max),
-                open: when.hours_hold(calendars, now),
-                variants,
-            })
-        };
-        self.enabled_rules().filter_map(to_public).collect()
     }
 }

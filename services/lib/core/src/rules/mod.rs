@@ -14,9 +14,10 @@ mod engine;
 mod invitation;
 mod question;
 pub mod texts;
+mod trigger;
 mod variants;
 
-pub use action::{PriorityChange, RuleAction, RuleActionKind};
+pub use action::{MAX_ACTIONS, PriorityChange, RuleAction, RuleActionKind};
 pub use alarm_kind::{AlarmKind, AlarmTime};
 pub use assistant_settings::AssistantSettings;
 pub use conditions::{NumberRange, ResolvingSide, RuleConditions};
@@ -28,77 +29,30 @@ pub use question::{
     QuestionKind,
 };
 pub use texts::fill_in_name;
+pub use trigger::RuleTrigger;
 
 pub(crate) use conditions::{RuleCause, RuleFacts};
 pub(crate) use texts::{
     ANYTHING_ELSE, BuiltInText, TALK_TO_A_PERSON, built_in_text, find_built_in_text,
 };
 
-use crate::ids::QuestionId;
+use crate::ids::{CalendarId, QuestionId, QueueId};
 use crate::localized_text::LocalizedText;
+use crate::opening_hours::OpeningHours;
 use crate::setting_schema::{Format, MaxBytes, OptionalDuration};
 use crate::time::{Millis, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::sync::Arc;
-use strum::{IntoStaticStr, VariantArray};
 
 /// For one site.
 pub const MAX_RULES: usize = 256;
 pub const MAX_QUESTIONS: usize = 128;
-/// For one rule, question or choice.
-pub const MAX_ACTIONS: usize = 8;
+
 /// Bounds the events that one message can cause.
 pub const MAX_RULES_PER_CAUSE: usize = 8;
 pub const MAX_RULE_NAME_BYTES: usize = 80;
-
-#[derive(
-    Debug,
-    Clone,
-    Copy,
-    PartialEq,
-    Eq,
-    Serialize,
-    Deserialize,
-    JsonSchema,
-    IntoStaticStr,
-    VariantArray,
-)]
-#[serde(rename_all = "snake_case")]
-#[strum(serialize_all = "snake_case")]
-pub enum RuleTrigger {
-    /// A page is open. The widget evaluates it.
-    Visit,
-    /// The page reports an event. The widget evaluates it.
-    Event,
-    /// A conversation starts.
-    Started,
-    /// The visitor writes. An answer to a question does not count.
-    Message,
-    /// The visitor answers a question.
-    Answered,
-    /// The team does not answer. A live chat must have an agent.
-    Unanswered,
-    /// The conversation waits too long in its queue.
-    Late,
-    /// A target of the queue is missed.
-    Due,
-    /// A person ends the conversation. With `after`, the rule is a delayed rule.
-    Resolved,
-    /// The visitor rates the conversation.
-    Rated,
-    /// An agent runs the rule as a macro.
-    Hand,
-}
-
-impl RuleTrigger {
-    pub const ALL: &[Self] = Self::VARIANTS;
-
-    /// The name in the document and in the client protocol.
-    pub fn as_str(self) -> &'static str {
-        self.into()
-    }
-}
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(title = "Rule", extend("x-key" = "name"))]
@@ -224,5 +178,42 @@ impl SiteRules {
     /// The rules that agents run by hand.
     pub fn macros(&self) -> impl Iterator<Item = &Rule> {
         self.enabled_rules().filter(|rule| rule.trigger == RuleTrigger::Hand)
+    }
+
+    pub fn public_invitations(
+        &self,
+        calendars: &BTreeMap<CalendarId, Arc<OpeningHours>>,
+        now: Timestamp,
+    ) -> Vec<PublicInvitation> {
+        let to_public = |rule: &Rule| {
+            let variants = rule.invitation()?.public_variants();
+            let when = &rule.conditions;
+            Some(PublicInvitation {
+                rule: rule.name.clone(),
+                on: rule.trigger,
+                after_ms: rule.after.map_or(0, Millis::get),
+                every_ms: rule.every.map(Millis::get),
+                page: when.visit.page.clone(),
+                language: when.visit.language.clone(),
+                event: when.event.clone(),
+                min_visits: when.visits.and_then(|visits| visits.min),
+                max_visits: when.visits.and_then(|visits| visits.max),
+                open: when.hours_hold(calendars, now),
+                variants,
+            })
+        };
+        self.enabled_rules().filter_map(to_public).collect()
+    }
+
+    /// Each time once, for a queue with this SLA target.
+    pub fn alarm_times(&self, queue: &QueueId, answer_within: Option<Millis>) -> Vec<AlarmTime> {
+        let rules = self.enabled_rules().filter(|rule| rule.conditions.allows_queue(queue));
+        let mut times: Vec<_> = rules
+            .filter_map(Rule::causing_alarm)
+            .filter_map(|(kind, after)| Some(AlarmTime { kind, after: after.or(answer_within)? }))
+            .collect();
+        times.sort_unstable();
+        times.dedup();
+        times
     }
 }

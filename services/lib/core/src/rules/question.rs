@@ -1,7 +1,6 @@
 //! The questions that a site has configured.
 
-use super::MAX_ACTIONS;
-use super::action::RuleAction;
+use super::action::{MAX_ACTIONS, RuleAction};
 use crate::ids::{QuestionId, Seq};
 use crate::localized_text::LocalizedText;
 use crate::setting_schema::{Format, MaxBytes};

@@ -1,7 +1,7 @@
 //! Values that a document writes as text, such as durations. A field names its form with
 //! `#[serde(with = "…")]`, which also gives the field its schema.
 
-use super::Format;
+use super::format::Format;
 use crate::problem::{self, Problem};
 use crate::time::Millis;
 use schemars::{JsonSchema, Schema, SchemaGenerator};

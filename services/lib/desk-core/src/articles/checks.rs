@@ -1,12 +1,11 @@
 //! Trims what people write into an article, and checks its limits.
 
-use super::{Article, ArticleText};
+use super::{Article, ArticleText, MAX_ANSWER_BYTES};
 use frontdesk_core::ids::slug_problem;
 use frontdesk_core::problem;
 use frontdesk_core::problem::Problem;
 use frontdesk_core::text::{cut_to_bytes, fold_words};
 
-pub(super) const MAX_ANSWER_BYTES: usize = 2_000;
 const MAX_LINE_BYTES: usize = 500;
 const MAX_LIST_LINES: usize = 100;
 pub const MAX_BODY_BYTES: usize = 100_000;

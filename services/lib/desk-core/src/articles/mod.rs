@@ -26,6 +26,8 @@ use std::collections::BTreeSet;
 /// The address of an uploaded picture is this path and its id.
 pub const PICTURE_PATH: &str = "/v1/images/";
 
+const MAX_ANSWER_BYTES: usize = 2_000;
+
 /// One version of an article. `articles.proto` explains the fields.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Article {
@@ -161,7 +163,7 @@ impl ArticleText {
         if !self.short_answer.is_empty() {
             return &self.short_answer;
         }
-        render::first_paragraph(&self.body, checks::MAX_ANSWER_BYTES).unwrap_or(&self.title)
+        render::first_paragraph(&self.body, MAX_ANSWER_BYTES).unwrap_or(&self.title)
     }
 
     fn wording(&self) -> [&str; 3] {

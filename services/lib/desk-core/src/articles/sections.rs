@@ -1,8 +1,7 @@
 //! Cuts an article into sections that fit into a chat message. A section never contains a comment.
 
-use super::checks::MAX_ANSWER_BYTES;
 use super::render::{HeadingAnchors, choose_options, drop_comments};
-use super::{Article, ArticleText};
+use super::{Article, ArticleText, MAX_ANSWER_BYTES};
 use frontdesk_core::messages::parser::parse_within_limits;
 use frontdesk_core::stable_hash::hash_bytes;
 use frontdesk_core::text::cut_to_bytes;

@@ -13,14 +13,16 @@
 //! record that it needs at once. Both may write at the same time, so a change replaces whole
 //! records, and only if their versions still match.
 
+mod address_owners;
 mod authorship;
+mod facts;
 mod learning;
 mod releases;
 
+pub use address_owners::{AccountEmail, AddressReleases};
 pub use authorship::{find_doubtful_sender, may_belong_to_address_owner};
+pub use facts::CustomerFacts;
 pub use frontdesk_core::conversation::VerifiedCustomer;
-pub use learning::CustomerFacts;
-pub use releases::{AccountEmail, AddressReleases};
 
 use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress, SenderCheck, VerifiedAddress};
 use frontdesk_core::conversation::{
@@ -28,7 +30,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::ids::{CompanyId, CustomerId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::visitor_ids::customer_visitor_id;
+use frontdesk_core::visitor_ids::{address_key, customer_visitor_id};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -276,6 +278,22 @@ impl CustomerRecord {
         ];
         let (field, _, limit, unit) = limits.into_iter().find(|(_, size, max, _)| size > max)?;
         Some((field, format!("has at most {limit} {unit}")))
+    }
+
+    /// The customer's visitor ids for addresses that they no longer have.
+    pub fn former_owners(&self) -> impl Iterator<Item = VisitorId> {
+        self.edits.iter().filter_map(|edit| match edit {
+            CustomerEdit::ReleasedAddress(owner) => Some(*owner),
+            _ => None,
+        })
+    }
+
+    /// `None` unless the address's current owner is a visitor of this record.
+    fn find_current_owner(&self, first_owner: VisitorId) -> Option<VisitorId> {
+        self.visitors.iter().copied().find(|visitor| {
+            address_key(*visitor) == address_key(first_owner)
+                && !self.edits.contains(&CustomerEdit::ReleasedAddress(*visitor))
+        })
     }
 }
 

@@ -1,10 +1,9 @@
 //! Computes the index entry of a conversation. Adding the same events again changes nothing.
 
-use super::query::SearchedState;
 use super::term::{Mark, Term, TermKind};
 use super::tokenizer::{MinPrefixChars, for_each_indexed_word};
 use frontdesk_core::conversation::email_facts::{CC, COLLEAGUE, FOLDED, SUBJECT};
-use frontdesk_core::conversation::{ConversationSummary, Event, EventBody};
+use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, Event, EventBody};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -15,6 +14,32 @@ pub const MAX_WORD_TERMS: usize = 4_000;
 /// Leaves room for names, addresses and agents after the words have ended.
 const MAX_PERMANENT_TERMS: usize = MAX_WORD_TERMS + 500;
 const POSITION_ID_BITS: u32 = 20;
+
+/// The numbers belong to the stored format.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum SearchedState {
+    /// Any state but `Resolved`.
+    Open = 1,
+    /// Also while it is offered.
+    Waiting = 2,
+    Assigned = 3,
+    Snoozed = 4,
+    Resolved = 5,
+}
+
+impl SearchedState {
+    pub(super) fn of_phase(phase: &ConversationPhase, has_assignee: bool) -> Self {
+        match phase {
+            ConversationPhase::Inbox if has_assignee => Self::Assigned,
+            ConversationPhase::Inbox => Self::Waiting,
+            ConversationPhase::Waiting | ConversationPhase::Offered(_) => Self::Waiting,
+            ConversationPhase::Assigned { .. } => Self::Assigned,
+            ConversationPhase::Snoozed(_) => Self::Snoozed,
+            ConversationPhase::Resolved { .. } => Self::Resolved,
+        }
+    }
+}
 
 /// The place of a conversation in the index: its start in milliseconds, then some bits of its id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -12,9 +12,11 @@ mod tests;
 mod tokenizer;
 
 pub use customers::{name_matches_query, terms_of_customer, terms_of_customer_query};
-pub use entry::searchable_text;
-pub use entry::{EntryTerms, IndexEntry, IndexPosition, MAX_WORD_TERMS};
+pub use entry::{
+    EntryTerms, IndexEntry, IndexPosition, MAX_WORD_TERMS, SearchedState, searchable_text,
+};
 pub use excerpt::{Excerpt, ExcerptFinder, ExcerptPart};
-pub use query::{IndexQuery, MAX_FILTER_BYTES, MatchFrequency, SearchFilter, SearchedState};
+pub use query::{IndexQuery, MAX_FILTER_BYTES, MatchFrequency, SearchFilter};
 pub use term::Term;
+
 pub(crate) use tokenizer::searched_words;

@@ -1,10 +1,9 @@
 //! Turns a search into a query of terms.
 
-use super::entry::{IndexEntry, IndexPosition};
+use super::entry::{IndexEntry, IndexPosition, SearchedState};
 use super::term::{Mark, Term, TermKind};
 use super::tokenizer::searched_words;
 use crate::site::queue_limit::ReadableQueues;
-use frontdesk_core::conversation::ConversationPhase;
 use frontdesk_core::email_address::is_address_text;
 use frontdesk_core::ids::{AgentId, QueueId, SiteId, VisitorId};
 use frontdesk_core::principal::Principal;
@@ -15,32 +14,6 @@ use serde::{Deserialize, Serialize};
 pub const MAX_FILTER_BYTES: usize = 256;
 /// Further words of a text are ignored, because each one makes the query slower.
 const MAX_SEARCHED_WORDS: usize = 24;
-
-/// The numbers belong to the stored format.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum SearchedState {
-    /// Any state but `Resolved`.
-    Open = 1,
-    /// Also while it is offered.
-    Waiting = 2,
-    Assigned = 3,
-    Snoozed = 4,
-    Resolved = 5,
-}
-
-impl SearchedState {
-    pub(super) fn of_phase(phase: &ConversationPhase, has_assignee: bool) -> Self {
-        match phase {
-            ConversationPhase::Inbox if has_assignee => Self::Assigned,
-            ConversationPhase::Inbox => Self::Waiting,
-            ConversationPhase::Waiting | ConversationPhase::Offered(_) => Self::Waiting,
-            ConversationPhase::Assigned { .. } => Self::Assigned,
-            ConversationPhase::Snoozed(_) => Self::Snoozed,
-            ConversationPhase::Resolved { .. } => Self::Resolved,
-        }
-    }
-}
 
 /// A conversation must meet all conditions. An empty text is no condition.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

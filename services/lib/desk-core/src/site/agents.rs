@@ -1,6 +1,6 @@
 //! The accounts in a site's document, and the checks of their names and addresses.
 
-use super::AgentAccount;
+use crate::identity::open_sign_ins::{OpenSignIns, TokenOrigin};
 use crate::identity::password_link::PasswordLinkRecord;
 use frontdesk_core::conversation::{MAX_EMAIL_BYTES, MAX_NAME_CHARS};
 use frontdesk_core::ids::{AgentId, QueueId, SiteId};
@@ -15,6 +15,33 @@ use frontdesk_core::skills::Skills;
 use frontdesk_core::time::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+/// The account of a member of the staff, without the password.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AgentAccount {
+    pub id: AgentId,
+    pub site: SiteId,
+    /// In lower case, and unique within the site.
+    pub email: String,
+    /// Never `Visitor`.
+    pub role: UserRole,
+    pub profile: AgentProfile,
+    /// A disabled account cannot sign in, and its tokens are rejected.
+    pub disabled: bool,
+    /// Tokens of an earlier generation are rejected. 0 for a new account. Only the store changes
+    /// it.
+    pub token_generation: u32,
+    /// Tokens of an ended sign-in are rejected. Only the store changes it.
+    pub sign_ins: OpenSignIns,
+}
+
+impl AgentAccount {
+    pub fn accepts_token(&self, token: TokenOrigin) -> bool {
+        !self.disabled
+            && self.token_generation <= token.generation
+            && !token.sign_in.is_some_and(|id| self.sign_ins.has_ended(id))
+    }
+}
 
 /// The account of a member of the staff or of a bot.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

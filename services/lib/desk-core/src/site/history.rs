@@ -1,7 +1,7 @@
 //! The history of a site's configuration: who changed what, and when.
 
+use super::agents::AgentAccount;
 use crate::audit::AuditAuthor;
-use crate::site::AgentAccount;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};

@@ -10,7 +10,7 @@ pub mod schema;
 pub mod widget;
 pub mod widget_home;
 
-use frontdesk_core::queue_config::QueueConfig;
+pub use agents::AgentAccount;
 pub use help_centre::HelpCentreSettings;
 
 use crate::actions::{ActionConfig, SiteAction};
@@ -18,7 +18,6 @@ use crate::channels::ChannelConfig;
 use crate::email::EmailSettings;
 use crate::email::mailbox::MailboxConnection;
 use crate::health::HealthSubject;
-use crate::identity::open_sign_ins::{OpenSignIns, TokenOrigin};
 use crate::identity::page_origins::OriginRule;
 use crate::identity::sign_in_settings::{IdentitySettings, SignInSettings};
 use crate::models::ModelSettings;
@@ -33,13 +32,11 @@ use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::engine_config::EngineConfig;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::health_kind::HealthKind;
-use frontdesk_core::ids::{AgentId, AttachmentId, CalendarId, ConversationId, QueueId, SiteId};
+use frontdesk_core::ids::{AttachmentId, CalendarId, ConversationId, QueueId, SiteId};
 use frontdesk_core::language::Language;
-use frontdesk_core::opening_hours::OpeningHours;
-use frontdesk_core::opening_hours::stored_format::CalendarList;
-use frontdesk_core::presence::AgentProfile;
-use frontdesk_core::principal::UserRole;
+use frontdesk_core::opening_hours::{CalendarList, OpeningHours};
 use frontdesk_core::protocol_limits::MAX_SNOOZE_TIME;
+use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_core::queue_routes::{MAX_ROUTES, QueueRoute};
 use frontdesk_core::rules::SiteRules;
 use frontdesk_core::setting_schema::{Format, MapKeys};
@@ -330,33 +327,6 @@ impl SiteConfig {
     /// The opening hours of a queue; `None`: always open.
     pub fn opening_hours_of_queue(&self, queue: &QueueConfig) -> Option<&Arc<OpeningHours>> {
         queue.hours.as_ref().and_then(|name| self.calendars.get(name))
-    }
-}
-
-/// The account of a member of the staff, without the password.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AgentAccount {
-    pub id: AgentId,
-    pub site: SiteId,
-    /// In lower case, and unique within the site.
-    pub email: String,
-    /// Never `Visitor`.
-    pub role: UserRole,
-    pub profile: AgentProfile,
-    /// A disabled account cannot sign in, and its tokens are rejected.
-    pub disabled: bool,
-    /// Tokens of an earlier generation are rejected. 0 for a new account. Only the store changes
-    /// it.
-    pub token_generation: u32,
-    /// Tokens of an ended sign-in are rejected. Only the store changes it.
-    pub sign_ins: OpenSignIns,
-}
-
-impl AgentAccount {
-    pub fn accepts_token(&self, token: TokenOrigin) -> bool {
-        !self.disabled
-            && self.token_generation <= token.generation
-            && !token.sign_in.is_some_and(|id| self.sign_ins.has_ended(id))
     }
 }
 

@@ -1,7 +1,8 @@
 //! Limits an agent's reading to their own queues. It only narrows what
 //! `Conversation::may_read_conversation` allows, and must never replace that check.
 
-use super::{AgentAccount, SiteConfig};
+use super::SiteConfig;
+use super::agents::AgentAccount;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, QueueId};
 use frontdesk_core::principal::{Principal, UserRole};

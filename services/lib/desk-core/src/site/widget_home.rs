@@ -1,6 +1,7 @@
 //! Chooses what the widget's home screen shows. Strangers see all of it.
 
-use super::{AgentAccount, QueueConfig, SiteConfig};
+use super::agents::AgentAccount;
+use super::{QueueConfig, SiteConfig};
 use frontdesk_core::ids::QueueId;
 use frontdesk_core::opening_hours::OpeningState;
 use frontdesk_core::presence::{AgentStatus, AgentView};

@@ -8,8 +8,7 @@
 //! | key | a `Dimension` and a chunk with its value, repeated |
 //! | figures | see `row`. Joining two such lists adds them up. |
 
-use super::table::Dimension;
-use std::collections::BTreeMap;
+use super::dimension::Dimension;
 
 /// The values of a cell.
 #[derive(Default)]
@@ -24,23 +23,6 @@ impl CellValues {
             write_chunk(out, chunk);
         }
     }
-}
-
-/// Adds up the cells that have the same key. Every grouping of the result has the same figures.
-pub fn merge_cells(mut cells: &[u8]) -> Option<Vec<u8>> {
-    let mut groups = BTreeMap::<&[u8], CellValues>::new();
-    while !cells.is_empty() {
-        let group = groups.entry(read_chunk(&mut cells)?).or_default();
-        group.figures.extend_from_slice(read_chunk(&mut cells)?);
-        group.busy_periods.extend_from_slice(read_chunk(&mut cells)?);
-    }
-
-    let mut merged = Vec::new();
-    for (key, mut group) in groups {
-        group.compact_figures()?;
-        group.write_cell(key, &mut merged);
-    }
-    Some(merged)
 }
 
 pub(super) fn write_numbers(out: &mut Vec<u8>, numbers: &[u64]) {

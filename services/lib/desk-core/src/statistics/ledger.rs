@@ -3,8 +3,8 @@
 
 use super::cells::{CellValues, write_key_part};
 use super::definitions::{CountStatistic, DurationStatistic};
+use super::dimension::Dimension;
 use super::periods::SumPeriod;
-use super::table::Dimension;
 use crate::inbox::ListFact;
 use crate::site::SiteConfig;
 use frontdesk_core::conversation::Event;

@@ -8,6 +8,7 @@
 mod agent_presence;
 mod cells;
 mod definitions;
+mod dimension;
 mod figure_counter;
 mod ledger;
 mod periods;
@@ -17,13 +18,14 @@ mod table;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use agent_presence::merge_close_ranges;
 pub use agent_presence::{ABSENT_AFTER, AgentActivity, AgentConcurrency};
-pub use cells::merge_cells;
 pub use definitions::{CountStatistic, DurationStatistic};
+pub use dimension::{Dimension, UnknownDimensionError};
 pub use figure_counter::{FigureCounter, replying_person};
 pub use ledger::{CountedShare, SHARE_SPAN, ShareStarts};
 pub use periods::{SUM_SPANS, SumPeriod, SumSource, grouping_code, plan_reads, stored_groupings};
 pub use review_cells::{list_replying_agents, write_review_cell};
 pub use row::{DurationDistribution, HandlingTimeByConcurrency, StatisticsRow};
-pub use table::{Dimension, RowKey, StatisticsTable, UnknownDimensionError};
+pub use table::{RowKey, StatisticsTable, merge_cells};
+
+pub(crate) use agent_presence::merge_close_ranges;

@@ -5,8 +5,9 @@
 //! 16 days, 30 days and 46 hours. Only a grouping by time reads all 8,760 hours: 18 MB, or
 //! 49 MB by agent, and up to half as much again by quarter hours.
 
-use super::table::Dimension::{
-    self, Agent, Channel, Language, OnlyArrivals, QuarterHour, Queue, Tag,
+use super::dimension::Dimension;
+use super::dimension::Dimension::{
+    Agent, Channel, Language, OnlyArrivals, QuarterHour, Queue, Tag,
 };
 use super::table::StatisticsTable;
 use frontdesk_core::time::{Millis, TimeRange, Timestamp};

@@ -1,13 +1,13 @@
 //! Adds up cells, grouped by chosen dimensions.
 
 use super::cells::{CellValues, read_chunk, values_in_key, write_key_part};
+use super::dimension::Dimension;
 use super::row::{StatisticsRow, copy_arrivals};
 use crate::inbox::ListFact;
 use frontdesk_core::opening_hours::TIME_ZONES;
 use frontdesk_core::time::{Millis, Timestamp};
 use jiff::tz::TimeZone;
-use std::collections::HashMap;
-use strum::EnumString;
+use std::collections::{BTreeMap, HashMap};
 use uuid::Uuid;
 
 const QUARTER_HOUR_MILLIS: u64 = 15 * 60_000;
@@ -16,47 +16,7 @@ const MAX_COLLECTED_BYTES: usize = 64 * 1_024;
 /// Shorter figures are about one share, so adding them up gains nothing.
 const MIN_COMPACTED_BYTES: usize = 96;
 
-/// The dimensions by which statistics can be grouped. Their positions are stored.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, EnumString)]
-#[strum(serialize_all = "snake_case")]
-#[strum(parse_err_ty = UnknownDimensionError, parse_err_fn = unknown_dimension)]
-pub enum Dimension {
-    Queue,
-    /// By id.
-    Agent,
-    /// By digest. A conversation with several tags counts for each of them.
-    Tag,
-    /// The visitor's language.
-    Language,
-    /// How the visitor came.
-    Channel,
-    /// 0 to 3, in the hour of UTC. It lets hourly sums serve time zones such as India's.
-    #[strum(disabled)]
-    QuarterHour,
-    Hour,
-    /// The hour without its day, from `00` to `23`.
-    HourOfDay,
-    Day,
-    /// From `1` for Monday to `7`.
-    Weekday,
-    /// Has no value. It leaves out all figures but `arrivals`, so that busy hours read few bytes.
-    #[strum(disabled)]
-    OnlyArrivals,
-    /// By name. No cell stores it, because it follows the current members.
-    Company,
-}
-
 impl Dimension {
-    pub fn time_format(self) -> Option<&'static str> {
-        match self {
-            Self::Hour => Some("%Y-%m-%dT%H:00%:z"),
-            Self::HourOfDay => Some("%H"),
-            Self::Day => Some("%Y-%m-%d"),
-            Self::Weekday => Some("%u"),
-            _ => None,
-        }
-    }
-
     fn format_value(self, key: &[u8]) -> Option<String> {
         let Some(value) = values_in_key(key, self).next() else { return Some(String::new()) };
         Some(match self {
@@ -65,16 +25,6 @@ impl Dimension {
             _ => String::from_utf8_lossy(value).into_owned(),
         })
     }
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "{0:?} is not one of queue, agent, tag, company, language, channel, hour, hour_of_day, day, weekday"
-)]
-pub struct UnknownDimensionError(String);
-
-fn unknown_dimension(name: &str) -> UnknownDimensionError {
-    UnknownDimensionError(name.to_owned())
 }
 
 /// Values of the dimensions, in their order; empty where there is none.
@@ -268,4 +218,21 @@ impl StatisticsTable {
             Some((values.collect::<Option<_>>()?, row))
         })
     }
+}
+
+/// Adds up the cells that have the same key. Every grouping of the result has the same figures.
+pub fn merge_cells(mut cells: &[u8]) -> Option<Vec<u8>> {
+    let mut groups = BTreeMap::<&[u8], CellValues>::new();
+    while !cells.is_empty() {
+        let group = groups.entry(read_chunk(&mut cells)?).or_default();
+        group.figures.extend_from_slice(read_chunk(&mut cells)?);
+        group.busy_periods.extend_from_slice(read_chunk(&mut cells)?);
+    }
+
+    let mut merged = Vec::new();
+    for (key, mut group) in groups {
+        group.compact_figures()?;
+        group.write_cell(key, &mut merged);
+    }
+    Some(merged)
 }

@@ -1,6 +1,6 @@
 //! The content of a file that is still being uploaded.
 
-use super::AttachmentError;
+use super::error::AttachmentError;
 use bytes::Bytes;
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt as _, TryStreamExt as _};

@@ -3,7 +3,8 @@
 //! Paths consist of ids only, never of text that a person typed. A file is written to another
 //! place, synced and renamed, so that a path always leads to a complete file.
 
-use super::{AttachmentBody, AttachmentError, AttachmentStore, IncomingFile};
+use super::error::AttachmentError;
+use super::{AttachmentBody, AttachmentStore, IncomingFile};
 use async_trait::async_trait;
 use frontdesk_core::ids::{AttachmentId, SiteId};
 use futures::StreamExt;

@@ -1,7 +1,8 @@
 //! Moves uploaded files to a new store without copying them. New files go to the new store. A file
 //! that is not there is read from the old store. A removed file is removed from both.
 
-use super::{AttachmentBody, AttachmentError, AttachmentStore, IncomingFile};
+use super::error::AttachmentError;
+use super::{AttachmentBody, AttachmentStore, IncomingFile};
 use async_trait::async_trait;
 use frontdesk_core::ids::{AttachmentId, SiteId};
 

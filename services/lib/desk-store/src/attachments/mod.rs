@@ -1,16 +1,19 @@
 //! Stores the bytes of uploaded files. The desk's tables contain their names and owners. The caller
 //! decides who may read a file.
 
+mod error;
 mod incoming_file;
 mod local_folder;
 mod migrating_store;
 mod operation_metrics;
 
+pub use error::AttachmentError;
 pub use incoming_file::IncomingFile;
-pub(crate) use local_folder::COMPLETE_FILES_FOLDER;
 pub use local_folder::LocalAttachments;
 pub use migrating_store::MigratingAttachments;
 pub use operation_metrics::{measure_file_operation, report_failed_file_operation};
+
+pub(crate) use local_folder::COMPLETE_FILES_FOLDER;
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -19,17 +22,6 @@ use futures::stream::BoxStream;
 
 /// The folder of the uploaded files in the data folder.
 pub const ATTACHMENTS_FOLDER: &str = "attachments";
-
-/// Why a file could not be stored or read.
-#[derive(Debug, thiserror::Error)]
-pub enum AttachmentError {
-    /// The store is unreachable or full. Try again.
-    #[error("attachment store unavailable: {0}")]
-    Unavailable(#[from] std::io::Error),
-    /// The content of an `IncomingFile` ended with an error. The store is not at fault.
-    #[error("the upload was interrupted")]
-    Interrupted,
-}
 
 /// A stored file, read while it is sent.
 pub struct AttachmentBody {

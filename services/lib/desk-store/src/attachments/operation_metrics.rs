@@ -1,6 +1,6 @@
 //! Measures how long operations on files take, and how often they fail.
 
-use super::AttachmentError;
+use super::error::AttachmentError;
 use frontdesk_core::ids::AttachmentId;
 use frontdesk_telemetry::metric_catalog;
 use std::time::Instant;

@@ -1,7 +1,7 @@
 //! The interface of the search index. It stores numbers that `core` computes, and no text. It can
 //! be rebuilt from the journal at any time.
 
-use super::DeskStoreError;
+use super::error::DeskStoreError;
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_desk_core::search::{IndexEntry, IndexPosition, IndexQuery, Term};

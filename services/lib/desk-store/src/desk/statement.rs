@@ -1,6 +1,7 @@
 //! A statement with its parameters, and the rejections that it may end with.
 
-use super::{DeskStoreError, Row, SqlText, StoreResult, Value};
+use super::error::{DeskStoreError, StoreResult};
+use super::{Row, SqlText, Value};
 use frontdesk_core::ids::SiteId;
 use frontdesk_runtime::TurnLimits;
 use frontdesk_runtime::changes::ChangeTopic;

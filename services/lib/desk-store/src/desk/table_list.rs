@@ -1,6 +1,8 @@
 //! Lists the tables that the registered schemas create, for work that must forget none of them.
 
-use super::{DeskDatabase, DeskStoreError, Schema, StoreResult};
+use super::Schema;
+use super::database::DeskDatabase;
+use super::error::{DeskStoreError, StoreResult};
 use frontdesk_runtime::tasks::spawn_blocking;
 use frontdesk_store::dialect::Dialect;
 use frontdesk_store::migrations::plan_migrations;

@@ -1,6 +1,8 @@
 //! Tests what all features rely on: transactions, batches, schemas and lost connections.
 
-use super::{DeskDatabase, DeskStoreError, Migration, Row, Schema, Statement, as_list};
+use super::database::DeskDatabase;
+use super::error::DeskStoreError;
+use super::{Migration, Row, Schema, Statement, as_list};
 use crate::conformance::desk::TestDatabase;
 use crate::sql;
 use frontdesk_core::format::DataFormat;

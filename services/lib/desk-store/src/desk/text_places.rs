@@ -1,7 +1,10 @@
 //! Searches free text for a customer's name. Anybody can choose a name, so a match must never lead
 //! to an erasure or an export by itself.
 
-use super::{DeskDatabase, Row, Statement, StoreResult, Value, as_json};
+use super::database::DeskDatabase;
+use super::error::StoreResult;
+use super::feature_tables::TextPlace;
+use super::{Row, as_json};
 use frontdesk_core::ids::SiteId;
 use std::collections::BTreeSet;
 use uuid::Uuid;
@@ -36,13 +39,6 @@ macro_rules! searched_texts {
             },
         })
     };
-}
-
-#[derive(Debug, Clone, Copy)]
-pub struct TextPlace {
-    /// As in `Leftover.place` of the API.
-    pub name: &'static str,
-    pub search: fn(&SiteId, Value) -> Statement,
 }
 
 pub struct FoundText {

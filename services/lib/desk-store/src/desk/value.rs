@@ -8,7 +8,7 @@
 //! | `bytea` | `Vec<u8>` and arrays of bytes |
 //! | `text` | strings and `SiteId`; other types with `as_name` or `as_json` |
 
-use super::{DeskStoreError, StoreResult};
+use super::error::{DeskStoreError, StoreResult};
 use frontdesk_core::ids::{
     AgentId, ArticleId, AttachmentId, AuditId, CompanyId, ConversationId, CustomerId, Seq, SiteId,
     VisitorId,

@@ -4,8 +4,8 @@
 use super::desk_location::locate_desk_tables;
 use super::fair_pool::{FairPostgresPool, take_turn_within};
 use crate::desk::{
-    DeskDriver, DeskStoreError, LONG_READ_TURNS, MAX_WAITING_STATEMENTS, Row, SHARED_SCHEMAS,
-    Schema, Statement, StatementOutcome, StoreResult, Value, site_of_statements,
+    DeskDatabase, DeskDriver, DeskStoreError, LONG_READ_TURNS, MAX_WAITING_STATEMENTS, Row,
+    SHARED_SCHEMAS, Schema, Statement, StatementOutcome, StoreResult, Value, site_of_statements,
 };
 use async_trait::async_trait;
 use bytes::BytesMut;
@@ -184,5 +184,15 @@ impl FromSql<'_> for Value {
 
     fn accepts(stored: &Type) -> bool {
         matches!(*stored, Type::BOOL | Type::INT8 | Type::TEXT | Type::BYTEA | Type::UUID)
+    }
+}
+
+impl DeskDatabase {
+    /// Runs the missing migrations.
+    pub async fn open_postgres(
+        settings: &PostgresSettings,
+        schemas: &[Schema],
+    ) -> Result<Self, PostgresOpenError> {
+        Ok(Self::with_driver(PostgresDesk::open(settings, schemas).await?, schemas))
     }
 }

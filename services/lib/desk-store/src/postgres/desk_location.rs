@@ -3,8 +3,9 @@
 
 use frontdesk_store::migrations::Schema;
 use frontdesk_store::postgres::connection_pool::PostgresConnection;
+use frontdesk_store::postgres::error::to_unreachable_error;
 use frontdesk_store::postgres::pooler_check::connect_with_own_session;
-use frontdesk_store::postgres::schema_migration::{migrate_schemas, to_unreachable_error};
+use frontdesk_store::postgres::schema_migration::migrate_schemas;
 use frontdesk_store::postgres::{PostgresOpenError, PostgresSettings};
 
 /// Marks the journal's database. An operator who moves the desk creates the table earlier.

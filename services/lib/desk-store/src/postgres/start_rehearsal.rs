@@ -7,11 +7,11 @@ use frontdesk_store::migrations::{
     PendingMigration, Schema, plan_migrations, require_active_format,
 };
 use frontdesk_store::postgres::connection_pool::PostgresConnection;
+use frontdesk_store::postgres::error::to_unreachable_error;
 use frontdesk_store::postgres::move_mark::reject_unfinished_move;
 use frontdesk_store::postgres::pooler_check::connect_with_own_session;
 use frontdesk_store::postgres::schema_migration::{
     POSTGRES_SCHEMAS, SET_TRANSACTION_TIMEOUTS, TRY_MIGRATION_LOCK, read_applied_migrations,
-    to_unreachable_error,
 };
 use frontdesk_store::postgres::{PostgresOpenError, PostgresSettings};
 

@@ -1,10 +1,11 @@
 //! Runs the desk's statements on SQLite. One thread does all short work, and a few others do the
 //! long reads. Sites take turns at both.
 
-use super::search_index::SearchIndexFile;
+use super::call_limits::{MAX_WAITING_CALLS, WAL_TRUNCATE_TIMEOUT, task_error_to_desk_error};
+use super::search_index_file::SearchIndexFile;
 use crate::desk::{
-    DeskDriver, DeskStoreError, LONG_READ_TURNS, MAX_WAITING_STATEMENTS, Row, SHARED_SCHEMAS,
-    Schema, Statement, StatementOutcome, StoreResult, Value, site_of_statements,
+    DeskDatabase, DeskDriver, DeskStoreError, LONG_READ_TURNS, MAX_WAITING_STATEMENTS, Row,
+    SHARED_SCHEMAS, Schema, Statement, StatementOutcome, StoreResult, Value, site_of_statements,
 };
 use async_trait::async_trait;
 use frontdesk_runtime::{FairTurns, TurnLimits};
@@ -12,8 +13,7 @@ use frontdesk_store::sqlite::database_file::{
     DatabaseFormat, open_reader_connection, open_writer_connection, retry_wal_truncation,
     truncate_wal,
 };
-use frontdesk_store::sqlite::error::is_data_corruption;
-use frontdesk_store::sqlite::thread_pool::{DatabaseTaskError, DatabaseThreadPool, ThreadPriority};
+use frontdesk_store::sqlite::thread_pool::{DatabaseThreadPool, ThreadPriority};
 use frontdesk_store::sqlite::{DataFolder, SqliteOpenError};
 use rusqlite::Connection;
 use rusqlite::ffi::{
@@ -24,11 +24,6 @@ use std::time::Duration;
 
 /// The name of the file in the data folder.
 pub(crate) const DESK_FILE_NAME: &str = "desk.db";
-
-/// Calls that may wait: 1,024 at 50 µs are 50 ms.
-pub(super) const MAX_WAITING_CALLS: usize = 1024;
-/// How long a removal tries to empty the log. A backup may be reading it.
-pub(super) const WAL_TRUNCATE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The slots are places in the thread's queue. So many keep it busy, and another site waits little.
 const SHORT_WORK_TURNS: TurnLimits =
@@ -191,12 +186,10 @@ impl FromSql for Value {
     }
 }
 
-pub(super) fn task_error_to_desk_error(error: DatabaseTaskError) -> DeskStoreError {
-    match error {
-        DatabaseTaskError::Sqlite(e) if is_data_corruption(&e) => {
-            DeskStoreError::Damaged(e.to_string())
-        }
-        other => DeskStoreError::Unavailable(other.to_string()),
+impl DeskDatabase {
+    /// Opens `desk.db` and runs the missing migrations. This function blocks.
+    pub fn open_sqlite(folder: &DataFolder, schemas: &[Schema]) -> Result<Self, SqliteOpenError> {
+        Ok(Self::with_driver(SqliteDesk::open(folder, schemas)?, schemas))
     }
 }
 

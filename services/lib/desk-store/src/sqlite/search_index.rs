@@ -1,53 +1,18 @@
 //! The search index, on FTS5. It has a file of its own, because SQLite allows one writer for each
 //! file. Backups leave this file out.
 
-use super::desk::{MAX_WAITING_CALLS, SqliteDesk, WAL_TRUNCATE_TIMEOUT, task_error_to_desk_error};
+use super::call_limits::{WAL_TRUNCATE_TIMEOUT, task_error_to_desk_error};
+use super::desk::SqliteDesk;
+use crate::desk::DeskStoreError;
 use crate::desk::search_index::{IndexMatch, SearchIndexStore};
-use crate::desk::{DeskStoreError, LONG_READ_TURNS};
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_desk_core::search::{IndexEntry, IndexPosition, IndexQuery, Term};
-use frontdesk_runtime::FairTurns;
-use frontdesk_store::migrations::Schema;
-use frontdesk_store::sqlite::SqliteOpenError;
-use frontdesk_store::sqlite::database_file::{
-    DatabaseFormat, open_reader_connection, open_writer_connection, retry_wal_truncation,
-    truncate_wal,
-};
-use frontdesk_store::sqlite::error::is_data_corruption;
-use frontdesk_store::sqlite::thread_pool::{DatabaseThreadPool, ThreadPriority};
+use frontdesk_store::sqlite::database_file::{retry_wal_truncation, truncate_wal};
 use rusqlite::{Connection, OptionalExtension as _, params};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::path::Path;
 use uuid::Uuid;
-
-pub(super) const SEARCH_FILE_NAME: &str = "search.db";
-
-pub(super) const SEARCH_FORMAT: DatabaseFormat = DatabaseFormat {
-    auto_checkpoint_pages: 1024,
-    schemas: &[Schema::untranslated("search", CREATE_SEARCH_TABLES)],
-};
-
-/// `postings` keeps neither texts nor their lengths, only pairs of a term and a position. Single
-/// terms can therefore be added to an entry and removed from it. Its row ids are the positions, so
-/// a search reads the newest matches first and ends when the page is full. `secure-delete` removes
-/// a pair from its segment at once.
-const CREATE_SEARCH_TABLES: &str = "
-CREATE TABLE indexed_sites (site TEXT PRIMARY KEY) WITHOUT ROWID;
-
-CREATE TABLE entries (
-    position INTEGER PRIMARY KEY,
-    conversation BLOB NOT NULL UNIQUE,
-    site TEXT NOT NULL,
-    terms BLOB NOT NULL
-);
-
-CREATE VIRTUAL TABLE postings USING fts5(
-    terms, content = '', columnsize = 0, detail = none, tokenize = ascii
-);
-INSERT INTO postings (postings, rank) VALUES ('secure-delete', 1);
-";
 
 const SELECT_ENTRY: &str =
     "SELECT position, terms FROM entries WHERE conversation = ?1 AND site = ?2";
@@ -65,64 +30,6 @@ const SELECT_MATCHES: &str = "SELECT e.conversation, e.position
 const SELECT_SITE: &str = "SELECT 1 FROM indexed_sites WHERE site = ?1";
 const DELETE_SITE: &str = "DELETE FROM indexed_sites WHERE site = ?1";
 const INSERT_SITE: &str = "INSERT OR IGNORE INTO indexed_sites (site) VALUES (?1)";
-
-#[derive(Debug)]
-pub(super) struct SearchIndexFile {
-    writer_thread: DatabaseThreadPool,
-    reader_threads: DatabaseThreadPool,
-    search_turns: FairTurns,
-}
-
-impl SearchIndexFile {
-    /// Replaces a damaged file by an empty one.
-    pub(super) fn open(folder: &Path) -> Result<Self, SqliteOpenError> {
-        let path = folder.join(SEARCH_FILE_NAME);
-        let folder_error = |source| SqliteOpenError::Folder { path: path.clone(), source };
-        let writer = match open_writer_connection(&path, &SEARCH_FORMAT) {
-            Err(SqliteOpenError::Sqlite { source, .. }) if is_data_corruption(&source) => {
-                tracing::warn!(
-                    event = "search.index_damaged",
-                    error = %source,
-                    "the search index is damaged, rebuilding it"
-                );
-                // SQLite discards the log of a missing file.
-                std::fs::remove_file(&path).map_err(folder_error)?;
-                open_writer_connection(&path, &SEARCH_FORMAT)?
-            }
-            opened => opened?,
-        };
-
-        let readers = (0..LONG_READ_TURNS.slots).map(|_| open_reader_connection(&path));
-        let readers = readers.collect::<Result<Vec<_>, _>>()?;
-        let start = |name, connections| {
-            DatabaseThreadPool::start_threads(
-                name,
-                ThreadPriority::Background,
-                connections,
-                MAX_WAITING_CALLS,
-            )
-            .map_err(folder_error)
-        };
-        Ok(Self {
-            writer_thread: start("search-writer", vec![writer])?,
-            reader_threads: start("search-reader", readers)?,
-            search_turns: FairTurns::new(LONG_READ_TURNS),
-        })
-    }
-
-    pub(super) fn close(&self) {
-        self.writer_thread.finish_tasks_and_stop();
-        self.reader_threads.finish_tasks_and_stop();
-    }
-
-    async fn run_on_writer<T, F>(&self, work: F) -> Result<T, DeskStoreError>
-    where
-        T: Send + 'static,
-        F: FnOnce(&mut Connection) -> rusqlite::Result<T> + Send + 'static,
-    {
-        self.writer_thread.run_task(work).await.map_err(task_error_to_desk_error)
-    }
-}
 
 #[async_trait]
 impl SearchIndexStore for SqliteDesk {
@@ -317,7 +224,9 @@ fn join_tokens<'t>(terms: impl IntoIterator<Item = &'t Term>, separator: &str) -
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::sqlite::search_index_file::SEARCH_FILE_NAME;
     use frontdesk_store::sqlite::DataFolder;
+    use std::path::Path;
 
     fn open_desk(folder: &Path) -> SqliteDesk {
         SqliteDesk::open(&DataFolder::lock(folder).unwrap(), &[]).unwrap()

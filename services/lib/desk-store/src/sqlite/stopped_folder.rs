@@ -2,7 +2,7 @@
 //! the index of SQLite's log.
 
 use super::desk::DESK_FILE_NAME;
-use super::search_index::{SEARCH_FILE_NAME, SEARCH_FORMAT};
+use super::search_index_file::{SEARCH_FILE_NAME, SEARCH_FORMAT};
 use crate::attachments::{ATTACHMENTS_FOLDER, LocalAttachments};
 use crate::desk::{SHARED_SCHEMAS, Schema};
 use frontdesk_core::ids::{AttachmentId, SiteId};

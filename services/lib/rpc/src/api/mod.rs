@@ -1,4 +1,5 @@
-//! The traits by which the roles call each other.
+//! The traits by which the roles of the engine are called, and the few calls that the engine makes
+//! to the desk and the courier. All other calls to those roles are in `frontdesk-desk-rpc`.
 //!
 //! A caller holds an `Arc<dyn Trait>` and cannot tell whether the role runs in this process or in
 //! another one. Types are those of `core`: bytes are parsed at the edge and trusted inside.

@@ -4,8 +4,13 @@ use crate::wire::decoding_error;
 use bytes::{Bytes, BytesMut};
 use frontdesk_proto::internal::RoleCall;
 use frontdesk_proto::{ApiError, RoleRequest};
+use futures::future::BoxFuture;
 use prost::encoding;
 use tonic::codegen::http::uri::PathAndQuery;
+
+/// Answers one call, given its method name and encoded request.
+pub(super) type AnswerCallFn =
+    dyn Fn(String, Bytes) -> BoxFuture<'static, Result<Bytes, ApiError>> + Send + Sync;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct RpcMethod {

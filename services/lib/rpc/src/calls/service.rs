@@ -2,6 +2,7 @@
 
 use super::MAX_MESSAGE_BYTES;
 use super::answer_parts::split_into_parts;
+use super::method::AnswerCallFn;
 use super::shared_stream::{SHARED_STREAM_METHOD, answer_shared_stream};
 use super::trace::{CallTraceLabels, answer_traced_call};
 use bytes::Bytes;
@@ -20,10 +21,6 @@ use tonic::server::Grpc;
 use tonic::service::Routes;
 use tonic::{Request, Response, Status, Streaming};
 use tower::{Service, service_fn};
-
-/// Answers one call, given its method name and encoded request.
-pub(super) type AnswerCallFn =
-    dyn Fn(String, Bytes) -> BoxFuture<'static, Result<Bytes, ApiError>> + Send + Sync;
 
 #[derive(Clone)]
 pub struct RoleService {

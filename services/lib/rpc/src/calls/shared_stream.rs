@@ -6,7 +6,7 @@
 //! a recorded trace.
 
 use super::RpcMethod;
-use super::service::AnswerCallFn;
+use super::method::AnswerCallFn;
 use bytes::Bytes;
 use frontdesk_proto::ApiError;
 use frontdesk_proto::convert::{error_from_failure, error_from_rpc_status, error_to_failure};
@@ -37,9 +37,9 @@ const MAX_CALLS_PER_MESSAGE: usize = 256;
 /// Beyond this number, the stream's flow control slows the sender.
 const MAX_RUNNING_CALLS: usize = 16_384;
 
-type AnswerSender = oneshot::Sender<Result<Bytes, ApiError>>;
-type UnsentCall = (RoleCall, AnswerSender);
-type WaitingCallers = Mutex<BTreeMap<u64, AnswerSender>>;
+type CallResultSender = oneshot::Sender<Result<Bytes, ApiError>>;
+type UnsentCall = (RoleCall, CallResultSender);
+type WaitingCallers = Mutex<BTreeMap<u64, CallResultSender>>;
 
 /// The current stream to each service of one process.
 #[derive(Default)]

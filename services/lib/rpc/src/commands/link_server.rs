@@ -45,14 +45,14 @@ pub(crate) fn accept_link(
     ReceiverStream::new(stream)
 }
 
-type PendingAnswer = BoxFuture<'static, OwnerReply>;
+type PendingOwnerReply = BoxFuture<'static, OwnerReply>;
 
 async fn serve_link(
     sessions: Arc<dyn Sessions>,
     mut requests: Streaming<OpenLinkRequest>,
     out: mpsc::Sender<Result<OwnerReplyBatch, Status>>,
 ) {
-    let mut pending_answers: FuturesUnordered<PendingAnswer> = FuturesUnordered::new();
+    let mut pending_answers: FuturesUnordered<PendingOwnerReply> = FuturesUnordered::new();
     let mut is_open = true;
     while is_open || !pending_answers.is_empty() {
         let has_room = pending_answers.len() < MAX_UNANSWERED_CALLS;
@@ -86,7 +86,7 @@ async fn serve_link(
 fn start_calls(
     sessions: &Arc<dyn Sessions>,
     batch: OpenLinkRequest,
-    pending_answers: &FuturesUnordered<PendingAnswer>,
+    pending_answers: &FuturesUnordered<PendingOwnerReply>,
 ) {
     use owner_request::Request::{Attach, Command, Detach, Hint, VisitorLeft};
     for OwnerRequest { call_number, request, epoch, trace } in batch.requests {
@@ -139,7 +139,7 @@ fn start_command(
     sessions: &Arc<dyn Sessions>,
     (call_number, epoch, trace): (u64, Epoch, Option<TraceContext>),
     command: Bytes,
-) -> Result<PendingAnswer, ApiError> {
+) -> Result<PendingOwnerReply, ApiError> {
     let envelope = decode_command_envelope(command).map_err(decoding_error)?;
     check_epoch(&**sessions, envelope.conversation, epoch)?;
     // Submitted before this function returns, to keep the order of the link's commands.
@@ -170,7 +170,7 @@ fn start_attach(
     call_number: u64,
     epoch: Epoch,
     request: GatewayAttachRequest,
-) -> Result<PendingAnswer, ApiError> {
+) -> Result<PendingOwnerReply, ApiError> {
     let request =
         crate::api::sessions::GatewayAttachRequest::from_wire(request).map_err(decoding_error)?;
     check_epoch(&**sessions, request.conversation, epoch)?;

@@ -19,7 +19,7 @@ use crate::api::sessions::{
     GatewayAttachRequest,
 };
 use crate::calls::{CallRoute, CallSender, EncodedAnswerFuture, RpcMethod, send_protobuf_call};
-use crate::wire::{Wire, decoding_error};
+use crate::wire::{Wire as _, decoding_error};
 use crate::{ApiError, ClusterClient};
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -31,16 +31,13 @@ use frontdesk_proto::convert::encode_command_envelope;
 use frontdesk_proto::internal::{GatewayDetachRequest, OwnerHint, ReadEventPageRequest};
 use frontdesk_runtime::Supervisor;
 use frontdesk_telemetry::traces;
-use queued_call::{LinkRequest, QueuedCall};
+use queued_call::{LinkRequest, MAX_OWNER_WAIT, QueuedCall};
 use shard_queue::ShardQueues;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{broadcast, oneshot};
 use tokio::time::Instant;
 
-/// Longest time that a command waits for an owner. A node counts as dead after 3 s, and the new
-/// owners need a moment. A client waits 10 s.
-const MAX_OWNER_WAIT: Duration = Duration::from_secs(8);
 /// A detach or a hint is dropped after this time.
 const MAX_HINT_WAIT: Duration = Duration::from_secs(2);
 /// Number of ownership changes that a listener may lag behind: four times the number of shards.

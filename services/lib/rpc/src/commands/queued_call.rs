@@ -1,6 +1,5 @@
 //! A call on its way to an owner, with the channel that returns the answer.
 
-use super::MAX_OWNER_WAIT;
 use crate::ApiError;
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
@@ -14,8 +13,13 @@ use frontdesk_proto::internal::{
     owner_request,
 };
 use frontdesk_telemetry::slow_steps::MessageStep;
+use std::time::Duration;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
+
+/// Longest time that a command waits for an owner. A node counts as dead after 3 s, and the new
+/// owners need a moment. A client waits 10 s.
+pub(super) const MAX_OWNER_WAIT: Duration = Duration::from_secs(8);
 
 /// A request to an owner. A command is encoded once, even if it is sent several times.
 pub(super) enum LinkRequest {

@@ -4,9 +4,11 @@
 mod name_lookups;
 mod network_range;
 mod proxy_variables;
+mod setup_error;
 pub mod trusted_certificates;
 
 pub use network_range::{InvalidNetworkRange, NetworkRange};
+pub use setup_error::ClientSetupError;
 
 use crate::simulation::simulated_surroundings;
 use frontdesk_core::problem::{self, Problem};
@@ -36,16 +38,6 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(4);
 const MAX_IDLE_CONNECTIONS_PER_HOST: usize = 256;
 const MAX_CAUSE_CHARS: usize = 200;
 const LOOKUP_BEFORE_PROXY_TIMEOUT: Duration = Duration::from_secs(1);
-
-#[derive(Debug, thiserror::Error)]
-pub enum ClientSetupError {
-    #[error(transparent)]
-    Certificates(#[from] CertificateFileError),
-    #[error("{0} must look like http://proxy:3128")]
-    InvalidProxy(&'static str),
-    #[error(transparent)]
-    Library(#[from] reqwest::Error),
-}
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{}", self.to_problem())]

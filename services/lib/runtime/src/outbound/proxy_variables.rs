@@ -1,7 +1,7 @@
 //! Reads `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. An error must never repeat a proxy's address,
 //! which may contain a password.
 
-use super::ClientSetupError;
+use super::setup_error::ClientSetupError;
 use reqwest::{NoProxy, Proxy};
 use url::Url;
 

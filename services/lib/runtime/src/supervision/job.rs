@@ -1,6 +1,6 @@
 //! Work that repeats at an interval.
 
-use super::Restartable;
+use super::policy::Restartable;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use std::time::Duration;

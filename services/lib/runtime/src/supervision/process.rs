@@ -1,7 +1,7 @@
 //! The long-lived tasks of the whole process, for its probes, its debug page and its exit. Roles
 //! must never decide by them, because a simulation runs many nodes in one process.
 
-use super::Policy;
+use super::policy::Policy;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};

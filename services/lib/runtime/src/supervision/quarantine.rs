@@ -1,7 +1,7 @@
 //! Finds the conversation or site that makes a task panic, and sets it aside so that its neighbours
 //! go on.
 
-use super::Blame;
+use super::policy::Blame;
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::time::Duration;

@@ -1,8 +1,8 @@
 //! Runs one task, and applies its policy after each failure.
 
+use super::policy::{Blame, Policy, Restartable};
 use super::process::{TaskRegistration, TaskState, report_fatal_failure};
 use super::quarantine::SET_ASIDE_FOR;
-use super::{Blame, Policy, Restartable};
 use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
 use frontdesk_telemetry::metric_catalog;
 use futures::FutureExt as _;

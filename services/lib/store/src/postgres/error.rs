@@ -176,3 +176,7 @@ impl StatementError {
         }
     }
 }
+
+pub fn to_unreachable_error(error: StatementError) -> PostgresOpenError {
+    PostgresOpenError::Unreachable(error.to_string())
+}

@@ -1,8 +1,8 @@
 //! Reads the state of a database for operators. It changes nothing.
 
-use super::error::PostgresOpenError;
+use super::error::{PostgresOpenError, to_unreachable_error};
 use super::pooler_check::connect_with_own_session;
-use super::schema_migration::{POSTGRES_SCHEMAS, read_applied_migrations, to_unreachable_error};
+use super::schema_migration::{POSTGRES_SCHEMAS, read_applied_migrations};
 use super::settings::PostgresSettings;
 use crate::dialect::Dialect;
 use crate::migrations::{MigrationError, plan_migrations};

@@ -3,8 +3,7 @@
 
 use super::PostgresOpenError;
 use super::connection_pool::PostgresConnection;
-use super::error::StatementError;
-use super::schema_migration::to_unreachable_error;
+use super::error::{StatementError, to_unreachable_error};
 
 const HAS_MARK: &str = "SELECT to_regclass('data_move') IS NOT NULL";
 

@@ -2,7 +2,7 @@
 //! Others wait for it only if they need these migrations too.
 
 use super::connection_pool::PostgresConnection;
-use super::error::{PostgresOpenError, StatementError};
+use super::error::{PostgresOpenError, StatementError, to_unreachable_error};
 use super::move_mark::reject_unfinished_move;
 use super::pooler_check::connect_with_own_session;
 use super::settings::PostgresSettings;
@@ -69,10 +69,6 @@ pub async fn migrate_schemas(
         }
         sleep(MIGRATION_LOCK_PAUSE).await;
     }
-}
-
-pub fn to_unreachable_error(error: StatementError) -> PostgresOpenError {
-    PostgresOpenError::Unreachable(error.to_string())
 }
 
 pub async fn read_applied_migrations(

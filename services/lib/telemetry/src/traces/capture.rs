@@ -2,7 +2,7 @@
 //! created, so that tests do not see each other's spans.
 
 use super::export::SpanQueue;
-use super::{TRACER, Tracer};
+use super::tracer::{TRACER, Tracer};
 use frontdesk_core::cluster::trace_context::TraceContext;
 use opentelemetry::trace::Status;
 use opentelemetry_sdk::trace::SpanData;

@@ -2,7 +2,8 @@
 //! parameter for traces. Only recorded work sets a context, so unrecorded work costs two memory
 //! reads.
 
-use super::{Span, TRACER, TraceSpanKind};
+use super::tracer::TRACER;
+use super::{Span, TraceSpanKind};
 use frontdesk_core::cluster::trace_context::TraceContext;
 
 tokio::task_local! {

@@ -4,7 +4,7 @@
 //! This is our own code, because `opentelemetry_sdk` does not count the spans that it drops.
 
 use super::per_second_limit::PerSecondLimit;
-use super::{ProcessIdentity, TraceSettings, TracesError};
+use super::{TraceSettings, TracesError};
 use crate::metric_catalog::{self, Counter};
 use opentelemetry::KeyValue;
 use opentelemetry_otlp::{SpanExporter, WithExportConfig as _};
@@ -24,6 +24,13 @@ const FAILURES_PER_SECOND: u64 = 100;
 /// Requests and calls that are recorded per second because a client asks for it. Strangers must not
 /// decide how much tracing costs.
 pub(super) const INCOMING_PER_SECOND: u64 = 100;
+
+/// The process, as it is named in its spans.
+#[derive(Debug, Clone)]
+pub struct ProcessIdentity {
+    pub role: String,
+    pub instance: String,
+}
 
 #[derive(Debug)]
 pub(super) struct SpanQueue {

@@ -13,36 +13,18 @@ mod ids;
 mod per_second_limit;
 mod settings;
 mod span;
+mod tracer;
 
 pub use capture::{CapturedSpans, EndedSpan, capture_spans};
 pub use current::{
     begin_child_span, current_trace_context, run_in_trace_context, run_sync_in_trace_context,
 };
-pub use export::SpanExportLoop;
+pub use export::{ProcessIdentity, SpanExportLoop};
 pub use settings::{TraceSettings, TracesError};
 pub use span::{Span, TraceSpanKind};
 
-use export::SpanQueue;
 use frontdesk_core::cluster::trace_context::TraceContext;
-use std::sync::OnceLock;
-
-static TRACER: OnceLock<Tracer> = OnceLock::new();
-
-#[derive(Debug)]
-struct Tracer {
-    /// A trace is recorded when its random number is below this.
-    sampling_threshold: u64,
-    /// Whether a request with a `traceparent` header joins that trace.
-    accepts_traceparent: bool,
-    span_queue: SpanQueue,
-}
-
-/// The process, as it is named in its spans.
-#[derive(Debug, Clone)]
-pub struct ProcessIdentity {
-    pub role: String,
-    pub instance: String,
-}
+use tracer::{TRACER, Tracer};
 
 /// Starts tracing when a collector is configured. Must be called within a runtime. The caller must
 /// run the returned loop.
@@ -76,10 +58,6 @@ pub fn parse_accepted_traceparent(traceparent: Option<&str>) -> Option<TraceCont
 }
 
 impl Tracer {
-    fn is_selected_by_ratio(&self) -> bool {
-        self.sampling_threshold > 0 && ids::next_random() <= self.sampling_threshold
-    }
-
     fn begin_span(
         &self,
         name: &'static str,
@@ -123,16 +101,11 @@ pub fn begin_failed_span(
     })
 }
 
-fn queue_ended_span(span: opentelemetry_sdk::trace::SpanData) {
-    if let Some(tracer) = TRACER.get() {
-        tracer.span_queue.queue_span(span);
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::export::INCOMING_PER_SECOND;
     use super::*;
+    use crate::traces::export::SpanQueue;
     use std::time::Duration;
     use tokio::sync::mpsc;
 

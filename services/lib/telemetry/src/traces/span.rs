@@ -1,6 +1,7 @@
 //! A recorded span: one piece of work within a trace.
 
-use super::{ids, queue_ended_span};
+use super::ids;
+use super::tracer::queue_ended_span;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use opentelemetry::trace::{
     Link, SpanContext, SpanId, SpanKind, Status, TraceFlags, TraceId, TraceState,

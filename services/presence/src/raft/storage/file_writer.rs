@@ -5,9 +5,8 @@
 //! If the disk is full, the thread waits. The voter then pauses and recovers by itself instead of
 //! stopping. Meanwhile its Raft state may stand still, so nobody must rely on it.
 
-use super::SnapshotBytes;
 use super::sqlite_file::{RaftFile, StorageChange, is_temporary_error};
-use crate::raft::types::{LogEntry, RaftSnapshotMeta, TypeConfig};
+use crate::raft::types::{LogEntry, RaftSnapshotMeta, SnapshotBytes, TypeConfig};
 use frontdesk_runtime::supervision::spawn_vital_thread;
 use frontdesk_telemetry::metric_catalog;
 use openraft::storage::IOFlushed;

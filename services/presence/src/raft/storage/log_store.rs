@@ -2,8 +2,8 @@
 //! An entry can be read as soon as `append` has returned.
 
 use super::file_writer::RaftFileWriter;
-use super::sqlite_file::{CachedLog, StorageChange};
-use crate::raft::network::encode_json;
+use super::sqlite_file::{CachedLog, MAX_CACHED_ENTRIES, StorageChange};
+use crate::raft::encoding::encode_json;
 use crate::raft::types::{LogEntry, LogId, TypeConfig, Vote};
 use openraft::OptionalSend;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
@@ -13,9 +13,6 @@ use std::io;
 use std::ops::{Bound, RangeBounds};
 use std::sync::Arc;
 
-/// Entries kept in memory: 8 MB at about 500 bytes each. Followers that are further behind are
-/// served from the file.
-pub(super) const MAX_CACHED_ENTRIES: usize = 16_384;
 /// Entries read from the file at once for a follower that is far behind.
 const MAX_ENTRIES_PER_READ: u64 = 2_048;
 

@@ -12,14 +12,12 @@ pub(crate) use file_writer::RaftFileWriter;
 pub(crate) use log_store::LogStore;
 pub(crate) use state_machine::StateMachine;
 
+use super::types::SnapshotBytes;
 use crate::raft::applied_state::AppliedState;
 use parking_lot::Mutex;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-
-/// A serialized state, shared by the code that sends it and the code that stores it.
-pub(crate) type SnapshotBytes = Arc<[u8]>;
 
 /// The file name in a voter's folder.
 const RAFT_FILE_NAME: &str = "raft.sqlite";

@@ -1,16 +1,16 @@
 //! The tables and statements of a voter's SQLite file. All functions block, so only the writer's
 //! thread may call them.
 
-use crate::raft::network::{decode_json, encode_json};
-use crate::raft::types::{LogEntry, LogId, RaftSnapshotMeta, Vote};
+use crate::raft::encoding::{decode_json, encode_json};
+use crate::raft::types::{LogEntry, LogId, RaftSnapshotMeta, SnapshotBytes, Vote};
 use frontdesk_core::format::DataFormat;
-use rusqlite::{Connection, OptionalExtension, params};
+use rusqlite::{Connection, OptionalExtension as _, params};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 
 /// Entries loaded into memory at the start; see `log_store::MAX_CACHED_ENTRIES`.
-const MAX_PRELOADED_ENTRIES: u64 = super::log_store::MAX_CACHED_ENTRIES as u64;
+const MAX_PRELOADED_ENTRIES: u64 = super::sqlite_file::MAX_CACHED_ENTRIES as u64;
 /// After a purge, each transaction deletes this many rows more than it appends. Every waiting
 /// proposal is delayed by that work, so the steps are small.
 const EXTRA_PURGED_ROWS_PER_COMMIT: u64 = 64;
@@ -26,6 +26,10 @@ const SCHEMA: &str = "
     );
 ";
 
+/// Entries kept in memory: 8 MB at about 500 bytes each. Followers that are further behind are
+/// served from the file.
+pub(super) const MAX_CACHED_ENTRIES: usize = 16_384;
+
 /// One change to write. It can be repeated after a failed transaction.
 pub(super) enum StorageChange {
     /// Encoded entries after the last one.
@@ -34,7 +38,7 @@ pub(super) enum StorageChange {
     /// Deletes all entries after this index; `None` deletes all.
     Truncate(Option<u64>),
     /// Stores a snapshot unless a newer one exists.
-    Snapshot(RaftSnapshotMeta, super::SnapshotBytes),
+    Snapshot(RaftSnapshotMeta, SnapshotBytes),
     /// The last entry known to be committed.
     Committed(LogId),
     /// Entries up to this one are no longer part of the log.
@@ -111,9 +115,7 @@ impl RaftFile {
         rows.map(|row| decode_json(&row.map_err(sqlite_to_io_error)?)).collect()
     }
 
-    pub(super) fn read_snapshot(
-        &self,
-    ) -> io::Result<Option<(RaftSnapshotMeta, super::SnapshotBytes)>> {
+    pub(super) fn read_snapshot(&self) -> io::Result<Option<(RaftSnapshotMeta, SnapshotBytes)>> {
         let row: Option<(Vec<u8>, Vec<u8>)> = self
             .db
             .query_row("SELECT meta, data FROM snapshot", [], |r| Ok((r.get(0)?, r.get(1)?)))

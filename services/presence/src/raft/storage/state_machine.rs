@@ -1,12 +1,13 @@
 //! Applies the log to the state and creates snapshots. The state is only in memory; the log and the
 //! last snapshot are on disk.
 
-use super::SnapshotBytes;
 use super::file_writer::RaftFileWriter;
 use super::sqlite_file::StorageChange;
 use crate::raft::applied_state::AppliedState;
-use crate::raft::network::{decode_json, encode_json};
-use crate::raft::types::{LogId, RaftSnapshot, RaftSnapshotMeta, StoredMembership, TypeConfig};
+use crate::raft::encoding::{decode_json, encode_json};
+use crate::raft::types::{
+    LogId, RaftSnapshot, RaftSnapshotMeta, SnapshotBytes, StoredMembership, TypeConfig,
+};
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::presence::{PresenceReply, PresenceState};
 use frontdesk_rpc::learn_active_format;

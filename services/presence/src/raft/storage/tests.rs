@@ -59,7 +59,7 @@ async fn reopened_storage_keeps_log_and_vote() {
 async fn uncached_entries_are_read_from_file() {
     let folder = tempfile::tempdir().unwrap();
     let mut storage = open_storage_in_folder(folder.path().to_owned()).unwrap();
-    let last = log_store::MAX_CACHED_ENTRIES as u64 + 500;
+    let last = sqlite_file::MAX_CACHED_ENTRIES as u64 + 500;
     storage.log_store.blocking_append(blank_entries(0..=last)).await.unwrap();
     let uncached = storage.log_store.try_get_log_entries(10..20).await.unwrap();
     assert_eq!(uncached.iter().map(|e| e.log_id.index).collect::<Vec<_>>(), Vec::from_iter(10..20));

@@ -1,7 +1,8 @@
 //! Chooses the agent for a conversation: the target of its transfer, its previous agent, or the
 //! best-ranked suitable one.
 
-use super::{AgentChoice, MatchingRound, RequestConstraints};
+use super::request_constraints::RequestConstraints;
+use super::round_state::{AgentChoice, MatchingRound};
 use crate::agent_matching::candidate_state::CandidateRank;
 use crate::agent_matching::request_classes::{CandidateIndex, RequestClassCandidates};
 use crate::ids::AgentId;

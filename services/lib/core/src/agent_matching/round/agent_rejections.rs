@@ -1,10 +1,9 @@
 //! Finds out why agents do not get a conversation, and records the reasons in the trace.
 
-use super::{AgentChoice, MatchingRound, RequestConstraints};
-use crate::agent_matching::candidate_state::CandidateState;
+use super::request_constraints::RequestConstraints;
+use super::round_state::{AgentChoice, MatchingRound};
 use crate::agent_matching::request_classes::CandidateIndex;
-use crate::agent_matching::requirements::CurrentRequirements;
-use crate::agent_matching::{AgentRejection, AgentVerdict, MatchRequest, MatchTrace};
+use crate::agent_matching::round_outcome::{AgentRejection, AgentVerdict, MatchTrace};
 use crate::ids::AgentId;
 use std::sync::Arc;
 
@@ -132,16 +131,4 @@ impl<'a> MatchingRound<'a> {
                 >= limit
         })
     }
-}
-
-/// Why an agent is not suitable for a conversation, even with free slots.
-pub(super) fn requirement_mismatch_reason(
-    candidate: &CandidateState<'_>,
-    request: &MatchRequest,
-    requirements: &CurrentRequirements<'_>,
-) -> Option<AgentRejection> {
-    if !candidate.agent.serves_queue(&request.queue) {
-        return Some(AgentRejection::NotServing);
-    }
-    requirements.skill_or_language_mismatch(candidate.agent)
 }

@@ -1,123 +1,21 @@
-//! The state of one round: the agents, and what this round has assigned to them.
+//! Matches one conversation after the other with an agent, and records each result in the round.
 
 mod agent_choice;
 mod agent_rejections;
 mod request_constraints;
+mod round_state;
 
-use super::candidate_state::CandidateState;
-use super::request_classes::{
-    CandidateIndex, CandidatesByQueue, RequestClassCandidates, RequestClassKey,
-};
-use super::requirements::{CurrentRequirements, next_relaxation_after};
-use super::{
-    AgentCandidate, AgentRejection, MAX_RECORDED_VERDICTS, MatchOutcome, MatchRequest,
-    MatchingRules, ProposedAssignment,
-};
-use crate::ids::AgentId;
-use crate::time::Timestamp;
-use agent_rejections::requirement_mismatch_reason;
-use std::collections::HashMap;
-use std::sync::Arc;
+pub(super) use round_state::MatchingRound;
 
-pub(super) struct MatchingRound<'a> {
-    candidates: Vec<CandidateState<'a>>,
-    candidates_by_queue: CandidatesByQueue<'a>,
-    /// How many agents can still get an offer: in all, and by queue.
-    open_candidates: usize,
-    open_candidates_by_queue: Vec<usize>,
-    /// Whether any signed-in agent fulfils the requirements of a class. Filled on demand.
-    fulfillable_classes: HashMap<RequestClassKey<'a>, bool>,
-    classes: HashMap<RequestClassKey<'a>, RequestClassCandidates>,
-    /// Why each agent is not suitable for a class, even with free slots. Filled on demand.
-    mismatches_by_class: HashMap<RequestClassKey<'a>, Arc<[Option<AgentRejection>]>>,
-    /// Conversations that agents have, by queue. Only for queues with a limit.
-    active_by_queue: HashMap<usize, u32>,
-    /// Conversations that this round has assigned, by agent and queue.
-    assigned_by_candidate: HashMap<(CandidateIndex, usize), u32>,
-    now: Timestamp,
-    outcome: MatchOutcome,
-    /// Recorded verdicts about conversations that no agent gets.
-    recorded_verdicts: usize,
-}
-
-/// The current requirements of one conversation.
-struct RequestConstraints<'r> {
-    request: &'r MatchRequest,
-    queue: usize,
-    requirements: CurrentRequirements<'r>,
-    /// The target agent of a transfer, while the conversation is reserved for that agent.
-    reserved_for: Option<AgentId>,
-    /// The previous agent, while the conversation waits for that agent.
-    held_for_previous: Option<AgentId>,
-    /// All agents together have as many conversations of the queue as allowed.
-    is_queue_limit_reached: bool,
-    is_too_soon_to_repeat: bool,
-}
-
-impl<'r> RequestConstraints<'r> {
-    fn class_key(&self) -> RequestClassKey<'r> {
-        RequestClassKey::new(self.queue, self.request, &self.requirements)
-    }
-
-    fn mismatch_of(&self, candidate: &CandidateState<'_>) -> Option<AgentRejection> {
-        requirement_mismatch_reason(candidate, self.request, &self.requirements)
-    }
-}
-
-/// The agent who gets a conversation.
-struct AgentChoice {
-    agent: Option<CandidateIndex>,
-    /// Whether an agent who has not rejected the conversation can be asked.
-    has_other_candidates: bool,
-}
+use super::matching_rules::MatchingRules;
+use super::request_classes::{CandidateIndex, RequestClassCandidates};
+use super::requirements::next_relaxation_after;
+use super::round_input::MatchRequest;
+use super::round_outcome::{AgentRejection, MAX_RECORDED_VERDICTS, ProposedAssignment};
+use request_constraints::RequestConstraints;
+use round_state::AgentChoice;
 
 impl<'a> MatchingRound<'a> {
-    pub(super) fn new(
-        requests: &'a [MatchRequest],
-        agent_candidates: &'a [AgentCandidate],
-        now: Timestamp,
-    ) -> Self {
-        let candidates: Vec<CandidateState<'_>> =
-            agent_candidates.iter().map(CandidateState::new).collect();
-        let candidates_by_queue = CandidatesByQueue::new(requests, &candidates);
-        let open_candidates =
-            candidates.iter().filter(|candidate| candidate.can_get_offer()).count();
-        let queue_count =
-            requests.iter().map(|r| candidates_by_queue.index_of_queue(r) + 1).max().unwrap_or(0);
-        let is_open = |i: &&CandidateIndex| candidates[**i].can_get_offer();
-        let open_candidates_by_queue = (0..queue_count)
-            .map(|queue| {
-                candidates_by_queue.candidates_of_queue(queue).iter().filter(is_open).count()
-            })
-            .collect();
-        Self {
-            candidates,
-            candidates_by_queue,
-            open_candidates,
-            open_candidates_by_queue,
-            fulfillable_classes: HashMap::new(),
-            classes: HashMap::new(),
-            mismatches_by_class: HashMap::new(),
-            active_by_queue: HashMap::new(),
-            assigned_by_candidate: HashMap::new(),
-            now,
-            outcome: MatchOutcome::default(),
-            recorded_verdicts: 0,
-        }
-    }
-
-    pub(super) fn has_open_candidate(&self) -> bool {
-        self.open_candidates > 0
-    }
-
-    pub(super) fn assignment_count(&self) -> usize {
-        self.outcome.assignments.len()
-    }
-
-    pub(super) fn into_outcome(self) -> MatchOutcome {
-        self.outcome
-    }
-
     pub(super) fn match_request_with_agent(&mut self, request: &'a MatchRequest) {
         let queue = self.candidates_by_queue.index_of_queue(request);
         let records_trace = self.recorded_verdicts + self.candidates.len() <= MAX_RECORDED_VERDICTS;

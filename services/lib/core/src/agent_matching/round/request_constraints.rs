@@ -1,14 +1,40 @@
 //! Determines what a conversation requires now, and which limits of its queue are reached.
 
-use super::agent_rejections::requirement_mismatch_reason;
-use super::{MatchingRound, RequestConstraints};
+use super::round_state::MatchingRound;
+use crate::agent_matching::candidate_state::CandidateState;
+use crate::agent_matching::matching_rules::MatchingRules;
 use crate::agent_matching::request_classes::{CandidateIndex, RequestClassKey};
 use crate::agent_matching::requirements::{
     ConversationRequirements, CurrentRequirements, current_requirements,
 };
-use crate::agent_matching::{MatchRequest, MatchingRules};
+use crate::agent_matching::round_input::MatchRequest;
+use crate::agent_matching::round_outcome::AgentRejection;
 use crate::ids::AgentId;
 use crate::language::Language;
+
+/// The current requirements of one conversation.
+pub(super) struct RequestConstraints<'r> {
+    pub(super) request: &'r MatchRequest,
+    pub(super) queue: usize,
+    pub(super) requirements: CurrentRequirements<'r>,
+    /// The target agent of a transfer, while the conversation is reserved for that agent.
+    pub(super) reserved_for: Option<AgentId>,
+    /// The previous agent, while the conversation waits for that agent.
+    pub(super) held_for_previous: Option<AgentId>,
+    /// All agents together have as many conversations of the queue as allowed.
+    pub(super) is_queue_limit_reached: bool,
+    pub(super) is_too_soon_to_repeat: bool,
+}
+
+impl<'r> RequestConstraints<'r> {
+    pub(super) fn class_key(&self) -> RequestClassKey<'r> {
+        RequestClassKey::new(self.queue, self.request, &self.requirements)
+    }
+
+    pub(super) fn mismatch_of(&self, candidate: &CandidateState<'_>) -> Option<AgentRejection> {
+        requirement_mismatch_reason(candidate, self.request, &self.requirements)
+    }
+}
 
 impl<'a> MatchingRound<'a> {
     pub(super) fn determine_constraints(
@@ -91,4 +117,16 @@ impl<'a> MatchingRound<'a> {
         };
         *self.active_by_queue.entry(queue).or_insert_with(count) >= max
     }
+}
+
+/// Why an agent is not suitable for a conversation, even with free slots.
+pub(super) fn requirement_mismatch_reason(
+    candidate: &CandidateState<'_>,
+    request: &MatchRequest,
+    requirements: &CurrentRequirements<'_>,
+) -> Option<AgentRejection> {
+    if !candidate.agent.serves_queue(&request.queue) {
+        return Some(AgentRejection::NotServing);
+    }
+    requirements.skill_or_language_mismatch(candidate.agent)
 }

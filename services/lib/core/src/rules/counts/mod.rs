@@ -6,7 +6,8 @@ pub mod goals;
 
 pub use comparison::{RateInterval, VariantCounts, VariantResult, compare_variants};
 
-use crate::rules::{RuleTrigger, SiteRules};
+use super::trigger::RuleTrigger;
+use crate::rules::SiteRules;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 

@@ -1,9 +1,10 @@
 //! Everything that the model reads for one step, sorted by who wrote it. The model's step is checked
 //! against the same texts.
 
+use super::decision::{ModelAnswerPart, ModelDecision};
 use super::sentences::{NumberedSentences, SentenceSource, TeamSentence};
 use super::step::ModelStep;
-use super::{ModelAnswerPart, ModelDecision, ModelTurn};
+use super::turn_state::ModelTurn;
 use crate::actions::{ActionConfig, ActionKind};
 use crate::article_matcher::{FoundSection, Procedure};
 use crate::assistant::word_guard::{

@@ -1,21 +1,24 @@
 //! One turn of the assistant in which a chat model decides each step. This writes the prompts and
 //! checks the outputs. An unchecked word of the model must never leave it, except towards the staff.
 
+mod decision;
 mod material;
 mod sentences;
 mod step;
 #[cfg(test)]
 mod tests;
+mod turn_state;
 
+pub use decision::{ModelAnswerPart, ModelDecision};
 pub use step::is_model_step;
+pub use turn_state::ModelTurn;
 
-use super::{ActionLine, Transcript, TranscriptLine};
-use crate::actions::{ActionConfig, ActionKind};
-use crate::article_matcher::{FoundSection, FoundSections, cut_matched_text};
+use super::{Transcript, TranscriptLine};
+use crate::article_matcher::cut_matched_text;
 use crate::models::{ChatAnswer, ChatPrompt, ModelCaller};
 use frontdesk_core::rules::AssistantSettings;
 use material::StepMaterial;
-use serde_json::{Value, json};
+use serde_json::json;
 use step::{
     CHOOSING_INSTRUCTIONS, ModelStep, ModelStepKind, STEP_INSTRUCTIONS, STEP_SCHEMA,
     WRITING_INSTRUCTIONS,
@@ -23,93 +26,8 @@ use step::{
 
 const MAX_STEPS_IN_A_TURN: u8 = 16;
 const MAX_REJECTED_STEPS: u8 = 3;
-/// Those of the latest search, and the best of the one before.
-const MAX_SECTIONS: usize = 14;
-const MAX_PROCEDURES: usize = 4;
-
-/// A step that has passed the checks.
-#[derive(Debug, Clone, PartialEq)]
-pub enum ModelDecision {
-    /// One part for each cited section, or a single part without one.
-    Answer(Vec<ModelAnswerPart>),
-    /// Plain text.
-    Ask(String),
-    Search(String),
-    /// The action's own checks and the customer's confirmation still follow.
-    Act {
-        action: String,
-        arguments: Value,
-    },
-    /// With a reason that only the staff may read.
-    Person(String),
-    Done,
-}
-
-impl ModelDecision {
-    fn repeats(&self, line: &TranscriptLine) -> bool {
-        let compact = |json: &str| json.replace(char::is_whitespace, "").to_lowercase();
-        match (self, line) {
-            (Self::Answer(parts), TranscriptLine::Assistant(said)) => {
-                parts.iter().all(|part| said.text.contains(&part.markdown))
-            }
-            (Self::Act { action, arguments }, TranscriptLine::Action(call)) => {
-                call.state == "done"
-                    && call.action == *action
-                    && compact(&call.arguments) == compact(&arguments.to_string())
-            }
-            _ => false,
-        }
-    }
-
-    pub fn step_name(&self) -> &'static str {
-        match self {
-            Self::Answer(_) => "answer",
-            Self::Ask(_) => "ask",
-            Self::Search(_) => "search",
-            Self::Act { .. } => "act",
-            Self::Person(_) => "person",
-            Self::Done => "done",
-        }
-    }
-}
-
-#[derive(Debug, Clone, PartialEq)]
-pub struct ModelAnswerPart {
-    pub markdown: String,
-    pub source: Option<FoundSection>,
-}
-
-pub struct ModelTurn<'t> {
-    settings: &'t AssistantSettings,
-    /// None for a customer who is not verified.
-    actions: &'t [ActionConfig],
-    /// With the calls and the usage of this turn.
-    transcript: Transcript,
-    found: FoundSections,
-    /// Tells the model of its searches and mistakes in this turn.
-    notes: Vec<Value>,
-    steps: u8,
-    rejected_steps: u8,
-}
 
 impl<'t> ModelTurn<'t> {
-    pub fn new(
-        settings: &'t AssistantSettings,
-        actions: &'t [ActionConfig],
-        transcript: Transcript,
-    ) -> Self {
-        let found = FoundSections::default();
-        Self {
-            settings,
-            actions,
-            transcript,
-            found,
-            notes: Vec::new(),
-            steps: 0,
-            rejected_steps: 0,
-        }
-    }
-
     /// Tests a model with the same request that a conversation would make.
     pub fn sample_prompt() -> ChatPrompt {
         let settings = AssistantSettings { step_timeout_seconds: 25, ..Default::default() };
@@ -126,29 +44,6 @@ impl<'t> ModelTurn<'t> {
         let mut searches = Vec::from_iter(texts.map(|text| cut_matched_text(text).to_owned()));
         searches.reverse();
         searches
-    }
-
-    pub fn add_sections(&mut self, found: FoundSections) {
-        let mut earlier = std::mem::replace(&mut self.found, found);
-        let FoundSections { public, procedures } = &mut self.found;
-
-        earlier.public.retain(|old| public.iter().all(|new| new.section != old.section));
-        public.append(&mut earlier.public);
-        public.truncate(MAX_SECTIONS);
-
-        earlier.procedures.retain(|old| !procedures.contains(old));
-        procedures.append(&mut earlier.procedures);
-        procedures.truncate(MAX_PROCEDURES);
-    }
-
-    pub fn add_action_result(&mut self, line: ActionLine) {
-        self.transcript.lines.push(TranscriptLine::Action(line));
-    }
-
-    /// The model reads the reason, and may try again.
-    pub fn reject_step(&mut self, reason: &str) {
-        self.rejected_steps += 1;
-        self.notes.push(json!({ "rejected_step": reason }));
     }
 
     /// The error tells the staff why a person takes over.
@@ -215,10 +110,6 @@ impl<'t> ModelTurn<'t> {
             ModelDecision::Answer(_) if is_third => Err("the customer has had this answer twice"),
             _ => Ok(decision),
         }
-    }
-
-    fn is_write(&self, name: &str) -> bool {
-        self.actions.iter().any(|one| one.name.as_str() == name && one.kind != ActionKind::Read)
     }
 
     fn check_search(&mut self, words: String) -> Result<ModelDecision, &'static str> {

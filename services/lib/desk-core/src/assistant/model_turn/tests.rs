@@ -1,11 +1,13 @@
 //! Tests what a hostile or confused model can make the assistant say and do.
 
 use super::*;
-use crate::article_matcher::{ArticleMatch, Procedure};
+use crate::actions::ActionConfig;
+use crate::article_matcher::{ArticleMatch, FoundSection, FoundSections, Procedure};
 use crate::articles::ArticleSection;
-use crate::assistant::AssistantLine;
+use crate::assistant::{ActionLine, AssistantLine};
 use frontdesk_core::ids::ArticleId;
 use frontdesk_core::model_usage::ModelUsage;
+use serde_json::Value;
 
 const REFUNDS: &str = "We refund in **14 days**. Ask us, e.g. Ada at shop.example/returns.\n\n\
     Gift cards are excluded. 运费不退。Is the parcel unopened?";

@@ -1,7 +1,5 @@
 //! The parts of a simulated support centre, and the arriving conversations.
 
-use super::results::SimulationResult;
-use super::simulation::Simulation;
 use frontdesk_core::agent_matching;
 use frontdesk_core::agent_matching::{AgentCandidate, MatchRequest, MatchingRules};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId};
@@ -150,15 +148,5 @@ impl SimulatedCentre {
     pub fn new(queues: HashMap<QueueId, SimulatedQueue>, agents: Vec<SimulatedAgent>) -> Self {
         let (slowdown, unskilled_transfer_after) = Default::default();
         Self { queues, agents, unskilled_time_percent: 100, unskilled_transfer_after, slowdown }
-    }
-
-    /// Simulates the arrivals until the last one was served or gave up. Arrivals of an unknown
-    /// queue are not served.
-    pub fn simulate(
-        &self,
-        arrivals: &[SimulatedArrival],
-        strategy: &mut dyn AssignmentStrategy,
-    ) -> SimulationResult {
-        Simulation::new(self, arrivals, strategy).run_to_end()
     }
 }

@@ -1,7 +1,7 @@
 //! Simulates a support centre much faster than real time. From arrivals, chat lengths, patience and
-//! shifts, it computes which agent serves which visitor, and when. The module `matching` chooses
-//! the agents or, for comparison, another `AssignmentStrategy`. Opening hours and limits apply as
-//! in a real centre.
+//! shifts, it computes which agent serves which visitor, and when. The engine's `agent_matching`
+//! chooses the agents or, for comparison, another `AssignmentStrategy`. Opening hours and limits
+//! apply as in a real centre.
 //!
 //! The same input always gives the same result: arrivals were recorded, or were drawn from a seed.
 //! The simulation is simplified. Offers are accepted at once, no agent leaves during a chat, and

@@ -436,3 +436,15 @@ fn new_candidate((n, simulated): (usize, &SimulatedAgent)) -> AgentCandidate {
     let agent = AgentView { status: AgentStatus::Away, gateways: vec![(gateway, 1)], ..offline };
     AgentCandidate::new(Arc::new(agent))
 }
+
+impl SimulatedCentre {
+    /// Simulates the arrivals until the last one was served or gave up. Arrivals of an unknown
+    /// queue are not served.
+    pub fn simulate(
+        &self,
+        arrivals: &[SimulatedArrival],
+        strategy: &mut dyn AssignmentStrategy,
+    ) -> SimulationResult {
+        Simulation::new(self, arrivals, strategy).run_to_end()
+    }
+}

@@ -3,7 +3,7 @@
 //! reference use it too, so the comment of a setting speaks to users.
 //!
 //! Besides the standard keywords, the schema has these:
-//! - `x-format`: a [`crate::setting_schema::Format`];
+//! - `x-format`: a [`frontdesk_core::setting_schema::Format`];
 //! - `x-range`: the shortest and the longest duration;
 //! - `x-max-bytes`: the limit of a text that must not be blank;
 //! - `x-key`: the field that names an item of a list.

@@ -1,7 +1,7 @@
 //! Counts the waits, offers and handling times of live chats. The first wait counts for the queue of
 //! the arrival, and all else for the queue in which it happened.
 
-use super::{RequestProgress, person_id};
+use super::request_progress::{RequestProgress, person_id};
 use crate::statistics::definitions::{CountStatistic as Count, DurationStatistic};
 use crate::statistics::ledger::{EntryRange, Figure, FigureLedger};
 use frontdesk_core::conversation::{Event, EventBody, OfferOutcome, QueuedReason, ReleasedReason};

@@ -2,21 +2,25 @@
 //! is and what is due. Bots and the assistant never count as persons.
 
 mod live_work;
+mod request_progress;
 mod results;
+
+pub use request_progress::replying_person;
 
 use super::cells::write_key_part;
 use super::definitions::{CountStatistic as Count, DurationStatistic};
-use super::ledger::{CountedShare, EntryRange, Figure, FigureLedger};
-use super::table::Dimension;
+use super::dimension::Dimension;
+use super::ledger::{CountedShare, Figure, FigureLedger};
 use crate::site::SiteConfig;
 use frontdesk_core::conversation::{
     ErasedReason, Event, EventBody, MessageIntent, QuestionPart, Request,
 };
 use frontdesk_core::conversation_record::{EpisodeStart, RecordBuilder};
-use frontdesk_core::ids::{AgentId, ConversationId};
+use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Participant, ParticipantKind};
 use frontdesk_core::time::Timestamp;
 use live_work::LiveWork;
+use request_progress::RequestProgress;
 use results::RequestResults;
 use std::collections::BTreeMap;
 
@@ -30,48 +34,6 @@ pub struct FigureCounter {
     progress: RequestProgress,
     live_work: LiveWork,
     results: RequestResults,
-}
-
-/// How far a request has come on its way to a person.
-#[derive(Default)]
-struct RequestProgress {
-    /// The request arrives with the episode that has this index.
-    first_episode: usize,
-    arrival: Option<EntryRange>,
-    arrived_at: Timestamp,
-    is_written_first: bool,
-    /// The arrival, or the moment at which a bot handed over.
-    waits_since: Timestamp,
-    is_with_bot: bool,
-    /// The last person who was the assignee, or else the first who replied.
-    person: Option<AgentId>,
-    is_served: bool,
-    has_first_response: bool,
-    /// Also during an earlier request.
-    was_merged: bool,
-}
-
-fn person_id(participant: &Participant) -> Option<AgentId> {
-    participant.agent_id().filter(|_| participant.kind != ParticipantKind::Bot)
-}
-
-/// The author, if this event counts as a reply.
-pub fn replying_person(event: &Event) -> Option<AgentId> {
-    person_id(&event.by).filter(|_| matches!(event.body, EventBody::Message { .. }))
-}
-
-impl RequestProgress {
-    fn set_with_bot(&mut self, is_with_bot: bool, at: Timestamp) {
-        if self.is_with_bot && self.person.is_none() {
-            self.waits_since = at;
-        }
-        self.is_with_bot = is_with_bot;
-    }
-
-    fn apply_assignee(&mut self, assignee: Option<&Participant>, at: Timestamp) {
-        self.set_with_bot(assignee.is_some_and(|one| one.kind == ParticipantKind::Bot), at);
-        self.person = assignee.and_then(person_id).or(self.person);
-    }
 }
 
 impl FigureCounter {

@@ -1,6 +1,6 @@
 //! Counts how a request went: its SLA targets, the assistant's part, its outcome and its survey.
 
-use super::{RequestProgress, person_id};
+use super::request_progress::{RequestProgress, person_id};
 use crate::statistics::definitions::{CountStatistic as Count, DurationStatistic};
 use crate::statistics::ledger::{EntryRange, Figure, FigureLedger};
 use frontdesk_core::conversation::parts::request::judge_due_time;

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::conformance::desk::{TestDatabase, add_sites, sample_site};
+use crate::desk::database::MAX_LOGGED_CHANGES;
 use frontdesk_runtime::changes::ChangeTopic;
 
 crate::test_on_both_databases!(&[];

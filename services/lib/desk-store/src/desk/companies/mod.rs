@@ -6,9 +6,9 @@
 //! start or a received message therefore brings the company along, and the staff-only event
 //! `CompanyChanged` keeps it.
 
-use super::{
-    DeskDatabase, DeskStoreError, FeatureTables, Row, Statement, StoreResult, as_json, as_list,
-};
+use super::database::DeskDatabase;
+use super::error::{DeskStoreError, StoreResult};
+use super::{FeatureTables, Row, Statement, as_json, as_list};
 use crate::sql;
 use frontdesk_core::conversation::CompanyFacts;
 use frontdesk_core::ids::{CompanyId, ConversationId, CustomerId, SiteId, VisitorId};

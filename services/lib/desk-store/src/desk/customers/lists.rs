@@ -1,6 +1,8 @@
 //! Lists of customers: for the staff, for retention, and of unfinished erasures.
 
-use crate::desk::{DeskDatabase, Row, StoreResult};
+use crate::desk::Row;
+use crate::desk::database::DeskDatabase;
+use crate::desk::error::StoreResult;
 use crate::sql;
 use frontdesk_core::ids::{CustomerId, SiteId};
 use frontdesk_core::time::Timestamp;

@@ -4,9 +4,11 @@
 mod lists;
 mod releases;
 
+use super::database::DeskDatabase;
+use super::error::{DeskStoreError, StoreResult};
 use super::{
-    ChangeAttempts, CustomerExport, DataErasure, DeskDatabase, DeskStoreError, ErasureTarget,
-    FeatureTables, PersonalData, Statement, StoreResult, as_json, as_list,
+    ChangeAttempts, CustomerExport, DataErasure, ErasureTarget, FeatureTables, PersonalData,
+    Statement, as_json, as_list,
 };
 use crate::sql;
 use frontdesk_core::conversation::{ConversationSummary, Event};

@@ -1,7 +1,9 @@
 //! Finds the current owners of addresses. A release is stored in one transaction with the record
 //! that has made it, and must outlast that record.
 
-use crate::desk::{DeskDatabase, Statement, StoreResult, as_list};
+use crate::desk::database::DeskDatabase;
+use crate::desk::error::StoreResult;
+use crate::desk::{Statement, as_list};
 use crate::sql;
 use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::ids::{SiteId, VisitorId};

@@ -1,6 +1,8 @@
 //! The marks of deleted conversations. A mark must hold nothing but an id and a time.
 
-use super::{DeskDatabase, FeatureTables, PersonalData, Statement, StoreResult, as_list};
+use super::database::DeskDatabase;
+use super::error::StoreResult;
+use super::{FeatureTables, PersonalData, Statement, as_list};
 use crate::sql;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::time::Timestamp;

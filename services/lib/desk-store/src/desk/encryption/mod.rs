@@ -10,17 +10,15 @@
 //! Signatures derive from the operator's key itself, so a revocation ends them. A hash that must
 //! outlast a rotation needs a stored secret instead.
 
-mod keyring;
 mod rotation;
 #[cfg(test)]
 mod tests;
 
-pub use keyring::{
-    EncryptionKeyState, EncryptionKeyring, REVOKED_KEY_MARK, StoredEncryptionKey, encryption_key_id,
-};
 pub use rotation::{HeldKeys, KEY_REPORT_INTERVAL, KeyHolder, KeyRotationError};
 
-use super::{DeskDatabase, FeatureTables};
+use super::FeatureTables;
+use super::database::DeskDatabase;
+use super::keyring::EncryptionKeyring;
 
 pub(super) const TABLES: FeatureTables =
     FeatureTables { schema: Some(frontdesk_store::schema!("encryption")), personal_data: &[] };

@@ -1,8 +1,10 @@
 //! Adds, activates and revokes the operator's keys. No step ever deletes a data key.
 
-use super::keyring::EncryptionKeyState::{Active, New, Revoked};
-use super::keyring::{OperatorKey, StoredEncryptionKey, open_data_keys};
-use crate::desk::{DeskDatabase, DeskStoreError, Row, Statement, StoreResult, as_name};
+use crate::desk::database::DeskDatabase;
+use crate::desk::error::{DeskStoreError, StoreResult};
+use crate::desk::keyring::EncryptionKeyState::{Active, New, Revoked};
+use crate::desk::keyring::{OperatorKey, StoredEncryptionKey, open_data_keys};
+use crate::desk::{Row, Statement, as_name};
 use crate::sql;
 use frontdesk_core::time::{Millis, Timestamp};
 

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::conformance::desk::TestDatabase;
+use crate::desk::keyring::encryption_key_id;
 use frontdesk_core::time::Timestamp;
 
 crate::test_on_both_databases!(&[];

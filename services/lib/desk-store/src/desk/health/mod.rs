@@ -13,7 +13,9 @@
 //! A report never fails the work that it describes: it is dropped while the database is away, and
 //! the next one replaces it.
 
-use super::{DeskDatabase, DeskStoreError, FeatureTables, Row, StoreResult, as_name};
+use super::database::DeskDatabase;
+use super::error::{DeskStoreError, StoreResult};
+use super::{FeatureTables, Row, as_name};
 use crate::sql;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::{ConversationId, SiteId};

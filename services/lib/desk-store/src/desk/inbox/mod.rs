@@ -1,10 +1,9 @@
 //! Writes the rows of the lists. The courier runs these statements, and the desk reads the rows.
 
+use super::database::DeskDatabase;
 use super::deletions::DELETED_AT;
-use super::{
-    DeskDatabase, FeatureTables, PersonalData, Row, Statement, StoreResult, as_json, as_list,
-    as_name,
-};
+use super::error::StoreResult;
+use super::{FeatureTables, PersonalData, Row, Statement, as_json, as_list, as_name};
 use crate::sql;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;

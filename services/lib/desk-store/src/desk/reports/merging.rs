@@ -1,8 +1,9 @@
 //! Merges the shares of deleted conversations into one for each quarter of an hour. It must never
 //! change a sum.
 
-use super::damaged_report_error;
-use crate::desk::{DeskDatabase, DeskStoreError, StoreResult, as_list};
+use crate::desk::as_list;
+use crate::desk::database::DeskDatabase;
+use crate::desk::error::{DeskStoreError, StoreResult, damaged_report_error};
 use crate::sql;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;

@@ -22,10 +22,10 @@ mod tests;
 
 pub use merging::MERGED_SHARES;
 
+use super::database::DeskDatabase;
 use super::deletions::DELETED_AT;
-use super::{
-    DeskDatabase, DeskStoreError, FeatureTables, PersonalData, Row, Statement, StoreResult, as_list,
-};
+use super::error::{DeskStoreError, StoreResult, damaged_report_error};
+use super::{FeatureTables, PersonalData, Row, Statement, as_list};
 use crate::sql;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::time::{Millis, TimeRange, Timestamp};
@@ -100,10 +100,6 @@ pub fn report_share_statements(shares: Vec<ReportShare>) -> Vec<Statement> {
         as_list(shares.iter().map(|share| &share.cells)),
     );
     vec![mark_periods, put_shares]
-}
-
-pub fn damaged_report_error() -> DeskStoreError {
-    DeskStoreError::Damaged("the sums of reports are damaged: run frontdesk ctl rebuild".into())
 }
 
 impl DeskDatabase {

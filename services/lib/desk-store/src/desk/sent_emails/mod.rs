@@ -3,10 +3,9 @@
 #[cfg(test)]
 mod tests;
 
-use super::{
-    CustomerExport, DataErasure, DeskDatabase, ErasureTarget, FeatureTables, PersonalData, Row,
-    StoreResult,
-};
+use super::database::DeskDatabase;
+use super::error::StoreResult;
+use super::{CustomerExport, DataErasure, ErasureTarget, FeatureTables, PersonalData, Row};
 use crate::sql;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;

@@ -1,7 +1,8 @@
 //! Tests the counts of sent mails.
 
 use crate::conformance::desk::{TestDatabase, add_sites};
-use crate::desk::{DeskDatabase, SentEmailRecord};
+use crate::desk::SentEmailRecord;
+use crate::desk::database::DeskDatabase;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::email::{EmailClass, SentEmailCounts};

@@ -4,10 +4,9 @@ mod site_rows;
 #[cfg(test)]
 mod tests;
 
-use super::{
-    DeskDatabase, DeskStoreError, FeatureTables, Row, Statement, StoreResult, as_json, as_list,
-    confirm_if_unanswered,
-};
+use super::database::DeskDatabase;
+use super::error::{DeskStoreError, StoreResult, confirm_if_unanswered};
+use super::{FeatureTables, Row, Statement, as_json, as_list};
 use crate::sql;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::SiteId;

@@ -1,9 +1,10 @@
 //! Counts and deletes a site's rows in the tables of all features. A table with the column `site`
 //! needs no line here.
 
-use crate::desk::{
-    DeskDatabase, DeskStoreError, DeskTable, Row, SqlText, Statement, StoreResult, ToValue as _,
-};
+use crate::desk::database::DeskDatabase;
+use crate::desk::error::{DeskStoreError, StoreResult};
+use crate::desk::value::{Row, ToValue as _};
+use crate::desk::{DeskTable, SqlText, Statement};
 use frontdesk_core::ids::SiteId;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;

@@ -1,7 +1,9 @@
 //! Sites: versions, keys and order.
 
 use crate::conformance::desk::{HARD_TO_ENCODE_TEXTS, TestDatabase, add_sites, sample_site};
-use crate::desk::{DeskDatabase, DeskStoreError, Versioned};
+use crate::desk::Versioned;
+use crate::desk::database::DeskDatabase;
+use crate::desk::error::DeskStoreError;
 use frontdesk_core::queue_config::QueueConfig;
 use frontdesk_core::time::Millis;
 use frontdesk_desk_core::site::SiteConfig;

@@ -1,6 +1,7 @@
 //! Copies the uploaded files, and reads each one back to compare its hash.
 
-use super::{MoveError, MovedPart};
+use super::MoveError;
+use super::moved_part::MovedPart;
 use crate::attachments::{
     ATTACHMENTS_FOLDER, AttachmentError, AttachmentStore, COMPLETE_FILES_FOLDER, IncomingFile,
 };

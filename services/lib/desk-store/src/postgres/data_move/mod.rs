@@ -12,6 +12,7 @@
 
 mod error;
 mod files;
+mod moved_part;
 mod table_copy;
 mod tables;
 mod target_database;
@@ -19,6 +20,7 @@ mod target_database;
 mod tests;
 
 pub use error::MoveError;
+pub use moved_part::MovedPart;
 
 use super::attachments::PostgresAttachments;
 use crate::attachments::AttachmentStore;
@@ -28,19 +30,7 @@ use crate::sqlite::StoppedFolder;
 use frontdesk_core::format::DataFormat;
 use frontdesk_store::postgres::PostgresSettings;
 use frontdesk_store::postgres::move_mark::{MoveIdentity, MoveStage};
-use target_database::TargetDatabase;
-
-/// One statement copies a whole table.
-const STATEMENT_TIMEOUT_MS: u64 = 6 * 3_600 * 1_000;
-
-/// A table, or all files, after the comparison with the source.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct MovedPart {
-    pub name: String,
-    pub count: u64,
-    /// An earlier attempt has copied the others.
-    pub copied: u64,
-}
+use target_database::{STATEMENT_TIMEOUT_MS, TargetDatabase};
 
 /// Whether a new move could begin. It needs no source, and changes nothing.
 pub async fn check_move_targets(

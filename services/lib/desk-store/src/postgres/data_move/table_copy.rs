@@ -1,7 +1,9 @@
 //! Fills one table with a single binary `COPY`, and compares it with the source. The checksum is the
 //! sum of the rows' hashes, so it needs no order. PostgreSQL computes its side from the stored rows.
 
-use super::{MoveError, MovedPart, STATEMENT_TIMEOUT_MS};
+use super::MoveError;
+use super::moved_part::MovedPart;
+use super::target_database::STATEMENT_TIMEOUT_MS;
 use bytes::Bytes;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_store::postgres::connection_pool::PostgresConnection;

@@ -1,8 +1,9 @@
 //! Finds the rows in SQLite for each table in PostgreSQL. A table is copied as it is, unless this
 //! file names it.
 
+use super::MoveError;
+use super::moved_part::MovedPart;
 use super::table_copy::TableCopy;
-use super::{MoveError, MovedPart};
 use crate::desk::list_tables_of_schemas;
 use frontdesk_core::ids::Seq;
 use frontdesk_store::postgres::connection_pool::PostgresConnection;

@@ -24,6 +24,9 @@ const SELECT_ANY_TABLE: &str = "SELECT relname::text FROM pg_class c
         AND NOT EXISTS (SELECT FROM pg_depend WHERE objid = c.oid AND deptype = 'e')
     ORDER BY 1 LIMIT 1";
 
+/// One statement copies a whole table.
+pub(super) const STATEMENT_TIMEOUT_MS: u64 = 6 * 3_600 * 1_000;
+
 pub(super) struct TargetDatabase {
     connection: PostgresConnection,
     /// The setting that names the database.

@@ -1,8 +1,8 @@
 //! The consecutive appends of one conversation in a group. This module does no I/O.
 
-use super::append_worker::QueuedAppend;
 use super::event_rows::{EventRow, KeyHash, pack_event_rows, unpack_key_hashes};
 use super::key_index::{AppendPosition, KeyConflict};
+use super::queued_append::QueuedAppend;
 use crate::journal::AppendOutcome;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{Epoch, Seq};

@@ -1,8 +1,8 @@
 //! Turns batches into the arrays that the function `append_group` takes.
 
 use super::append_batch::ConversationBatch;
+use super::column_values::{epoch_to_column, shard_column_of_conversation};
 use super::key_index::LAST_EARLY_SEQ;
-use super::{epoch_to_column, shard_column_of_conversation};
 use crate::sql_common::{phase_code, time_to_column, timer_column};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::principal::Participant;

@@ -3,7 +3,7 @@
 
 use super::append_batch::ConversationBatch;
 use super::append_statement::RejectedBatch;
-use super::append_worker::QueuedAppend;
+use super::queued_append::QueuedAppend;
 use crate::commit_spans::GroupCommitSpans;
 use crate::journal::{Append, AppendOutcome};
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};

@@ -2,7 +2,7 @@
 //! delay another.
 
 use super::append_group::AppendGroup;
-use super::append_worker::QueuedAppend;
+use super::queued_append::QueuedAppend;
 use crate::commit_pacing::interval_after_group;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::fair_queue::FairQueue;

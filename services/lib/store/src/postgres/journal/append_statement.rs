@@ -2,10 +2,10 @@
 
 use super::append_batch::ConversationBatch;
 use super::append_columns::AppendColumns;
+use super::column_values::{epoch_from_column, seq_from_column, shard_column_of_conversation};
 use super::event_rows::unpack_key_hashes;
 use super::key_index::{AppendPosition, KeyIndex, LAST_EARLY_SEQ};
 use super::read_queries::read_heads;
-use super::{epoch_from_column, seq_from_column, shard_column_of_conversation};
 use crate::journal::AppendOutcome;
 use crate::postgres::connection_pool::{PostgresConnection, PostgresPool};
 use crate::postgres::error::StatementError;

@@ -4,36 +4,10 @@ use super::append_batch::ConversationBatch;
 use super::append_group::AppendGroup;
 use super::append_queue::AppendQueue;
 use super::append_statement::BatchAppender;
-use crate::journal::{Append, AppendOutcome};
-use frontdesk_proto::convert::encode_summary;
+use crate::journal::AppendOutcome;
 use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
-use tokio::sync::oneshot;
 use tokio::time::Instant;
-
-/// An append with its waiting caller.
-pub(super) struct QueuedAppend {
-    pub(super) append: Append,
-
-    pub(super) encoded_summary: Option<Vec<u8>>,
-    reply: oneshot::Sender<AppendOutcome>,
-}
-
-impl QueuedAppend {
-    pub(super) fn new(append: Append, reply: oneshot::Sender<AppendOutcome>) -> Self {
-        let encoded_summary = append.summary.as_deref().map(encode_summary);
-        Self { append, encoded_summary, reply }
-    }
-
-    pub(super) fn payload_bytes(&self) -> usize {
-        self.append.records.iter().map(|record| record.payload.len()).sum()
-    }
-
-    /// The caller may have stopped waiting.
-    pub(super) fn send_outcome(self, outcome: AppendOutcome) {
-        drop(self.reply.send(outcome));
-    }
-}
 
 impl BatchAppender {
     /// Runs until the queue is closed and everything is answered.

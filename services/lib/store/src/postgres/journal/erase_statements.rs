@@ -1,7 +1,7 @@
 //! The statements of an erasure. None of them locks a shard, so appends never wait for them.
 
+use super::column_values::{seq_from_column, shard_column_of_conversation};
 use super::event_rows::unpack_event_row;
-use super::{seq_from_column, shard_column_of_conversation};
 use crate::journal::PayloadReplacement;
 use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::error::StatementError;

@@ -1,7 +1,7 @@
 //! The rows of `events`. A row has consecutive records of one conversation, because PostgreSQL's
 //! work depends on the number of rows far more than on their size. This is a stored format.
 
-use super::seq_from_column;
+use super::column_values::seq_from_column;
 use crate::journal::{DedupKey, Record};
 use crate::packed_records::{PackedRecord, pack_segment_record, unpack_segment};
 use crate::postgres::error::StatementError;

@@ -11,12 +11,16 @@ mod append_group;
 mod append_queue;
 mod append_statement;
 mod append_worker;
+mod column_values;
 mod erase_statements;
 pub mod event_rows;
 pub mod key_index;
+mod queued_append;
 mod read_queries;
 #[cfg(test)]
 mod tests;
+
+pub use column_values::shard_column_of_conversation;
 
 use super::connection_pool::PostgresPool;
 use super::error::{PostgresOpenError, StatementError};
@@ -29,8 +33,8 @@ use crate::journal::{
 use crate::sql_common;
 use append_queue::AppendQueue;
 use append_statement::BatchAppender;
-use append_worker::QueuedAppend;
 use async_trait::async_trait;
+use column_values::{epoch_from_column, epoch_to_column};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
@@ -38,6 +42,7 @@ use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_runtime::{CallGatherer, Supervisor};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use queued_append::QueuedAppend;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -132,24 +137,6 @@ impl Drop for PostgresJournal {
     fn drop(&mut self) {
         self.append_queues.iter().for_each(|queue| queue.close());
     }
-}
-
-/// The shard of a conversation, as stored in its column.
-pub fn shard_column_of_conversation(conversation: ConversationId) -> i16 {
-    i16::try_from(ShardId::of_conversation(conversation).get()).unwrap_or(i16::MAX)
-}
-
-fn seq_from_column(value: i64) -> Seq {
-    Seq::new(u32::try_from(value).unwrap_or(u32::MAX))
-}
-
-fn epoch_from_column(value: i64) -> Epoch {
-    Epoch::new(u64::try_from(value).unwrap_or(0))
-}
-
-/// Epochs are log indexes, which never come near the maximum of the column.
-fn epoch_to_column(epoch: Epoch) -> i64 {
-    i64::try_from(epoch.get()).unwrap_or(i64::MAX)
 }
 
 impl From<StatementError> for JournalError {

@@ -1,8 +1,8 @@
 //! Reads pages, summaries, lists and the state of a conversation.
 
+use super::column_values::{seq_from_column, shard_column_of_conversation};
 use super::event_rows::{KeyHash, unpack_event_row};
 use super::key_index::LAST_EARLY_SEQ;
-use super::{seq_from_column, shard_column_of_conversation};
 use crate::journal::{
     ConversationListQuery, DedupKey, PageWithSummary, ReadCursors, RecordPage, RecordPageQuery,
     Snapshot, StoredConversation,

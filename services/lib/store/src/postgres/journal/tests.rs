@@ -2,8 +2,8 @@
 
 use super::PostgresJournal;
 use super::append_queue::{AppendQueue, MAX_GROUP_APPENDS, MAX_QUEUED_APPENDS};
-use super::append_worker::QueuedAppend;
 use super::key_index::LAST_EARLY_SEQ;
+use super::queued_append::QueuedAppend;
 use crate::conformance::sample_data::{
     all_records_query, dedup_key, new_conversation_id, single_record_append,
 };
@@ -12,9 +12,8 @@ use crate::journal::{
     Append, AppendOutcome, ConversationListQuery, Journal, PayloadReplacement, RecordPageQuery,
     Snapshot,
 };
-use crate::postgres::PostgresSettings;
 use crate::postgres::connection_pool::PostgresPool;
-use crate::postgres::test_database;
+use crate::postgres::{PostgresSettings, test_database};
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;

@@ -1,14 +1,26 @@
 //! Checks the server's certificate as far as `sslmode` requires, and no further.
 
-use super::{CertificateCheck, PostgresOpenError, tls_setup_error};
+use super::PostgresOpenError;
 use frontdesk_runtime::outbound::trusted_certificates::load_trusted_roots;
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{CertificateError, DigitallySignedStruct, Error, SignatureScheme};
+use std::fmt::Display;
 use std::path::Path;
 use std::sync::Arc;
+
+/// How much of the server's certificate is checked.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum CertificateCheck {
+    /// Anybody on the network path can pretend to be the server.
+    Nothing,
+    /// A trusted authority must have signed it.
+    Authority,
+    /// It must also be valid for the host in the URL.
+    HostName,
+}
 
 /// The usual check, with fewer requirements.
 #[derive(Debug)]
@@ -96,4 +108,8 @@ impl ServerCertVerifier for SslModeVerifier {
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.provider.signature_verification_algorithms.supported_schemes()
     }
+}
+
+pub(super) fn tls_setup_error(reason: impl Display) -> PostgresOpenError {
+    PostgresOpenError::TlsSetupFailed(reason.to_string())
 }

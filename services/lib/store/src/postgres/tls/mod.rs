@@ -5,27 +5,15 @@
 mod certificate_verifier;
 
 use super::error::PostgresOpenError;
-use certificate_verifier::SslModeVerifier;
+use certificate_verifier::{CertificateCheck, SslModeVerifier, tls_setup_error};
 use frontdesk_runtime::outbound::trusted_certificates::{self, CertificateFileError};
 use rustls::ClientConfig;
 use rustls::crypto::ring;
 use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject as _;
-use std::fmt::Display;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tokio_postgres_rustls::MakeRustlsConnect;
-
-/// How much of the server's certificate is checked.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum CertificateCheck {
-    /// Anybody on the network path can pretend to be the server.
-    Nothing,
-    /// A trusted authority must have signed it.
-    Authority,
-    /// It must also be valid for the host in the URL.
-    HostName,
-}
 
 /// How to use TLS for a connection.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -97,8 +85,4 @@ impl PostgresTls {
         };
         Ok(MakeRustlsConnect::new(config))
     }
-}
-
-fn tls_setup_error(reason: impl Display) -> PostgresOpenError {
-    PostgresOpenError::TlsSetupFailed(reason.to_string())
 }

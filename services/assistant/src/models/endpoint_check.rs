@@ -1,0 +1,41 @@
+//! Sends a small request to a site's endpoint, so that an administrator sees whether it works.
+
+use super::Models;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::problem;
+use frontdesk_desk_core::assistant::{ModelTurn, is_model_step};
+use frontdesk_desk_core::models::ModelJob;
+use frontdesk_desk_rpc::model_calls::speech::request_transcription;
+use frontdesk_rpc::ApiError;
+use frontdesk_runtime::clock::{Clock as _, SystemClock};
+use std::time::Duration;
+
+/// Announces 64,000 bytes of sound: two seconds of one channel, with 16 bits at 16 kHz.
+const WAV_HEADER: &[u8] = b"RIFF\x24\xfa\0\0WAVEfmt \x10\0\0\0\x01\0\x01\0\x80\x3e\0\0\0\x7d\0\0\
+    \x02\0\x10\0data\0\xfa\0\0";
+
+impl Models {
+    pub async fn test(&self, site: &SiteId, job: ModelJob) -> Result<(), ApiError> {
+        let prompt = ModelTurn::sample_prompt();
+        match job {
+            ModelJob::Chat => match is_model_step(&self.chat(site, &prompt).await?.text) {
+                true => Ok(()),
+                false => Err(ApiError::Conflict(problem::model_returns_no_step().into())),
+            },
+            ModelJob::Embeddings => {
+                self.embed_at_endpoint(site, prompt.caller, &["Hello".into()]).await.map(drop)
+            }
+            ModelJob::Speech => {
+                let access = self
+                    .desk
+                    .reserve_model_call(site, job, prompt.caller, SystemClock.now())
+                    .await?;
+                let silence = [WAV_HEADER, &[0; 64_000]].concat();
+                let timeout = Duration::from_secs(25);
+                let call =
+                    request_transcription(&self.client, &access, "audio/wav", &silence, timeout);
+                self.call_and_report(site, job, call).await.map(drop)
+            }
+        }
+    }
+}
