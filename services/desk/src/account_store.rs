@@ -3,6 +3,7 @@
 
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_desk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_desk_core::identity::open_sign_ins::{OpenSignIns, SignInId};
 use frontdesk_desk_core::identity::password_link::{LinkTokenHash, PasswordLinkRecord};
 use frontdesk_desk_core::site::AgentAccount;
@@ -223,6 +224,32 @@ impl DeskStore {
         let update = update.changing(site, ChangeTopic::Accounts);
         let mut updated = self.transaction(vec![update, delete]).await?;
         updated.pop().ok_or(DeskStoreError::Missing("link"))?.read()
+    }
+
+    pub(crate) async fn list_account_identities(
+        &self,
+        site: &SiteId,
+        id: AgentId,
+    ) -> StoreResult<Vec<OidcIdentity>> {
+        let select = sql!(
+            "SELECT issuer, subject FROM identity_bindings WHERE site = $1 AND account = $2
+            ORDER BY issuer",
+            site,
+            id,
+        );
+        self.fetch_all(select, |row| Ok(OidcIdentity { issuer: row.read()?, subject: row.read()? }))
+            .await
+    }
+
+    /// Does both or neither. Returns the new token generation.
+    pub(crate) async fn unbind_identities_and_revoke_tokens(
+        &self,
+        site: &SiteId,
+        id: AgentId,
+    ) -> StoreResult<u32> {
+        let delete = sql!("DELETE FROM identity_bindings WHERE account = $1", id);
+        let mut updated = self.transaction(vec![revoke_tokens_statement(site, id), delete]).await?;
+        updated.pop().ok_or(DeskStoreError::Missing("account"))?.read()
     }
 }
 

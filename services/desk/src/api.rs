@@ -3,50 +3,29 @@
 //! safe to run twice.
 
 use crate::error::DeskError;
-use crate::state::{DeskState, site_change_audit_entry};
+use crate::feature_deps::FeatureDeps;
+use crate::site_records::site_change_audit_entry;
 use derive_more::Deref;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Principal;
 use frontdesk_desk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
 use frontdesk_desk_core::identity::open_sign_ins::SignInId;
-use frontdesk_desk_rpc::assistant::Assistant;
-use frontdesk_desk_rpc::courier::CourierCalls;
 use frontdesk_desk_rpc::desk_api::{ApiHandlers, ForwardedCall};
-use frontdesk_desk_store::attachments::AttachmentStore;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::Sessions;
-use frontdesk_runtime::clock::Clock;
 use serde_json::Value;
 use std::sync::Arc;
 
 pub(crate) use frontdesk_desk_rpc::desk_api::parse_optional;
 
-/// Jobs and handlers of all features may use these.
-#[derive(Clone)]
-pub(crate) struct DeskContext {
-    pub(crate) desk: Arc<DeskState>,
-    pub(crate) sessions: Arc<dyn Sessions>,
-    pub(crate) files: Arc<dyn AttachmentStore>,
-    pub(crate) clock: Arc<dyn Clock>,
-}
-
-#[derive(Deref)]
-pub(crate) struct HandlerDeps {
-    #[deref]
-    pub(crate) context: DeskContext,
-    pub(crate) courier: CourierCalls,
-    pub(crate) assistant: Arc<dyn Assistant>,
-}
-
 /// Collects the handlers of one feature.
-pub(crate) struct Handlers<'a, State = ()> {
-    pub(crate) table: &'a mut ApiHandlers<Call>,
+pub(crate) struct FeatureHandlers<'a, State = ()> {
+    pub(crate) table: &'a mut ApiHandlers<ApiCall>,
     pub(crate) state: &'a Arc<State>,
 }
 
-impl<State: Send + Sync + 'static> Handlers<'_, State> {
-    /// The handler takes a `Call`, or a `CallTo<State>`. Its request's type selects the method.
+impl<State: Send + Sync + 'static> FeatureHandlers<'_, State> {
+    /// The handler takes a `ApiCall`, or a `CallTo<State>`. Its request's type selects the method.
     pub(crate) fn add<C, R, F, E>(&mut self, handler: fn(C, R) -> F)
     where
         C: From<CallTo<State>> + 'static,
@@ -63,11 +42,11 @@ impl<State: Send + Sync + 'static> Handlers<'_, State> {
 #[derive(Deref)]
 pub(crate) struct CallTo<State> {
     #[deref]
-    pub(crate) call: Call,
+    pub(crate) call: ApiCall,
     pub(crate) feature: Arc<State>,
 }
 
-impl<State> From<CallTo<State>> for Call {
+impl<State> From<CallTo<State>> for ApiCall {
     fn from(with_state: CallTo<State>) -> Self {
         with_state.call
     }
@@ -75,9 +54,9 @@ impl<State> From<CallTo<State>> for Call {
 
 /// One call of a method: who makes it, and what its handler may use.
 #[derive(Deref)]
-pub(crate) struct Call {
+pub(crate) struct ApiCall {
     #[deref(forward)]
-    deps: Arc<HandlerDeps>,
+    deps: Arc<FeatureDeps>,
     pub(crate) caller: Principal,
     pub(crate) sign_in: Option<SignInId>,
     /// The caller as the audit log names them, with the time of the call.
@@ -87,10 +66,10 @@ pub(crate) struct Call {
     pub(crate) random_bytes: [u8; 32],
 }
 
-impl Call {
+impl ApiCall {
     /// Also returns the request.
     pub(crate) fn from_forwarded(
-        deps: Arc<HandlerDeps>,
+        deps: Arc<FeatureDeps>,
         forwarded: ForwardedCall,
     ) -> (Self, Vec<u8>) {
         let ForwardedCall { request, caller, sign_in, author, audit_action, random_bytes, .. } =

@@ -1,9 +1,14 @@
-//! Errors of the role `desk`.
+//! Errors of the role `desk`, and their conversions. A handler needs `map_err` only to add something,
+//! such as the name of a field.
 
+use frontdesk_core::conversation::CommandError;
 use frontdesk_core::ids::InvalidId;
 use frontdesk_core::problem::{self, Problem};
+use frontdesk_desk_store::attachments::AttachmentError;
 use frontdesk_desk_store::desk::DeskStoreError;
+use frontdesk_proto::convert::ConvertError;
 use frontdesk_rpc::ApiError;
+use tokio::task::JoinError;
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DeskError {
@@ -53,6 +58,45 @@ impl From<InvalidId> for DeskError {
     }
 }
 
+impl From<CommandError> for DeskError {
+    fn from(error: CommandError) -> Self {
+        Self::Api(error.into())
+    }
+}
+
+impl From<Problem> for DeskError {
+    fn from(problem: Problem) -> Self {
+        Self::InvalidValue(problem)
+    }
+}
+
+impl From<AttachmentError> for DeskError {
+    fn from(error: AttachmentError) -> Self {
+        Self::Unavailable(error.to_string())
+    }
+}
+
+/// The work of `spawn_blocking` has panicked.
+impl From<JoinError> for DeskError {
+    fn from(error: JoinError) -> Self {
+        Self::Internal(error.to_string())
+    }
+}
+
+/// The desk converts only events that Frontdesk has written, so the caller is not at fault.
+impl From<ConvertError> for DeskError {
+    fn from(error: ConvertError) -> Self {
+        Self::Internal(error.to_string())
+    }
+}
+
+/// The gateway has checked the form of each request, so the bytes are Frontdesk's own.
+impl From<prost::DecodeError> for DeskError {
+    fn from(error: prost::DecodeError) -> Self {
+        Self::Internal(error.to_string())
+    }
+}
+
 impl From<DeskError> for ApiError {
     fn from(error: DeskError) -> Self {
         match error {
@@ -67,6 +111,24 @@ impl From<DeskError> for ApiError {
             DeskError::Unavailable(reason) => Self::unavailable(reason),
             DeskError::Api(error) => error,
             DeskError::Internal(reason) => Self::Internal(reason),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn error_of_the_store_reaches_a_client_alike_on_both_ways() {
+        for error in [
+            DeskStoreError::Taken("name"),
+            DeskStoreError::Missing("site"),
+            DeskStoreError::VersionConflict { entity: "site", stored_version: 2 },
+            DeskStoreError::Unavailable("full".into()),
+            DeskStoreError::Damaged("odd".into()),
+        ] {
+            assert_eq!(ApiError::from(error.clone()), ApiError::from(DeskError::from(error)));
         }
     }
 }

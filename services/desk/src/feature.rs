@@ -1,35 +1,37 @@
 //! The one declaration by which a feature joins the desk. No field has a default.
 
-use crate::api::{Call, DeskContext, Handlers};
+use crate::api::{ApiCall, FeatureHandlers};
+use crate::feature_deps::FeatureDeps;
 use frontdesk_desk_rpc::desk_api::ApiHandlers;
 use frontdesk_desk_store::desk::FeatureTables;
 use frontdesk_runtime::{Job, Supervisor};
 use std::sync::Arc;
 
-type CreateJob<State> = fn(DeskContext, Arc<State>) -> Job;
+type CreateJob<State> = fn(FeatureDeps, Arc<State>) -> Job;
 
 /// `State` is what the feature keeps in memory. Its handlers and jobs get it.
 pub(crate) struct Feature<State: 'static = ()> {
     /// With their export and erasure.
     pub(crate) tables: FeatureTables,
-    pub(crate) handlers: &'static [fn(&mut Handlers<State>)],
-    /// Every desk process runs them, and may abort them at any time.
+    pub(crate) handlers: &'static [fn(&mut FeatureHandlers<State>)],
+    /// Every desk process runs them, and may abort them at any time. For work that only one process
+    /// may do, a job is a worker of `task_queue`.
     pub(crate) jobs: &'static [CreateJob<State>],
 }
 
 pub(crate) struct FeatureStarter<'a> {
-    pub(crate) context: &'a DeskContext,
+    pub(crate) deps: &'a FeatureDeps,
     pub(crate) supervisor: &'a Supervisor,
-    pub(crate) handlers: &'a mut ApiHandlers<Call>,
+    pub(crate) handlers: &'a mut ApiHandlers<ApiCall>,
 }
 
 impl FeatureStarter<'_> {
     pub(crate) fn start_feature<State>(&mut self, feature: &Feature<State>, state: &Arc<State>) {
         for add_handlers in feature.handlers {
-            add_handlers(&mut Handlers { table: self.handlers, state });
+            add_handlers(&mut FeatureHandlers { table: self.handlers, state });
         }
         for create_job in feature.jobs {
-            self.supervisor.spawn_job(create_job(self.context.clone(), state.clone()));
+            self.supervisor.spawn_job(create_job(self.deps.clone(), state.clone()));
         }
     }
 }

@@ -2,12 +2,18 @@
 //! uploaded files, and the audit log. It also computes statistics of a site's conversations, and
 //! erases the data of visitors.
 //!
-//! The layers, lowest first: `store` and `state`; `api` and `feature`; the folders of features;
-//! `service_parts`, `service` and `running`, which assemble them.
+//! The layers, lowest first: `store` and `site_records`; `feature_deps`, `api` and `feature`;
+//! `task_queue`; the folders of features; `standalone_desk`, `service` and `gateway_calls`, which
+//! assemble them.
+//!
+//! A desk is built in three steps. `StandaloneDesk` needs only the database, so the operator's
+//! commands use it too. `ConnectedDesk` adds the parts that need the engine, and can answer the
+//! courier and the assistant. Once these two exist, `ConnectedDesk::start` opens the API and starts
+//! the jobs.
 //!
 //! A feature registers itself with one constant, `FEATURE`, and one line in this file. Its tables
 //! come with their export and erasure, so that neither can forget them. It keeps its state in a
-//! type of its own, and all features share only `DeskState`: the store, the cached sites and
+//! type of its own, and all features share only `SiteRecords`: the store, the cached sites and
 //! accounts, and the audit log.
 //!
 //! The desk never calls the outside. A feature that does so has a second folder in the courier:
@@ -38,6 +44,7 @@ mod articles;
 mod assistant_tests;
 mod attachments;
 mod audit;
+mod audit_store;
 mod blocks;
 mod canned_replies;
 mod channels;
@@ -53,6 +60,9 @@ mod customers;
 mod error;
 mod export;
 mod feature;
+mod feature_deps;
+mod feature_revisions;
+mod gateway_calls;
 mod health;
 mod help;
 mod identity_secrets;
@@ -73,18 +83,18 @@ mod request_ids;
 mod reviews;
 mod rooms;
 mod rule_results;
-mod running;
 mod search;
 mod seen_origins;
 mod service;
-mod service_parts;
 mod settings;
 mod setup;
 mod sign_in;
+mod site_records;
 mod sites;
-mod state;
+mod standalone_desk;
 mod statistics;
 mod store;
+mod task_queue;
 #[cfg(test)]
 mod test_api;
 #[cfg(test)]
@@ -103,35 +113,37 @@ pub use configuration::{ConfigPreview, preview_config};
 pub use error::DeskError;
 pub use health::health_advice;
 pub use passwords::Password;
-pub use running::RunningDesk;
-pub use service_parts::DeskService;
 pub use settings::{DeskSettings, PasswordCost, RelaySettings, SetupSettings};
 pub use setup::SiteSetup;
 pub use setup::dev_site::{DevAccount, DevSite};
 pub use sign_in::SignIns;
+pub use site_records::SiteRecords;
 pub use sites::SiteDeletion;
-pub use state::DeskState;
+pub use standalone_desk::StandaloneDesk;
 pub use statistics::StatisticsService;
 pub use statistics::staffing::{plan_expected_load, simulate_staffing_row};
 pub use visitor_data::VisitorDataService;
 pub use webhooks::recovery::reset_unreadable_webhook_secrets;
 
-use api::DeskContext;
+use crate::feature_deps::FeatureDeps;
 use feature::{FeatureStarter, features};
-use frontdesk_desk_rpc::desk_api::ApiHandlers;
+use frontdesk_desk_rpc::assistant::Assistant;
+use frontdesk_desk_rpc::courier::CourierCalls;
+use frontdesk_desk_rpc::desk_api::{ApiHandlers, DeskApi};
 use frontdesk_desk_store::attachments::AttachmentStore;
 use frontdesk_desk_store::desk::{FeatureTables, Schema};
 use frontdesk_rpc::api::presence::Presence;
 use frontdesk_rpc::api::sessions::Sessions;
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::clock::Clock;
+use gateway_calls::DeskApiService;
 use inbox::tags;
 use sites::SiteDeleter;
 use std::sync::Arc;
 
 // In alphabetical order, but a feature comes after those that its tables refer to.
 features! {
-    |service: &DeskService,
+    |service: &StandaloneDesk,
      statistics: &Arc<StatisticsService>,
      visitor_data: &Arc<VisitorDataService>,
      site_deleter: &Arc<SiteDeleter>|
@@ -158,7 +170,7 @@ features! {
     help: &service.help,
     images,
     import: &service.import_targets,
-    import_jobs: &service.import_wake_up,
+    import_jobs: &service.import_targets,
     inbox,
     mail_server,
     mailboxes: &service.documents,
@@ -177,16 +189,17 @@ features! {
     sites: site_deleter,
     statistics: statistics,
     tags: &service.documents,
+    task_queue,
     visitor_data: visitor_data,
     voice_calls: &service.relay,
     webhooks,
-    websites: &service.crawler_wake_up,
+    websites: &service.articles,
 }
 
 pub const DESK_SCHEMAS: &[Schema] = frontdesk_desk_store::schemas_of!(DESK_TABLES);
 
 pub struct DeskDeps {
-    pub service: Arc<DeskService>,
+    pub service: Arc<StandaloneDesk>,
     pub sessions: Arc<dyn Sessions>,
     pub presence: Arc<dyn Presence>,
     pub files: Arc<dyn AttachmentStore>,
@@ -195,28 +208,77 @@ pub struct DeskDeps {
     pub courier_tables: &'static [FeatureTables],
 }
 
-/// Starts all features. Their jobs end with the supervisor, and unfinished work is safe to repeat.
-pub fn start_desk(deps: DeskDeps, supervisor: &Supervisor) -> RunningDesk {
-    let DeskDeps { service, sessions, presence, files, clock, courier_tables } = deps;
-    let desk = service.state.clone();
-    let documents = service.documents.clone();
-    let statistics =
-        Arc::new(StatisticsService::new(desk.clone(), documents, sessions.clone(), clock.clone()));
+/// The desk with the parts that need the engine. It has no API and no jobs until `start`.
+pub struct ConnectedDesk {
+    pub service: Arc<StandaloneDesk>,
+    pub statistics: Arc<StatisticsService>,
+    pub visitor_data: Arc<VisitorDataService>,
+    sessions: Arc<dyn Sessions>,
+    presence: Arc<dyn Presence>,
+    files: Arc<dyn AttachmentStore>,
+    clock: Arc<dyn Clock>,
+}
 
-    let context = DeskContext { desk, sessions, files, clock };
-    let tables = [DESK_TABLES, courier_tables].concat();
-    let erasure_log = service.erasure_log.clone();
-    let visitor_data = Arc::new(VisitorDataService::new(
-        context.clone(),
-        &tables,
-        erasure_log,
-        service.retention_interval,
-    ));
-    let site_deleter = Arc::new(SiteDeleter { visitor_data: visitor_data.clone(), presence });
+impl ConnectedDesk {
+    pub fn new(deps: DeskDeps) -> Self {
+        let DeskDeps { service, sessions, presence, files, clock, courier_tables } = deps;
+        let statistics = Arc::new(StatisticsService::new(
+            service.records.clone(),
+            service.documents.clone(),
+            sessions.clone(),
+            clock.clone(),
+        ));
+        let visitor_data = Arc::new(VisitorDataService::new(
+            service.records.clone(),
+            sessions.clone(),
+            files.clone(),
+            clock.clone(),
+            &[DESK_TABLES, courier_tables].concat(),
+            service.erasure_log.clone(),
+            service.retention_interval,
+        ));
+        Self { service, statistics, visitor_data, sessions, presence, files, clock }
+    }
 
-    let mut handlers = ApiHandlers::default();
-    let starter = FeatureStarter { context: &context, supervisor, handlers: &mut handlers };
-    start_features(starter, &service, &statistics, &visitor_data, &site_deleter);
+    /// Starts all features. Their jobs end with the supervisor, and unfinished work is safe to
+    /// repeat.
+    pub fn start(
+        &self,
+        courier: CourierCalls,
+        assistant: Arc<dyn Assistant>,
+        supervisor: &Supervisor,
+    ) -> Arc<dyn DeskApi> {
+        let deps = self.create_feature_deps(courier, assistant);
+        let site_deleter = Arc::new(SiteDeleter {
+            visitor_data: self.visitor_data.clone(),
+            presence: self.presence.clone(),
+        });
 
-    RunningDesk { service, statistics, visitor_data, context, handlers: Arc::new(handlers) }
+        let mut handlers = ApiHandlers::default();
+        let starter = FeatureStarter { deps: &deps, supervisor, handlers: &mut handlers };
+        start_features(starter, &self.service, &self.statistics, &self.visitor_data, &site_deleter);
+
+        Arc::new(DeskApiService {
+            deps: Arc::new(deps),
+            handlers,
+            help: self.service.help.clone(),
+            relay: self.service.relay.clone(),
+        })
+    }
+
+    fn create_feature_deps(
+        &self,
+        courier: CourierCalls,
+        assistant: Arc<dyn Assistant>,
+    ) -> FeatureDeps {
+        FeatureDeps {
+            desk: self.service.records.clone(),
+            sessions: self.sessions.clone(),
+            courier,
+            assistant,
+            files: self.files.clone(),
+            clock: self.clock.clone(),
+            task_changes: Arc::default(),
+        }
+    }
 }

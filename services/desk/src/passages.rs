@@ -17,5 +17,5 @@ pub(crate) async fn collect_passages(
 
     let passages =
         spawn_blocking(move || SitePassages::collect(revision, &loaded.articles, sorted));
-    passages.await.map_err(|error| DeskError::Internal(error.to_string()))
+    Ok(passages.await?)
 }

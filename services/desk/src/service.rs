@@ -5,11 +5,10 @@ use crate::attachments::MAX_LISTED_ATTACHMENTS;
 use crate::attachments::store::AttachmentListQuery;
 use crate::audit::unknown_author;
 use crate::conversation_links::{load_conversation_link, store_conversation_link};
-use crate::error::DeskError;
 use crate::identity_secrets::{delete_identity_secret, store_identity_secret};
 use crate::inbox::build_inbox_push;
-use crate::service_parts::DeskService;
 use crate::sign_in::without_site::MAX_TRIED_ACCOUNTS;
+use crate::standalone_desk::StandaloneDesk;
 use crate::validate;
 use frontdesk_core::ids::{
     AgentId, ArticleId, AttachmentId, ConversationId, Seq, SiteId, VisitorId,
@@ -51,14 +50,14 @@ const MAX_CONVERSATION_ATTACHMENTS: usize = 1_000;
 /// Origins that are remembered for each site.
 const MAX_SEEN_ORIGINS: u32 = 32;
 
-impl HasChangeFeed for DeskService {
+impl HasChangeFeed for StandaloneDesk {
     fn change_feed(&self) -> &ChangeFeed {
         self.store.change_feed()
     }
 }
 
 #[async_impl]
-impl Desk for DeskService {
+impl Desk for StandaloneDesk {
     async fn find_site_by_widget_key(
         &self,
         key: &str,
@@ -67,7 +66,7 @@ impl Desk for DeskService {
     }
 
     async fn find_site_config(&self, site: &SiteId) -> Result<Option<Arc<SiteConfig>>, ApiError> {
-        self.state.find_site_config(site).await
+        self.records.find_site_config(site).await
     }
 
     async fn read_last_inbox_change(&self, site: &SiteId) -> Result<v1::InboxPush, ApiError> {
@@ -75,11 +74,11 @@ impl Desk for DeskService {
     }
 
     async fn read_room_changes(&self, site: &SiteId, after: u32) -> Result<RoomChanges, ApiError> {
-        Ok(self.store.read_room_changes(site, after).await.map_err(DeskError::from)?)
+        Ok(self.store.read_room_changes(site, after).await?)
     }
 
     async fn list_site_configs(&self) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
-        self.state.list_site_configs().await
+        self.records.list_site_configs().await
     }
 
     async fn set_up_site(
@@ -95,7 +94,7 @@ impl Desk for DeskService {
         &self,
         changed: &ChangedSites,
     ) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
-        let stored = self.store.list_changed_sites(changed).await.map_err(DeskError::from)?;
+        let stored = self.store.list_changed_sites(changed).await?;
         Ok(stored.into_iter().map(|site| Arc::new(site.value)).collect())
     }
 
@@ -103,7 +102,7 @@ impl Desk for DeskService {
         &self,
         after: Option<ChangeVersion>,
     ) -> Result<ChangeLogTail, ApiError> {
-        Ok(self.store.read_change_log(after).await.map_err(DeskError::from)?)
+        Ok(self.store.read_change_log(after).await?)
     }
 
     async fn sign_in_with_password(
@@ -114,7 +113,7 @@ impl Desk for DeskService {
     }
 
     async fn add_sign_in(&self, sign_in: NewSignIn) -> Result<SignInId, ApiError> {
-        Ok(self.store.add_sign_in(&sign_in).await.map_err(DeskError::from)?)
+        Ok(self.store.add_sign_in(&sign_in).await?)
     }
 
     async fn sign_in_with_provider(
@@ -129,11 +128,11 @@ impl Desk for DeskService {
         site: &SiteId,
         agent: AgentId,
     ) -> Result<Option<Arc<AgentAccount>>, ApiError> {
-        self.state.find_agent_account(site, agent).await
+        self.records.find_agent_account(site, agent).await
     }
 
     async fn list_possible_assignees(&self, site: &SiteId) -> Result<BTreeSet<AgentId>, ApiError> {
-        let ids = self.store.list_possible_assignees(site).await.map_err(DeskError::from)?;
+        let ids = self.store.list_possible_assignees(site).await?;
         Ok(ids.into_iter().collect())
     }
 
@@ -142,7 +141,7 @@ impl Desk for DeskService {
         site: &SiteId,
         visitor: VisitorId,
     ) -> Result<Option<String>, ApiError> {
-        let record = self.store.find_customer(site, visitor).await.map_err(DeskError::from)?;
+        let record = self.store.find_customer(site, visitor).await?;
         Ok(record.map(|record| record.display_name().into()))
     }
 
@@ -182,7 +181,7 @@ impl Desk for DeskService {
     }
 
     async fn find_image(&self, key: ImageKey) -> Result<Option<Vec<u8>>, ApiError> {
-        Ok(self.store.find_image(key).await.map_err(DeskError::from)?)
+        Ok(self.store.find_image(key).await?)
     }
 
     async fn record_seen_origin(
@@ -192,11 +191,11 @@ impl Desk for DeskService {
         seen_at: Timestamp,
     ) -> Result<(), ApiError> {
         let stored = self.store.put_seen_origin(site, origin.into(), seen_at, MAX_SEEN_ORIGINS);
-        Ok(stored.await.map_err(DeskError::from)?)
+        Ok(stored.await?)
     }
 
     async fn list_seen_origins(&self, site: &SiteId) -> Result<Vec<(String, Timestamp)>, ApiError> {
-        Ok(self.store.list_seen_origins(site).await.map_err(DeskError::from)?)
+        Ok(self.store.list_seen_origins(site).await?)
     }
 
     async fn sign_in_without_site(
@@ -225,7 +224,7 @@ impl Desk for DeskService {
     async fn list_accounts_with_email(&self, email: &str) -> Result<Vec<AgentAccount>, ApiError> {
         let email = validate::normalize_email(email).unwrap_or_default();
         let accounts = self.store.list_accounts_with_email(&email, MAX_TRIED_ACCOUNTS).await;
-        Ok(accounts.map_err(DeskError::from)?.into_iter().map(|(account, _)| account).collect())
+        Ok(accounts?.into_iter().map(|(account, _)| account).collect())
     }
 
     async fn create_conversation_link(
@@ -247,11 +246,11 @@ impl Desk for DeskService {
     }
 
     async fn end_password_links(&self, hashes: Vec<LinkTokenHash>) -> Result<(), ApiError> {
-        Ok(self.store.remove_password_links(&hashes).await.map_err(DeskError::from)?)
+        Ok(self.store.remove_password_links(&hashes).await?)
     }
 
     async fn end_conversation_links(&self, hashes: Vec<LinkTokenHash>) -> Result<(), ApiError> {
-        Ok(self.store.remove_conversation_links(&hashes).await.map_err(DeskError::from)?)
+        Ok(self.store.remove_conversation_links(&hashes).await?)
     }
 
     async fn read_password_link(
@@ -286,11 +285,11 @@ impl Desk for DeskService {
         now: Timestamp,
     ) -> Result<(), ApiError> {
         let added = self.store.add_kept_out_email(site, &email, sources, now).await;
-        Ok(added.map_err(DeskError::from)?)
+        Ok(added?)
     }
 
     async fn remove_kept_out_email(&self, site: &SiteId, id: &str) -> Result<(), ApiError> {
-        Ok(self.store.remove_kept_out_email(site, id).await.map_err(DeskError::from)?)
+        Ok(self.store.remove_kept_out_email(site, id).await?)
     }
 
     async fn read_email_signature(
@@ -298,7 +297,7 @@ impl Desk for DeskService {
         site: &SiteId,
         agent: AgentId,
     ) -> Result<String, ApiError> {
-        Ok(self.store.read_email_signature(site, agent).await.map_err(DeskError::from)?)
+        Ok(self.store.read_email_signature(site, agent).await?)
     }
 
     async fn read_notification_state(
@@ -326,7 +325,7 @@ impl Desk for DeskService {
         attempts: Vec<WriteAttempt>,
         now: Timestamp,
     ) -> Result<Vec<bool>, ApiError> {
-        Ok(self.store.are_visitors_blocked(&attempts, now).await.map_err(DeskError::from)?)
+        Ok(self.store.are_visitors_blocked(&attempts, now).await?)
     }
 
     async fn list_token_revocations(
@@ -382,7 +381,7 @@ impl Desk for DeskService {
                 "a conversation has at most {MAX_CONVERSATION_ATTACHMENTS} files"
             )));
         }
-        Ok(self.store.add_attachment_record(record).await.map_err(DeskError::from)?)
+        Ok(self.store.add_attachment_record(record).await?)
     }
 
     async fn advance_attachment_record(
@@ -392,7 +391,7 @@ impl Desk for DeskService {
     ) -> Result<(), ApiError> {
         validate::check_file_name(&record.file_name)?;
         let advanced = self.store.advance_attachment_record(record, previous_state).await;
-        Ok(advanced.map_err(DeskError::from)?)
+        Ok(advanced?)
     }
 
     async fn find_attachment_record(
@@ -400,7 +399,7 @@ impl Desk for DeskService {
         site: &SiteId,
         id: AttachmentId,
     ) -> Result<Option<AttachmentRecord>, ApiError> {
-        Ok(self.store.find_attachment_record(site, id).await.map_err(DeskError::from)?)
+        Ok(self.store.find_attachment_record(site, id).await?)
     }
 
     async fn list_attachment_records(
@@ -414,7 +413,7 @@ impl Desk for DeskService {
                 AttachmentListQuery::UploadedBefore(at, MAX_LISTED_ATTACHMENTS)
             }
         };
-        Ok(self.store.list_attachment_records(site, query).await.map_err(DeskError::from)?)
+        Ok(self.store.list_attachment_records(site, query).await?)
     }
 
     async fn remove_attachment_records(
@@ -422,7 +421,7 @@ impl Desk for DeskService {
         site: &SiteId,
         ids: Vec<AttachmentId>,
     ) -> Result<(), ApiError> {
-        Ok(self.store.remove_attachment_records(site, &ids).await.map_err(DeskError::from)?)
+        Ok(self.store.remove_attachment_records(site, &ids).await?)
     }
 
     async fn find_articles(
@@ -436,7 +435,7 @@ impl Desk for DeskService {
     }
 
     async fn find_passages_revision(&self, site: &SiteId) -> Result<u64, ApiError> {
-        Ok(self.store.find_examples_revision(site).await.map_err(DeskError::from)?)
+        Ok(self.store.find_examples_revision(site).await?)
     }
 
     async fn load_passages(&self, site: &SiteId) -> Result<SitePassages, ApiError> {
@@ -448,11 +447,11 @@ impl Desk for DeskService {
         site: &SiteId,
         keys: Vec<VectorKey>,
     ) -> Result<Vec<StoredVector>, ApiError> {
-        Ok(self.store.find_vectors(site, &keys).await.map_err(DeskError::from)?)
+        Ok(self.store.find_vectors(site, &keys).await?)
     }
 
     async fn change_vectors(&self, site: &SiteId, change: VectorChange) -> Result<(), ApiError> {
-        Ok(self.store.change_vectors(site, change).await.map_err(DeskError::from)?)
+        Ok(self.store.change_vectors(site, change).await?)
     }
 
     async fn reserve_model_call(
@@ -470,7 +469,7 @@ impl Desk for DeskService {
         site: &SiteId,
     ) -> Result<Vec<(String, Option<ArticleId>)>, ApiError> {
         let sorted = self.store.list_sorted_questions(site, crate::questions::MAX_LISTED_QUESTIONS);
-        let sorted = sorted.await.map_err(DeskError::from)?;
+        let sorted = sorted.await?;
         Ok(sorted.into_iter().map(|one| (one.text, one.article)).collect())
     }
 
@@ -481,7 +480,7 @@ impl Desk for DeskService {
         now: Timestamp,
     ) -> Result<Vec<PushSubscription>, ApiError> {
         let found = self.store.find_push_subscriptions(site, recipients, now).await;
-        Ok(found.map_err(DeskError::from)?)
+        Ok(found?)
     }
 
     async fn end_push_subscription(
@@ -489,6 +488,6 @@ impl Desk for DeskService {
         site: &SiteId,
         endpoint: &str,
     ) -> Result<Option<AgentId>, ApiError> {
-        Ok(self.store.mark_push_endpoint_gone(site, endpoint).await.map_err(DeskError::from)?)
+        Ok(self.store.mark_push_endpoint_gone(site, endpoint).await?)
     }
 }

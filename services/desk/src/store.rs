@@ -7,4 +7,4 @@ use frontdesk_desk_store::desk::DeskDatabase;
 pub(crate) struct DeskStore(DeskDatabase);
 
 #[cfg(test)]
-pub(crate) type TestStore = frontdesk_desk_store::conformance::desk::TestDatabase<DeskStore>;
+pub(crate) type TestDeskStore = frontdesk_desk_store::conformance::desk::TestDatabase<DeskStore>;

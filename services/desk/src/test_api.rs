@@ -1,16 +1,16 @@
 //! Calls the desk's methods of the public API as a gateway would, for tests.
 
-use crate::api::DeskContext;
+use crate::feature_deps::FeatureDeps;
 use crate::test_chats::TestChats;
 use crate::tests::{operator_author, start_desk};
-use crate::{DeskDeps, DeskService, VisitorDataService};
+use crate::{ConnectedDesk, DeskDeps, StandaloneDesk, VisitorDataService};
 use frontdesk_core::principal::UserRole;
 use frontdesk_desk_rpc::api_methods::api_methods;
+use frontdesk_desk_rpc::assistant::AbsentAssistant;
 use frontdesk_desk_rpc::courier::CourierCalls;
 use frontdesk_desk_rpc::desk_api::{DeskApi, ForwardedCall};
 use frontdesk_desk_store::attachments::LocalAttachments;
-use frontdesk_fakes::FakeEngine;
-use frontdesk_fakes::test_principal;
+use frontdesk_fakes::{FakeEngine, test_principal};
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::Supervisor;
@@ -22,9 +22,9 @@ use tempfile::TempDir;
 
 /// A desk with the site `demo`, whose calls come from an administrator.
 pub(crate) struct TestApi {
-    pub(crate) desk: Arc<DeskService>,
+    pub(crate) desk: Arc<StandaloneDesk>,
     pub(crate) visitor_data: Arc<VisitorDataService>,
-    pub(crate) context: DeskContext,
+    pub(crate) context: FeatureDeps,
     pub(crate) chats: TestChats,
     api: Arc<dyn DeskApi>,
     _folder: TempDir,
@@ -49,22 +49,14 @@ impl TestApi {
             clock,
             courier_tables: &[],
         };
-        let running = crate::start_desk(deps, &supervisor);
+        let connected = ConnectedDesk::new(deps);
+        let api = connected.start(CourierCalls::absent(), Arc::new(AbsentAssistant), &supervisor);
         // The tests decide when a job's work runs.
         supervisor.stop().await;
 
-        let api = running.public_api(
-            CourierCalls::absent(),
-            Arc::new(frontdesk_desk_rpc::assistant::AbsentAssistant),
-        );
-        Self {
-            desk,
-            visitor_data: running.visitor_data,
-            context: running.context,
-            chats,
-            api,
-            _folder: folder,
-        }
+        let context =
+            connected.create_feature_deps(CourierCalls::absent(), Arc::new(AbsentAssistant));
+        Self { desk, visitor_data: connected.visitor_data, context, chats, api, _folder: folder }
     }
 
     pub(crate) async fn call<R: UnaryRequest>(&self, request: R) -> Result<R::Answer, ApiError> {

@@ -1,7 +1,7 @@
 //! Tests the role with its actual store: first and later starts, signing in, and accounts.
 
 use crate::attachments::store_tests::sample_attachment_record;
-use crate::{DeskError, DeskService, DeskSettings, NewAgent, PasswordCost};
+use crate::{DeskError, DeskSettings, NewAgent, PasswordCost, StandaloneDesk};
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
@@ -23,14 +23,14 @@ use std::time::Duration;
 use tempfile::TempDir;
 use uuid::Uuid;
 
-pub(crate) async fn start_desk(folder: &Path) -> DeskService {
+pub(crate) async fn start_desk(folder: &Path) -> StandaloneDesk {
     let store =
         DeskDatabase::open_sqlite(&DataFolder::lock(folder).unwrap(), crate::DESK_SCHEMAS).unwrap();
-    DeskService::new(store, &cheap_hash_settings()).await.unwrap()
+    StandaloneDesk::new(store, &cheap_hash_settings()).await.unwrap()
 }
 
 /// A desk with the site `demo`, and the folder of its database.
-pub(crate) async fn start_demo_desk() -> (DeskService, TempDir) {
+pub(crate) async fn start_demo_desk() -> (StandaloneDesk, TempDir) {
     let folder = tempfile::tempdir().unwrap();
     let desk = start_desk(folder.path()).await;
     desk.setup.ensure_dev_site().await.unwrap();
@@ -44,7 +44,7 @@ pub(crate) fn cheap_hash_settings() -> DeskSettings {
 
 /// Signs in to the site `demo`.
 pub(crate) async fn sign_in(
-    desk: &DeskService,
+    desk: &StandaloneDesk,
     email: &str,
     password: &str,
 ) -> Result<AgentAccount, ApiError> {
@@ -59,7 +59,7 @@ pub(crate) fn signed_in_account(outcome: PasswordOutcome) -> AgentAccount {
 }
 
 /// The audit log of the site `demo`, newest first.
-pub(crate) async fn read_audit_log(desk: &DeskService) -> Vec<AuditEntry> {
+pub(crate) async fn read_audit_log(desk: &StandaloneDesk) -> Vec<AuditEntry> {
     desk.sign_ins.wait_for_audit_writes().await;
     desk.store.list_audit_entries(AuditQuery::query_for_site(demo_site_id())).await.unwrap()
 }
@@ -296,7 +296,7 @@ async fn failed_sign_ins_are_throttled_even_without_account() {
 }
 
 /// The log of a site, oldest first: each action with its details.
-async fn read_actions_and_details(desk: &DeskService) -> Vec<(AuditAction, serde_json::Value)> {
+async fn read_actions_and_details(desk: &StandaloneDesk) -> Vec<(AuditAction, serde_json::Value)> {
     let log = read_audit_log(desk).await;
     let details = |entry: &AuditEntry| serde_json::from_str(&entry.details).unwrap();
     log.iter().rev().map(|entry| (entry.action.clone(), details(entry))).collect()

@@ -22,11 +22,11 @@ fn invalid_value_error<T>(reason: impl Into<String>) -> Result<T, DeskError> {
 }
 
 pub(crate) fn normalize_email(typed: &str) -> Result<String, DeskError> {
-    agents::normalize_email(typed).map_err(DeskError::InvalidValue)
+    Ok(agents::normalize_email(typed)?)
 }
 
 pub(crate) fn normalize_name(typed: &str) -> Result<String, DeskError> {
-    agents::normalize_name(typed).map_err(DeskError::InvalidValue)
+    Ok(agents::normalize_name(typed)?)
 }
 
 pub(crate) fn check_agent_capacity(slots: u32) -> Result<u32, DeskError> {
@@ -70,7 +70,7 @@ pub(crate) async fn check_new_password(typed: &str, email: &str) -> Result<Passw
         let words = email.split('@').chain(email.split(['@', '.'])).chain(["frontdesk"]);
         zxcvbn::zxcvbn(&start, &words.collect::<Vec<_>>()).score()
     });
-    let score = rating.await.map_err(|error| DeskError::Internal(error.to_string()))?;
+    let score = rating.await?;
     if contains_email || score < zxcvbn::Score::Three {
         return invalid_value_error(WEAK_PASSWORD_PROBLEM);
     }

@@ -4,7 +4,7 @@ use crate::announcement::DemoAccount;
 use crate::operator_identity::current_operator;
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
-use frontdesk_desk::{DeskError, DeskService, DevAccount, NewAgent, Password};
+use frontdesk_desk::{DeskError, DevAccount, NewAgent, Password, StandaloneDesk};
 use frontdesk_desk_core::site::AgentAccount;
 
 /// Capacity of an extra agent. Large enough for a load test with few agents.
@@ -12,7 +12,7 @@ const EXTRA_AGENT_CAPACITY: u32 = 100;
 
 /// Creates the first agent and administrator, and the requested extra agents.
 pub(crate) async fn prepare_demo_accounts(
-    desk: &DeskService,
+    desk: &StandaloneDesk,
     site_accounts: Vec<DevAccount>,
     reset_passwords: bool,
     extra_agents: u32,

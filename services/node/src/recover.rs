@@ -9,7 +9,7 @@ use crate::private_folder::reject_root_in_foreign_folder;
 use crate::server_mode::ServerMode;
 use crate::settings::{FrontdeskSettings, SettingsError, load_settings};
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk::{DeskError, DeskService, reset_unreadable_webhook_secrets};
+use frontdesk_desk::{DeskError, StandaloneDesk, reset_unreadable_webhook_secrets};
 use frontdesk_desk_store::desk::{DeskDatabase, DeskStoreError, KeyRotationError};
 use frontdesk_desk_store::sqlite::find_outdated_state;
 use frontdesk_store::postgres::PostgresOpenError;
@@ -99,7 +99,7 @@ async fn recover_secrets(settings: &FrontdeskSettings) -> Result<(), RecoverErro
         return Err(RecoverError::KeyNotInUse);
     }
 
-    let desk = DeskService::new(database.clone(), &settings.desk).await?;
+    let desk = StandaloneDesk::new(database.clone(), &settings.desk).await?;
     for (site, _) in database.list_site_versions().await? {
         for webhook in reset_unreadable_webhook_secrets(&desk, &site, &current_operator()).await? {
             println!("The webhook {webhook} of the site {site} needs a new secret.");
@@ -133,7 +133,7 @@ async fn recover_account(
     chosen_site: Option<SiteId>,
     resets_password: bool,
 ) -> Result<(), RecoverError> {
-    let desk = DeskService::new(open_desk_database(settings).await?, &settings.desk).await?;
+    let desk = StandaloneDesk::new(open_desk_database(settings).await?, &settings.desk).await?;
     let site = match (chosen_site, desk.accounts.list_sites_of_email(email).await?.as_slice()) {
         (Some(site), _) => site,
         (None, [site]) => site.clone(),

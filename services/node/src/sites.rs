@@ -9,7 +9,7 @@ use crate::plural::format_count;
 use crate::recover::{RecoverError, open_installation};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Millis;
-use frontdesk_desk::{DeskError, DeskService, DeskState};
+use frontdesk_desk::{DeskError, SiteRecords, StandaloneDesk};
 use frontdesk_desk_store::desk::{DeskDatabase, DeskStoreError};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -56,9 +56,9 @@ pub(crate) async fn run_sites_command(command: SitesCommand) -> Result<(), Sites
     }
 }
 
-async fn open_desk(args: &SettingsArgs) -> Result<(DeskDatabase, DeskService), RecoverError> {
+async fn open_desk(args: &SettingsArgs) -> Result<(DeskDatabase, StandaloneDesk), RecoverError> {
     let (settings, database) = open_installation(args).await?;
-    Ok((database.clone(), DeskService::new(database, &settings.desk).await?))
+    Ok((database.clone(), StandaloneDesk::new(database, &settings.desk).await?))
 }
 
 async fn create_site(args: &CreateSiteArgs) -> Result<(), SitesError> {
@@ -164,7 +164,7 @@ fn confirm_site_name(args: &DeleteSiteArgs) -> Result<(), SitesError> {
 }
 
 pub(crate) async fn wait_for_site_deletion(
-    desk: &DeskState,
+    desk: &SiteRecords,
     site: &SiteId,
 ) -> Result<(), SitesError> {
     let began_at = now();

@@ -5,7 +5,7 @@ use frontdesk_assistant::BuiltInModel;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_courier::{CourierSettings, CourierStartError};
-use frontdesk_desk::{DeskError, DeskService, DeskSettings};
+use frontdesk_desk::{DeskError, DeskSettings, StandaloneDesk};
 use frontdesk_desk_store::attachments::AttachmentStore;
 use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_presence::PresenceService;
@@ -54,7 +54,7 @@ pub struct AllRoles {
     pub presence: Arc<PresenceService>,
     pub sessions: Arc<SessionsService>,
     pub queueing: Arc<QueueingService>,
-    pub desk: Arc<DeskService>,
+    pub desk: Arc<StandaloneDesk>,
 }
 
 /// Activates the newest data format, so make the backup for a rollback before.
@@ -69,7 +69,7 @@ pub async fn start_all_roles(
     let shards = presence.assign_all_conversation_shards(node.clone()).await?;
 
     let mut wiring = Wiring::new(node, clock);
-    let desk = Arc::new(DeskService::new(database.clone(), settings.desk).await?);
+    let desk = Arc::new(StandaloneDesk::new(database.clone(), settings.desk).await?);
     wiring.peers.desk = Some(desk.clone());
     wiring.peers.presence = Some(presence.clone());
     let stopping = presence.clone();

@@ -9,7 +9,7 @@ use frontdesk_core::presence::NodeRole;
 use frontdesk_courier::{
     COURIER_SCHEMAS, COURIER_TABLES, CourierDeps, CourierSettings, CourierStartError,
 };
-use frontdesk_desk::{DESK_SCHEMAS, DeskDeps, DeskService, RunningDesk};
+use frontdesk_desk::{ConnectedDesk, DESK_SCHEMAS, DeskDeps, StandaloneDesk};
 use frontdesk_desk_rpc::assistant::Assistant;
 use frontdesk_desk_rpc::desk_api::DeskApi;
 use frontdesk_desk_rpc::serving::{serve_courier, serve_desk};
@@ -123,9 +123,9 @@ impl Wiring {
     /// `open_desk_api` completes it.
     pub fn start_desk(
         &mut self,
-        service: Arc<DeskService>,
+        service: Arc<StandaloneDesk>,
         files: Arc<dyn AttachmentStore>,
-    ) -> RunningDesk {
+    ) -> ConnectedDesk {
         if let Some(cluster) = &self.peers.cluster {
             service.change_feed().announce_to(cluster.clone());
         }
@@ -137,7 +137,7 @@ impl Wiring {
             clock: self.clock.clone(),
             courier_tables: COURIER_TABLES,
         };
-        let desk = frontdesk_desk::start_desk(deps, &self.tasks);
+        let desk = ConnectedDesk::new(deps);
 
         self.peers.desk = Some(desk.service.clone());
         self.peers.statistics = Some(desk.statistics.clone());
@@ -145,12 +145,11 @@ impl Wiring {
         desk
     }
 
-    /// A step of its own, because the API calls the courier and the assistant, which call the desk.
-    pub fn open_desk_api(&mut self, desk: RunningDesk) {
-        let api: Arc<dyn DeskApi> = desk.public_api(self.peers.courier(), self.peers.assistant());
-        for job in desk.jobs_with_courier(self.peers.courier()) {
-            self.tasks.spawn_job(job);
-        }
+    /// A step of its own, because the API and the jobs call the courier and the assistant, which
+    /// call the desk.
+    pub fn open_desk_api(&mut self, desk: ConnectedDesk) {
+        let api: Arc<dyn DeskApi> =
+            desk.start(self.peers.courier(), self.peers.assistant(), &self.tasks);
 
         self.peers.desk_api = Some(api.clone());
         self.serve(|services| {

@@ -35,7 +35,12 @@ const ALLOWED_CALLERS: &[(&str, &[&str])] = &[
     ),
     (
         "email_visitor_id(",
-        &["desk/src/customers/mod.rs", "incoming/receiver.rs", "mail_server/store.rs"],
+        &[
+            "desk/src/customers/lookup.rs",
+            "desk/src/customers/references.rs",
+            "incoming/receiver.rs",
+            "mail_server/store.rs",
+        ],
     ),
 ];
 

@@ -73,7 +73,7 @@ fn allowed_imports(package: &str) -> Vec<&'static str> {
         "rpc" => vec!["core", "proto", "runtime", "telemetry"],
         "desk-core" => vec!["core"],
         "desk-rpc" => vec!["core", "desk-core", "proto", "rpc", "runtime", "telemetry"],
-        "desk-store" => vec!["core", "desk-core", "runtime", "store", "telemetry"],
+        "desk-store" => vec!["core", "desk-core", "proto", "runtime", "store", "telemetry"],
         "presence" | "queueing" | "routing" | "sessions" => ENGINE_CRATES.to_vec(),
         // The gateway serves the web pages.
         "gateway" => [shared.as_slice(), &["web"]].concat(),

@@ -6,7 +6,7 @@ use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_desk::{DeskService, DeskSettings, NewAgent, PasswordCost};
+use frontdesk_desk::{DeskSettings, NewAgent, PasswordCost, StandaloneDesk};
 use frontdesk_desk_core::identity::oidc_identity::{OidcIdentity, ProviderEmailTrust};
 use frontdesk_desk_rpc::desk::Desk as _;
 use frontdesk_desk_rpc::sign_in::ProviderSignIn;
@@ -251,7 +251,7 @@ async fn create_sites_with_accounts(data: &Path) -> [(String, String); 2] {
         password_cost: PasswordCost { memory_kib: 64, passes: 1 },
         ..DeskSettings::default()
     };
-    let desk = DeskService::new(store.clone(), &settings).await.expect("cannot start the desk");
+    let desk = StandaloneDesk::new(store.clone(), &settings).await.expect("cannot start the desk");
     let mut site_keys = Vec::new();
     for name in ["first", "second"] {
         let id: SiteId = name.parse().expect("invalid name");

@@ -1,8 +1,8 @@
 //! The calls about accounts and password links. The gateway answers those that issue a token.
 
-use super::{Accounts, NewAgent, is_last_administrator};
+use super::staff_accounts::{Accounts, NewAgent, is_last_administrator};
 use crate::account_store::change_accounts_statement;
-use crate::api::{Call, CallTo, Handlers};
+use crate::api::{ApiCall, CallTo, FeatureHandlers};
 use crate::error::DeskError;
 use crate::images::store_agent_picture;
 use crate::validate;
@@ -26,7 +26,7 @@ use std::collections::{BTreeSet, HashMap};
 /// Accounts cannot be deleted, and each version of the site's document lists them all.
 const MAX_DISABLED_ACCOUNTS: usize = 1_000;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers<Accounts>) {
+pub(crate) fn add_handlers(handlers: &mut FeatureHandlers<Accounts>) {
     handlers.add(create_agent);
     handlers.add(disable_account);
     handlers.add(sign_out_account);
@@ -170,7 +170,7 @@ async fn create_password_link(
 }
 
 async fn list_password_links(
-    call: Call,
+    call: ApiCall,
     _: v1::ListPasswordLinksRequest,
 ) -> Result<v1::ListPasswordLinksResponse, DeskError> {
     let links = call.desk.store.list_password_links(call.site()).await?.into_iter();

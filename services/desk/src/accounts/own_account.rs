@@ -1,9 +1,8 @@
 //! The changes that people make to their own accounts. Each is written to the audit log first.
 
-use super::Accounts;
+use super::staff_accounts::Accounts;
 use crate::audit::account_change_audit_entry;
 use crate::error::DeskError;
-use crate::passwords::Password;
 use crate::validate;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::audit::{AuditAction, AuditAuthor};
@@ -22,19 +21,6 @@ impl Accounts {
         let hash = self.audit_and_hash_new_password(&account, &password, author.clone()).await?;
         self.store.set_password_hash(site, account.id, hash).await?;
         self.load_own_account(site, &author).await
-    }
-
-    pub(crate) async fn audit_and_hash_new_password(
-        &self,
-        account: &AgentAccount,
-        password: &Password,
-        author: AuditAuthor,
-    ) -> Result<String, DeskError> {
-        let action = AuditAction::CHANGE_PASSWORD;
-        let details = json!({ "email": account.email });
-        self.write_audit_entry(account_change_audit_entry(account, action, author, details))
-            .await?;
-        self.password_checker.hash_password(password).await
     }
 
     pub(crate) async fn audit_and_store_own_profile(

@@ -1,7 +1,7 @@
 //! Links with which people accept an invitation or choose a new password. Only the hash of a
 //! link's token is stored.
 
-use super::Accounts;
+use super::staff_accounts::Accounts;
 use crate::audit::account_change_audit_entry;
 use crate::error::DeskError;
 use frontdesk_core::ids::SiteId;

@@ -1,6 +1,6 @@
 //! Tests the tables of accounts and password links on both databases.
 
-use crate::store::{DeskStore, TestStore};
+use crate::store::{DeskStore, TestDeskStore};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::language::Language;
 use frontdesk_core::presence::AgentProfile;
@@ -74,7 +74,7 @@ pub(crate) async fn add_two_accounts(desk: &DeskStore) -> [AgentAccount; 2] {
 }
 
 /// An account of one site does not exist for another site.
-async fn accounts_are_visible_only_in_their_site(desk: &mut TestStore) {
+async fn accounts_are_visible_only_in_their_site(desk: &mut TestDeskStore) {
     let first = sample_account("one", 1, "a@b");
     assert_eq!(add_account(desk, &first).await, Err(Missing("site")));
     add_sites(desk, &["one", "two"]).await;
@@ -90,7 +90,7 @@ async fn accounts_are_visible_only_in_their_site(desk: &mut TestStore) {
 }
 
 /// An id is unique everywhere; an address is unique within its site.
-async fn email_is_unique_within_site(desk: &mut TestStore) {
+async fn email_is_unique_within_site(desk: &mut TestDeskStore) {
     add_sites(desk, &["one", "two"]).await;
     let first = sample_account("one", 1, "a@b");
     assert_eq!(add_account(desk, &first).await, Ok(()));
@@ -103,7 +103,7 @@ async fn email_is_unique_within_site(desk: &mut TestStore) {
 }
 
 /// The others get the error `Taken`.
-async fn one_of_concurrent_accounts_gets_email(desk: &mut TestStore) {
+async fn one_of_concurrent_accounts_gets_email(desk: &mut TestDeskStore) {
     add_sites(desk, &["one"]).await;
     let rivals: Vec<AgentAccount> = (1..9).map(|n| sample_account("one", n, "a@b")).collect();
     let outcomes = join_all(rivals.iter().map(|rival| add_account(desk, rival))).await;
@@ -115,7 +115,7 @@ async fn one_of_concurrent_accounts_gets_email(desk: &mut TestStore) {
 }
 
 /// By the bytes of the address, whatever the order of a language is.
-async fn accounts_are_sorted_by_email(desk: &mut TestStore) {
+async fn accounts_are_sorted_by_email(desk: &mut TestDeskStore) {
     add_sites(desk, &["one", "two"]).await;
     let addresses = ["é@x", "b@x", "a.b@x", "a@x", "a-b@x", "a_b@x", "a1@x", "Z@x"];
     for (n, address) in (1..).zip(addresses) {
@@ -130,7 +130,7 @@ async fn accounts_are_sorted_by_email(desk: &mut TestStore) {
 }
 
 /// Every field is kept, also after a crash.
-async fn all_account_fields_survive_crash(desk: &mut TestStore) {
+async fn all_account_fields_survive_crash(desk: &mut TestDeskStore) {
     add_sites(desk, &["one"]).await;
     let accounts: Vec<AgentAccount> = (1_u8..)
         .zip(HARD_TO_ENCODE_TEXTS)
@@ -182,7 +182,7 @@ fn sample_profile(n: u8, name: &str) -> AgentProfile {
 }
 
 /// Changes this account of this site and nothing else.
-async fn account_change_keeps_email_and_password(desk: &mut TestStore) {
+async fn account_change_keeps_email_and_password(desk: &mut TestDeskStore) {
     let [first, second] = add_two_accounts(desk).await;
     let changed =
         AgentAccount { profile: sample_profile(5, "Ö'Neil"), disabled: true, ..first.clone() };
@@ -200,7 +200,7 @@ async fn account_change_keeps_email_and_password(desk: &mut TestStore) {
 }
 
 /// Changes the password of this account and nothing else.
-async fn password_change_affects_only_one_account(desk: &mut TestStore) {
+async fn password_change_affects_only_one_account(desk: &mut TestDeskStore) {
     let [first, second] = add_two_accounts(desk).await;
     let missing = Err(Missing("account"));
     assert_eq!(desk.set_password_hash(&site_id("two"), first.id, "x".into()).await, missing);
@@ -222,7 +222,7 @@ async fn list_generations(desk: &DeskStore, site: &str) -> StoreResult<BTreeMap<
 
 /// The generation rises with each new password or role, when the account is disabled, and on
 /// request. It never falls, whatever an older copy of the account contains.
-async fn token_generation_never_falls(desk: &mut TestStore) {
+async fn token_generation_never_falls(desk: &mut TestDeskStore) {
     add_sites(desk, &["one", "two"]).await;
     let enabled = AgentAccount { disabled: false, ..sample_account("one", 1, "a@b") };
     let site = enabled.site.clone();
@@ -273,7 +273,7 @@ fn sample_link(token: u8, purpose: LinkPurpose) -> PasswordLinkRecord {
     }
 }
 
-async fn accounts_with_email_are_found_in_all_sites(desk: &mut TestStore) {
+async fn accounts_with_email_are_found_in_all_sites(desk: &mut TestDeskStore) {
     add_sites(desk, &["one", "two"]).await;
     let newer = sample_account("one", 2, EMAIL);
     let older = sample_account("two", 1, EMAIL);
@@ -286,7 +286,7 @@ async fn accounts_with_email_are_found_in_all_sites(desk: &mut TestStore) {
     assert_eq!(desk.list_accounts_with_email("a\0b", 9).await, Ok(Vec::new()));
 }
 
-async fn name_change_undoes_no_other_change(desk: &mut TestStore) {
+async fn name_change_undoes_no_other_change(desk: &mut TestDeskStore) {
     add_sites(desk, &["one"]).await;
     let mut account = AgentAccount { disabled: false, ..sample_account("one", 1, EMAIL) };
     assert_eq!(add_account(desk, &account).await, Ok(()));
@@ -299,7 +299,7 @@ async fn name_change_undoes_no_other_change(desk: &mut TestStore) {
     assert_eq!(desk.change_account_name(account).await, Err(Missing("account")));
 }
 
-async fn password_link_works_once(desk: &mut TestStore) {
+async fn password_link_works_once(desk: &mut TestDeskStore) {
     let one = site_id("one");
     add_sites(desk, &["one", "two"]).await;
     assert_eq!(add_account(desk, &sample_account("one", 1, EMAIL)).await, Ok(()));
@@ -327,7 +327,7 @@ async fn password_link_works_once(desk: &mut TestStore) {
     assert_eq!(desk.find_password_link([2; 32]).await, Ok(None));
 }
 
-async fn password_link_ends_with_its_generation(desk: &mut TestStore) {
+async fn password_link_ends_with_its_generation(desk: &mut TestDeskStore) {
     add_sites(desk, &["one"]).await;
     assert_eq!(add_account(desk, &sample_account("one", 1, EMAIL)).await, Ok(()));
     assert_eq!(desk.put_password_link(sample_link(1, LinkPurpose::Reset)).await, Ok(()));
@@ -340,7 +340,7 @@ async fn password_link_ends_with_its_generation(desk: &mut TestStore) {
 
 #[tokio::test]
 async fn lost_answer_counts_as_success_only_if_the_account_was_added() {
-    let (desk, proxy) = TestStore::on_postgres_behind_proxy(crate::DESK_SCHEMAS).await;
+    let (desk, proxy) = TestDeskStore::on_postgres_behind_proxy(crate::DESK_SCHEMAS).await;
     add_sites(&desk, &["one"]).await;
     let add = async |id, n| add_account(&desk, &sample_account("one", id, &format!("{n}@x"))).await;
     assert_eq!(proxy.lose_third_answer(async |n| add(n.into(), n).await).await, Ok(()));

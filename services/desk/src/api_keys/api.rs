@@ -1,8 +1,8 @@
 //! Creates, lists and revokes API keys. Only the answer that creates a key contains its secret.
 
-use super::ApiKeys;
+use super::key_check::ApiKeys;
 use crate::accounts::NewAgent;
-use crate::api::{Call, CallTo, Handlers};
+use crate::api::{ApiCall, CallTo, FeatureHandlers};
 use crate::error::DeskError;
 use crate::validate;
 use frontdesk_core::ids::AgentId;
@@ -27,7 +27,7 @@ use std::collections::BTreeSet;
 const BOT_EMAIL_DOMAIN: &str = "bots.invalid";
 const KEY_SECRET_BYTES: usize = 24;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers<ApiKeys>) {
+pub(crate) fn add_handlers(handlers: &mut FeatureHandlers<ApiKeys>) {
     handlers.add(create_api_key);
     handlers.add(list_api_keys);
     handlers.add(revoke_api_key);
@@ -79,7 +79,7 @@ async fn create_api_key(
 }
 
 async fn list_api_keys(
-    call: Call,
+    call: ApiCall,
     _: v1::ListApiKeysRequest,
 ) -> Result<v1::ListApiKeysResponse, DeskError> {
     let keys = call.desk.load_sign_in_settings(call.site()).await?.api_keys;
@@ -94,7 +94,7 @@ async fn list_api_keys(
 }
 
 async fn revoke_api_key(
-    call: Call,
+    call: ApiCall,
     request: v1::RevokeApiKeyRequest,
 ) -> Result<v1::ApiKey, DeskError> {
     let mut keys = call.desk.load_sign_in_settings(call.site()).await?.api_keys.into_iter();

@@ -1,6 +1,5 @@
-//! Remembers when each key was last used, without a write for each call.
+//! The table that remembers when each key was last used.
 
-use super::ApiKeys;
 use crate::store::DeskStore;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
@@ -8,33 +7,14 @@ use frontdesk_desk_core::identity::sign_in_settings::ApiKeyId;
 use frontdesk_desk_store::desk::StoreResult;
 use frontdesk_desk_store::sql;
 use std::collections::BTreeMap;
-use std::time::Duration;
-
-/// Each desk stores a key's use at most once in this time.
-pub(crate) const KEY_USE_INTERVAL: Duration = Duration::from_secs(60);
-/// At about 100 bytes each, 1 MB.
-pub(super) const MAX_RECENTLY_USED_KEYS: u64 = 10_000;
-
-impl ApiKeys {
-    pub(super) async fn record_key_use(&self, site: &SiteId, id: ApiKeyId, now: Timestamp) {
-        let key = (site.clone(), id.0);
-        if self.recently_used_keys.get(&key).is_some() {
-            return;
-        }
-        self.recently_used_keys.put(key, ());
-        if let Err(error) = self.store.put_key_use(site, id, now).await {
-            tracing::warn!(
-                event = "desk.key_use_not_recorded",
-                %site,
-                %error,
-                "failed to store the last use of an API key, accepting the key"
-            );
-        }
-    }
-}
 
 impl DeskStore {
-    async fn put_key_use(&self, site: &SiteId, id: ApiKeyId, at: Timestamp) -> StoreResult<()> {
+    pub(super) async fn put_key_use(
+        &self,
+        site: &SiteId,
+        id: ApiKeyId,
+        at: Timestamp,
+    ) -> StoreResult<()> {
         let insert = sql!(
             "INSERT INTO api_key_uses (site, key_id, used_at) VALUES ($1, $2, $3)
             ON CONFLICT (site, key_id) DO UPDATE SET used_at = $3",
@@ -63,13 +43,13 @@ impl DeskStore {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::TestStore;
+    use crate::store::TestDeskStore;
     use frontdesk_desk_store::conformance::desk::add_sites;
     use frontdesk_store::conformance::sample_data::site_id;
 
     frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; key_has_one_last_use);
 
-    async fn key_has_one_last_use(desk: &mut TestStore) {
+    async fn key_has_one_last_use(desk: &mut TestDeskStore) {
         add_sites(desk, &["one", "two"]).await;
         let id = ApiKeyId(1);
         let at = Timestamp::from_millis;

@@ -1,7 +1,7 @@
 //! Lists, reads and changes articles for the staff and for API clients.
 
-use super::{ArticleCache, count_text_bytes};
-use crate::api::{Call, CallTo, Handlers};
+use super::cache::{ArticleCache, count_text_bytes};
+use crate::api::{ApiCall, CallTo, FeatureHandlers};
 use crate::error::DeskError;
 use frontdesk_core::ids::ArticleId;
 use frontdesk_core::principal::UserRole;
@@ -19,7 +19,7 @@ use uuid::Uuid;
 
 const MAX_PAGE_SIZE: usize = 500;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers<ArticleCache>) {
+pub(crate) fn add_handlers(handlers: &mut FeatureHandlers<ArticleCache>) {
     handlers.add(list_articles);
     handlers.add(get_article);
     handlers.add_idempotent(create_article);
@@ -55,7 +55,10 @@ async fn list_articles(
     Ok(v1::ListArticlesResponse { articles, next_page_token })
 }
 
-async fn get_article(call: Call, request: v1::GetArticleRequest) -> Result<v1::Article, DeskError> {
+async fn get_article(
+    call: ApiCall,
+    request: v1::GetArticleRequest,
+) -> Result<v1::Article, DeskError> {
     Ok(article_to_proto(&load_version(&call, &request.article_id, request.version).await?, true))
 }
 
@@ -99,7 +102,7 @@ async fn update_article(
 }
 
 async fn delete_article(
-    call: Call,
+    call: ApiCall,
     request: v1::DeleteArticleRequest,
 ) -> Result<v1::DeleteArticleResponse, DeskError> {
     let article = load_editable(&call, &request.article_id).await?;
@@ -130,7 +133,7 @@ async fn order_articles(
 }
 
 async fn list_article_versions(
-    call: Call,
+    call: ApiCall,
     request: v1::ListArticleVersionsRequest,
 ) -> Result<v1::ListArticleVersionsResponse, DeskError> {
     let select = sql!(
@@ -148,18 +151,18 @@ async fn list_article_versions(
 }
 
 async fn preview_article(
-    _: Call,
+    _: ApiCall,
     request: v1::PreviewArticleRequest,
 ) -> Result<v1::PreviewArticleResponse, DeskError> {
     let html = render_article(cut_to_bytes(&request.body, MAX_BODY_BYTES), str::to_owned);
     Ok(v1::PreviewArticleResponse { html })
 }
 
-async fn load_version(call: &Call, id: &str, version: u32) -> Result<Article, DeskError> {
+async fn load_version(call: &ApiCall, id: &str, version: u32) -> Result<Article, DeskError> {
     Ok(call.desk.store.load_article_version(call.site(), id.parse()?, version).await?)
 }
 
-async fn load_editable(call: &Call, id: &str) -> Result<Article, DeskError> {
+async fn load_editable(call: &ApiCall, id: &str) -> Result<Article, DeskError> {
     let article = load_version(call, id, 0).await?;
     if let Some(url) = &article.source_url {
         let reason = format!("the article mirrors {url}: change that page, or copy the website");
@@ -169,7 +172,7 @@ async fn load_editable(call: &Call, id: &str) -> Result<Article, DeskError> {
 }
 
 async fn read_sent_article(
-    call: &Call,
+    call: &ApiCall,
     id: ArticleId,
     sent: Option<v1::Article>,
 ) -> Result<Article, DeskError> {

@@ -1,12 +1,12 @@
 //! The tables of articles.
 
-use super::SiteArticles;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{ArticleId, SiteId};
+use frontdesk_core::language::Language;
 use frontdesk_desk_core::articles::Article;
 use frontdesk_desk_store::desk::{DeskStoreError, Row, Statement, StoreResult, as_json, as_list};
 use frontdesk_desk_store::sql;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 const LATEST_CONTENT: &str = "(SELECT content FROM article_versions AS v
@@ -169,4 +169,13 @@ pub(crate) fn article_version_statements(site: &SiteId, article: &Article) -> Ve
     let set_latest = set_latest.or_taken("slug");
     let add_version = add_version.or_taken("version");
     vec![raise_revisions(site, 1), set_latest, add_version, keep_pictures]
+}
+
+/// All articles of a site, sorted by slug. They include drafts and articles for staff.
+#[derive(Default)]
+pub(crate) struct SiteArticles {
+    pub(crate) revision: u64,
+    pub(crate) articles: Vec<Arc<Article>>,
+    pub(super) text_bytes: usize,
+    pub(super) languages: HashSet<Language>,
 }

@@ -1,10 +1,12 @@
 //! Tests the versions, rights and tables of articles.
 
-use super::*;
-use crate::store::TestStore;
+use super::cache::MAX_SITE_TEXT_BYTES;
+use super::store::SiteArticles;
+use crate::store::TestDeskStore;
 use crate::test_api::TestApi;
 use frontdesk_core::ids::ArticleId;
 use frontdesk_core::principal::UserRole;
+use frontdesk_desk_core::articles::Article;
 use frontdesk_desk_core::articles::{ArticleText, PICTURE_PATH};
 use frontdesk_desk_core::images::{ImageId, ImageKey};
 use frontdesk_desk_rpc::convert::articles::article_to_proto;
@@ -13,6 +15,7 @@ use frontdesk_desk_store::desk::DeskStoreError::Taken;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::conformance::sample_data::site_id;
+use std::sync::Arc;
 
 fn new_article(slug: &str) -> Article {
     let body = format!("![]({PICTURE_PATH}{})", ImageId(1));
@@ -36,7 +39,7 @@ fn edit(article: &v1::Article, change: fn(&mut v1::Article)) -> v1::UpdateArticl
 
 frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; article_keeps_versions_and_pictures, position_outlasts_a_new_version);
 
-async fn position_outlasts_a_new_version(desk: &mut TestStore) {
+async fn position_outlasts_a_new_version(desk: &mut TestDeskStore) {
     add_sites(desk, &["one", "two"]).await;
     let site = &site_id("one");
     let article = new_article("a");
@@ -52,7 +55,7 @@ async fn position_outlasts_a_new_version(desk: &mut TestStore) {
     assert_eq!(desk.load_article_version(site, id, 0).await.unwrap().position, 7);
 }
 
-async fn article_keeps_versions_and_pictures(desk: &mut TestStore) {
+async fn article_keeps_versions_and_pictures(desk: &mut TestDeskStore) {
     add_sites(desk, &["one", "two"]).await;
     let site = &site_id("one");
     let first = new_article("a");

@@ -84,7 +84,7 @@ fn read_vector(row: &mut Row) -> StoreResult<StoredVector> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::TestStore;
+    use crate::store::TestDeskStore;
     use frontdesk_core::ids::ArticleId;
     use frontdesk_desk_core::articles::Article;
     use frontdesk_desk_store::conformance::desk::add_sites;
@@ -92,7 +92,7 @@ mod tests {
 
     frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; vectors_end_with_their_article);
 
-    async fn vectors_end_with_their_article(desk: &mut TestStore) {
+    async fn vectors_end_with_their_article(desk: &mut TestDeskStore) {
         add_sites(desk, &["one", "two"]).await;
         let site = &site_id("one");
         let article = ArticleId::from_uuid(uuid::Uuid::now_v7());

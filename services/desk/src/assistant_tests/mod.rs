@@ -4,7 +4,7 @@
 mod playing;
 mod store;
 
-use crate::api::{Call, Handlers, parse_optional};
+use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::configuration::SiteDocuments;
 use crate::error::DeskError;
 use crate::feature::Feature;
@@ -48,7 +48,7 @@ const PERSONAL_DATA: &[PersonalData] = &[
 const MAX_TESTS: usize = 100;
 const MAX_NAME_CHARS: usize = 100;
 
-fn add_handlers(handlers: &mut Handlers<SiteDocuments>) {
+fn add_handlers(handlers: &mut FeatureHandlers<SiteDocuments>) {
     handlers.add(list_assistant_tests);
     handlers.add(draft_assistant_test);
     handlers.add(save_assistant_test);
@@ -57,14 +57,17 @@ fn add_handlers(handlers: &mut Handlers<SiteDocuments>) {
 }
 
 async fn list_assistant_tests(
-    call: Call,
+    call: ApiCall,
     _: v1::ListAssistantTestsRequest,
 ) -> Result<v1::ListAssistantTestsResponse, DeskError> {
     let tests = call.desk.store.list_assistant_tests(call.site()).await?;
     Ok(v1::ListAssistantTestsResponse { tests })
 }
 
-async fn read_first_events(call: &Call, id: ConversationId) -> Result<FollowedEventPage, ApiError> {
+async fn read_first_events(
+    call: &ApiCall,
+    id: ConversationId,
+) -> Result<FollowedEventPage, ApiError> {
     match call.sessions.follow_event_page(id, Seq::ZERO).await {
         Ok(page) if page.summary.site == *call.site() && !page.summary.erased => Ok(page),
         Ok(_) | Err(ApiError::NotFound(_)) => Err(ApiError::NotFound("conversation".into())),
@@ -73,7 +76,7 @@ async fn read_first_events(call: &Call, id: ConversationId) -> Result<FollowedEv
 }
 
 async fn draft_assistant_test(
-    call: Call,
+    call: ApiCall,
     request: v1::DraftAssistantTestRequest,
 ) -> Result<v1::AssistantTest, DeskError> {
     let page = read_first_events(&call, request.conversation_id.parse()?).await?;
@@ -93,7 +96,7 @@ async fn draft_assistant_test(
 }
 
 async fn save_assistant_test(
-    call: Call,
+    call: ApiCall,
     request: v1::SaveAssistantTestRequest,
 ) -> Result<v1::AssistantTest, DeskError> {
     let store = &call.desk.store;
@@ -144,7 +147,7 @@ fn check_name(name: &str) -> Result<String, DeskError> {
 }
 
 async fn delete_assistant_test(
-    call: Call,
+    call: ApiCall,
     request: v1::DeleteAssistantTestRequest,
 ) -> Result<v1::DeleteAssistantTestResponse, DeskError> {
     let id = request.test_id.parse().map_err(|_| ApiError::invalid_field("test_id", "is no id"))?;

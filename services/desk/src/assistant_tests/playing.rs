@@ -1,6 +1,6 @@
 //! Lets the courier play a test, and compares each reply with the team's expectation.
 
-use crate::api::{Call, CallTo};
+use crate::api::{ApiCall, CallTo};
 use crate::configuration::SiteDocuments;
 use crate::configuration::api::invalid_document_error;
 use crate::configuration::outcome::ApplyOptions;
@@ -89,7 +89,7 @@ async fn load_tried_site(
 }
 
 /// Names articles by their slugs or addresses, so that a file also works on another site.
-async fn reply_to_proto(call: &Call, reply: TrialReply) -> Result<v1::TriedReply, DeskError> {
+async fn reply_to_proto(call: &ApiCall, reply: TrialReply) -> Result<v1::TriedReply, DeskError> {
     let mut articles = Vec::new();
     for id in reply.articles {
         let article = call.desk.store.find_article(call.site(), id).await?;

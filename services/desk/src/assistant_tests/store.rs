@@ -81,13 +81,13 @@ pub(super) async fn erase_tests(store: DeskStore, erasure: DataErasure<'_>) -> S
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::TestStore;
+    use crate::store::TestDeskStore;
     use frontdesk_desk_store::conformance::desk::add_sites;
     use frontdesk_store::conformance::sample_data::site_id;
 
     frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; only_its_site_erases_a_test);
 
-    async fn only_its_site_erases_a_test(desk: &mut TestStore) {
+    async fn only_its_site_erases_a_test(desk: &mut TestDeskStore) {
         add_sites(desk, &["one", "two"]).await;
         let site = site_id("one");
         let source = frontdesk_fakes::conversation_id(7);

@@ -1,7 +1,6 @@
 //! Deletes the files of erased messages and conversations, and those whose retention is over.
 
-use super::MAX_LISTED_ATTACHMENTS;
-use super::store::AttachmentListQuery;
+use super::store::{AttachmentListQuery, MAX_LISTED_ATTACHMENTS};
 use crate::metrics;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId};

@@ -7,6 +7,7 @@ pub(crate) mod store_tests;
 mod sweep;
 
 pub(crate) use erasure::{delete_all_files, delete_files_and_records, list_conversation_files};
+pub(crate) use store::MAX_LISTED_ATTACHMENTS;
 
 use crate::feature::Feature;
 use erasure::erase_files;
@@ -24,6 +25,3 @@ const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Erased {
     export: CustomerExport::Omitted { reason: "the exported messages name their files" },
     erase: |database, erasure| Box::pin(erase_files(database.into(), erasure)),
 }];
-
-/// Maximum number of attachments in one list of old ones.
-pub(crate) const MAX_LISTED_ATTACHMENTS: u32 = 500;

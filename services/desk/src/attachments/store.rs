@@ -13,6 +13,9 @@ const REMOVALS_PER_TRANSACTION: usize = 100;
 const SELECT_OF_SITE: &str = "SELECT id, site, conversation, name, media_type, size, created_at,
     state, is_from_staff FROM attachments WHERE site = $1";
 
+/// Maximum number of attachments in one list of old ones.
+pub(crate) const MAX_LISTED_ATTACHMENTS: u32 = 500;
+
 /// Selects files of a site, oldest first.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum AttachmentListQuery {

@@ -1,7 +1,7 @@
 //! Tests the table of uploaded files on both databases.
 
 use super::store::AttachmentListQuery::{InConversation, UnsentBefore, UploadedBefore};
-use crate::store::TestStore;
+use crate::store::TestDeskStore;
 use frontdesk_core::ids::{AttachmentId, ConversationId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::AttachmentRecord;
@@ -35,7 +35,7 @@ pub(crate) fn sample_attachment_record(site: &str, n: u128) -> AttachmentRecord 
 }
 
 /// A file of one site does not exist for another site. An id is unique everywhere.
-async fn attachment_records_are_visible_only_in_their_site(desk: &mut TestStore) {
+async fn attachment_records_are_visible_only_in_their_site(desk: &mut TestDeskStore) {
     let first = sample_attachment_record("one", 1);
     assert_eq!(
         desk.add_attachment_record(first.clone()).await,
@@ -55,7 +55,7 @@ async fn attachment_records_are_visible_only_in_their_site(desk: &mut TestStore)
 }
 
 /// Every field is kept, also after a crash.
-async fn all_attachment_record_fields_survive_crash(desk: &mut TestStore) {
+async fn all_attachment_record_fields_survive_crash(desk: &mut TestDeskStore) {
     add_sites(desk, &["one"]).await;
     let latest = Timestamp::from_millis(i64::MAX as u64);
     let attachments: Vec<AttachmentRecord> = (1_u8..)
@@ -82,7 +82,7 @@ async fn all_attachment_record_fields_survive_crash(desk: &mut TestStore) {
 }
 
 /// Files are found by conversation and by age, within the site. Removed files are not found.
-async fn attachment_records_are_listed_and_removed(desk: &mut TestStore) {
+async fn attachment_records_are_listed_and_removed(desk: &mut TestDeskStore) {
     add_sites(desk, &["one", "two"]).await;
     let conversation = |n: u128| ConversationId::from_uuid(Uuid::from_u128(n));
     let files = [(3, 7, 1), (1, 8, 2), (2, 7, 3)].map(|(n, chat, millis)| AttachmentRecord {
@@ -113,7 +113,7 @@ async fn attachment_records_are_listed_and_removed(desk: &mut TestStore) {
 }
 
 /// A file is either sent or discarded, never both.
-async fn attachment_record_advances_only_from_expected_state(desk: &mut TestStore) {
+async fn attachment_record_advances_only_from_expected_state(desk: &mut TestDeskStore) {
     add_sites(desk, &["one", "two"]).await;
     let in_state = |state| AttachmentRecord { state, ..sample_attachment_record("one", 1) };
     let missing = Err(DeskStoreError::Missing("attachment"));
@@ -139,7 +139,9 @@ async fn attachment_record_advances_only_from_expected_state(desk: &mut TestStor
     assert_eq!(found, Ok(Some(in_state(Sent))));
 }
 
-async fn rejection_leaves_a_file_to_the_sweep_unless_two_messages_name_it(desk: &mut TestStore) {
+async fn rejection_leaves_a_file_to_the_sweep_unless_two_messages_name_it(
+    desk: &mut TestDeskStore,
+) {
     add_sites(desk, &["one"]).await;
     let in_state = |state| AttachmentRecord { state, ..sample_attachment_record("one", 1) };
     desk.add_attachment_record(in_state(Uploaded)).await.unwrap();
@@ -152,7 +154,7 @@ async fn rejection_leaves_a_file_to_the_sweep_unless_two_messages_name_it(desk: 
 }
 
 /// Pending uploads are not among the files of a conversation, and sent files are not unsent.
-async fn attachment_lists_depend_on_state(desk: &mut TestStore) {
+async fn attachment_lists_depend_on_state(desk: &mut TestDeskStore) {
     add_sites(desk, &["one", "two"]).await;
     let conversation = ConversationId::from_uuid(Uuid::from_u128(7));
     for (n, state) in (1_u64..).zip([Pending, Sent, Uploaded, Discarded, Sending]) {
@@ -177,7 +179,7 @@ async fn attachment_lists_depend_on_state(desk: &mut TestStore) {
 
 #[tokio::test]
 async fn new_record_with_lost_answer_succeeds() {
-    let (desk, proxy) = TestStore::on_postgres_behind_proxy(crate::DESK_SCHEMAS).await;
+    let (desk, proxy) = TestDeskStore::on_postgres_behind_proxy(crate::DESK_SCHEMAS).await;
     add_sites(&desk, &["one"]).await;
     let add =
         async |n: u64| desk.add_attachment_record(sample_attachment_record("one", n.into())).await;
@@ -187,7 +189,7 @@ async fn new_record_with_lost_answer_succeeds() {
 /// A backup that reads SQLite's log makes the removal fail.
 #[tokio::test(start_paused = true)]
 async fn failed_removal_can_be_repeated_and_leaves_no_name() {
-    let desk = TestStore::on_sqlite(crate::DESK_SCHEMAS).await;
+    let desk = TestDeskStore::on_sqlite(crate::DESK_SCHEMAS).await;
     add_sites(&desk, &["one"]).await;
     let record = sample_attachment_record("one", 1);
     desk.add_attachment_record(record.clone()).await.unwrap();

@@ -1,10 +1,10 @@
 //! Removes failed uploads, and files that no message names, after an hour. It must never remove a
 //! file that was sent. Every desk process sweeps, and repeating a step is harmless.
 
-use crate::api::DeskContext;
 use crate::attachments::store::AttachmentListQuery;
+use crate::feature_deps::FeatureDeps;
 use crate::metrics;
-use crate::state::DeskState;
+use crate::site_records::SiteRecords;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::{AttachmentRecord, AttachmentState, UNSENT_ATTACHMENT_LIFETIME};
@@ -23,7 +23,7 @@ const MAX_LISTS_PER_SITE: usize = 40;
 const MAX_FAILED_DELETIONS: usize = 10;
 
 pub(super) fn file_sweep_job(
-    DeskContext { desk, files, clock, .. }: DeskContext,
+    FeatureDeps { desk, files, clock, .. }: FeatureDeps,
     _: Arc<()>,
 ) -> Job {
     let sweep = AttachmentSweep { desk, files, clock };
@@ -32,7 +32,7 @@ pub(super) fn file_sweep_job(
 
 #[derive(Clone)]
 struct AttachmentSweep {
-    desk: Arc<DeskState>,
+    desk: Arc<SiteRecords>,
     files: Arc<dyn AttachmentStore>,
     clock: Arc<dyn Clock>,
 }
@@ -128,7 +128,7 @@ mod tests {
         desk.setup.ensure_dev_site().await.unwrap();
         let files = Arc::new(LocalAttachments::open(folder.join("files")).unwrap());
         AttachmentSweep {
-            desk: desk.state.clone(),
+            desk: desk.records.clone(),
             files,
             clock: TestClock::stopped_at(at_minute(120)),
         }

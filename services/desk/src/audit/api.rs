@@ -1,6 +1,6 @@
 //! Lists the audit log of the caller's site, page by page.
 
-use crate::api::{Call, Handlers, parse_optional};
+use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::error::DeskError;
 use frontdesk_core::principal::Principal;
 use frontdesk_desk_core::audit::{
@@ -11,12 +11,12 @@ use frontdesk_proto::convert::{participant_to_proto, timestamp_from_proto, times
 use frontdesk_proto::v1;
 use frontdesk_rpc::api::list_size::truncate_list_by_bytes;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+pub(crate) fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(list_audit_entries);
 }
 
 async fn list_audit_entries(
-    call: Call,
+    call: ApiCall,
     request: v1::ListAuditEntriesRequest,
 ) -> Result<v1::ListAuditEntriesResponse, DeskError> {
     let limit = resolve_page_limit(request.page_size, MAX_PAGE_ENTRIES, MAX_PAGE_ENTRIES)?;

@@ -2,12 +2,11 @@
 //! happen, not whether it succeeded.
 
 mod api;
-mod store;
 #[cfg(test)]
 mod store_tests;
 
 use crate::feature::Feature;
-use crate::state::site_change_audit_entry;
+use crate::site_records::site_change_audit_entry;
 use frontdesk_core::ids::{AgentId, CustomerId, SiteId};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Timestamp;

@@ -1,7 +1,7 @@
 //! Tests the audit log on both databases: order, pages, and the refusal of every change.
 
 use crate::accounts::store_tests::agent_id;
-use crate::store::{DeskStore, TestStore};
+use crate::store::{DeskStore, TestDeskStore};
 use frontdesk_core::ids::AuditId;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Timestamp;
@@ -44,7 +44,7 @@ async fn read_entries_of_site_one(desk: &DeskStore) -> Vec<AuditEntry> {
 }
 
 /// An entry may be added repeatedly. Another entry with the same id is refused.
-async fn repeated_audit_entry_is_stored_once(desk: &mut TestStore) {
+async fn repeated_audit_entry_is_stored_once(desk: &mut TestDeskStore) {
     let first = sample_audit_entry("one", 1, 1);
     add_sites(desk, &["one", "two"]).await;
     for _ in 0..3 {
@@ -62,7 +62,7 @@ async fn repeated_audit_entry_is_stored_once(desk: &mut TestStore) {
 }
 
 /// By time, then by id. Pages leave nothing out and repeat nothing.
-async fn audit_entries_are_paged_newest_first(desk: &mut TestStore) {
+async fn audit_entries_are_paged_newest_first(desk: &mut TestDeskStore) {
     add_sites(desk, &["one", "two"]).await;
     let mut added: Vec<AuditEntry> = [(1, 30), (2, 10), (3, 20), (4, 20), (5, 20), (6, 40)]
         .map(|(n, at)| sample_audit_entry("one", n, at))
@@ -89,7 +89,7 @@ async fn audit_entries_are_paged_newest_first(desk: &mut TestStore) {
 }
 
 /// Each condition alone, and all together.
-async fn audit_entries_are_filtered_by_each_condition(desk: &mut TestStore) {
+async fn audit_entries_are_filtered_by_each_condition(desk: &mut TestDeskStore) {
     add_sites(desk, &["one"]).await;
     for n in 1..=6_u64 {
         let entry = sample_audit_entry("one", n.into(), n * 10);
@@ -121,7 +121,7 @@ async fn audit_entries_are_filtered_by_each_condition(desk: &mut TestStore) {
 }
 
 /// Every field is kept, also after a crash.
-async fn all_audit_entry_fields_survive_crash(desk: &mut TestStore) {
+async fn all_audit_entry_fields_survive_crash(desk: &mut TestDeskStore) {
     add_sites(desk, &["one"]).await;
     let mut entries: Vec<AuditEntry> = (1_u8..)
         .zip(HARD_TO_ENCODE_TEXTS)
@@ -148,7 +148,7 @@ async fn all_audit_entry_fields_survive_crash(desk: &mut TestStore) {
 }
 
 /// Adds two entries, and checks that these statements are refused even with direct access.
-async fn assert_log_rejects(desk: &TestStore, statements: &[&str]) {
+async fn assert_log_rejects(desk: &TestDeskStore, statements: &[&str]) {
     add_sites(desk, &["one"]).await;
     let entries = [sample_audit_entry("one", 2, 2), sample_audit_entry("one", 1, 1)];
     for entry in &entries {
@@ -161,7 +161,7 @@ async fn assert_log_rejects(desk: &TestStore, statements: &[&str]) {
     assert_eq!(read_entries_of_site_one(desk).await, entries);
 }
 
-async fn audit_log_rejects_updates_and_deletions(desk: &mut TestStore) {
+async fn audit_log_rejects_updates_and_deletions(desk: &mut TestDeskStore) {
     let update = "UPDATE audit SET details = '{}' WHERE at = 1";
     assert_log_rejects(desk, &[update, "DELETE FROM audit", "DELETE FROM audit WHERE at = 2"])
         .await;
@@ -169,14 +169,14 @@ async fn audit_log_rejects_updates_and_deletions(desk: &mut TestStore) {
 
 #[tokio::test]
 async fn sqlite_rejects_to_replace_entries() {
-    let desk = TestStore::on_sqlite(crate::DESK_SCHEMAS).await;
+    let desk = TestDeskStore::on_sqlite(crate::DESK_SCHEMAS).await;
     assert_log_rejects(&desk, &["REPLACE INTO audit SELECT * FROM audit"]).await;
 }
 
 /// Follows the handbook: the protection is in force again after the removal.
 #[tokio::test]
 async fn on_postgres_only_the_owner_of_the_table_can_remove_entries() {
-    let desk = TestStore::on_postgres(crate::DESK_SCHEMAS).await;
+    let desk = TestDeskStore::on_postgres(crate::DESK_SCHEMAS).await;
     let as_replica = "SET session_replication_role = replica; DELETE FROM audit";
     let upsert = "INSERT INTO audit SELECT * FROM audit ON CONFLICT (id) DO UPDATE SET at = 9";
     assert_log_rejects(&desk, &["TRUNCATE audit", as_replica, upsert]).await;
@@ -191,7 +191,7 @@ async fn on_postgres_only_the_owner_of_the_table_can_remove_entries() {
 
 #[tokio::test]
 async fn entry_with_lost_answer_is_stored_once() {
-    let (desk, proxy) = TestStore::on_postgres_behind_proxy(crate::DESK_SCHEMAS).await;
+    let (desk, proxy) = TestDeskStore::on_postgres_behind_proxy(crate::DESK_SCHEMAS).await;
     add_sites(&desk, &["one"]).await;
     let add = async |n: u64| desk.add_audit_entry(sample_audit_entry("one", n.into(), n)).await;
     assert_eq!(proxy.lose_third_answer(add).await, Ok(()));

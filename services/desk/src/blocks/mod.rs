@@ -5,7 +5,7 @@ pub(crate) mod store;
 #[cfg(test)]
 pub(crate) mod store_tests;
 
-use crate::api::{Call, Handlers};
+use crate::api::{ApiCall, FeatureHandlers};
 use crate::blocks::store::VisitorBlockRemoval;
 use crate::customers::{find_queue_limit, reject_hidden_customer};
 use crate::error::DeskError;
@@ -50,14 +50,14 @@ const MAX_LISTED_BLOCKS: u32 = 500;
 const MAX_SEARCHED_CONVERSATIONS: u32 = 1_000;
 const EVENTS_PER_PAGE: u32 = 50;
 
-fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(block_visitor);
     handlers.add(list_visitor_blocks);
     handlers.add(lift_visitor_block);
 }
 
 async fn block_visitor(
-    call: Call,
+    call: ApiCall,
     request: v1::BlockVisitorRequest,
 ) -> Result<v1::VisitorBlock, DeskError> {
     let conversation = request.conversation_id.parse()?;
@@ -117,7 +117,7 @@ async fn block_visitor(
 
 /// A block in the conversation of an address's former owner must spare the next one.
 async fn find_named_owner(
-    call: &Call,
+    call: &ApiCall,
     sender: &CustomerAddress,
     visitor: VisitorId,
 ) -> Result<VisitorId, DeskError> {
@@ -130,7 +130,7 @@ async fn find_named_owner(
 
 /// Reads back to the last message from outside.
 async fn load_doubtful_sender(
-    call: &Call,
+    call: &ApiCall,
     summary: &ConversationSummary,
 ) -> Result<Option<CustomerAddress>, ApiError> {
     let mut end = Seq::ZERO;
@@ -160,7 +160,7 @@ async fn load_doubtful_sender(
 }
 
 async fn list_visitor_blocks(
-    call: Call,
+    call: ApiCall,
     _: v1::ListVisitorBlocksRequest,
 ) -> Result<v1::ListVisitorBlocksResponse, DeskError> {
     let blocks =
@@ -170,7 +170,7 @@ async fn list_visitor_blocks(
 }
 
 async fn lift_visitor_block(
-    call: Call,
+    call: ApiCall,
     request: v1::LiftVisitorBlockRequest,
 ) -> Result<v1::VisitorBlock, DeskError> {
     let visitor = request.visitor_id.parse()?;
@@ -184,14 +184,14 @@ async fn lift_visitor_block(
     Ok(block_to_proto(block))
 }
 
-async fn audit_block(call: &Call, block: &VisitorBlockRecord) -> Result<(), DeskError> {
+async fn audit_block(call: &ApiCall, block: &VisitorBlockRecord) -> Result<(), DeskError> {
     let details = json!({ "conversation": block.details.conversation, "ends_at": block.ends_at });
     call.audit(block.visitor, details).await
 }
 
 /// A limited agent's role covers only their queues, and so must their block.
 async fn reject_block_beyond_own_queues(
-    call: &Call,
+    call: &ApiCall,
     cause: &ConversationSummary,
     reach: BlockReach,
 ) -> Result<(), DeskError> {

@@ -1,7 +1,7 @@
 //! Tests the table of blocks on both databases.
 
 use super::store::VisitorBlockRemoval;
-use crate::store::TestStore;
+use crate::store::TestDeskStore;
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::limits::visitor_block::{
     BlockReach, VisitorBlockDetails, VisitorBlockRecord, WriteAttempt,
@@ -35,7 +35,7 @@ pub(crate) fn sample_block(visitor: u128, created_at: u64, ends_at: u64) -> Visi
     }
 }
 
-async fn visitor_blocks_end_and_are_removed(desk: &mut TestStore) {
+async fn visitor_blocks_end_and_are_removed(desk: &mut TestDeskStore) {
     let one = site_id("one");
     let at = Timestamp::from_millis;
     assert_eq!(
@@ -75,7 +75,7 @@ async fn visitor_blocks_end_and_are_removed(desk: &mut TestStore) {
     }
 }
 
-async fn narrow_block_replaces_no_wide_one(desk: &mut TestStore) {
+async fn narrow_block_replaces_no_wide_one(desk: &mut TestDeskStore) {
     add_sites(desk, &["one"]).await;
     let wide = sample_block(1, 0, 10);
     let mut narrow = sample_block(1, 0, 20);

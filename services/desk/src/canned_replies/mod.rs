@@ -1,6 +1,6 @@
 //! The canned replies that agents save for themselves. No colleague reads or changes them.
 
-use crate::api::{Call, Handlers, parse_optional};
+use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::customers::find_queue_limit;
 use crate::error::DeskError;
 use crate::feature::Feature;
@@ -31,14 +31,14 @@ const MAX_OWN_REPLIES: u32 = 100;
 const MAX_REPLY_BYTES: usize = 8 * 1024;
 const OWN_REPLIES: &str = "canned_replies WHERE site = $1 AND account = $2";
 
-fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(list_own_replies);
     handlers.add(set_own_reply);
     handlers.add(delete_own_reply);
 }
 
 async fn list_own_replies(
-    call: Call,
+    call: ApiCall,
     request: v1::ListOwnCannedRepliesRequest,
 ) -> Result<v1::ListOwnCannedRepliesResponse, DeskError> {
     let select = sql!(
@@ -57,7 +57,10 @@ async fn list_own_replies(
     Ok(v1::ListOwnCannedRepliesResponse { replies })
 }
 
-async fn load_escaped_customer_name(call: &Call, id: ConversationId) -> Result<String, DeskError> {
+async fn load_escaped_customer_name(
+    call: &ApiCall,
+    id: ConversationId,
+) -> Result<String, DeskError> {
     let summary = call.sessions.read_conversation_summary(id, Some(call.caller.clone())).await?;
     let limit = find_queue_limit(call).await?;
     if limit.is_some_and(|queues| !queues.allow_reading(&call.caller, &summary)) {
@@ -67,7 +70,7 @@ async fn load_escaped_customer_name(call: &Call, id: ConversationId) -> Result<S
 }
 
 async fn set_own_reply(
-    call: Call,
+    call: ApiCall,
     request: v1::SetOwnCannedReplyRequest,
 ) -> Result<v1::SetOwnCannedReplyResponse, DeskError> {
     let id: ClientMsgId = request.reply_id.parse()?;
@@ -94,7 +97,7 @@ async fn set_own_reply(
 }
 
 async fn delete_own_reply(
-    call: Call,
+    call: ApiCall,
     request: v1::DeleteOwnCannedReplyRequest,
 ) -> Result<v1::DeleteOwnCannedReplyResponse, DeskError> {
     let delete = sql!(

@@ -1,7 +1,7 @@
 //! The API of a site's channels. The desk stores them, and the courier knows their adapters. The
 //! audit log must get only the names of settings.
 
-use crate::api::{Call, Handlers, parse_optional};
+use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::customers::{find_queue_limit, require_right_to_vouch};
 use crate::error::DeskError;
 use crate::feature::Feature;
@@ -23,15 +23,15 @@ pub(crate) const FEATURE: Feature =
 
 const NO_SITE: DeskError = DeskError::NotFound("site");
 
-fn add_handlers(handlers: &mut Handlers) {
-    handlers.add(|call: Call, _: v1::ListChannelKindsRequest| async move {
+fn add_handlers(handlers: &mut FeatureHandlers) {
+    handlers.add(|call: ApiCall, _: v1::ListChannelKindsRequest| async move {
         let kinds = call.courier.channels.list_channel_kinds().await;
         kinds.map(|kinds| v1::ListChannelKindsResponse { kinds })
     });
-    handlers.add(|call: Call, request: v1::TestChannelRequest| async move {
+    handlers.add(|call: ApiCall, request: v1::TestChannelRequest| async move {
         call.courier.channels.test_channel(call.site(), &request.name).await
     });
-    handlers.add(|call: Call, request: v1::ListChannelTemplatesRequest| async move {
+    handlers.add(|call: ApiCall, request: v1::ListChannelTemplatesRequest| async move {
         let found = call.courier.channels.list_channel_templates(call.site(), &request.name).await;
         found.map(|templates| v1::ListChannelTemplatesResponse { templates })
     });
@@ -43,7 +43,7 @@ fn add_handlers(handlers: &mut Handlers) {
 }
 
 async fn list_channels(
-    call: Call,
+    call: ApiCall,
     _: v1::ListChannelsRequest,
 ) -> Result<v1::ListChannelsResponse, DeskError> {
     let mut channels = call.courier.channels.list_channels(call.site()).await?;
@@ -84,7 +84,7 @@ fn apply_fields(
 }
 
 async fn set_channel(
-    call: Call,
+    call: ApiCall,
     request: v1::SetChannelRequest,
 ) -> Result<v1::SiteChannel, DeskError> {
     let site = call.desk.store.find_site(call.site()).await?.ok_or(NO_SITE)?.value;
@@ -115,7 +115,7 @@ async fn set_channel(
 }
 
 async fn delete_channel(
-    call: Call,
+    call: ApiCall,
     request: v1::DeleteChannelRequest,
 ) -> Result<v1::DeleteChannelResponse, DeskError> {
     let change = call.desk.change_site_outside_document(call.site(), |config| {
@@ -127,7 +127,7 @@ async fn delete_channel(
     Ok(v1::DeleteChannelResponse {})
 }
 
-async fn find_conversation(call: &Call, id: &str) -> Result<ConversationSummary, DeskError> {
+async fn find_conversation(call: &ApiCall, id: &str) -> Result<ConversationSummary, DeskError> {
     let summary =
         call.sessions.read_conversation_summary(id.parse()?, Some(call.caller.clone())).await?;
     match find_queue_limit(call).await? {
@@ -139,7 +139,7 @@ async fn find_conversation(call: &Call, id: &str) -> Result<ConversationSummary,
 }
 
 async fn get_reply_window(
-    call: Call,
+    call: ApiCall,
     request: v1::GetReplyWindowRequest,
 ) -> Result<v1::ReplyWindow, DeskError> {
     let summary = find_conversation(&call, &request.conversation_id).await?;
@@ -149,7 +149,7 @@ async fn get_reply_window(
 }
 
 async fn create_customer_link(
-    call: Call,
+    call: ApiCall,
     request: v1::CreateCustomerLinkRequest,
 ) -> Result<v1::CustomerLink, DeskError> {
     let summary = find_conversation(&call, &request.conversation_id).await?;

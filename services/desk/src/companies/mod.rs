@@ -3,7 +3,7 @@
 #[cfg(test)]
 mod tests;
 
-use crate::api::{Call, Handlers, parse_optional};
+use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::conversations::derive_id;
 use crate::customers::{
     DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, apply_attribute_edits, find_queue_limit,
@@ -31,7 +31,7 @@ use std::sync::Arc;
 pub(crate) const FEATURE: Feature =
     Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
 
-fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add_idempotent(create_company);
     handlers.add(get_company);
     handlers.add(list_companies);
@@ -46,12 +46,15 @@ pub(crate) fn company_to_imported(company: &CompanyRecord) -> v1::ImportedCompan
     v1::ImportedCompany { external_id, name, domains, attributes, note, priority, overwrite: false }
 }
 
-async fn get_company(call: Call, request: v1::GetCompanyRequest) -> Result<v1::Company, DeskError> {
+async fn get_company(
+    call: ApiCall,
+    request: v1::GetCompanyRequest,
+) -> Result<v1::Company, DeskError> {
     Ok(company_to_proto(&load_visible_company(&call, &request.company_id).await?))
 }
 
 async fn list_companies(
-    call: Call,
+    call: ApiCall,
     request: v1::ListCompaniesRequest,
 ) -> Result<v1::ListCompaniesResponse, DeskError> {
     let limit = resolve_page_limit(request.page_size, DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT)?;
@@ -69,7 +72,7 @@ async fn list_companies(
 }
 
 async fn list_company_members(
-    call: Call,
+    call: ApiCall,
     request: v1::ListCompanyMembersRequest,
 ) -> Result<v1::ListCompanyMembersResponse, DeskError> {
     let limit = resolve_page_limit(request.page_size, DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT)?;
@@ -94,7 +97,7 @@ fn cut_to_page<T>(found: &mut Vec<T>, limit: u32, to_token: fn(&T) -> String) ->
 }
 
 async fn create_company(
-    call: Call,
+    call: ApiCall,
     request: v1::CreateCompanyRequest,
 ) -> Result<v1::Company, DeskError> {
     let id = CompanyId::from_uuid(derive_id(&call, "company"));
@@ -121,7 +124,7 @@ async fn create_company(
 }
 
 async fn update_company(
-    call: Call,
+    call: ApiCall,
     request: v1::UpdateCompanyRequest,
 ) -> Result<v1::Company, DeskError> {
     let mut attempts = ChangeAttempts::default();
@@ -135,7 +138,7 @@ async fn update_company(
 }
 
 async fn delete_company(
-    call: Call,
+    call: ApiCall,
     request: v1::DeleteCompanyRequest,
 ) -> Result<v1::DeleteCompanyResponse, DeskError> {
     let id = load_visible_company(&call, &request.company_id).await?.id;
@@ -150,7 +153,7 @@ pub(crate) fn company_contention_error() -> DeskError {
 
 /// `None` if it has lost a race.
 async fn try_company_edits(
-    call: &Call,
+    call: &ApiCall,
     old: &CompanyRecord,
     edits: &v1::UpdateCompanyRequest,
 ) -> Result<Option<v1::Company>, DeskError> {
@@ -185,7 +188,7 @@ async fn try_company_edits(
     Ok(is_stored.then(|| company_to_proto(&new)))
 }
 
-async fn save_and_update_lists(call: &Call, company: &CompanyRecord) -> Result<bool, DeskError> {
+async fn save_and_update_lists(call: &ApiCall, company: &CompanyRecord) -> Result<bool, DeskError> {
     let store = &call.desk.store;
     let site = call.site();
     let before = BTreeSet::from_iter(store.list_company_visitors(site, company.id).await?);

@@ -1,7 +1,7 @@
 //! Tests who is a member, and how companies are edited.
 
 use super::*;
-use crate::store::TestStore;
+use crate::store::TestDeskStore;
 use crate::test_api::TestApi;
 use crate::test_chats::TestChats;
 use frontdesk_core::addresses::{CustomerAddress, SenderCheck};
@@ -18,7 +18,7 @@ use uuid::Uuid;
 
 frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; only_a_verified_domain_makes_a_member);
 
-async fn only_a_verified_domain_makes_a_member(desk: &mut TestStore) {
+async fn only_a_verified_domain_makes_a_member(desk: &mut TestDeskStore) {
     add_sites(desk, &["one", "two"]).await;
     let site = site_id("one");
     let chats = TestChats::new();

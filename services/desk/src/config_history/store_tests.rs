@@ -2,7 +2,7 @@
 
 use super::store::{ConfigChange, StoredConfigVersion};
 use crate::accounts::store_tests::{add_account, sample_account};
-use crate::store::{DeskStore, TestStore};
+use crate::store::{DeskStore, TestDeskStore};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::history::ConfigVersion;
@@ -39,7 +39,7 @@ async fn version_numbers(desk: &DeskStore, before: u32, limit: u32) -> Vec<u32> 
     versions.expect("a list").iter().map(|version| version.number).collect()
 }
 
-async fn config_change_is_stored_whole_or_not_at_all(desk: &mut TestStore) {
+async fn config_change_is_stored_whole_or_not_at_all(desk: &mut TestDeskStore) {
     let one = site_id("one");
     add_sites(desk, &["one", "two"]).await;
     let old = sample_account("one", 1, "a@b");
@@ -71,7 +71,7 @@ async fn config_change_is_stored_whole_or_not_at_all(desk: &mut TestStore) {
     assert_eq!(desk.find_config_version(&site_id("two"), Some(1)).await, Ok(None));
 }
 
-async fn config_change_stores_each_of_many_accounts(desk: &mut TestStore) {
+async fn config_change_stores_each_of_many_accounts(desk: &mut TestDeskStore) {
     add_sites(desk, &["one"]).await;
     let mut accounts =
         [(1, "a@b"), (2, "c@d"), (3, "e@f")].map(|(n, at)| sample_account("one", n, at));
@@ -84,7 +84,7 @@ async fn config_change_stores_each_of_many_accounts(desk: &mut TestStore) {
     assert_eq!(desk.list_accounts(&site_id("one")).await, Ok(accounts.to_vec()));
 }
 
-async fn config_history_is_limited_by_count_and_bytes(desk: &mut TestStore) {
+async fn config_history_is_limited_by_count_and_bytes(desk: &mut TestDeskStore) {
     let one = site_id("one");
     add_sites(desk, &["one"]).await;
     for number in 1..=5 {

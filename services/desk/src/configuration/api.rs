@@ -1,7 +1,7 @@
 //! The calls about a site's document and its history.
 
-use super::SiteDocuments;
-use crate::api::{CallTo, Handlers, parse_optional};
+use super::site_documents::SiteDocuments;
+use crate::api::{CallTo, FeatureHandlers, parse_optional};
 use crate::configuration::outcome::{ApplyOptions, SiteConfigProblem};
 use crate::error::DeskError;
 use frontdesk_desk_rpc::desk_api::resolve_page_limit;
@@ -12,7 +12,7 @@ use frontdesk_runtime::changes::Spread;
 const DEFAULT_HISTORY_PAGE: u32 = 20;
 const MAX_HISTORY_PAGE: u32 = 50;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers<SiteDocuments>) {
+pub(crate) fn add_handlers(handlers: &mut FeatureHandlers<SiteDocuments>) {
     handlers.add(get_configuration);
     handlers.add(apply_configuration);
     handlers.add(list_configuration_versions);

@@ -2,11 +2,13 @@
 //! all. The audit log gets its entry first.
 
 use super::change_lines::describe_changes;
-use super::checks::{MailboxServers, TakenEmailAddresses};
+use super::document_base::DocumentBase;
+use super::export;
 use super::history::{self, CurrentConfig};
 use super::key_limits::{check_account_of_key, check_settings_of_key};
-use super::read_document::{CheckedDocument, DocumentBase, read_document};
-use super::{SiteDocuments, accounts_of_document, export};
+use super::read_document::{CheckedDocument, accounts_of_document, read_document};
+use super::site_documents::SiteDocuments;
+use super::taken_addresses::{MailboxServers, TakenEmailAddresses};
 use crate::audit;
 use crate::config_history::store::{ConfigChange, StoredConfigVersion};
 use crate::configuration::outcome::{

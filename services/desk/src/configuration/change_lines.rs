@@ -1,6 +1,6 @@
 //! Describes the differences between two exported documents, for people.
 
-use super::item_kind_and_key;
+use super::document_tree::item_kind_and_key;
 use frontdesk_desk_core::site::schema::SITE_SCHEMA;
 use frontdesk_desk_core::webhooks::parse_webhook_url;
 use serde_json::Value;
@@ -106,4 +106,11 @@ fn show_host(url: &Value) -> String {
 /// Texts have no quotes, and everything else is JSON.
 fn show_value(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+}
+
+pub(super) fn shorten_line(line: &str, max_bytes: usize) -> String {
+    if line.len() <= max_bytes {
+        return line.to_owned();
+    }
+    format!("{}…", &line[..line.floor_char_boundary(max_bytes - '…'.len_utf8())])
 }

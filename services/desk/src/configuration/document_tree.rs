@@ -277,3 +277,9 @@ impl<'de> Visitor<'de> for DocumentTreeVisitor {
         Ok(DocumentTree::Map(fields))
     }
 }
+
+/// For a list of named items: what an item is called, such as `queue`, and the field with its name.
+pub(super) fn item_kind_and_key(list_schema: &Value) -> Option<(String, &str)> {
+    let item = &list_schema["items"];
+    Some((item["title"].as_str()?.to_lowercase(), item["x-key"].as_str()?))
+}

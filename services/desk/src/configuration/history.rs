@@ -3,8 +3,10 @@
 //! The site and its accounts are the truth. If they differ from the newest stored document, reading
 //! them adds a version. So a version never stands for two different documents.
 
+use super::change_lines::shorten_line;
 use super::outcome::ApplyOptions;
-use super::{SiteDocuments, change_lines, export};
+use super::site_documents::SiteDocuments;
+use super::{change_lines, export};
 use crate::config_history::store::{ConfigChange, StoredConfigVersion};
 use crate::error::DeskError;
 use frontdesk_core::ids::SiteId;
@@ -167,13 +169,6 @@ pub(super) fn new_version(
     let shorten = |line: &String| shorten_line(line, MAX_CHANGE_LINE_BYTES);
     let change_lines = change_lines.iter().take(MAX_CHANGE_LINES).map(shorten).collect();
     ConfigVersion { number, created_at, author, change_lines }
-}
-
-pub(super) fn shorten_line(line: &str, max_bytes: usize) -> String {
-    if line.len() <= max_bytes {
-        return line.to_owned();
-    }
-    format!("{}…", &line[..line.floor_char_boundary(max_bytes - '…'.len_utf8())])
 }
 
 fn to_configuration(stored: StoredConfigVersion) -> Result<v1::Configuration, DeskError> {

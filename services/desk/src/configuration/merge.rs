@@ -1,9 +1,10 @@
 //! Completes a document with the parts of the configuration in force that it leaves out. This is
 //! why applying deletes nothing without `prune`.
 
-use super::document_tree::{DocumentNode, DocumentTree, scalar_text, without_position};
-use super::item_kind_and_key;
-use super::read_document::DocumentBase;
+use super::document_base::DocumentBase;
+use super::document_tree::{
+    DocumentNode, DocumentTree, item_kind_and_key, scalar_text, without_position,
+};
 use frontdesk_desk_core::site::schema::SITE_SCHEMA;
 
 type Sections = Vec<(String, DocumentNode)>;

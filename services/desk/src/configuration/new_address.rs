@@ -1,6 +1,7 @@
 //! Adds the address of a new mailbox to a site's document, with all checks of a document.
 
-use super::{MailboxServers, SiteDocuments};
+use super::site_documents::SiteDocuments;
+use super::taken_addresses::MailboxServers;
 use crate::error::DeskError;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;

@@ -1,7 +1,7 @@
 //! Adds rules to a site's document, with all checks of a document.
 
-use super::SiteDocuments;
 use super::outcome::SiteConfigProblem;
+use super::site_documents::SiteDocuments;
 use crate::error::DeskError;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::audit::AuditAuthor;

@@ -1,9 +1,10 @@
 //! The configuration with which a site begins. Stores nothing.
 
 use super::api::invalid_document_error;
-use super::checks::TakenEmailAddresses;
-use super::read_document::{DocumentBase, read_document};
-use super::{accounts_of_document, export};
+use super::document_base::DocumentBase;
+use super::export;
+use super::read_document::{accounts_of_document, read_document};
+use super::taken_addresses::TakenEmailAddresses;
 use crate::error::DeskError;
 use crate::passwords::random_characters;
 use frontdesk_core::ids::SiteId;

@@ -1,9 +1,9 @@
 //! Calculates the effect of a document on given accounts, without a store. A replay of chats
 //! uses it. It must not change the configuration.
 
-use super::accounts_of_document;
-use super::checks::TakenEmailAddresses;
-use super::read_document::{DocumentBase, read_document};
+use super::document_base::DocumentBase;
+use super::read_document::{accounts_of_document, read_document};
+use super::taken_addresses::TakenEmailAddresses;
 use crate::configuration::outcome::SiteConfigProblem;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;

@@ -1,9 +1,8 @@
 //! Collects the problems of a document by the paths of their fields, such as `queues[1].max_wait`,
 //! and finds their positions in the text.
 
-use super::document_tree::{DocumentNode, DocumentTree};
-use super::history::shorten_line;
-use super::item_kind_and_key;
+use super::change_lines::shorten_line;
+use super::document_tree::{DocumentNode, DocumentTree, item_kind_and_key};
 use crate::configuration::outcome::SiteConfigProblem;
 use frontdesk_core::problem::Problem;
 use frontdesk_desk_core::site::schema::SITE_SCHEMA;

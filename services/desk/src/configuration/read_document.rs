@@ -1,14 +1,18 @@
 //! Turns the text of a document into the configuration that it would produce. Changes nothing.
 
-use super::checks::{TakenEmailAddresses, check_across_fields};
+use super::checks::check_across_fields;
+use super::document_base::DocumentBase;
 use super::document_tree::{DocumentNode, PositionedTree, escape_json_for_yaml};
 use super::problems::{Problems, problem_at};
 use super::{merge, schema_check};
 use crate::configuration::outcome::SiteConfigProblem;
+use frontdesk_core::ids::AgentId;
 use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::site::{AgentAccount, SiteConfig, SiteDocument};
+use frontdesk_desk_core::site::{AgentAccount, SiteDocument};
 use serde_saphyr::{NonFiniteFloatPolicy, UserMessageFormatter};
+use std::collections::HashMap;
+use uuid::Uuid;
 
 /// 10,000 agents at 200 bytes are 2 MB.
 pub(super) const MAX_DOCUMENT_BYTES: usize = 3 * 1024 * 1024;
@@ -17,15 +21,6 @@ const MAX_DEPTH: usize = 12;
 /// Limits YAML anchors and alias expansion. The parser counts one event for each key or scalar, and
 /// two for each list or map. Its default limit lets 700 bytes of aliases use 270 MiB.
 const MAX_REPEATED_EVENTS: usize = 50_000;
-
-/// The state to which a document is applied.
-pub(super) struct DocumentBase<'b> {
-    pub(super) site: &'b SiteConfig,
-    pub(super) accounts: &'b [AgentAccount],
-    /// The export of `site`, if the parts that the document leaves out stay.
-    pub(super) kept_document: Option<&'b str>,
-    pub(super) taken_addresses: &'b TakenEmailAddresses,
-}
 
 pub(super) struct CheckedDocument {
     /// Has only the agents that the text lists.
@@ -90,4 +85,26 @@ fn parse_yaml(source: &str) -> Result<DocumentNode, SiteConfigProblem> {
         let reason = Problem::without_code(message.lines().next().unwrap_or_default());
         problem_at(position, String::new(), &reason)
     })
+}
+
+/// The accounts that the document lists, as they will be: those that exist, and the new ones.
+pub(super) fn accounts_of_document(
+    document: &SiteDocument,
+    accounts: &[AgentAccount],
+    mut new_id: impl FnMut() -> Uuid,
+) -> (Vec<AgentAccount>, Vec<AgentAccount>) {
+    let by_email: HashMap<_, _> = accounts.iter().map(|a| (&a.email, a)).collect();
+    let site = &document.site.id;
+    let mut existing = Vec::new();
+    let mut new = Vec::new();
+    for agent in &document.agents {
+        match by_email.get(&agent.email) {
+            Some(old) => existing.push(AgentAccount {
+                sign_ins: old.sign_ins.clone(),
+                ..agent.to_account(site, old.id, old.token_generation)
+            }),
+            None => new.push(agent.to_account(site, AgentId::from_uuid(new_id()), 0)),
+        }
+    }
+    (existing, new)
 }

@@ -1,6 +1,6 @@
 //! Renames a tag in a site's rules and questions, with all checks of a document.
 
-use super::SiteDocuments;
+use super::site_documents::SiteDocuments;
 use crate::error::DeskError;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::audit::AuditAuthor;

@@ -1,8 +1,8 @@
 //! Checks each single value of a document against the schema of the settings, and brings it into
 //! its stored form. Knows only the keywords that this schema uses.
 
+use super::change_lines::shorten_line;
 use super::document_tree::{DocumentNode, DocumentTree, scalar_text};
-use super::history::shorten_line;
 use super::problems::{MAX_QUOTED_BYTES, Problems};
 use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::setting_schema::{DurationText, Format};

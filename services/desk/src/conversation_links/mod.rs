@@ -7,7 +7,7 @@ mod store_tests;
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::passwords::random_characters;
-use crate::state::DeskState;
+use crate::site_records::SiteRecords;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::identity::conversation_link::{
@@ -33,7 +33,7 @@ const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Kept {
 }];
 
 pub(crate) async fn store_conversation_link(
-    desk: &DeskState,
+    desk: &SiteRecords,
     site: &SiteId,
     conversation: ConversationId,
     binding: &str,
@@ -47,7 +47,7 @@ pub(crate) async fn store_conversation_link(
 }
 
 pub(crate) async fn load_conversation_link(
-    desk: &DeskState,
+    desk: &SiteRecords,
     secret: &str,
     now: Timestamp,
 ) -> Result<ConversationLink, DeskError> {

@@ -1,6 +1,6 @@
 //! Tests the table of links on both databases.
 
-use crate::store::TestStore;
+use crate::store::TestDeskStore;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::identity::conversation_link::ConversationLink;
@@ -13,7 +13,7 @@ frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     new_conversation_link_removes_only_expired_ones,
 );
 
-async fn new_conversation_link_removes_only_expired_ones(desk: &mut TestStore) {
+async fn new_conversation_link_removes_only_expired_ones(desk: &mut TestDeskStore) {
     add_sites(desk, &["one"]).await;
     let at = Timestamp::from_millis;
     let link = |site, expires_at| ConversationLink {

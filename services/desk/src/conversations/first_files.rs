@@ -1,7 +1,7 @@
 //! Moves the files of a first message from their uploader's draft into the new conversation. They
 //! move before the message is stored, so that the sweep never removes a file that was sent.
 
-use crate::api::Call;
+use crate::api::ApiCall;
 use crate::error::DeskError;
 use frontdesk_core::conversation::{Attachment, MAX_ATTACHMENTS};
 use frontdesk_core::files::draft_conversation_id;
@@ -11,7 +11,7 @@ use frontdesk_rpc::ApiError;
 
 /// Moves all files or none.
 pub(super) async fn take_draft_files(
-    call: &Call,
+    call: &ApiCall,
     conversation: ConversationId,
     ids: &[String],
 ) -> Result<Vec<Attachment>, DeskError> {
@@ -46,7 +46,7 @@ pub(super) async fn take_draft_files(
 
 /// After a rejection, the files wait for another attempt or for the sweep.
 pub(super) async fn return_draft_files(
-    call: &Call,
+    call: &ApiCall,
     conversation: ConversationId,
 ) -> Result<(), DeskError> {
     let update = sql!(

@@ -5,7 +5,7 @@ mod first_files;
 #[cfg(test)]
 pub(crate) mod tests;
 
-use crate::api::{Call, Handlers, parse_optional};
+use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::customers::{
     CustomerView, find_or_create_customer, find_queue_limit, load_customer_view,
     require_right_to_vouch,
@@ -40,7 +40,7 @@ pub(crate) const FEATURE: Feature =
 /// The owner checks the exact limits, but first looks for card numbers, which holds up its shard.
 const MAX_BYTES_OF_ATTRIBUTES: usize = 64 * 1024;
 
-fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add_idempotent(create_conversation);
 }
 
@@ -53,7 +53,7 @@ pub(crate) struct NewVisitor {
 }
 
 async fn create_conversation(
-    call: Call,
+    call: ApiCall,
     request: CreateConversationRequest,
 ) -> Result<v1::ConversationState, DeskError> {
     let id = ConversationId::from_uuid(derive_id(&call, "conversation"));
@@ -87,13 +87,13 @@ async fn create_conversation(
 }
 
 /// The same for each repetition of the call. No visitor can take it first, because it is no UUIDv7.
-pub(crate) fn derive_id(call: &Call, purpose: &str) -> Uuid {
+pub(crate) fn derive_id(call: &ApiCall, purpose: &str) -> Uuid {
     let hash = Sha256::digest([purpose.as_bytes(), call.random_bytes.as_slice()].concat());
     uuid::Builder::from_custom_bytes(std::array::from_fn(|index| hash[index])).into_uuid()
 }
 
 async fn start_conversation(
-    call: &Call,
+    call: &ApiCall,
     conversation: ConversationId,
     request: &CreateConversationRequest,
 ) -> Result<(), DeskError> {
@@ -158,7 +158,7 @@ async fn start_conversation(
 
 /// The conversation belongs to the number's owner, and never to a customer who only claims it.
 async fn write_in_messenger(
-    call: &Call,
+    call: &ApiCall,
     conversation: ConversationId,
     request: &CreateConversationRequest,
     mut start: StartRequest,
@@ -194,7 +194,7 @@ async fn write_in_messenger(
 }
 
 async fn choose_visitor(
-    call: &Call,
+    call: &ApiCall,
     request: &CreateConversationRequest,
 ) -> Result<NewVisitor, DeskError> {
     use FirstMessageKind::{Email, Form, Widget};
@@ -249,7 +249,7 @@ async fn choose_visitor(
 
 /// An agent who sees only an excerpt of the customer writes to the address in it.
 async fn replace_excerpt_by_address(
-    call: &Call,
+    call: &ApiCall,
     reference: &mut v1::CustomerReference,
 ) -> Result<(), DeskError> {
     if !reference.customer_id.is_empty()
@@ -267,7 +267,7 @@ async fn replace_excerpt_by_address(
 
 /// An email that the staff writes first belongs to its address, and never to somebody who typed it.
 pub(crate) async fn choose_owner_of_address(
-    call: &Call,
+    call: &ApiCall,
     address: &str,
     name: String,
 ) -> Result<NewVisitor, DeskError> {
@@ -277,7 +277,7 @@ pub(crate) async fn choose_owner_of_address(
 }
 
 pub(crate) async fn check_site_sends_email(
-    call: &Call,
+    call: &ApiCall,
     site: &SiteConfig,
 ) -> Result<(), DeskError> {
     if !site.email.sends_email() {

@@ -1,7 +1,7 @@
 //! Help for agents: suggested replies, summaries and translations. Nothing here is stored, and
 //! nothing reaches a customer before an agent sends it.
 
-use crate::api::{Call, Handlers};
+use crate::api::{ApiCall, FeatureHandlers};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::models::read_settings;
@@ -29,19 +29,19 @@ const SUMMARY_TASK: &str = "Summarize this conversation for the support agent wh
 const TRANSLATION_TASK: &str = "Translate this message of a support conversation. Do not answer it. \
     Keep its tone, Markdown, names, numbers and links.";
 
-fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(get_copilot);
     handlers.add(suggest_reply);
-    handlers.add(|call: Call, request: v1::SummarizeTextRequest| async move {
+    handlers.add(|call: ApiCall, request: v1::SummarizeTextRequest| async move {
         ask_model(&call, SUMMARY_TASK, &request.text, &request.language).await
     });
-    handlers.add(|call: Call, request: v1::TranslateTextRequest| async move {
+    handlers.add(|call: ApiCall, request: v1::TranslateTextRequest| async move {
         ask_model(&call, TRANSLATION_TASK, &request.text, &request.language).await
     });
 }
 
 async fn get_copilot(
-    call: Call,
+    call: ApiCall,
     _: v1::GetCopilotRequest,
 ) -> Result<v1::GetCopilotResponse, DeskError> {
     let has_chat_model = read_settings(&call.desk, call.site()).await?.chat.is_some();
@@ -49,7 +49,7 @@ async fn get_copilot(
 }
 
 async fn ask_model(
-    call: &Call,
+    call: &ApiCall,
     task: &str,
     input: &str,
     language: &str,
@@ -75,7 +75,7 @@ async fn ask_model(
 }
 
 async fn suggest_reply(
-    call: Call,
+    call: ApiCall,
     request: v1::SuggestReplyRequest,
 ) -> Result<v1::SuggestReplyResponse, DeskError> {
     if !(1..=5).contains(&request.questions.len()) {
@@ -104,7 +104,7 @@ async fn suggest_reply(
 }
 
 async fn find_sources(
-    call: &Call,
+    call: &ApiCall,
     request: &v1::SuggestReplyRequest,
 ) -> Result<Vec<(ArticleId, ArticleText, ArticleSection)>, DeskError> {
     let mut matches =

@@ -1,7 +1,7 @@
 //! Copies messages and files into a new conversation. Each conversation owns its files, so its
 //! reader needs no access to the originals.
 
-use crate::api::Call;
+use crate::api::ApiCall;
 use crate::conversations::derive_id;
 use crate::error::DeskError;
 use bytes::Bytes;
@@ -29,7 +29,7 @@ type NewFileIds = [(AttachmentId, AttachmentId)];
 
 /// The chosen events, the oldest first.
 pub(super) async fn read_originals(
-    call: &Call,
+    call: &ApiCall,
     source: &ConversationSummary,
     seqs: &[u32],
 ) -> Result<Vec<Event>, ApiError> {
@@ -52,7 +52,7 @@ pub(super) async fn read_originals(
 
 /// A repetition of the call finds the conversation that it has started.
 pub(super) async fn start_linked_conversation(
-    call: &Call,
+    call: &ApiCall,
     source: &ConversationSummary,
     reader: Participant,
     mut opening: LinkedOpening,
@@ -66,7 +66,7 @@ pub(super) async fn start_linked_conversation(
         return Err(DeskError::NotFound("conversation"));
     }
     // An erasure finds the copies only by the link, which needs the same room for every kind.
-    source.next_link_version(LinkKind::SplitInto, conversation).map_err(ApiError::from)?;
+    source.next_link_version(LinkKind::SplitInto, conversation)?;
 
     let files = copy_files(call, conversation, &mut opening).await?;
     change_file_states(call, &files, Uploaded, Sending).await?;
@@ -88,7 +88,7 @@ pub(super) async fn start_linked_conversation(
 
 /// The sweep removes the copies if the call ends here.
 async fn copy_files(
-    call: &Call,
+    call: &ApiCall,
     conversation: ConversationId,
     opening: &mut LinkedOpening,
 ) -> Result<Vec<AttachmentRecord>, DeskError> {
@@ -106,7 +106,7 @@ async fn copy_files(
 
 /// These are its attachments, and an email's source and HTML.
 async fn copy_files_of_message(
-    call: &Call,
+    call: &ApiCall,
     conversation: ConversationId,
     message: &mut CopiedMessage,
 ) -> Result<Vec<AttachmentRecord>, DeskError> {
@@ -143,7 +143,7 @@ fn replace_file_ids(text: &str, new_ids: &NewFileIds) -> String {
 
 /// `None` if the retention of the original has ended.
 async fn copy_file(
-    call: &Call,
+    call: &ApiCall,
     conversation: ConversationId,
     original: AttachmentId,
     new_ids: &NewFileIds,
@@ -174,7 +174,7 @@ async fn copy_file(
 }
 
 async fn change_file_states(
-    call: &Call,
+    call: &ApiCall,
     files: &[AttachmentRecord],
     from: AttachmentState,
     state: AttachmentState,

@@ -13,7 +13,7 @@ mod copies;
 #[cfg(test)]
 mod tests;
 
-use crate::api::{Call, Handlers};
+use crate::api::{ApiCall, FeatureHandlers};
 use crate::conversations::{
     check_site_sends_email, check_subject_field, choose_owner_of_address, derive_id,
 };
@@ -38,7 +38,7 @@ pub(crate) const FEATURE: Feature =
 
 type StateAnswer = Result<v1::ConversationState, DeskError>;
 
-fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(merge_conversations);
     handlers.add(unmerge_conversations);
     handlers.add_idempotent(split_conversation);
@@ -46,7 +46,7 @@ fn add_handlers(handlers: &mut Handlers) {
     handlers.add_idempotent(change_customer);
 }
 
-async fn merge_conversations(call: Call, request: v1::MergeConversationsRequest) -> StateAnswer {
+async fn merge_conversations(call: ApiCall, request: v1::MergeConversationsRequest) -> StateAnswer {
     let own = load_and_audit(&call, &request.conversation_id).await?;
     let other = load_and_audit(&call, &request.other_conversation_id).await?;
     if own.id == other.id {
@@ -59,7 +59,7 @@ async fn merge_conversations(call: Call, request: v1::MergeConversationsRequest)
 }
 
 async fn unmerge_conversations(
-    call: Call,
+    call: ApiCall,
     request: v1::UnmergeConversationsRequest,
 ) -> StateAnswer {
     let own = load_and_audit(&call, &request.conversation_id).await?;
@@ -70,7 +70,7 @@ async fn unmerge_conversations(
 }
 
 async fn link_both(
-    call: &Call,
+    call: &ApiCall,
     kind: LinkKind,
     own: &ConversationSummary,
     other: &ConversationSummary,
@@ -85,19 +85,22 @@ async fn link_both(
     submit_as_caller(call, other.id, own.command_for_link(kind, version)).await
 }
 
-async fn split_conversation(call: Call, request: v1::SplitConversationRequest) -> StateAnswer {
+async fn split_conversation(call: ApiCall, request: v1::SplitConversationRequest) -> StateAnswer {
     let source = load_and_audit(&call, &request.conversation_id).await?;
     let originals = read_originals(&call, &source, &request.seqs).await?;
     let opening = LinkedOpening::for_split(&source, &originals, call.caller.to_participant());
     check_subject_field(&request.subject)?;
-    let opening = opening.map_err(ApiError::from)?.with_subject(request.subject.trim());
+    let opening = opening?.with_subject(request.subject.trim());
 
     let new = start_linked_conversation(&call, &source, source.visitor.clone(), opening).await?;
     submit_as_caller(&call, source.id, new.command_for_link(LinkKind::SplitInto, 1)).await?;
     describe_conversation(&call, new.id).await
 }
 
-async fn forward_conversation(call: Call, request: v1::ForwardConversationRequest) -> StateAnswer {
+async fn forward_conversation(
+    call: ApiCall,
+    request: v1::ForwardConversationRequest,
+) -> StateAnswer {
     let source = load_and_audit(&call, &request.conversation_id).await?;
     let to = parse_recipient(&call, "to", &request.to).await?;
     check_subject_field(&request.subject)?;
@@ -110,7 +113,7 @@ async fn forward_conversation(call: Call, request: v1::ForwardConversationReques
     let originals = read_originals(&call, &source, &request.seqs).await?;
     let author = call.caller.to_participant();
     let opening = LinkedOpening::for_forward(&source, &originals, author, &request.text, &files?);
-    let opening = opening.map_err(ApiError::from)?.addressed_to(&to, &request.subject);
+    let opening = opening?.addressed_to(&to, &request.subject);
 
     let owner = choose_owner_of_address(&call, to.as_str(), String::new()).await?;
     let reader = Participant::visitor_participant(owner.id, "");
@@ -119,14 +122,14 @@ async fn forward_conversation(call: Call, request: v1::ForwardConversationReques
     describe_conversation(&call, side.id).await
 }
 
-async fn change_customer(call: Call, request: v1::ChangeCustomerRequest) -> StateAnswer {
+async fn change_customer(call: ApiCall, request: v1::ChangeCustomerRequest) -> StateAnswer {
     let source = load_and_audit(&call, &request.conversation_id).await?;
     let address = parse_recipient(&call, "email", &request.email).await?;
     let originals = read_originals(&call, &source, &request.seqs).await?;
     let author = call.caller.to_participant();
     let opening = LinkedOpening::for_other_customer(&source, &originals, author, &address);
     check_subject_field(&request.subject)?;
-    let mut opening = opening.map_err(ApiError::from)?.with_subject(request.subject.trim());
+    let mut opening = opening?.with_subject(request.subject.trim());
     if let Some(first) = opening.messages.first_mut().filter(|_| !request.text.is_empty()) {
         first.text = request.text.as_str().into();
     }
@@ -145,7 +148,11 @@ async fn change_customer(call: Call, request: v1::ChangeCustomerRequest) -> Stat
     describe_conversation(&call, new.id).await
 }
 
-async fn parse_recipient(call: &Call, field: &str, text: &str) -> Result<EmailAddress, DeskError> {
+async fn parse_recipient(
+    call: &ApiCall,
+    field: &str,
+    text: &str,
+) -> Result<EmailAddress, DeskError> {
     let site = call.desk.load_site_config(call.site()).await?;
     let address = EmailAddress::from_header(text.trim());
     let address = address.filter(|to| site.email.find_incoming_address(to).is_none());
@@ -156,7 +163,10 @@ async fn parse_recipient(call: &Call, field: &str, text: &str) -> Result<EmailAd
     Ok(address)
 }
 
-async fn load_readable(call: &Call, id: ConversationId) -> Result<ConversationSummary, DeskError> {
+async fn load_readable(
+    call: &ApiCall,
+    id: ConversationId,
+) -> Result<ConversationSummary, DeskError> {
     let summary = call.sessions.read_conversation_summary(id, Some(call.caller.clone())).await?;
     let queues = find_queue_limit(call).await?.unwrap_or_default();
     match queues.allow_reading(&call.caller, &summary) {
@@ -166,7 +176,7 @@ async fn load_readable(call: &Call, id: ConversationId) -> Result<ConversationSu
 }
 
 /// Fails unless the caller may change the conversation.
-async fn load_and_audit(call: &Call, id: &str) -> Result<ConversationSummary, DeskError> {
+async fn load_and_audit(call: &ApiCall, id: &str) -> Result<ConversationSummary, DeskError> {
     let summary = load_readable(call, id.parse()?).await?;
     let caller = &call.caller;
     let is_in_charge = caller.role.may_supervise() || summary.assignee_id() == caller.agent_id();
@@ -182,12 +192,12 @@ async fn load_and_audit(call: &Call, id: &str) -> Result<ConversationSummary, De
     Ok(summary)
 }
 
-async fn describe_conversation(call: &Call, id: ConversationId) -> StateAnswer {
+async fn describe_conversation(call: &ApiCall, id: ConversationId) -> StateAnswer {
     Ok(summary_to_conversation_state(&load_readable(call, id).await?, Audience::Internal))
 }
 
 async fn submit_as_caller(
-    call: &Call,
+    call: &ApiCall,
     conversation: ConversationId,
     command: Command,
 ) -> Result<(), ApiError> {

@@ -1,6 +1,6 @@
 //! Checks that the caller may see a customer, and lets the courier load a card about them.
 
-use crate::api::{Call, Handlers};
+use crate::api::{ApiCall, FeatureHandlers};
 use crate::customers::{CustomerView, load_customer_view};
 use crate::error::DeskError;
 use crate::feature::Feature;
@@ -14,11 +14,14 @@ use serde_json::json;
 pub(crate) const FEATURE: Feature =
     Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
 
-fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(get_card);
 }
 
-async fn get_card(call: Call, request: v1::GetCardRequest) -> Result<v1::CustomerCard, DeskError> {
+async fn get_card(
+    call: ApiCall,
+    request: v1::GetCardRequest,
+) -> Result<v1::CustomerCard, DeskError> {
     if request.language.len() > MAX_LANGUAGE_BYTES {
         return Err(ApiError::invalid_field("language", "must be a tag such as pt-BR").into());
     }

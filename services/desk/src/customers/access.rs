@@ -2,14 +2,20 @@
 //! through a conversation of theirs with a verified message. No answer may tell whether a hidden
 //! record exists.
 
-use super::{
-    MAX_CHECKED_CONVERSATIONS, NO_CUSTOMER, find_queue_limit, list_conversations_of_record,
+use super::lookup::{
+    MAX_CHECKED_CONVERSATIONS, NO_CUSTOMER, list_conversations_of_record,
     list_latest_conversations, load_existing_customer, resolve_customer_id,
 };
-use crate::api::Call;
+use crate::api::ApiCall;
 use crate::error::DeskError;
-use frontdesk_core::ids::{CustomerId, VisitorId};
+use crate::feature_deps::FeatureDeps;
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::ids::{AgentId, CustomerId, QueueId, SiteId, VisitorId};
+use frontdesk_core::principal::UserRole;
 use frontdesk_desk_core::customers::{AddressReleases, CustomerFacts, CustomerRecord};
+use frontdesk_desk_core::site::queue_limit::ReadableQueues;
+use frontdesk_desk_store::desk::as_list;
+use frontdesk_desk_store::sql;
 
 pub(crate) enum CustomerView {
     Stored(CustomerRecord),
@@ -25,7 +31,7 @@ impl CustomerView {
 }
 
 pub(super) async fn may_see_customer(
-    call: &Call,
+    call: &ApiCall,
     record: &CustomerRecord,
 ) -> Result<bool, DeskError> {
     let Some(queues) = find_queue_limit(call).await? else { return Ok(true) };
@@ -36,7 +42,7 @@ pub(super) async fn may_see_customer(
 }
 
 pub(crate) async fn load_customer_view(
-    call: &Call,
+    call: &ApiCall,
     customer_id: &str,
 ) -> Result<CustomerView, DeskError> {
     let visitor = resolve_customer_id(&call.desk.store, call.site(), customer_id).await?;
@@ -49,7 +55,7 @@ pub(crate) async fn load_customer_view(
 
 /// For a change, and for everything else that needs the stored record.
 pub(super) async fn load_visible_customer(
-    call: &Call,
+    call: &ApiCall,
     customer_id: &str,
 ) -> Result<CustomerRecord, DeskError> {
     match load_customer_view(call, customer_id).await? {
@@ -64,7 +70,10 @@ pub(super) async fn load_visible_customer(
     }
 }
 
-async fn reject_restricted_adviser(call: &Call, record: &CustomerRecord) -> Result<(), DeskError> {
+async fn reject_restricted_adviser(
+    call: &ApiCall,
+    record: &CustomerRecord,
+) -> Result<(), DeskError> {
     if call.caller.role.may_pick() {
         return Ok(());
     }
@@ -80,7 +89,7 @@ async fn reject_restricted_adviser(call: &Call, record: &CustomerRecord) -> Resu
     ))
 }
 
-async fn load_excerpt(call: &Call, visitor: VisitorId) -> Result<CustomerRecord, DeskError> {
+async fn load_excerpt(call: &ApiCall, visitor: VisitorId) -> Result<CustomerRecord, DeskError> {
     let site = call.site();
     let queues = find_queue_limit(call).await?.unwrap_or_default();
     let mut served =
@@ -95,4 +104,132 @@ async fn load_excerpt(call: &Call, visitor: VisitorId) -> Result<CustomerRecord,
         excerpt.learn_facts(site, &facts, &[], &AddressReleases::default());
     }
     Ok(excerpt)
+}
+
+/// `None` if the caller sees all customers.
+pub(crate) async fn find_queue_limit(call: &ApiCall) -> Result<Option<ReadableQueues>, DeskError> {
+    if call.caller.role.may_supervise() {
+        return Ok(None);
+    }
+    let site = call.site();
+    let agent = AgentId::from_uuid(call.caller.id);
+    let config = call.desk.find_site_config(site).await?;
+    let account = call.desk.find_agent_account(site, agent).await?;
+    let (config, account) = config.zip(account).ok_or(DeskError::NotFound("account"))?;
+    Ok(Some(ReadableQueues::of_account(&config, &account)).filter(ReadableQueues::is_limited))
+}
+
+/// First asks the inbox, which is faster than `may_see_customer`, but may be behind and ignores
+/// guests.
+pub(super) async fn retain_visible(
+    call: &ApiCall,
+    records: &mut Vec<CustomerRecord>,
+) -> Result<(), DeskError> {
+    let Some(queues) = find_queue_limit(call).await? else { return Ok(()) };
+    let select = sql!(
+        "SELECT DISTINCT visitor, queue, coalesce(assignee = $3, false) FROM inbox
+        WHERE site = $1 AND visitor = ANY($2) AND phase <> 'erased'",
+        call.site(),
+        as_list(records.iter().flat_map(|record| &record.visitors)),
+        call.caller.id,
+    );
+    let mut rows: Vec<(VisitorId, QueueId, bool)> =
+        call.desk.store.fetch_all(select, |r| Ok((r.read()?, r.read_name()?, r.read()?))).await?;
+    rows.retain(|(_, queue, is_assignee)| *is_assignee || queues.include(queue));
+    for record in std::mem::take(records) {
+        let is_listed = rows.iter().any(|(visitor, ..)| record.visitors.contains(visitor));
+        if is_listed && may_see_customer(call, &record).await? {
+            records.push(record);
+        }
+    }
+    Ok(())
+}
+
+/// A flood of forged emails can push a hidden conversation out of the list.
+fn may_omit_conversations(summaries: &[ConversationSummary]) -> bool {
+    summaries.len() >= MAX_CHECKED_CONVERSATIONS as usize
+}
+
+/// Gives each visitor the name of their record, unless it may be hidden from an agent of the queue.
+/// This cannot depend on the reader, because all readers share the rows of pushed lists.
+pub(crate) async fn apply_visible_names(
+    context: &FeatureDeps,
+    site: &SiteId,
+    summaries: &mut [ConversationSummary],
+) -> Result<(), DeskError> {
+    let config = context.desk.find_site_config(site).await?;
+    let is_limited = config.is_none_or(|config| config.privacy.limit_agents_to_own_queues);
+
+    let mut kept_names = Vec::new();
+    for (index, summary) in summaries.iter().enumerate() {
+        if summary.reader_history.lacks_verified_message
+            && has_restricted_agent(context, summary).await?
+        {
+            kept_names.push((index, summary.visitor.name.clone()));
+        }
+    }
+
+    context.desk.store.apply_customer_names(site, summaries, is_limited).await?;
+    for (index, name) in kept_names {
+        summaries[index].visitor.name = name;
+    }
+    Ok(())
+}
+
+async fn has_restricted_agent(
+    context: &FeatureDeps,
+    summary: &ConversationSummary,
+) -> Result<bool, DeskError> {
+    for agent in Vec::from_iter(summary.current_agents()) {
+        let account = context.desk.find_agent_account(&summary.site, agent).await?;
+        if account.is_some_and(|account| account.role == UserRole::RestrictedAgent) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// For a change that affects all conversations of the customer.
+pub(super) async fn reject_partly_hidden_customer(
+    call: &ApiCall,
+    record: &CustomerRecord,
+) -> Result<(), DeskError> {
+    let Some(queues) = find_queue_limit(call).await? else { return Ok(()) };
+    let summaries = list_conversations_of_record(call, record).await?;
+    if !may_omit_conversations(&summaries)
+        && summaries.iter().all(|summary| queues.allow_assigning(&call.caller, summary))
+    {
+        return Ok(());
+    }
+    Err(DeskError::Forbidden("the customer also has conversations outside your queues".into()))
+}
+
+/// Cards would show the orders of any person that a limited agent names.
+pub(crate) async fn require_right_to_vouch(call: &ApiCall) -> Result<(), DeskError> {
+    let reason = "only an agent of all queues may merge customers, change their identities or add forms to them";
+    find_queue_limit(call).await?.map_or(Ok(()), |_| Err(DeskError::Forbidden(reason.into())))
+}
+
+/// A hidden record counts as none, or a list would tell which addresses and ids belong together.
+pub(crate) async fn visitors_of_customer(
+    call: &ApiCall,
+    customer_id: &str,
+) -> Result<Vec<VisitorId>, DeskError> {
+    let visitor = resolve_customer_id(&call.desk.store, call.site(), customer_id).await?;
+    match call.desk.store.find_customer(call.site(), visitor).await? {
+        Some(record) if may_see_customer(call, &record).await? => {
+            Ok(record.visitors.into_iter().collect())
+        }
+        _ => Ok(vec![visitor]),
+    }
+}
+
+/// For an action that affects the customer outside one conversation.
+pub(crate) async fn reject_hidden_customer(call: &ApiCall, id: VisitorId) -> Result<(), DeskError> {
+    match call.desk.store.find_customer(call.site(), id).await? {
+        Some(record) if !may_see_customer(call, &record).await? => {
+            Err(DeskError::Forbidden("the customer has no verified message in your queues".into()))
+        }
+        _ => Ok(()),
+    }
 }

@@ -1,15 +1,17 @@
 //! The calls that read and change customers. A change that loses a race reads the records again.
 
+use super::access::{
+    CustomerView, find_queue_limit, load_customer_view, load_visible_customer, may_see_customer,
+    reject_partly_hidden_customer, require_right_to_vouch, retain_visible,
+};
 use super::edits::{address_from_proto, apply_edits, check_limits};
+use super::lookup::{
+    EXTERNAL_ID_PREFIX, NO_CUSTOMER, began_with_claimed_email, list_conversations_of_record,
+    list_latest_conversations, parse_customer_id,
+};
 use super::membership::{choose_membership, customer_with_company, customer_with_company_name};
 use super::reply_addresses::{correct_reply_addresses, reject_replacing_owning_address};
-use super::{
-    CustomerView, DEFAULT_PAGE_LIMIT, EXTERNAL_ID_PREFIX, MAX_PAGE_LIMIT, NO_CUSTOMER,
-    began_with_claimed_email, find_queue_limit, list_conversations_of_record,
-    list_latest_conversations, load_customer_view, load_visible_customer, may_see_customer,
-    parse_customer_id, reject_partly_hidden_customer, require_right_to_vouch, retain_visible,
-};
-use crate::api::{Call, Handlers};
+use crate::api::{ApiCall, FeatureHandlers};
 use crate::error::DeskError;
 use crate::validate::check_filter_text;
 use frontdesk_core::addresses::SenderCheck;
@@ -27,7 +29,11 @@ use std::sync::Arc;
 
 const MAX_SEARCHED_PAGES: usize = 20;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+/// For searches of customers and of conversations.
+pub(crate) const DEFAULT_PAGE_LIMIT: u32 = 25;
+pub(crate) const MAX_PAGE_LIMIT: u32 = 100;
+
+pub(crate) fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add_idempotent(create_customer);
     handlers.add(get_customer);
     handlers.add(list_customers);
@@ -36,7 +42,7 @@ pub(crate) fn add_handlers(handlers: &mut Handlers) {
 }
 
 async fn get_customer(
-    call: Call,
+    call: ApiCall,
     request: v1::GetCustomerRequest,
 ) -> Result<v1::Customer, DeskError> {
     let view = load_customer_view(&call, &request.customer_id).await?;
@@ -49,7 +55,7 @@ async fn get_customer(
 }
 
 async fn list_customers(
-    call: Call,
+    call: ApiCall,
     request: v1::ListCustomersRequest,
 ) -> Result<v1::ListCustomersResponse, DeskError> {
     let limit = resolve_page_limit(request.page_size, DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT)?;
@@ -82,7 +88,7 @@ async fn list_customers(
 /// Reads on until it has more than `limit`, or a page token would tell a limited agent that hidden
 /// records match. Also returns the place at which it has given up.
 async fn list_visible_customers(
-    call: &Call,
+    call: &ApiCall,
     query: &str,
     mut before: Option<CustomerId>,
     limit: u32,
@@ -102,7 +108,7 @@ async fn list_visible_customers(
 }
 
 async fn create_customer(
-    call: Call,
+    call: ApiCall,
     request: v1::CreateCustomerRequest,
 ) -> Result<v1::Customer, DeskError> {
     // A repetition finds the record by this visitor, who never writes.
@@ -132,7 +138,7 @@ async fn create_customer(
 }
 
 async fn update_customer(
-    call: Call,
+    call: ApiCall,
     mut request: v1::UpdateCustomerRequest,
 ) -> Result<v1::Customer, DeskError> {
     let visitor = parse_customer_id(call.site(), &request.customer_id)?;
@@ -160,7 +166,7 @@ async fn update_customer(
 }
 
 async fn merge_customer(
-    call: Call,
+    call: ApiCall,
     request: v1::MergeCustomerRequest,
 ) -> Result<v1::Customer, DeskError> {
     let mut attempts = ChangeAttempts::default();
@@ -189,7 +195,7 @@ fn contention_error() -> DeskError {
 
 /// `None` if it has lost a race.
 async fn try_edits(
-    call: &Call,
+    call: &ApiCall,
     old: CustomerRecord,
     request: &v1::UpdateCustomerRequest,
 ) -> Result<Option<v1::Customer>, DeskError> {
@@ -263,7 +269,7 @@ async fn try_edits(
 
 /// A stranger's email must not change the identities of a known customer, or get their words.
 async fn check_edit_from_conversation(
-    call: &Call,
+    call: &ApiCall,
     old: &CustomerRecord,
     new: &CustomerRecord,
     conversation_id: &str,
@@ -289,7 +295,7 @@ async fn check_edit_from_conversation(
 }
 
 async fn check_new_identities(
-    call: &Call,
+    call: &ApiCall,
     old: &CustomerRecord,
     new: &CustomerRecord,
 ) -> Result<(), DeskError> {
@@ -313,7 +319,7 @@ async fn check_new_identities(
 
 /// Whether a record gets its first identity while the sender of its emails stays a claim.
 async fn leaves_sender_claimed(
-    call: &Call,
+    call: &ApiCall,
     old: &CustomerRecord,
     new: &CustomerRecord,
 ) -> Result<bool, DeskError> {
@@ -331,7 +337,7 @@ async fn leaves_sender_claimed(
 }
 
 async fn try_replacing(
-    call: &Call,
+    call: &ApiCall,
     old: &[CustomerRecord],
     mut new: CustomerRecord,
 ) -> Result<Option<v1::Customer>, DeskError> {

@@ -1,12 +1,19 @@
 //! Tests that the staff's edits give nothing to a stranger who has typed a customer's address.
 
-use super::*;
+use super::lookup::MAX_CHECKED_CONVERSATIONS;
 use crate::conversations::tests::limit_agent_to_sales;
 use crate::test_api::TestApi;
 use crate::tests::demo_site_id;
 use frontdesk_core::addresses::SenderCheck;
+use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress};
 use frontdesk_core::ids::ConversationId;
+use frontdesk_core::ids::VisitorId;
 use frontdesk_core::time::Timestamp;
+use frontdesk_core::visitor_ids::email_visitor_id;
+use frontdesk_desk_core::customers::{AddressReleases, CustomerFacts};
+use frontdesk_desk_store::desk::empty_customer_record;
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
 use serde_json::{Value, from_value, json};
 
 const ADA: &str = "ada@shop.example";

@@ -1,8 +1,9 @@
 //! Shows and chooses the company of a customer. A limited agent sees a company only through one of
 //! its customers.
 
-use super::{EXTERNAL_ID_PREFIX, find_queue_limit, require_right_to_vouch};
-use crate::api::Call;
+use super::access::{find_queue_limit, require_right_to_vouch};
+use super::lookup::EXTERNAL_ID_PREFIX;
+use crate::api::ApiCall;
 use crate::error::DeskError;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::companies::{CompanyKey, CompanyRecord, Membership};
@@ -12,7 +13,7 @@ use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_proto::v1;
 
 pub(crate) async fn load_visible_company(
-    call: &Call,
+    call: &ApiCall,
     id: &str,
 ) -> Result<CompanyRecord, DeskError> {
     let key = match id.strip_prefix(EXTERNAL_ID_PREFIX) {
@@ -24,7 +25,7 @@ pub(crate) async fn load_visible_company(
     found.filter(|_| !is_limited).ok_or(DeskError::NotFound("company"))
 }
 
-pub(super) async fn choose_membership(call: &Call, id: &str) -> Result<Membership, DeskError> {
+pub(super) async fn choose_membership(call: &ApiCall, id: &str) -> Result<Membership, DeskError> {
     require_right_to_vouch(call).await?;
     Ok(match id {
         "" => Membership::ByDomain,
@@ -34,7 +35,7 @@ pub(super) async fn choose_membership(call: &Call, id: &str) -> Result<Membershi
 }
 
 pub(super) async fn customer_with_company(
-    call: &Call,
+    call: &ApiCall,
     record: &CustomerRecord,
 ) -> Result<v1::Customer, DeskError> {
     let found = call.desk.store.find_company_by_keys(call.site(), &record.company_keys()).await?;

@@ -1,11 +1,16 @@
 //! Tests that the owners of an address that has changed hands stay two customers.
 
-use super::*;
-use crate::store::TestStore;
+use crate::store::TestDeskStore;
 use crate::test_api::TestApi;
+use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress};
 use frontdesk_core::addresses::{SenderCheck, Verification};
 use frontdesk_core::ids::ConversationId;
+use frontdesk_core::time::Timestamp;
+use frontdesk_core::visitor_ids::{customer_visitor_id, email_visitor_id};
+use frontdesk_desk_core::customers::CustomerFacts;
 use frontdesk_desk_store::conformance::desk::add_sites;
+use frontdesk_desk_store::desk::DeskDatabase;
+use frontdesk_proto::v1;
 use frontdesk_store::conformance::sample_data::site_id;
 use serde_json::{from_value, json};
 use uuid::Uuid;
@@ -26,7 +31,7 @@ fn facts_of_chat(account: &str, email: &str, millis: u64) -> CustomerFacts {
     }
 }
 
-async fn old_evidence_takes_no_address_back(desk: &mut TestStore) {
+async fn old_evidence_takes_no_address_back(desk: &mut TestDeskStore) {
     add_sites(desk, &["one"]).await;
     let store: &DeskDatabase = desk;
     let site = site_id("one");

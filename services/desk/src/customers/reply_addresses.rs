@@ -1,9 +1,10 @@
 //! Carries a corrected address from a customer's record into their conversations. A removed address
 //! must get no further reply, and its links must open nothing.
 
+use super::access::find_queue_limit;
 use super::edits::address_from_proto;
-use super::{find_queue_limit, list_conversations_of_record, parse_customer_id};
-use crate::api::Call;
+use super::lookup::{list_conversations_of_record, parse_customer_id};
+use crate::api::ApiCall;
 use crate::error::DeskError;
 use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::conversation::{
@@ -21,7 +22,7 @@ const MAX_SHARING_RECORDS: u32 = 100;
 
 /// `record` has the changes of `request`. Safe to repeat.
 pub(super) async fn correct_reply_addresses(
-    call: &Call,
+    call: &ApiCall,
     record: &CustomerRecord,
     request: &v1::UpdateCustomerRequest,
 ) -> Result<(), DeskError> {
@@ -62,7 +63,7 @@ pub(super) async fn correct_reply_addresses(
 
 /// A second account, or a visitor who has typed the address, would still write to its next owner.
 async fn stop_emails_of_other_records(
-    call: &Call,
+    call: &ApiCall,
     address: CustomerAddress,
 ) -> Result<(), DeskError> {
     let store = &call.desk.store;
@@ -86,7 +87,7 @@ async fn stop_emails_of_other_records(
 
 /// Keeps the right address out of the record of a mistyped one. `record` has the changes of `request`.
 pub(super) async fn reject_replacing_owning_address(
-    call: &Call,
+    call: &ApiCall,
     record: &CustomerRecord,
     request: &v1::UpdateCustomerRequest,
 ) -> Result<(), DeskError> {
@@ -110,7 +111,7 @@ pub(super) async fn reject_replacing_owning_address(
 
 /// The staff's word covers one visitor, because a merged record may also have an impostor's chat.
 fn find_vouched_visitor(
-    call: &Call,
+    call: &ApiCall,
     request: &v1::UpdateCustomerRequest,
     summaries: &[ConversationSummary],
 ) -> Option<Uuid> {
@@ -131,7 +132,7 @@ fn find_vouched_visitor(
 
 /// Verifies the conversation's address if the request vouches for it, or makes it a claim again.
 async fn pass_on_staffs_word(
-    call: &Call,
+    call: &ApiCall,
     record: &CustomerRecord,
     request: &v1::UpdateCustomerRequest,
     summary: &ConversationSummary,
@@ -156,7 +157,7 @@ async fn pass_on_staffs_word(
 /// Only the conversation knows whether it had an address earlier, and takes a new one in its place.
 /// That case is recorded afterwards.
 async fn submit_audited_correction(
-    call: &Call,
+    call: &ApiCall,
     summary: &ConversationSummary,
     correction: Box<AddressCorrection>,
 ) -> Result<(), DeskError> {

@@ -1,12 +1,19 @@
 //! Tests how records are edited, joined and found.
 
 use super::*;
-use crate::store::TestStore;
+use crate::store::TestDeskStore;
 use crate::test_api::TestApi;
 use crate::tests::demo_site_id;
+use frontdesk_core::addresses::ClaimedAddress;
 use frontdesk_core::ids::ConversationId;
+use frontdesk_core::ids::VisitorId;
 use frontdesk_core::time::Timestamp;
+use frontdesk_core::visitor_ids::{customer_visitor_id, email_visitor_id};
+use frontdesk_desk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_desk_store::conformance::desk::add_sites;
+use frontdesk_desk_store::desk::DeskDatabase;
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
 use frontdesk_store::conformance::sample_data::site_id;
 use serde_json::{Value, from_value, json};
 use uuid::Uuid;
@@ -23,7 +30,7 @@ fn facts_with_address(visitor: VisitorId, name: &str, is_verified: bool) -> Cust
     CustomerFacts { name, addresses, conversation, ..nothing }
 }
 
-async fn only_proof_joins_records(desk: &mut TestStore) {
+async fn only_proof_joins_records(desk: &mut TestDeskStore) {
     add_sites(desk, &["one", "two"]).await;
     let store: &DeskDatabase = desk;
     let site = site_id("one");

@@ -1,8 +1,8 @@
 //! Walks a site's conversations by their last change, so it also finds those that change meanwhile.
 
 use super::conversation_record::ConversationExport;
-use super::{ExportPage, FULL_PAGE_BYTES, RECORDS_PER_PAGE};
-use crate::api::Call;
+use super::page::{ExportPage, FULL_PAGE_BYTES, RECORDS_PER_PAGE};
+use crate::api::ApiCall;
 use crate::attachments::list_conversation_files;
 use crate::error::DeskError;
 use frontdesk_core::conversation::{ConversationSummary, Event, EventBody};
@@ -29,7 +29,7 @@ struct ExportPosition {
 }
 
 pub(super) async fn export_conversations(
-    call: &Call,
+    call: &ApiCall,
     token: &str,
 ) -> Result<ExportRecordsResponse, DeskError> {
     let mut position: ExportPosition = match token {
@@ -88,7 +88,7 @@ fn add_conversation(page: &mut ExportPage, mut record: v1::ImportedConversation)
 
 /// Gives no record if the conversation is erased or has no message.
 async fn export_conversation(
-    call: &Call,
+    call: &ApiCall,
     first_page: FollowedEventPage,
     customer: Option<CustomerRecord>,
     accounts: &[AgentAccount],
@@ -113,7 +113,7 @@ async fn export_conversation(
 }
 
 async fn read_whole_journal(
-    call: &Call,
+    call: &ApiCall,
     mut page: FollowedEventPage,
 ) -> Result<(ConversationSummary, Vec<Event>), ApiError> {
     let mut events: Vec<Event> = Vec::new();

@@ -1,7 +1,7 @@
 //! Exports companies and customers. Each has at most 32 KiB, so a page of them fits into an answer.
 
-use super::{ExportPage, RECORDS_PER_PAGE};
-use crate::api::{Call, parse_optional};
+use super::page::{ExportPage, RECORDS_PER_PAGE};
+use crate::api::{ApiCall, parse_optional};
 use crate::companies::company_to_imported;
 use crate::error::DeskError;
 use frontdesk_desk_core::companies::Membership;
@@ -11,7 +11,7 @@ use frontdesk_proto::v1::import_record::Record;
 use frontdesk_proto::v1::{self, ExportRecordsResponse};
 
 pub(super) async fn export_companies(
-    call: &Call,
+    call: &ApiCall,
     token: &str,
 ) -> Result<ExportRecordsResponse, DeskError> {
     let companies =
@@ -26,7 +26,7 @@ pub(super) async fn export_companies(
 }
 
 pub(super) async fn export_customers(
-    call: &Call,
+    call: &ApiCall,
     token: &str,
 ) -> Result<ExportRecordsResponse, DeskError> {
     let before = parse_optional("page_token", token)?;
@@ -43,7 +43,7 @@ pub(super) async fn export_customers(
 }
 
 async fn export_customer_record(
-    call: &Call,
+    call: &ApiCall,
     record: &CustomerRecord,
 ) -> Result<v1::ImportedCustomer, DeskError> {
     let company = match record.company {

@@ -1,6 +1,6 @@
 //! Reads the attachments and pictures of an export in parts.
 
-use crate::api::Call;
+use crate::api::ApiCall;
 use crate::error::DeskError;
 use crate::import::audit_once_an_hour;
 use frontdesk_core::ids::AttachmentId;
@@ -13,7 +13,7 @@ const PART_BYTES: usize = 2 * 1024 * 1024;
 const NO_FILE: DeskError = DeskError::NotFound("file");
 
 pub(super) async fn export_file(
-    call: Call,
+    call: ApiCall,
     request: v1::ExportFileRequest,
 ) -> Result<v1::ExportFileResponse, DeskError> {
     audit_once_an_hour(&call, "files").await?;

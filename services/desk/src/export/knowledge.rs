@@ -1,7 +1,7 @@
 //! Exports the team's canned replies and articles.
 
-use super::ExportPage;
-use crate::api::Call;
+use super::page::ExportPage;
+use crate::api::ApiCall;
 use crate::error::DeskError;
 use frontdesk_core::language::Language;
 use frontdesk_core::rules::RuleAction;
@@ -12,7 +12,9 @@ use frontdesk_proto::v1::{self, ExportRecordsResponse};
 use std::sync::Arc;
 
 /// Their translations and other actions are in the site's document.
-pub(super) async fn export_canned_replies(call: &Call) -> Result<ExportRecordsResponse, DeskError> {
+pub(super) async fn export_canned_replies(
+    call: &ApiCall,
+) -> Result<ExportRecordsResponse, DeskError> {
     let site = call.desk.load_site_config(call.site()).await?;
     let language = site.languages.first().map_or("en", Language::as_str);
 

@@ -9,29 +9,24 @@ mod conversation_record;
 mod directory;
 mod files;
 mod knowledge;
+mod page;
 #[cfg(test)]
 mod tests;
 
-use crate::api::{CallTo, Handlers};
+use crate::api::{CallTo, FeatureHandlers};
 use crate::articles::ArticleCache;
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::import::audit_once_an_hour;
 use frontdesk_desk_store::desk::FeatureTables;
-use frontdesk_proto::v1::import_record::Record;
 use frontdesk_proto::v1::{self, ExportRecordsResponse, RecordKind};
 use frontdesk_rpc::ApiError;
-use prost::Message as _;
 use serde_json::json;
 
 pub(crate) const FEATURE: Feature<ArticleCache> =
     Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
 
-/// A page ends with the record that exceeds this, which leaves that record room within 4 MiB.
-const FULL_PAGE_BYTES: usize = 512 * 1024;
-const RECORDS_PER_PAGE: u32 = 100;
-
-fn add_handlers(handlers: &mut Handlers<ArticleCache>) {
+fn add_handlers(handlers: &mut FeatureHandlers<ArticleCache>) {
     handlers.add(export_records);
     handlers.add(files::export_file);
 }
@@ -57,35 +52,5 @@ async fn export_records(
         }
         RecordKind::Conversations => conversation_pages::export_conversations(&call, token).await,
         RecordKind::Unspecified => Err(ApiError::invalid_field("kind", "is missing").into()),
-    }
-}
-
-#[derive(Default)]
-struct ExportPage {
-    response: ExportRecordsResponse,
-    bytes: usize,
-}
-
-impl ExportPage {
-    fn add_record(&mut self, record: Record) {
-        let record = v1::ImportRecord { record: Some(record) };
-        self.bytes += record.encoded_len();
-        self.response.records.push(record);
-    }
-
-    fn add_file(&mut self, path: &str, id: impl ToString) {
-        self.response.file_ids.insert(path.into(), id.to_string());
-    }
-
-    fn is_full(&self) -> bool {
-        self.bytes > FULL_PAGE_BYTES
-    }
-
-    /// Without a token, it is the last page.
-    fn into_response(self, next_page_token: Option<String>) -> ExportRecordsResponse {
-        ExportRecordsResponse {
-            next_page_token: next_page_token.unwrap_or_default(),
-            ..self.response
-        }
     }
 }

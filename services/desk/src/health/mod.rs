@@ -1,6 +1,6 @@
 //! Shows the health of a site. Each feature reports its own, and the courier tells the administrators.
 
-use crate::api::{Call, Handlers};
+use crate::api::{ApiCall, FeatureHandlers};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::health_kind::HealthKind;
@@ -25,12 +25,12 @@ pub fn health_advice(kind: HealthKind) -> &'static str {
     PAGE_TEXTS.get(&format!("advice.{kind}")).map_or("", String::as_str)
 }
 
-fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(get_health);
 }
 
 async fn get_health(
-    call: Call,
+    call: ApiCall,
     _: v1::GetHealthRequest,
 ) -> Result<v1::GetHealthResponse, DeskError> {
     let site = call.desk.load_site_config(call.site()).await?;

@@ -1,12 +1,12 @@
 //! Searches and lists the articles of a site. This takes at most one thread for each site, and
 //! never one that carries chats.
 
-use crate::api::{CallTo, Handlers};
+use crate::api::{CallTo, FeatureHandlers};
 use crate::articles::ArticleCache;
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::questions::HelpSignal;
-use crate::state::DeskState;
+use crate::site_records::SiteRecords;
 use derive_more::Deref;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
@@ -33,7 +33,7 @@ const ASSISTANT_DEADLINE: Duration = Duration::from_secs(1);
 type LibraryCache =
     parking_lot::Mutex<HashMap<SiteId, Arc<tokio::sync::Mutex<(u64, ArticleLibrary)>>>>;
 
-fn add_handlers(handlers: &mut Handlers<HelpLibraries>) {
+fn add_handlers(handlers: &mut FeatureHandlers<HelpLibraries>) {
     handlers.add(search_articles);
 }
 
@@ -41,13 +41,13 @@ fn add_handlers(handlers: &mut Handlers<HelpLibraries>) {
 #[derive(Deref)]
 pub(crate) struct HelpLibraries {
     #[deref(forward)]
-    desk: Arc<DeskState>,
+    desk: Arc<SiteRecords>,
     articles: Arc<ArticleCache>,
     libraries: LibraryCache,
 }
 
 impl HelpLibraries {
-    pub(crate) fn new(desk: Arc<DeskState>, articles: Arc<ArticleCache>) -> Self {
+    pub(crate) fn new(desk: Arc<SiteRecords>, articles: Arc<ArticleCache>) -> Self {
         Self { desk, articles, libraries: LibraryCache::default() }
     }
 
@@ -89,7 +89,7 @@ impl HelpLibraries {
             }
             read(library)
         });
-        answer.await.map_err(|error| DeskError::Internal(error.to_string()))
+        Ok(answer.await?)
     }
 
     pub(crate) async fn store_help_outcome(

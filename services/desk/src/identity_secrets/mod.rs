@@ -1,7 +1,7 @@
 //! Adds and removes the records of a site's identity secrets. The desk never sees a secret.
 
 use crate::error::DeskError;
-use crate::state::{DeskState, site_change_audit_entry};
+use crate::site_records::{SiteRecords, site_change_audit_entry};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::problem;
 use frontdesk_core::time::Timestamp;
@@ -10,7 +10,7 @@ use frontdesk_desk_core::identity::sign_in_settings::{IdentitySecretRecord, MAX_
 use serde_json::json;
 
 pub(crate) async fn store_identity_secret(
-    desk: &DeskState,
+    desk: &SiteRecords,
     site: &SiteId,
     secret: &IdentitySecretRecord,
     others_expire_at: Option<Timestamp>,
@@ -35,7 +35,7 @@ pub(crate) async fn store_identity_secret(
 }
 
 pub(crate) async fn delete_identity_secret(
-    desk: &DeskState,
+    desk: &SiteRecords,
     site: &SiteId,
     id: &str,
     author: &AuditAuthor,

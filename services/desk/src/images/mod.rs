@@ -1,26 +1,27 @@
 //! Stores the public images of a site, and removes those that its document no longer names.
 
-mod api;
 mod cleaning;
 mod store;
 #[cfg(test)]
 mod store_tests;
 
+use crate::api::{ApiCall, FeatureHandlers};
 use crate::error::DeskError;
 use crate::feature::Feature;
-use crate::state::DeskState;
+use crate::site_records::SiteRecords;
 use cleaning::clean_image;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::images::{ImageId, ImageKey, MAX_IMAGE_BYTES};
 use frontdesk_desk_store::desk::FeatureTables;
+use frontdesk_proto::v1;
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use frontdesk_store::schema;
 use sha2::{Digest as _, Sha256};
 
 pub(crate) const FEATURE: Feature = Feature {
     tables: FeatureTables { schema: Some(schema!("images")), personal_data: &[] },
-    handlers: &[api::add_handlers],
+    handlers: &[add_handlers],
     jobs: &[],
 };
 
@@ -30,7 +31,7 @@ const UNUSED_IMAGE_LIFETIME: Millis = Millis::from_mins(30 * 24 * 60);
 const MAX_UNUSED_IMAGES: usize = 200;
 
 pub(crate) async fn store_uploaded_image(
-    desk: &DeskState,
+    desk: &SiteRecords,
     site: &SiteId,
     content: Vec<u8>,
 ) -> Result<ImageId, DeskError> {
@@ -39,7 +40,7 @@ pub(crate) async fn store_uploaded_image(
 
 pub(crate) async fn store_image_up_to(
     max_bytes: usize,
-    desk: &DeskState,
+    desk: &SiteRecords,
     site: &SiteId,
     content: Vec<u8>,
 ) -> Result<ImageId, DeskError> {
@@ -56,7 +57,7 @@ pub(crate) async fn store_image_up_to(
 
 /// `None` removes the picture.
 pub(crate) async fn store_agent_picture(
-    desk: &DeskState,
+    desk: &SiteRecords,
     site: &SiteId,
     agent: AgentId,
     content: Option<Vec<u8>>,
@@ -69,7 +70,7 @@ pub(crate) async fn store_agent_picture(
 }
 
 pub(crate) async fn sweep_unused_images(
-    desk: &DeskState,
+    desk: &SiteRecords,
     site: &SiteId,
     used: &[ImageId],
     now: Timestamp,
@@ -86,6 +87,18 @@ pub(crate) async fn sweep_unused_images(
         }
     }
     Ok(())
+}
+
+fn add_handlers(handlers: &mut FeatureHandlers) {
+    handlers.add(upload_image);
+}
+
+async fn upload_image(
+    call: ApiCall,
+    request: v1::UploadImageRequest,
+) -> Result<v1::UploadImageResponse, DeskError> {
+    let id = store_uploaded_image(&call.desk, call.site(), request.content).await?;
+    Ok(v1::UploadImageResponse { image_id: id.to_string() })
 }
 
 #[cfg(test)]

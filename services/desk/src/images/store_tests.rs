@@ -1,7 +1,7 @@
 //! Tests the table of images on both databases.
 
 use crate::accounts::store_tests::agent_id;
-use crate::store::TestStore;
+use crate::store::TestDeskStore;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::images::{ImageId, ImageKey};
 use frontdesk_desk_store::conformance::desk::add_sites;
@@ -11,7 +11,7 @@ frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     image_is_kept_while_any_site_has_it,
 );
 
-async fn image_is_kept_while_any_site_has_it(desk: &mut TestStore) {
+async fn image_is_kept_while_any_site_has_it(desk: &mut TestDeskStore) {
     let one = site_id("one");
     let two = site_id("two");
     add_sites(desk, &["one", "two"]).await;

@@ -1,8 +1,9 @@
 //! The calls that bring records, and the parts of their files.
 
-use super::files::store_pending_file;
-use super::{FileSource, ImportTargets, Importer, MAX_FILE_BYTES, derive_uuid};
-use crate::api::{Call, CallTo, Handlers};
+use super::derived_ids::derive_uuid;
+use super::files::{MAX_FILE_BYTES, store_pending_file};
+use super::importer::{FileSource, ImportTargets, Importer};
+use crate::api::{ApiCall, CallTo, FeatureHandlers};
 use crate::error::DeskError;
 use bytes::Bytes;
 use frontdesk_core::conversation::{MAX_IMPORTED_MESSAGES, MAX_IMPORTS_PER_REQUEST};
@@ -17,7 +18,7 @@ const AUDIT_INTERVAL_MILLIS: u64 = 3_600_000;
 const MAX_PART_BYTES: usize = 2 * 1024 * 1024;
 pub(super) const API_SOURCE: &str = "api";
 
-pub(super) fn add_handlers(handlers: &mut Handlers<ImportTargets>) {
+pub(super) fn add_handlers(handlers: &mut FeatureHandlers<ImportTargets>) {
     handlers.add(import_records);
     handlers.add(upload_import_part);
 }
@@ -33,15 +34,9 @@ async fn import_records(
 
     audit_once_an_hour(&call, "records").await?;
     let parts = UploadedParts(&call);
-    let importer = Importer::open(
-        &call.context,
-        call.site(),
-        call.author.clone(),
-        API_SOURCE,
-        &parts,
-        &call.feature,
-    )
-    .await?;
+    let importer =
+        Importer::open(&call, call.site(), call.author.clone(), API_SOURCE, &parts, &call.feature)
+            .await?;
     Ok(v1::ImportRecordsResponse { results: importer.import_records(records).await? })
 }
 
@@ -54,7 +49,7 @@ fn count_messages(record: &v1::ImportRecord) -> usize {
 
 /// A part stays pending, so nobody can download it and the sweep removes it.
 async fn upload_import_part(
-    call: Call,
+    call: ApiCall,
     v1::UploadImportPartRequest { content }: v1::UploadImportPartRequest,
 ) -> Result<v1::UploadImportPartResponse, DeskError> {
     if content.len() > MAX_PART_BYTES {
@@ -66,7 +61,7 @@ async fn upload_import_part(
     let part_id = derive_uuid(site, "upload", &format!("{:?}", call.random_bytes)).to_string();
     let id = stored_id_of_part(site, &part_id);
     let nowhere = ConversationId::from_uuid(id.as_uuid());
-    store_pending_file(&call.context, site, nowhere, id, content.into()).await?;
+    store_pending_file(&call, site, nowhere, id, content.into()).await?;
     Ok(v1::UploadImportPartResponse { part_id })
 }
 
@@ -76,7 +71,7 @@ fn stored_id_of_part(site: &SiteId, part_id: &str) -> AttachmentId {
 }
 
 /// Each `kind` has its own entries. Imports and exports must use different ones.
-pub(crate) async fn audit_once_an_hour(call: &Call, kind: &str) -> Result<(), DeskError> {
+pub(crate) async fn audit_once_an_hour(call: &ApiCall, kind: &str) -> Result<(), DeskError> {
     let hour = call.author.at.as_millis() / AUDIT_INTERVAL_MILLIS;
     let key = format!("{} {kind} {hour}", call.author.id);
     let mut entry = call.audit_entry(call.site(), serde_json::json!({ "kind": kind }))?;
@@ -84,7 +79,7 @@ pub(crate) async fn audit_once_an_hour(call: &Call, kind: &str) -> Result<(), De
     call.desk.write_audit_entry(entry).await
 }
 
-struct UploadedParts<'a>(&'a Call);
+struct UploadedParts<'a>(&'a ApiCall);
 
 #[async_impl]
 impl FileSource for UploadedParts<'_> {

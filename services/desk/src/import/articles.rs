@@ -1,6 +1,7 @@
 //! Stores imported articles with their pictures. It never replaces the team's own edits.
 
-use super::{Importer, derive_uuid, import_result};
+use super::derived_ids::derive_uuid;
+use super::importer::{Importer, import_result};
 use crate::articles::article_version_statements;
 use crate::error::DeskError;
 use crate::images::store_image_up_to;
@@ -31,7 +32,7 @@ impl Importer<'_> {
     ) -> Result<v1::ImportResult, ApiError> {
         let mut article = self.read_article(&given)?;
         let finding = self.context.desk.store.find_article(&self.site.id, article.id);
-        let latest = finding.await.map_err(DeskError::from)?;
+        let latest = finding.await?;
         if latest.as_ref().is_some_and(|latest| latest.author_name != IMPORT_AUTHOR) {
             return Ok(import_result(ImportOutcome::Exists, article.id));
         }

@@ -1,6 +1,7 @@
 //! Adds imported canned replies to the site's rules. It never changes a rule that exists.
 
-use super::{Importer, hash_to_uuid, import_result};
+use super::derived_ids::hash_to_uuid;
+use super::importer::{Importer, import_result};
 use frontdesk_core::rules::{MAX_ACTIONS, MAX_RULE_NAME_BYTES, MAX_RULES};
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_proto::v1::{self, ImportOutcome};

@@ -1,6 +1,6 @@
 //! Stores imported companies. Without `overwrite`, it must never replace what the staff has set.
 
-use super::{Importer, import_result};
+use super::importer::{Importer, import_result};
 use crate::companies::{company_contention_error, edit_company};
 use crate::error::DeskError;
 use frontdesk_core::ids::CompanyId;
@@ -42,9 +42,7 @@ impl Importer<'_> {
                 _ if new == old => ImportOutcome::Exists,
                 _ => ImportOutcome::Updated,
             };
-            if outcome == ImportOutcome::Exists
-                || store.save_company(&self.site.id, &new).await.map_err(DeskError::from)?
-            {
+            if outcome == ImportOutcome::Exists || store.save_company(&self.site.id, &new).await? {
                 warnings.dedup();
                 return Ok(v1::ImportResult { warnings, ..import_result(outcome, new.id) });
             }

@@ -1,12 +1,13 @@
 //! Stores conversations. Their ids follow from the site and the other system's id, so a later run
 //! finds them. A rejected or erased conversation must never create a customer.
 
+use super::derived_ids::{EXPORTED_ID_PREFIX, derive_uuid};
+use super::importer::{Importer, import_result, reject_record};
 use super::repair::repair_conversation;
 use super::store::ImportedIds;
-use super::{EXPORTED_ID_PREFIX, Importer, derive_uuid, import_result, reject_record};
-use crate::api::DeskContext;
 use crate::customers::{read_customer_reference, store_referenced_customer};
 use crate::error::DeskError;
+use crate::feature_deps::FeatureDeps;
 use frontdesk_core::addresses::EMAIL_CHANNEL;
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationHistory, ConversationSummary, EMAIL_ATTRIBUTE,
@@ -57,7 +58,7 @@ enum ImportPlan {
 }
 
 pub(super) async fn find_summary(
-    context: &DeskContext,
+    context: &FeatureDeps,
     id: ConversationId,
 ) -> Result<Option<ConversationSummary>, ApiError> {
     match context.sessions.read_conversation_summary(id, None).await {

@@ -1,6 +1,6 @@
 //! Creates or completes the record of an imported customer. It never merges two records.
 
-use super::{Importer, import_result};
+use super::importer::{Importer, import_result};
 use crate::customers::ImportedValues;
 use crate::error::DeskError;
 use frontdesk_core::payment_cards::mask_card_numbers;

@@ -1,10 +1,10 @@
 //! Stores the files of imported messages. A file's id follows from its message, so a repetition finds
 //! it. A file that cannot be read must never cost its conversation.
 
-use super::{Importer, derive_uuid, imported_message_id};
-use crate::api::DeskContext;
+use super::derived_ids::{derive_uuid, imported_message_id};
+use super::importer::Importer;
 use crate::error::DeskError;
-use async_trait::async_trait;
+use crate::feature_deps::FeatureDeps;
 use bytes::Bytes;
 use frontdesk_core::conversation::{Attachment, HistoricMessage, MAX_ATTACHMENTS, MAX_TEXT_BYTES};
 use frontdesk_core::files::file_name::clean_file_name;
@@ -23,12 +23,6 @@ use std::future::ready;
 pub(crate) const MAX_FILE_BYTES: usize = 50 * 1024 * 1024;
 /// The detector copies each chunk.
 const DETECTION_CHUNK_BYTES: usize = 64 * 1024;
-
-#[async_trait]
-pub(crate) trait FileSource: Send + Sync {
-    /// A retryable error ends the batch. Any other one leaves the file out, with a warning.
-    async fn read_file(&self, file: &v1::ImportedFile) -> Result<Bytes, ApiError>;
-}
 
 impl Importer<'_> {
     /// Returns several messages if one cannot hold all files.
@@ -113,7 +107,7 @@ impl Importer<'_> {
         };
         // The sweep may have taken the remains of an earlier attempt meanwhile.
         let sent = store.advance_attachment_record(record.clone(), AttachmentState::Pending).await;
-        sent.map_err(|error| DeskError::Unavailable(error.to_string()))?;
+        sent?;
         Ok(record_to_attachment(record))
     }
 }
@@ -134,7 +128,7 @@ pub(super) fn missing_file_line(name: &str) -> String {
 
 /// The record comes first, so the sweep finds the bytes of an interrupted attempt.
 pub(super) async fn store_pending_file(
-    context: &DeskContext,
+    context: &FeatureDeps,
     site: &SiteId,
     conversation: ConversationId,
     id: AttachmentId,
@@ -169,7 +163,8 @@ pub(super) async fn store_pending_file(
         context.files.store_file(site, id, content.into()).await
     };
     let written = measure_file_operation("put", id, write).await;
-    written.map(|()| record).map_err(|error| DeskError::Unavailable(error.to_string()))
+    written?;
+    Ok(record)
 }
 
 fn record_to_attachment(record: AttachmentRecord) -> Attachment {

@@ -1,6 +1,7 @@
 //! Reads an imported conversation: its times, its queue, and its agents with or without an account.
 
-use super::{Importer, derive_uuid, imported_message_id};
+use super::derived_ids::{derive_uuid, imported_message_id};
+use super::importer::Importer;
 use crate::api::parse_optional;
 use crate::validate::normalize_name;
 use frontdesk_core::conversation::{

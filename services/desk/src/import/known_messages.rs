@@ -1,9 +1,10 @@
 //! Compares a record with its stored conversation. A removed message keeps its id and loses its text,
 //! so neither it nor its files come back.
 
+use super::derived_ids::{exported_message_id, imported_message_id};
 use super::files::{imported_file_id, missing_file_line};
+use super::importer::Importer;
 use super::repair::empty_import_note;
-use super::{Importer, exported_message_id, imported_message_id};
 use crate::customers::resolve_customer_id;
 use crate::error::DeskError;
 use frontdesk_core::conversation::{ConversationSummary, HistoricMessage};

@@ -1,7 +1,7 @@
 //! Makes an imported conversation fit our limits, so that one odd field does not cost all of it.
 //! A warning must never quote a value, because reports outlast an erasure.
 
-use super::hash_to_uuid;
+use super::derived_ids::hash_to_uuid;
 use super::history::{read_assistant_outcome, read_outcome};
 use frontdesk_core::conversation::{
     MAX_ALL_ATTRIBUTES_BYTES, MAX_ATTRIBUTE_KEY_BYTES, MAX_ATTRIBUTE_VALUE_BYTES, MAX_ATTRIBUTES,

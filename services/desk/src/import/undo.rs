@@ -2,10 +2,10 @@
 //! meanwhile is never lost. Every step may be repeated.
 
 use super::conversations::find_summary;
-use super::derive_uuid;
-use crate::api::DeskContext;
+use super::derived_ids::derive_uuid;
 use crate::attachments::{delete_files_and_records, list_conversation_files};
 use crate::error::DeskError;
+use crate::feature_deps::FeatureDeps;
 use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary, ErasedReason};
 use frontdesk_core::erasure::PendingErasure;
 use frontdesk_core::ids::{ConversationId, SiteId};
@@ -23,16 +23,13 @@ pub(crate) struct TakenBack {
 
 /// The conversations vanish at once. The job of pending erasures then removes their bytes.
 pub(crate) async fn take_back_page(
-    context: &DeskContext,
+    context: &FeatureDeps,
     site: &SiteId,
     source: &str,
     after: Option<Uuid>,
 ) -> Result<TakenBack, ApiError> {
     let store = &context.desk.store;
-    let page = store
-        .list_imported_ids(site, source, after.unwrap_or_default())
-        .await
-        .map_err(DeskError::from)?;
+    let page = store.list_imported_ids(site, source, after.unwrap_or_default()).await?;
     let attempts =
         Vec::from_iter(page.iter().map(|(_, id)| erase_if_untouched(context, site, *id)));
     let summaries = try_join_all(attempts).await?;
@@ -51,12 +48,12 @@ pub(crate) async fn take_back_page(
     }
 
     context.sessions.add_pending_erasures(erasures).await?;
-    store.put_imported_ids(site, "", &next_ids).await.map_err(DeskError::from)?;
+    store.put_imported_ids(site, "", &next_ids).await?;
     Ok(TakenBack { removed: next_ids.len() as u32, kept, next: page.last().map(|(key, _)| *key) })
 }
 
 async fn erase_if_untouched(
-    context: &DeskContext,
+    context: &FeatureDeps,
     site: &SiteId,
     conversation: ConversationId,
 ) -> Result<Option<ConversationSummary>, DeskError> {

@@ -1,19 +1,18 @@
 //! The calls that start, watch and end import jobs. No answer may contain a token.
 
 use super::settings::{ImportSettings, name_old_desk, parse_login, parse_targets, parse_token};
-use super::store::{CLAIM_LIFETIME, REPORT_PAGE_LINES, StoredImport};
-use crate::api::{Call, CallTo, Handlers, parse_optional};
+use super::store::{IMPORTS, REPORT_PAGE_LINES, StoredImport, import_job_id};
+use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::error::DeskError;
-use crate::import::derive_uuid;
+use crate::import::ImportTargets;
 use frontdesk_core::problem;
 use frontdesk_desk_core::import_jobs::{ImportPhase, ImportProgress, OldDeskFailure};
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use tokio::sync::Notify;
 use uuid::Uuid;
 
-pub(super) fn add_handlers(handlers: &mut Handlers<Notify>) {
+pub(super) fn add_handlers(handlers: &mut FeatureHandlers<ImportTargets>) {
     handlers.add(preview_import);
     handlers.add(start_import);
     handlers.add(list_imports);
@@ -24,7 +23,7 @@ pub(super) fn add_handlers(handlers: &mut Handlers<Notify>) {
 }
 
 async fn preview_import(
-    call: Call,
+    call: ApiCall,
     request: v1::PreviewImportRequest,
 ) -> Result<v1::ImportPreview, DeskError> {
     let login = parse_login(request.login)?;
@@ -64,7 +63,7 @@ fn blame_login(failure: OldDeskFailure) -> ApiError {
 }
 
 async fn start_import(
-    call: CallTo<Notify>,
+    call: ApiCall,
     request: v1::StartImportRequest,
 ) -> Result<v1::ImportJob, DeskError> {
     let store = &call.desk.store;
@@ -106,7 +105,7 @@ async fn start_import(
 }
 
 async fn list_imports(
-    call: Call,
+    call: ApiCall,
     _: v1::ListImportsRequest,
 ) -> Result<v1::ListImportsResponse, DeskError> {
     let mut imports = Vec::new();
@@ -117,7 +116,7 @@ async fn list_imports(
 }
 
 async fn resume_import(
-    call: CallTo<Notify>,
+    call: ApiCall,
     request: v1::ResumeImportRequest,
 ) -> Result<v1::ImportJob, DeskError> {
     let mut job = load_job(&call, &request.import_id).await?;
@@ -138,7 +137,7 @@ async fn resume_import(
 }
 
 async fn cancel_import(
-    call: CallTo<Notify>,
+    call: ApiCall,
     request: v1::CancelImportRequest,
 ) -> Result<v1::ImportJob, DeskError> {
     let mut job = load_job(&call, &request.import_id).await?;
@@ -150,16 +149,16 @@ async fn cancel_import(
 }
 
 async fn undo_import(
-    call: CallTo<Notify>,
+    call: ApiCall,
     request: v1::UndoImportRequest,
 ) -> Result<v1::ImportJob, DeskError> {
     let mut job = load_job(&call, &request.import_id).await?;
     let phase = job.progress.phase;
     if !matches!(phase, ImportPhase::Undoing | ImportPhase::Undone) {
         job.progress.enter_phase(ImportPhase::Undoing, call.author.at);
-        // A run stores records until it notices the end of its claim.
+        // A run stores records until it notices the end of its lease.
         if matches!(phase, ImportPhase::Running | ImportPhase::Cancelled) {
-            job.progress.waits_until = call.author.at + CLAIM_LIFETIME;
+            job.progress.waits_until = call.author.at + IMPORTS.lease;
         }
         save_job(&call, &job).await?;
     }
@@ -167,7 +166,7 @@ async fn undo_import(
 }
 
 async fn get_import_report(
-    call: Call,
+    call: ApiCall,
     request: v1::GetImportReportRequest,
 ) -> Result<v1::ImportReport, DeskError> {
     let job = load_job(&call, &request.import_id).await?;
@@ -181,23 +180,23 @@ async fn get_import_report(
     Ok(v1::ImportReport { lines, next_page_token })
 }
 
-fn job_id(call: &Call, login: &v1::ImportLogin) -> Uuid {
-    derive_uuid(call.site(), "job", &name_old_desk(login))
+fn job_id(call: &ApiCall, login: &v1::ImportLogin) -> Uuid {
+    import_job_id(call.site(), &name_old_desk(login))
 }
 
-async fn load_job(call: &Call, id: &str) -> Result<StoredImport, DeskError> {
+async fn load_job(call: &ApiCall, id: &str) -> Result<StoredImport, DeskError> {
     let id = id.parse().map_err(|_| ApiError::invalid_field("import_id", "must be a UUID"))?;
     call.desk.store.find_import_job(call.site(), id).await?.ok_or(DeskError::NotFound("import"))
 }
 
-async fn save_job(call: &CallTo<Notify>, job: &StoredImport) -> Result<(), DeskError> {
+async fn save_job(call: &ApiCall, job: &StoredImport) -> Result<(), DeskError> {
     call.desk.store.remove_health_entry(&job.health_subject()).await?;
     call.desk.store.put_import_job(job).await?;
-    call.feature.notify_one();
+    call.wake_task_workers();
     Ok(())
 }
 
-async fn describe_job(call: &Call, job: &StoredImport) -> Result<v1::ImportJob, DeskError> {
+async fn describe_job(call: &ApiCall, job: &StoredImport) -> Result<v1::ImportJob, DeskError> {
     let report_lines = call.desk.store.count_import_report(job).await?;
     let progress = &job.progress;
     let is_running = progress.phase == ImportPhase::Running;

@@ -4,13 +4,13 @@
 use super::reader::OldDeskReader;
 use super::settings::name_old_desk;
 use super::store::{ImportClaim, ImportRemark};
-use crate::api::DeskContext;
 use crate::error::DeskError;
+use crate::feature_deps::FeatureDeps;
 use crate::import::{ImportTargets, Importer};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::audit::AuditAuthor;
 use frontdesk_desk_core::import_jobs::{ImportKind, ImportPhase, ImportProgress, OldDeskFailure};
-use frontdesk_desk_rpc::old_desks::{OldDeskPage, OldDeskRecords, OldDesks};
+use frontdesk_desk_rpc::old_desks::{OldDeskPage, OldDeskRecords};
 use frontdesk_desk_store::desk::{DeskStoreError, Statement};
 use frontdesk_proto::v1::{self, ImportOutcome};
 use frontdesk_rpc::ApiError;
@@ -31,7 +31,7 @@ pub(super) enum CopyError {
 }
 
 struct DeskCopier<'a> {
-    context: &'a DeskContext,
+    context: &'a FeatureDeps,
     targets: &'a ImportTargets,
     claim: &'a ImportClaim,
     reader: OldDeskReader<'a>,
@@ -43,12 +43,11 @@ struct DeskCopier<'a> {
 }
 
 pub(super) async fn copy_old_desk(
-    context: &DeskContext,
+    context: &FeatureDeps,
     targets: &ImportTargets,
-    courier: &dyn OldDesks,
     claim: &ImportClaim,
 ) -> Result<(), CopyError> {
-    let reader = OldDeskReader::new(context, courier, claim);
+    let reader = OldDeskReader::new(context, claim);
     let totals = reader.read_preview().await?.counts;
     for (kind, tally) in &mut claim.progress.lock().tallies {
         let name = kind.to_string();
@@ -214,7 +213,7 @@ impl DeskCopier<'_> {
     }
 
     async fn save_checkpoint(&mut self) -> Result<(), CopyError> {
-        let mut statements = vec![self.claim.checkpoint()];
+        let mut statements = self.claim.checkpoint();
         statements.append(&mut self.report_lines);
         self.context.desk.store.transaction(statements).await?;
         Ok(())

@@ -2,7 +2,7 @@
 //! all requests of a run wait for a rate limit.
 
 use super::store::ImportClaim;
-use crate::api::DeskContext;
+use crate::feature_deps::FeatureDeps;
 use crate::import::{FileSource, MAX_FILE_BYTES};
 use bytes::Bytes;
 use frontdesk_core::time::Millis;
@@ -22,7 +22,7 @@ type CourierAnswer<'a, T> = BoxFuture<'a, Result<ReadResult<T>, ApiError>>;
 type CourierRequest<'a, T> = dyn Fn(OldDeskAccess) -> CourierAnswer<'a, T> + Sync + 'a;
 
 pub(super) struct OldDeskReader<'a> {
-    context: &'a DeskContext,
+    context: &'a FeatureDeps,
     courier: &'a dyn OldDesks,
     claim: &'a ImportClaim,
     access: Mutex<Option<OldDeskAccess>>,
@@ -32,14 +32,10 @@ pub(super) struct OldDeskReader<'a> {
 }
 
 impl<'a> OldDeskReader<'a> {
-    pub(super) fn new(
-        context: &'a DeskContext,
-        courier: &'a dyn OldDesks,
-        claim: &'a ImportClaim,
-    ) -> Self {
+    pub(super) fn new(context: &'a FeatureDeps, claim: &'a ImportClaim) -> Self {
         Self {
             context,
-            courier,
+            courier: &*context.courier.old_desks,
             claim,
             access: Mutex::default(),
             file_hosts: Mutex::default(),
@@ -135,7 +131,7 @@ impl<'a> OldDeskReader<'a> {
         let jitter = Millis::new(rand::random_range(0..MAX_JITTER_MILLIS));
         self.claim.progress.lock().extend_wait(self.context.clock.now() + wait + jitter, reason);
 
-        if let Err(error) = self.context.desk.store.execute(self.claim.checkpoint()).await {
+        if let Err(error) = self.context.desk.store.transaction(self.claim.checkpoint()).await {
             tracing::debug!(%error, "failed to store the wait of an import, waiting anyway");
         }
     }

@@ -1,13 +1,9 @@
 -- `settings` are ImportSettings, and `progress` is an ImportProgress, both in JSON.
 -- `tokens` is encrypted, and NULL once the job has ended.
--- Only the run with the id `claim` may write. It keeps moving `due_at`, so that another desk takes
--- over when it dies.
 CREATE TABLE import_jobs (
     site text NOT NULL REFERENCES sites (id),
     id uuid NOT NULL,
     started_at bigint NOT NULL,
-    claim uuid,
-    due_at bigint,
     progress text NOT NULL,
     tokens bytea,
     settings text NOT NULL,

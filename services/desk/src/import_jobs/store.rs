@@ -1,11 +1,13 @@
-//! The tables of import jobs. Each write of a run fails with `Missing` once its claim has ended.
+//! The tables of import jobs. Each write of a run fails with `Missing` once its lease has ended.
 
 use super::settings::{ImportSettings, name_old_desk};
+use crate::import::derive_uuid;
 use crate::store::DeskStore;
+use crate::task_queue::{QueuedTaskKind, TaskLease, TaskOutcome};
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::text::cut_to_bytes;
-use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::time::Millis;
 use frontdesk_desk_core::health::HealthSubject;
 use frontdesk_desk_core::import_jobs::{ImportPhase, ImportProgress};
 use frontdesk_desk_store::desk::{Row, Statement, StoreResult, as_json, as_name};
@@ -13,15 +15,28 @@ use frontdesk_desk_store::sql;
 use frontdesk_proto::v1;
 use parking_lot::Mutex;
 use prost::Message as _;
+use std::time::Duration;
 use uuid::Uuid;
 
-pub(super) const CLAIM_LIFETIME: Millis = Millis::from_secs(10);
+/// The name of a task is that of its old desk.
+pub(super) const IMPORTS: QueuedTaskKind = QueuedTaskKind {
+    name: "desk.imports",
+    lease: Millis::from_secs(10),
+    poll_interval: Duration::from_secs(60),
+    runs_per_desk: 8,
+    runs_per_site: 4,
+    outlasts_site: false,
+    health: Some(HealthKind::Import),
+};
+
 pub(super) const REPORT_PAGE_LINES: usize = 1_000;
 const MAX_REPORT_TEXT_BYTES: usize = 500;
-const MAX_RUNS_OF_SITE: u32 = 4;
 const COLUMNS: &str = "site, id, settings, progress, tokens";
-const IS_CLAIMED: &str =
-    "site = $1 AND id = $2 AND claim = $3 AND site NOT IN (SELECT id FROM deleted_sites)";
+
+/// A site has one job for each old desk.
+pub(super) fn import_job_id(site: &SiteId, old_desk: &str) -> Uuid {
+    derive_uuid(site, "job", old_desk)
+}
 
 pub(super) struct StoredImport {
     pub(super) site: SiteId,
@@ -64,12 +79,12 @@ impl StoredImport {
     }
 }
 
-/// The right to work on a job. An administrator's change ends it.
+/// A job while it runs. An administrator's change ends its lease.
 pub(super) struct ImportClaim {
-    /// As it was when it was claimed.
+    /// As it was when the run began.
     pub(super) job: StoredImport,
     pub(super) progress: Mutex<ImportProgress>,
-    id: Uuid,
+    lease: TaskLease,
 }
 
 pub(super) enum ImportRemark {
@@ -78,38 +93,27 @@ pub(super) enum ImportRemark {
 }
 
 impl ImportClaim {
-    pub(super) fn renewal(&self, now: Timestamp) -> Statement {
-        let update = sql!(
-            "UPDATE import_jobs SET due_at = $4 WHERE {IS_CLAIMED}",
-            self.job.site,
-            self.job.id,
-            self.id,
-            now + CLAIM_LIFETIME
-        );
-        update.or_missing("import")
+    pub(super) fn new(job: StoredImport, lease: TaskLease) -> Self {
+        Self { progress: Mutex::new(job.progress.clone()), job, lease }
     }
 
-    pub(super) fn checkpoint(&self) -> Statement {
+    pub(super) fn checkpoint(&self) -> Vec<Statement> {
+        vec![self.lease.guard(), self.progress_update()]
+    }
+
+    pub(super) fn to_outcome(&self) -> TaskOutcome {
+        let next_run_at = self.progress.lock().work_due_at();
+        TaskOutcome { last_writes: vec![self.progress_update()], next_run_at }
+    }
+
+    fn progress_update(&self) -> Statement {
         let progress = self.progress.lock();
-        let update = sql!(
-            "UPDATE import_jobs SET progress = $4, tokens = $5 WHERE {IS_CLAIMED}",
+        sql!(
+            "UPDATE import_jobs SET progress = $3, tokens = $4 WHERE site = $1 AND id = $2",
             self.job.site,
             self.job.id,
-            self.id,
             as_json(&*progress),
             self.job.tokens.as_ref().filter(|_| progress.phase.keeps_token())
-        );
-        update.or_missing("import")
-    }
-
-    pub(super) fn release(&self) -> Statement {
-        let due_at = self.progress.lock().work_due_at();
-        sql!(
-            "UPDATE import_jobs SET claim = NULL, due_at = $4 WHERE {IS_CLAIMED}",
-            self.job.site,
-            self.job.id,
-            self.id,
-            due_at
         )
     }
 
@@ -128,12 +132,6 @@ impl ImportClaim {
             matches!(remark, ImportRemark::Rejection(_))
         )
     }
-}
-
-pub(super) struct DueImport {
-    site: SiteId,
-    id: Uuid,
-    pub(super) due_at: Timestamp,
 }
 
 impl DeskStore {
@@ -155,57 +153,22 @@ impl DeskStore {
         self.fetch_optional(select, StoredImport::from_row).await
     }
 
-    /// Ends the claim of a run.
+    /// Ends the lease of a run, and schedules the job's next work.
     pub(super) async fn put_import_job(&self, job: &StoredImport) -> StoreResult<()> {
+        let old_desk = name_old_desk(&job.settings.login);
+        let task = IMPORTS.schedule(&job.site, &old_desk, job.progress.work_due_at());
         let upsert = sql!(
-            "INSERT INTO import_jobs ({COLUMNS}, started_at, due_at)
-            VALUES ($1, $2, $3, $4, $5, $6, $7) ON CONFLICT (site, id) DO UPDATE
-            SET settings = $3, progress = $4, tokens = $5, started_at = $6, due_at = $7, claim = NULL",
+            "INSERT INTO import_jobs ({COLUMNS}, started_at)
+            VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT (site, id) DO UPDATE
+            SET settings = $3, progress = $4, tokens = $5, started_at = $6",
             job.site,
             job.id,
             as_json(&job.settings),
             as_json(&job.progress),
             job.tokens.as_ref().filter(|_| job.progress.phase.keeps_token()),
-            job.progress.started_at,
-            job.progress.work_due_at()
+            job.progress.started_at
         );
-        self.execute(upsert).await
-    }
-
-    /// Its time may be in the future.
-    pub(super) async fn find_next_import(&self, now: Timestamp) -> StoreResult<Option<DueImport>> {
-        let select = sql!(
-            "SELECT site, id, due_at FROM import_jobs AS due WHERE due_at IS NOT NULL
-            AND site NOT IN (SELECT id FROM deleted_sites)
-            AND (SELECT count(claim) FROM import_jobs
-                WHERE site = due.site AND id <> due.id AND due_at > $1) < {MAX_RUNS_OF_SITE}
-            ORDER BY due_at LIMIT 1",
-            now
-        );
-        let next = self.fetch_optional(select, |row| {
-            Ok(DueImport { site: row.read()?, id: row.read()?, due_at: row.read()? })
-        });
-        next.await
-    }
-
-    /// `None` if the job is not due, or another desk was faster.
-    pub(super) async fn claim_import(
-        &self,
-        due: &DueImport,
-        now: Timestamp,
-    ) -> StoreResult<Option<ImportClaim>> {
-        let id = Uuid::from_bytes(rand::random());
-        let update = sql!(
-            "UPDATE import_jobs SET claim = $3, due_at = $4
-            WHERE site = $1 AND id = $2 AND due_at <= $5 RETURNING {COLUMNS}",
-            due.site,
-            due.id,
-            id,
-            now + CLAIM_LIFETIME,
-            now
-        );
-        let job = self.fetch_optional(update, StoredImport::from_row).await?;
-        Ok(job.map(|job| ImportClaim { progress: Mutex::new(job.progress.clone()), job, id }))
+        self.transaction(vec![task, upsert]).await.map(drop)
     }
 
     pub(super) async fn count_import_report(&self, job: &StoredImport) -> StoreResult<u32> {

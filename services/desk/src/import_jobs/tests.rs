@@ -1,13 +1,14 @@
 //! Tests of import jobs, with a courier that plays the old desk.
 
-use super::ImportRunner;
+use super::runner::run_import;
 use super::settings::{ImportSettings, parse_login};
-use super::store::{CLAIM_LIFETIME, ImportRemark, StoredImport};
-use crate::store::TestStore;
+use super::store::{IMPORTS, ImportClaim, ImportRemark, StoredImport};
+use crate::store::TestDeskStore;
+use crate::task_queue::run_with_lease;
 use crate::test_api::TestApi;
 use crate::tests::operator_author;
 use async_trait::async_trait;
-use frontdesk_core::time::Millis;
+use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::import_jobs::{ImportKind, ImportProgress, OldDeskFailure};
 use frontdesk_desk_rpc::old_desks::{OldDeskAccess, OldDeskPage, OldDeskRecords, OldDesks};
 use frontdesk_desk_store::conformance::desk::add_sites;
@@ -79,25 +80,20 @@ fn login_at(url: &str) -> v1::ImportLogin {
     v1::ImportLogin { source, url: url.into(), token: "old".into(), ..Default::default() }
 }
 
-fn runner_of(api: &TestApi) -> ImportRunner {
-    ImportRunner {
-        context: api.context.clone(),
-        courier: Arc::new(TwoPageDesk),
-        targets: api.desk.import_targets.clone(),
-        wake_up: Arc::default(),
-    }
-}
+async fn run_job_due_at(api: &TestApi, now: Timestamp) -> v1::ImportJob {
+    let mut deps = api.context.clone();
+    deps.courier.old_desks = Arc::new(TwoPageDesk);
+    let lease = deps.desk.store.claim_task_due_at(IMPORTS, now).await.unwrap();
 
-async fn run_due_job(api: &TestApi) -> v1::ImportJob {
-    let runner = runner_of(api);
-    runner.run_import(runner.wait_for_claim().await).await;
+    let work = run_import(deps.clone(), api.desk.import_targets.clone(), lease.clone());
+    run_with_lease(&deps, lease, work).await;
     api.call(v1::ListImportsRequest {}).await.unwrap().imports.remove(0)
 }
 
 async fn start_until_token_expires(api: &TestApi) -> v1::ImportJob {
     let login = Some(login_at("shop.example"));
     api.call(v1::StartImportRequest { login, ..Default::default() }).await.unwrap();
-    run_due_job(api).await
+    run_job_due_at(api, api.context.clock.now()).await
 }
 
 async fn has_token(api: &TestApi) -> bool {
@@ -117,7 +113,7 @@ async fn expired_token_pauses_the_import_and_the_end_deletes_the_new_one() {
     let import_id = paused.import_id;
     let resume = v1::ResumeImportRequest { import_id, token: "fresh".into(), ..Default::default() };
     api.call(resume).await.unwrap();
-    let job = run_due_job(&api).await;
+    let job = run_job_due_at(&api, api.context.clock.now()).await;
 
     assert_eq!(job.state(), ImportJobState::Finished);
     assert_eq!((job.counts[2].imported, job.counts[2].rejected), (2, 2));
@@ -141,11 +137,9 @@ async fn cancelled_import_has_no_token() {
 async fn forgotten_import_loses_its_token_after_a_week() {
     let api = TestApi::start().await;
     start_until_token_expires(&api).await;
-    let store = &api.context.desk.store;
     let next_week = api.context.clock.now() + Millis::from_mins(7 * 24 * 60);
 
-    let due = store.find_next_import(next_week).await.unwrap().unwrap();
-    runner_of(&api).run_import(store.claim_import(&due, next_week).await.unwrap().unwrap()).await;
+    run_job_due_at(&api, next_week).await;
 
     assert!(!has_token(&api).await);
 }
@@ -159,7 +153,7 @@ fn pasted_address_is_cut_to_that_of_the_desk() {
 
 frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; expired_claim_passes_to_another_desk);
 
-async fn expired_claim_passes_to_another_desk(desk: &mut TestStore) {
+async fn expired_claim_passes_to_another_desk(desk: &mut TestDeskStore) {
     add_sites(desk, &["one"]).await;
     let now = at_minute(1);
     let settings = ImportSettings {
@@ -174,14 +168,19 @@ async fn expired_claim_passes_to_another_desk(desk: &mut TestStore) {
         StoredImport { site: site_id("one"), id: Uuid::nil(), settings, progress, tokens: None };
     desk.put_import_job(&job).await.unwrap();
 
-    let due = desk.find_next_import(now).await.unwrap().unwrap();
-    let first = desk.claim_import(&due, now).await.unwrap().unwrap();
-    assert!(desk.claim_import(&due, now).await.unwrap().is_none());
-    let second = desk.claim_import(&due, now + CLAIM_LIFETIME).await.unwrap().unwrap();
-    assert!(desk.execute(first.checkpoint()).await.is_err());
+    let claim_at = async |now| {
+        let lease = desk.claim_task_due_at(IMPORTS, now).await?;
+        let stored = desk.find_import_job(&job.site, job.id).await.unwrap()?;
+        Some(ImportClaim::new(stored, lease))
+    };
+    let first = claim_at(now).await.unwrap();
+    assert!(claim_at(now).await.is_none());
+    let second = claim_at(now + IMPORTS.lease).await.unwrap();
+    assert!(desk.transaction(first.checkpoint()).await.is_err());
 
-    let line = second.report_line("7", &ImportRemark::Rejection("odd\0".into()));
-    desk.transaction(vec![second.checkpoint(), line, second.release()]).await.unwrap();
+    let mut statements = second.checkpoint();
+    statements.push(second.report_line("7", &ImportRemark::Rejection("odd\0".into())));
+    desk.transaction(statements).await.unwrap();
     assert_eq!(desk.read_import_report(&job, 0).await.unwrap()[0].problem, "odd");
     desk.prune_import_report(&job).await.unwrap();
     assert_eq!(desk.count_import_report(&job).await, Ok(0));

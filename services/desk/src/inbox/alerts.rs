@@ -1,6 +1,6 @@
 //! The alerts of one staff member. They name conversations, and must never show their content.
 
-use crate::api::Call;
+use crate::api::ApiCall;
 use crate::error::DeskError;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, SiteId};
@@ -12,7 +12,7 @@ use frontdesk_desk_store::sql;
 use frontdesk_proto::v1;
 
 pub(super) async fn list_alerts(
-    call: Call,
+    call: ApiCall,
     _: v1::ListAlertsRequest,
 ) -> Result<v1::ListAlertsResponse, DeskError> {
     let agent = AgentId::from_uuid(call.caller.id);

@@ -1,6 +1,6 @@
 //! Reads the rows that keep a `ListIndex` current, and keeps the indexes that answer API calls.
 
-use crate::api::DeskContext;
+use crate::feature_deps::FeatureDeps;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{CompanyId, ConversationId, SiteId};
 use frontdesk_desk_core::inbox::{
@@ -134,7 +134,7 @@ impl CachedListIndexes {
     }
 }
 
-pub(super) fn create_cleanup_job(_: DeskContext, indexes: Arc<CachedListIndexes>) -> Job {
+pub(super) fn create_cleanup_job(_: FeatureDeps, indexes: Arc<CachedListIndexes>) -> Job {
     Job::every("desk.list_cleanup", CLEANUP_INTERVAL, move || {
         indexes.0.lock().retain(|_, cached| std::mem::take(&mut cached.is_used));
         std::future::ready(())

@@ -1,25 +1,14 @@
 //! Tells the workspaces of a site that its lists, or the data of a feature, have changed.
 
 use crate::error::DeskError;
-use crate::state::DeskState;
+use crate::site_records::SiteRecords;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_rpc::list_requests::micros_to_proto;
-use frontdesk_desk_store::desk::Statement;
 use frontdesk_desk_store::sql;
 use frontdesk_proto::v1;
 
-/// A method that does this often needs `BUDGET_BROADCASTS`.
-pub(crate) fn raise_feature_revision(site: &SiteId, feature: &str) -> Statement {
-    sql!(
-        "INSERT INTO feature_revisions (site, feature, revision) VALUES ($1, $2, 1)
-        ON CONFLICT (site, feature) DO UPDATE SET revision = feature_revisions.revision + 1",
-        site,
-        feature
-    )
-}
-
 pub(crate) async fn build_inbox_push(
-    desk: &DeskState,
+    desk: &SiteRecords,
     site: &SiteId,
 ) -> Result<v1::InboxPush, DeskError> {
     let select = sql!(

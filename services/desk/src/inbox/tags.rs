@@ -1,10 +1,11 @@
 //! Renames and merges tags. A tag exists only in its conversations, so each of them gets an event.
 
-use super::{MAX_PAGE_SIZE, load_summaries, open_list, raise_views_revision};
-use crate::api::{Call, CallTo, Handlers};
+use super::lists::{MAX_PAGE_SIZE, load_summaries, open_list};
+use crate::api::{ApiCall, CallTo, FeatureHandlers};
 use crate::configuration::SiteDocuments;
 use crate::error::DeskError;
 use crate::feature::Feature;
+use crate::feature_revisions::raise_views_revision;
 use frontdesk_core::conversation::{Command, CommandEnvelope, MAX_TAG_BYTES};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Origin, UserRole};
@@ -21,7 +22,7 @@ const CHANGES_AT_ONCE: usize = 16;
 pub(crate) const FEATURE: Feature<SiteDocuments> =
     Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
 
-fn add_handlers(handlers: &mut Handlers<SiteDocuments>) {
+fn add_handlers(handlers: &mut FeatureHandlers<SiteDocuments>) {
     handlers.add(rename_tag);
 }
 
@@ -74,7 +75,7 @@ async fn rename_tag(
 
 /// False if the conversation takes no more events.
 async fn replace_tag(
-    call: &Call,
+    call: &ApiCall,
     conversation: ConversationId,
     old: &str,
     new: &str,
@@ -87,7 +88,7 @@ async fn replace_tag(
     }
 }
 
-async fn rename_tag_in_views(call: &Call, old: &str, new: &str) -> Result<(), DeskError> {
+async fn rename_tag_in_views(call: &ApiCall, old: &str, new: &str) -> Result<(), DeskError> {
     let site = call.site();
     let select =
         sql!("SELECT id, query FROM saved_views WHERE site = $1 AND query LIKE '%tags%'", site);

@@ -1,7 +1,7 @@
 //! Compares the lists with their definitions on both databases, and tests saved views.
 
 use super::store::InboxList;
-use crate::store::TestStore;
+use crate::store::TestDeskStore;
 use crate::test_api::TestApi;
 use crate::test_chats::TestChats;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
@@ -44,7 +44,7 @@ fn me() -> AgentId {
 }
 
 /// The remainders of the ids mix all facts. Pairs start at the same time.
-async fn add_summaries(desk: &TestStore, count: u64) -> Vec<ConversationSummary> {
+async fn add_summaries(desk: &TestDeskStore, count: u64) -> Vec<ConversationSummary> {
     let chats = TestChats::new();
     let visitor = VisitorId::from_uuid(Uuid::max());
     let id = chats.start_conversation(visitor, "");
@@ -75,14 +75,14 @@ async fn add_summaries(desk: &TestStore, count: u64) -> Vec<ConversationSummary>
     summaries
 }
 
-async fn write_rows(desk: &TestStore, summaries: &[ConversationSummary], now_ms: u64) {
+async fn write_rows(desk: &TestDeskStore, summaries: &[ConversationSummary], now_ms: u64) {
     let rows: Vec<_> =
         summaries.iter().map(|one| InboxRow::of_summary(one, Timestamp::ZERO)).collect();
     let statements = inbox_row_statements(&SITE.id, &rows, Timestamp::from_millis(now_ms));
     desk.transaction(statements).await.unwrap();
 }
 
-async fn alert_keeps_its_time_and_reaches_the_responsible_people(desk: &mut TestStore) {
+async fn alert_keeps_its_time_and_reaches_the_responsible_people(desk: &mut TestDeskStore) {
     // Only the second is in sales, and only the third is mine.
     let summaries = add_summaries(desk, 3).await;
     let raise = async |alert: Option<AlertKind>, overdue_targets: u32| {
@@ -122,7 +122,7 @@ async fn alert_keeps_its_time_and_reaches_the_responsible_people(desk: &mut Test
     assert_eq!(list(me(), true).await.total_size, 0);
 }
 
-fn open_list(store: &TestStore, request: Value) -> InboxList<'_> {
+fn open_list(store: &TestDeskStore, request: Value) -> InboxList<'_> {
     let request = from_value(request).unwrap();
     let filter = parse_list_filter(&request, &SITE, me()).unwrap();
     let now = Timestamp::from_millis(60_000);
@@ -144,7 +144,7 @@ async fn read_all_pages(list: &InboxList<'_>) -> Vec<u128> {
     rows.iter().map(|(_, id)| id.as_uuid().as_u128()).collect()
 }
 
-async fn lists_agree_with_their_definitions(desk: &mut TestStore) {
+async fn lists_agree_with_their_definitions(desk: &mut TestDeskStore) {
     add_summaries(desk, 120).await;
     let check = async |request: Value, is_listed: fn(i32) -> bool| {
         let mut list = open_list(desk, request.clone());
@@ -177,7 +177,7 @@ async fn lists_agree_with_their_definitions(desk: &mut TestStore) {
 }
 
 /// Gives about a third of the conversations the facts of another one, and a new phase and times.
-async fn shuffle_rows(desk: &TestStore, summaries: &[ConversationSummary], round: u32) {
+async fn shuffle_rows(desk: &TestDeskStore, summaries: &[ConversationSummary], round: u32) {
     use ListedPhase::{Assigned, Erased, Inbox, Resolved, Snoozed, Waiting};
     let alerts = [None, Some(AlertKind::Unassigned), Some(AlertKind::Undelivered)];
 
@@ -210,7 +210,7 @@ async fn shuffle_rows(desk: &TestStore, summaries: &[ConversationSummary], round
 }
 
 /// Each for a supervisor, for an agent, and for agents who are limited to queues.
-fn open_sample_lists(desk: &TestStore) -> Vec<InboxList<'_>> {
+fn open_sample_lists(desk: &TestDeskStore) -> Vec<InboxList<'_>> {
     let requests = [
         json!({ "assignee": "me", "order": "LIST_ORDER_ACTIVITY" }),
         json!({ "assignee": "none", "order": "LIST_ORDER_WAITING" }),
@@ -237,7 +237,7 @@ fn open_sample_lists(desk: &TestStore) -> Vec<InboxList<'_>> {
     lists
 }
 
-async fn index_agrees_with_the_sql_after_random_changes(desk: &mut TestStore) {
+async fn index_agrees_with_the_sql_after_random_changes(desk: &mut TestDeskStore) {
     let summaries = add_summaries(desk, 120).await;
     let sales = ReadableQueues::Only(vec!["sales".parse().unwrap()]);
     let mut index = ListIndex::new(1_000);
@@ -278,7 +278,7 @@ async fn index_agrees_with_the_sql_after_random_changes(desk: &mut TestStore) {
     }
 }
 
-async fn conversation_that_is_reopened_during_a_call_is_listed(desk: &mut TestStore) {
+async fn conversation_that_is_reopened_during_a_call_is_listed(desk: &mut TestDeskStore) {
     let mut summaries = add_summaries(desk, 1).await;
     let list = open_list(desk, json!({}));
     let unresolved = list.find_unresolved(None, 7).await.unwrap();
@@ -290,13 +290,13 @@ async fn conversation_that_is_reopened_during_a_call_is_listed(desk: &mut TestSt
     assert_eq!((page.rows.len(), page.total), (1, 1));
 }
 
-async fn count_stops_after_a_thousand_resolved_conversations(desk: &mut TestStore) {
+async fn count_stops_after_a_thousand_resolved_conversations(desk: &mut TestDeskStore) {
     add_summaries(desk, 1_300).await;
     let page = open_list(desk, json!({})).find_page(None, 1, None).await.unwrap();
     assert_eq!((page.total, page.is_total_capped), (1_260, true));
 }
 
-async fn changes_survive_an_earlier_clock_and_a_late_writer(desk: &mut TestStore) {
+async fn changes_survive_an_earlier_clock_and_a_late_writer(desk: &mut TestDeskStore) {
     let old = add_summaries(desk, 3).await;
     let list = open_list(desk, json!({}));
     let mut since = 0;

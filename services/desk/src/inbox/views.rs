@@ -1,19 +1,22 @@
 //! Built-in and saved views with their counts.
 
 use super::changes::CachedListIndexes;
+use super::lists::open_list;
 use super::store::SELECT_IDS;
-use super::{open_list, raise_feature_revision};
-use crate::api::{Call, CallTo, Handlers};
+use crate::api::{ApiCall, CallTo, FeatureHandlers};
 use crate::error::DeskError;
-use crate::state::DeskState;
+use crate::feature_revisions::raise_views_revision;
+use crate::site_records::SiteRecords;
+use crate::store::DeskStore;
 use crate::validate::normalize_name;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_desk_rpc::desk_api::AgentsListViews;
-use frontdesk_desk_rpc::list_requests::{VIEWS_FEATURE, check_lasting_query, sorting_from_proto};
-use frontdesk_desk_store::desk::{Row, Statement, StoreResult, Value, as_json};
+use frontdesk_desk_rpc::list_requests::{check_lasting_query, sorting_from_proto};
+use frontdesk_desk_store::desk::{Row, Statement, StoreResult, Value, as_json, as_list};
 use frontdesk_desk_store::sql;
 use frontdesk_proto::v1::{self, ListConversationsRequest, ListOrder, ListedState};
 use frontdesk_rpc::ApiError;
+use std::collections::BTreeMap;
 use uuid::Uuid;
 
 /// For each account, and shared.
@@ -29,20 +32,15 @@ const BUILT_IN_VIEWS: [(&str, ListedState, &str, &str, ListOrder); 5] = [
     ("all", ListedState::Open, "", "", ListOrder::Activity),
 ];
 
-pub(super) fn add_handlers(handlers: &mut Handlers<CachedListIndexes>) {
+pub(super) fn add_handlers(handlers: &mut FeatureHandlers<CachedListIndexes>) {
     handlers.add(list_views);
     handlers.add_idempotent(create_view);
     handlers.add(update_view);
     handlers.add(delete_view);
 }
 
-/// Makes the gateways load their workspaces' views and unread reviews again.
-pub(crate) fn raise_views_revision(site: &SiteId) -> Statement {
-    raise_feature_revision(site, VIEWS_FEATURE)
-}
-
 pub(crate) async fn load_list_views(
-    desk: &DeskState,
+    desk: &SiteRecords,
     site: &SiteId,
     agents: &[AgentId],
 ) -> Result<AgentsListViews, DeskError> {
@@ -102,12 +100,12 @@ async fn list_views(
 }
 
 /// Returns the view, if the statement returns one.
-async fn store_view_change(call: &Call, change: Statement) -> StoreResult<Option<v1::View>> {
+async fn store_view_change(call: &ApiCall, change: Statement) -> StoreResult<Option<v1::View>> {
     let statements = vec![change, raise_views_revision(call.site())];
     call.desk.store.transaction(statements).await?.first_mut().map(read_view).transpose()
 }
 
-async fn create_view(call: Call, request: v1::CreateViewRequest) -> Result<v1::View, DeskError> {
+async fn create_view(call: ApiCall, request: v1::CreateViewRequest) -> Result<v1::View, DeskError> {
     if request.shared && !call.caller.role.may_supervise() {
         return Err(DeskError::Forbidden("only a supervisor may share a view".into()));
     }
@@ -129,7 +127,7 @@ async fn create_view(call: Call, request: v1::CreateViewRequest) -> Result<v1::V
     Ok(store_view_change(&call, insert).await?.ok_or_else(full)?)
 }
 
-async fn update_view(call: Call, request: v1::UpdateViewRequest) -> Result<v1::View, DeskError> {
+async fn update_view(call: ApiCall, request: v1::UpdateViewRequest) -> Result<v1::View, DeskError> {
     let query = match &request.query {
         Some(query) => check_query(&call, query).await?,
         None => Value::Null,
@@ -148,7 +146,7 @@ async fn update_view(call: Call, request: v1::UpdateViewRequest) -> Result<v1::V
 }
 
 async fn delete_view(
-    call: Call,
+    call: ApiCall,
     request: v1::DeleteViewRequest,
 ) -> Result<v1::DeleteViewResponse, DeskError> {
     let delete = sql!(
@@ -163,7 +161,7 @@ async fn delete_view(
 }
 
 /// Returns the query as it is stored.
-async fn check_query(call: &Call, query: &ListConversationsRequest) -> Result<Value, DeskError> {
+async fn check_query(call: &ApiCall, query: &ListConversationsRequest) -> Result<Value, DeskError> {
     open_list(call, query).await?;
     check_lasting_query(query)?;
     Ok(as_json(query))
@@ -177,4 +175,22 @@ fn read_view(row: &mut Row) -> StoreResult<v1::View> {
         shared: row.read()?,
         unresolved_count: 0,
     })
+}
+
+impl DeskStore {
+    /// Leaves out agents who have none. It stands here because `reviews` builds on this feature.
+    async fn count_unread_reviews(
+        &self,
+        site: &SiteId,
+        agents: &[AgentId],
+    ) -> StoreResult<BTreeMap<AgentId, u32>> {
+        let count = sql!(
+            "SELECT agent, count(*) FROM reviews
+            WHERE site = $1 AND agent = ANY($2) AND is_unread GROUP BY agent",
+            site,
+            as_list(agents)
+        );
+        let read = |row: &mut Row| Ok((row.read::<AgentId>()?, row.read::<u32>()?));
+        Ok(self.fetch_all(count, read).await?.into_iter().collect())
+    }
 }

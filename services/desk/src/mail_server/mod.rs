@@ -3,7 +3,7 @@
 
 pub(crate) mod store;
 
-use crate::api::{Call, Handlers, parse_optional};
+use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::email_address::EmailAddress;
@@ -40,7 +40,7 @@ const PERSONAL_DATA: &[PersonalData] = &[
 const EMAILS_PER_PAGE: u32 = 50;
 const MAX_SIGNATURE_CHARS: usize = 500;
 
-fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(get_mail_server_status);
     handlers.add(send_test_email);
     handlers.add(get_mailbox_status);
@@ -51,14 +51,14 @@ fn add_handlers(handlers: &mut Handlers) {
 }
 
 async fn get_mail_server_status(
-    call: Call,
+    call: ApiCall,
     _: v1::GetMailServerStatusRequest,
 ) -> Result<v1::GetMailServerStatusResponse, DeskError> {
     Ok(call.courier.outgoing_email.check_mail_server().await?)
 }
 
 async fn send_test_email(
-    call: Call,
+    call: ApiCall,
     request: v1::SendTestEmailRequest,
 ) -> Result<v1::SendTestEmailResponse, DeskError> {
     let to = request.email.trim().parse::<EmailAddress>();
@@ -68,21 +68,21 @@ async fn send_test_email(
 }
 
 async fn get_mailbox_status(
-    call: Call,
+    call: ApiCall,
     _: v1::GetMailboxStatusRequest,
 ) -> Result<v1::MailboxStatus, DeskError> {
     Ok(call.courier.incoming_email.describe_mailbox(call.site()).await?)
 }
 
 /// A filtered email has no queue, so limited and restricted agents see none.
-async fn may_see_kept_out_emails(call: &Call) -> Result<bool, DeskError> {
+async fn may_see_kept_out_emails(call: &ApiCall) -> Result<bool, DeskError> {
     let site = call.desk.load_site_config(call.site()).await?;
     let role = call.caller.role;
     Ok(role.may_supervise() || role.may_pick() && !site.privacy.limit_agents_to_own_queues)
 }
 
 async fn list_kept_out_emails(
-    call: Call,
+    call: ApiCall,
     request: v1::ListKeptOutEmailsRequest,
 ) -> Result<v1::ListKeptOutEmailsResponse, DeskError> {
     let skipped: u32 = parse_optional("page_token", &request.page_token)?.unwrap_or(0);
@@ -102,7 +102,7 @@ async fn list_kept_out_emails(
 }
 
 async fn restore_kept_out_email(
-    call: Call,
+    call: ApiCall,
     request: v1::RestoreKeptOutEmailRequest,
 ) -> Result<v1::RestoreKeptOutEmailResponse, DeskError> {
     let store = &call.desk.store;
@@ -127,7 +127,7 @@ async fn restore_kept_out_email(
 }
 
 async fn get_own_email_signature(
-    call: Call,
+    call: ApiCall,
     _: v1::GetOwnEmailSignatureRequest,
 ) -> Result<v1::EmailSignature, DeskError> {
     let text = call.desk.store.read_email_signature(call.site(), call.author.id).await?;
@@ -135,7 +135,7 @@ async fn get_own_email_signature(
 }
 
 async fn set_own_email_signature(
-    call: Call,
+    call: ApiCall,
     request: v1::SetOwnEmailSignatureRequest,
 ) -> Result<v1::EmailSignature, DeskError> {
     let text = request.text.trim().replace(|c: char| c.is_control() && c != '\n', "");

@@ -276,7 +276,7 @@ pub(super) async fn erase_emails(store: DeskStore, erasure: DataErasure<'_>) -> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::TestStore;
+    use crate::store::TestDeskStore;
     use frontdesk_desk_store::conformance::desk::add_sites;
     use frontdesk_fakes::{at_minute, conversation_id};
     use frontdesk_store::conformance::sample_data::site_id;
@@ -293,7 +293,7 @@ mod tests {
         KeptOutSources { writer, whole, without_files: RawEmail::from_bytes(b"text".to_vec()) }
     }
 
-    async fn agents_find_no_bounce(desk: &mut TestStore) {
+    async fn agents_find_no_bounce(desk: &mut TestDeskStore) {
         add_sites(desk, &["one"]).await;
         let site = site_id("one");
         let email = |id: &str| KeptOutEmail { id: id.into(), reason: id.into(), ..<_>::default() };
@@ -310,7 +310,9 @@ mod tests {
         assert_eq!(desk.list_kept_out_emails(&site, true, 0, 9).await, Ok(vec![email("bounce")]));
     }
 
-    async fn erasure_of_a_conversation_takes_its_bounce_but_no_foreign_reply(desk: &mut TestStore) {
+    async fn erasure_of_a_conversation_takes_its_bounce_but_no_foreign_reply(
+        desk: &mut TestDeskStore,
+    ) {
         add_sites(desk, &["one"]).await;
         let site = site_id("one");
         let email = |id: &str| KeptOutEmail {
@@ -329,7 +331,7 @@ mod tests {
         assert_eq!(desk.list_kept_out_emails(&site, true, 0, 9).await, Ok(vec![email("blocked")]));
     }
 
-    async fn kept_out_emails_expire(desk: &mut TestStore) {
+    async fn kept_out_emails_expire(desk: &mut TestDeskStore) {
         add_sites(desk, &["one", "two"]).await;
         let site = site_id("one");
         let email = |id: &str| KeptOutEmail { id: id.into(), sender: id.into(), ..<_>::default() };

@@ -1,7 +1,7 @@
 //! The API of a site's mailboxes. The desk stores the connections, and the courier uses them. No
 //! answer and no audit entry contains a secret.
 
-use crate::api::{Call, CallTo, Handlers};
+use crate::api::{ApiCall, CallTo, FeatureHandlers};
 use crate::configuration::{MailboxServers, SiteDocuments};
 use crate::error::DeskError;
 use crate::feature::Feature;
@@ -19,13 +19,13 @@ use serde_json::json;
 pub(crate) const FEATURE: Feature<SiteDocuments> =
     Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
 
-fn add_handlers(handlers: &mut Handlers<SiteDocuments>) {
+fn add_handlers(handlers: &mut FeatureHandlers<SiteDocuments>) {
     handlers.add(list_mailboxes);
     handlers.add(connect_mailbox);
     handlers.add(test_mailbox);
 }
 
-async fn load_site(call: &Call) -> Result<SiteConfig, DeskError> {
+async fn load_site(call: &ApiCall) -> Result<SiteConfig, DeskError> {
     Ok(call.desk.store.find_site(call.site()).await?.ok_or(DeskError::NotFound("site"))?.value)
 }
 
@@ -34,7 +34,7 @@ fn parse_address(text: &str) -> Result<EmailAddress, ApiError> {
 }
 
 async fn list_mailboxes(
-    call: Call,
+    call: ApiCall,
     _: v1::ListMailboxesRequest,
 ) -> Result<v1::ListMailboxesResponse, DeskError> {
     let site = load_site(&call).await?;
@@ -100,7 +100,7 @@ async fn connect_mailbox(
 }
 
 async fn test_mailbox(
-    call: Call,
+    call: ApiCall,
     request: v1::TestMailboxRequest,
 ) -> Result<v1::TestMailboxResponse, DeskError> {
     let address = parse_address(&request.address)?;

@@ -1,19 +1,19 @@
 //! A site's switch for the embedding model that the assistant runs itself.
 
-use crate::api::{Call, Handlers};
+use crate::api::{ApiCall, FeatureHandlers};
 use crate::error::DeskError;
 use frontdesk_desk_core::health::HealthSubject;
 use frontdesk_desk_core::models::{BuiltInModelState, ModelJob};
 use frontdesk_proto::v1::{self, BuiltInModelPhase as Phase};
 use serde_json::json;
 
-pub(super) fn add_handlers(handlers: &mut Handlers) {
+pub(super) fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(get_built_in_model);
     handlers.add(set_built_in_model);
 }
 
 async fn get_built_in_model(
-    call: Call,
+    call: ApiCall,
     _: v1::GetBuiltInModelRequest,
 ) -> Result<v1::GetBuiltInModelResponse, DeskError> {
     let site = call.desk.store.find_site(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
@@ -44,7 +44,7 @@ async fn get_built_in_model(
 }
 
 async fn set_built_in_model(
-    call: Call,
+    call: ApiCall,
     request: v1::SetBuiltInModelRequest,
 ) -> Result<v1::SetBuiltInModelResponse, DeskError> {
     let change = call.desk.change_site_outside_document(call.site(), |config| {

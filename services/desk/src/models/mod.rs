@@ -2,10 +2,10 @@
 
 mod built_in;
 
-use crate::api::{Call, Handlers};
+use crate::api::{ApiCall, FeatureHandlers};
 use crate::error::DeskError;
 use crate::feature::Feature;
-use crate::state::DeskState;
+use crate::site_records::SiteRecords;
 use crate::store::DeskStore;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::model_usage::ModelUsage;
@@ -31,7 +31,7 @@ pub(crate) const FEATURE: Feature = Feature {
 
 const DAY_MS: u64 = 86_400_000;
 
-fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(get_models);
     handlers.add(set_model);
     handlers.add(set_model_budget);
@@ -39,14 +39,14 @@ fn add_handlers(handlers: &mut Handlers) {
 }
 
 pub(crate) async fn read_settings(
-    desk: &DeskState,
+    desk: &SiteRecords,
     site: &SiteId,
 ) -> Result<ModelSettings, DeskError> {
     Ok(desk.find_site_config(site).await?.ok_or(DeskError::NotFound("site"))?.models.clone())
 }
 
 pub(crate) async fn reserve_call(
-    desk: &DeskState,
+    desk: &SiteRecords,
     site: &SiteId,
     job: ModelJob,
     caller: ModelCaller,
@@ -80,7 +80,7 @@ pub(crate) async fn reserve_call(
 }
 
 pub(crate) async fn count_usage(
-    desk: &DeskState,
+    desk: &SiteRecords,
     site: &SiteId,
     usage: ModelUsage,
 ) -> Result<(), DeskError> {
@@ -100,7 +100,7 @@ fn parse_job(name: &str) -> Result<ModelJob, DeskError> {
     }
 }
 
-async fn get_models(call: Call, _: v1::GetModelsRequest) -> Result<v1::SiteModels, DeskError> {
+async fn get_models(call: ApiCall, _: v1::GetModelsRequest) -> Result<v1::SiteModels, DeskError> {
     let store = &call.desk.store;
     let site = call.site();
     let day = call.author.at.as_millis() / DAY_MS;
@@ -137,7 +137,10 @@ fn is_model_url(text: &str) -> bool {
         .is_ok_and(|url| url.query_pairs().all(|(name, _)| name == "api-version"))
 }
 
-async fn set_model(call: Call, request: v1::SetModelRequest) -> Result<v1::SiteModels, DeskError> {
+async fn set_model(
+    call: ApiCall,
+    request: v1::SetModelRequest,
+) -> Result<v1::SiteModels, DeskError> {
     let job = parse_job(&request.job)?;
     let key = request.api_key.trim();
     let url = request.url.trim().trim_end_matches('/');
@@ -168,7 +171,7 @@ async fn set_model(call: Call, request: v1::SetModelRequest) -> Result<v1::SiteM
 }
 
 async fn set_model_budget(
-    call: Call,
+    call: ApiCall,
     request: v1::SetModelBudgetRequest,
 ) -> Result<v1::SiteModels, DeskError> {
     let change = call.desk.change_site_outside_document(call.site(), |config| {
@@ -189,7 +192,7 @@ async fn set_model_budget(
 }
 
 async fn test_model(
-    call: Call,
+    call: ApiCall,
     request: v1::TestModelRequest,
 ) -> Result<v1::TestModelResponse, DeskError> {
     call.assistant.test_model(call.site(), parse_job(&request.job)?).await?;
@@ -240,7 +243,7 @@ impl DeskStore {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::TestStore;
+    use crate::store::TestDeskStore;
     use crate::test_api::TestApi;
     use frontdesk_desk_core::models::ModelCaller::{Assistant, Staff};
     use frontdesk_desk_store::conformance::desk::add_sites;
@@ -248,7 +251,7 @@ mod tests {
 
     frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; budget_lasts_for_a_site_and_a_day);
 
-    async fn budget_lasts_for_a_site_and_a_day(desk: &mut TestStore) {
+    async fn budget_lasts_for_a_site_and_a_day(desk: &mut TestDeskStore) {
         add_sites(desk, &["one", "two"]).await;
         let usage = ModelUsage { calls: 1, tokens: 1, millis: 1 };
         let roomy = ModelUsage { calls: 9, tokens: 9, millis: 9 };

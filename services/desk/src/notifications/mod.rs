@@ -1,6 +1,6 @@
 //! Keeps which emails each agent wants, and which events they know of. The courier sends the emails.
 
-use crate::api::{Call, Handlers};
+use crate::api::{ApiCall, FeatureHandlers};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::store::DeskStore;
@@ -34,14 +34,14 @@ const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Erased {
 /// A forgotten one costs at most one needless email.
 const MAX_DISMISSALS_OF_ACCOUNT: u32 = 200;
 
-fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(get_own_notifications);
     handlers.add(set_own_notifications);
     handlers.add(dismiss_own_notifications);
 }
 
 async fn get_own_notifications(
-    call: Call,
+    call: ApiCall,
     _: v1::GetOwnNotificationsRequest,
 ) -> Result<v1::NotificationChoices, DeskError> {
     let muted = call.desk.store.read_muted_notifications(call.site(), call.author.id).await?;
@@ -49,7 +49,7 @@ async fn get_own_notifications(
 }
 
 async fn set_own_notifications(
-    call: Call,
+    call: ApiCall,
     request: v1::SetOwnNotificationsRequest,
 ) -> Result<v1::NotificationChoices, DeskError> {
     let muted: BTreeSet<_> = request.muted().filter_map(notification_kind_from_proto).collect();
@@ -72,7 +72,7 @@ fn choices_to_proto(muted: &BTreeSet<NotificationKind>) -> v1::NotificationChoic
 
 /// It needs no access to the conversation, because it reveals nothing and affects only the caller.
 async fn dismiss_own_notifications(
-    call: Call,
+    call: ApiCall,
     request: v1::DismissNotificationsRequest,
 ) -> Result<v1::DismissNotificationsResponse, DeskError> {
     let id = request.conversation_id.parse()?;
@@ -158,14 +158,14 @@ async fn erase_dismissals(store: DeskStore, erasure: DataErasure<'_>) -> StoreRe
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::TestStore;
+    use crate::store::TestDeskStore;
     use frontdesk_desk_store::conformance::desk::add_sites;
     use frontdesk_fakes::{at_minute, conversation_id};
     use frontdesk_store::conformance::sample_data::site_id;
 
     frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; dismissal_never_moves_back);
 
-    async fn dismissal_never_moves_back(desk: &mut TestStore) {
+    async fn dismissal_never_moves_back(desk: &mut TestDeskStore) {
         add_sites(desk, &["one"]).await;
         let site = site_id("one");
         let agent = AgentId::from_uuid(uuid::Uuid::from_u128(1));

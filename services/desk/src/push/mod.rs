@@ -2,7 +2,7 @@
 
 mod store;
 
-use crate::api::{Call, Handlers};
+use crate::api::{ApiCall, FeatureHandlers};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use base64::Engine as _;
@@ -24,7 +24,7 @@ pub(crate) const FEATURE: Feature = Feature {
     jobs: &[],
 };
 
-fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(ensure_push_key);
     handlers.add(set_own_push_subscription);
     handlers.add(delete_own_push_subscription);
@@ -33,7 +33,7 @@ fn add_handlers(handlers: &mut Handlers) {
 
 /// Also replaces a key that has become unreadable. Pages then subscribe again by themselves.
 async fn ensure_push_key(
-    call: Call,
+    call: ApiCall,
     _: v1::EnsurePushKeyRequest,
 ) -> Result<v1::EnsurePushKeyResponse, DeskError> {
     let store = &call.desk.store;
@@ -49,7 +49,7 @@ async fn ensure_push_key(
     change.await.map(|public_key| v1::EnsurePushKeyResponse { public_key })
 }
 
-fn generate_push_key(call: &Call) -> Option<PushKey> {
+fn generate_push_key(call: &ApiCall) -> Option<PushKey> {
     let algorithm = &ECDSA_P256_SHA256_FIXED_SIGNING;
     let random = SystemRandom::new();
     let encoded = EcdsaKeyPair::generate_pkcs8(algorithm, &random).ok()?;
@@ -63,7 +63,7 @@ fn generate_push_key(call: &Call) -> Option<PushKey> {
 }
 
 async fn set_own_push_subscription(
-    call: Call,
+    call: ApiCall,
     request: v1::SetOwnPushSubscriptionRequest,
 ) -> Result<v1::SetOwnPushSubscriptionResponse, DeskError> {
     let url = parse_webhook_url(&request.endpoint)
@@ -99,7 +99,7 @@ fn decode_key(field: &str, text: &str, length: usize) -> Result<Vec<u8>, ApiErro
 }
 
 async fn delete_own_push_subscription(
-    call: Call,
+    call: ApiCall,
     _: v1::DeleteOwnPushSubscriptionRequest,
 ) -> Result<v1::DeleteOwnPushSubscriptionResponse, DeskError> {
     let delete = sql!(
@@ -113,7 +113,7 @@ async fn delete_own_push_subscription(
 }
 
 async fn send_test_push(
-    call: Call,
+    call: ApiCall,
     _: v1::SendTestPushRequest,
 ) -> Result<v1::SendTestPushResponse, DeskError> {
     let store = &call.desk.store;

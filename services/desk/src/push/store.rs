@@ -1,6 +1,6 @@
 //! The statements about subscriptions. No list may contain one whose sign-in has ended.
 
-use crate::inbox::raise_feature_revision;
+use crate::feature_revisions::raise_feature_revision;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::AgentProfile;
@@ -143,13 +143,13 @@ mod tests {
     use super::*;
     use crate::account_store::revoke_tokens_statement;
     use crate::accounts::store_tests::{add_account, sample_account};
-    use crate::store::TestStore;
+    use crate::store::TestDeskStore;
     use frontdesk_desk_rpc::sign_in::NewSignIn;
     use frontdesk_desk_store::conformance::desk::add_sites;
 
     frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; subscription_ends_with_its_sign_in);
 
-    async fn subscription_ends_with_its_sign_in(desk: &mut TestStore) {
+    async fn subscription_ends_with_its_sign_in(desk: &mut TestDeskStore) {
         add_sites(desk, &["one"]).await;
         let mut kim = sample_account("one", 1, "a@b");
         kim.profile.queues = vec!["sales".parse().unwrap()];

@@ -1,7 +1,6 @@
 //! Counts what readers of the help centre do. A count never names a visitor.
 
-use super::{DAY_MILLIS, RECENT_DAYS};
-use crate::api::Call;
+use crate::api::ApiCall;
 use crate::error::DeskError;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{ArticleId, SiteId};
@@ -13,6 +12,9 @@ use frontdesk_proto::v1;
 
 /// For each site and kind. Later signals of the day are dropped.
 const MAX_SUBJECTS_PER_DAY: u32 = 1_000;
+
+pub(super) const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
+pub(super) const RECENT_DAYS: u64 = 30;
 
 pub(crate) enum HelpSignal {
     Helped(ArticleId),
@@ -78,7 +80,7 @@ impl DeskStore {
 }
 
 pub(super) async fn get_help_signals(
-    call: Call,
+    call: ApiCall,
     _: v1::GetHelpSignalsRequest,
 ) -> Result<v1::HelpSignals, DeskError> {
     let sum = |kind: &'static str| call.desk.store.sum_help_signals(call.site(), kind);
@@ -93,13 +95,13 @@ pub(super) async fn get_help_signals(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::TestStore;
+    use crate::store::TestDeskStore;
     use frontdesk_desk_store::conformance::desk::add_sites;
     use frontdesk_store::conformance::sample_data::site_id;
 
     frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; searches_are_anonymous_and_expire);
 
-    async fn searches_are_anonymous_and_expire(desk: &mut TestStore) {
+    async fn searches_are_anonymous_and_expire(desk: &mut TestDeskStore) {
         add_sites(desk, &["one"]).await;
         let site = site_id("one");
         let on_day = |day: u64| Timestamp::from_millis(day * DAY_MILLIS);

@@ -1,9 +1,8 @@
 //! The table of sorted questions. Each change raises the articles' revision, so matchers learn again.
 
-use super::FirstQuestion;
 use crate::articles::raise_revision;
 use crate::store::DeskStore;
-use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::ids::{ArticleId, ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::article_matcher::{Passage, PassageKind};
 use frontdesk_desk_store::desk::{
@@ -119,10 +118,19 @@ pub(super) async fn erase_questions(store: DeskStore, erasure: DataErasure<'_>) 
     }
 }
 
+#[derive(Clone)]
+pub(crate) struct FirstQuestion {
+    pub(crate) conversation: ConversationId,
+    pub(crate) at: Timestamp,
+    pub(crate) text: String,
+    /// The team's choice.
+    pub(crate) article: Option<ArticleId>,
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::TestStore;
+    use crate::store::TestDeskStore;
     use frontdesk_core::ids::Seq;
     use frontdesk_desk_store::conformance::desk::add_sites;
     use frontdesk_desk_store::desk::{ReportShare, report_share_statements};
@@ -130,7 +138,7 @@ mod tests {
 
     frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; samples_sorts_and_erases);
 
-    async fn samples_sorts_and_erases(desk: &mut TestStore) {
+    async fn samples_sorts_and_erases(desk: &mut TestDeskStore) {
         add_sites(desk, &["one", "two"]).await;
         let site = site_id("one");
         let at = Timestamp::from_millis(2);

@@ -1,6 +1,6 @@
 //! Tells what the assistant would do, and how often it is right. Nothing reaches a customer.
 
-use crate::api::Call;
+use crate::api::ApiCall;
 use crate::error::DeskError;
 use frontdesk_desk_core::article_matcher::ArticleMatch;
 use frontdesk_desk_core::assistant::AssistantOutcome;
@@ -8,7 +8,7 @@ use frontdesk_desk_core::sorted_questions::Accuracy;
 use frontdesk_proto::v1;
 
 /// Also returns the precision that the site asks for.
-pub(super) async fn measure_accuracy(call: &Call) -> Result<(Accuracy, u8), DeskError> {
+pub(super) async fn measure_accuracy(call: &ApiCall) -> Result<(Accuracy, u8), DeskError> {
     let site = call.desk.load_site_config(call.site()).await?;
     let wanted_percent = site.rules.assistant.precision;
     Ok((call.assistant.measure_accuracy(call.site(), wanted_percent).await?, wanted_percent))
@@ -31,7 +31,7 @@ pub(super) fn describe_matches(
 }
 
 pub(super) async fn get_assistant_accuracy(
-    call: Call,
+    call: ApiCall,
     _: v1::GetAssistantAccuracyRequest,
 ) -> Result<v1::AssistantAccuracy, DeskError> {
     let (accuracy, wanted_percent) = measure_accuracy(&call).await?;

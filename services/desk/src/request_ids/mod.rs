@@ -1,7 +1,7 @@
 //! Makes calls that create something idempotent. A call with a known request id gets the random bytes
 //! of the first one, so its handler takes it for a repetition. With other content it is a conflict.
 
-use crate::api::{Call, CallTo, Handlers};
+use crate::api::{ApiCall, CallTo, FeatureHandlers};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::problem;
@@ -34,7 +34,7 @@ const KEPT_FOR: Millis = Millis::from_mins(30 * 24 * 60);
 /// Enough to notice a mistake, and too few to recover an erased text or a masked card number.
 const CONTENT_HASH_BYTES: usize = 3;
 
-impl<State: Send + Sync + 'static> Handlers<'_, State> {
+impl<State: Send + Sync + 'static> FeatureHandlers<'_, State> {
     /// Like `add`, for a request with `request_id`. The handler derives ids from `random_bytes`.
     pub(crate) fn add_idempotent<C, R, F>(&mut self, handler: fn(C, R) -> F)
     where
@@ -43,7 +43,7 @@ impl<State: Send + Sync + 'static> Handlers<'_, State> {
         F: Future<Output = Result<R::Answer, DeskError>> + Send + 'static,
     {
         let feature = self.state.clone();
-        self.table.add(move |mut call: Call, request: R| async move {
+        self.table.add(move |mut call: ApiCall, request: R| async move {
             let desk = call.desk.clone();
             let content = json!(request);
             let release = claim_request_id(&mut call, R::PATH, content).await?;
@@ -54,7 +54,7 @@ impl<State: Send + Sync + 'static> Handlers<'_, State> {
             if let Some(release) = release
                 && answer.as_ref().is_err_and(has_created_nothing)
             {
-                desk.store.execute(release).await.map_err(DeskError::from)?;
+                desk.store.execute(release).await?;
             }
             answer
         });
@@ -67,7 +67,7 @@ fn has_created_nothing(error: &ApiError) -> bool {
 
 /// For the first call with an id, returns the statement that frees the id again.
 async fn claim_request_id(
-    call: &mut Call,
+    call: &mut ApiCall,
     method: &str,
     mut request: Value,
 ) -> Result<Option<Statement>, DeskError> {

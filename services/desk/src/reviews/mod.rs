@@ -4,16 +4,16 @@ mod sample;
 mod saving;
 mod store;
 
-use crate::api::{Call, Handlers, parse_optional};
+use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::error::DeskError;
 use crate::feature::Feature;
-use crate::inbox::raise_views_revision;
-use frontdesk_desk_core::reviews::ScorecardConfig;
+use crate::feature_revisions::raise_views_revision;
 use frontdesk_desk_store::desk::{CustomerExport, FeatureTables, PersonalData, Statement, as_list};
 use frontdesk_desk_store::{searched_texts, sql};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::schema;
+use saving::scorecard_to_proto;
 use store::{erase_comments, export_comments};
 use uuid::Uuid;
 
@@ -44,23 +44,13 @@ const PERSONAL_DATA: &[PersonalData] = &[
 
 const PAGE_SIZE: usize = 50;
 
-fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(list_reviews);
     handlers.add(saving::set_review);
     handlers.add(sample::get_review_sample);
 }
 
-fn scorecard_to_proto(scorecard: &ScorecardConfig) -> v1::Scorecard {
-    let categories = scorecard.categories.iter().map(|category| v1::ScorecardCategory {
-        name: category.name.clone(),
-        scale: category.scale,
-        weight: category.weight,
-        critical: category.critical,
-    });
-    v1::Scorecard { name: scorecard.name.clone(), categories: categories.collect() }
-}
-
-fn select_page(call: &Call, request: &v1::ListReviewsRequest) -> Result<Statement, ApiError> {
+fn select_page(call: &ApiCall, request: &v1::ListReviewsRequest) -> Result<Statement, ApiError> {
     const SELECT: &str = "SELECT saved_at, id, is_unread, review FROM reviews
         WHERE site = $1 AND agent = coalesce($2, agent) AND (saved_at, id) < ($3, $4)";
     const ORDER: &str = "ORDER BY saved_at DESC, id DESC LIMIT";
@@ -80,7 +70,7 @@ fn select_page(call: &Call, request: &v1::ListReviewsRequest) -> Result<Statemen
 }
 
 async fn list_reviews(
-    call: Call,
+    call: ApiCall,
     request: v1::ListReviewsRequest,
 ) -> Result<v1::ListReviewsResponse, DeskError> {
     let store = &call.desk.store;

@@ -1,6 +1,6 @@
 //! Draws the weekly sample from the shares of reports, when somebody asks for it.
 
-use crate::api::Call;
+use crate::api::ApiCall;
 use crate::error::DeskError;
 use crate::inbox::load_summaries;
 use frontdesk_core::ids::{AgentId, ConversationId};
@@ -17,7 +17,7 @@ use uuid::Uuid;
 
 const MAX_LISTED: usize = 100;
 
-async fn draw_sample(call: &Call, (from, to): TimeRange) -> Result<SampleDraw, DeskError> {
+async fn draw_sample(call: &ApiCall, (from, to): TimeRange) -> Result<SampleDraw, DeskError> {
     let store = &call.desk.store;
     let config = call.desk.load_site_config(call.site()).await?;
     let mut draw = SampleDraw::default();
@@ -34,7 +34,7 @@ async fn draw_sample(call: &Call, (from, to): TimeRange) -> Result<SampleDraw, D
 }
 
 pub(super) async fn get_review_sample(
-    call: Call,
+    call: ApiCall,
     request: v1::GetReviewSampleRequest,
 ) -> Result<v1::ReviewSample, DeskError> {
     let at = request.week.as_ref().map_or(Some(call.author.at - WEEK), timestamp_from_proto);

@@ -1,15 +1,15 @@
 //! Checks a review against its scorecard and its conversation, and stores it.
 
-use super::scorecard_to_proto;
-use crate::api::{Call, parse_optional};
+use crate::api::{ApiCall, parse_optional};
 use crate::error::DeskError;
+use crate::feature_revisions::raise_views_revision;
 use crate::import::derive_uuid;
-use crate::inbox::raise_views_revision;
 use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::principal::{Audience, Participant};
 use frontdesk_core::time::Timestamp;
+use frontdesk_desk_core::reviews::ScorecardConfig;
 use frontdesk_desk_core::statistics::{ShareStarts, replying_person};
 use frontdesk_desk_store::desk::{Statement, as_json, as_list};
 use frontdesk_desk_store::sql;
@@ -39,7 +39,7 @@ fn has_content(event: &Event) -> bool {
     }
 }
 
-async fn read_parts(call: &Call, id: ConversationId) -> Result<ReviewableParts, ApiError> {
+async fn read_parts(call: &ApiCall, id: ConversationId) -> Result<ReviewableParts, ApiError> {
     if call.sessions.read_conversation_summary(id, Some(call.caller.clone())).await?.erased {
         return Ok(ReviewableParts::default());
     }
@@ -89,7 +89,7 @@ impl ReviewableParts {
 }
 
 pub(super) async fn set_review(
-    call: Call,
+    call: ApiCall,
     mut request: v1::SetReviewRequest,
 ) -> Result<v1::Review, DeskError> {
     let conversation: ConversationId = request.conversation_id.parse()?;
@@ -140,7 +140,7 @@ pub(super) async fn set_review(
 }
 
 async fn store_with_comments(
-    call: &Call,
+    call: &ApiCall,
     change: Statement,
     (conversation, id): (ConversationId, Uuid),
     comments: &[v1::ReviewComment],
@@ -170,4 +170,14 @@ async fn store_with_comments(
         }
     }
     Ok(())
+}
+
+pub(super) fn scorecard_to_proto(scorecard: &ScorecardConfig) -> v1::Scorecard {
+    let categories = scorecard.categories.iter().map(|category| v1::ScorecardCategory {
+        name: category.name.clone(),
+        scale: category.scale,
+        weight: category.weight,
+        critical: category.critical,
+    });
+    v1::Scorecard { name: scorecard.name.clone(), categories: categories.collect() }
 }

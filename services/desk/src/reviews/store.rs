@@ -15,22 +15,6 @@ use std::collections::BTreeMap;
 use uuid::Uuid;
 
 impl DeskStore {
-    /// Leaves out agents who have none.
-    pub(crate) async fn count_unread_reviews(
-        &self,
-        site: &SiteId,
-        agents: &[AgentId],
-    ) -> StoreResult<BTreeMap<AgentId, u32>> {
-        let count = sql!(
-            "SELECT agent, count(*) FROM reviews
-            WHERE site = $1 AND agent = ANY($2) AND is_unread GROUP BY agent",
-            site,
-            as_list(agents)
-        );
-        let read = |row: &mut Row| Ok((row.read::<AgentId>()?, row.read::<u32>()?));
-        Ok(self.fetch_all(count, read).await?.into_iter().collect())
-    }
-
     /// Without ratings and names, which are the staff's data.
     async fn export_review_comments(
         &self,

@@ -14,7 +14,7 @@ mod store;
 #[cfg(test)]
 mod tests;
 
-use crate::api::{Call, Handlers, parse_optional};
+use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::validate::normalize_name;
@@ -70,7 +70,7 @@ const MAX_TEXT_BYTES: usize = 4096;
 const PAGE_SIZE: usize = 100;
 const PUSH_DELAY: Duration = Duration::from_secs(5);
 
-fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(list_rooms);
     handlers.add(ensure_room);
     handlers.add(delete_room);
@@ -79,21 +79,21 @@ fn add_handlers(handlers: &mut Handlers) {
     handlers.add(delete_room_message);
 }
 
-async fn find_visible_room(call: &Call, id: &str) -> Result<(Uuid, Room), DeskError> {
+async fn find_visible_room(call: &ApiCall, id: &str) -> Result<(Uuid, Room), DeskError> {
     let id: Uuid = id.parse().unwrap_or_default();
     let mut found = call.desk.store.list_rooms(call.site(), call.author.id, Some(id)).await?;
     Ok((id, found.pop().ok_or(DeskError::NotFound("room"))?))
 }
 
 async fn list_rooms(
-    call: Call,
+    call: ApiCall,
     _: v1::ListRoomsRequest,
 ) -> Result<v1::ListRoomsResponse, DeskError> {
     let rooms = call.desk.store.list_rooms(call.site(), call.author.id, None).await?;
     Ok(v1::ListRoomsResponse { rooms })
 }
 
-async fn ensure_room(call: Call, request: v1::EnsureRoomRequest) -> Result<Room, DeskError> {
+async fn ensure_room(call: ApiCall, request: v1::EnsureRoomRequest) -> Result<Room, DeskError> {
     let store = &call.desk.store;
     let site = call.site();
     let me = call.author.id;
@@ -128,7 +128,7 @@ async fn ensure_room(call: Call, request: v1::EnsureRoomRequest) -> Result<Room,
     Ok(find_visible_room(&call, &id.to_string()).await?.1)
 }
 
-async fn delete_room(call: Call, request: v1::DeleteRoomRequest) -> Result<Room, DeskError> {
+async fn delete_room(call: ApiCall, request: v1::DeleteRoomRequest) -> Result<Room, DeskError> {
     let store = &call.desk.store;
     let site = call.site();
     let (id, room) = find_visible_room(&call, &request.room_id).await?;
@@ -143,7 +143,7 @@ async fn delete_room(call: Call, request: v1::DeleteRoomRequest) -> Result<Room,
 }
 
 async fn read_room(
-    call: Call,
+    call: ApiCall,
     request: v1::ReadRoomRequest,
 ) -> Result<v1::ReadRoomResponse, DeskError> {
     let (id, room) = find_visible_room(&call, &request.room_id).await?;
@@ -179,7 +179,7 @@ fn read_room_message(row: &mut Row) -> StoreResult<v1::RoomMessage> {
     Ok(v1::RoomMessage { seq, author, sent_at, text: row.read()?, addresses_caller: row.read()? })
 }
 
-async fn post_to_room(call: Call, request: v1::PostToRoomRequest) -> Result<Room, DeskError> {
+async fn post_to_room(call: ApiCall, request: v1::PostToRoomRequest) -> Result<Room, DeskError> {
     let (id, room) = find_visible_room(&call, &request.room_id).await?;
     let mut text = Arc::<str>::from(request.text.trim());
     if !(1..=MAX_TEXT_BYTES).contains(&text.len()) || text.contains('\0') {
@@ -217,7 +217,7 @@ async fn post_to_room(call: Call, request: v1::PostToRoomRequest) -> Result<Room
 
 /// Returns the message's seq. A repetition fails with `Taken`.
 async fn store_room_message(
-    call: &Call,
+    call: &ApiCall,
     room: Uuid,
     request: &v1::PostToRoomRequest,
     text: &str,
@@ -251,7 +251,12 @@ async fn store_room_message(
 }
 
 /// Only the last message of a quick series is pushed.
-async fn push_if_unread(call: &Call, agent: AgentId, id: Uuid, seq: u32) -> Result<(), DeskError> {
+async fn push_if_unread(
+    call: &ApiCall,
+    agent: AgentId,
+    id: Uuid,
+    seq: u32,
+) -> Result<(), DeskError> {
     let room = call.desk.store.list_rooms(call.site(), agent, Some(id)).await?.pop();
     let Some(room) = room.filter(|room| room.alert_seq == seq) else { return Ok(()) };
 
@@ -263,7 +268,7 @@ async fn push_if_unread(call: &Call, agent: AgentId, id: Uuid, seq: u32) -> Resu
 }
 
 async fn delete_room_message(
-    call: Call,
+    call: ApiCall,
     request: v1::DeleteRoomMessageRequest,
 ) -> Result<Room, DeskError> {
     let (id, room) = find_visible_room(&call, &request.room_id).await?;

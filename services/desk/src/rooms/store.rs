@@ -1,6 +1,6 @@
 //! The statements that several handlers share, and the export and erasure of messages.
 
-use crate::inbox::raise_feature_revision;
+use crate::feature_revisions::raise_feature_revision;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::time::Timestamp;

@@ -1,6 +1,6 @@
 //! Shows what rules achieve. Gateways collect the counts, and `statistics` stores them.
 
-use crate::api::{CallTo, Handlers};
+use crate::api::{CallTo, FeatureHandlers};
 use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::statistics::StatisticsService;
@@ -11,7 +11,7 @@ use frontdesk_proto::v1;
 pub(crate) const FEATURE: Feature<StatisticsService> =
     Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
 
-fn add_handlers(handlers: &mut Handlers<StatisticsService>) {
+fn add_handlers(handlers: &mut FeatureHandlers<StatisticsService>) {
     handlers.add(get_rule_counts);
     handlers.add(get_canned_reply_uses);
     handlers.add(try_rules);

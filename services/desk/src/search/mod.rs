@@ -1,7 +1,7 @@
 //! Checks searches for conversations. The courier's index answers them. The audit log
 //! gets the ids of the results. It must never get the searched words, which may be personal data.
 
-use crate::api::{Call, Handlers, parse_optional};
+use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::customers::{DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, load_customer_view};
 use crate::error::DeskError;
 use crate::feature::Feature;
@@ -19,13 +19,13 @@ use serde_json::{Value, json};
 pub(crate) const FEATURE: Feature =
     Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
 
-fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(search_conversations);
     handlers.add(rebuild_indexes);
 }
 
 async fn search_conversations(
-    call: Call,
+    call: ApiCall,
     request: v1::SearchConversationsRequest,
 ) -> Result<v1::SearchConversationsResponse, DeskError> {
     let page = parse_page(request.page_size, &request.page_token)?;
@@ -60,7 +60,7 @@ fn audit_details_of_hits(hits: &[v1::SearchHit]) -> Value {
 }
 
 async fn rebuild_indexes(
-    call: Call,
+    call: ApiCall,
     _: v1::RebuildIndexesRequest,
 ) -> Result<v1::RebuildIndexesResponse, DeskError> {
     call.courier.search.rebuild_indexes(call.site()).await?;

@@ -1,6 +1,6 @@
 //! Tests the table of seen origins on both databases.
 
-use crate::store::TestStore;
+use crate::store::TestDeskStore;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_store::conformance::desk::add_sites;
 use frontdesk_store::conformance::sample_data::site_id;
@@ -9,7 +9,7 @@ frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     only_latest_seen_origins_are_kept,
 );
 
-async fn only_latest_seen_origins_are_kept(desk: &mut TestStore) {
+async fn only_latest_seen_origins_are_kept(desk: &mut TestDeskStore) {
     let one = site_id("one");
     let two = site_id("two");
     add_sites(desk, &["one", "two"]).await;

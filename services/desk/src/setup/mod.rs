@@ -13,7 +13,7 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use crate::passwords::{Password, PasswordChecker};
 use crate::settings::SetupSettings;
-use crate::state::{DeskState, site_change_audit_entry};
+use crate::site_records::{SiteRecords, site_change_audit_entry};
 use crate::{audit, validate};
 use derive_more::Deref;
 use frontdesk_core::ids::{AgentId, SiteId};
@@ -47,7 +47,7 @@ const ADMINISTRATOR_CAPACITY: u32 = 4;
 #[derive(Deref)]
 pub struct SiteSetup {
     #[deref(forward)]
-    desk: Arc<DeskState>,
+    desk: Arc<SiteRecords>,
     password_checker: Arc<PasswordChecker>,
     accounts: Arc<Accounts>,
     settings: SetupSettings,
@@ -55,7 +55,7 @@ pub struct SiteSetup {
 
 impl SiteSetup {
     pub(crate) fn new(
-        desk: Arc<DeskState>,
+        desk: Arc<SiteRecords>,
         password_checker: Arc<PasswordChecker>,
         accounts: Arc<Accounts>,
         settings: SetupSettings,

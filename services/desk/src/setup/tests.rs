@@ -1,9 +1,9 @@
 //! The link and the declaration each work once, and a refusal stores nothing.
 
 use super::*;
-use crate::store::TestStore;
+use crate::store::TestDeskStore;
 use crate::tests::{cheap_hash_settings, operator_author, sign_in_origin};
-use crate::{DeskService, DeskSettings};
+use crate::{DeskSettings, StandaloneDesk};
 use frontdesk_desk_core::audit::AuditQuery;
 use frontdesk_desk_store::desk::DeskDatabase;
 
@@ -12,11 +12,13 @@ const PASSWORD: &str = "kettle marmot violin";
 
 frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; link_works_once, declared_site_is_created_once);
 
-async fn start_desk(store: &DeskDatabase, setup: SetupSettings) -> DeskService {
-    DeskService::new(store.clone(), &DeskSettings { setup, ..cheap_hash_settings() }).await.unwrap()
+async fn start_desk(store: &DeskDatabase, setup: SetupSettings) -> StandaloneDesk {
+    StandaloneDesk::new(store.clone(), &DeskSettings { setup, ..cheap_hash_settings() })
+        .await
+        .unwrap()
 }
 
-async fn link_works_once(store: &mut TestStore) {
+async fn link_works_once(store: &mut TestDeskStore) {
     let desk =
         start_desk(store, SetupSettings { token: Some(TOKEN.into()), ..Default::default() }).await;
     let set_up = |call: u128, change: fn(&mut v1::SetUpSiteRequest)| {
@@ -55,7 +57,7 @@ async fn link_works_once(store: &mut TestStore) {
     assert_eq!(store.list_sites().await.unwrap().len(), 1);
 }
 
-async fn declared_site_is_created_once(store: &mut TestStore) {
+async fn declared_site_is_created_once(store: &mut TestDeskStore) {
     let file = tempfile::NamedTempFile::new().unwrap();
     let settings = SetupSettings {
         admin_email: Some("kim@shop.example".into()),

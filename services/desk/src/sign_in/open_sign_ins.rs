@@ -1,7 +1,7 @@
 //! The list of an account's open sign-ins. People see and end only their own.
 
-use super::SignIns;
-use crate::api::{Call, Handlers, parse_optional};
+use super::sign_ins::SignIns;
+use crate::api::{ApiCall, FeatureHandlers, parse_optional};
 use crate::error::DeskError;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, SiteId};
@@ -18,13 +18,13 @@ use serde_json::json;
 /// Their ids travel with the account, in about 1 KB.
 pub(super) const MAX_OPEN_SIGN_INS: u32 = 200;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers<SignIns>) {
+pub(crate) fn add_handlers(handlers: &mut FeatureHandlers<SignIns>) {
     handlers.add(list_own_sign_ins);
     handlers.add(end_own_sign_in);
 }
 
 async fn list_own_sign_ins(
-    call: Call,
+    call: ApiCall,
     _: v1::ListOwnSignInsRequest,
 ) -> Result<v1::ListOwnSignInsResponse, DeskError> {
     let list =
@@ -33,7 +33,7 @@ async fn list_own_sign_ins(
 }
 
 async fn end_own_sign_in(
-    call: Call,
+    call: ApiCall,
     request: v1::EndOwnSignInRequest,
 ) -> Result<v1::EndOwnSignInResponse, DeskError> {
     let id = match request.sign_in_id.as_str() {

@@ -1,11 +1,11 @@
 //! The table of links between accounts and their identities at providers.
 
-use crate::account_store::{SELECT_ACCOUNTS, read_account, revoke_tokens_statement};
+use crate::account_store::{SELECT_ACCOUNTS, read_account};
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_desk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_desk_core::site::AgentAccount;
-use frontdesk_desk_store::desk::{DeskStoreError, StoreResult};
+use frontdesk_desk_store::desk::StoreResult;
 use frontdesk_desk_store::sql;
 
 impl DeskStore {
@@ -22,21 +22,6 @@ impl DeskStore {
             identity.subject,
         );
         self.fetch_optional(select, read_account).await
-    }
-
-    pub(crate) async fn list_account_identities(
-        &self,
-        site: &SiteId,
-        id: AgentId,
-    ) -> StoreResult<Vec<OidcIdentity>> {
-        let select = sql!(
-            "SELECT issuer, subject FROM identity_bindings WHERE site = $1 AND account = $2
-            ORDER BY issuer",
-            site,
-            id,
-        );
-        self.fetch_all(select, |row| Ok(OidcIdentity { issuer: row.read()?, subject: row.read()? }))
-            .await
     }
 
     /// Also uses up the invitation. Repeating this changes nothing.
@@ -68,16 +53,5 @@ impl DeskStore {
         // The link may have existed before, or the answer was lost.
         let bound = self.find_account_by_identity(site, identity).await?;
         if bound.is_some_and(|account| account.id == id) { Ok(()) } else { Err(error) }
-    }
-
-    /// Does both or neither. Returns the new token generation.
-    pub(crate) async fn unbind_identities_and_revoke_tokens(
-        &self,
-        site: &SiteId,
-        id: AgentId,
-    ) -> StoreResult<u32> {
-        let delete = sql!("DELETE FROM identity_bindings WHERE account = $1", id);
-        let mut updated = self.transaction(vec![revoke_tokens_statement(site, id), delete]).await?;
-        updated.pop().ok_or(DeskStoreError::Missing("account"))?.read()
     }
 }

@@ -3,7 +3,7 @@
 use super::open_sign_ins::MAX_OPEN_SIGN_INS;
 use crate::account_store::end_password_only_sign_ins_statement;
 use crate::accounts::store_tests::{add_account, add_two_accounts, agent_id, sample_account};
-use crate::store::{DeskStore, TestStore};
+use crate::store::{DeskStore, TestDeskStore};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_desk_core::site::AgentAccount;
@@ -35,7 +35,7 @@ async fn add_sample_account(desk: &DeskStore, site: &str, n: u128, email: &str) 
 
 /// The account is found by its identity, also after a crash. The same text in another case, or at
 /// another site or provider, is another identity.
-async fn account_is_found_by_bound_identity(desk: &mut TestStore) {
+async fn account_is_found_by_bound_identity(desk: &mut TestDeskStore) {
     add_sites(desk, &["one", "two"]).await;
     let site = site_id("one");
     let ana = new_identity("https://login", "Änä-1 '\"%");
@@ -72,7 +72,7 @@ async fn account_is_found_by_bound_identity(desk: &mut TestStore) {
 }
 
 /// At most one identity of each provider.
-async fn account_has_one_identity_per_provider(desk: &mut TestStore) {
+async fn account_has_one_identity_per_provider(desk: &mut TestDeskStore) {
     let site = site_id("one");
     let [first, second] = add_two_accounts(desk).await;
     let ana = new_identity("https://login", "ana");
@@ -96,7 +96,7 @@ async fn account_has_one_identity_per_provider(desk: &mut TestStore) {
 }
 
 /// The others get the error `Taken`.
-async fn one_of_concurrent_identity_bindings_succeeds(desk: &mut TestStore) {
+async fn one_of_concurrent_identity_bindings_succeeds(desk: &mut TestDeskStore) {
     add_sites(desk, &["one"]).await;
     let first = add_sample_account(desk, "one", 1, "a@b").await;
     let rivals: Vec<OidcIdentity> =
@@ -113,7 +113,7 @@ async fn one_of_concurrent_identity_bindings_succeeds(desk: &mut TestStore) {
 
 /// Removes all links of one account, whose tokens are refused from then on. Other accounts keep
 /// theirs.
-async fn unbinding_removes_identities_and_revokes_tokens(desk: &mut TestStore) {
+async fn unbinding_removes_identities_and_revokes_tokens(desk: &mut TestDeskStore) {
     let site = site_id("one");
     let [first, second] = add_two_accounts(desk).await;
     let ana = new_identity("https://login", "ana");
@@ -153,7 +153,7 @@ async fn unbinding_removes_identities_and_revokes_tokens(desk: &mut TestStore) {
 
 #[tokio::test]
 async fn binding_with_lost_answer_succeeds() {
-    let (desk, proxy) = TestStore::on_postgres_behind_proxy(crate::DESK_SCHEMAS).await;
+    let (desk, proxy) = TestDeskStore::on_postgres_behind_proxy(crate::DESK_SCHEMAS).await;
     add_sites(&desk, &["one"]).await;
     let account = add_sample_account(&desk, "one", 1, "a@b").await;
     let bind = async |n: u64| {
@@ -162,7 +162,7 @@ async fn binding_with_lost_answer_succeeds() {
     assert_eq!(proxy.lose_third_answer(bind).await, Ok(()));
 }
 
-async fn sign_ins_end_by_number_age_and_requirement(desk: &mut TestStore) {
+async fn sign_ins_end_by_number_age_and_requirement(desk: &mut TestDeskStore) {
     add_sites(desk, &["one"]).await;
     let AgentAccount { site, id: account, .. } = add_sample_account(desk, "one", 1, "a@b").await;
     let add = async |with_provider, expiry| {

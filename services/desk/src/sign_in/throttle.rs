@@ -28,6 +28,9 @@ pub(crate) const FORGET_FAILURES_AFTER: Duration = Duration::from_secs(15 * 60);
 /// Limit for the typed site and address together.
 const MAX_THROTTLE_KEY_BYTES: usize = 320;
 
+/// Time after which clients may retry if there were too many concurrent sign-ins.
+pub(crate) const RETRY_AFTER_OVERLOAD: Duration = Duration::from_secs(1);
+
 /// The clients who share one count of failures for an account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum SignInAllowance {

@@ -1,6 +1,6 @@
 //! Signs in a person who chooses a password through a link.
 
-use super::SignIns;
+use super::sign_ins::SignIns;
 use crate::audit::{SignInMethod, account_as_author};
 use crate::error::DeskError;
 use crate::validate;

@@ -1,7 +1,8 @@
 //! Signs people in with a password. Neither the answer nor its duration may reveal whether the
 //! account exists. A successful sign-in is written to the audit log before the answer.
 
-use super::SignIns;
+use super::sign_ins::SignIns;
+use super::throttle::RETRY_AFTER_OVERLOAD;
 use crate::audit::{self, SignInMethod, SignInRejectionReason};
 use crate::error::DeskError;
 use crate::metrics::{self, SignInOutcome};
@@ -13,9 +14,6 @@ use frontdesk_desk_rpc::people::{PasswordOutcome, VerifiedAccount};
 use frontdesk_desk_rpc::sign_in::{PasswordSignIn, SignInTimeAndAddress, TwoFactorProof};
 use frontdesk_rpc::ApiError;
 use std::time::Duration;
-
-/// Time after which clients may retry if there were too many concurrent sign-ins.
-pub(crate) const RETRY_AFTER_OVERLOAD: Duration = Duration::from_secs(1);
 
 impl SignIns {
     /// See `Desk::sign_in_with_password`.
@@ -45,12 +43,10 @@ impl SignIns {
             Some((site, email)) => self.store.find_account_and_password_hash(site, email).await,
             None => Ok(None),
         };
-        let take_back_attempt =
-            |_: &DeskError| self.login_throttle.take_back_attempt(&throttle_key);
-        let (account, hash) =
-            found.map_err(DeskError::from).inspect_err(take_back_attempt)?.unzip();
+        let take_back_attempt = || self.login_throttle.take_back_attempt(&throttle_key);
+        let (account, hash) = found.inspect_err(|_| take_back_attempt())?.unzip();
         let checked = self.password_checker.check_password(&password, hash).await;
-        let Ok(matches) = checked.inspect_err(take_back_attempt)? else {
+        let Ok(matches) = checked.inspect_err(|_| take_back_attempt())? else {
             self.login_throttle.take_back_attempt(&throttle_key);
             metrics::count_sign_in(SignInOutcome::Overloaded);
             return Err(ApiError::RateLimited { retry_after: RETRY_AFTER_OVERLOAD });
@@ -141,7 +137,7 @@ fn parse_site_id_and_email(site: &str, email: &str) -> Option<(SiteId, String)> 
 
 #[cfg(test)]
 mod tests {
-    use crate::DeskService;
+    use crate::StandaloneDesk;
     use crate::tests::{
         cheap_hash_settings, demo_site_id, password_sign_in, sample_new_agent, start_demo_desk,
     };
@@ -149,7 +145,7 @@ mod tests {
     use frontdesk_rpc::ApiError;
 
     async fn sign_in(
-        desk: &DeskService,
+        desk: &StandaloneDesk,
         address: &str,
         is_known_browser: bool,
         password: &str,
@@ -160,7 +156,7 @@ mod tests {
         desk.sign_in_with_password(attempt).await.map(drop)
     }
 
-    async fn guess_until_throttled(desk: &DeskService, address: &str, is_known_browser: bool) {
+    async fn guess_until_throttled(desk: &StandaloneDesk, address: &str, is_known_browser: bool) {
         let mut last_answer = Ok(());
         for _ in 0..10 {
             last_answer = sign_in(desk, address, is_known_browser, "a wrong password").await;
@@ -179,7 +175,7 @@ mod tests {
 
         // Another process knows the network only from the audit log.
         let other_desk =
-            DeskService::new((*desk.store).clone(), &cheap_hash_settings()).await.unwrap();
+            StandaloneDesk::new((*desk.store).clone(), &cheap_hash_settings()).await.unwrap();
         for desk in [&desk, &other_desk] {
             guess_until_throttled(desk, STRANGER, false).await;
             assert_eq!(sign_in(desk, "2001:db8::2", false, "correct horse").await, Ok(()));

@@ -1,12 +1,11 @@
 //! Signs in people who name no site. Neither the answer, nor its duration, nor a delay may reveal
 //! in which sites an address has accounts.
 
-use super::SignIns;
+use super::sign_ins::SignIns;
+use super::throttle::RETRY_AFTER_OVERLOAD;
 use crate::audit::{SignInMethod, SignInRejectionReason};
-use crate::error::DeskError;
 use crate::metrics::{self, SignInOutcome};
 use crate::sign_in::throttle::{SignInThrottleKey, typed_account_name};
-use crate::sign_in::with_password::RETRY_AFTER_OVERLOAD;
 use crate::validate;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::site::AgentAccount;
@@ -32,7 +31,7 @@ impl SignIns {
 
         let email = validate::normalize_email(&attempt.email).unwrap_or_default();
         let candidates = self.store.list_accounts_with_email(&email, MAX_TRIED_ACCOUNTS).await;
-        let candidates = candidates.map_err(DeskError::from)?;
+        let candidates = candidates?;
         let (throttle_key, admission) = self.begin_throttled_attempt(&attempt);
         if let Err(retry_after) = admission {
             if let Some(site) = self.find_site_that_knows_network(&attempt, &candidates) {
@@ -121,12 +120,12 @@ mod tests {
     use crate::tests::{
         demo_site_id, password_sign_in, sample_new_agent, signed_in_account, start_demo_desk,
     };
-    use crate::{DeskService, NewAgent};
+    use crate::{NewAgent, StandaloneDesk};
     use frontdesk_desk_rpc::desk::Desk as _;
 
     const EMAIL: &str = "kim@demo.example";
 
-    async fn add_site_with_account(desk: &DeskService, name: &str, password: &str) {
+    async fn add_site_with_account(desk: &StandaloneDesk, name: &str, password: &str) {
         let mut site = desk.store.find_site(&demo_site_id()).await.unwrap().unwrap().value;
         (site.id, site.title) = (name.parse().unwrap(), name.to_uppercase());
         site.widget_key = format!("pk_{name}");
@@ -137,7 +136,11 @@ mod tests {
     }
 
     /// The sites that the answer names.
-    async fn sign_in(desk: &DeskService, email: &str, password: &str) -> Result<String, ApiError> {
+    async fn sign_in(
+        desk: &StandaloneDesk,
+        email: &str,
+        password: &str,
+    ) -> Result<String, ApiError> {
         Ok(match desk.sign_in_without_site(password_sign_in("", email, password)).await? {
             PasswordOutcome::SiteRequired(sites) => {
                 sites.into_values().collect::<Vec<_>>().join(" or ")

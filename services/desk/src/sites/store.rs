@@ -1,11 +1,26 @@
 //! The statements that track the deletion of a site.
 
 use crate::store::DeskStore;
+use crate::task_queue::{QueuedTaskKind, TaskOutcome};
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::time::Timestamp;
+use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_store::desk::{Row, StoreResult};
 use frontdesk_desk_store::sql;
 use frontdesk_runtime::changes::ChangeTopic;
+use std::time::Duration;
+
+/// A site has one such task, whose name is empty.
+pub(super) const SITE_DELETIONS: QueuedTaskKind = QueuedTaskKind {
+    name: "desk.site_deletion",
+    lease: Millis::from_secs(15),
+    // The operator's command is another process, so it cannot wake the worker.
+    poll_interval: Duration::from_secs(5),
+    runs_per_desk: 1,
+    runs_per_site: 1,
+    outlasts_site: true,
+    // Nobody can open the Health of a deleted site. The operator's command shows the last error.
+    health: None,
+};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SiteDeletion {
@@ -21,17 +36,14 @@ impl DeskStore {
         site: &SiteId,
         due_at: Timestamp,
     ) -> StoreResult<()> {
-        let mark = sql!(
-            "INSERT INTO deleted_sites (id, due_at) VALUES ($1, $2) ON CONFLICT DO NOTHING",
-            site,
-            due_at
-        );
+        let mark = sql!("INSERT INTO deleted_sites (id) VALUES ($1) ON CONFLICT DO NOTHING", site);
         let sign_out = sql!(
             "UPDATE accounts SET disabled = TRUE, generation = generation + 1 WHERE site = $1",
             site
         );
 
         let changes = vec![
+            SITE_DELETIONS.schedule(site, "", Some(due_at)),
             mark.changing(site, ChangeTopic::Settings),
             sign_out.changing(site, ChangeTopic::Accounts),
         ];
@@ -40,7 +52,9 @@ impl DeskStore {
 
     pub(super) async fn list_unfinished_site_deletions(&self) -> StoreResult<Vec<SiteDeletion>> {
         let select = sql!(
-            "SELECT id, due_at, last_error FROM deleted_sites WHERE NOT is_finished ORDER BY id"
+            "SELECT id, due_at, last_error FROM deleted_sites JOIN queued_tasks ON site = id
+            WHERE kind = $1 AND NOT is_finished ORDER BY id",
+            SITE_DELETIONS.name
         );
         self.fetch_all(select, |row| {
             Ok(SiteDeletion { site: row.read()?, due_at: row.read()?, last_error: row.read()? })
@@ -48,56 +62,27 @@ impl DeskStore {
         .await
     }
 
-    pub(super) async fn list_due_site_deletions(&self, now: Timestamp) -> StoreResult<Vec<SiteId>> {
-        let select = sql!("SELECT id FROM deleted_sites WHERE due_at <= $1 ORDER BY due_at", now);
-        self.fetch_all(select, Row::read).await
-    }
-
-    /// Returns whether it was due by `due_by`.
-    pub(super) async fn postpone_site_deletion(
-        &self,
-        site: &SiteId,
-        due_by: Timestamp,
-        until: Timestamp,
-    ) -> StoreResult<bool> {
-        let update = sql!(
-            "UPDATE deleted_sites SET due_at = $3, last_error = NULL WHERE id = $1 AND due_at <= $2",
-            site,
-            due_by,
-            until
-        );
-        Ok(self.count_changed_rows(update).await? > 0)
-    }
-
-    pub(super) async fn note_failed_site_deletion(
-        &self,
-        site: &SiteId,
-        error: &str,
-    ) -> StoreResult<()> {
-        self.execute(sql!("UPDATE deleted_sites SET last_error = $2 WHERE id = $1", site, error))
-            .await
-    }
-
-    pub(super) async fn finish_site_deletion(
+    /// The deletion counts as finished after its first pass, and the second one ends the task.
+    pub(super) async fn conclude_deletion_pass(
         &self,
         site: &SiteId,
         second_pass_at: Timestamp,
-    ) -> StoreResult<()> {
-        let update = sql!(
-            "UPDATE deleted_sites
-            SET is_finished = TRUE, due_at = CASE WHEN NOT is_finished THEN $2::bigint END
-            WHERE id = $1",
-            site,
-            second_pass_at
-        );
-        self.execute(update.changing(site, ChangeTopic::Accounts)).await
+    ) -> StoreResult<TaskOutcome> {
+        let select = sql!("SELECT is_finished FROM deleted_sites WHERE id = $1", site);
+        let is_second_pass: bool = self.fetch_one(select, Row::read).await?;
+
+        let update = sql!("UPDATE deleted_sites SET is_finished = TRUE WHERE id = $1", site);
+        Ok(TaskOutcome {
+            last_writes: vec![update.changing(site, ChangeTopic::Accounts)],
+            next_run_at: (!is_second_pass).then_some(second_pass_at),
+        })
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::TestStore;
+    use crate::store::TestDeskStore;
     use frontdesk_desk_store::conformance::desk::add_sites;
     use frontdesk_desk_store::desk::{DeskStoreError, as_list};
     use frontdesk_store::conformance::sample_data::site_id;
@@ -107,7 +92,7 @@ mod tests {
         one_desk_at_a_time_makes_two_passes
     );
 
-    async fn deletion_spares_other_sites_and_retires_the_id(desk: &mut TestStore) {
+    async fn deletion_spares_other_sites_and_retires_the_id(desk: &mut TestDeskStore) {
         add_sites(desk, &["one", "one-2"]).await;
         let [deleted, other] = ["one", "one-2"].map(site_id);
         for site in [&deleted, &other] {
@@ -131,17 +116,23 @@ mod tests {
         assert!(matches!(created, Err(DeskStoreError::Taken(_))), "{created:?}");
     }
 
-    async fn one_desk_at_a_time_makes_two_passes(desk: &mut TestStore) {
+    async fn one_desk_at_a_time_makes_two_passes(desk: &mut TestDeskStore) {
         let site = site_id("one");
         let at = Timestamp::from_millis;
         desk.mark_site_as_deleted(&site, at(1)).await.unwrap();
 
-        for now in [1, 11] {
-            assert_eq!(desk.postpone_site_deletion(&site, at(now), at(now + 5)).await, Ok(true));
-            assert_eq!(desk.postpone_site_deletion(&site, at(now), at(now + 5)).await, Ok(false));
-            desk.finish_site_deletion(&site, at(now + 10)).await.unwrap();
-        }
+        let unfinished = SiteDeletion { site: site.clone(), due_at: at(1), last_error: None };
+        assert_eq!(desk.list_unfinished_site_deletions().await, Ok(vec![unfinished]));
 
-        assert_eq!(desk.list_due_site_deletions(at(99)).await, Ok(vec![]));
+        assert!(desk.claim_task_due_at(SITE_DELETIONS, at(1)).await.is_some());
+        assert!(desk.claim_task_due_at(SITE_DELETIONS, at(1)).await.is_none());
+
+        for next_run_at in [Some(at(10)), None] {
+            let outcome = desk.conclude_deletion_pass(&site, at(10)).await.unwrap();
+            desk.transaction(outcome.last_writes).await.unwrap();
+
+            assert_eq!(outcome.next_run_at, next_run_at);
+            assert_eq!(desk.list_unfinished_site_deletions().await, Ok(vec![]));
+        }
     }
 }

@@ -1,8 +1,8 @@
 //! Lists the conversations behind a figure. It reads the same shares as a report, so the two agree.
 
-use super::StatisticsService;
 use super::report::create_filtered_table;
-use crate::api::{Call, CallTo};
+use super::service::StatisticsService;
+use crate::api::{ApiCall, CallTo};
 use crate::error::DeskError;
 use crate::inbox::{load_summaries, summary_to_list_entry};
 use frontdesk_core::ids::{ConversationId, Seq};
@@ -25,7 +25,7 @@ const MAX_PAGE_SIZE: u32 = 100;
 /// A read has 1,000 shares. The page of a rare figure ends after these, also if it is not full.
 const MAX_READS_PER_PAGE: usize = 50;
 
-struct CountedShare {
+struct ListedShare {
     conversation: ConversationId,
     began_at: Timestamp,
     figures: StatisticsRow,
@@ -90,7 +90,7 @@ fn parse_share_position(token: &str) -> Option<(Timestamp, Uuid)> {
 async fn find_counted_shares(
     call: &CallTo<StatisticsService>,
     request: &v1::ListCountedConversationsRequest,
-) -> Result<(Vec<CountedShare>, String), DeskError> {
+) -> Result<(Vec<ListedShare>, String), DeskError> {
     let size = resolve_page_limit(request.page_size, DEFAULT_PAGE_SIZE, MAX_PAGE_SIZE)?;
     let (from, to) =
         call.feature.parse_statistics_period(request.from.as_ref(), request.to.as_ref())?;
@@ -133,7 +133,7 @@ async fn find_counted_shares(
                 if found.len() == size as usize {
                     break 'page;
                 }
-                found.push(CountedShare { conversation, began_at, figures });
+                found.push(ListedShare { conversation, began_at, figures });
             }
             position = (began_at, conversation.as_uuid());
         }
@@ -143,10 +143,10 @@ async fn find_counted_shares(
 
 /// Comments come from the journal, so an erasure reaches them.
 async fn add_survey_results(
-    call: &Call,
-    share: &CountedShare,
+    call: &ApiCall,
+    share: &ListedShare,
     counted: &mut v1::CountedConversation,
-) -> Result<(), ApiError> {
+) -> Result<(), DeskError> {
     let to_result = |score: u8, comment: &str| v1::SurveyResult {
         score: score.into(),
         comment: comment.into(),
@@ -158,8 +158,7 @@ async fn add_survey_results(
         let page =
             call.sessions.scan_event_page(share.conversation, Audience::Internal, after).await?;
         for event in page.events {
-            let event = event_from_proto(event, Seq::ZERO)
-                .map_err(|error| ApiError::Internal(error.to_string()))?;
+            let event = event_from_proto(event, Seq::ZERO)?;
             match event.body.survey_result() {
                 _ if event.at < share.began_at => {}
                 _ if event.at >= share_end => return Ok(()),

@@ -1,10 +1,10 @@
 //! Compares groups of visitors. Goals come from the anonymous counts of browsers. Ratings come from
 //! the reports, by the tags that the variants of a message leave.
 
-use super::StatisticsService;
 use super::report::MAX_REPORT_ROWS;
 use super::rule_counts::variant_result_to_proto;
-use crate::api::{Call, CallTo};
+use super::service::StatisticsService;
+use crate::api::{ApiCall, CallTo};
 use crate::error::DeskError;
 use frontdesk_core::rules::counts::CountedStep::{Joined, Reached, Value};
 use frontdesk_core::rules::counts::goals::{HUNDREDTHS, SITE_GROUPS};
@@ -62,7 +62,7 @@ pub(super) async fn get_goal_results(
 
 /// The keys are the digests of the tags.
 async fn count_ratings_by_tag(
-    call: &Call,
+    call: &ApiCall,
     period: (Timestamp, Timestamp),
 ) -> Result<BTreeMap<String, GroupFigures>, DeskError> {
     let mut tables = [StatisticsTable::new(vec![Dimension::Tag])];

@@ -1,7 +1,7 @@
 //! Finds the names of a report's tags and agents. The sums have only digests of tags, so that an
 //! erasure leaves no text there. The name comes from a conversation that has the tag.
 
-use crate::api::Call;
+use crate::api::ApiCall;
 use crate::error::DeskError;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_desk_core::inbox::ListFact;
@@ -15,7 +15,7 @@ use std::collections::{BTreeSet, HashMap};
 const NAMES_PER_READ: u32 = 50;
 
 pub(super) async fn name_and_sort_groups(
-    call: &Call,
+    call: &ApiCall,
     report: &mut v1::GetStatisticsResponse,
     group_by: &[String],
     accounts: &[AgentAccount],
@@ -61,7 +61,7 @@ pub(super) async fn name_and_sort_groups(
 
 /// `terms` are those of tags and assignees in the lists. Returns the names by the keys of rows.
 async fn find_group_names(
-    call: &Call,
+    call: &ApiCall,
     terms: Vec<u64>,
 ) -> Result<HashMap<String, String>, DeskError> {
     let mut names = HashMap::new();

@@ -1,7 +1,7 @@
 //! Reads the live chats of a period, and compares them with a simulation. It changes nothing.
 
-use super::StatisticsService;
 use super::report::saturate_to_u32;
+use super::service::StatisticsService;
 use crate::api::CallTo;
 use crate::configuration::api::invalid_document_error;
 use crate::error::DeskError;
@@ -64,8 +64,7 @@ pub(super) async fn replay_chats(
         next_page = page.next_page;
     }
 
-    let compared = spawn_blocking(move || build_comparison(&scenario, &episodes)).await;
-    Ok(compared.map_err(|error| ApiError::Internal(error.to_string()))?)
+    Ok(spawn_blocking(move || build_comparison(&scenario, &episodes)).await?)
 }
 
 fn build_scenario(

@@ -1,6 +1,6 @@
 //! Measures the usual reply time that the widget shows. It is the first response of the reports.
 
-use super::StatisticsService;
+use super::service::StatisticsService;
 use crate::error::DeskError;
 use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::time::Millis;

@@ -1,8 +1,8 @@
 //! Reads the figures of a period, for reports and for the page Live.
 
-use super::StatisticsService;
 use super::group_names::name_and_sort_groups;
-use crate::api::{CallTo, Handlers};
+use super::service::StatisticsService;
+use crate::api::CallTo;
 use crate::error::DeskError;
 use frontdesk_core::ids::{AgentId, QueueId, SiteId};
 use frontdesk_core::opening_hours::day_bounds;
@@ -25,14 +25,6 @@ const MAX_BREAKDOWNS: usize = 8;
 /// For each grouping. A row has about 600 bytes.
 pub(super) const MAX_REPORT_ROWS: usize = 20_000;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers<StatisticsService>) {
-    handlers.add(get_statistics);
-    handlers.add(super::goals::get_goal_results);
-    handlers.add(super::counted_conversations::list_counted_conversations);
-    handlers.add(super::replay::replay_chats);
-    handlers.add(super::staffing::plan_staffing);
-}
-
 pub(super) async fn get_statistics(
     call: CallTo<StatisticsService>,
     request: v1::GetStatisticsRequest,
@@ -51,8 +43,7 @@ pub(super) async fn get_statistics(
     let accounts = call.desk.list_accounts(call.site()).await?;
     let group_by = request.group_by.clone();
     let convert = move || Some((report_to_proto(&tables, &request, &accounts)?, accounts));
-    let converted = spawn_blocking(convert).await;
-    let converted = converted.map_err(|error| ApiError::Internal(error.to_string()))?;
+    let converted = spawn_blocking(convert).await?;
     let (mut report, accounts) = converted.ok_or_else(damaged_report_error)?;
     name_and_sort_groups(&call, &mut report, &group_by, &accounts).await?;
     Ok(report)

@@ -1,8 +1,7 @@
 //! Stores and sums the counts of invitations and canned replies.
 
-use super::StatisticsService;
 use super::report::saturate_to_u32;
-use crate::error::DeskError;
+use super::service::StatisticsService;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::rules::counts::{
     COUNT_RETENTION_DAYS, CountedStep, RateInterval, RuleCount, UtcDay, VariantCounts,
@@ -30,7 +29,7 @@ impl StatisticsService {
 
         let today = UtcDay::containing(self.clock.now());
         let days = today.first_of_period(days)..=today;
-        let sums = self.desk.store.sum_rule_counts(site, days).await.map_err(DeskError::from)?;
+        let sums = self.desk.store.sum_rule_counts(site, days).await?;
         let (uses, mut steps): (Vec<_>, Vec<_>) =
             sums.into_iter().partition(|sum| sum.key.step == CountedStep::Used);
         steps.retain(|sum| sum.key.step <= CountedStep::Started);

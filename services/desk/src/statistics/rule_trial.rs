@@ -1,10 +1,11 @@
 //! Replays stored conversations against the rules of a document that is not in force. It changes
 //! nothing, and reads only the newest conversations.
 
-use super::StatisticsService;
 use super::report::saturate_to_u32;
+use super::service::StatisticsService;
 use crate::configuration::api::invalid_document_error;
 use crate::configuration::outcome::ApplyOptions;
+use crate::error::DeskError;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::principal::Audience;
@@ -130,7 +131,7 @@ impl StatisticsService {
         draft: &SiteConfig,
         conversation: &ConversationSummary,
         deadline: Instant,
-    ) -> Result<Option<Vec<RuleFiring>>, ApiError> {
+    ) -> Result<Option<Vec<RuleFiring>>, DeskError> {
         let mut replay = RuleReplay::new(draft);
         if draft.rules.delayed_rules().any(|rule| rule.conditions.chats.is_some()) {
             replay =
@@ -147,7 +148,7 @@ impl StatisticsService {
             for event in page.events {
                 // Rules do not depend on which events the visitor may see.
                 let event = event_from_proto(event, Seq::ZERO);
-                replay.apply_event(&event.map_err(|error| ApiError::Internal(error.to_string()))?);
+                replay.apply_event(&event?);
             }
             next_page = page.next_page;
         }

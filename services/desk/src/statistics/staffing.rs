@@ -1,7 +1,7 @@
 //! Turns the figures of reports into loads, for which `core` plans the agents.
 
-use super::StatisticsService;
 use super::report::get_statistics;
+use super::service::StatisticsService;
 use crate::api::CallTo;
 use crate::error::DeskError;
 use frontdesk_desk_core::planning::simulator::ConcurrencySlowdown;
@@ -48,8 +48,7 @@ pub(super) async fn plan_staffing(
     let plan = move || {
         Vec::from_iter(measure_loads(&hours).into_iter().map(|row| plan_row(row, goal, factor)))
     };
-    let rows = spawn_blocking(plan).await;
-    let rows = rows.map_err(|error| ApiError::Internal(error.to_string()))?;
+    let rows = spawn_blocking(plan).await?;
     Ok(v1::PlanStaffingResponse { rows })
 }
 

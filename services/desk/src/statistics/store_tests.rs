@@ -1,6 +1,6 @@
 //! Tests the daily counts of invitations and canned replies on both databases.
 
-use crate::store::{DeskStore, TestStore};
+use crate::store::{DeskStore, TestDeskStore};
 use frontdesk_core::rules::counts::CountedStep::{Clicked, Shown, Started, Used};
 use frontdesk_core::rules::counts::{
     COUNT_RETENTION_DAYS, CountedStep, RuleCount, RuleCountKey, UtcDay,
@@ -29,7 +29,7 @@ async fn sorted_sums(desk: &DeskStore, site: &str, first_day: u32) -> Vec<RuleCo
     sums
 }
 
-async fn rule_counts_add_up_by_site_and_period(desk: &mut TestStore) {
+async fn rule_counts_add_up_by_site_and_period(desk: &mut TestDeskStore) {
     add_sites(desk, &["one", "two"]).await;
     let each_step = [Shown, Clicked, Started, Used].map(|step| rule_count("a", step, 2));
     let shown = |variant, count| rule_count(variant, Shown, count);
@@ -49,7 +49,7 @@ async fn rule_counts_add_up_by_site_and_period(desk: &mut TestStore) {
     assert_eq!(desk.sum_rule_counts(&site_id("two"), UtcDay(0)..=UtcDay(10)).await, Ok(vec![]));
 }
 
-async fn old_rule_counts_are_removed(desk: &mut TestStore) {
+async fn old_rule_counts_are_removed(desk: &mut TestDeskStore) {
     add_sites(desk, &["one", "two"]).await;
     let used = |count| [rule_count("", Used, count)];
     add_counts(desk, "two", 0, &used(7)).await;

@@ -1,6 +1,6 @@
 //! Tests the checks of requests, and the trial of rules.
 
-use super::StatisticsService;
+use super::service::StatisticsService;
 use crate::test_api::TestApi;
 use crate::test_chats::TestChats;
 use crate::tests::{demo_site_id, start_demo_desk};
@@ -18,7 +18,7 @@ async fn start_statistics() -> (StatisticsService, TestChats, tempfile::TempDir)
     let desk = Arc::new(desk);
     (
         StatisticsService::new(
-            desk.state.clone(),
+            desk.records.clone(),
             desk.documents.clone(),
             sessions.role.clone(),
             sessions.clock.clone(),

@@ -8,7 +8,7 @@
 //! The row in the lists shows that the courier has seen the erasure, and the conversation is found
 //! by it. It goes last, so a deletion that fails is found again.
 
-use super::VisitorDataService;
+use super::service::VisitorDataService;
 use crate::error::DeskError;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};

@@ -1,9 +1,8 @@
 //! Erases a customer on request.
 
-use super::VisitorDataService;
 use super::logged_erasures::{ErasedIds, LoggedErasure};
 use super::selection::{CustomerConversations, Summaries};
-use crate::api::{CallTo, Handlers};
+use super::service::VisitorDataService;
 use crate::attachments::list_conversation_files;
 use crate::audit;
 use crate::error::DeskError;
@@ -17,25 +16,6 @@ use frontdesk_desk_rpc::convert::customer::customer_record_to_proto;
 use frontdesk_desk_store::desk::{ChangeAttempts, ErasureTarget};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-
-pub(crate) fn add_handlers(handlers: &mut Handlers<VisitorDataService>) {
-    handlers.add(erase_customer);
-}
-
-async fn erase_customer(
-    call: CallTo<VisitorDataService>,
-    request: v1::EraseCustomerRequest,
-) -> Result<v1::EraseCustomerResponse, DeskError> {
-    let author = (!request.dry_run).then(|| call.author.clone());
-    call.feature
-        .erase_or_count_customer(
-            call.site(),
-            &request.customer_id,
-            &request.include_customer_ids,
-            author,
-        )
-        .await
-}
 
 impl VisitorDataService {
     /// Erases a customer, after writing `author` to the audit log. Without `author` it only counts.

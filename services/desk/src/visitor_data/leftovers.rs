@@ -1,8 +1,8 @@
 //! Names the places that an export or an erasure does not cover. A search that fails must not
 //! prevent either of them, so its place is named as a whole.
 
-use super::VisitorDataService;
 use super::selection::CustomerSelection;
+use super::service::VisitorDataService;
 use crate::error::DeskError;
 use frontdesk_core::conversation::LinkKind;
 use frontdesk_core::ids::{SiteId, VisitorId};
@@ -26,11 +26,25 @@ const MAX_QUOTE_BYTES: usize = 60;
 type FoundNames = BTreeSet<String>;
 
 impl VisitorDataService {
-    pub(super) async fn find_leftovers(
+    /// Fails with `NotFound` only if not even a leftover mentions the customer.
+    pub(super) async fn select_customer(
         &self,
         site: &SiteId,
-        selection: &CustomerSelection,
-    ) -> Vec<Leftover> {
+        customer_id: &str,
+        included_ids: &[String],
+    ) -> Result<CustomerSelection, DeskError> {
+        let mut selection =
+            self.select_records_and_conversations(site, customer_id, included_ids).await?;
+        selection.leftovers = self.find_leftovers(site, &selection).await;
+
+        let is_mentioned = selection.leftovers.iter().any(|leftover| !leftover.name.is_empty());
+        if selection.records().is_empty() && selection.related.is_empty() && !is_mentioned {
+            return Err(DeskError::NotFound("customer"));
+        }
+        Ok(selection)
+    }
+
+    async fn find_leftovers(&self, site: &SiteId, selection: &CustomerSelection) -> Vec<Leftover> {
         let mut places =
             vec![("conversation", self.search_other_conversations(site, selection).await)];
         let words = list_searched_words(selection);

@@ -15,111 +15,47 @@
 //! Retention erases in the same way. It reads only expired conversations, from an index, and the
 //! sites take turns until nothing is due.
 
+mod api;
 mod deletion;
 mod erasure;
 mod leftovers;
 mod linked_copies;
 mod logged_erasures;
 mod pending_erasures;
+mod recovery;
 mod removal;
 mod retention;
 mod selection;
+mod service;
 #[cfg(test)]
 mod tests;
 mod whole_site;
 
-use crate::api::DeskContext;
+pub use service::VisitorDataService;
+
 use crate::customers::customer_with_company_name;
-use crate::error::DeskError;
 use crate::feature::Feature;
-use crate::state::DeskState;
 use frontdesk_core::conversation::CompanyFacts;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
-use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_desk_rpc::visitor_data::VisitorData;
-use frontdesk_desk_store::attachments::AttachmentStore;
-use frontdesk_desk_store::desk::{
-    DataErasure, ErasureTarget, ExportedCustomer, FeatureTables, PersonalData, PersonalDataCatalog,
-};
-use frontdesk_desk_store::erasure_log::ErasureLog;
+use frontdesk_desk_store::desk::{ExportedCustomer, FeatureTables, PersonalData};
 use frontdesk_macros::async_impl;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_rpc::api::sessions::Sessions;
-use frontdesk_runtime::clock::Clock;
 use frontdesk_store::schema;
-use parking_lot::Mutex;
 use std::sync::Arc;
-use std::time::Duration;
 
 pub(crate) const FEATURE: Feature<VisitorDataService> = Feature {
     tables: FeatureTables { schema: Some(schema!("visitor_data")), personal_data: PERSONAL_DATA },
-    handlers: &[erasure::add_handlers, removal::add_handlers],
-    jobs: &[
-        retention::retention_job,
-        pending_erasures::pending_erasures_job,
-        logged_erasures::erasure_log_job,
-    ],
+    handlers: &[api::add_handlers],
+    jobs: &[retention::retention_job, recovery::pending_erasures_job, recovery::erasure_log_job],
 };
 
 const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Kept {
     tables: &["pending_removals", "logged_erasures"],
     reason: "the ids let an erasure outlast a crash and a restore",
 }];
-
-pub struct VisitorDataService {
-    desk: Arc<DeskState>,
-    sessions: Arc<dyn Sessions>,
-    files: Arc<dyn AttachmentStore>,
-    catalog: PersonalDataCatalog,
-    clock: Arc<dyn Clock>,
-    erasure_log: Option<Arc<ErasureLog>>,
-    next_log_comparison: Mutex<Timestamp>,
-    retention_interval: Duration,
-}
-
-impl VisitorDataService {
-    /// Export and erasure cover `tables` and the shared ones.
-    pub(crate) fn new(
-        context: DeskContext,
-        tables: &[FeatureTables],
-        erasure_log: Option<Arc<ErasureLog>>,
-        retention_interval: Duration,
-    ) -> Self {
-        let DeskContext { desk, sessions, files, clock } = context;
-        let catalog = PersonalDataCatalog::new((*desk.store).clone(), tables);
-        let next_log_comparison = Mutex::new(Timestamp::ZERO);
-        Self {
-            desk,
-            sessions,
-            files,
-            catalog,
-            clock,
-            erasure_log,
-            next_log_comparison,
-            retention_interval,
-        }
-    }
-
-    async fn erase_in_features(
-        &self,
-        site: &SiteId,
-        target: ErasureTarget<'_>,
-    ) -> Result<(), ApiError> {
-        let erasure = DataErasure { site, target, files: &*self.files };
-        Ok(self.catalog.erase_personal_data(erasure).await.map_err(DeskError::from)?)
-    }
-
-    async fn export_from_features(
-        &self,
-        customer: ExportedCustomer<'_>,
-    ) -> Result<v1::ExportCustomerPage, DeskError> {
-        let page = self.catalog.export_personal_data(customer).await?;
-        prost::Message::decode(page.as_slice())
-            .map_err(|error| DeskError::Internal(error.to_string()))
-    }
-}
 
 #[async_impl]
 impl VisitorData for VisitorDataService {
@@ -178,7 +114,7 @@ impl VisitorData for VisitorDataService {
         customer: CustomerFacts,
     ) -> Result<Option<Arc<CompanyFacts>>, ApiError> {
         let site = self.desk.load_site_config(site).await?;
-        Ok(self.desk.store.find_company_facts(&site, &customer).await.map_err(DeskError::from)?)
+        Ok(self.desk.store.find_company_facts(&site, &customer).await?)
     }
 
     async fn learn_customer_facts(
@@ -186,6 +122,6 @@ impl VisitorData for VisitorDataService {
         site: &SiteId,
         facts: CustomerFacts,
     ) -> Result<Option<CustomerRecord>, ApiError> {
-        Ok(self.desk.store.learn_customer_facts(site, &facts).await.map_err(DeskError::from)?)
+        Ok(self.desk.store.learn_customer_facts(site, &facts).await?)
     }
 }

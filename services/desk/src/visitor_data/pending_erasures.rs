@@ -6,65 +6,27 @@
 //! 3. Each feature erases its files and rows of the conversation.
 //! 4. The journal removes the old bytes from its own files, once for a batch of conversations.
 
-use super::VisitorDataService;
-use crate::api::DeskContext;
-use crate::error::DeskError;
+use super::service::VisitorDataService;
 use crate::metrics;
-use frontdesk_core::conversation::{Command, CommandEnvelope, ErasedReason};
+use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary, ErasedReason};
 use frontdesk_core::erasure::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::principal::Origin;
 use frontdesk_desk_core::health::HealthSubject;
 use frontdesk_desk_store::desk::ErasureTarget;
 use frontdesk_rpc::ApiError;
-use frontdesk_runtime::Job;
-use futures::future::join_all;
+use futures::future::{BoxFuture, join_all};
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 
-const ERASURES_PER_BATCH: usize = 200;
+pub(super) const ERASURES_PER_BATCH: usize = 200;
 /// Retention must keep up with new conversations, so its erasures share their commits.
 const EXPIRED_AT_ONCE: usize = 16;
 /// Pause after each group of conversations, so that other work can continue.
 const PAUSE_AFTER_ERASURE: Duration = Duration::from_millis(5);
-/// Time between two searches for erasures that a failure or a crash has left unfinished.
-const RESUME_INTERVAL: Duration = Duration::from_secs(60);
-
-pub(super) fn pending_erasures_job(_: DeskContext, service: Arc<VisitorDataService>) -> Job {
-    let resume = move || service.clone().resume_unfinished_work();
-    Job::every("desk.pending_erasures", RESUME_INTERVAL, resume).starting_after(RESUME_INTERVAL)
-}
 
 impl VisitorDataService {
-    async fn resume_unfinished_work(self: Arc<Self>) {
-        if let Err(error) = self.resume_pending_removals().await {
-            tracing::debug!(%error, "failed to list pending removals, retrying in a minute");
-        }
-        if let Err(error) = self.resume_pending_erasures().await {
-            tracing::debug!(%error, "failed to list pending erasures, retrying in a minute");
-        }
-    }
-
-    /// Tries every pending erasure once. Fails only if they cannot be listed.
-    pub(super) async fn resume_pending_erasures(&self) -> Result<(), ApiError> {
-        let marked = self.desk.store.list_customers_being_erased().await;
-        for (site, record) in marked.map_err(DeskError::from)? {
-            if let Err(error) = self.finish_customer_erasure(&site, &record).await {
-                log_failed_erasure(&error.into());
-            }
-        }
-        let mut after = None;
-        loop {
-            let batch =
-                self.sessions.list_pending_erasures(after, ERASURES_PER_BATCH as u32).await?;
-            let Some(last) = batch.last() else { return Ok(()) };
-            after = Some(last.conversation);
-            self.run_erasures_and_log_failure(&batch).await;
-        }
-    }
-
     pub(super) async fn remember_erasures(
         &self,
         erasures: &[PendingErasure],
@@ -148,12 +110,7 @@ impl VisitorDataService {
             self.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await;
         // A repeated request may have listed the conversation just before its deletion.
         if accepted.is_err()
-            && self
-                .desk
-                .store
-                .is_conversation_deleted(conversation)
-                .await
-                .map_err(DeskError::from)?
+            && self.desk.store.is_conversation_deleted(conversation).await?
             && self.find_summary(conversation).await?.is_none()
         {
             return Ok(());
@@ -179,9 +136,30 @@ impl VisitorDataService {
         }
         Ok(())
     }
+
+    /// A side conversation goes as a whole, because its replies quote the copies. The others have
+    /// a retention of their own, so only an erasure on request reaches them.
+    fn erase_linked_copies(
+        &self,
+        source: ConversationSummary,
+        reason: ErasedReason,
+    ) -> BoxFuture<'_, Result<(), ApiError>> {
+        Box::pin(async move {
+            for side in self.list_side_conversations(&source).await? {
+                let erasures = [PendingErasure::of_conversation(&side, reason)];
+                self.remember_erasures(&erasures).await?;
+                self.run_erasures(&erasures).await?;
+            }
+
+            if reason == ErasedReason::Request && !source.links().is_empty() {
+                self.remove_linked_copies(source.id, None).await?;
+            }
+            Ok(())
+        })
+    }
 }
 
-fn log_failed_erasure(error: &ApiError) {
+pub(super) fn log_failed_erasure(error: &ApiError) {
     tracing::warn!(
         event = "desk.erasure_failed",
         %error,

@@ -1,27 +1,21 @@
-//! Removes one message or one conversation, with the steps of `pending_erasures`. The removal of a
-//! message is stored first, with the ids of its files, which its marker no longer has.
+//! Removes one message and its copies. The removal is stored first, with the ids of the message's
+//! files, which its marker no longer has.
 
-use super::VisitorDataService;
-use super::logged_erasures::{ErasedIds, LoggedErasure};
-use crate::api::{Call, CallTo, Handlers};
+use super::service::VisitorDataService;
 use crate::error::DeskError;
 use frontdesk_core::conversation::email_facts::FILE_FACTS;
-use frontdesk_core::conversation::{
-    Command, CommandEnvelope, ConversationSummary, ErasedReason, EventBody,
-};
-use frontdesk_core::erasure::PendingErasure;
-use frontdesk_core::ids::{AttachmentId, AuditId, ConversationId, Seq, SiteId};
+use frontdesk_core::conversation::{Command, CommandEnvelope, EventBody};
+use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, SiteId};
 use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::audit::AuditEntry;
 use frontdesk_desk_store::desk::{ErasureTarget, Row, as_json};
 use frontdesk_desk_store::sql;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_rpc::ApiError;
+use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 
 #[derive(Serialize, Deserialize)]
 struct PendingRemoval {
@@ -34,58 +28,7 @@ struct PendingRemoval {
     files: Vec<AttachmentId>,
 }
 
-pub(crate) fn add_handlers(handlers: &mut Handlers<VisitorDataService>) {
-    handlers.add(remove_message);
-    handlers.add(remove_conversation);
-}
-
-async fn find_conversation(call: &Call, id: &str) -> Result<ConversationSummary, DeskError> {
-    Ok(call.sessions.read_conversation_summary(id.parse()?, Some(call.caller.clone())).await?)
-}
-
-async fn remove_message(
-    call: CallTo<VisitorDataService>,
-    request: v1::RemoveMessageRequest,
-) -> Result<v1::RemoveMessageResponse, DeskError> {
-    let id = find_conversation(&call, &request.conversation_id).await?.id;
-    let seq = Seq::new(request.seq);
-    let audit = call.audit_entry(id, json!({ "seq": request.seq }))?;
-    let erased = ErasedIds::Message { conversation: id, seq };
-
-    let logged = call.feature.record_removal(audit, erased).await?;
-    call.feature.remove_message(call.site(), id, seq).await?;
-    call.feature.mark_erasure_as_done(logged).await?;
-    Ok(v1::RemoveMessageResponse {})
-}
-
-async fn remove_conversation(
-    call: CallTo<VisitorDataService>,
-    request: v1::RemoveConversationRequest,
-) -> Result<v1::RemoveConversationResponse, DeskError> {
-    let summary = find_conversation(&call, &request.conversation_id).await?;
-    let audit = call.audit_entry(summary.id, json!({}))?;
-    let erased = ErasedIds::Conversations { ids: vec![summary.id], visitors: Vec::new() };
-    let logged = call.feature.record_removal(audit, erased).await?;
-
-    let erasures = [PendingErasure::of_conversation(&summary, ErasedReason::Request)];
-    call.feature.remember_erasures(&erasures).await?;
-    call.feature.run_erasures(&erasures).await?;
-    call.feature.mark_erasure_as_done(logged).await?;
-    Ok(v1::RemoveConversationResponse {})
-}
-
 impl VisitorDataService {
-    async fn record_removal(
-        &self,
-        audit: AuditEntry,
-        erased: ErasedIds,
-    ) -> Result<AuditId, DeskError> {
-        let id = audit.id;
-        self.desk.write_audit_entry(audit.clone()).await?;
-        self.log_erasure(&LoggedErasure { audit, erased }).await?;
-        Ok(id)
-    }
-
     /// After a restore, the message may be missing, and a later one may have its `seq`.
     pub(super) async fn remove_message_again(
         &self,
@@ -252,6 +195,37 @@ impl VisitorDataService {
         let erased = self.erase_in_features(&removal.site, message).await;
         self.sessions.finish_erasures(Vec::new()).await.and(erased)?;
         self.remove_linked_copies(conversation, Some(removal.seq)).await
+    }
+
+    /// Removes the copies of one message, or of all. It is boxed, because a copy may have copies.
+    pub(super) fn remove_linked_copies(
+        &self,
+        source: ConversationId,
+        original: Option<Seq>,
+    ) -> BoxFuture<'_, Result<(), ApiError>> {
+        Box::pin(async move {
+            let Some(source) = self.find_summary(source).await? else { return Ok(()) };
+            for link in source.links() {
+                if link.kind.leads_to_copies()
+                    && self.find_summary(link.id).await?.is_some_and(|linked| !linked.erased)
+                {
+                    for seq in self.find_copies(link.id, original).await? {
+                        self.remove_message(&source.site, link.id, seq).await?;
+                    }
+                }
+            }
+            Ok(())
+        })
+    }
+
+    /// It may have copies of its own.
+    fn remove_resent_reply(
+        &self,
+        site: SiteId,
+        conversation: ConversationId,
+        seq: Seq,
+    ) -> BoxFuture<'_, Result<(), ApiError>> {
+        Box::pin(async move { Ok(self.remove_message(&site, conversation, seq).await?) })
     }
 }
 

@@ -1,10 +1,10 @@
 //! Erases data whose retention time is over. Every desk process checks at its own times. Repeating
 //! an erasure is harmless.
 
-use super::VisitorDataService;
-use crate::api::DeskContext;
+use super::service::VisitorDataService;
 use crate::error::DeskError;
 use frontdesk_core::conversation::{ErasedReason, TimerFilter, TimerPosition};
+use crate::feature_deps::FeatureDeps;
 use frontdesk_core::erasure::PendingErasure;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::SiteId;
@@ -52,7 +52,7 @@ struct SiteCheck {
     first_error: Option<ApiError>,
 }
 
-pub(super) fn retention_job(_: DeskContext, service: Arc<VisitorDataService>) -> Job {
+pub(super) fn retention_job(_: FeatureDeps, service: Arc<VisitorDataService>) -> Job {
     let interval = service.retention_interval;
     // Processes that start together check at different times.
     let first_delay = interval * rand::rng().random_range(300..900_u32) / 3_600;
@@ -81,7 +81,7 @@ impl VisitorDataService {
     /// sites. Returns the first error.
     pub(super) async fn erase_expired_data(&self, deadline: Instant) -> Result<(), ApiError> {
         let now = self.clock.now();
-        let sites = self.desk.store.list_site_versions().await.map_err(DeskError::from)?;
+        let sites = self.desk.store.list_site_versions().await?;
         let step = RetentionStep::EraseRowsOfFeatures;
         let mut checks = VecDeque::from_iter(sites.into_iter().map(|(site, _)| SiteCheck {
             site,

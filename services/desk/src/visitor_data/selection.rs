@@ -1,7 +1,7 @@
 //! Finds everything that belongs to a customer. It asks the journal, because the courier may be
 //! behind. A claimed address or a link must never select anything: they only propose a record.
 
-use super::VisitorDataService;
+use super::service::VisitorDataService;
 use crate::customers::{EMAIL_PREFIX, load_customer, resolve_customer_id};
 use crate::error::DeskError;
 use frontdesk_core::addresses::CustomerAddress;
@@ -111,7 +111,8 @@ fn to_comparable_address(address: &str) -> String {
 }
 
 impl VisitorDataService {
-    pub(super) async fn select_customer(
+    /// `select_customer` adds the leftovers.
+    pub(super) async fn select_records_and_conversations(
         &self,
         site: &SiteId,
         customer_id: &str,
@@ -154,12 +155,6 @@ impl VisitorDataService {
             selection.withheld.extend(withheld.map(|summary| (id, summary)));
         }
         selection.conversations = found.own;
-        selection.leftovers = self.find_leftovers(site, &selection).await;
-
-        let is_mentioned = selection.leftovers.iter().any(|leftover| !leftover.name.is_empty());
-        if selection.records().is_empty() && selection.related.is_empty() && !is_mentioned {
-            return Err(DeskError::NotFound("customer"));
-        }
         Ok(selection)
     }
 

@@ -1,8 +1,8 @@
 //! Erases and deletes all conversations of a deleted site. Nobody follows them any more, so the
 //! deletion needs no delay.
 
-use super::VisitorDataService;
 use super::deletion::DELETIONS_PER_STEP;
+use super::service::VisitorDataService;
 use crate::error::DeskError;
 use frontdesk_core::conversation::ErasedReason;
 use frontdesk_core::erasure::PendingErasure;

@@ -14,12 +14,13 @@
 pub(crate) mod relay;
 mod store;
 
-use crate::api::{CallTo, DeskContext, Handlers};
+use crate::api::{CallTo, FeatureHandlers};
 use crate::error::DeskError;
 use crate::feature::Feature;
+use crate::feature_deps::FeatureDeps;
 use crate::passwords::random_characters;
 use crate::settings::RelaySettings;
-use crate::state::DeskState;
+use crate::site_records::SiteRecords;
 use frontdesk_core::conversation::{Command, CommandEnvelope};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::{Origin, UserRole};
@@ -56,7 +57,7 @@ const SWEEP_INTERVAL: Duration = Duration::from_secs(60);
 const MAX_ATTEMPTS: u32 = 5;
 const JOURNAL_DEADLINE: Duration = Duration::from_secs(2);
 
-fn add_handlers(handlers: &mut Handlers<RelaySettings>) {
+fn add_handlers(handlers: &mut FeatureHandlers<RelaySettings>) {
     handlers.add(get_relay);
 }
 
@@ -71,12 +72,12 @@ async fn get_relay(
     })
 }
 
-fn abandoned_calls_job(context: DeskContext, _: Arc<RelaySettings>) -> Job {
+fn abandoned_calls_job(context: FeatureDeps, _: Arc<RelaySettings>) -> Job {
     Job::every("desk.abandoned_calls", SWEEP_INTERVAL, move || end_abandoned_calls(context.clone()))
         .starting_after(SWEEP_INTERVAL)
 }
 
-async fn end_abandoned_calls(DeskContext { desk, sessions, clock, .. }: DeskContext) {
+async fn end_abandoned_calls(FeatureDeps { desk, sessions, clock, .. }: FeatureDeps) {
     let calls = VoiceCallKeeper { desk: &desk, sessions: &*sessions, now: clock.now() };
     if let Err(error) = calls.sweep_calls().await {
         tracing::debug!(%error, "failed to end abandoned calls, retrying in a minute");
@@ -84,7 +85,7 @@ async fn end_abandoned_calls(DeskContext { desk, sessions, clock, .. }: DeskCont
 }
 
 pub(crate) struct VoiceCallKeeper<'d> {
-    pub(crate) desk: &'d DeskState,
+    pub(crate) desk: &'d SiteRecords,
     pub(crate) sessions: &'d dyn Sessions,
     pub(crate) now: Timestamp,
 }

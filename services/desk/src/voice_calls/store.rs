@@ -117,14 +117,14 @@ pub(super) async fn erase_calls(store: DeskStore, erasure: DataErasure<'_>) -> S
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::TestStore;
+    use crate::store::TestDeskStore;
     use frontdesk_core::ids::AgentId;
     use frontdesk_desk_store::conformance::desk::add_sites;
     use frontdesk_store::conformance::sample_data::site_id;
 
     frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; conversation_has_one_open_call);
 
-    async fn conversation_has_one_open_call(desk: &mut TestStore) {
+    async fn conversation_has_one_open_call(desk: &mut TestDeskStore) {
         add_sites(desk, &["one"]).await;
         let site = site_id("one");
         let uuid = uuid::Uuid::now_v7();

@@ -1,6 +1,6 @@
 //! The calls about webhooks. Only the answer that creates a secret contains it.
 
-use crate::api::{Call, Handlers};
+use crate::api::{ApiCall, FeatureHandlers};
 use crate::error::DeskError;
 use crate::statistics::report::saturate_to_u32;
 use base64::Engine as _;
@@ -24,7 +24,7 @@ const MAX_HEADERS: usize = 8;
 const RESERVED_HEADERS: [&str; 6] = ["connection", "expect", "host", "te", "trailer", "upgrade"];
 const RESERVED_HEADER_PREFIXES: [&str; 4] = ["content-", "proxy-", "transfer-", "webhook-"];
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+pub(crate) fn add_handlers(handlers: &mut FeatureHandlers) {
     handlers.add(list_webhooks);
     handlers.add(create_webhook_secret);
     handlers.add(set_webhook_headers);
@@ -35,7 +35,7 @@ pub(crate) fn add_handlers(handlers: &mut Handlers) {
 }
 
 async fn list_webhooks(
-    call: Call,
+    call: ApiCall,
     _: v1::ListWebhooksRequest,
 ) -> Result<v1::ListWebhooksResponse, DeskError> {
     let configs = load_webhooks(&call).await?;
@@ -54,7 +54,7 @@ async fn list_webhooks(
 }
 
 async fn create_webhook_secret(
-    call: Call,
+    call: ApiCall,
     request: v1::CreateWebhookSecretRequest,
 ) -> Result<v1::CreateWebhookSecretResponse, DeskError> {
     let is_issued = !request.issued_secret.is_empty();
@@ -117,7 +117,7 @@ fn is_allowed_header((name, value): (&String, &String)) -> bool {
 }
 
 async fn set_webhook_headers(
-    call: Call,
+    call: ApiCall,
     request: v1::SetWebhookHeadersRequest,
 ) -> Result<v1::SetWebhookHeadersResponse, DeskError> {
     if request.headers.len() > MAX_HEADERS || !request.headers.iter().all(is_allowed_header) {
@@ -141,7 +141,7 @@ async fn set_webhook_headers(
 }
 
 async fn test_webhook(
-    call: Call,
+    call: ApiCall,
     request: v1::TestWebhookRequest,
 ) -> Result<v1::TestWebhookResponse, DeskError> {
     let webhook = find_and_audit_webhook(&call, &request.name, json!({})).await?;
@@ -149,7 +149,7 @@ async fn test_webhook(
 }
 
 async fn retry_webhook(
-    call: Call,
+    call: ApiCall,
     request: v1::RetryWebhookRequest,
 ) -> Result<v1::RetryWebhookResponse, DeskError> {
     let webhook = find_and_audit_webhook(&call, &request.name, json!({})).await?;
@@ -158,7 +158,7 @@ async fn retry_webhook(
 }
 
 async fn replay_webhook(
-    call: Call,
+    call: ApiCall,
     request: v1::ReplayWebhookRequest,
 ) -> Result<v1::ReplayWebhookResponse, DeskError> {
     let from = request.from.as_ref().and_then(timestamp_from_proto);
@@ -171,7 +171,7 @@ async fn replay_webhook(
 }
 
 async fn skip_webhook(
-    call: Call,
+    call: ApiCall,
     request: v1::SkipWebhookRequest,
 ) -> Result<v1::SkipWebhookResponse, DeskError> {
     let details = json!({ "all_events": request.all_events });
@@ -182,14 +182,14 @@ async fn skip_webhook(
 }
 
 /// Not cached, because another desk may have changed them a moment ago.
-async fn load_webhooks(call: &Call) -> Result<Vec<WebhookConfig>, DeskError> {
+async fn load_webhooks(call: &ApiCall) -> Result<Vec<WebhookConfig>, DeskError> {
     let site = call.desk.store.find_site(call.site()).await?;
     Ok(site.map(|site| site.value.webhooks).unwrap_or_default())
 }
 
 /// Only the name of a webhook that exists may reach the audit log, which cannot be erased.
 async fn find_and_audit_webhook(
-    call: &Call,
+    call: &ApiCall,
     name: &str,
     details: Value,
 ) -> Result<WebhookConfig, DeskError> {

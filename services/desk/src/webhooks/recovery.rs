@@ -1,14 +1,14 @@
 //! Removes the secrets of webhooks after the encryption key was lost.
 
 use crate::error::DeskError;
-use crate::state::{DeskState, site_change_audit_entry};
+use crate::site_records::{SiteRecords, site_change_audit_entry};
 use frontdesk_core::ids::{SiteId, WebhookId};
 use frontdesk_desk_core::audit::{AuditAction, AuditAuthor};
 use serde_json::json;
 
 /// Returns the webhooks that have lost their newest secret. Readable secrets stay.
 pub async fn reset_unreadable_webhook_secrets(
-    desk: &DeskState,
+    desk: &SiteRecords,
     site: &SiteId,
     operator: &AuditAuthor,
 ) -> Result<Vec<WebhookId>, DeskError> {

@@ -1,24 +1,25 @@
 //! Keeps the websites of a site, and their pages as articles.
 //!
 //! A crawled page is an article with a `source_url`, so search and the assistant need no second
-//! concept. A desk claims a due row of `websites`, and renews the claim with each write. The pure
+//! concept. Each crawl runs as a task of `task_queue`, which is due again a day later. The pure
 //! `Crawl` in `core` decides which addresses come next. The desk never calls the outside, so any
 //! courier fetches and parses one address for each RPC. It takes a page's `main` element as the
 //! content, and lets Readability guess where there is none.
 //!
 //! The desk stores the changed pages only after the whole crawl has succeeded, because a website
-//! that is down must not empty the knowledge base. After a crash the claim expires, and another
+//! that is down must not empty the knowledge base. After a crash the lease expires, and another
 //! desk begins the crawl again.
 
 mod crawler;
+mod fetching;
 mod page_import;
 mod store;
 
-pub(crate) use crawler::WebsiteCrawler;
-
-use crate::api::{Call, CallTo, Handlers};
+use crate::api::{ApiCall, FeatureHandlers};
+use crate::articles::ArticleCache;
 use crate::error::DeskError;
 use crate::feature::Feature;
+use crate::task_queue::create_task_worker;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::problem;
 use frontdesk_desk_core::health::HealthSubject;
@@ -30,27 +31,25 @@ use frontdesk_rpc::ApiError;
 use frontdesk_store::schema;
 use serde_json::json;
 use store::{PageUse, StoredWebsite, WebsiteSettings};
-use tokio::sync::Notify;
 
-/// Its state wakes the crawler of this process.
-pub(crate) const FEATURE: Feature<Notify> = Feature {
+pub(crate) const FEATURE: Feature<ArticleCache> = Feature {
     tables: FeatureTables { schema: Some(schema!("websites")), personal_data: &[] },
     handlers: &[add_handlers],
-    jobs: &[],
+    jobs: &[|deps, articles| create_task_worker(store::CRAWLS, deps, articles, crawler::run_crawl)],
 };
 
 const MAX_WEBSITES: usize = 10;
 const MAX_EXCLUDED_PATHS: usize = 50;
 const MAX_ADDRESS_BYTES: usize = 500;
 
-fn add_handlers(handlers: &mut Handlers<Notify>) {
+fn add_handlers(handlers: &mut FeatureHandlers<ArticleCache>) {
     handlers.add(list_websites);
     handlers.add(crawl_website);
     handlers.add(remove_website);
 }
 
 async fn list_websites(
-    call: Call,
+    call: ApiCall,
     _: v1::ListWebsitesRequest,
 ) -> Result<v1::ListWebsitesResponse, DeskError> {
     let websites = call.desk.store.list_websites(call.site()).await?;
@@ -58,7 +57,7 @@ async fn list_websites(
 }
 
 async fn crawl_website(
-    call: CallTo<Notify>,
+    call: ApiCall,
     request: v1::CrawlWebsiteRequest,
 ) -> Result<v1::CrawlWebsiteResponse, DeskError> {
     let url = read_url(&request.url)?;
@@ -74,12 +73,12 @@ async fn crawl_website(
 
     call.audit(&url, json!({ "copy": request.copy })).await?;
     call.desk.store.request_crawl(call.site(), &url, &settings).await?;
-    call.feature.notify_one();
+    call.wake_task_workers();
     Ok(v1::CrawlWebsiteResponse {})
 }
 
 async fn remove_website(
-    call: Call,
+    call: ApiCall,
     request: v1::RemoveWebsiteRequest,
 ) -> Result<v1::RemoveWebsiteResponse, DeskError> {
     let url = read_url(&request.url)?;

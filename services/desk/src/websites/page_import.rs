@@ -1,9 +1,11 @@
 //! Stores the pages of a crawl as sources or as copies. It never changes an article that the team
 //! can edit.
 
-use super::crawler::{WebsiteCrawler, compute_aside};
+use super::fetching::fetch_resource;
 use super::store::{CrawlClaim, PageUse};
+use crate::articles::ArticleCache;
 use crate::error::DeskError;
+use crate::feature_deps::FeatureDeps;
 use crate::images::store_uploaded_image;
 use frontdesk_core::ids::ArticleId;
 use frontdesk_core::language::Language;
@@ -15,6 +17,7 @@ use frontdesk_desk_core::websites::{
     choose_page_slugs, page_article_id,
 };
 use frontdesk_rpc::ApiError;
+use frontdesk_runtime::tasks::spawn_blocking;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -22,7 +25,8 @@ use std::sync::Arc;
 const MAX_COPIED_PICTURES: usize = 2_000;
 
 struct PageImport<'a> {
-    crawler: &'a WebsiteCrawler,
+    deps: &'a FeatureDeps,
+    articles: &'a ArticleCache,
     claim: &'a CrawlClaim,
     delay: Millis,
     slugs: Arc<BTreeMap<ArticleId, String>>,
@@ -32,19 +36,20 @@ struct PageImport<'a> {
 }
 
 pub(super) async fn import_pages(
-    crawler: &WebsiteCrawler,
+    deps: &FeatureDeps,
+    articles: &ArticleCache,
     claim: &CrawlClaim,
     harvest: CrawlHarvest,
 ) -> Result<CrawlReport, DeskError> {
     let CrawlHarvest { folder, pages, lost, delay, report } = harvest;
-    let desk = &crawler.articles;
-    let site = desk.find_site_config(&claim.site).await?.ok_or(DeskError::NotFound("site"))?;
+    let site = articles.find_site_config(&claim.site).await?.ok_or(DeskError::NotFound("site"))?;
     let english = || Language::from_tag("en").expect("this is a language");
     let language = site.languages.first().cloned().unwrap_or_else(english);
-    let stored = desk.load_site_articles(&claim.site).await?;
+    let stored = articles.load_site_articles(&claim.site).await?;
 
     let slugs = Arc::new(choose_page_slugs(&pages, &stored.articles));
-    let mut import = PageImport { crawler, claim, delay, slugs, pictures: BTreeMap::new(), report };
+    let mut import =
+        PageImport { deps, articles, claim, delay, slugs, pictures: BTreeMap::new(), report };
     for page in &pages {
         let line = match import.store_page(page, page.to_source(&folder, &language)).await {
             Err(DeskError::Api(ApiError::InvalidState(limit))) => {
@@ -56,7 +61,7 @@ pub(super) async fn import_pages(
     }
 
     if !lost.is_empty() {
-        desk.store.delete_sources(claim, &lost, crawler.clock.now()).await?;
+        articles.store.delete_sources(claim, &lost).await?;
     }
     Ok(import.report)
 }
@@ -67,7 +72,7 @@ impl PageImport<'_> {
         page: &CrawledPage,
         mut article: Article,
     ) -> Result<CrawlLine, DeskError> {
-        let desk = &self.crawler.articles;
+        let desk = self.articles;
         let site = &self.claim.site;
         let outcome = if page.is_shortened { PageOutcome::Shortened } else { PageOutcome::Read };
         let line = outcome.at(&page.url).with_detail(&page.title);
@@ -95,7 +100,7 @@ impl PageImport<'_> {
         desk.check_room_for_articles(site).await?;
         desk.check_room_for_languages(site, &article).await?;
         article.version = latest.map_or(1, |latest| latest.version + 1);
-        article.updated_at = self.crawler.clock.now();
+        article.updated_at = self.deps.clock.now();
         article.author_name = self.claim.url.clone();
         desk.store.put_crawled_article(self.claim, &article).await?;
         Ok(line)
@@ -114,7 +119,7 @@ impl PageImport<'_> {
         let slugs = self.slugs.clone();
         let markdown = page.markdown.clone();
         article.texts[0].body =
-            compute_aside(move || link_to_copies(markdown, &slugs, &pictures)).await?;
+            spawn_blocking(move || link_to_copies(markdown, &slugs, &pictures)).await?;
         article.slug = self.slugs[&article.id].clone();
         article.source_url = None;
         Ok(())
@@ -129,10 +134,10 @@ impl PageImport<'_> {
             return Ok(None);
         }
 
-        let desk = &self.crawler.articles;
-        desk.store.execute(self.claim.renewal(None, self.crawler.clock.now())).await?;
+        let desk = self.articles;
+        desk.store.execute(self.claim.lease.guard()).await?;
         tokio::time::sleep(self.delay.to_duration()).await;
-        let copied = match self.crawler.fetch_resource(url.into(), WebResourceKind::Picture).await {
+        let copied = match fetch_resource(self.deps, url.into(), WebResourceKind::Picture).await {
             Ok(WebResource::Picture(content)) => {
                 match store_uploaded_image(desk, &self.claim.site, content).await {
                     Err(DeskError::InvalidValue(_)) => None,

@@ -1,12 +1,9 @@
 -- `settings` are WebsiteSettings, and `report` is a CrawlReport, both in JSON.
--- Only the crawl with the id `crawl` may write. It keeps moving `due_at`, so that another desk takes
--- over when it dies. `due_at` is NULL after a copy, and `progress` is NULL between crawls.
+-- `progress` is NULL between crawls.
 CREATE TABLE websites (
     site text NOT NULL REFERENCES sites (id),
     url text NOT NULL,
     settings text NOT NULL,
-    crawl uuid,
-    due_at bigint,
     progress bigint,
     crawled_at bigint,
     report text NOT NULL,

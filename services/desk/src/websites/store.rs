@@ -1,7 +1,9 @@
-//! The tables of websites. Each write of a crawl fails with `Missing` once its claim has ended.
+//! The tables of websites. Each write of a crawl fails with `Missing` once its lease has ended.
 
 use crate::articles::{article_version_statements, raise_revisions};
 use crate::store::DeskStore;
+use crate::task_queue::{QueuedTaskKind, TaskLease};
+use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::{ArticleId, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::articles::Article;
@@ -9,11 +11,19 @@ use frontdesk_desk_core::websites::CrawlReport;
 use frontdesk_desk_store::desk::{Row, Statement, StoreResult, as_json, as_list};
 use frontdesk_desk_store::sql;
 use serde::{Deserialize, Serialize};
-use uuid::Uuid;
+use std::time::Duration;
 
-/// Longer than the longest pause and the slowest request together.
-const CLAIM_LIFETIME: Millis = Millis::from_mins(3);
-const IS_CLAIMED: &str = "site = $1 AND url = $2 AND crawl = $3";
+/// The name of a task is the address of its website.
+pub(super) const CRAWLS: QueuedTaskKind = QueuedTaskKind {
+    name: "desk.website_crawls",
+    // A crawl that loses its lease begins again, so a short outage must not end it.
+    lease: Millis::from_mins(3),
+    poll_interval: Duration::from_secs(60),
+    runs_per_desk: 4,
+    runs_per_site: 2,
+    outlasts_site: false,
+    health: Some(HealthKind::Website),
+};
 
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum PageUse {
@@ -36,25 +46,35 @@ pub(super) struct StoredWebsite {
     pub(super) source_count: u32,
 }
 
-/// The right to crawl a website. A removal or a newer crawl ends it.
+/// A website while it is crawled. A removal or a newer crawl ends the lease.
 pub(super) struct CrawlClaim {
     pub(super) site: SiteId,
     pub(super) url: String,
     pub(super) settings: WebsiteSettings,
-    id: Uuid,
+    pub(super) lease: TaskLease,
 }
 
 impl CrawlClaim {
-    pub(super) fn renewal(&self, progress: Option<u32>, now: Timestamp) -> Statement {
+    pub(super) fn progress_update(&self, pages: u32) -> Vec<Statement> {
         let update = sql!(
-            "UPDATE websites SET due_at = $4, progress = coalesce($5, progress) WHERE {IS_CLAIMED}",
+            "UPDATE websites SET progress = $3 WHERE site = $1 AND url = $2",
             self.site,
             self.url,
-            self.id,
-            now + CLAIM_LIFETIME,
-            progress
+            pages
         );
-        update.or_missing("crawl")
+        vec![self.lease.guard(), update]
+    }
+
+    /// It has no guard, because it is the last write of its task.
+    pub(super) fn report_update(&self, report: &CrawlReport, now: Timestamp) -> Statement {
+        sql!(
+            "UPDATE websites SET progress = NULL, report = $3, crawled_at = $4
+            WHERE site = $1 AND url = $2",
+            self.site,
+            self.url,
+            as_json(report),
+            now
+        )
     }
 }
 
@@ -86,19 +106,20 @@ impl DeskStore {
         url: &str,
         settings: &WebsiteSettings,
     ) -> StoreResult<()> {
+        let task = CRAWLS.schedule(site, url, Some(Timestamp::ZERO));
         let upsert = sql!(
-            "INSERT INTO websites (site, url, settings, due_at, progress, report)
-            VALUES ($1, $2, $3, 0, 0, $4) ON CONFLICT (site, url)
-            DO UPDATE SET settings = $3, crawl = NULL, due_at = 0, progress = 0",
+            "INSERT INTO websites (site, url, settings, progress, report) VALUES ($1, $2, $3, 0, $4)
+            ON CONFLICT (site, url) DO UPDATE SET settings = $3, progress = 0",
             site,
             url,
             as_json(settings),
             as_json(&CrawlReport::default())
         );
-        self.execute(upsert).await
+        self.transaction(vec![task, upsert]).await.map(drop)
     }
 
     pub(super) async fn delete_website(&self, site: &SiteId, url: &str) -> StoreResult<()> {
+        let task = CRAWLS.schedule(site, url, None);
         let website = sql!("DELETE FROM websites WHERE site = $1 AND url = $2", site, url);
         let sources = sql!(
             "DELETE FROM articles WHERE site = $1
@@ -107,38 +128,21 @@ impl DeskStore {
             url
         );
         // Another website may have some of these pages too, and takes them over with its next crawl.
-        let others = sql!(
-            "UPDATE websites SET due_at = 1 WHERE site = $1 AND crawl IS NULL AND due_at > 1",
-            site
-        );
-        self.transaction(vec![website, others, raise_revisions(site, 1), sources]).await.map(drop)
+        // The crawls that somebody waits for are due at 0, so they still come first.
+        let others = CRAWLS.bring_forward(site, Timestamp::from_millis(1));
+        let statements = vec![task, others, website, raise_revisions(site, 1), sources];
+        self.transaction(statements).await.map(drop)
     }
 
-    /// A site runs two crawls at most, so that its slow websites cannot hold up other sites.
-    pub(super) async fn claim_due_crawl(&self, now: Timestamp) -> StoreResult<Option<CrawlClaim>> {
-        let select = sql!(
-            "SELECT site, url FROM websites AS due WHERE due_at <= $1
-            AND site NOT IN (SELECT id FROM deleted_sites)
-            AND (SELECT count(crawl) FROM websites WHERE site = due.site AND due_at > $1) < 2
-            ORDER BY due_at LIMIT 1",
-            now
-        );
-        let due =
-            self.fetch_optional(select, |row| Ok((row.read::<SiteId>()?, row.read::<String>()?)));
-        let Some((site, url)) = due.await? else { return Ok(None) };
+    pub(super) async fn begin_crawl(&self, lease: TaskLease) -> StoreResult<CrawlClaim> {
+        let site = lease.site.clone();
+        let url = lease.name.clone();
+        let select = sql!("SELECT settings FROM websites WHERE site = $1 AND url = $2", site, url);
+        let settings = self.fetch_one(select.or_missing("website"), Row::read_json).await?;
 
-        let id = Uuid::from_bytes(rand::random());
-        let claim = sql!(
-            "UPDATE websites SET crawl = $3, due_at = $4, progress = 0
-            WHERE site = $1 AND url = $2 AND due_at <= $5 RETURNING settings",
-            site,
-            url,
-            id,
-            now + CLAIM_LIFETIME,
-            now
-        );
-        let settings = self.fetch_optional(claim, Row::read_json).await?;
-        Ok(settings.map(|settings| CrawlClaim { site, url, settings, id }))
+        let claim = CrawlClaim { site, url, settings, lease };
+        self.transaction(claim.progress_update(0)).await?;
+        Ok(claim)
     }
 
     pub(super) async fn list_source_ids(&self, claim: &CrawlClaim) -> StoreResult<Vec<ArticleId>> {
@@ -157,7 +161,7 @@ impl DeskStore {
         article: &Article,
     ) -> StoreResult<()> {
         let site = &claim.site;
-        let mut statements = vec![claim.renewal(None, article.updated_at)];
+        let mut statements = vec![claim.lease.guard()];
         statements.extend(article_version_statements(site, article));
         statements.push(sql!(
             "DELETE FROM article_versions WHERE site = $1 AND article = $2 AND version < $3",
@@ -187,7 +191,6 @@ impl DeskStore {
         &self,
         claim: &CrawlClaim,
         ids: &[ArticleId],
-        now: Timestamp,
     ) -> StoreResult<()> {
         let delete = sql!(
             "DELETE FROM articles WHERE site = $1 AND id = ANY($2)
@@ -195,35 +198,15 @@ impl DeskStore {
             claim.site,
             as_list(ids)
         );
-        let statements = vec![claim.renewal(None, now), raise_revisions(&claim.site, 1), delete];
+        let statements = vec![claim.lease.guard(), raise_revisions(&claim.site, 1), delete];
         self.transaction(statements).await.map(drop)
-    }
-
-    pub(super) async fn finish_crawl(
-        &self,
-        claim: &CrawlClaim,
-        report: &CrawlReport,
-        now: Timestamp,
-        next_at: Option<Timestamp>,
-    ) -> StoreResult<()> {
-        let update = sql!(
-            "UPDATE websites SET crawl = NULL, progress = NULL, report = $4, crawled_at = $5,
-            due_at = $6 WHERE {IS_CLAIMED}",
-            claim.site,
-            claim.url,
-            claim.id,
-            as_json(report),
-            now,
-            next_at
-        );
-        self.execute(update.or_missing("crawl")).await
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::TestStore;
+    use crate::store::TestDeskStore;
     use frontdesk_desk_core::websites::page_article_id;
     use frontdesk_desk_store::conformance::desk::add_sites;
     use frontdesk_desk_store::desk::DeskStoreError::Missing;
@@ -231,34 +214,37 @@ mod tests {
 
     frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS; only_the_latest_crawl_writes);
 
-    async fn only_the_latest_crawl_writes(desk: &mut TestStore) {
+    async fn only_the_latest_crawl_writes(desk: &mut TestDeskStore) {
         add_sites(desk, &["one"]).await;
         let site = site_id("one");
         let settings = WebsiteSettings { excluded_paths: Vec::new(), page_use: PageUse::Source };
         let [kept, lost] =
             ["a", "b"].map(|slug| Article::new(page_article_id(slug), slug, Vec::new()));
-        let later = Timestamp::ZERO + CLAIM_LIFETIME;
+        let later = Timestamp::ZERO + CRAWLS.lease;
+        let begin_at = async |now| {
+            let lease = desk.claim_task_due_at(CRAWLS, now).await?;
+            Some(desk.begin_crawl(lease).await.unwrap())
+        };
         desk.request_crawl(&site, "url", &settings).await.unwrap();
 
-        let dead = desk.claim_due_crawl(Timestamp::ZERO).await.unwrap().unwrap();
-        assert!(desk.claim_due_crawl(Timestamp::ZERO).await.unwrap().is_none());
-        let claim = desk.claim_due_crawl(later).await.unwrap().unwrap();
-        assert_eq!(desk.put_crawled_article(&dead, &kept).await, Err(Missing("crawl")));
+        let dead = begin_at(Timestamp::ZERO).await.unwrap();
+        assert!(begin_at(Timestamp::ZERO).await.is_none());
+        let claim = begin_at(later).await.unwrap();
+        assert_eq!(desk.put_crawled_article(&dead, &kept).await, Err(Missing("lease")));
 
         desk.put_crawled_article(&claim, &kept).await.unwrap();
         desk.put_crawled_article(&claim, &lost).await.unwrap();
-        desk.delete_sources(&claim, &[lost.id], later).await.unwrap();
-        desk.finish_crawl(&claim, &CrawlReport::default(), later, None).await.unwrap();
+        desk.delete_sources(&claim, &[lost.id]).await.unwrap();
+        desk.execute(claim.report_update(&CrawlReport::default(), later)).await.unwrap();
         assert_eq!(desk.list_source_ids(&claim).await, Ok(vec![kept.id]));
         assert_eq!(desk.list_websites(&site).await.unwrap()[0].source_count, 1);
 
         desk.request_crawl(&site, "other", &settings).await.unwrap();
-        let other = desk.claim_due_crawl(later).await.unwrap().unwrap();
-        let next_at = Some(later + CLAIM_LIFETIME);
-        desk.finish_crawl(&other, &CrawlReport::default(), later, next_at).await.unwrap();
+        desk.execute(CRAWLS.schedule(&site, "other", Some(later + CRAWLS.lease))).await.unwrap();
+        assert!(begin_at(later).await.is_none());
 
         desk.delete_website(&site, "url").await.unwrap();
-        assert!(desk.claim_due_crawl(later).await.unwrap().is_some());
+        assert_eq!(begin_at(later).await.unwrap().url, "other");
         assert_eq!(desk.find_article(&site, kept.id).await, Ok(None));
     }
 }

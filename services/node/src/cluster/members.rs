@@ -10,7 +10,7 @@ use crate::health_listener::check_journal_is_readable;
 use crate::operator_identity::current_operator;
 use frontdesk_assistant::BuiltInModel;
 use frontdesk_core::presence::NodeRole;
-use frontdesk_desk::DeskService;
+use frontdesk_desk::StandaloneDesk;
 use frontdesk_gateway::ReadinessCheck;
 use frontdesk_rpc::ClusterClient;
 use frontdesk_store::postgres::PostgresJournal;
@@ -67,7 +67,8 @@ pub(super) async fn run_routing(mut process: RoleProcess) -> Result<(), ClusterR
 pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
     let Some(store) = open_desk_store(&mut process).await? else { return Ok(()) };
     let Some(files) = open_attachment_store(&mut process).await? else { return Ok(()) };
-    let desk = Arc::new(DeskService::new(store, &process.settings.complete_desk_settings()).await?);
+    let desk =
+        Arc::new(StandaloneDesk::new(store, &process.settings.complete_desk_settings()).await?);
     desk.setup.set_up_from_settings(current_operator()).await?;
 
     let mut member = process.join_cluster(NodeRole::Desk).await?;

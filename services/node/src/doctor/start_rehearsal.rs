@@ -11,7 +11,7 @@ use crate::process_role::ProcessRole;
 use crate::server_mode::ServerMode;
 use crate::settings::FrontdeskSettings;
 use crate::single_server::serve::parse_domain;
-use frontdesk_desk::{DeskService, DeskSettings};
+use frontdesk_desk::{DeskSettings, StandaloneDesk};
 use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_desk_store::postgres::{desk_has_sites, rehearse_desk_start, rehearse_journal_start};
 use frontdesk_gateway::{Gateway, check_token_keys};
@@ -59,7 +59,7 @@ async fn rehearse_settings(
         Gateway::check_tls_settings(&settings.gateway)?;
     }
     if includes(ProcessRole::Desk) {
-        DeskService::check_settings(&settings.desk).await?;
+        StandaloneDesk::check_settings(&settings.desk).await?;
     }
     if includes(ProcessRole::Courier) || includes(ProcessRole::Assistant) {
         settings.courier.build_outbound_client()?;
@@ -134,6 +134,6 @@ async fn rehearse_first_site(settings: &DeskSettings) -> RehearsalResult {
     let database = DeskDatabase::open_sqlite(&folder, &all_desk_schemas())?;
 
     let settings = DeskSettings { setup: settings.setup.clone(), ..DeskSettings::default() };
-    let desk = DeskService::new(database, &settings).await?;
+    let desk = StandaloneDesk::new(database, &settings).await?;
     Ok(desk.setup.set_up_from_settings(current_operator()).await?)
 }

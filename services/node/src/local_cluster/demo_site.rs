@@ -11,7 +11,7 @@ use crate::demo_accounts;
 use crate::desk_schemas::all_desk_schemas;
 use crate::settings::FrontdeskSettings;
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk::{DeskService, DeskSettings, PasswordCost};
+use frontdesk_desk::{DeskSettings, PasswordCost, StandaloneDesk};
 use frontdesk_desk_core::identity::page_origins::OriginRule;
 use frontdesk_desk_store::desk::DeskDatabase;
 use serde::Serialize;
@@ -44,7 +44,7 @@ pub(super) async fn create_demo_site(
     spec: DemoSiteSpec<'_>,
 ) -> Result<(DemoSite, Vec<DemoAccount>), LocalClusterError> {
     let settings = DeskSettings { password_cost: spec.password_cost, ..DeskSettings::default() };
-    let desk = DeskService::new(store, &settings).await?;
+    let desk = StandaloneDesk::new(store, &settings).await?;
     let site = desk.setup.ensure_example_site(spec.site, spec.origins).await?;
     let id = site.site.id.to_string();
     let key = site.site.widget_key.clone();

@@ -4,7 +4,7 @@ use super::LocalClusterError;
 use crate::operator_identity::current_operator;
 use crate::sites::wait_for_site_deletion;
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk::{DeskService, DeskSettings};
+use frontdesk_desk::{DeskSettings, StandaloneDesk};
 use frontdesk_desk_store::desk::DeskDatabase;
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::signal::unix::{SignalKind, signal};
@@ -36,7 +36,7 @@ pub(super) async fn remove_temporary_site(
     store: &DeskDatabase,
     site: &SiteId,
 ) -> Result<(), LocalClusterError> {
-    let desk = DeskService::new(store.clone(), &DeskSettings::default()).await?;
+    let desk = StandaloneDesk::new(store.clone(), &DeskSettings::default()).await?;
     desk.begin_site_deletion(site, current_operator()).await?;
     Ok(wait_for_site_deletion(&desk, site).await.map_err(std::io::Error::other)?)
 }

@@ -1,6 +1,6 @@
 //! Checks an action of a rule or a question, whatever causes it.
 
-use super::Problems;
+use crate::configuration::problems::Problems;
 use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::rules::{PriorityChange, RuleAction, RuleActionKind};
 use frontdesk_desk_core::site::SiteConfig;

@@ -1,6 +1,8 @@
 //! Checks the agents of a document, and whether they and the other accounts can serve its queues.
 
-use super::{DocumentBase, Problems, check_queue_exists};
+use super::references::check_queue_exists;
+use crate::configuration::document_base::DocumentBase;
+use crate::configuration::problems::Problems;
 use frontdesk_core::ids::QueueId;
 use frontdesk_core::problem;
 use frontdesk_core::queue_config::QueueConfig;

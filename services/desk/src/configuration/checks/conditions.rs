@@ -1,6 +1,7 @@
 //! Rejects conditions of a rule that can never hold.
 
-use super::{Problems, check_calendar_exists, check_queue_exists};
+use super::references::{check_calendar_exists, check_queue_exists};
+use crate::configuration::problems::Problems;
 use frontdesk_core::ids::QuestionId;
 use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::rules::{

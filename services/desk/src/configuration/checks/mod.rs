@@ -5,17 +5,15 @@ mod actions;
 mod agents;
 mod conditions;
 mod queues;
+mod references;
 mod rules;
-mod taken_addresses;
 mod triggers;
 
-pub(crate) use taken_addresses::MailboxServers;
-pub(super) use taken_addresses::TakenEmailAddresses;
+use super::taken_addresses::TakenEmailAddresses;
 
+use super::document_base::DocumentBase;
 use super::problems::Problems;
-use super::read_document::DocumentBase;
 use frontdesk_core::email_address::EmailAddress;
-use frontdesk_core::ids::{CalendarId, QueueId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::problem;
 use frontdesk_core::tickets::{FieldKind, TicketSettings};
@@ -23,7 +21,8 @@ use frontdesk_desk_core::actions::{ActionConfig, ActionKind};
 use frontdesk_desk_core::site::{SiteConfig, SiteDocument};
 use frontdesk_desk_core::webhooks::{WebhookConfig, WebhookFormat};
 use frontdesk_proto::v1::event::Body;
-use serde::Serialize;
+use references::{check_calendar_exists, check_queue_exists};
+use rules::{check_has_choices, json_bytes};
 
 /// As JSON. Every page of the site loads the texts.
 const MAX_WIDGET_TEXTS_BYTES: usize = 6 * 1024;
@@ -65,27 +64,6 @@ pub(super) fn check_across_fields(
         let reason = problem::attachments_kept_too_long();
         problems.reject("retention.attachments", reason);
     }
-}
-
-fn check_queue_exists(problems: &mut Problems, field: &str, name: &QueueId, site: &SiteConfig) {
-    if site.find_queue(name).is_none() {
-        problems.reject(field, problem::unknown_name("queue", name));
-    }
-}
-
-fn check_calendar_exists(
-    problems: &mut Problems,
-    field: &str,
-    name: &Option<CalendarId>,
-    site: &SiteConfig,
-) {
-    if let Some(name) = name.as_ref().filter(|name| !site.calendars.contains_key(*name)) {
-        problems.reject(field, problem::unknown_name("calendar", name));
-    }
-}
-
-fn json_bytes(value: &impl Serialize) -> usize {
-    serde_json::to_vec(value).map_or(0, |json| json.len())
 }
 
 fn check_routes(problems: &mut Problems, site: &SiteConfig) {
@@ -192,12 +170,4 @@ fn check_priorities_and_fields(problems: &mut Problems, tickets: &TicketSettings
     problems.for_each("fields", &tickets.fields, |problems, field, _| {
         check_has_choices(problems, field.kind == FieldKind::Choice, &field.choices);
     });
-}
-
-fn check_has_choices<T>(problems: &mut Problems, is_choice: bool, choices: &[T]) {
-    match (is_choice, choices.is_empty()) {
-        (true, true) => problems.reject("choices", problem::no_choices()),
-        (false, false) => problems.reject("choices", problem::choices_of_other_kind()),
-        _ => {}
-    }
 }

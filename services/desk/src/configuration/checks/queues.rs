@@ -1,7 +1,8 @@
 //! Rejects limits of a queue that cannot take effect, and chains of queues that lead back
 //! to the start.
 
-use super::{Problems, check_calendar_exists, check_queue_exists};
+use super::references::{check_calendar_exists, check_queue_exists};
+use crate::configuration::problems::Problems;
 use frontdesk_core::ids::QueueId;
 use frontdesk_core::problem;
 use frontdesk_core::queue::UnservedPolicy;

@@ -2,7 +2,8 @@
 //! other roles can bear.
 
 use super::actions::check_action;
-use super::{Problems, check_has_choices, conditions, json_bytes, triggers};
+use super::{conditions, triggers};
+use crate::configuration::problems::Problems;
 use frontdesk_core::ids::QuestionId;
 use frontdesk_core::problem;
 use frontdesk_core::rules::{
@@ -10,6 +11,7 @@ use frontdesk_core::rules::{
 };
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::site::SiteConfig;
+use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Every owner of conversations keeps the rules of all sites in memory.
@@ -92,4 +94,16 @@ fn leads_back_to_itself(name: &QuestionId, site_rules: &SiteRules) -> bool {
     };
     let chain = std::iter::successors(Some(name), next_question);
     chain.skip(1).take(MAX_QUESTIONS).any(|next| next == name)
+}
+
+pub(super) fn json_bytes(value: &impl Serialize) -> usize {
+    serde_json::to_vec(value).map_or(0, |json| json.len())
+}
+
+pub(super) fn check_has_choices<T>(problems: &mut Problems, is_choice: bool, choices: &[T]) {
+    match (is_choice, choices.is_empty()) {
+        (true, true) => problems.reject("choices", problem::no_choices()),
+        (false, false) => problems.reject("choices", problem::choices_of_other_kind()),
+        _ => {}
+    }
 }

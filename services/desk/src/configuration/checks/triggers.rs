@@ -1,6 +1,6 @@
 //! Checks that a rule's times and actions fit its trigger.
 
-use super::Problems;
+use crate::configuration::problems::Problems;
 use frontdesk_core::conversation::MAX_TAG_BYTES;
 use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::queue_config::QueueConfig;

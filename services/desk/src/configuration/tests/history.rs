@@ -2,13 +2,13 @@
 
 use super::{DEMO_EMAIL, VALID_DOCUMENT, apply_document, supervisor_author};
 use crate::DeskError;
-use crate::DeskService;
+use crate::StandaloneDesk;
 use crate::configuration::outcome::{ApplyOptions, ApplySiteConfigResult};
 use crate::tests::{demo_site_id, start_demo_desk};
 use frontdesk_proto::v1;
 
 async fn apply_without_prune(
-    desk: &DeskService,
+    desk: &StandaloneDesk,
     text: &str,
     expected_version: Option<u32>,
 ) -> Result<ApplySiteConfigResult, DeskError> {
@@ -18,7 +18,7 @@ async fn apply_without_prune(
         .await
 }
 
-async fn export(desk: &DeskService, known_version: u32) -> v1::Configuration {
+async fn export(desk: &StandaloneDesk, known_version: u32) -> v1::Configuration {
     desk.documents.export_site_document(&demo_site_id(), known_version).await.unwrap()
 }
 

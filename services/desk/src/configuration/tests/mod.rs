@@ -62,7 +62,7 @@ fn supervisor_author() -> AuditAuthor {
     AuditAuthor { id, name: "Sue".into(), role: UserRole::Supervisor, ..operator_author() }
 }
 
-async fn read_demo_site(desk: &crate::DeskService) -> std::sync::Arc<SiteConfig> {
+async fn read_demo_site(desk: &crate::StandaloneDesk) -> std::sync::Arc<SiteConfig> {
     desk.find_site_config(&demo_site_id()).await.unwrap().unwrap()
 }
 
@@ -91,7 +91,7 @@ fn assert_rejected(text: &str, field: &str, reason: &str) {
 
 /// Applies a document as a supervisor, and deletes what it leaves out.
 pub(crate) async fn apply_document(
-    desk: &crate::DeskService,
+    desk: &crate::StandaloneDesk,
     text: &str,
     dry_run: bool,
 ) -> ApplySiteConfigResult {

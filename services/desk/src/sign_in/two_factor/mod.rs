@@ -5,15 +5,15 @@ mod store;
 #[cfg(test)]
 mod tests;
 
+use super::sign_ins::SignIns;
+use super::throttle::RETRY_AFTER_OVERLOAD;
 use crate::account_store::revoke_tokens_statement;
-use crate::api::{CallTo, Handlers};
+use crate::api::{CallTo, FeatureHandlers};
 use crate::audit::{
     SignInMethod, SignInRejectionReason, account_as_author, account_change_audit_entry,
 };
 use crate::error::DeskError;
 use crate::metrics::{self, SignInOutcome};
-use crate::sign_in::SignIns;
-use crate::sign_in::with_password::RETRY_AFTER_OVERLOAD;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_desk_core::identity::two_factor::CodeAttempt;
@@ -37,7 +37,7 @@ const RECOVERY_CODE_BYTES: usize = 10;
 /// On success, the recovery codes if the call has set up two-factor authentication.
 type TwoFactorVerdict = Result<Vec<String>, TwoFactorRejection>;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers<SignIns>) {
+pub(crate) fn add_handlers(handlers: &mut FeatureHandlers<SignIns>) {
     handlers.add(get_own_two_factor);
     handlers.add(reset_two_factor_of_colleague);
 }

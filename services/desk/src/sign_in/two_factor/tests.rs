@@ -1,8 +1,8 @@
 //! Tests second factors on both databases.
 
 use super::*;
-use crate::DeskService;
-use crate::store::TestStore;
+use crate::StandaloneDesk;
+use crate::store::TestDeskStore;
 use crate::tests::{
     cheap_hash_settings, demo_site_id, operator_author, password_sign_in, sample_new_agent,
     sign_in_origin,
@@ -25,9 +25,9 @@ frontdesk_desk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
 
 const EMAIL: &str = "kim@demo.example";
 
-async fn start_desk(store: &TestStore, key: &str) -> DeskService {
+async fn start_desk(store: &TestDeskStore, key: &str) -> StandaloneDesk {
     let database = (***store).clone().with_encryption_secret(key);
-    DeskService::new(database, &cheap_hash_settings()).await.unwrap()
+    StandaloneDesk::new(database, &cheap_hash_settings()).await.unwrap()
 }
 
 fn attempt(code: impl ToString, second: u64) -> PasswordSignIn {
@@ -45,12 +45,12 @@ fn verdict_of(outcome: Result<PasswordOutcome, ApiError>) -> TwoFactorVerdict {
     }
 }
 
-async fn sign_in(desk: &DeskService, code: impl ToString, second: u64) -> TwoFactorVerdict {
+async fn sign_in(desk: &StandaloneDesk, code: impl ToString, second: u64) -> TwoFactorVerdict {
     verdict_of(desk.sign_in_with_password(attempt(code, second)).await)
 }
 
 /// The site requires a second factor, and Kim sets it up in second 60.
-async fn set_up(store: &TestStore) -> (DeskService, Totp, Vec<String>) {
+async fn set_up(store: &TestDeskStore) -> (StandaloneDesk, Totp, Vec<String>) {
     let desk = start_desk(store, "key").await;
     desk.setup.ensure_dev_site().await.unwrap();
     desk.accounts.create_agent(sample_new_agent(EMAIL)).await.unwrap();
@@ -72,7 +72,7 @@ async fn set_up(store: &TestStore) -> (DeskService, Totp, Vec<String>) {
     (desk, app, codes)
 }
 
-async fn stored_form_stays(store: &mut TestStore) {
+async fn stored_form_stays(store: &mut TestDeskStore) {
     let (desk, ..) = set_up(store).await;
     let select = frontdesk_desk_store::sql!("SELECT account, secret FROM two_factors");
     let found = store.fetch_one(select, |row| Ok((row.read()?, row.read()?))).await;
@@ -82,7 +82,7 @@ async fn stored_form_stays(store: &mut TestStore) {
     assert!(hash_code("AB-12").starts_with("59d937723564937c"));
 }
 
-async fn each_code_works_once(store: &mut TestStore) {
+async fn each_code_works_once(store: &mut TestDeskStore) {
     let (desk, app, codes) = set_up(store).await;
     assert_eq!(sign_in(&desk, "", 60).await, Err(Missing));
     assert_eq!(sign_in(&desk, app.generate(60), 61).await, Err(Wrong));
@@ -98,7 +98,7 @@ async fn each_code_works_once(store: &mut TestStore) {
     assert_eq!(verdict_of(desk.sign_in_without_site(without_site).await), Err(Missing));
 }
 
-async fn guesses_are_delayed_on_all_desks(store: &mut TestStore) {
+async fn guesses_are_delayed_on_all_desks(store: &mut TestDeskStore) {
     let (desk, app, codes) = set_up(store).await;
     let other = start_desk(store, "key").await;
     for (second, guesses, delay) in [(90, 5, 30), (120, 1, 60)] {
@@ -111,7 +111,7 @@ async fn guesses_are_delayed_on_all_desks(store: &mut TestStore) {
     assert_eq!(sign_in(&other, &codes[0], 120).await, Ok(vec![]));
 }
 
-async fn password_link_needs_the_two_factor(store: &mut TestStore) {
+async fn password_link_needs_the_two_factor(store: &mut TestDeskStore) {
     let (desk, _, codes) = set_up(store).await;
     let site = demo_site_id();
     let use_link = async |email: &str, code: &str| {
@@ -131,7 +131,7 @@ async fn password_link_needs_the_two_factor(store: &mut TestStore) {
     assert_eq!(use_link(EMAIL, &codes[1]).await, Ok(vec![]));
 }
 
-async fn unreadable_secret_fails_closed_until_reset(store: &mut TestStore) {
+async fn unreadable_secret_fails_closed_until_reset(store: &mut TestDeskStore) {
     let (desk, app, codes) = set_up(store).await;
     assert_eq!(desk.sign_ins.reset_unreadable_two_factors(operator_author()).await, Ok(vec![]));
     let desk = start_desk(store, "another key").await;

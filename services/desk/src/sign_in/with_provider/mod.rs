@@ -5,6 +5,7 @@
 //! not get access, even with the same address. An existing password stays valid. An address that
 //! is only trusted also needs the account's invitation or sign-in.
 
+use super::sign_ins::SignIns;
 use crate::account_store::change_accounts_statement;
 use crate::accounts::{NewAgent, is_last_administrator};
 use crate::audit::{
@@ -12,7 +13,6 @@ use crate::audit::{
 };
 use crate::error::DeskError;
 use crate::metrics::{self, SignInOutcome};
-use crate::sign_in::SignIns;
 use crate::validate;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::presence::AgentProfile;

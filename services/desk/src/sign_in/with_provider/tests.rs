@@ -1,7 +1,7 @@
 //! Tests sign-ins through an identity provider, with the actual store.
 
 use super::*;
-use crate::DeskService;
+use crate::StandaloneDesk;
 use crate::test_api::TestApi;
 use crate::tests::{demo_site_id, read_audit_log, start_demo_desk};
 use frontdesk_core::time::Timestamp;
@@ -11,12 +11,12 @@ use frontdesk_proto::v1;
 use futures::future::join_all;
 
 /// The log, oldest first.
-async fn read_actions_and_subjects(desk: &DeskService) -> Vec<(String, String)> {
+async fn read_actions_and_subjects(desk: &StandaloneDesk) -> Vec<(String, String)> {
     let log = read_audit_log(desk).await;
     log.into_iter().rev().map(|entry| (entry.action.to_string(), entry.subject)).collect()
 }
 
-async fn read_audit_actions(desk: &DeskService) -> Vec<String> {
+async fn read_audit_actions(desk: &StandaloneDesk) -> Vec<String> {
     read_actions_and_subjects(desk).await.into_iter().map(|(action, _)| action).collect()
 }
 

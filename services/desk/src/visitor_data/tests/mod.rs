@@ -2,8 +2,8 @@
 
 mod retention;
 
-use super::VisitorDataService;
-use crate::DeskService;
+use super::service::VisitorDataService;
+use crate::StandaloneDesk;
 use crate::attachments::store_tests::sample_attachment_record;
 use crate::blocks::store_tests::sample_block;
 use crate::configuration::tests::apply_document;
@@ -43,7 +43,7 @@ fn at_day(day: u64) -> Timestamp {
 
 struct VisitorDataFixture {
     _folder: TempDir,
-    desk: Arc<DeskService>,
+    desk: Arc<StandaloneDesk>,
     sessions: TestChats,
     files: Arc<AttachmentsWithLock>,
     service: VisitorDataService,
@@ -62,14 +62,16 @@ impl VisitorDataFixture {
         let sessions = TestChats::new();
         let files = LocalAttachments::open(folder.path().join("files")).unwrap();
         let files = Arc::new(AttachmentsWithLock { files, locked_file: Mutex::default() });
-        let context = crate::api::DeskContext {
-            desk: desk.state.clone(),
-            sessions: sessions.role.clone(),
-            files: files.clone(),
-            clock: sessions.clock.clone(),
-        };
-        let service =
-            VisitorDataService::new(context, crate::DESK_TABLES, None, Duration::from_secs(3_600));
+
+        let service = VisitorDataService::new(
+            desk.records.clone(),
+            sessions.role.clone(),
+            files.clone(),
+            sessions.clock.clone(),
+            crate::DESK_TABLES,
+            None,
+            Duration::from_secs(3_600),
+        );
         Self { _folder: folder, desk, sessions, files, service }
     }
 

@@ -1,5 +1,7 @@
 //! The ways in which a call to the desk's database can fail.
 
+use frontdesk_core::problem;
+use frontdesk_proto::ApiError;
 use frontdesk_runtime::TooManyWaiting;
 
 /// Why a call failed.
@@ -29,6 +31,19 @@ pub enum DeskStoreError {
 impl From<TooManyWaiting> for DeskStoreError {
     fn from(error: TooManyWaiting) -> Self {
         Self::Unavailable(error.to_string())
+    }
+}
+
+impl From<DeskStoreError> for ApiError {
+    fn from(error: DeskStoreError) -> Self {
+        match error {
+            DeskStoreError::Missing(object) => Self::NotFound(object.into()),
+            DeskStoreError::Taken(object) => Self::Conflict(problem::in_use(object).into()),
+            DeskStoreError::Damaged(_) => Self::Internal(error.to_string()),
+            DeskStoreError::VersionConflict { .. } | DeskStoreError::Unavailable(_) => {
+                Self::unavailable(error.to_string())
+            }
+        }
     }
 }
 

@@ -9,10 +9,8 @@ CREATE TABLE sites (
 );
 
 -- A row hides its site at once, and keeps the id from ever naming another site.
--- A desk deletes the data at `due_at`, and moves that time forward while it works.
+-- `is_finished` says that a desk has deleted the data once. A second pass may still follow.
 CREATE TABLE deleted_sites (
     id text PRIMARY KEY,
-    due_at bigint,
-    is_finished boolean NOT NULL DEFAULT false,
-    last_error text
+    is_finished boolean NOT NULL DEFAULT false
 );

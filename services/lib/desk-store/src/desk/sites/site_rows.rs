@@ -24,6 +24,7 @@ fn select_rows_of_site(table: &DeskTable) -> StoreResult<Option<&'static str>> {
         "pending_removals" => return Ok(None),
 
         "sites" => "id = $1",
+        "queued_tasks" => "site = $1 AND NOT outlasts_site",
         "health_entries" => "scope = $1",
         "room_reads" => "room IN (SELECT id FROM rooms WHERE site = $1)",
         "mailbox_cursors" => "mailbox LIKE ($1::text || ' %')",

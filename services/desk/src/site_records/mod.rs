@@ -15,12 +15,12 @@ use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 
-pub struct DeskState {
+pub struct SiteRecords {
     pub(crate) store: DeskStore,
     pub(crate) cached: CachedReads,
 }
 
-impl DeskState {
+impl SiteRecords {
     pub(crate) fn new(database: DeskDatabase) -> Self {
         Self { cached: CachedReads::new(database.clone().into()), store: database.into() }
     }
@@ -40,7 +40,7 @@ impl DeskState {
     }
 
     pub(crate) async fn list_site_configs(&self) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
-        let stored = self.store.list_sites().await.map_err(DeskError::from)?;
+        let stored = self.store.list_sites().await?;
         Ok(stored.into_iter().map(|site| Arc::new(site.value)).collect())
     }
 

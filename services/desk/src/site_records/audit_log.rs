@@ -1,6 +1,6 @@
 //! Writes to the audit log, which every feature does. The feature `audit` reads it.
 
-use super::DeskState;
+use super::SiteRecords;
 use crate::error::DeskError;
 use frontdesk_core::ids::{AuditId, SiteId};
 use frontdesk_desk_core::audit::{
@@ -10,7 +10,7 @@ use frontdesk_desk_core::audit::{
 use serde_json::Value;
 use uuid::Uuid;
 
-impl DeskState {
+impl SiteRecords {
     pub(crate) async fn write_audit_entry(&self, entry: AuditEntry) -> Result<(), DeskError> {
         let is_within_limits = entry.details.len() <= MAX_DETAILS_BYTES
             && entry.subject.len() <= MAX_SUBJECT_BYTES

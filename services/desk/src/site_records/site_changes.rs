@@ -1,7 +1,7 @@
 //! Changes API keys and secrets, which are stored with the site's configuration. Each
 //! change is written to the audit log first.
 
-use super::DeskState;
+use super::SiteRecords;
 use crate::error::DeskError;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::audit::AuditEntry;
@@ -9,7 +9,7 @@ use frontdesk_desk_core::identity::sign_in_settings::SignInSettings;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_store::desk::{ChangeAttempts, DeskStoreError};
 
-impl DeskState {
+impl SiteRecords {
     /// Reads the settings from the store, not from a cache.
     pub(crate) async fn load_sign_in_settings(
         &self,

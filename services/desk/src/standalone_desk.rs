@@ -11,19 +11,18 @@ use crate::passwords::PasswordChecker;
 use crate::settings::{DeskSettings, RelaySettings};
 use crate::setup::SiteSetup;
 use crate::sign_in::SignIns;
-use crate::state::DeskState;
+use crate::site_records::SiteRecords;
 use derive_more::Deref;
 use frontdesk_desk_store::desk::DeskDatabase;
 use frontdesk_desk_store::erasure_log::ErasureLog;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::Notify;
 
 /// The desk without the other roles and without jobs. Commands of operators need no more.
 #[derive(Deref)]
-pub struct DeskService {
+pub struct StandaloneDesk {
     #[deref(forward)]
-    pub(crate) state: Arc<DeskState>,
+    pub(crate) records: Arc<SiteRecords>,
     pub(crate) documents: Arc<SiteDocuments>,
     pub accounts: Arc<Accounts>,
     pub sign_ins: Arc<SignIns>,
@@ -32,14 +31,12 @@ pub struct DeskService {
     pub(crate) articles: Arc<ArticleCache>,
     pub(crate) import_targets: Arc<ImportTargets>,
     pub(crate) help: Arc<HelpLibraries>,
-    pub(crate) crawler_wake_up: Arc<Notify>,
-    pub(crate) import_wake_up: Arc<Notify>,
     pub(crate) relay: Arc<RelaySettings>,
     pub(crate) retention_interval: Duration,
     pub(crate) erasure_log: Option<Arc<ErasureLog>>,
 }
 
-impl DeskService {
+impl StandaloneDesk {
     /// Fails for the settings of calls and passwords that `new` rejects.
     pub async fn check_settings(settings: &DeskSettings) -> Result<(), DeskError> {
         settings.relay.to_checked().map_err(DeskError::Invalid)?;
@@ -55,35 +52,36 @@ impl DeskService {
         let erasure_log =
             settings.erasure_log.open_log().map_err(DeskError::Invalid)?.map(Arc::new);
         let passwords = Arc::new(PasswordChecker::new(settings).await?);
-        let state = Arc::new(DeskState::new(database));
+        let records = Arc::new(SiteRecords::new(database));
 
         let documents = Arc::new(SiteDocuments::new(
-            state.clone(),
+            records.clone(),
             passwords.clone(),
             settings.shared_email_domains.clone(),
         ));
-        let accounts = Arc::new(Accounts::new(state.clone(), passwords.clone(), documents.clone()));
+        let accounts =
+            Arc::new(Accounts::new(records.clone(), passwords.clone(), documents.clone()));
         let sign_ins = Arc::new(SignIns::new(
-            state.clone(),
+            records.clone(),
             passwords.clone(),
             documents.clone(),
             accounts.clone(),
         ));
         let api_keys = Arc::new(ApiKeys::new(
-            state.clone(),
+            records.clone(),
             documents.clone(),
             accounts.clone(),
             sign_ins.clone(),
         ));
         let setup =
-            SiteSetup::new(state.clone(), passwords, accounts.clone(), settings.setup.clone());
+            SiteSetup::new(records.clone(), passwords, accounts.clone(), settings.setup.clone());
 
-        let articles = Arc::new(ArticleCache::new(state.clone()));
-        let help = Arc::new(HelpLibraries::new(state.clone(), articles.clone()));
+        let articles = Arc::new(ArticleCache::new(records.clone()));
+        let help = Arc::new(HelpLibraries::new(records.clone(), articles.clone()));
         let import_targets =
             Arc::new(ImportTargets { documents: documents.clone(), articles: articles.clone() });
         Ok(Self {
-            state,
+            records,
             documents,
             accounts,
             sign_ins,
@@ -92,8 +90,6 @@ impl DeskService {
             articles,
             import_targets,
             help,
-            crawler_wake_up: Arc::default(),
-            import_wake_up: Arc::default(),
             relay,
             retention_interval: Duration::from_secs(settings.retention_check_secs.clamp(1, 3_600)),
             erasure_log,

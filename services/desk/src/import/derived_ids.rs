@@ -1,0 +1,32 @@
+//! Derives ids from those of the other system, so that a repeated import finds its own records.
+
+use frontdesk_core::conversation::IMPORTED_MESSAGE_PREFIX;
+use frontdesk_core::ids::{ClientMsgId, Seq, SiteId};
+use frontdesk_core::time::Timestamp;
+use sha2::{Digest as _, Sha256};
+use uuid::Uuid;
+
+/// In an export, the `external_id` of a conversation that began here is this and its id.
+pub(crate) const EXPORTED_ID_PREFIX: &str = "frontdesk:";
+
+/// A UUID of version 8, which no client may choose for a conversation.
+pub(crate) fn derive_uuid(site: &SiteId, kind: &str, key: &str) -> Uuid {
+    hash_to_uuid(&format!("import {kind} {site} {key}"))
+}
+
+/// A hash, because ids outlast an erasure. A result maps to itself, so an export keeps its ids.
+pub(crate) fn imported_message_id(external_id: &str) -> ClientMsgId {
+    let own = external_id.strip_prefix(IMPORTED_MESSAGE_PREFIX).and_then(|id| id.parse().ok());
+    let id: Uuid = own.unwrap_or_else(|| hash_to_uuid(external_id));
+    format!("{IMPORTED_MESSAGE_PREFIX}{id}").parse().expect("it has 43 bytes")
+}
+
+/// For an event that no import has written.
+pub(crate) fn exported_message_id(at: Timestamp, seq: Seq) -> ClientMsgId {
+    imported_message_id(&format!("{} {}", at.as_millis(), seq.get()))
+}
+
+pub(super) fn hash_to_uuid(text: &str) -> Uuid {
+    let hash = Sha256::digest(text);
+    uuid::Builder::from_custom_bytes(std::array::from_fn(|index| hash[index])).into_uuid()
+}

@@ -1,0 +1,72 @@
+//! The state of export, erasure and retention, and their way to the tables of the other features.
+
+use crate::error::DeskError;
+use crate::site_records::SiteRecords;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::time::Timestamp;
+use frontdesk_desk_store::attachments::AttachmentStore;
+use frontdesk_desk_store::desk::{
+    DataErasure, ErasureTarget, ExportedCustomer, FeatureTables, PersonalDataCatalog,
+};
+use frontdesk_desk_store::erasure_log::ErasureLog;
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
+use frontdesk_rpc::api::sessions::Sessions;
+use frontdesk_runtime::clock::Clock;
+use parking_lot::Mutex;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub struct VisitorDataService {
+    pub(super) desk: Arc<SiteRecords>,
+    pub(super) sessions: Arc<dyn Sessions>,
+    pub(super) files: Arc<dyn AttachmentStore>,
+    pub(super) catalog: PersonalDataCatalog,
+    pub(super) clock: Arc<dyn Clock>,
+    pub(super) erasure_log: Option<Arc<ErasureLog>>,
+    pub(super) next_log_comparison: Mutex<Timestamp>,
+    pub(super) retention_interval: Duration,
+}
+
+impl VisitorDataService {
+    /// Export and erasure cover `tables` and the shared ones.
+    pub(crate) fn new(
+        desk: Arc<SiteRecords>,
+        sessions: Arc<dyn Sessions>,
+        files: Arc<dyn AttachmentStore>,
+        clock: Arc<dyn Clock>,
+        tables: &[FeatureTables],
+        erasure_log: Option<Arc<ErasureLog>>,
+        retention_interval: Duration,
+    ) -> Self {
+        let catalog = PersonalDataCatalog::new((*desk.store).clone(), tables);
+        let next_log_comparison = Mutex::new(Timestamp::ZERO);
+        Self {
+            desk,
+            sessions,
+            files,
+            catalog,
+            clock,
+            erasure_log,
+            next_log_comparison,
+            retention_interval,
+        }
+    }
+
+    pub(super) async fn erase_in_features(
+        &self,
+        site: &SiteId,
+        target: ErasureTarget<'_>,
+    ) -> Result<(), ApiError> {
+        let erasure = DataErasure { site, target, files: &*self.files };
+        Ok(self.catalog.erase_personal_data(erasure).await?)
+    }
+
+    pub(super) async fn export_from_features(
+        &self,
+        customer: ExportedCustomer<'_>,
+    ) -> Result<v1::ExportCustomerPage, DeskError> {
+        let page = self.catalog.export_personal_data(customer).await?;
+        Ok(prost::Message::decode(page.as_slice())?)
+    }
+}
