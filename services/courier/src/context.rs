@@ -1,4 +1,4 @@
-//! The dependencies of the role, and the part of them that its subjects share.
+//! The dependencies of the role, and the part of them that its jobs share.
 
 use crate::budgets::CourierBudgets;
 use crate::cursors::Cursors;

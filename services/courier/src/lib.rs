@@ -1,6 +1,6 @@
 //! The role `courier`: it follows conversations and runs everything that talks to the outside.
 //!
-//! `follow` calls subscribers with the events after their stored cursors. The subjects build on it,
+//! `follow` calls subscribers with the events after their stored cursors. The jobs build on it,
 //! and `service` lists them. Chats never wait for this role.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tasks of tests need no names"))]
@@ -8,16 +8,17 @@
 mod actions;
 mod assignment;
 mod assistant;
-mod backoff;
 mod budgets;
 mod channels;
 mod context;
+mod conversations;
 mod cursors;
 mod customer_cards;
 mod customers;
 mod delayed_rules;
 mod email;
 mod event_pages;
+mod files;
 mod follow;
 mod health;
 mod import;
@@ -50,7 +51,7 @@ pub const COURIER_TABLES: &[FeatureTables] = &[
     channels::store::TABLES,
     channels::waiting::store::TABLES,
     cursors::store::TABLES,
-    email::incoming::store::TABLES,
+    email::received::store::TABLES,
     email::outgoing::store::TABLES,
     health::store::TABLES,
 ];

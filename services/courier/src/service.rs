@@ -1,19 +1,19 @@
-//! Builds the subjects and starts to follow conversations for them.
+//! Builds the jobs and starts to follow conversations for them.
 
-use crate::assignment::AssignmentSubject;
-use crate::assistant::{AssistantSubject, TrialService};
+use crate::assignment::AssignmentJob;
+use crate::assistant::{AssistantJob, TrialService};
 use crate::channels::ChannelEngine;
 use crate::delayed_rules::DelayedRuleService;
 use crate::email::incoming::IncomingEmailService;
 use crate::email::outgoing::OutgoingEmailService;
-use crate::follow::{Follower, Subject};
+use crate::follow::{CourierJob, Follower};
 use crate::health::HealthMonitor;
 use crate::import::OldDeskService;
-use crate::inbox::InboxSubject;
-use crate::push::PushSubject;
+use crate::inbox::InboxJob;
+use crate::push::PushJob;
 use crate::reports::ReportSumRenewal;
 use crate::search::SearchService;
-use crate::voice::VoiceSubject;
+use crate::voice::VoiceJob;
 use crate::webhooks::WebhookService;
 use crate::websites::WebsiteFetcher;
 use crate::{CourierContext, CourierDeps, CourierSettings, CourierStartError};
@@ -36,7 +36,7 @@ pub fn start_courier(
     let webhooks = Arc::new(WebhookService::new(&context)?);
     let client = &webhooks.sender.client;
     let outgoing_email = Arc::new(OutgoingEmailService::new(&context, client.clone())?);
-    let pushes = Arc::new(PushSubject {
+    let pushes = Arc::new(PushJob {
         context: context.clone(),
         sender: webhooks.sender.clone(),
         outgoing_email: outgoing_email.clone(),
@@ -47,15 +47,15 @@ pub fn start_courier(
     let incoming_email = Arc::new(IncomingEmailService::new(&context, client.clone())?);
     let channels = Arc::new(ChannelEngine::new(&context)?);
 
-    let subjects: Vec<Arc<dyn Subject>> = vec![
-        Arc::new(AssignmentSubject(context.clone())),
+    let jobs: Vec<Arc<dyn CourierJob>> = vec![
+        Arc::new(AssignmentJob(context.clone())),
         webhooks.clone(),
         pushes.clone(),
-        Arc::new(AssistantSubject { context: context.clone(), sender: webhooks.sender.clone() }),
-        Arc::new(VoiceSubject { context: context.clone(), client: client.clone() }),
+        Arc::new(AssistantJob { context: context.clone(), sender: webhooks.sender.clone() }),
+        Arc::new(VoiceJob { context: context.clone(), client: client.clone() }),
         search.clone(),
         Arc::new(ReportSumRenewal(context.clone())),
-        Arc::new(InboxSubject(context.clone())),
+        Arc::new(InboxJob(context.clone())),
         outgoing_email.clone(),
         incoming_email.clone(),
         channels.clone(),
@@ -67,7 +67,7 @@ pub fn start_courier(
         }),
         Arc::new(DelayedRuleService(context.sessions.clone())),
     ];
-    let follower = Follower::start_following(&context, subjects, owned_shards);
+    let follower = Follower::start_following(&context, jobs, owned_shards);
     let notices = follower.clone();
     let calls = CourierCalls {
         notices,

@@ -14,7 +14,7 @@ const ALLOWED_CALLERS: &[(&str, &[&str])] = &[
     ),
     (
         "CustomerAddress::of_sender(",
-        &["channels/incoming.rs", "incoming/email_identity.rs", "conversation/values/messages.rs"],
+        &["channels/senders.rs", "incoming/email_identity.rs", "conversation/values/messages.rs"],
     ),
     (
         "::from_stored_verification(",
@@ -27,7 +27,7 @@ const ALLOWED_CALLERS: &[(&str, &[&str])] = &[
     (
         ".owner_id(",
         &[
-            "channels/incoming.rs",
+            "channels/senders.rs",
             "desk/src/blocks/mod.rs",
             "desk/customers/releases.rs",
             "desk-core/src/customers/",

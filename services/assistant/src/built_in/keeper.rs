@@ -2,10 +2,10 @@
 
 use super::download::ModelSetupError;
 use super::{BuiltInModel, LoadedModel, ModelSource};
-use backon::{BackoffBuilder as _, ExponentialBuilder};
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::models::{BuiltInModelState, ModelJob};
 use frontdesk_desk_rpc::desk::Desk;
+use frontdesk_runtime::Backoff;
 use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use frontdesk_runtime::tasks::spawn_blocking;
 use std::sync::Arc;
@@ -13,21 +13,18 @@ use std::time::Duration;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// An attempt may download the whole model again.
-const RETRY_PAUSES: ExponentialBuilder = ExponentialBuilder::new()
-    .with_jitter()
-    .with_min_delay(Duration::from_secs(10))
-    .with_max_delay(Duration::from_secs(30 * 60))
-    .without_max_times();
+const RETRY_BACKOFF: Backoff =
+    Backoff::doubling(Duration::from_secs(10), Duration::from_secs(30 * 60)).with_jitter(1.0..2.0);
 
 impl BuiltInModel {
     pub(crate) async fn follow_sites(self, desk: Arc<dyn Desk>) {
-        let mut retry_pauses = RETRY_PAUSES.build();
+        let mut retry_pauses = RETRY_BACKOFF.pauses();
         loop {
             let pause = if let Err(error) = self.load_or_free(&*desk).await {
                 tracing::warn!(event = "assistant.built_in_model_failed", %error, "failed to set up the embedding model, retrying");
                 retry_pauses.next().unwrap_or(CHECK_INTERVAL)
             } else {
-                retry_pauses = RETRY_PAUSES.build();
+                retry_pauses = RETRY_BACKOFF.pauses();
                 CHECK_INTERVAL
             };
             let _woken_or_due = tokio::time::timeout(pause, self.0.keeper_wake_up.notified()).await;

@@ -6,7 +6,6 @@ pub(super) mod shop;
 
 use crate::CourierContext;
 use crate::signed_requests::{DeliveryError, WebhookSender};
-use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::{
     ActionReport, AfterAction, Command, ConversationSummary, EndedAction, PendingAction,
 };
@@ -115,13 +114,14 @@ pub(crate) async fn has_released_address(
 ) -> Result<bool, ApiError> {
     let Some(address) = customer.address() else { return Ok(false) };
     let site = &summary.site;
-    let releases = context.store.find_address_releases(site, std::slice::from_ref(&address)).await;
-    if releases.map_err(store_error_to_api_error)?.outdate_address_in(summary, address.claim()) {
+    let releases =
+        context.store.find_address_releases(site, std::slice::from_ref(&address)).await?;
+    if releases.outdate_address_in(summary, address.claim()) {
         return Ok(true);
     }
 
-    let record = context.store.find_customer(site, VisitorId::from_uuid(summary.visitor.id)).await;
-    let record = record.map_err(store_error_to_api_error)?;
+    let record =
+        context.store.find_customer(site, VisitorId::from_uuid(summary.visitor.id)).await?;
     Ok(record.is_some_and(|record| record.has_released(site, address.claim())))
 }
 

@@ -29,7 +29,8 @@ pub(super) async fn call_shop(
     let customer = call.customer();
     if webhook.format == WebhookFormat::Shopify {
         let queries = build_order_queries(customer.external_id(), customer.email());
-        let data = ShopifyShop { sender, site, webhook }.find_orders(&queries).await?;
+        let data =
+            ShopifyShop { sender, site, webhook }.find_orders(&queries, READ_DEADLINE).await?;
         let orders = ShopifyOrders { data: &data, language: call.language() };
         return Ok(ActionOutcome::Done(orders.to_look_up_values()));
     }

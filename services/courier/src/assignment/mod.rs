@@ -2,8 +2,7 @@
 //! from the rows of the lists. A round without a change must not use the database.
 
 use crate::CourierContext;
-use crate::follow::{FailureStreak, Subject};
-use crate::store::store_error_to_api_error;
+use crate::follow::{CourierJob, FailureStreak};
 use frontdesk_core::conversation::{Command, CommandEnvelope, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::Origin;
@@ -29,10 +28,10 @@ const SUMMARIES_PER_CALL: u32 = 100;
 const FLOOD_WORDS: &str =
     "too many visitors have asked and left, so the newest are in the view Missed";
 
-pub(crate) struct AssignmentSubject(pub(crate) CourierContext);
+pub(crate) struct AssignmentJob(pub(crate) CourierContext);
 
 #[async_impl]
-impl Subject for AssignmentSubject {
+impl CourierJob for AssignmentJob {
     async fn run_for_site(&self, site: &SiteId) {
         let mut rounds = AssignmentRounds {
             context: &self.0,
@@ -93,7 +92,7 @@ impl RoundSettings {
 impl AssignmentRounds<'_> {
     async fn run_round_if_due(&mut self) -> Result<(), ApiError> {
         if Instant::now() >= self.next_read {
-            self.read_changed_rows().await.map_err(store_error_to_api_error)?;
+            self.read_changed_rows().await?;
             self.next_read = Instant::now() + MAX_READ_INTERVAL;
         }
         if self.outdated.is_empty()
@@ -139,7 +138,7 @@ impl AssignmentRounds<'_> {
             .change_feed()
             .last_change(Some(self.site), &[ChangeTopic::Settings, ChangeTopic::Accounts]);
         if self.settings.as_ref().is_none_or(|known| known.revision != revision) {
-            let site = store.find_site(self.site).await.map_err(store_error_to_api_error)?;
+            let site = store.find_site(self.site).await?;
             let possible_assignees = desk.list_possible_assignees(self.site).await?;
             self.settings = site.map(|site| RoundSettings { revision, site, possible_assignees });
         }

@@ -5,6 +5,7 @@ mod article_action;
 mod live_turn;
 mod matching;
 mod model_steps;
+mod reply;
 mod trial;
 mod turn;
 
@@ -13,7 +14,7 @@ pub(crate) use trial::TrialService;
 use crate::CourierContext;
 use crate::actions::ActionRunner;
 use crate::follow::{
-    BatchOutcome, EventBatch, Pace, Subject, Subscriber, SubscriberProfile, SubscriberStart,
+    BatchOutcome, CourierJob, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
 use crate::signed_requests::WebhookSender;
 use frontdesk_core::conversation::{AssistantReply, Command, CommandEnvelope};
@@ -30,12 +31,12 @@ const STEP_DEADLINE: Duration = Duration::from_secs(15);
 /// For all steps of a chat model. The conversation's own timer watches each of them.
 const MODEL_TURN_DEADLINE: Duration = Duration::from_secs(240);
 
-pub(crate) struct AssistantSubject {
+pub(crate) struct AssistantJob {
     pub(crate) context: CourierContext,
     pub(crate) sender: Arc<WebhookSender>,
 }
 
-impl Subject for AssistantSubject {
+impl CourierJob for AssistantJob {
     fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         // A confirmed action must still end after the assistant was switched off.
         if !site.rules.assistant.enabled && site.actions.is_empty() {

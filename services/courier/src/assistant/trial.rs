@@ -9,9 +9,9 @@ use frontdesk_core::ids::ConversationId;
 use frontdesk_desk_core::actions::{ActionCall, ActionCustomer, ActionOutcome};
 use frontdesk_desk_core::assistant_trial::{TrialChat, TrialReply, TrialScript};
 use frontdesk_desk_core::site::SiteConfig;
-use frontdesk_desk_rpc::assistant::trials::{AssistantTrials, TRIAL_DEADLINE};
+use frontdesk_desk_rpc::assistant::trials::AssistantTrials;
 use frontdesk_macros::async_impl;
-use frontdesk_rpc::{ApiError, with_deadline};
+use frontdesk_rpc::ApiError;
 use parking_lot::Mutex;
 use std::sync::Arc;
 use uuid::Uuid;
@@ -31,7 +31,7 @@ impl AssistantTrials for TrialService {
         let matching = SharedMatching::new(context.assistant.clone());
 
         let trial = RunningTrial { context, site: &site, matching, chat };
-        with_deadline(TRIAL_DEADLINE, "assistant", trial.play_script(&script)).await
+        trial.play_script(&script).await
     }
 }
 

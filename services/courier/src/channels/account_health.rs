@@ -2,8 +2,7 @@
 //! only when the same step succeeds: a platform may pass every test and deliver nothing.
 
 use super::PlatformError;
-use super::channel::{Channel, ChannelEntry};
-use crate::store::store_error_to_api_error;
+use super::channel::{Channel, ChannelEntry, RecentReplies};
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::time::{Millis, Timestamp};
@@ -26,14 +25,6 @@ pub(super) enum FailedStep {
     Answer,
     /// The platform has accepted a reply, and has reported its failure later.
     Receipt,
-}
-
-#[derive(Default)]
-pub(super) struct RecentReplies {
-    /// One customer who has blocked the account counts once.
-    last_failed: Option<ConversationId>,
-    /// The first reply since the last failed receipt.
-    accepted_at: Option<Timestamp>,
 }
 
 impl Channel {
@@ -60,16 +51,15 @@ impl Channel {
 
     pub(super) async fn note_genuine_item(&self) -> Result<(), ApiError> {
         if self.note_time(ChannelEntry::LastGenuine).await? {
-            let removed = self.context.store.remove_health_entry(&self.signature_subject()).await;
-            removed.map_err(store_error_to_api_error)?;
+            self.context.store.remove_health_entry(&self.signature_subject()).await?;
         }
         Ok(())
     }
 
     /// `None` unless the account is broken.
     pub(super) async fn find_outage(&self) -> Result<Option<HealthEntry>, ApiError> {
-        let entry = self.context.store.find_health_entry(&self.health_subject()).await;
-        Ok(entry.map_err(store_error_to_api_error)?.filter(HealthEntry::is_broken))
+        let entry = self.context.store.find_health_entry(&self.health_subject()).await?;
+        Ok(entry.filter(HealthEntry::is_broken))
     }
 
     async fn read_failed_step(&self) -> Result<Option<(FailedStep, Timestamp)>, ApiError> {

@@ -1,16 +1,15 @@
 //! The interface between the engine and a messenger. An adapter only translates: it keeps no state,
 //! and reaches its platform only through `Platform`.
 
-use super::items::{ChannelItem, IncomingFile, OutgoingPart};
+use super::items::{ChannelItem, OutgoingPart, PlatformFile};
 use super::platform::{Platform, PlatformAnswer, PlatformRequest};
+use super::platform_error::PlatformResult;
+use super::setup::ChannelSetup;
 use async_trait::async_trait;
-use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::time::Millis;
 use frontdesk_desk_core::channels::ChannelLimits;
 use frontdesk_desk_rpc::channels::{HookAnswer, HookRequest};
 use frontdesk_proto::v1::ChannelTemplate;
-use std::collections::BTreeMap;
-
-pub(crate) type PlatformResult<T> = Result<T, PlatformError>;
 
 #[async_trait]
 pub(crate) trait Adapter: Send + Sync {
@@ -53,7 +52,7 @@ pub(crate) trait Adapter: Send + Sync {
     async fn fetch_file(
         &self,
         platform: &Platform,
-        file: &IncomingFile,
+        file: &PlatformFile,
     ) -> PlatformResult<PlatformAnswer> {
         platform.download(PlatformRequest::get(&file.reference)).await
     }
@@ -112,31 +111,6 @@ pub(crate) enum SettingType {
     Generated,
 }
 
-/// A channel at one moment. It has no `Debug`, because it contains secrets.
-#[derive(Clone, Default)]
-pub(crate) struct ChannelSetup {
-    /// Settings and secrets, with their defaults.
-    pub(crate) values: BTreeMap<String, String>,
-    /// The public address of the channel, without a query.
-    pub(crate) url: String,
-    /// A BCP 47 tag, or empty.
-    pub(crate) language: String,
-    /// By the opening hours of the channel's queue.
-    pub(crate) is_open: bool,
-    pub(crate) created_at: Timestamp,
-    pub(crate) now: Timestamp,
-}
-
-impl ChannelSetup {
-    pub(crate) fn setting(&self, name: &str) -> &str {
-        self.values.get(name).map_or("", String::as_str)
-    }
-
-    pub(crate) fn is_on(&self, switch: &str) -> bool {
-        self.setting(switch) == "true"
-    }
-}
-
 /// The content of a platform's request. The answer leaves after the items are stored.
 #[derive(Debug, Default)]
 pub(crate) struct Hook {
@@ -164,24 +138,10 @@ pub(crate) enum HookRejection {
     Malformed,
 }
 
-/// Each has the platform's own words. The engine removes secrets from them.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum PlatformError {
-    /// With the pause that the platform has asked for.
-    #[error("{0}")]
-    Later(String, Option<Millis>),
-    /// The engine renews the token and tries once more. Then the channel is broken.
-    #[error("{0}")]
-    RenewToken(String),
-    /// The window is closed, or the allowance is used up. Final.
-    #[error("{0}")]
-    WindowClosed(String),
-    /// Final for this message or file.
-    #[error("{0}")]
-    Never(String),
-    /// Raises the alarm. Messages wait for the repair.
-    #[error("{0}")]
-    Broken(String),
+impl From<serde_json::Error> for HookRejection {
+    fn from(_: serde_json::Error) -> Self {
+        Self::Malformed
+    }
 }
 
 pub(crate) struct PlatformToken {

@@ -2,9 +2,8 @@
 //! the old one nor the last owner of the new one may meet this customer.
 
 use super::channel::Channel;
-use super::conversations::{hash_fields, hashed_message_id, submit_unless_erased};
 use super::store::SenderThread;
-use crate::store::store_error_to_api_error;
+use crate::conversations::{hash_fields, hashed_message_id, submit_unless_erased};
 use frontdesk_core::conversation::{Command, ConversationSummary};
 use frontdesk_desk_core::channels::CHANNEL_PATIENCE;
 use frontdesk_desk_core::customers::{CustomerFacts, CustomerRecord};
@@ -57,8 +56,8 @@ impl Channel {
             addresses: vec![self.customer_address(address)],
             ..CustomerFacts::nothing_about(thread.visitor, self.context.clock.now())
         };
-        let learned = self.context.store.learn_customer_facts(&self.site.id, &facts).await;
-        learned.map(drop).map_err(store_error_to_api_error)
+        self.context.store.learn_customer_facts(&self.site.id, &facts).await?;
+        Ok(())
     }
 
     /// Whether the conversation's customer has given this address up.
@@ -79,8 +78,8 @@ impl Channel {
         sender: &str,
     ) -> Result<Option<CustomerRecord>, ApiError> {
         let owner = self.find_current_owner(sender).await?;
-        let found = self.context.store.find_customer(&self.site.id, owner).await;
-        Ok(found.map_err(store_error_to_api_error)?.filter(|record| !record.is_being_erased))
+        let found = self.context.store.find_customer(&self.site.id, owner).await?;
+        Ok(found.filter(|record| !record.is_being_erased))
     }
 
     pub(super) async fn release_sender(
@@ -93,8 +92,8 @@ impl Channel {
         record.release_address(site, self.customer_address(sender).claim());
 
         let now = self.context.clock.now();
-        let is_stored = self.context.store.replace_customers(site, &[old], &mut record, now).await;
-        let is_stored = is_stored.map_err(store_error_to_api_error)?;
+        let is_stored =
+            self.context.store.replace_customers(site, &[old], &mut record, now).await?;
         is_stored.then_some(()).ok_or_else(|| ApiError::unavailable("the customer has changed"))
     }
 }

@@ -1,31 +1,25 @@
-//! One channel of a site: its token, its state, and its timers. Every call to a platform passes
+//! One channel of a site: its token and its stored state. Every call to a platform passes
 //! `call_platform`, which keeps secrets out of errors.
 
-use super::account_health::RecentReplies;
-use super::conversations::hash_fields;
-use super::{Adapter, ChannelSetup, Platform, PlatformError, PlatformResult, SettingType};
+use super::{
+    Adapter, ChannelSetup, Platform, PlatformAnswer, PlatformError, PlatformResult, SettingType,
+};
 use crate::CourierContext;
-use crate::backoff::Backoff;
+use crate::conversations::hash_fields;
+use frontdesk_core::ids::ConversationId;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::channels::{ChannelConfig, clean_reason};
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_rpc::channels::ChannelValues;
-use frontdesk_proto::convert::timestamp_to_proto;
-use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::outbound::OutboundClient;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::{sleep, timeout};
 
 pub(super) const UNREADABLE_SECRETS: &str = "cannot read the channel's settings: enter them again";
-const CHECK_WHILE_BROKEN: Millis = Millis::from_secs(30);
-const CHECK_WHILE_WORKING: Millis = Millis::from_mins(60);
-const TEST_DEADLINE: Duration = Duration::from_secs(20);
-const MIN_PULL_PAUSE: Millis = Millis::new(100);
+pub(super) const CHECK_WHILE_BROKEN: Millis = Millis::from_secs(30);
 
 /// A stored text with a time. An absent entry is empty, and has the time 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
@@ -62,17 +56,16 @@ pub(super) struct ChannelMemory {
     pub(super) new_waiting_message: tokio::sync::Notify,
     pub(super) hash_secret: tokio::sync::OnceCell<Vec<u8>>,
     token_renewal: tokio::sync::Mutex<()>,
-    new_token: tokio::sync::Notify,
+    pub(super) new_token: tokio::sync::Notify,
     noted_at: Mutex<BTreeMap<ChannelEntry, Timestamp>>,
 }
 
-impl From<ApiError> for PlatformError {
-    fn from(error: ApiError) -> Self {
-        match error.is_retryable() {
-            true => Self::Later(error.to_string(), None),
-            false => Self::Never(error.to_string()),
-        }
-    }
+#[derive(Default)]
+pub(super) struct RecentReplies {
+    /// One customer who has blocked the account counts once.
+    pub(super) last_failed: Option<ConversationId>,
+    /// The first reply since the last failed receipt.
+    pub(super) accepted_at: Option<Timestamp>,
 }
 
 pub(super) fn subscriber_name(channel: &str) -> String {
@@ -196,10 +189,11 @@ impl Channel {
 
         let setup = self.setup();
         let adapter = self.adapter;
+        let classify = Arc::new(move |answer: &PlatformAnswer| adapter.classify(answer));
         let client = self.client.clone();
         let max_file_bytes = self.context.settings.channel_file_max_bytes;
         let mut platform =
-            Platform { setup, token: String::new(), adapter, client, max_file_bytes };
+            Platform { setup, token: String::new(), classify, client, max_file_bytes };
         let attempts = async {
             self.load_token(&mut platform, false).await?;
             match operation(platform.clone()).await {
@@ -229,129 +223,5 @@ impl Channel {
             words = words.replace(secret, "[secret]").replace(&in_url, "[secret]");
         }
         clean_reason(if words.trim().is_empty() { "the platform gives no reason" } else { &words })
-    }
-
-    /// A routine test overlooks a passing failure.
-    pub(super) async fn test_connection(&self, is_routine: bool) -> Result<(), ApiError> {
-        let test =
-            self.call_platform(|platform| async move { self.adapter.connect(&platform).await });
-        let silence = PlatformError::Later("the platform does not answer".into(), None);
-        let account = match timeout(TEST_DEADLINE, test).await.unwrap_or(Err(silence)) {
-            Err(PlatformError::Later(..)) if is_routine => return Ok(()),
-            Err(error) => return self.note_failed_test(&error.to_string()).await,
-            Ok(account) => clean_reason(&account),
-        };
-        self.write_entry(ChannelEntry::Account, &account, self.context.clock.now()).await?;
-        self.note_passed_test(is_routine).await?;
-
-        // A retry from here resets the age of a failure, which the operator's alert needs.
-        if is_routine {
-            return Ok(());
-        }
-        let subscriber = subscriber_name(&self.config.name);
-        self.context.cursors.retry_now(&self.site.id, &subscriber, None).await.map(drop)
-    }
-
-    /// Renews the token, and finds a revoked one while nobody writes. Never returns.
-    pub(super) async fn keep_checking(&self) {
-        loop {
-            if let Err(error) = self.check_when_due().await {
-                tracing::debug!(%error, "failed to check a channel, retrying");
-                sleep(CHECK_WHILE_BROKEN.to_duration()).await;
-            }
-        }
-    }
-
-    async fn check_when_due(&self) -> Result<(), ApiError> {
-        let clock = &self.context.clock;
-        let (token, renew_at) = self.read_entry(ChannelEntry::Token).await?;
-        let until_renewal = Some(renew_at.since(clock.now())).filter(|time| *time > Millis::ZERO);
-        let pause = until_renewal.unwrap_or(CHECK_WHILE_BROKEN).min(CHECK_WHILE_BROKEN);
-        // A new token has its own time for the renewal.
-        if tokio::time::timeout(pause.to_duration(), self.memory.new_token.notified()).await.is_ok()
-        {
-            return Ok(());
-        }
-
-        self.note_time_without_receipts().await?;
-        let is_due = !token.is_empty() && renew_at <= clock.now()
-            || self.find_outage().await?.is_some()
-            || self.read_entry(ChannelEntry::Account).await?.1 + CHECK_WHILE_WORKING <= clock.now();
-        if is_due { self.test_connection(true).await } else { Ok(()) }
-    }
-
-    /// Returns only if the channel does not pull.
-    pub(super) async fn keep_pulling(&self) {
-        let Some(usual_pause) = self.adapter.pull_pause(&self.setup()) else { return };
-        let mut hints = self.memory.pull_hint.subscribe();
-        let mut hint = String::new();
-        let mut failures = 0;
-        loop {
-            let result = self.pull_all_pages(&std::mem::take(&mut hint)).await;
-            failures = if result.is_ok() { 0 } else { (failures + 1).min(7) };
-            let growing = Backoff::USUAL.pause(failures.max(1) - 1);
-            let pause = match result {
-                Ok(()) => usual_pause.max(MIN_PULL_PAUSE),
-                Err(PlatformError::Later(_, asked)) if failures < 7 => {
-                    growing.max(asked.unwrap_or_default())
-                }
-                Err(error) => {
-                    let _again_with_the_next_failure = self.mark_broken(&error.to_string()).await;
-                    growing
-                }
-            };
-            if timeout(pause.to_duration(), hints.changed()).await.is_ok() {
-                hint = hints.borrow_and_update().clone();
-            }
-        }
-    }
-
-    async fn pull_all_pages(&self, hint: &str) -> PlatformResult<()> {
-        loop {
-            let cursor = &self.read_entry(ChannelEntry::Cursor).await?.0;
-            let pull = |platform| async move { self.adapter.pull(&platform, cursor, hint).await };
-            let page = self.call_platform(pull).await?;
-            if !page.items.is_empty() {
-                self.receive_items(page.items, true).await?;
-            }
-            if page.cursor != *cursor {
-                self.write_entry(ChannelEntry::Cursor, &page.cursor, Timestamp::ZERO).await?;
-            }
-            if !page.has_more {
-                return Ok(());
-            }
-            sleep(MIN_PULL_PAUSE.to_duration()).await;
-        }
-    }
-
-    pub(super) async fn describe(&self) -> Result<v1::SiteChannel, ApiError> {
-        let to_time = |at: Timestamp| (at != Timestamp::ZERO).then(|| timestamp_to_proto(at));
-        let (error, broken_since) = self
-            .find_outage()
-            .await?
-            .map(|outage| (outage.words, outage.since))
-            .unwrap_or_default();
-        let mut settings = self.values.clone();
-        let hidden = self.adapter.profile().settings.iter().filter(|(_, s, _)| s.is_hidden());
-        let stored_secrets =
-            hidden.filter_map(|(name, ..)| Some(settings.remove_entry(*name)?.0)).collect();
-        let ChannelConfig { name, kind, title, queue, language, .. } = self.config.clone();
-        Ok(v1::SiteChannel {
-            name,
-            kind,
-            title,
-            queue_id: queue.map(|queue| queue.to_string()).unwrap_or_default(),
-            language,
-            settings: settings.into_iter().collect(),
-            stored_secrets,
-            can_write_first: self.adapter.number_prefix().is_some(),
-            has_templates: self.adapter.limits(&self.setup()).has_templates,
-            webhook_url: self.setup().url,
-            account: self.read_entry(ChannelEntry::Account).await?.0,
-            error,
-            broken_since: to_time(broken_since),
-            last_received_at: to_time(self.read_entry(ChannelEntry::LastReceived).await?.1),
-            last_rejected_at: to_time(self.read_entry(ChannelEntry::LastRejected).await?.1),
-        })
     }
 }

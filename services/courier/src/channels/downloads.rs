@@ -2,12 +2,12 @@
 //! slow one follows as a message of its own, so that the platform gets its answer in time.
 
 use super::channel::Channel;
-use super::conversations::{hashed_message_id, visitor_origin};
-use super::files::{FileIntake, FileNeed, NewFile, StoredFiles};
 use super::store::SenderThread;
 use super::{
-    FILE_TOO_LARGE, IncomingFile, Platform, PlatformError, PlatformResult, unsupported_text,
+    FILE_TOO_LARGE, Platform, PlatformError, PlatformFile, PlatformResult, unsupported_text,
 };
+use crate::conversations::{hashed_message_id, visitor_origin};
+use crate::files::{FileIntake, FileNeed, NewFile, StoredFiles};
 use frontdesk_core::conversation::{
     Command, FILES_OF_KEY, MAX_ATTACHMENTS, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
 };
@@ -34,7 +34,7 @@ static LARGE_FILE_TURN: Semaphore = Semaphore::const_new(1);
 #[derive(Default)]
 pub(super) struct Downloads {
     pub(super) stored: StoredFiles,
-    late: Vec<IncomingFile>,
+    late: Vec<PlatformFile>,
     /// Lines for the text.
     rejections: Vec<String>,
 }
@@ -84,7 +84,7 @@ impl Channel {
     pub(super) async fn download_files(
         &self,
         SenderThread { visitor, conversation, .. }: SenderThread,
-        files: &[IncomingFile],
+        files: &[PlatformFile],
         deadline: Instant,
     ) -> Downloads {
         let site = &*self.site;
@@ -127,7 +127,7 @@ impl Channel {
 
     async fn fetch_file_in_turn(
         &self,
-        file: &IncomingFile,
+        file: &PlatformFile,
     ) -> PlatformResult<(NewFile, Option<SemaphorePermit<'static>>)> {
         let max_bytes = self.context.settings.channel_file_max_bytes;
         match self.fetch_file(file, max_bytes.min(ORDINARY_FILE_BYTES)).await {
@@ -143,7 +143,7 @@ impl Channel {
 
     async fn fetch_file(
         &self,
-        file: &IncomingFile,
+        file: &PlatformFile,
         max_file_bytes: usize,
     ) -> PlatformResult<NewFile> {
         if file.size > max_file_bytes as u64 {
@@ -188,7 +188,7 @@ impl Channel {
                 continue;
             }
 
-            let files: Vec<IncomingFile> = serde_json::from_str(json).unwrap_or_default();
+            let files: Vec<PlatformFile> = serde_json::from_str(json).unwrap_or_default();
             let visitor = VisitorId::from_uuid(event.by.id);
             let conversation = event.conversation;
             let thread = SenderThread { visitor, conversation, earlier: None };

@@ -1,18 +1,17 @@
-//! Stores what a platform has sent. Each item is safe to repeat, and one that can never be stored
-//! must not hold up the others.
+//! Stores the messages that a platform has sent, and removes those that were taken back. Each step
+//! is safe to repeat.
 
-use super::channel::{Channel, ChannelEntry};
-use super::conversations::{Arrival, hash_fields, hashed_message_id, visitor_origin};
+use super::channel::Channel;
 use super::store::SenderThread;
-use super::{ChannelItem, IncomingMessage, Referral};
-use frontdesk_core::addresses::CustomerAddress;
+use super::{IncomingMessage, Referral};
+use crate::conversations::{Arrival, hash_fields, hashed_message_id, visitor_origin};
 use frontdesk_core::conversation::{
     BUTTON_KEY, Command, ContactDetails, ConversationPhase, ConversationSummary, MAX_EMAIL_BYTES,
     MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MessageOrigin, QUOTED_SEQ_KEY, REFERRAL_KEYS,
-    ReceivedMessage, SenderCheck, StaffOpening, StartRequest, WINDOW_KEY, WRITTEN_AT_KEY,
+    ReceivedMessage, StaffOpening, StartRequest, WINDOW_KEY, WRITTEN_AT_KEY,
 };
 use frontdesk_core::files::file_name::changes_text_direction;
-use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::messages::escape_markdown;
 use frontdesk_core::principal::{Origin, Principal, UserRole};
@@ -39,7 +38,7 @@ fn clean_line(text: &str, max_chars: usize) -> String {
     visible.take(max_chars).collect()
 }
 
-fn check_id(id: &str, max_bytes: usize) -> Result<(), ApiError> {
+pub(super) fn check_id(id: &str, max_bytes: usize) -> Result<(), ApiError> {
     let is_valid = (1..=max_bytes).contains(&id.len()) && !id.contains(char::is_control);
     is_valid
         .then_some(())
@@ -68,33 +67,6 @@ fn find_quoted_seq(history: &ChannelHistory, id: &str) -> Option<Seq> {
 }
 
 impl Channel {
-    /// After an error, the platform must send all items again. Nobody waits for pulled items, so each
-    /// gets its own time.
-    pub(super) async fn receive_items(
-        &self,
-        items: Vec<ChannelItem>,
-        is_pulled: bool,
-    ) -> Result<(), ApiError> {
-        let start = Instant::now();
-        self.note_time(ChannelEntry::LastReceived).await?;
-        if !items.is_empty() {
-            self.note_genuine_item().await?;
-        }
-
-        for item in items {
-            let deadline = (if is_pulled { Instant::now() } else { start }) + PLATFORM_TIME;
-            match self.receive_item(item, deadline).await {
-                Ok(()) => count_item("handled"),
-                Err(error) if error.is_retryable() => {
-                    count_item("postponed");
-                    return Err(error);
-                }
-                Err(error) => self.log_dropped_item(&error),
-            }
-        }
-        Ok(())
-    }
-
     pub(super) fn log_dropped_item(&self, error: &ApiError) {
         count_item("dropped");
         tracing::warn!(
@@ -104,68 +76,6 @@ impl Channel {
             %error,
             "cannot store an item of a channel, going on with the next"
         );
-    }
-
-    async fn receive_item(&self, item: ChannelItem, deadline: Instant) -> Result<(), ApiError> {
-        match item {
-            ChannelItem::Message(message) => {
-                self.receive_or_hold_message(message, deadline).await?
-            }
-            ChannelItem::Echo(echo) if self.is_own_echo(&echo, deadline).await? => {}
-            ChannelItem::Echo(echo) => self.receive_foreign_echo(echo).await?,
-            ChannelItem::Receipt { customer, of, state } => {
-                self.receive_receipt(&customer, &of, &state, deadline).await?
-            }
-            ChannelItem::Removal { customer, id } => self.remove_message(&customer, &id).await?,
-            ChannelItem::Alias { old, new } => {
-                check_id(&new, MAX_EMAIL_BYTES)?;
-                self.receive_alias(&old, &new).await?;
-            }
-            ChannelItem::Number { customer, number } => {
-                check_id(&customer, MAX_EMAIL_BYTES)?;
-                self.identify_recipient(&number, &customer).await?;
-            }
-            ChannelItem::Preference { customer, choice, at } => {
-                self.store_opt_choice(&customer, choice, at).await?;
-            }
-            ChannelItem::Pull { hint } => drop(self.memory.pull_hint.send_replace(hint)),
-            ChannelItem::Acknowledge { ref customer, ref id } => {
-                let answer =
-                    |platform| async move { self.adapter.acknowledge(&platform, id).await };
-                let requester = self.customer_requester(customer);
-                if self.context.budgets.spend_budget(Resource::ButtonAnswers, &requester, 1).is_ok()
-                {
-                    let _only_for_looks = timeout_at(deadline, self.call_platform(answer)).await;
-                }
-            }
-        }
-        Ok(())
-    }
-
-    pub(super) fn customer_address(&self, sender: &str) -> CustomerAddress {
-        CustomerAddress::of_sender(&self.config.name, sender, self.sender_check())
-    }
-
-    fn sender_check(&self) -> SenderCheck {
-        if self.adapter.proves_sender() { SenderCheck::Verified } else { SenderCheck::Unverified }
-    }
-
-    /// The address's first owner. A messenger's sender is never a mere claim.
-    pub(super) fn sender_id(&self, sender: &str) -> VisitorId {
-        self.customer_address(sender).claim().owner_id(&self.site.id)
-    }
-
-    pub(super) async fn find_current_owner(&self, sender: &str) -> Result<VisitorId, ApiError> {
-        self.context.find_current_owner(&self.site.id, self.sender_id(sender)).await
-    }
-
-    pub(super) fn customer_requester(&self, address: &str) -> Requester {
-        Requester::of_email(self.site.id.clone()).with_person(self.sender_id(address).as_uuid())
-    }
-
-    pub(super) async fn find_thread(&self, sender: &str) -> Result<Option<SenderThread>, ApiError> {
-        let owner = self.find_current_owner(sender).await?;
-        self.context.store.find_sender_thread(&self.site.id, owner).await
     }
 
     /// The conversation for a message, and whether it has started. `None` for a blocked sender, and
@@ -337,7 +247,7 @@ impl Channel {
     }
 
     /// Shows an answer from the platform's own app as that of a bot with the channel's title.
-    async fn receive_foreign_echo(&self, echo: IncomingMessage) -> Result<(), ApiError> {
+    pub(super) async fn receive_foreign_echo(&self, echo: IncomingMessage) -> Result<(), ApiError> {
         let client_msg_id = hashed_message_id("echo", &[echo.id.as_bytes()]);
         let Some((thread, has_started)) = self.choose_thread(&echo, &client_msg_id).await? else {
             return Ok(());
@@ -392,7 +302,7 @@ impl Channel {
         self.context.store.has_channel_removal(&self.site.id, removal).await
     }
 
-    async fn remove_message(&self, customer: &str, id: &str) -> Result<(), ApiError> {
+    pub(super) async fn remove_message(&self, customer: &str, id: &str) -> Result<(), ApiError> {
         let context = &self.context;
         let site = &self.site.id;
         let removal = self.removal_id(customer, id);

@@ -62,7 +62,7 @@ pub(crate) struct IncomingMessage {
     pub(crate) text: String,
     /// The `data` of the pressed button.
     pub(crate) button: String,
-    pub(crate) files: Vec<IncomingFile>,
+    pub(crate) files: Vec<PlatformFile>,
     /// The platform's id of the message that this one quotes, or reacts to.
     pub(crate) quoted_id: String,
     pub(crate) referral: Option<Box<Referral>>,
@@ -97,7 +97,7 @@ pub(crate) fn unsupported_text(kind: &str) -> String {
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct IncomingFile {
+pub(crate) struct PlatformFile {
     /// For `Adapter::fetch_file`. It may be stored, so it must not contain a secret of the channel.
     pub(crate) reference: String,
     /// If it is empty, the answer's headers or the file's bytes give a name.
@@ -181,4 +181,4 @@ pub(crate) struct TemplateParameter {
 }
 
 #[cfg(test)]
-frontdesk_fakes::test_stored_samples!(late_file: IncomingFile, waiting_message: IncomingMessage);
+frontdesk_fakes::test_stored_samples!(late_file: PlatformFile, waiting_message: IncomingMessage);

@@ -1,11 +1,10 @@
 //! Signed codes: one kind opens a file, and one proves that two customers are the same person. A
 //! code has only letters, so that Markdown and the masking of card numbers leave it alone.
 
-use super::conversations::{hashed_message_id, record_activity};
 use super::is_same_secret;
 use crate::CourierContext;
+use crate::conversations::{hashed_message_id, record_activity};
 use crate::follow::EventBatch;
-use crate::store::store_error_to_api_error;
 use frontdesk_core::addresses::ClaimedAddress;
 use frontdesk_core::conversation::email_facts::{COLLEAGUE, MACHINE, SUBJECT};
 use frontdesk_core::conversation::{
@@ -128,8 +127,7 @@ pub(super) async fn use_customer_code(
     let now = context.clock.now();
     let mut attempts = ChangeAttempts::default();
     while attempts.wait_for_next().await {
-        let known = context.store.find_customers_of_visitors(site, &both).await;
-        let known = known.map_err(store_error_to_api_error)?;
+        let known = context.store.find_customers_of_visitors(site, &both).await?;
         let old =
             both.map(|one| known.get(&one).cloned().unwrap_or(empty_customer_record(one, now)));
         let [mut merged, other] = old.clone();
@@ -151,8 +149,8 @@ pub(super) async fn use_customer_code(
         {
             return Err(no_link());
         }
-        let is_stored = context.store.replace_customers(site, &old, &mut merged, now).await;
-        if is_stored.map_err(store_error_to_api_error)? {
+        let is_stored = context.store.replace_customers(site, &old, &mut merged, now).await?;
+        if is_stored {
             return Ok(());
         }
     }

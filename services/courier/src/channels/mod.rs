@@ -3,8 +3,8 @@
 //! Messengers differ in their requests and limits, but all of them repeat messages, fail halfway
 //! through a reply, and report results late. The engine solves these problems once, so each
 //! messenger is one small file in `adapters` that declares its limits and translates. Email has its
-//! own transport and threads, but shares `conversations`, `files`, the budgets and the delivery
-//! states.
+//! own transport and threads, but shares `crate::conversations`, `crate::files`, the budgets and
+//! the delivery states.
 //!
 //! An incoming message reaches a gateway at `/v1/hooks/SITE/NAME`, which passes it unchanged to the
 //! site's courier. One row for each sender names the conversation. The platform gets its answer
@@ -29,19 +29,23 @@ mod adapter;
 mod adapters;
 mod aliases;
 mod channel;
-pub(crate) mod conversations;
+mod connection;
+mod dispatch;
 mod downloads;
-pub(crate) mod files;
 mod incoming;
 mod items;
 pub(crate) mod links;
 mod opt_outs;
 mod outgoing;
 mod platform;
+mod platform_error;
+mod pulling;
 mod receipts;
 mod removed;
+mod senders;
 mod service;
 mod settings;
+mod setup;
 pub(crate) mod store;
 #[cfg(test)]
 mod tests;
@@ -54,6 +58,8 @@ use frontdesk_desk_rpc::channels::{HookAnswer, HookRequest};
 use frontdesk_proto::v1::ChannelTemplate;
 use items::*;
 use platform::*;
+use platform_error::{PlatformError, PlatformResult};
+use setup::ChannelSetup;
 
 pub use adapters::fuzzing::fuzz_channel_request;
 pub(crate) use removed::fail_new_answers;

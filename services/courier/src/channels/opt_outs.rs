@@ -3,7 +3,6 @@
 
 use super::IncomingMessage;
 use super::channel::Channel;
-use crate::store::store_error_to_api_error;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::channels::{OptChoice, comparable_address};
 use frontdesk_rpc::ApiError;
@@ -63,8 +62,7 @@ impl Channel {
     /// It shares its key with unsubscribed email addresses.
     async fn hash_for_opt_out(&self, address: &str) -> Result<[u8; 16], ApiError> {
         let load = || self.context.store.load_or_create_email_key(rand::random());
-        let secret = self.memory.hash_secret.get_or_try_init(load).await;
-        let secret = secret.map_err(store_error_to_api_error)?;
+        let secret = self.memory.hash_secret.get_or_try_init(load).await?;
         let key = hmac::Key::new(hmac::HMAC_SHA256, secret);
 
         let address = comparable_address(address);

@@ -2,22 +2,18 @@
 //! answers after it are finished, and each step is recorded as an event.
 
 use super::account_health::FailedStep;
-use super::channel::{Channel, subscriber_name};
-use super::conversations::hash_fields;
-use super::downloads::LATE_FILES_KEY;
-use super::files::read_file;
+use super::channel::Channel;
 use super::links::create_file_code;
 use super::{
-    Button, ChannelEngine, ChannelTemplate, OutgoingFile, OutgoingPart, PartContent, PlatformError,
+    Button, ChannelTemplate, OutgoingFile, OutgoingPart, PartContent, PlatformError,
     PlatformResult, TemplateParameter,
 };
 use crate::actions::links::build_action_link;
-use crate::backoff::Backoff;
+use crate::conversations::hash_fields;
 use crate::event_pages::read_events;
-use crate::follow::{
-    BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
-};
-use frontdesk_core::conversation::{Command, DeliveryState, Event, EventBody, SENDING_PATIENCE};
+use crate::files::read_file;
+use crate::follow::{EventBatch, NextCall, SUBSCRIBER_BACKOFF};
+use frontdesk_core::conversation::{Command, DeliveryState, SENDING_PATIENCE};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::messages::markdown_to_text;
@@ -25,10 +21,8 @@ use frontdesk_core::principal::Origin;
 use frontdesk_core::problem::Problem;
 use frontdesk_core::time::Millis;
 use frontdesk_desk_core::channels::{
-    ChannelConfig, ChannelHistory, DeliveryRecord, DeliveryStep, PlannedPart, PlannedPartContent,
-    match_template,
+    ChannelHistory, DeliveryRecord, DeliveryStep, PlannedPart, PlannedPartContent, match_template,
 };
-use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::EventPageQuery;
 use frontdesk_telemetry::metric_catalog;
@@ -41,43 +35,6 @@ const LONGEST_TURN: Millis = Millis::from_mins(1);
 const CHANNEL_BROKEN: &str = "channel_broken";
 const WINDOW_CLOSED: &str = "window_closed";
 const NO_TEMPLATE: &str = "the text fits no approved template";
-
-pub(super) struct ChannelSubscriber(pub(super) ChannelEngine, pub(super) ChannelConfig);
-
-#[async_impl]
-impl Subscriber for ChannelSubscriber {
-    fn profile(&self) -> SubscriberProfile {
-        SubscriberProfile {
-            name: subscriber_name(&self.1.name),
-            kind: "channel",
-            pace: Pace::Lazy,
-            start: SubscriberStart::At(self.1.created_at),
-            max_concurrency: 16,
-        }
-    }
-
-    async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
-        let Self(engine, ChannelConfig { name, .. }) = self;
-        let brings_work = |event: &Event| match &event.body {
-            EventBody::Message { delivery: Some(way), .. } => *way.channel == **name,
-            EventBody::Message { origin: Some(origin), .. } => {
-                *origin.channel == **name && origin.data.contains_key(LATE_FILES_KEY)
-            }
-            _ => false,
-        };
-        if batch.summary.erased || !batch.events.iter().any(brings_work) {
-            return BatchOutcome::done(batch);
-        }
-
-        let work =
-            async { engine.find_channel(&batch.site.id, name).await?.handle_batch(batch).await };
-        match work.await {
-            Ok(NextCall::OnNewEvents) => BatchOutcome::done(batch),
-            Ok(next) => BatchOutcome { cursor: batch.cursor, next },
-            Err(error) => BatchOutcome::done_or_retried(batch, Err(error)),
-        }
-    }
-}
 
 pub(super) fn part_id(conversation: ConversationId, record: &DeliveryRecord) -> String {
     hash_fields(&[format!("{conversation} {} {}", record.first_seq, record.part).as_bytes()])
@@ -137,7 +94,7 @@ impl Channel {
         self.context.submit_command(conversation, Origin::System, command).await.map(drop)
     }
 
-    async fn handle_batch(&self, batch: &EventBatch) -> Result<NextCall, ApiError> {
+    pub(super) async fn handle_batch(&self, batch: &EventBatch) -> Result<NextCall, ApiError> {
         let id = batch.summary.id;
         let (history, next) = loop {
             let history = self.read_history(id, batch.cursor).await?;
@@ -261,8 +218,7 @@ impl Channel {
         error: PlatformError,
     ) -> Result<Option<NextCall>, ApiError> {
         let now = self.context.clock.now();
-        let shortest = Backoff::USUAL.pause(batch.attempts);
-        let growing = Millis::new(rand::random_range(shortest.get()..shortest.get() * 5 / 4));
+        let growing = Millis::from(SUBSCRIBER_BACKOFF.with_jitter(1.0..1.25).pause(batch.attempts));
         let pause = match error {
             _ if part.is_late || now >= part.expires_at => None,
             PlatformError::Later(_, asked) => asked.max(Some(growing)),

@@ -1,8 +1,9 @@
 //! The HTTP client of the adapters. It has the address filter, deadlines and size limits. No error
 //! of it contains a URL, because some platforms put their token there.
 
-use super::adapter::{Adapter, ChannelSetup, PlatformError, PlatformResult};
 use super::items::OutgoingFile;
+use super::platform_error::{PlatformError, PlatformResult};
+use super::setup::ChannelSetup;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::Bytes;
@@ -12,6 +13,7 @@ use frontdesk_runtime::outbound::{OutboundClient, OutboundError, read_limited_bo
 use reqwest::Method;
 use reqwest::header::HeaderMap;
 use serde_json::Value;
+use std::sync::Arc;
 use std::time::Duration;
 use url::{Url, form_urlencoded};
 
@@ -21,13 +23,16 @@ const MAX_REDIRECTS: usize = 3;
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 const FILE_TIMEOUT: Duration = Duration::from_secs(40);
 
+/// Calls `Adapter::classify` of the channel's adapter.
+type AnswerClassifier = Arc<dyn Fn(&PlatformAnswer) -> PlatformResult<()> + Send + Sync>;
+
 #[derive(Clone, Deref)]
 pub(crate) struct Platform {
     #[deref]
     pub(super) setup: ChannelSetup,
     /// From `Adapter::renew_token`, or empty.
     pub(crate) token: String,
-    pub(super) adapter: &'static dyn Adapter,
+    pub(super) classify: AnswerClassifier,
     pub(super) client: OutboundClient,
     pub(super) max_file_bytes: usize,
 }
@@ -41,7 +46,7 @@ impl Platform {
             _ => PlatformError::Later(error.to_string(), None),
         })?;
         answer.json = serde_json::from_slice(&answer.body).unwrap_or_default();
-        self.adapter.classify(&answer).map(|()| answer)
+        (self.classify)(&answer).map(|()| answer)
     }
 
     /// Follows redirects, without the request's headers. A failure never breaks the channel.

@@ -1,12 +1,11 @@
 //! Marks the answers of a removed channel as failed, so that the staff finds another way.
 
 use super::channel::subscriber_name;
-use super::conversations::report_delivery;
 use super::{ChannelLimits, TextLimit};
 use crate::CourierContext;
+use crate::conversations::report_delivery;
 use crate::event_pages::read_events;
 use crate::follow::EventBatch;
-use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::{EventBody, is_messenger};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_desk_core::channels::{CHANNEL_PATIENCE, ChannelHistory};
@@ -21,8 +20,8 @@ pub(super) async fn fail_waiting_answers(
 ) -> Result<(), ApiError> {
     let Some(channel) = subscriber.strip_prefix(&subscriber_name("")) else { return Ok(()) };
     let after_all_timers = context.clock.now() + CHANNEL_PATIENCE + CHANNEL_PATIENCE;
-    let due = context.store.list_due_cursors(site, subscriber, after_all_timers, u32::MAX).await;
-    for cursor in due.map_err(store_error_to_api_error)? {
+    let due = context.store.list_due_cursors(site, subscriber, after_all_timers, u32::MAX).await?;
+    for cursor in due {
         fail_answers(context, channel, cursor.conversation, cursor.seq).await?;
     }
     Ok(())
@@ -40,7 +39,7 @@ pub(crate) async fn fail_new_answers(
             && lacks(&batch.site, &way.channel)
             // The batch's site may lack a channel that was just added.
             && let Some(stored) =
-                context.store.find_site(&batch.site.id).await.map_err(store_error_to_api_error)?
+                context.store.find_site(&batch.site.id).await?
             && lacks(&stored.value, &way.channel)
         {
             return fail_answers(context, &way.channel, batch.summary.id, batch.cursor).await;

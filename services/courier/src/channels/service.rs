@@ -1,14 +1,17 @@
 //! Keeps the channels of the sites that this courier owns, and answers the calls about them.
 
-use super::channel::{Channel, UNREADABLE_SECRETS};
+use super::channel::{Channel, UNREADABLE_SECRETS, subscriber_name};
+use super::downloads::LATE_FILES_KEY;
 use super::incoming::count_item;
-use super::outgoing::ChannelSubscriber;
+use crate::follow::{
+    BatchOutcome, CourierJob, EventBatch, FailureStreak, NextCall, Pace, Subscriber,
+    SubscriberProfile, SubscriberStart,
+};
+use frontdesk_core::conversation::{Event, EventBody, StaffOpening};
+
 use super::removed::fail_waiting_answers;
 use super::{ChannelTemplate, HookAnswer, HookRejection, HookRequest, TextLimit, links, settings};
-use crate::follow::{FailureStreak, Subject, Subscriber};
-use crate::store::store_error_to_api_error;
 use crate::{CourierContext, CourierStartError};
-use frontdesk_core::conversation::StaffOpening;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_desk_core::channels::ChannelConfig;
 use frontdesk_desk_core::site::SiteConfig;
@@ -62,8 +65,7 @@ impl ChannelEngine {
         let mut loaded = channels.loaded.lock().await;
         let changes = Some(*channels.changes.borrow());
         if loaded.0 != changes {
-            let found =
-                self.context.store.find_site(site).await.map_err(store_error_to_api_error)?;
+            let found = self.context.store.find_site(site).await?;
             let site = Arc::new(found.ok_or_else(|| ApiError::NotFound("channel".into()))?.value);
             let build = |config: &ChannelConfig| {
                 let previous = loaded.1.iter().find(|old| old.config.name == config.name);
@@ -111,7 +113,7 @@ impl ChannelEngine {
 }
 
 #[async_impl]
-impl Subject for ChannelEngine {
+impl CourierJob for ChannelEngine {
     /// Each channel has its own subscriber, so a slow platform delays no other.
     fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         self.note_change(&site.id);
@@ -271,5 +273,42 @@ impl Channels for ChannelEngine {
         visitor: VisitorId,
     ) -> Result<(), ApiError> {
         links::use_customer_code(&self.context, site, code, visitor).await
+    }
+}
+
+struct ChannelSubscriber(ChannelEngine, ChannelConfig);
+
+#[async_impl]
+impl Subscriber for ChannelSubscriber {
+    fn profile(&self) -> SubscriberProfile {
+        SubscriberProfile {
+            name: subscriber_name(&self.1.name),
+            kind: "channel",
+            pace: Pace::Lazy,
+            start: SubscriberStart::At(self.1.created_at),
+            max_concurrency: 16,
+        }
+    }
+
+    async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
+        let Self(engine, ChannelConfig { name, .. }) = self;
+        let brings_work = |event: &Event| match &event.body {
+            EventBody::Message { delivery: Some(way), .. } => *way.channel == **name,
+            EventBody::Message { origin: Some(origin), .. } => {
+                *origin.channel == **name && origin.data.contains_key(LATE_FILES_KEY)
+            }
+            _ => false,
+        };
+        if batch.summary.erased || !batch.events.iter().any(brings_work) {
+            return BatchOutcome::done(batch);
+        }
+
+        let work =
+            async { engine.find_channel(&batch.site.id, name).await?.handle_batch(batch).await };
+        match work.await {
+            Ok(NextCall::OnNewEvents) => BatchOutcome::done(batch),
+            Ok(next) => BatchOutcome { cursor: batch.cursor, next },
+            Err(error) => BatchOutcome::done_or_retried(batch, Err(error)),
+        }
     }
 }

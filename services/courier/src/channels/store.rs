@@ -1,6 +1,6 @@
 //! The statements of the channel engine.
 
-use crate::store::{CourierStore, store_error_to_api_error};
+use crate::store::CourierStore;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::channels::{CHANNEL_PATIENCE, OptChoice};
@@ -51,8 +51,7 @@ impl CourierStore {
             channel,
             entry,
         );
-        let found = self.fetch_optional(select, |row| Ok((row.read()?, row.read()?))).await;
-        found.map_err(store_error_to_api_error)
+        Ok(self.fetch_optional(select, |row| Ok((row.read()?, row.read()?))).await?)
     }
 
     pub(crate) async fn put_channel_entry(
@@ -71,7 +70,7 @@ impl CourierStore {
             sealed,
             at,
         );
-        self.execute(upsert).await.map_err(store_error_to_api_error)
+        Ok(self.execute(upsert).await?)
     }
 
     pub(crate) async fn delete_channel_entries(
@@ -81,7 +80,7 @@ impl CourierStore {
     ) -> Result<(), ApiError> {
         let delete =
             sql!("DELETE FROM channel_entries WHERE site = $1 AND channel = $2", site, channel);
-        self.execute(delete).await.map_err(store_error_to_api_error)
+        Ok(self.execute(delete).await?)
     }
 
     pub(super) async fn add_channel_removal(
@@ -99,7 +98,8 @@ impl CourierStore {
             message,
             now + CHANNEL_PATIENCE,
         );
-        self.transaction(vec![delete, insert]).await.map(drop).map_err(store_error_to_api_error)
+        self.transaction(vec![delete, insert]).await?;
+        Ok(())
     }
 
     pub(super) async fn has_channel_removal(
@@ -112,8 +112,8 @@ impl CourierStore {
             site,
             message
         );
-        let found = self.fetch_optional(select, |_| Ok(())).await;
-        Ok(found.map_err(store_error_to_api_error)?.is_some())
+        let found = self.fetch_optional(select, |_| Ok(())).await?;
+        Ok(found.is_some())
     }
 
     /// An older choice that arrives late changes nothing.
@@ -134,7 +134,7 @@ impl CourierStore {
             is_opted_out,
             at,
         );
-        self.execute(upsert).await.map_err(store_error_to_api_error)
+        Ok(self.execute(upsert).await?)
     }
 
     pub(super) async fn has_opt_out(
@@ -147,8 +147,8 @@ impl CourierStore {
             site,
             address
         );
-        let found = self.fetch_optional(select, |_| Ok(())).await;
-        Ok(found.map_err(store_error_to_api_error)?.is_some())
+        let found = self.fetch_optional(select, |_| Ok(())).await?;
+        Ok(found.is_some())
     }
 
     pub(super) async fn find_sender_thread(
@@ -169,7 +169,7 @@ impl CourierStore {
                 earlier: row.read()?,
             })
         });
-        found.await.map_err(store_error_to_api_error)
+        Ok(found.await?)
     }
 
     /// Replaces only the thread `earlier`, so two messages at once choose the same conversation.
@@ -187,7 +187,7 @@ impl CourierStore {
             WHERE channel_senders.conversation = $5",
             site, sender, thread.visitor, thread.conversation, thread.earlier,
         );
-        match self.count_changed_rows(upsert).await.map_err(store_error_to_api_error)? {
+        match self.count_changed_rows(upsert).await? {
             0 => Ok(self.find_sender_thread(site, sender).await?.unwrap_or(thread)),
             _ => Ok(thread),
         }
@@ -197,7 +197,7 @@ impl CourierStore {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::TestStore;
+    use crate::store::CourierTestStore;
     use frontdesk_desk_store::conformance::desk::add_sites;
     use frontdesk_store::conformance::sample_data::site_id;
     use uuid::Uuid;
@@ -206,7 +206,7 @@ mod tests {
         first_of_two_new_threads_wins, entry_is_replaced_and_deleted, removal_expires,
         latest_opt_choice_holds);
 
-    async fn latest_opt_choice_holds(store: &mut TestStore) {
+    async fn latest_opt_choice_holds(store: &mut CourierTestStore) {
         use OptChoice::{OptIn, OptOut};
         add_sites(store, &["one"]).await;
         let site = site_id("one");
@@ -218,7 +218,7 @@ mod tests {
         }
     }
 
-    async fn first_of_two_new_threads_wins(store: &mut TestStore) {
+    async fn first_of_two_new_threads_wins(store: &mut CourierTestStore) {
         add_sites(store, &["one"]).await;
         let site = site_id("one");
         let visitor = VisitorId::from_uuid(Uuid::nil());
@@ -236,7 +236,7 @@ mod tests {
         }
     }
 
-    async fn removal_expires(store: &mut TestStore) {
+    async fn removal_expires(store: &mut CourierTestStore) {
         add_sites(store, &["one"]).await;
         for (message, millis, is_kept) in [("a", 0, true), ("a", 1, true), ("b", 1 << 30, false)] {
             let site = site_id("one");
@@ -246,7 +246,7 @@ mod tests {
         }
     }
 
-    async fn entry_is_replaced_and_deleted(store: &mut TestStore) {
+    async fn entry_is_replaced_and_deleted(store: &mut CourierTestStore) {
         add_sites(store, &["one"]).await;
         let key = (&site_id("one"), "sms", "cursor");
         let at = Timestamp::ZERO;

@@ -1,7 +1,7 @@
 //! Tests the engine's codes, and its rules that need days to pass.
 
-use super::conversations::visitor_origin;
 use super::{ChannelEngine, ChannelItem, IncomingMessage, links};
+use crate::conversations::visitor_origin;
 use crate::email::incoming::link_tests::{build_context, start_chat_that_claims_ada};
 use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::AttachmentId;

@@ -3,10 +3,9 @@
 
 use super::PartContent;
 use super::channel::Channel;
-use super::conversations::visitor_origin;
 use super::outgoing::choose_template;
 use super::store::SenderThread;
-use crate::store::store_error_to_api_error;
+use crate::conversations::visitor_origin;
 use frontdesk_core::conversation::{Command, ConversationPhase, StaffOpening};
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
@@ -59,8 +58,8 @@ impl Channel {
         let summary = summary.filter(|_| is_written).ok_or_else(|| conflict_with(conversation))?;
 
         let facts = CustomerFacts { phone, ..CustomerFacts::of_conversation(&summary, &[]) };
-        let learned = context.store.learn_customer_facts(site, &facts).await;
-        learned.map(drop).map_err(store_error_to_api_error)
+        context.store.learn_customer_facts(site, &facts).await?;
+        Ok(())
     }
 
     async fn parse_recipient(&self, typed: &str) -> Result<String, ApiError> {

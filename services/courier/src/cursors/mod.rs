@@ -1,4 +1,4 @@
-//! Stores the cursors of subscribers, and lets subjects inspect and move them.
+//! Stores the cursors of subscribers, and lets jobs inspect and move them.
 
 pub(crate) mod records;
 mod settling;
@@ -6,7 +6,7 @@ pub(crate) mod store;
 #[cfg(test)]
 mod store_tests;
 
-use crate::store::{CourierStore, store_error_to_api_error};
+use crate::store::CourierStore;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
@@ -35,8 +35,7 @@ impl Cursors {
     }
 
     pub(crate) async fn count(&self, site: &SiteId, name: &str) -> Result<CursorCounts, ApiError> {
-        let counts = self.store.count_cursors(site, name, self.clock.now()).await;
-        counts.map_err(store_error_to_api_error)
+        Ok(self.store.count_cursors(site, name, self.clock.now()).await?)
     }
 
     /// Failing and stuck cursors, oldest failure first.
@@ -46,7 +45,7 @@ impl Cursors {
         name: &str,
         limit: u32,
     ) -> Result<Vec<SubscriberCursor>, ApiError> {
-        self.store.list_failed_cursors(site, name, limit).await.map_err(store_error_to_api_error)
+        Ok(self.store.list_failed_cursors(site, name, limit).await?)
     }
 
     /// Retries one failed conversation, or all. Returns their number.
@@ -71,7 +70,7 @@ impl Cursors {
         let skipped = (!matches!(extent, SkipExtent::NoEvent)).then_some(name);
         let resumed = self.store.resume_failed_cursors(site, name, conversation, extent, now).await;
         self.signal_change(site, skipped);
-        resumed.map_err(store_error_to_api_error)
+        Ok(resumed?)
     }
 
     /// Lets all events from this time on come again. Earlier events that are pending stay pending.
@@ -81,14 +80,14 @@ impl Cursors {
         name: &str,
         from: Timestamp,
     ) -> Result<(), ApiError> {
-        self.store.start_replay(site, name, from).await.map_err(store_error_to_api_error)?;
+        self.store.start_replay(site, name, from).await?;
         self.signal_change(site, None);
         Ok(())
     }
 
     /// Whether the subscriber has seen all events from before its start or its last replay.
     pub(crate) async fn has_caught_up(&self, site: &SiteId, name: &str) -> Result<bool, ApiError> {
-        let all = self.store.list_subscriptions(site).await.map_err(store_error_to_api_error)?;
+        let all = self.store.list_subscriptions(site).await?;
         Ok(all.iter().any(|stored| stored.name == name && stored.catch_up.is_none()))
     }
 
@@ -99,8 +98,7 @@ impl Cursors {
         name: &str,
         max_due: u32,
     ) -> Result<bool, ApiError> {
-        let found = self.store.has_cursor_backlog(site, name, max_due, self.clock.now()).await;
-        found.map_err(store_error_to_api_error)
+        Ok(self.store.has_cursor_backlog(site, name, max_due, self.clock.now()).await?)
     }
 
     /// Creates the signal that fires after each change of the site's cursors.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 /// A subscriber of a site.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Subscription {
+pub(crate) struct SiteSubscription {
     pub(crate) name: String,
     /// Earlier events are left out.
     pub(crate) starts_at: Timestamp,

@@ -9,9 +9,10 @@
 //! have a partition for unresolved rows, where SQLite has partial indexes.
 
 use super::records::SubscriberCursor;
-use super::store::{CURSOR_COLUMNS, OF_SUBSCRIBER, ROWS_PER_STEP, read_cursor};
+use super::store::{CURSOR_COLUMNS, DUE_CURSORS, OF_SUBSCRIBER, ROWS_PER_STEP, read_cursor};
 use crate::store::CourierStore;
 use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::time::Timestamp;
 use frontdesk_desk_store::desk::{Row, StoreResult, as_list};
 use frontdesk_desk_store::sql;
 use std::collections::BTreeMap;
@@ -53,7 +54,7 @@ impl CourierStore {
         Ok(found)
     }
 
-    pub(super) async fn add_settled_positions(
+    async fn add_settled_positions(
         &self,
         site: &SiteId,
         name: &str,
@@ -104,5 +105,24 @@ impl CourierStore {
             site,
         );
         self.fetch_all(select, Row::read).await
+    }
+
+    pub(crate) async fn list_due_cursors(
+        &self,
+        site: &SiteId,
+        name: &str,
+        now: Timestamp,
+        limit: u32,
+    ) -> StoreResult<Vec<SubscriberCursor>> {
+        let select = sql!(
+            "SELECT {CURSOR_COLUMNS} FROM {DUE_CURSORS} WHERE {OF_SUBSCRIBER} AND due_at <= $3
+            ORDER BY due_at LIMIT $4",
+            site,
+            name,
+            now,
+            limit,
+        );
+        let due = self.fetch_all(select, read_cursor).await?;
+        self.add_settled_positions(site, name, due).await
     }
 }

@@ -6,7 +6,7 @@
 //! them in the order of their keys, so they cannot deadlock.
 
 use super::records::{
-    CatchUp, CursorCounts, CursorUpdate, RaisedHead, SkipExtent, SubscriberCursor, Subscription,
+    CatchUp, CursorCounts, CursorUpdate, RaisedHead, SiteSubscription, SkipExtent, SubscriberCursor,
 };
 use crate::store::CourierStore;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
@@ -59,14 +59,17 @@ pub(super) const CURSOR_COLUMNS: &str =
 pub(super) const OF_SUBSCRIBER: &str = "site = $1 AND subscriber = $2";
 const OF_CONVERSATIONS: &str = "WHERE site = $1 AND conversation = ANY($2)
     AND subscriber = ANY(ARRAY(SELECT name FROM subscriptions WHERE site = $1))";
-const DUE_CURSORS: &str = "subscribers /*sqlite INDEXED BY due_cursors*/";
+pub(super) const DUE_CURSORS: &str = "subscribers /*sqlite INDEXED BY due_cursors*/";
 const FAILED_CURSORS: &str = "subscribers /*sqlite INDEXED BY failed_cursors*/";
 /// The generation of the subscription of the cursor `c`.
 const CURRENT_GENERATION: &str =
     "(SELECT generation FROM subscriptions WHERE site = c.site AND name = c.subscriber)";
 
 impl CourierStore {
-    pub(crate) async fn list_subscriptions(&self, site: &SiteId) -> StoreResult<Vec<Subscription>> {
+    pub(crate) async fn list_subscriptions(
+        &self,
+        site: &SiteId,
+    ) -> StoreResult<Vec<SiteSubscription>> {
         let select = sql!(
             "SELECT name, starts_at, generation, replay_from, checked_at, catch_up
             FROM subscriptions WHERE site = $1 ORDER BY name",
@@ -145,7 +148,7 @@ impl CourierStore {
     pub(crate) async fn save_catch_up(
         &self,
         site: &SiteId,
-        subscription: &Subscription,
+        subscription: &SiteSubscription,
     ) -> StoreResult<()> {
         let update = sql!(
             "UPDATE subscriptions SET catch_up = $4 WHERE site = $1 AND name = $2 AND generation = $3",
@@ -211,25 +214,6 @@ impl CourierStore {
             self.execute(insert).await?;
         }
         Ok(())
-    }
-
-    pub(crate) async fn list_due_cursors(
-        &self,
-        site: &SiteId,
-        name: &str,
-        now: Timestamp,
-        limit: u32,
-    ) -> StoreResult<Vec<SubscriberCursor>> {
-        let select = sql!(
-            "SELECT {CURSOR_COLUMNS} FROM {DUE_CURSORS} WHERE {OF_SUBSCRIBER} AND due_at <= $3
-            ORDER BY due_at LIMIT $4",
-            site,
-            name,
-            now,
-            limit,
-        );
-        let due = self.fetch_all(select, read_cursor).await?;
-        self.add_settled_positions(site, name, due).await
     }
 
     /// The first time after `now` at which a cursor is due.
@@ -455,10 +439,10 @@ impl CourierStore {
     }
 }
 
-fn read_subscription(row: &mut Row) -> StoreResult<Subscription> {
+fn read_subscription(row: &mut Row) -> StoreResult<SiteSubscription> {
     // A position that cannot be read begins the catch-up again, which is harmless.
     let parse_catch_up = |json: String| serde_json::from_str(&json).unwrap_or_default();
-    Ok(Subscription {
+    Ok(SiteSubscription {
         name: row.read()?,
         starts_at: row.read()?,
         generation: row.read()?,

@@ -1,9 +1,9 @@
 //! Tests the tables of subscriptions and cursors on both databases.
 
 use super::records::{
-    CatchUp, CursorCounts, CursorUpdate, RaisedHead, SkipExtent, SubscriberCursor, Subscription,
+    CatchUp, CursorCounts, CursorUpdate, RaisedHead, SiteSubscription, SkipExtent, SubscriberCursor,
 };
-use crate::store::{CourierStore, TestStore};
+use crate::store::{CourierStore, CourierTestStore};
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_store::conformance::desk::add_sites;
@@ -45,7 +45,7 @@ impl CursorTable {
         Self { desk: desk.clone(), site: site_id("one") }
     }
 
-    async fn subscription(&self) -> Subscription {
+    async fn subscription(&self) -> SiteSubscription {
         let all = self.desk.list_subscriptions(&self.site).await.expect("cannot list");
         all.into_iter().find(|s| s.name == NAME).expect("the subscription is missing")
     }
@@ -97,14 +97,14 @@ fn failed(cursor: &SubscriberCursor, since: u64, retry_at: Option<u64>) -> Subsc
     }
 }
 
-async fn subscriptions_keep_their_start_and_replays(desk: &mut TestStore) {
+async fn subscriptions_keep_their_start_and_replays(desk: &mut CourierTestStore) {
     let table = CursorTable::create(desk).await;
     let desk = &table.desk;
     let site = &table.site;
     assert_eq!(desk.add_subscription(site, NAME, time(70), time(80)).await, Ok(()));
     let unknown_site = desk.add_subscription(&site_id("three"), NAME, time(1), time(1)).await;
     assert_eq!(unknown_site, Err(DeskStoreError::Missing("site")));
-    let first = Subscription {
+    let first = SiteSubscription {
         name: NAME.into(),
         starts_at: time(5),
         generation: 1,
@@ -113,7 +113,7 @@ async fn subscriptions_keep_their_start_and_replays(desk: &mut TestStore) {
         catch_up: Some(CatchUp::default()),
     };
     assert_eq!(table.subscription().await, first);
-    let caught_up = Subscription { catch_up: None, ..first.clone() };
+    let caught_up = SiteSubscription { catch_up: None, ..first.clone() };
     assert_eq!(desk.save_catch_up(site, &caught_up).await, Ok(()));
     assert_eq!(desk.save_check_time(site, &[NAME.into()], time(50)).await, Ok(()));
 
@@ -124,7 +124,7 @@ async fn subscriptions_keep_their_start_and_replays(desk: &mut TestStore) {
     assert_eq!(desk.save_catch_up(site, &caught_up).await, Ok(()));
     let replay_from = time(30);
     let checked_at = time(50);
-    let expected = Subscription { generation: 3, replay_from, checked_at, ..first };
+    let expected = SiteSubscription { generation: 3, replay_from, checked_at, ..first };
     assert_eq!(table.subscription().await, expected);
     assert_eq!(desk.start_replay(site, NAME, time(2)).await, Ok(()));
     assert_eq!(table.subscription().await.starts_at, time(2));
@@ -135,7 +135,7 @@ async fn subscriptions_keep_their_start_and_replays(desk: &mut TestStore) {
     assert_eq!(versions, [(site_id("one"), 1), (site_id("two"), 1)]);
 }
 
-async fn new_heads_make_cursors_due(desk: &mut TestStore) {
+async fn new_heads_make_cursors_due(desk: &mut CourierTestStore) {
     let table = CursorTable::create(desk).await;
     table.raise(&[(2, 3), (2, 4)], 10).await;
     table.raise(&[(1, 1), (2, 2)], 20).await;
@@ -172,7 +172,7 @@ async fn new_heads_make_cursors_due(desk: &mut TestStore) {
     }
 }
 
-async fn outdated_cursor_update_is_rejected(desk: &mut TestStore) {
+async fn outdated_cursor_update_is_rejected(desk: &mut CourierTestStore) {
     let table = CursorTable::create(desk).await;
     table.raise(&[(1, 9)], 10).await;
     let read = table.due(10).await.remove(0);
@@ -186,7 +186,7 @@ async fn outdated_cursor_update_is_rejected(desk: &mut TestStore) {
     assert_eq!(table.schedule().await, [(8, 9, 100)]);
 }
 
-async fn first_save_creates_the_cursor_once(desk: &mut TestStore) {
+async fn first_save_creates_the_cursor_once(desk: &mut CourierTestStore) {
     let table = CursorTable::create(desk).await;
     let ids = [1, 2, 3].map(conversation_id);
     let finished_at = |id, head| {
@@ -205,7 +205,7 @@ async fn first_save_creates_the_cursor_once(desk: &mut TestStore) {
     assert_eq!(table.schedule().await, [(3, 5, 30)]);
 }
 
-async fn failed_cursors_wait_until_they_are_resumed(desk: &mut TestStore) {
+async fn failed_cursors_wait_until_they_are_resumed(desk: &mut CourierTestStore) {
     let table = CursorTable::create(desk).await;
     let desk = &table.desk;
     let site = &table.site;
@@ -235,11 +235,11 @@ async fn failed_cursors_wait_until_they_are_resumed(desk: &mut TestStore) {
     assert_eq!(desk.count_cursors(site, NAME, time(40)).await, Ok(counts));
 }
 
-async fn settled_cursor_keeps_its_position(desk: &mut TestStore) {
+async fn settled_cursor_keeps_its_position(desk: &mut CourierTestStore) {
     let table = CursorTable::create(desk).await;
     let desk = &table.desk;
     let site = &table.site;
-    let caught_up = Subscription { catch_up: None, ..table.subscription().await };
+    let caught_up = SiteSubscription { catch_up: None, ..table.subscription().await };
     desk.save_catch_up(site, &caught_up).await.unwrap();
     table.raise(&[(1, 4)], 1).await;
     let first = table.due(1).await.remove(0);
@@ -262,7 +262,7 @@ async fn settled_cursor_keeps_its_position(desk: &mut TestStore) {
     assert_eq!(table.schedule().await, [(6, 6, 7)]);
 }
 
-async fn cursors_of_removed_subscribers_go_away(desk: &mut TestStore) {
+async fn cursors_of_removed_subscribers_go_away(desk: &mut CourierTestStore) {
     let table = CursorTable::create(desk).await;
     let desk = &table.desk;
     let site = &table.site;
@@ -280,7 +280,7 @@ async fn cursors_of_removed_subscribers_go_away(desk: &mut TestStore) {
     assert_eq!(desk.list_subscriptions(site).await.map(|all| all.len()), Ok(1));
 }
 
-async fn stuck_cursor_delays_a_deletion(desk: &mut TestStore) {
+async fn stuck_cursor_delays_a_deletion(desk: &mut CourierTestStore) {
     let table = CursorTable::create(desk).await;
     let catalog = PersonalDataCatalog::new((*table.desk).clone(), &[super::store::TABLES]);
     let ids = [1, 2].map(conversation_id);
@@ -296,7 +296,7 @@ async fn stuck_cursor_delays_a_deletion(desk: &mut TestStore) {
     assert_eq!(Vec::from_iter(left.into_keys()), [ids[0]]);
 }
 
-async fn late_failed_or_many_cursors_are_a_backlog(desk: &mut TestStore) {
+async fn late_failed_or_many_cursors_are_a_backlog(desk: &mut CourierTestStore) {
     let table = CursorTable::create(desk).await;
     let has_backlog =
         |max_due, now| table.desk.has_cursor_backlog(&table.site, NAME, max_due, time(now));

@@ -37,7 +37,8 @@ pub(crate) async fn fetch_card(
         if queries.is_empty() {
             return Ok(unverified);
         }
-        let data = ShopifyShop { sender, site, webhook }.find_orders(&queries).await?;
+        let data =
+            ShopifyShop { sender, site, webhook }.find_orders(&queries, CARD_DEADLINE).await?;
         ShopifyOrders { data: &data, language }.to_card(&url.origin().ascii_serialization())
     } else if *customer == CustomerCardIdentity::default() {
         return Ok(unverified);

@@ -1,6 +1,5 @@
 //! Calls Shopify's Admin API with a token for the client id and secret of the shop's own app.
 
-use super::CARD_DEADLINE;
 use crate::signed_requests::{DeliveryError, WebhookSender, with_json_body};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::text::cut_to_bytes;
@@ -9,6 +8,7 @@ use frontdesk_desk_core::webhooks::{WebhookConfig, parse_webhook_url};
 use frontdesk_runtime::outbound::OutboundError;
 use reqwest::RequestBuilder;
 use serde_json::{Value, json};
+use std::time::Duration;
 
 const MAX_ANSWER_BYTES: usize = 128 * 1024;
 const MAX_TOKEN_ANSWER_BYTES: usize = 8 * 1024;
@@ -21,8 +21,12 @@ pub(crate) struct ShopifyShop<'s> {
 
 impl ShopifyShop<'_> {
     /// The data of the first query that finds a customer, or null.
-    pub(crate) async fn find_orders(&self, queries: &[Value]) -> Result<Value, DeliveryError> {
-        let deadline = tokio::time::Instant::now() + CARD_DEADLINE;
+    pub(crate) async fn find_orders(
+        &self,
+        queries: &[Value],
+        time_limit: Duration,
+    ) -> Result<Value, DeliveryError> {
+        let deadline = tokio::time::Instant::now() + time_limit;
         for query in queries {
             let answer = tokio::time::timeout_at(deadline, self.query_with_token(query)).await;
             let data = answer.map_err(|_| OutboundError::TimedOut)??;

@@ -1,10 +1,9 @@
 //! Fills the records of customers from their conversations.
 
 use crate::CourierContext;
-use crate::channels::conversations::submit_unless_erased;
 use crate::channels::links::use_received_codes;
+use crate::conversations::submit_unless_erased;
 use crate::follow::EventBatch;
-use crate::store::store_error_to_api_error;
 use frontdesk_core::addresses::{ClaimedAddress, CustomerAddress};
 use frontdesk_core::conversation::{AddressCorrection, Command, ConversationSummary, EventBody};
 use frontdesk_core::ids::{Seq, SiteId, VisitorId};
@@ -36,8 +35,8 @@ pub(crate) async fn link_conversation(
         return Ok(());
     }
 
-    let linked = context.store.link_customer(&batch.summary, &batch.events).await;
-    let Some(record) = linked.map_err(store_error_to_api_error)? else { return Ok(()) };
+    let linked = context.store.link_customer(&batch.summary, &batch.events).await?;
+    let Some(record) = linked else { return Ok(()) };
     if batch.summary.customer.is_some() {
         stop_emails_to_released_addresses(context, &batch.summary.site, &record).await?;
     }
@@ -131,8 +130,7 @@ async fn take_over_anonymous_record(
     let page = sessions.scan_event_page(batch.summary.id, Audience::Public, Seq::ZERO).await?;
     let starter = page.events.first().and_then(|e| e.by.as_ref()?.id.parse::<VisitorId>().ok());
     let Some(starter) = starter else { return Ok(()) };
-    let found = context.store.find_customer(site, starter).await;
-    let found = found.map_err(store_error_to_api_error)?;
+    let found = context.store.find_customer(site, starter).await?;
     let Some(anonymous) = found.filter(|r| r.visitors.len() == 1 && !r.is_being_erased) else {
         return Ok(());
     };
@@ -147,7 +145,6 @@ async fn take_over_anonymous_record(
     if merged.find_exceeded_limit().is_some() {
         return Ok(());
     }
-    let is_stored = context.store.replace_customers(site, &old, &mut merged, batch.now).await;
-    let is_stored = is_stored.map_err(store_error_to_api_error)?;
+    let is_stored = context.store.replace_customers(site, &old, &mut merged, batch.now).await?;
     is_stored.then_some(()).ok_or_else(|| ApiError::unavailable("the customer has changed"))
 }

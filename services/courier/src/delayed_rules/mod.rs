@@ -7,10 +7,9 @@
 #[cfg(test)]
 mod tests;
 
-use crate::backoff::Backoff;
 use crate::follow::{
-    BatchOutcome, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
-    SubscriberStart,
+    BatchOutcome, CourierJob, EventBatch, NextCall, Pace, SUBSCRIBER_BACKOFF, Subscriber,
+    SubscriberProfile, SubscriberStart,
 };
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationPhase, ConversationSummary,
@@ -18,7 +17,7 @@ use frontdesk_core::conversation::{
 use frontdesk_core::principal::Origin;
 use frontdesk_core::problem::Problem;
 use frontdesk_core::rules::{DelayState, Rule, RuleTrigger, SiteRules};
-use frontdesk_core::time::Timestamp;
+use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
@@ -32,7 +31,7 @@ const FAILURES_UNTIL_WARNING: u32 = 6;
 
 pub(crate) struct DelayedRuleService(pub(crate) Arc<dyn Sessions>);
 
-impl Subject for DelayedRuleService {
+impl CourierJob for DelayedRuleService {
     fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         match DelayedRuleSubscriber::for_rules(&self.0, &site.rules) {
             Some(subscriber) => vec![Arc::new(subscriber)],
@@ -137,7 +136,7 @@ fn retry_after_failure(
         );
     }
     NextCall::Retry {
-        at: now + Backoff::USUAL.pause_with_jitter(attempts),
+        at: now + Millis::from(SUBSCRIBER_BACKOFF.pause(attempts)),
         error: Problem::without_code(error),
     }
 }

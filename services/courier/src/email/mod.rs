@@ -5,6 +5,7 @@ pub(crate) mod incoming;
 mod mailboxes;
 mod oauth;
 pub(crate) mod outgoing;
+pub(crate) mod received;
 mod sanitiser;
 mod status;
 

@@ -1,7 +1,7 @@
 //! The status of an email, as an event for the staff.
 
 use super::EMAIL_CHANNEL;
-use crate::channels::conversations::hash_fields;
+use crate::conversations::hash_fields;
 use frontdesk_core::conversation::{DeliveryAttempt, DeliveryReport, Event};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, Seq};

@@ -1,12 +1,12 @@
 //! One call of a subscriber: reads the events after its cursor, and computes the new cursor.
 
 use super::followed_site::FollowedSite;
-use super::lane::LaneHandle;
+use super::lane_handle::LaneHandle;
 use super::metrics::count_batch;
 use super::pages::{ConversationPage, PageKey, SHORT_PAGE_EVENTS};
 use super::pauses::with_jitter;
 use super::{BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberStart};
-use crate::cursors::records::{CursorUpdate, SubscriberCursor, Subscription};
+use crate::cursors::records::{CursorUpdate, SiteSubscription, SubscriberCursor};
 use frontdesk_core::conversation::Event;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::problem::Problem;
@@ -25,7 +25,7 @@ const MAX_ERROR_CHARS: usize = 300;
 pub(super) async fn call_subscriber(
     site: &FollowedSite,
     lane: &LaneHandle,
-    subscription: &Subscription,
+    subscription: &SiteSubscription,
     cursor: SubscriberCursor,
 ) -> CursorUpdate {
     let clock = &site.context.clock;
@@ -135,7 +135,7 @@ fn pause_after_read_error(cursor: &SubscriberCursor, error: &ApiError) -> Durati
 async fn read_from_cursor(
     site: &FollowedSite,
     lane: &LaneHandle,
-    subscription: &Subscription,
+    subscription: &SiteSubscription,
     cursor: SubscriberCursor,
 ) -> Result<(SubscriberCursor, Arc<ConversationPage>), ApiError> {
     let conversation = cursor.conversation;

@@ -10,11 +10,11 @@ use tokio::sync::{Semaphore, oneshot};
 /// The first call of a group waits this long for the others.
 const GROUP_DELAY: Duration = Duration::from_millis(10);
 
-type Answer<A> = oneshot::Sender<Result<A, ApiError>>;
+type AnswerSender<A> = oneshot::Sender<Result<A, ApiError>>;
 
 /// Each call brings a `T`, and all calls of a group get the same `A`.
 pub(crate) struct CallGroup<T, A = ()> {
-    waiting: Mutex<BTreeMap<ConversationId, (T, Answer<A>)>>,
+    waiting: Mutex<BTreeMap<ConversationId, (T, AnswerSender<A>)>>,
     /// The holder of its one permit works for all calls that wait.
     turn: Semaphore,
 }
@@ -46,7 +46,7 @@ impl<T, A: Clone> CallGroup<T, A> {
             let mut group = std::mem::take(&mut *self.waiting.lock());
             // The conversation of a cancelled call may be erased by now.
             group.retain(|_, (_, answer)| !answer.is_closed());
-            let (items, answers): (Vec<T>, Vec<Answer<A>>) = group.into_values().unzip();
+            let (items, answers): (Vec<T>, Vec<AnswerSender<A>>) = group.into_values().unzip();
             let result = run_all(items).await;
             answers.into_iter().for_each(|answer| drop(answer.send(result.clone())));
         }

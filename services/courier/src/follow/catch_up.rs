@@ -3,9 +3,8 @@
 
 use super::checks::{CONVERSATIONS_PER_PAGE, LATE_COMMIT_MARGIN};
 use super::followed_site::FollowedSite;
-use super::lane::LaneHandle;
-use crate::cursors::records::{CatchUp, CatchUpStage, Subscription};
-use crate::store::store_error_to_api_error;
+use super::lane_handle::LaneHandle;
+use crate::cursors::records::{CatchUp, CatchUpStage, SiteSubscription};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::courier::HeadNotice;
@@ -16,15 +15,15 @@ use std::sync::Arc;
 pub(super) async fn advance_catch_up(
     site: &FollowedSite,
     lane: &Arc<LaneHandle>,
-    subscription: &Subscription,
+    subscription: &SiteSubscription,
 ) -> Result<bool, ApiError> {
     let Some(position) = subscription.catch_up else { return Ok(false) };
     let store = &site.context.store;
     let catch_up = if position.stage == CatchUpStage::FinishingDueCalls {
         // The clock may have been set back since the lists ended.
         let until = position.reached.min(site.context.clock.now());
-        let due = store.list_due_cursors(&site.id, &subscription.name, until, 1).await;
-        if !due.map_err(store_error_to_api_error)?.is_empty() {
+        let due = store.list_due_cursors(&site.id, &subscription.name, until, 1).await?;
+        if !due.is_empty() {
             return Ok(false);
         }
         if position.conversations > 0 {
@@ -36,8 +35,8 @@ pub(super) async fn advance_catch_up(
     } else {
         Some(list_next_page(site, lane, subscription.replay_from, position).await?)
     };
-    let advanced = Subscription { catch_up, ..subscription.clone() };
-    store.save_catch_up(&site.id, &advanced).await.map_err(store_error_to_api_error)?;
+    let advanced = SiteSubscription { catch_up, ..subscription.clone() };
+    store.save_catch_up(&site.id, &advanced).await?;
     Ok(true)
 }
 

@@ -2,11 +2,10 @@
 //! on. Only live conversations get events without a summary, so only their heads are compared.
 
 use super::followed_site::{FollowedSite, LaneGroup};
-use super::lane::LaneHandle;
+use super::lane_handle::LaneHandle;
 use super::pauses::{FailureStreak, with_jitter};
 use super::site_health::{check_interval, report_site_health};
 use crate::cursors::records::{CursorCounts, RaisedHead};
-use crate::store::store_error_to_api_error;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;
@@ -70,7 +69,7 @@ async fn check_site(
     let lanes = site.lanes();
     let store = &site.context.store;
     let now = site.context.clock.now();
-    let stored = store.list_subscriptions(&site.id).await.map_err(store_error_to_api_error)?;
+    let stored = store.list_subscriptions(&site.id).await?;
     let Some(checked_at) = stored.iter().map(|s| s.checked_at).min() else { return Ok(()) };
     // The stored time is too late if the clock was set back since.
     let from = checked_at.min(now - Millis::from(since_last_check));
@@ -79,11 +78,11 @@ async fn check_site(
     let has_changes = raise_changed_heads(site, &lanes, from - margin, pause).await?;
 
     // An idle site costs three reads and its report. Its next check lists the same empty period.
-    let busy = store.list_busy_subscribers(&site.id).await.map_err(store_error_to_api_error)?;
+    let busy = store.list_busy_subscribers(&site.id).await?;
     if has_changes || !busy.is_empty() {
         site.groups.iter().for_each(|group| group.live_check_request.notify_one());
         let names = Vec::from_iter(lanes.iter().map(|lane| lane.profile.name.clone()));
-        store.save_check_time(&site.id, &names, now).await.map_err(store_error_to_api_error)?;
+        store.save_check_time(&site.id, &names, now).await?;
     }
 
     for lane in &lanes {
@@ -152,8 +151,8 @@ async fn raise_live_heads(
     let mut known = BTreeMap::<_, Vec<_>>::new();
     for lane in &lanes {
         let name = lane.profile.name.as_str();
-        let page = site.context.store.list_live_cursor_heads(&site.id, name, after, limit).await;
-        for (conversation, head) in page.map_err(store_error_to_api_error)? {
+        let page = site.context.store.list_live_cursor_heads(&site.id, name, after, limit).await?;
+        for (conversation, head) in page {
             known.entry(conversation).or_default().push((name, head));
         }
     }

@@ -1,13 +1,12 @@
 //! The state that the tasks of one site share. It passes notices to the lanes.
 
-use super::lane::LaneHandle;
+use super::lane_handle::LaneHandle;
 use super::noticed_heads::{MAX_TIME_IN_MEMORY, NoticedHead};
 use super::pages::PageReader;
 use super::site_load::SiteLoad;
 use crate::CourierContext;
 use crate::cursors::ChangeSignal;
 use crate::cursors::records::RaisedHead;
-use crate::store::store_error_to_api_error;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::ApiError;
@@ -135,6 +134,6 @@ impl FollowedSite {
         let raised = self.context.store.raise_cursor_heads(&self.id, heads).await;
         // A failed call may have changed some cursors too.
         lanes.iter().for_each(|lane| lane.wake.notify_one());
-        raised.map_err(store_error_to_api_error)
+        Ok(raised?)
     }
 }

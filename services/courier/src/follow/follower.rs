@@ -1,12 +1,11 @@
 //! Starts and stops the tasks of the sites that this process owns, and passes notices to them.
 
-use super::Subject;
+use super::CourierJob;
 use super::followed_site::FollowedSite;
 use super::metrics::publish_backlog_gauges;
 use super::pauses::FailureStreak;
 use super::subscriptions::{STOP_GRACE, follow_site, stop_all};
 use crate::CourierContext;
-use crate::store::store_error_to_api_error;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, SiteId};
 use frontdesk_desk_core::site::SiteConfig;
@@ -29,7 +28,7 @@ const MAX_CONCURRENT_READS: usize = 256;
 
 pub(crate) struct Follower {
     context: CourierContext,
-    subjects: Arc<[Arc<dyn Subject>]>,
+    jobs: Arc<[Arc<dyn CourierJob>]>,
     /// Changed only while `running` is locked, so that no task starts for a released shard.
     owned_shards: ShardOwnership,
     site_watch: Supervisor,
@@ -55,12 +54,12 @@ struct RunningSite {
 impl Follower {
     pub(crate) fn start_following(
         context: &CourierContext,
-        subjects: Vec<Arc<dyn Subject>>,
+        jobs: Vec<Arc<dyn CourierJob>>,
         owned_shards: ShardOwnership,
     ) -> Arc<Self> {
         let follower = Arc::new(Self {
             context: context.clone(),
-            subjects: subjects.into(),
+            jobs: jobs.into(),
             owned_shards,
             site_watch: Supervisor::new(),
             running: Mutex::default(),
@@ -84,15 +83,15 @@ impl Follower {
         let mut running = self.running.lock();
         self.owned_shards.add_owned_shards(shards.iter().map(|(shard, _)| *shard));
         if running.singletons.is_empty() && self.owned_shards.owns_shard(COURIER_SINGLETON_SHARD) {
-            let start_singleton = |subject: Arc<dyn Subject>| {
+            let start_singleton = |job: Arc<dyn CourierJob>| {
                 let task = Supervisor::with_grace(STOP_GRACE);
-                let run = with_clone(&(subject, task.stop_token()), |(subject, stop)| async move {
-                    subject.run_singleton(stop).await;
+                let run = with_clone(&(job, task.stop_token()), |(job, stop)| async move {
+                    job.run_singleton(stop).await;
                 });
                 task.spawn_isolated("courier.singleton", run);
                 task
             };
-            running.singletons = self.subjects.iter().cloned().map(start_singleton).collect();
+            running.singletons = self.jobs.iter().cloned().map(start_singleton).collect();
         }
         self.new_shards.notify_one();
     }
@@ -145,7 +144,7 @@ impl Follower {
     /// A site that cannot be read does not hold up the others. An error is worth a retry.
     async fn refresh_sites(&self) -> Result<(), ApiError> {
         let store = &self.context.store;
-        let versions = store.list_site_versions().await.map_err(store_error_to_api_error)?;
+        let versions = store.list_site_versions().await?;
         let versions: HashMap<SiteId, u64> = versions.into_iter().collect();
         self.running.lock().sites.retain(|id, _| versions.contains_key(id));
 
@@ -156,7 +155,7 @@ impl Follower {
                 match store.find_site(&id).await {
                     Ok(found) => found.into_iter().for_each(|site| self.start_or_update_site(site)),
                     Err(error @ DeskStoreError::Unavailable(_)) => {
-                        result = result.and(Err(store_error_to_api_error(error)));
+                        result = result.and(Err(error.into()));
                     }
                     // A retry would not help, and every saved setting would wait for it.
                     Err(error) => tracing::error!(
@@ -197,9 +196,9 @@ impl Follower {
             let (applied, applied_config) = watch::channel(None);
             let task = Supervisor::with_grace(STOP_GRACE);
             let state =
-                (site.clone(), self.subjects.clone(), config_updates, applied, task.stop_token());
-            let run = with_clone(&state, |(site, subjects, config_updates, applied, stop)| {
-                follow_site(site, subjects, config_updates, applied, stop)
+                (site.clone(), self.jobs.clone(), config_updates, applied, task.stop_token());
+            let run = with_clone(&state, |(site, jobs, config_updates, applied, stop)| {
+                follow_site(site, jobs, config_updates, applied, stop)
             });
             task.spawn_isolated("courier.site", run);
             running.sites.insert(id, RunningSite { site, version, config, applied_config, task });

@@ -2,26 +2,22 @@
 //! subscriber for many conversations at once, and stores their new cursors together. It never has
 //! two calls for one conversation.
 
+use super::Pace;
 use super::call::{PAUSE_AFTER_DEFECT, call_subscriber, postpone_cursor};
 use super::catch_up::advance_catch_up;
 use super::followed_site::FollowedSite;
-use super::metrics::LaneBacklog;
-use super::noticed_heads::{NoticedHead, NoticedHeads};
+use super::lane_handle::LaneHandle;
+use super::noticed_heads::NoticedHead;
 use super::pauses::FailureStreak;
-use super::{Pace, Subscriber, SubscriberProfile};
-use crate::cursors::records::{CursorCounts, CursorUpdate, SubscriberCursor, Subscription};
-use crate::store::store_error_to_api_error;
+use crate::cursors::records::{CursorUpdate, SiteSubscription, SubscriberCursor};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::tasks;
-use parking_lot::Mutex;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
-use tokio::sync::{Notify, Semaphore};
 use tokio::task::{AbortHandle, Id, JoinError, JoinSet};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
@@ -42,66 +38,13 @@ const MAX_SUBSCRIPTION_AGE: Duration = Duration::from_secs(2);
 /// Time that running calls get to finish when the lane stops.
 const STOP_GRACE: Duration = Duration::from_secs(2);
 
-/// The part of a lane that other tasks use.
-pub(super) struct LaneHandle {
-    pub(super) profile: SubscriberProfile,
-    /// Fires when cursors may have become due.
-    pub(super) wake: Notify,
-    pub(super) noticed: Mutex<NoticedHeads>,
-    current: Mutex<(Arc<dyn Subscriber>, Arc<SiteConfig>)>,
-    backlog: Mutex<LaneBacklog>,
-    call_permits: Semaphore,
-    must_settle_cursors: AtomicBool,
-}
-
-impl LaneHandle {
-    pub(super) fn new(subscriber: Arc<dyn Subscriber>, config: Arc<SiteConfig>) -> Self {
-        let profile = subscriber.profile();
-        Self {
-            call_permits: Semaphore::new(profile.max_concurrency.max(1)),
-            profile,
-            wake: Notify::new(),
-            noticed: Mutex::default(),
-            current: Mutex::new((subscriber, config)),
-            backlog: Mutex::default(),
-            must_settle_cursors: AtomicBool::new(false),
-        }
-    }
-
-    pub(super) fn subscriber_and_config(&self) -> (Arc<dyn Subscriber>, Arc<SiteConfig>) {
-        self.current.lock().clone()
-    }
-
-    /// Running calls finish with the previous subscriber.
-    pub(super) fn replace_subscriber(
-        &self,
-        subscriber: Arc<dyn Subscriber>,
-        config: Arc<SiteConfig>,
-    ) {
-        *self.current.lock() = (subscriber, config);
-    }
-
-    pub(super) fn backlog(&self) -> LaneBacklog {
-        *self.backlog.lock()
-    }
-
-    pub(super) fn wake_and_settle_cursors(&self) {
-        self.must_settle_cursors.store(true, Ordering::Relaxed);
-        self.wake.notify_one();
-    }
-
-    pub(super) fn set_counts(&self, counts: CursorCounts) {
-        self.backlog.lock().counts = counts;
-    }
-}
-
 /// `None` if the lane stopped before the call began.
 type CallResult = Option<CursorUpdate>;
 
 struct Lane {
     site: Arc<FollowedSite>,
     handle: Arc<LaneHandle>,
-    subscription: Option<(Arc<Subscription>, Instant)>,
+    subscription: Option<(Arc<SiteSubscription>, Instant)>,
     calls: JoinSet<CallResult>,
     started: HashMap<Id, (SubscriberCursor, AbortHandle)>,
     unsaved: Vec<CursorUpdate>,
@@ -205,7 +148,7 @@ impl Lane {
 
     async fn start_due_calls(
         &mut self,
-        subscription: &Arc<Subscription>,
+        subscription: &Arc<SiteSubscription>,
     ) -> Result<NextRound, ApiError> {
         if self.started.len() > self.handle.profile.max_concurrency + CALLS_PER_ROUND / 4 {
             return Ok(NextRound::WhenCallEnds);
@@ -215,29 +158,27 @@ impl Lane {
         let now = site.context.clock.now();
         let store = &site.context.store;
         let name = &subscription.name;
-        let first = store.find_first_due_time(&site.id, name, Timestamp::ZERO).await;
-        let first = first.map_err(store_error_to_api_error)?;
+        let first = store.find_first_due_time(&site.id, name, Timestamp::ZERO).await?;
         if first.is_none_or(|first| first > now) {
             return Ok(NextRound::AtTimer(first));
         }
 
         let limit = self.started.len() + CALLS_PER_ROUND;
-        let due = store.list_due_cursors(&site.id, name, now, limit as u32).await;
-        let due = due.map_err(store_error_to_api_error)?;
+        let due = store.list_due_cursors(&site.id, name, now, limit as u32).await?;
         let has_backlog = due.len() >= limit;
         self.start_calls(subscription, due);
         if has_backlog {
             return Ok(NextRound::WhenCallEnds);
         }
 
-        let timer = store.find_next_due_time(&site.id, name, now).await;
-        timer.map(NextRound::AtTimer).map_err(store_error_to_api_error)
+        let timer = store.find_next_due_time(&site.id, name, now).await?;
+        Ok(NextRound::AtTimer(timer))
     }
 
     /// Begins at most `room` calls without a write. The other heads go to the table.
     async fn start_noticed_calls(
         &mut self,
-        subscription: &Arc<Subscription>,
+        subscription: &Arc<SiteSubscription>,
         room: usize,
     ) -> Result<(), ApiError> {
         let ready = self.handle.noticed.lock().list_ready(&self.busy_conversations());
@@ -247,8 +188,8 @@ impl Lane {
 
         let site = self.site.clone();
         let ids = Vec::from_iter(due.iter().map(|noticed| noticed.conversation));
-        let stored = site.context.store.find_cursors(&site.id, &subscription.name, &ids).await;
-        let mut stored = stored.map_err(store_error_to_api_error)?;
+        let mut stored =
+            site.context.store.find_cursors(&site.id, &subscription.name, &ids).await?;
 
         let due_at = Some(site.context.clock.now());
         let mut cursors = Vec::new();
@@ -273,8 +214,8 @@ impl Lane {
         if self.handle.must_settle_cursors.swap(false, Ordering::Relaxed) {
             let store = &self.site.context.store;
             let has_more =
-                store.settle_idle_cursors(&self.site.id, &self.handle.profile.name).await;
-            if has_more.map_err(store_error_to_api_error)? {
+                store.settle_idle_cursors(&self.site.id, &self.handle.profile.name).await?;
+            if has_more {
                 self.handle.wake_and_settle_cursors();
             }
         }
@@ -285,14 +226,14 @@ impl Lane {
         self.started.values().map(|(cursor, _)| cursor.conversation).collect()
     }
 
-    async fn load_subscription(&mut self) -> Result<Arc<Subscription>, ApiError> {
+    async fn load_subscription(&mut self) -> Result<Arc<SiteSubscription>, ApiError> {
         if let Some((subscription, loaded_at)) = &self.subscription
             && loaded_at.elapsed() < MAX_SUBSCRIPTION_AGE
         {
             return Ok(subscription.clone());
         }
-        let all = self.site.context.store.list_subscriptions(&self.site.id).await;
-        let mut all = all.map_err(store_error_to_api_error)?.into_iter();
+        let all = self.site.context.store.list_subscriptions(&self.site.id).await?;
+        let mut all = all.into_iter();
         let own = all.find(|subscription| subscription.name == self.handle.profile.name);
         let own = Arc::new(own.ok_or_else(|| ApiError::NotFound("subscriber".into()))?);
         self.subscription = Some((own.clone(), Instant::now()));
@@ -300,7 +241,7 @@ impl Lane {
     }
 
     /// Cursors stay due in the table while their calls run, so `due` contains these too.
-    fn start_calls(&mut self, subscription: &Arc<Subscription>, due: Vec<SubscriberCursor>) {
+    fn start_calls(&mut self, subscription: &Arc<SiteSubscription>, due: Vec<SubscriberCursor>) {
         let busy = self.busy_conversations();
         for cursor in due.into_iter().filter(|cursor| !busy.contains(&cursor.conversation)) {
             let site = self.site.clone();
@@ -343,8 +284,7 @@ impl Lane {
             let name = &self.handle.profile.name;
             let updates = self.unsaved.clone();
             let now = context.clock.now();
-            let saved = context.store.save_cursors(&self.site.id, name, updates, now).await;
-            saved.map_err(store_error_to_api_error)?;
+            context.store.save_cursors(&self.site.id, name, updates, now).await?;
             self.unsaved.clear();
 
             if let Some(conversation) = self.panicked_in.take() {

@@ -2,18 +2,9 @@
 //! is unlimited.
 
 use super::followed_site::FollowedSite;
-use crate::cursors::records::CursorCounts;
 use frontdesk_core::time::Timestamp;
 use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
-
-#[derive(Debug, Clone, Copy, Default)]
-pub(super) struct LaneBacklog {
-    /// As of the lane's last round.
-    pub(super) oldest_due: Option<Timestamp>,
-    /// As of the site's last check.
-    pub(super) counts: CursorCounts,
-}
 
 pub(super) fn count_batch(kind: &'static str, outcome: &'static str) {
     metric_catalog::COURIER_BATCHES.with_labels([kind, outcome]).increment(1);

@@ -30,6 +30,7 @@ mod checks;
 mod followed_site;
 mod follower;
 mod lane;
+mod lane_handle;
 mod metrics;
 mod noticed_heads;
 mod pages;
@@ -43,8 +44,8 @@ mod tests;
 
 pub(crate) use call_group::CallGroup;
 pub(crate) use follower::Follower;
-pub(crate) use pauses::FailureStreak;
+pub(crate) use pauses::{FailureStreak, SUBSCRIBER_BACKOFF};
 pub(crate) use subscriber::{
-    BatchOutcome, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
+    BatchOutcome, CourierJob, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile,
     SubscriberStart,
 };

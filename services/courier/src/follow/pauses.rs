@@ -1,12 +1,16 @@
 //! The pauses of tasks that retry.
 
 use frontdesk_rpc::ApiError;
-use rand::RngExt as _;
+use frontdesk_runtime::Backoff;
 use std::time::Duration;
 
 /// The roles of a cluster start in any order, so the failures of the first minute are no news.
-const FAILURES_BEFORE_WARNING: u32 = 16;
-const RETRY_PAUSE_STEP: Duration = Duration::from_millis(500);
+const FAILURES_BEFORE_WARNING: u32 = 12;
+const STREAK_BACKOFF: Backoff =
+    Backoff::doubling(Duration::from_millis(500), Duration::from_secs(8)).with_jitter(0.8..1.0);
+/// For the retries of a subscriber, whose cursor counts the failures.
+pub(crate) const SUBSCRIBER_BACKOFF: Backoff =
+    Backoff::doubling(Duration::from_secs(1), Duration::from_secs(64)).with_jitter(0.5..1.0);
 
 /// Counts the failures of one step in a row.
 #[derive(Default)]
@@ -30,11 +34,11 @@ impl FailureStreak {
         } else {
             tracing::debug!(step, %error, "failed to follow conversations, retrying");
         }
-        with_jitter(RETRY_PAUSE_STEP * self.0.min(FAILURES_BEFORE_WARNING))
+        STREAK_BACKOFF.pause(self.0 - 1)
     }
 }
 
 /// Shortens a pause by up to a fifth, so that sites do not act at the same time.
 pub(super) fn with_jitter(pause: Duration) -> Duration {
-    pause.mul_f64(rand::rng().random_range(0.8..1.0))
+    Backoff::constant(pause).with_jitter(0.8..1.0).pause(0)
 }

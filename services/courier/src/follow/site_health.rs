@@ -2,8 +2,7 @@
 //! whose task is paused, or which has no courier, shows as broken without any report.
 
 use super::followed_site::FollowedSite;
-use super::lane::LaneHandle;
-use crate::store::store_error_to_api_error;
+use super::lane_handle::LaneHandle;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::health::{HealthSubject, ScheduledSuccess};
@@ -57,7 +56,10 @@ async fn is_lane_behind(
         return Ok(false);
     }
 
-    let waiting =
-        site.context.store.list_due_cursors(&site.id, &lane.profile.name, previous_check, 1).await;
-    Ok(!waiting.map_err(store_error_to_api_error)?.is_empty())
+    let waiting = site
+        .context
+        .store
+        .list_due_cursors(&site.id, &lane.profile.name, previous_check, 1)
+        .await?;
+    Ok(!waiting.is_empty())
 }

@@ -1,11 +1,11 @@
-//! The interface between the follower and the subjects of the courier.
+//! The interface between the follower and the jobs of the courier.
 
-use crate::backoff::Backoff;
+use super::pauses::SUBSCRIBER_BACKOFF;
 use async_trait::async_trait;
 use frontdesk_core::conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::problem::Problem;
-use frontdesk_core::time::Timestamp;
+use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
@@ -14,14 +14,14 @@ use tokio_util::sync::CancellationToken;
 
 /// One job of the courier, such as search or webhooks.
 #[async_trait]
-pub(crate) trait Subject: Send + Sync + 'static {
+pub(crate) trait CourierJob: Send + Sync + 'static {
     /// Called when a site is acquired and after each change of its configuration. A name that is no
     /// longer returned loses its cursors.
     fn subscribers_of_site(&self, _site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         Vec::new()
     }
 
-    /// Called before any subject's subscriber loses its cursors, and again after an error.
+    /// Called before any job's subscriber loses its cursors, and again after an error.
     async fn finish_subscriber(&self, _site: &SiteId, _name: &str) -> Result<(), ApiError> {
         Ok(())
     }
@@ -146,7 +146,7 @@ impl BatchOutcome {
 
     pub(crate) fn done_or_retried(batch: &EventBatch, result: Result<(), ApiError>) -> Self {
         let Err(error) = result else { return Self::done(batch) };
-        let at = batch.now + Backoff::USUAL.pause_with_jitter(batch.attempts);
+        let at = batch.now + Millis::from(SUBSCRIBER_BACKOFF.pause(batch.attempts));
         Self {
             cursor: batch.cursor,
             next: NextCall::Retry { at, error: Problem::without_code(error) },

@@ -3,11 +3,11 @@
 
 use super::checks::{run_checks, run_live_checks};
 use super::followed_site::FollowedSite;
-use super::lane::{LaneHandle, run_lane};
+use super::lane::run_lane;
+use super::lane_handle::LaneHandle;
 use super::pauses::FailureStreak;
-use super::{Subject, Subscriber, SubscriberStart};
-use crate::cursors::records::Subscription;
-use crate::store::store_error_to_api_error;
+use super::{CourierJob, Subscriber, SubscriberStart};
+use crate::cursors::records::SiteSubscription;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_rpc::ApiError;
@@ -30,7 +30,7 @@ type AppliedConfigSender = watch::Sender<Option<Arc<SiteConfig>>>;
 
 struct SiteLanes {
     site: Arc<FollowedSite>,
-    subjects: Arc<[Arc<dyn Subject>]>,
+    jobs: Arc<[Arc<dyn CourierJob>]>,
     config: watch::Receiver<Arc<SiteConfig>>,
     running: BTreeMap<String, (Arc<LaneHandle>, Supervisor)>,
     applied_config: AppliedConfigSender,
@@ -38,16 +38,16 @@ struct SiteLanes {
 
 pub(super) async fn follow_site(
     site: Arc<FollowedSite>,
-    subjects: Arc<[Arc<dyn Subject>]>,
+    jobs: Arc<[Arc<dyn CourierJob>]>,
     config: watch::Receiver<Arc<SiteConfig>>,
     applied_config: AppliedConfigSender,
     stop: CancellationToken,
 ) {
-    let jobs = join_all(subjects.iter().map(|job| job.run_for_site(&site.id)));
-    let config_jobs = join_all(subjects.iter().map(|job| job.follow_site_config(config.clone())));
+    let site_work = join_all(jobs.iter().map(|job| job.run_for_site(&site.id)));
+    let config_work = join_all(jobs.iter().map(|job| job.follow_site_config(config.clone())));
     let mut lanes = SiteLanes {
         site: site.clone(),
-        subjects: subjects.clone(),
+        jobs: jobs.clone(),
         config,
         applied_config,
         running: BTreeMap::new(),
@@ -61,7 +61,7 @@ pub(super) async fn follow_site(
             }
         };
         let groups = site.groups.iter().map(|group| run_live_checks(&site, group));
-        tokio::join!(config_changes, join_all(groups), run_checks(&site), jobs, config_jobs);
+        tokio::join!(config_changes, join_all(groups), run_checks(&site), site_work, config_work);
     };
     stop.run_until_cancelled(following).await;
     let tasks: Vec<_> = lanes.running.into_values().map(|(_, task)| task).collect();
@@ -92,13 +92,13 @@ impl SiteLanes {
 
         let store = self.site.context.store.clone();
         let id = self.site.id.clone();
-        let stored = store.list_subscriptions(&id).await.map_err(store_error_to_api_error)?;
+        let stored = store.list_subscriptions(&id).await?;
         for (name, subscriber) in &wanted {
             if stored.iter().all(|subscription| subscription.name != *name) {
                 let starts_at = resolve_start(subscriber.profile().start, &stored);
                 let add =
                     store.add_subscription(&id, name, starts_at, self.site.context.clock.now());
-                add.await.map_err(store_error_to_api_error)?;
+                add.await?;
             }
         }
 
@@ -114,11 +114,11 @@ impl SiteLanes {
         self.applied_config.send_replace(Some(config.clone()));
         for subscription in &stored {
             if !self.running.contains_key(&subscription.name) {
-                for subject in self.subjects.iter() {
-                    subject.finish_subscriber(&id, &subscription.name).await?;
+                for job in self.jobs.iter() {
+                    job.finish_subscriber(&id, &subscription.name).await?;
                 }
                 let remove = store.remove_subscription(&id, &subscription.name);
-                remove.await.map_err(store_error_to_api_error)?;
+                remove.await?;
             }
         }
         Ok(())
@@ -128,7 +128,7 @@ impl SiteLanes {
         &self,
         config: &Arc<SiteConfig>,
     ) -> BTreeMap<String, Arc<dyn Subscriber>> {
-        let subscribers = self.subjects.iter().flat_map(|s| s.subscribers_of_site(config));
+        let subscribers = self.jobs.iter().flat_map(|job| job.subscribers_of_site(config));
         subscribers.map(|subscriber| (subscriber.profile().name, subscriber)).collect()
     }
 
@@ -163,7 +163,7 @@ impl SiteLanes {
     }
 }
 
-fn resolve_start(start: SubscriberStart, others: &[Subscription]) -> Timestamp {
+fn resolve_start(start: SubscriberStart, others: &[SiteSubscription]) -> Timestamp {
     match start {
         SubscriberStart::Beginning => Timestamp::ZERO,
         SubscriberStart::At(time) => time,

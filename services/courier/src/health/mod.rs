@@ -5,8 +5,7 @@ pub(crate) mod store;
 
 use crate::CourierContext;
 use crate::email::outgoing::OutgoingEmailService;
-use crate::follow::{FailureStreak, Subject};
-use crate::store::store_error_to_api_error;
+use crate::follow::{CourierJob, FailureStreak};
 use crate::webhooks::WebhookService;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
@@ -33,7 +32,7 @@ pub(crate) struct HealthMonitor {
 }
 
 #[async_impl]
-impl Subject for HealthMonitor {
+impl CourierJob for HealthMonitor {
     async fn run_singleton(&self, stop: CancellationToken) {
         publish_broken_counts(&[]);
         stop.run_until_cancelled(self.keep_checking()).await;
@@ -68,8 +67,7 @@ impl HealthMonitor {
             result = result.and(self.webhooks.report_webhook_health(site).await);
         }
 
-        let mut broken =
-            self.prune_entries(&sites, judged_at).await.map_err(store_error_to_api_error)?;
+        let mut broken = self.prune_entries(&sites, judged_at).await?;
         broken.retain(HealthEntry::is_broken);
         publish_broken_counts(&broken);
 
@@ -116,11 +114,9 @@ impl HealthMonitor {
         let broken = Vec::from_iter(broken.iter().filter(concerns_site).cloned());
 
         for medium in [NoticeMedium::Push, NoticeMedium::Email] {
-            let due = store.select_due_notices(&site.id, medium, &broken, now).await;
-            let due = due.map_err(store_error_to_api_error)?;
+            let due = store.select_due_notices(&site.id, medium, &broken, now).await?;
             if !due.is_empty() && self.send_notice(site, medium, &due).await? {
-                let recorded = store.record_notices(&site.id, medium, &due, now).await;
-                recorded.map_err(store_error_to_api_error)?;
+                store.record_notices(&site.id, medium, &due, now).await?;
                 log_notice(site, medium, &due);
             }
         }

@@ -78,7 +78,7 @@ impl CourierStore {
 #[cfg(test)]
 mod tests {
     use super::NoticeMedium::{Email, Push};
-    use crate::store::TestStore;
+    use crate::store::CourierTestStore;
     use frontdesk_core::health_kind::HealthKind;
     use frontdesk_desk_core::health::HealthSubject;
     use frontdesk_desk_store::conformance::desk::add_sites;
@@ -87,7 +87,7 @@ mod tests {
 
     frontdesk_desk_store::test_on_both_databases!(crate::COURIER_SCHEMAS; notice_counts_for_one_site_and_medium);
 
-    async fn notice_counts_for_one_site_and_medium(desk: &mut TestStore) {
+    async fn notice_counts_for_one_site_and_medium(desk: &mut CourierTestStore) {
         add_sites(desk, &["one", "two"]).await;
         desk.report_broken(&HealthSubject::of_server(HealthKind::Mailbox), "no", at_minute(1))
             .await;

@@ -2,7 +2,6 @@
 //! without links must cost nothing here.
 
 use crate::CourierContext;
-use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::{ConversationSummary, LinkedSummaries};
 use frontdesk_core::principal::Origin;
 use frontdesk_desk_core::inbox::InboxRow;
@@ -61,7 +60,7 @@ pub(super) async fn write_linked_rows(
             return Ok(());
         }
         let statements = inbox_row_statements(&summary.site, &rows, context.clock.now());
-        context.store.transaction(statements).await.map_err(store_error_to_api_error)?;
+        context.store.transaction(statements).await?;
         context.list_signals.signal_written_rows(&summary.site);
 
         let current = context.load_linked(summary).await?;

@@ -6,10 +6,9 @@ mod split_addresses;
 
 use crate::CourierContext;
 use crate::follow::{
-    BatchOutcome, CallGroup, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
+    BatchOutcome, CallGroup, CourierJob, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile,
     SubscriberStart,
 };
-use crate::store::store_error_to_api_error;
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::inbox::{InboxRow, customer_waiting_since};
@@ -26,9 +25,9 @@ use std::sync::Arc;
 const SUBSCRIBER_NAME: &str = "inbox";
 const CONVERSATIONS_AT_ONCE: usize = 128;
 
-pub(crate) struct InboxSubject(pub(crate) CourierContext);
+pub(crate) struct InboxJob(pub(crate) CourierContext);
 
-impl Subject for InboxSubject {
+impl CourierJob for InboxJob {
     fn subscribers_of_site(&self, _: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         vec![Arc::new(InboxWriter { context: self.0.clone(), group: CallGroup::new() })]
     }
@@ -36,7 +35,7 @@ impl Subject for InboxSubject {
 
 /// Existing rows stay until they are replaced, so lists keep working.
 pub(crate) async fn begin_rebuild(context: &CourierContext, site: &SiteId) -> Result<(), ApiError> {
-    context.store.mark_report_sums_stale(site).await.map_err(store_error_to_api_error)?;
+    context.store.mark_report_sums_stale(site).await?;
     context.cursors.replay_from(site, SUBSCRIBER_NAME, Timestamp::ZERO).await
 }
 
@@ -122,12 +121,12 @@ impl InboxWriter {
         }
 
         let store = &self.context.store;
-        store.drop_unchanged_shares(&mut maybe_stored).await.map_err(store_error_to_api_error)?;
+        store.drop_unchanged_shares(&mut maybe_stored).await?;
         changed.extend(maybe_stored);
 
         let mut statements = inbox_row_statements(site, &rows, self.context.clock.now());
         statements.extend(report_share_statements(changed));
-        store.transaction(statements).await.map_err(store_error_to_api_error)?;
+        store.transaction(statements).await?;
         self.context.list_signals.signal_written_rows(site);
         Ok(())
     }

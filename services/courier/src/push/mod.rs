@@ -12,23 +12,21 @@ mod protocol;
 mod sender;
 
 use crate::CourierContext;
-use crate::budgets::CourierBudgets;
-use crate::email::outgoing::OutgoingEmailService;
 use crate::follow::{
-    BatchOutcome, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
+    BatchOutcome, CourierJob, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile,
     SubscriberStart,
 };
-use crate::signed_requests::WebhookSender;
-use frontdesk_core::ids::{AgentId, QueueId, Seq, SiteId};
-use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::ids::{QueueId, Seq, SiteId};
 use frontdesk_core::presence::AgentView;
-use frontdesk_core::visitor_ids::derive_visitor_id;
 use frontdesk_desk_core::push::{PushKey, PushRecipients};
 use frontdesk_desk_core::push_plan::{PlannedPush, PushOccasion, PushPlanner};
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_macros::async_impl;
 use frontdesk_rpc::ApiError;
 use parking_lot::Mutex;
+use sender::OutgoingPush;
+pub(crate) use sender::PushJob;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -40,31 +38,17 @@ const AGENT_LIST_LIFETIME: Duration = Duration::from_secs(1);
 /// Anybody can start conversations, so a whole queue's devices ring only once in this time for each
 /// occasion.
 const QUEUE_PUSH_INTERVAL: Duration = Duration::from_secs(60);
+/// For the name and for the text. JSON needs up to 6 bytes for each, and a push holds 3,993.
+const MAX_TEXT_CHARS: usize = 250;
 
 type AgentList = Arc<[Arc<AgentView>]>;
 
-#[derive(Clone)]
-pub(crate) struct PushSubject {
-    pub(crate) context: CourierContext,
-    pub(crate) sender: Arc<WebhookSender>,
-    pub(crate) outgoing_email: Arc<OutgoingEmailService>,
-}
-
-impl CourierBudgets {
-    /// Each cause has its own budget, so that a flood keeps no other push from the agent.
-    fn spend_push(&self, site: &SiteId, agent: AgentId, cause: &str) -> bool {
-        let as_person = derive_visitor_id(&format!("{agent}/{cause}")).as_uuid();
-        let requester = Requester::of_email(site.clone()).with_person(as_person);
-        self.spend_budget(Resource::Pushes, &requester, 1).is_ok()
-    }
-}
-
-impl Subject for PushSubject {
+impl CourierJob for PushJob {
     fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         let Some(key) = site.push_key.clone() else { return Vec::new() };
         vec![Arc::new(PushSubscriber {
             context: self.context.clone(),
-            subject: self.clone(),
+            job: self.clone(),
             key,
             cached_agents: Mutex::default(),
             last_queue_pushes: Mutex::default(),
@@ -74,7 +58,7 @@ impl Subject for PushSubject {
 
 struct PushSubscriber {
     context: CourierContext,
-    subject: PushSubject,
+    job: PushJob,
     key: PushKey,
     cached_agents: Mutex<Option<(Instant, AgentList)>>,
     last_queue_pushes: Mutex<HashMap<(QueueId, PushOccasion), Instant>>,
@@ -172,19 +156,53 @@ impl PushSubscriber {
         }
         is_due
     }
-}
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn flood_of_pushes_spares_other_causes_and_agents() {
-        let budgets = CourierBudgets::new(&Default::default());
-        let site = "demo".parse().unwrap();
-        let [ana, ben] = [1, 2].map(|id| AgentId::from_uuid(uuid::Uuid::from_u128(id)));
-        for (agent, cause) in [(ana, "chat"), (ana, "room"), (ben, "chat")] {
-            assert_eq!((0..40).filter(|_| budgets.spend_push(&site, agent, cause)).count(), 20);
+    /// Returns whether the recipients have a device.
+    async fn send_push(&self, batch: &EventBatch, push: &PlannedPush) -> Result<bool, ApiError> {
+        if self.is_queue_resting(push) {
+            return Ok(true);
         }
+
+        let desk = &self.context.desk;
+        let site = &batch.site.id;
+        let devices = desk.list_push_subscriptions(site, push.recipients.clone(), batch.now);
+        let devices = devices.await?;
+        if devices.is_empty() {
+            return Ok(false);
+        }
+
+        let payload = self.build_payload(batch, push).await?;
+        if self.take_turn(batch, push) {
+            let key = &self.key;
+            let topic = batch.summary.id.to_string();
+            let expires_at = push.expires_at;
+            let push = OutgoingPush { site: &batch.site, key, topic, expires_at, payload };
+            let deliveries = devices.iter().map(|to| self.job.deliver_push(&push, to));
+            futures::future::join_all(deliveries).await;
+        }
+        Ok(true)
+    }
+
+    /// The workspace's service worker reads it, and adds a title in the device's language.
+    async fn build_payload(
+        &self,
+        batch: &EventBatch,
+        push: &PlannedPush,
+    ) -> Result<String, ApiError> {
+        let site = &batch.site.id;
+        let is_limited = self.context.may_have_limited_reader(&batch.site, &batch.summary).await?;
+        let mut named = [ConversationSummary::clone(&batch.summary)];
+        let naming = self.context.store.apply_customer_names(site, &mut named, is_limited);
+        naming.await?;
+        let customer = &*named[0].visitor.name;
+        let shorten = |text: &str| text.chars().take(MAX_TEXT_CHARS).collect::<String>();
+        let payload = serde_json::json!({
+            "occasion": push.occasion,
+            "conversationId": batch.summary.id.to_string(),
+            "visitorId": batch.summary.visitor.id.to_string(),
+            "name": shorten(push.author.as_deref().unwrap_or(customer)),
+            "text": shorten(&push.text),
+        });
+        Ok(payload.to_string())
     }
 }

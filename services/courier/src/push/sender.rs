@@ -2,18 +2,21 @@
 //! pass the webhooks' address filter. A late push is useless, so none is kept for later.
 
 use super::protocol::{choose_contact, encrypt_push, vapid_authorization};
-use super::{PushSubject, PushSubscriber};
-use crate::follow::EventBatch;
-use crate::signed_requests::DeliveryError;
-use crate::store::store_error_to_api_error;
-use frontdesk_core::conversation::ConversationSummary;
+use crate::CourierContext;
+use crate::budgets::CourierBudgets;
+use crate::email::outgoing::OutgoingEmailService;
+use crate::signed_requests::{DeliveryError, WebhookSender};
+use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_core::visitor_ids::derive_visitor_id;
+use std::sync::Arc;
+
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::health::HealthSubject;
 use frontdesk_desk_core::push::{PushKey, PushRecipients, PushSubscription};
-use frontdesk_desk_core::push_plan::{PUSH_LIFETIME, PlannedPush};
+use frontdesk_desk_core::push_plan::PUSH_LIFETIME;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_core::webhooks::parse_webhook_url;
 use frontdesk_desk_rpc::outgoing_email::EMAIL_CALL_DEADLINE;
@@ -24,9 +27,14 @@ use frontdesk_runtime::outbound::OutboundError::{Status, Unreachable};
 use frontdesk_telemetry::metric_catalog;
 use std::time::Duration;
 
-/// For the name and for the text. JSON needs up to 6 bytes for each, and a push holds 3,993.
-const MAX_TEXT_CHARS: usize = 250;
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+#[derive(Clone)]
+pub(crate) struct PushJob {
+    pub(crate) context: CourierContext,
+    pub(crate) sender: Arc<WebhookSender>,
+    pub(crate) outgoing_email: Arc<OutgoingEmailService>,
+}
 
 /// One working service must not hide a broken one. Agents choose endpoints, so the names are fixed.
 fn push_service_name(device: &PushSubscription) -> &'static str {
@@ -35,72 +43,17 @@ fn push_service_name(device: &PushSubscription) -> &'static str {
     known.into_iter().find(|domain| host.ends_with(domain)).unwrap_or_default()
 }
 
-struct OutgoingPush<'a> {
-    site: &'a SiteConfig,
-    key: &'a PushKey,
+pub(super) struct OutgoingPush<'a> {
+    pub(super) site: &'a SiteConfig,
+    pub(super) key: &'a PushKey,
     /// An id, such as that of a conversation. A device that was off gets only its newest push.
-    topic: String,
-    expires_at: Timestamp,
-    payload: String,
-}
-
-impl PushSubscriber {
-    /// Returns whether the recipients have a device.
-    pub(super) async fn send_push(
-        &self,
-        batch: &EventBatch,
-        push: &PlannedPush,
-    ) -> Result<bool, ApiError> {
-        if self.is_queue_resting(push) {
-            return Ok(true);
-        }
-
-        let desk = &self.context.desk;
-        let site = &batch.site.id;
-        let devices = desk.list_push_subscriptions(site, push.recipients.clone(), batch.now);
-        let devices = devices.await?;
-        if devices.is_empty() {
-            return Ok(false);
-        }
-
-        let payload = self.build_payload(batch, push).await?;
-        if self.take_turn(batch, push) {
-            let key = &self.key;
-            let topic = batch.summary.id.to_string();
-            let expires_at = push.expires_at;
-            let push = OutgoingPush { site: &batch.site, key, topic, expires_at, payload };
-            let deliveries = devices.iter().map(|to| self.subject.deliver_push(&push, to));
-            futures::future::join_all(deliveries).await;
-        }
-        Ok(true)
-    }
-
-    /// The workspace's service worker reads it, and adds a title in the device's language.
-    async fn build_payload(
-        &self,
-        batch: &EventBatch,
-        push: &PlannedPush,
-    ) -> Result<String, ApiError> {
-        let site = &batch.site.id;
-        let is_limited = self.context.may_have_limited_reader(&batch.site, &batch.summary).await?;
-        let mut named = [ConversationSummary::clone(&batch.summary)];
-        let naming = self.context.store.apply_customer_names(site, &mut named, is_limited);
-        naming.await.map_err(store_error_to_api_error)?;
-        let customer = &*named[0].visitor.name;
-        let shorten = |text: &str| text.chars().take(MAX_TEXT_CHARS).collect::<String>();
-        let payload = serde_json::json!({
-            "occasion": push.occasion,
-            "conversationId": batch.summary.id.to_string(),
-            "visitorId": batch.summary.visitor.id.to_string(),
-            "name": shorten(push.author.as_deref().unwrap_or(customer)),
-            "text": shorten(&push.text),
-        });
-        Ok(payload.to_string())
-    }
+    pub(super) topic: String,
+    pub(super) expires_at: Timestamp,
+    pub(super) payload: String,
 }
 
 #[async_impl]
-impl StaffPushes for PushSubject {
+impl StaffPushes for PushJob {
     async fn push_staff_alert(
         &self,
         site: &SiteId,
@@ -146,9 +99,9 @@ impl StaffPushes for PushSubject {
     }
 }
 
-impl PushSubject {
+impl PushJob {
     /// An error is already logged and reported.
-    async fn deliver_push(
+    pub(super) async fn deliver_push(
         &self,
         push: &OutgoingPush<'_>,
         device: &PushSubscription,
@@ -234,5 +187,29 @@ impl PushSubject {
             .header("urgency", "high")
             .body(encrypt_push(device, &push.payload).map_err(invalid_key)?);
         self.sender.send_request(request).await
+    }
+}
+
+impl CourierBudgets {
+    /// Each cause has its own budget, so that a flood keeps no other push from the agent.
+    pub(super) fn spend_push(&self, site: &SiteId, agent: AgentId, cause: &str) -> bool {
+        let as_person = derive_visitor_id(&format!("{agent}/{cause}")).as_uuid();
+        let requester = Requester::of_email(site.clone()).with_person(as_person);
+        self.spend_budget(Resource::Pushes, &requester, 1).is_ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn flood_of_pushes_spares_other_causes_and_agents() {
+        let budgets = CourierBudgets::new(&Default::default());
+        let site = "demo".parse().unwrap();
+        let [ana, ben] = [1, 2].map(|id| AgentId::from_uuid(uuid::Uuid::from_u128(id)));
+        for (agent, cause) in [(ana, "chat"), (ana, "room"), (ben, "chat")] {
+            assert_eq!((0..40).filter(|_| budgets.spend_push(&site, agent, cause)).count(), 20);
+        }
     }
 }

@@ -1,7 +1,7 @@
 //! Computes what each conversation adds to the reports, and renews the sums of periods.
 
 use crate::CourierContext;
-use crate::follow::{EventBatch, Subject};
+use crate::follow::{CourierJob, EventBatch};
 use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::ids::Seq;
 use frontdesk_desk_core::statistics::FigureCounter;
@@ -95,7 +95,7 @@ impl ReportSumRenewal {
 }
 
 #[async_impl]
-impl Subject for ReportSumRenewal {
+impl CourierJob for ReportSumRenewal {
     async fn run_singleton(&self, stop: CancellationToken) {
         let mut due_at = Instant::now();
         while let Some(result) = stop.run_until_cancelled(self.renew_stale_sums(&mut due_at)).await

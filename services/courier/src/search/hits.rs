@@ -1,7 +1,6 @@
 //! Runs a query on the index, and reads the conversations that it finds.
 
 use crate::CourierContext;
-use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::conversation::email_facts::{FOLDED, SUBJECT};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
@@ -68,7 +67,7 @@ impl<'r> HitReader<'r> {
         let is_limited = self.queues.is_limited();
         let naming =
             self.context.store.apply_customer_names(&self.reader.site, summaries, is_limited);
-        naming.await.map_err(store_error_to_api_error)
+        Ok(naming.await?)
     }
 
     /// The index has the names that conversations brought. This query finds them by the name in the
@@ -85,9 +84,8 @@ impl<'r> HitReader<'r> {
         }
 
         let site = &self.reader.site;
-        let records =
-            self.context.store.list_customers(site, &name, None, MAX_NAMED_VISITORS).await;
-        let mut records = records.map_err(store_error_to_api_error)?;
+        let mut records =
+            self.context.store.list_customers(site, &name, None, MAX_NAMED_VISITORS).await?;
         records.retain(|record| name_matches_query(&record.name, &name));
         let visitors = records.into_iter().flat_map(|record| record.visitors);
         let visitors = Vec::from_iter(visitors.take(MAX_NAMED_VISITORS as usize));
@@ -106,9 +104,13 @@ impl<'r> HitReader<'r> {
         let mut matches = Vec::new();
         for query in queries {
             let query = query.after_page(page.after).readable_by(self.reader, &self.queues);
-            let found =
-                self.context.store.search_index().find_index_matches(&query, page.limit + 1).await;
-            matches.extend(found.map_err(store_error_to_api_error)?);
+            let found = self
+                .context
+                .store
+                .search_index()
+                .find_index_matches(&query, page.limit + 1)
+                .await?;
+            matches.extend(found);
         }
         matches.sort_by_key(|found| Reverse((found.position, found.conversation)));
         matches.dedup_by_key(|found| found.conversation);

@@ -4,7 +4,6 @@ use crate::CourierContext;
 use crate::follow::{
     BatchOutcome, CallGroup, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
-use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::EventBody;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::principal::Audience;
@@ -38,7 +37,7 @@ impl SearchIndexer {
     pub(super) async fn begin_rebuild(&self, site: &SiteId) -> Result<(), ApiError> {
         self.context.cursors.replay_from(site, SUBSCRIBER_NAME, Timestamp::ZERO).await?;
         let index = self.context.store.search_index();
-        index.mark_site_as_indexed(site).await.map_err(store_error_to_api_error)
+        Ok(index.mark_site_as_indexed(site).await?)
     }
 
     pub(super) async fn is_index_incomplete(&self, site: &SiteId) -> Result<bool, ApiError> {
@@ -55,7 +54,7 @@ impl SearchIndexer {
     /// The cursors may outlive the index, for example in a restored backup.
     async fn rebuild_if_lost(&self, site: &SiteId) -> Result<(), ApiError> {
         let index = self.context.store.search_index();
-        if index.is_site_indexed(site).await.map_err(store_error_to_api_error)? {
+        if index.is_site_indexed(site).await? {
             return Ok(());
         }
         self.begin_rebuild(site).await
@@ -63,8 +62,8 @@ impl SearchIndexer {
 
     async fn load_terms(&self, site: &SiteId, id: ConversationId) -> Result<Vec<Term>, ApiError> {
         let read_all = |ids: Vec<ConversationId>| async move {
-            let found = self.context.store.search_index().load_index_terms(site, ids).await;
-            found.map(Arc::new).map_err(store_error_to_api_error)
+            let found = self.context.store.search_index().load_index_terms(site, ids).await?;
+            Ok(Arc::new(found))
         };
         let found = self.term_reads.join(id, id, read_all).await?;
         Ok(found.get(&id).cloned().unwrap_or_default())
@@ -79,7 +78,7 @@ impl SearchIndexer {
         let has_removal =
             batch.events.iter().any(|event| matches!(event.body, EventBody::MessageRemoved { .. }));
         if has_removal {
-            index.erase_index_entry(site, summary.id).await.map_err(store_error_to_api_error)?;
+            index.erase_index_entry(site, summary.id).await?;
         }
 
         let stored = match batch.cursor {
@@ -107,7 +106,7 @@ impl SearchIndexer {
 
         let write_all = |entries: Vec<IndexEntry>| async move {
             self.rebuild_if_lost(site).await?;
-            index.put_index_entries(site, entries).await.map_err(store_error_to_api_error)
+            Ok(index.put_index_entries(site, entries).await?)
         };
         self.group.join(summary.id, entry, write_all).await.map(|()| is_full)
     }

@@ -6,8 +6,7 @@ mod hits;
 mod indexer;
 
 use crate::CourierContext;
-use crate::follow::{Subject, Subscriber};
-use crate::store::store_error_to_api_error;
+use crate::follow::{CourierJob, Subscriber};
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
 use frontdesk_desk_core::search::{IndexQuery, SearchFilter};
@@ -34,7 +33,7 @@ impl SearchService {
     }
 }
 
-impl Subject for SearchService {
+impl CourierJob for SearchService {
     fn subscribers_of_site(&self, _: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         vec![Arc::new(SearchIndexer::new(&self.context))]
     }
@@ -88,6 +87,6 @@ pub(crate) async fn find_conversations_by_reference(
     let filter = SearchFilter { reference, ..SearchFilter::default() };
     let query = IndexQuery::from_filter(site, &filter);
     let matches =
-        context.store.search_index().find_index_matches(&query, MAX_REFERENCE_MATCHES).await;
-    Ok(matches.map_err(store_error_to_api_error)?.iter().map(|found| found.conversation).collect())
+        context.store.search_index().find_index_matches(&query, MAX_REFERENCE_MATCHES).await?;
+    Ok(matches.iter().map(|found| found.conversation).collect())
 }

@@ -2,10 +2,10 @@
 //! whatever the speech model does, and its words must never reach a log.
 
 use crate::CourierContext;
-use crate::channels::conversations::submit_unless_erased;
-use crate::channels::files::read_file;
+use crate::conversations::submit_unless_erased;
+use crate::files::read_file;
 use crate::follow::{
-    BatchOutcome, EventBatch, Pace, Subject, Subscriber, SubscriberProfile, SubscriberStart,
+    BatchOutcome, CourierJob, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
 use frontdesk_core::conversation::{Attachment, Command, Event, EventBody};
 use frontdesk_core::ids::Seq;
@@ -31,19 +31,19 @@ const MAX_RECORDING_BYTES: u32 = 25_000_000;
 const MIN_COUNTED_BYTES: u32 = 512 * 1024;
 
 #[derive(Clone)]
-pub(crate) struct VoiceSubject {
+pub(crate) struct VoiceJob {
     pub(crate) context: CourierContext,
     pub(crate) client: OutboundClient,
 }
 
-impl Subject for VoiceSubject {
+impl CourierJob for VoiceJob {
     fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         if site.models.speech.is_some() { vec![Arc::new(self.clone())] } else { Vec::new() }
     }
 }
 
 #[async_impl]
-impl Subscriber for VoiceSubject {
+impl Subscriber for VoiceJob {
     fn profile(&self) -> SubscriberProfile {
         SubscriberProfile {
             name: "voice".into(),
@@ -71,7 +71,7 @@ fn speaker_and_cost(batch: &EventBatch, file: &Attachment) -> (Requester, u64) {
     (speaker, file.size.max(MIN_COUNTED_BYTES).into())
 }
 
-impl VoiceSubject {
+impl VoiceJob {
     async fn transcribe_message(&self, batch: &EventBatch, event: &Event) -> Result<(), ApiError> {
         let EventBody::Message { attachments, .. } = &event.body else { return Ok(()) };
         for file in attachments.iter().filter(|file| file.media_type.starts_with("audio/")) {

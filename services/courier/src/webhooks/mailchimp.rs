@@ -2,7 +2,7 @@
 //! existing member, so a person who has left stays out.
 
 use crate::CourierContext;
-use crate::channels::conversations::{hashed_message_id, record_activity};
+use crate::conversations::{hashed_message_id, record_activity};
 use crate::event_pages::read_events_before;
 use crate::signed_requests::{DeliveryError, WebhookSender, with_json_body};
 use frontdesk_core::conversation::{Activity, ConversationSummary, Event, EventBody};

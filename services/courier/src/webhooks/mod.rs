@@ -9,7 +9,7 @@ mod unread_replies;
 use crate::actions::links::answer_action_link;
 use crate::cursors::records::SkipExtent;
 use crate::customer_cards::fetch_card;
-use crate::follow::{Subject, Subscriber};
+use crate::follow::{CourierJob, Subscriber};
 use crate::signed_requests::{DeliveryError, WebhookRequest, WebhookSender};
 use crate::{CourierContext, CourierStartError};
 use frontdesk_core::health_kind::HealthKind;
@@ -87,7 +87,7 @@ impl WebhookService {
     }
 }
 
-impl Subject for WebhookService {
+impl CourierJob for WebhookService {
     fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         let subscribe = |webhook: &WebhookConfig| {
             let subscriber =

@@ -9,7 +9,6 @@ use crate::follow::{
     SubscriberStart,
 };
 use crate::signed_requests::{DeliveryError, WebhookRequest, WebhookSender};
-use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::ids::{ConversationId, Seq, WebhookId};
 use frontdesk_core::principal::Audience;
@@ -147,8 +146,8 @@ impl WebhookSubscriber {
 
         let database = &self.sender.database;
         let read_all = |facts: Vec<CustomerFacts>| async move {
-            let found = database.find_linked_customers(&summary.site, &facts).await;
-            found.map(Arc::new).map_err(store_error_to_api_error)
+            let found = database.find_linked_customers(&summary.site, &facts).await?;
+            Ok(Arc::new(found))
         };
         let facts = CustomerFacts::of_conversation(summary, &[]);
         let linked = self.customer_reads.join(summary.id, facts, read_all).await;

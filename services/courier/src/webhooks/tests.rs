@@ -1,7 +1,7 @@
 //! Tests the sender against sockets that misbehave, and against addresses that it must refuse.
 
 use crate::signed_requests::{DeliveryError, WebhookRequest, WebhookSender};
-use crate::store::TestStore;
+use crate::store::CourierTestStore;
 use frontdesk_core::time::Timestamp;
 use frontdesk_desk_core::webhooks::{EncryptedWebhookKey, WebhookConfig};
 use frontdesk_runtime::clock::SystemClock;
@@ -14,7 +14,7 @@ const LOOPBACK: &[&str] = &["127.0.0.0/8"];
 
 async fn send_test(url: &str, allowed: &[&str], proxy: Option<&str>) -> Result<(), DeliveryError> {
     let networks = allowed.iter().map(|range| range.parse().unwrap()).collect();
-    let store = TestStore::on_sqlite(&[]).await;
+    let store = CourierTestStore::on_sqlite(&[]).await;
     let client = OutboundClient::new(networks, proxy).unwrap();
     let sender = WebhookSender::new(client, (**store).clone(), Arc::new(SystemClock));
     let mut webhook: WebhookConfig =

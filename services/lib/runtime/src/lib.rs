@@ -2,6 +2,7 @@
 //! This crate knows no role and no business rule.
 
 pub mod address_lists;
+mod backoff;
 pub mod changes;
 pub mod clock;
 mod expiring_cache;
@@ -12,6 +13,7 @@ pub mod simulation;
 pub mod supervision;
 pub mod tasks;
 
+pub use backoff::{Backoff, RetryPauses};
 pub use expiring_cache::ExpiringCache;
 pub use fair_turns::{FairTurn, FairTurns, TooManyWaiting, TurnLimits};
 pub use pacing::{CallGatherer, Pacer};

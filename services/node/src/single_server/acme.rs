@@ -9,6 +9,7 @@ use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_rpc::api_keys::{encode_hex, hash_secret};
 use frontdesk_rpc::tls::{TlsError, TlsFiles, TlsIdentity, read_validities_in_file};
 use frontdesk_rpc::write_file_durably;
+use frontdesk_runtime::Backoff;
 use instant_acme::{
     Account, AuthorizationStatus, ChallengeType, Error, Identifier, NewAccount, NewOrder, Order,
     OrderStatus, RetryPolicy,
@@ -20,8 +21,9 @@ use std::{fs, io};
 /// A link in the data folder to the certificate in use, for `frontdesk doctor`.
 pub(crate) const CERTIFICATE_LINK: &str = "acme/current.pem";
 const ORDER_DEADLINE: Duration = Duration::from_secs(120);
-/// It doubles with each failure. Let's Encrypt allows five failures an hour.
-const FIRST_RETRY_PAUSE: Duration = Duration::from_secs(120);
+/// Let's Encrypt allows five failures an hour.
+const RETRY_BACKOFF: Backoff =
+    Backoff::doubling(Duration::from_secs(120), LONGEST_PAUSE).with_jitter(1.0..1.2);
 /// Also bounds the wait for a renewal, because the machine may sleep or its clock may be corrected.
 const LONGEST_PAUSE: Duration = Duration::from_secs(3_600);
 
@@ -41,7 +43,7 @@ pub(super) struct AcmeClient {
     settings: ServeSettings,
     /// Has the key and the chain, so that one rename replaces both.
     certificate_file: PathBuf,
-    retry_pause: Duration,
+    failures_in_a_row: u32,
 }
 
 /// Each authority has its own folder, so a certificate of a test authority does not stay in use.
@@ -62,7 +64,7 @@ impl AcmeClient {
         }
         std::os::unix::fs::symlink(file.canonicalize()?, data.join(CERTIFICATE_LINK))?;
         let settings = settings.clone();
-        Ok((Self { settings, certificate_file: file, retry_pause: FIRST_RETRY_PAUSE }, files))
+        Ok((Self { settings, certificate_file: file, failures_in_a_row: 0 }, files))
     }
 
     /// Returns the pause until the next call.
@@ -71,8 +73,8 @@ impl AcmeClient {
             let renewed = tokio::time::timeout(ORDER_DEADLINE, self.renew(tls)).await;
             tls.set_challenge(None);
             if let Err(error) = renewed.unwrap_or(Err(Error::Timeout(None).into())) {
-                let pause = self.retry_pause.mul_f64(rand::random_range(1.0..1.2));
-                self.retry_pause = LONGEST_PAUSE.min(self.retry_pause * 2);
+                let pause = RETRY_BACKOFF.pause(self.failures_in_a_row);
+                self.failures_in_a_row += 1;
                 tracing::error!(
                     event = "acme.order_failed",
                     %error,
@@ -84,7 +86,7 @@ impl AcmeClient {
                 return pause;
             }
             tracing::info!(domain = %self.settings.domain, "got a new certificate");
-            self.retry_pause = FIRST_RETRY_PAUSE;
+            self.failures_in_a_row = 0;
         }
         self.time_until_renewal().min(LONGEST_PAUSE)
     }

@@ -13,14 +13,15 @@ use frontdesk_core::conversation::CommandOutcome;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
+use frontdesk_runtime::Backoff;
 use frontdesk_store::journal::JournalError;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 use tracing::{error, info};
 
-/// The pause before the first retry when the journal has a problem. It doubles with each attempt.
-const FIRST_RETRY_DELAY: Duration = Duration::from_millis(50);
+/// The pauses before a retry when the journal has a problem.
+const RETRY_BACKOFF: Backoff = Backoff::doubling(Duration::from_millis(50), Duration::MAX);
 
 impl Shard {
     /// Loads conversations that may have unpublished events, because no request may ever do so.
@@ -79,7 +80,7 @@ impl Shard {
 
         let retry_delay = match rejection {
             Some(AppendRejection::JournalFailure) => {
-                FIRST_RETRY_DELAY * 2_u32.pow(highest_rejection_count(&appends).into())
+                RETRY_BACKOFF.pause(highest_rejection_count(&appends).into())
             }
             Some(AppendRejection::OutdatedState) | None => Duration::ZERO,
         };

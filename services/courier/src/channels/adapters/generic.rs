@@ -3,8 +3,8 @@
 use crate::channels::SettingType::{Generated, Optional, Required, Switch};
 use crate::channels::{
     Adapter, AdapterProfile, ChannelItem, ChannelLimits, ChannelSetup, Hook, HookRejection,
-    HookRequest, IncomingFile, IncomingMessage, OutgoingPart, PartContent, Platform,
-    PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, ReceiptState, ReceiptTarget,
+    HookRequest, IncomingMessage, OutgoingPart, PartContent, Platform, PlatformAnswer,
+    PlatformError, PlatformFile, PlatformRequest, PlatformResult, ReceiptState, ReceiptTarget,
     TextLimit, is_same_secret, json_text, unsupported_text,
 };
 use crate::signed_requests::sign_request;
@@ -141,7 +141,7 @@ fn read_item(item: &Value) -> ChannelItem {
         text,
         button: field("button"),
         files: Vec::from_iter(item["files"].as_array().into_iter().flatten().map(|file| {
-            IncomingFile {
+            PlatformFile {
                 reference: json_text(&file["url"]),
                 name: json_text(&file["name"]),
                 size: file["size"].as_u64().unwrap_or(0),

@@ -2,7 +2,7 @@
 
 use super::json::{first_text, join_texts, json_list};
 use crate::channels::{
-    ChannelItem, IncomingFile, IncomingMessage, ReceiptState, ReceiptTarget, Referral,
+    ChannelItem, IncomingMessage, PlatformFile, ReceiptState, ReceiptTarget, Referral,
     ReferralKind, json_text, unsupported_text,
 };
 use frontdesk_core::time::{Millis, Timestamp};
@@ -109,7 +109,7 @@ fn read_message(message: &Value, id: String) -> IncomingMessage {
     for attachment in json_list(&message["attachments"]) {
         match (attachment["type"].as_str(), attachment["payload"]["url"].as_str()) {
             (Some("audio" | "file" | "image" | "sticker" | "video"), Some(url)) => {
-                files.push(IncomingFile { reference: url.into(), ..IncomingFile::default() });
+                files.push(PlatformFile { reference: url.into(), ..PlatformFile::default() });
             }
             _ => lines.push(describe_attachment(attachment)),
         }

@@ -50,7 +50,7 @@ pub(super) fn receive_signed(
     if secret.is_empty() || !is_same_secret(request.header("x-hub-signature-256"), signature) {
         return Err(HookRejection::BadSignature);
     }
-    let body = serde_json::from_slice(&request.body).map_err(|_| HookRejection::Malformed)?;
+    let body = serde_json::from_slice(&request.body)?;
     Ok(Hook::of_items(read_events(&body)))
 }
 

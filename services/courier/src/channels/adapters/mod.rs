@@ -11,6 +11,7 @@ mod telegram;
 mod tencent;
 mod twilio;
 mod twilio_calls;
+mod twilio_webhooks;
 mod wechat;
 mod wechat_envelope;
 mod wecom;

@@ -6,9 +6,9 @@ use super::tencent::{fetch_token, join_lines};
 use crate::channels::SettingType::{Optional, Required, Secret};
 use crate::channels::{
     Adapter, AdapterProfile, ChannelItem, ChannelLimits, ChannelSetup, Hook, HookRejection,
-    HookRequest, IncomingFile, IncomingMessage, OutgoingFile, OutgoingPart, PartContent, Platform,
-    PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, PlatformToken, TextLimit,
-    is_same_secret, json_text, unsupported_text,
+    HookRequest, IncomingMessage, OutgoingFile, OutgoingPart, PartContent, Platform,
+    PlatformAnswer, PlatformError, PlatformFile, PlatformRequest, PlatformResult, PlatformToken,
+    TextLimit, is_same_secret, json_text, unsupported_text,
 };
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -197,7 +197,7 @@ pub(super) fn read_events(payload: &Value) -> Vec<ChannelItem> {
     })]
 }
 
-fn read_file(attachment: &Value) -> Option<IncomingFile> {
+fn read_file(attachment: &Value) -> Option<PlatformFile> {
     // Browsers cannot play the original of a voice message.
     let (url, name) = match attachment["voice_wav_url"].as_str().filter(|url| !url.is_empty()) {
         Some(url) => (url, "voice.wav".into()),
@@ -205,7 +205,7 @@ fn read_file(attachment: &Value) -> Option<IncomingFile> {
     };
     let scheme = if url.contains("://") { "" } else { "https://" };
     let reference = format!("{scheme}{}", url.trim_start_matches('/'));
-    Some(IncomingFile { reference, name, size: attachment["size"].as_u64().unwrap_or_default() })
+    Some(PlatformFile { reference, name, size: attachment["size"].as_u64().unwrap_or_default() })
 }
 
 /// An emoticon arrives as `<faceType=1,faceId="76",ext="…">`, with its name as JSON in Base64.

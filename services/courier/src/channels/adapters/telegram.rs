@@ -4,8 +4,8 @@
 use super::json::{join_texts, json_list};
 use crate::channels::{
     Adapter, AdapterProfile, Button, ChannelItem, ChannelLimits, ChannelSetup, FILE_TOO_LARGE,
-    Hook, HookRejection, HookRequest, IncomingFile, IncomingMessage, OutgoingFile, OutgoingPart,
-    PartContent, Platform, PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, Pull,
+    Hook, HookRejection, HookRequest, IncomingMessage, OutgoingFile, OutgoingPart, PartContent,
+    Platform, PlatformAnswer, PlatformError, PlatformFile, PlatformRequest, PlatformResult, Pull,
     SettingType, TextLimit, is_same_secret, json_text, unsupported_text,
 };
 use frontdesk_core::time::{Millis, Timestamp};
@@ -59,7 +59,7 @@ impl Adapter for Telegram {
         if !is_same_secret(secret, channel.setting("secret_token")) {
             return Err(HookRejection::BadSignature);
         }
-        let update = serde_json::from_slice(&request.body).map_err(|_| HookRejection::Malformed)?;
+        let update = serde_json::from_slice(&request.body)?;
         Ok(Hook::of_items(read_update(&update)))
     }
 
@@ -117,7 +117,7 @@ impl Adapter for Telegram {
     async fn fetch_file(
         &self,
         platform: &Platform,
-        file: &IncomingFile,
+        file: &PlatformFile,
     ) -> PlatformResult<PlatformAnswer> {
         let found = call_method(platform, "getFile", json!({ "file_id": file.reference })).await?;
         let base = platform.setting("api_url");
@@ -251,11 +251,11 @@ fn read_button_press(press: &Value, mut message: IncomingMessage) -> Vec<Channel
     vec![ChannelItem::Message(message), ChannelItem::Acknowledge { customer, id }]
 }
 
-fn read_file(message: &Value) -> Option<IncomingFile> {
+fn read_file(message: &Value) -> Option<PlatformFile> {
     // The last size of a photo is the largest.
     let photo = json_list(&message["photo"]).next_back();
     let file = photo.or_else(|| FILE_KINDS.iter().find_map(|kind| message.get(kind)))?;
-    Some(IncomingFile {
+    Some(PlatformFile {
         reference: json_text(&file["file_id"]),
         name: json_text(&file["file_name"]),
         size: file["file_size"].as_u64().unwrap_or(0),

@@ -2,7 +2,7 @@
 
 use super::wechat_envelope::decode_aes_key;
 use crate::channels::{
-    IncomingFile, OutgoingFile, Platform, PlatformAnswer, PlatformError, PlatformRequest,
+    OutgoingFile, Platform, PlatformAnswer, PlatformError, PlatformFile, PlatformRequest,
     PlatformResult, PlatformToken, json_text,
 };
 use frontdesk_core::time::{Millis, Timestamp};
@@ -85,7 +85,7 @@ pub(super) async fn upload_media(
 
 pub(super) async fn download_media(
     platform: &Platform,
-    file: &IncomingFile,
+    file: &PlatformFile,
 ) -> PlatformResult<PlatformAnswer> {
     let request = start_get(platform, "media/get").query(&[("media_id", &file.reference)]);
     let answer = platform.download(request).await?;
@@ -100,8 +100,8 @@ pub(super) async fn download_media(
     }
 }
 
-pub(super) fn list_media(media_id: &str) -> Vec<IncomingFile> {
-    let file = IncomingFile { reference: media_id.into(), ..IncomingFile::default() };
+pub(super) fn list_media(media_id: &str) -> Vec<PlatformFile> {
+    let file = PlatformFile { reference: media_id.into(), ..PlatformFile::default() };
     Vec::from_iter((!media_id.is_empty()).then_some(file))
 }
 

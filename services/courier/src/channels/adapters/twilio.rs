@@ -3,10 +3,11 @@
 
 use super::json::json_list;
 use super::twilio_calls::{HIDDEN_CALLER, answer_call};
+use super::twilio_webhooks::{callback_url, form_value};
 use crate::channels::{
     Adapter, AdapterProfile, ChannelItem, ChannelLimits, ChannelSetup, Hook, HookRejection,
-    HookRequest, IncomingFile, IncomingMessage, OutgoingPart, PartContent, Platform,
-    PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, Pull, ReceiptState,
+    HookRequest, IncomingMessage, OutgoingPart, PartContent, Platform, PlatformAnswer,
+    PlatformError, PlatformFile, PlatformRequest, PlatformResult, Pull, ReceiptState,
     ReceiptTarget, SettingType, TextLimit, is_same_secret, json_text, unsupported_text,
 };
 use base64::Engine as _;
@@ -120,7 +121,7 @@ impl Adapter for Twilio {
     async fn fetch_file(
         &self,
         platform: &Platform,
-        file: &IncomingFile,
+        file: &PlatformFile,
     ) -> PlatformResult<PlatformAnswer> {
         let mut url = file.reference.clone();
         if let Some((message, index)) = file.reference.split_once('#') {
@@ -198,18 +199,6 @@ fn authorize(channel: &ChannelSetup, request: PlatformRequest) -> PlatformReques
 
 async fn call_api(platform: &Platform, request: PlatformRequest) -> PlatformResult<Value> {
     Ok(platform.call(authorize(platform, request)).await?.json)
-}
-
-/// The fragment asks Twilio for three more attempts after a timeout or a server error.
-pub(super) fn callback_url(channel: &ChannelSetup, query: &[(&str, &str)]) -> String {
-    let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(query).finish();
-    format!("{}?{query}#rc=3&rp=ct,rt,5xx", channel.url)
-}
-
-/// Empty if the field is absent.
-pub(super) fn form_value(request: &HookRequest, name: &str) -> String {
-    let field = form_urlencoded::parse(&request.body).find(|(key, _)| key == name);
-    field.map(|(_, value)| value.into()).unwrap_or_default()
 }
 
 /// Twilio signs the public address, with or without its port, and then the sorted fields.
@@ -302,7 +291,7 @@ fn build_sms(
     files: impl Iterator<Item = String>,
 ) -> IncomingMessage {
     let files =
-        Vec::from_iter(files.map(|reference| IncomingFile { reference, ..Default::default() }));
+        Vec::from_iter(files.map(|reference| PlatformFile { reference, ..Default::default() }));
     let text = if text.is_empty() && files.is_empty() { unsupported_text("empty") } else { text };
     IncomingMessage { phone: sender.clone(), sender, id, text, files, ..Default::default() }
 }

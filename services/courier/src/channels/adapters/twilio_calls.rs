@@ -1,9 +1,9 @@
 //! Answers a phone call: forwards it in opening hours, and otherwise takes a voice message.
 //! The call's state travels in the query of its callbacks, which Twilio signs.
 
-use super::twilio::{callback_url, form_value};
+use super::twilio_webhooks::{callback_url, form_value};
 use crate::channels::{
-    ChannelItem, ChannelSetup, Hook, HookRequest, IncomingFile, IncomingMessage,
+    ChannelItem, ChannelSetup, Hook, HookRequest, IncomingMessage, PlatformFile,
 };
 use maud::{Markup, html};
 
@@ -31,7 +31,7 @@ pub(super) fn answer_call(channel: &ChannelSetup, request: &HookRequest) -> Hook
         "recorded" if field("RecordingStatus") == "completed" => {
             let reference = field("RecordingUrl") + ".mp3";
             let name = "voice-message.mp3".into();
-            message.files.push(IncomingFile { reference, name, size: 0 });
+            message.files.push(PlatformFile { reference, name, size: 0 });
             message.id = field("RecordingSid");
             message.text.clear();
             (Some(message), Markup::default())

@@ -5,8 +5,8 @@ use super::wechat_envelope::{XmlFields, has_signature, open_envelope};
 use crate::channels::SettingType::{Generated, Optional, Required, Secret};
 use crate::channels::{
     Adapter, AdapterProfile, ChannelItem, ChannelLimits, ChannelSetup, Hook, HookRejection,
-    HookRequest, IncomingFile, IncomingMessage, OutgoingPart, PartContent, Platform,
-    PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, PlatformToken, TextLimit,
+    HookRequest, IncomingMessage, OutgoingPart, PartContent, Platform, PlatformAnswer,
+    PlatformError, PlatformFile, PlatformRequest, PlatformResult, PlatformToken, TextLimit,
     unsupported_text,
 };
 use frontdesk_core::time::Millis;
@@ -101,7 +101,7 @@ impl Adapter for WeChat {
     async fn fetch_file(
         &self,
         platform: &Platform,
-        file: &IncomingFile,
+        file: &PlatformFile,
     ) -> PlatformResult<PlatformAnswer> {
         tencent::download_media(platform, file).await
     }

@@ -6,8 +6,8 @@ use super::wechat_envelope::{XmlFields, open_envelope};
 use crate::channels::SettingType::{Generated, Optional, Required, Secret};
 use crate::channels::{
     Adapter, AdapterProfile, ChannelItem, ChannelLimits, ChannelSetup, Hook, HookRejection,
-    HookRequest, IncomingFile, IncomingMessage, OutgoingPart, PartContent, Platform,
-    PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, PlatformToken, Pull,
+    HookRequest, IncomingMessage, OutgoingPart, PartContent, Platform, PlatformAnswer,
+    PlatformError, PlatformFile, PlatformRequest, PlatformResult, PlatformToken, Pull,
     ReceiptState, ReceiptTarget, TextLimit, json_text, unsupported_text,
 };
 use frontdesk_core::time::Millis;
@@ -133,7 +133,7 @@ impl Adapter for WeCom {
     async fn fetch_file(
         &self,
         platform: &Platform,
-        file: &IncomingFile,
+        file: &PlatformFile,
     ) -> PlatformResult<PlatformAnswer> {
         tencent::download_media(platform, file).await
     }

@@ -5,8 +5,8 @@ use super::meta::{self, graph_url};
 use super::whatsapp_events::read_events;
 use crate::channels::{
     Adapter, AdapterProfile, Button, ChannelLimits, ChannelSetup, ChannelTemplate, Hook,
-    HookRejection, HookRequest, IncomingFile, OutgoingFile, OutgoingPart, PartContent, Platform,
-    PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, SettingType, TemplateParameter,
+    HookRejection, HookRequest, OutgoingFile, OutgoingPart, PartContent, Platform, PlatformAnswer,
+    PlatformError, PlatformFile, PlatformRequest, PlatformResult, SettingType, TemplateParameter,
     TextLimit, json_text,
 };
 use frontdesk_macros::async_impl;
@@ -118,7 +118,7 @@ impl Adapter for WhatsApp {
     async fn fetch_file(
         &self,
         platform: &Platform,
-        file: &IncomingFile,
+        file: &PlatformFile,
     ) -> PlatformResult<PlatformAnswer> {
         if file.reference.parse::<u128>().is_err() {
             return Err(PlatformError::Never("the file has no valid id".into()));

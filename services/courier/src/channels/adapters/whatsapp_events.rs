@@ -3,7 +3,7 @@
 use super::json::{first_text, join_texts, json_list};
 use super::meta::classify_graph_error;
 use crate::channels::{
-    ChannelItem, IncomingFile, IncomingMessage, ReceiptState, ReceiptTarget, Referral,
+    ChannelItem, IncomingMessage, PlatformFile, ReceiptState, ReceiptTarget, Referral,
     ReferralKind, json_text, unsupported_text,
 };
 use frontdesk_core::time::Timestamp;
@@ -160,7 +160,7 @@ fn read_content(event: &Value, message: &mut IncomingMessage) {
         "audio" | "document" | "image" | "sticker" | "video" => {
             let reference = json_text(&content["id"]);
             let name = json_text(&content["filename"]);
-            message.files.push(IncomingFile { reference, name, size: 0 });
+            message.files.push(PlatformFile { reference, name, size: 0 });
             json_text(&content["caption"])
         }
         "reaction" => format!("[Reaction] {}", json_text(&content["emoji"])),

@@ -5,10 +5,9 @@ pub(crate) mod store;
 
 use super::IncomingMessage;
 use super::channel::Channel;
-use super::conversations::{hashed_message_id, record_activity};
 use super::incoming::PLATFORM_TIME;
+use crate::conversations::{hashed_message_id, record_activity};
 use crate::follow::FailureStreak;
-use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::{Activity, MAX_TEXT_BYTES};
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::payment_cards::mask_card_numbers;
@@ -35,8 +34,7 @@ impl Channel {
         let store = &self.context.store;
         let site = &self.site.id;
         let sender = self.sender_id(&message.sender);
-        let ahead =
-            store.count_waiting_messages(site, sender).await.map_err(store_error_to_api_error)?;
+        let ahead = store.count_waiting_messages(site, sender).await?;
         if ahead == 0 {
             match self.receive_message(message.clone(), deadline).await {
                 Err(ApiError::RateLimited { .. } | ApiError::Internal(_)) => {}
@@ -63,7 +61,7 @@ impl Channel {
         let channel = &self.config.name;
         let received_at = self.context.clock.now();
         let waiting = WaitingMessage { channel, sender, thread, message: &message, received_at };
-        store.add_waiting_message(site, waiting).await.map_err(store_error_to_api_error)?;
+        store.add_waiting_message(site, waiting).await?;
         self.memory.new_waiting_message.notify_one();
         Ok(())
     }
@@ -95,7 +93,7 @@ impl Channel {
         let senders =
             self.context.store.list_waiting_senders(&self.site.id, &self.config.name).await;
         let mut pause = LONGEST_PAUSE;
-        for sender in senders.map_err(store_error_to_api_error)? {
+        for sender in senders? {
             if let Err(error) = self.release_messages_of(sender).await {
                 pause = pause.min(error.retry_after().unwrap_or(pause));
             }
@@ -107,8 +105,8 @@ impl Channel {
         let store = &self.context.store;
         let site = &self.site.id;
         loop {
-            let first = store.find_first_waiting_message(site, sender).await;
-            let Some(message) = first.map_err(store_error_to_api_error)? else { return Ok(()) };
+            let first = store.find_first_waiting_message(site, sender).await?;
+            let Some(message) = first else { return Ok(()) };
 
             match self.receive_message(message.clone(), Instant::now() + PLATFORM_TIME).await {
                 Ok(()) => {}
@@ -123,10 +121,7 @@ impl Channel {
                 Err(error) if error.is_retryable() => return Err(error),
                 Err(error) => self.log_dropped_item(&error),
             }
-            store
-                .remove_waiting_message(site, sender, &message)
-                .await
-                .map_err(store_error_to_api_error)?;
+            store.remove_waiting_message(site, sender, &message).await?;
         }
     }
 }

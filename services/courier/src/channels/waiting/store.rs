@@ -1,8 +1,8 @@
 //! The table of waiting messages, with its export and erasure.
 
-use crate::channels::conversations::hash_fields;
 use crate::channels::items::IncomingMessage;
 use crate::channels::store::SenderThread;
+use crate::conversations::hash_fields;
 use crate::store::CourierStore;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
@@ -197,13 +197,13 @@ async fn erase_waiting_messages(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::TestStore;
+    use crate::store::CourierTestStore;
     use frontdesk_desk_store::conformance::desk::add_sites;
     use frontdesk_store::conformance::sample_data::site_id;
 
     frontdesk_desk_store::test_on_both_databases!(crate::COURIER_SCHEMAS; messages_wait_in_order_and_once);
 
-    async fn messages_wait_in_order_and_once(store: &mut TestStore) {
+    async fn messages_wait_in_order_and_once(store: &mut CourierTestStore) {
         add_sites(store, &["one"]).await;
         let site = &site_id("one");
         let sender = VisitorId::from_uuid(uuid::Uuid::nil());

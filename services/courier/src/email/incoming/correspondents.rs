@@ -3,7 +3,8 @@
 
 use super::automatic_email::EmailAuthor;
 use super::parsed_email::ParsedEmail;
-use super::receiver::{EmailReceiver, PersonalEmail};
+use super::personal_email::PersonalEmail;
+use super::receiver_state::EmailReceiver;
 use super::sender_check::check_sender;
 use super::thread_search::FoundThread;
 use super::threads::EmailSender;

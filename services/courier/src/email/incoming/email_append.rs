@@ -3,12 +3,12 @@
 use super::automatic_email::EmailAuthor;
 use super::correspondents::is_own_address;
 use super::parsed_email::EmailOmission;
-use super::receiver::{EmailReceiver, PersonalEmail};
+use super::personal_email::PersonalEmail;
+use super::receiver_state::EmailReceiver;
 use super::threads::has_unanswered_starts;
-use crate::channels::conversations::{Arrival, visitor_origin};
-use crate::channels::files::{FileIntake, FileNeed, NewFile, store_file};
+use crate::conversations::{Arrival, visitor_origin};
 use crate::email::EMAIL_CHANNEL;
-use crate::store::store_error_to_api_error;
+use crate::files::{FileIntake, FileNeed, NewFile, store_file};
 use frontdesk_core::conversation::email_facts::{
     CC, COLLEAGUE, FOLDED, FOLDS_NEW_WORDS, HTML, INLINE_PICTURES, MACHINE, ORIGINAL, RESTORED,
     SENT_AT, SENT_BY, SUBJECT, TO,
@@ -43,7 +43,7 @@ impl EmailReceiver {
             let ids =
                 self.context.store.list_claimed_starts(&personal.site.id, personal.sender.visitor);
             let mut latest = Vec::new();
-            for id in ids.await.map_err(store_error_to_api_error)? {
+            for id in ids.await? {
                 latest.extend(self.context.find_summary(id).await?);
             }
             return Ok(latest);

@@ -2,7 +2,7 @@
 //! from their conversations.
 
 use super::parsed_email::ParsedEmail;
-use crate::channels::conversations::hashed_message_id;
+use crate::conversations::hashed_message_id;
 use frontdesk_core::addresses::{CustomerAddress, EMAIL_CHANNEL, SenderCheck};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId, VisitorId};

@@ -1,7 +1,8 @@
 //! Compares the folded end of a reply with the conversation. Mere thanks leave it resolved, so a wish
 //! below the signature or inside Outlook's quotation must never pass as history.
 
-use super::receiver::{EmailReceiver, PersonalEmail};
+use super::personal_email::PersonalEmail;
+use super::receiver_state::EmailReceiver;
 use crate::email::is_reply_marker_line;
 use crate::email::outgoing::framing_words;
 use crate::quoted_text::typed_lines;

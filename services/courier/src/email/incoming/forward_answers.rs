@@ -1,8 +1,9 @@
 //! Shows the staff that another person than its recipient has answered a forward. The answer must
 //! stay that person's own conversation, in the queue to which they have written.
 
-use super::receiver::{EmailReceiver, PersonalEmail};
-use crate::channels::conversations::submit_unless_erased;
+use super::personal_email::PersonalEmail;
+use super::receiver_state::EmailReceiver;
+use crate::conversations::submit_unless_erased;
 use frontdesk_core::conversation::{Command, LinkKind, OPENING_MESSAGE_SEQ};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_rpc::ApiError;

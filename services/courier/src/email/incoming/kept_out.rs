@@ -2,9 +2,10 @@
 
 use super::automatic_email::EmailAuthor;
 use super::parsed_email::ParsedEmail;
-use super::receiver::{EmailReceiver, ReceiveError};
+use super::receive_error::ReceiveError;
+use super::receiver_state::EmailReceiver;
 use super::thread_search::FoundThread;
-use crate::channels::conversations::report_delivery;
+use crate::conversations::report_delivery;
 use crate::email::outgoing::EmailKey;
 use crate::email::status::{EmailKind, EmailProblem, EmailState, EmailStatus, finished_email};
 use crate::event_pages::read_events_before;

@@ -3,9 +3,9 @@
 use super::IncomingEmailService;
 use super::email_identity::email_id_of_sender;
 use super::parsed_email::ParsedEmail;
-use super::receiver::EmailReceiver;
-use super::store::IncomingEmailRecord;
+use super::receiver_state::EmailReceiver;
 use crate::email::outgoing::EmailKey;
+use crate::email::received::store::IncomingEmailRecord;
 use crate::{COURIER_SCHEMAS, CourierContext, CourierDeps, CourierSettings};
 use frontdesk_core::conversation::{Command, ErasedReason};
 use frontdesk_core::ids::{ConversationId, SiteId};

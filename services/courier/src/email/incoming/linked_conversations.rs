@@ -2,23 +2,18 @@
 //! read. An event in each of the two shows the link to the staff.
 
 use super::email_identity::link_id_of_sender;
-use super::parsed_email::ParsedEmail;
-use super::receiver::{EmailReceiver, PersonalEmail};
-use super::store::IncomingEmailRecord;
+use super::personal_email::PersonalEmail;
+use super::receiver_state::EmailReceiver;
 use super::thread_search::FoundThread;
-use crate::channels::conversations::submit_unless_erased;
-use crate::channels::files::FileNeed;
-use crate::quoted_text::clean_email_text;
-use crate::store::store_error_to_api_error;
+use crate::conversations::submit_unless_erased;
+use crate::email::received::store::IncomingEmailRecord;
 use frontdesk_core::conversation::LinkKind::{ContinuedFrom, ContinuedIn};
-use frontdesk_core::conversation::{ConversationSummary, MAX_NAME_CHARS, SenderCheck};
-use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
-use frontdesk_desk_rpc::incoming_email::{EmailReceipt, LinkReply};
+use frontdesk_core::conversation::{ConversationSummary, SenderCheck};
+use frontdesk_core::ids::{ClientMsgId, ConversationId};
 use frontdesk_rpc::ApiError;
-use sha2::{Digest as _, Sha256};
 
 /// The way from a claimed conversation to the one in which a sender continues it.
-pub(super) struct Link<'a> {
+pub(super) struct ContinuationLink<'a> {
     pub(super) claimed: &'a ConversationSummary,
     /// Its record names the linked conversation, and is appended once both show the link.
     key: ClientMsgId,
@@ -27,32 +22,11 @@ pub(super) struct Link<'a> {
 }
 
 impl EmailReceiver {
-    pub(super) async fn receive_reply_through_link(
-        &self,
-        site: &SiteId,
-        reply: LinkReply,
-    ) -> Result<ConversationId, ApiError> {
-        let site = self.context.desk.find_site_config(site);
-        let site = site.await?.ok_or_else(|| ApiError::NotFound("site".into()))?;
-        let threads = self.load_threads(vec![reply.claimed]).await?;
-        let email = email_of_link_reply(reply);
-
-        let receipt = self.receive_from_sender(&site, &email, threads, FileNeed::Required).await?;
-        if let EmailReceipt::Rejected(reason) = receipt {
-            return Err(ApiError::Forbidden(reason));
-        }
-
-        // The receipt of a duplicate names no conversation.
-        let record = self.context.store.find_incoming_email(&site.id, &email.email_id()).await;
-        let record = record.map_err(store_error_to_api_error)?;
-        record.map(|record| record.conversation).ok_or_else(|| ApiError::NotFound("link".into()))
-    }
-
     pub(super) async fn find_link<'a>(
         &self,
         found: &'a FoundThread,
         personal: &PersonalEmail<'_>,
-    ) -> Result<Link<'a>, ApiError> {
+    ) -> Result<ContinuationLink<'a>, ApiError> {
         let PersonalEmail { email, sender, .. } = *personal;
         let claimed = &found.summary;
         // The claimant knows the reference and can forge `From`, but must not meet the owner.
@@ -66,9 +40,9 @@ impl EmailReceiver {
         let mut previous = claimed.id;
         loop {
             let key = link_id_of_sender(&writer, previous);
-            let record = self.context.store.find_incoming_email(&claimed.site, &key).await;
-            let Some(record) = record.map_err(store_error_to_api_error)? else {
-                return Ok(Link { claimed, key, thread: None });
+            let record = self.context.store.find_incoming_email(&claimed.site, &key).await?;
+            let Some(record) = record else {
+                return Ok(ContinuationLink { claimed, key, thread: None });
             };
             // Never signed: the email has no id of the linked conversation.
             let thread = self.load_threads(vec![record.conversation]).await?.pop();
@@ -76,11 +50,15 @@ impl EmailReceiver {
                 Some(thread) => sender.check_for_continuing(&thread.as_candidate()).is_none(),
                 None => {
                     let deleted = self.context.store.is_conversation_deleted(record.conversation);
-                    deleted.await.map_err(store_error_to_api_error)?
+                    deleted.await?
                 }
             };
             if !is_over {
-                return Ok(Link { claimed, key, thread: thread.filter(|_| record.is_appended) });
+                return Ok(ContinuationLink {
+                    claimed,
+                    key,
+                    thread: thread.filter(|_| record.is_appended),
+                });
             }
             // A record never changes its conversation, so an erased one passes the link on.
             previous = record.conversation;
@@ -90,19 +68,20 @@ impl EmailReceiver {
     /// Returns the first conversation that any email has proposed for the link.
     pub(super) async fn record_link(
         &self,
-        link: &Link<'_>,
+        link: &ContinuationLink<'_>,
         record: IncomingEmailRecord,
     ) -> Result<ConversationId, ApiError> {
         let store = &self.context.store;
         let now = self.context.clock.now();
-        let stored = store.record_incoming_email(&link.claimed.site, &link.key, record, now).await;
-        stored.map(|record| record.conversation).map_err(store_error_to_api_error)
+        let stored =
+            store.record_incoming_email(&link.claimed.site, &link.key, record, now).await?;
+        Ok(stored.conversation)
     }
 
     /// May be repeated.
     pub(super) async fn complete_link(
         &self,
-        link: &Link<'_>,
+        link: &ContinuationLink<'_>,
         conversation: ConversationId,
     ) -> Result<(), ApiError> {
         let Some(linked) = self.context.find_summary(conversation).await? else { return Ok(()) };
@@ -114,21 +93,5 @@ impl EmailReceiver {
         self.record_link(link, IncomingEmailRecord { conversation, is_appended: true })
             .await
             .map(drop)
-    }
-}
-
-/// Links get forwarded, so the sender counts as unchecked and gets no look-ups.
-fn email_of_link_reply(reply: LinkReply) -> ParsedEmail {
-    let identity = format!("{} {} {}", reply.claimed, reply.client_msg_id.as_str(), reply.text);
-    let text = clean_email_text(&reply.text);
-    ParsedEmail {
-        sender_name: reply.from.as_str().chars().take(MAX_NAME_CHARS).collect(),
-        from: Some(reply.from),
-        check: SenderCheck::Unverified,
-        content_hash: Sha256::digest(identity).into(),
-        whole_text: text.clone(),
-        reply_text: text,
-        is_through_link: true,
-        ..ParsedEmail::default()
     }
 }

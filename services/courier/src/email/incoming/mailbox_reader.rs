@@ -8,18 +8,20 @@ use super::parsed_email::MailboxArrival;
 use super::postponed_emails::{
     clear_health_unless_stuck, postpone_email, rewind_to_postponed_emails, stuck_emails_subject,
 };
-use super::receiver::{EmailReceiver, ReceiveError};
-use super::store::PostponedEmail;
-use crate::channels::files::FileNeed;
+use super::receive_error::ReceiveError;
+use super::receiver_state::EmailReceiver;
+use crate::email::received::store::PostponedEmail;
+use crate::files::FileNeed;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::email::incoming::{
-    EMAIL_BEGINNING_BYTES, EmailObstacle, MAX_INCOMING_EMAIL_BYTES, MailboxCursor, reconnect_delay,
+    EMAIL_BEGINNING_BYTES, EmailObstacle, MAX_INCOMING_EMAIL_BYTES, MailboxCursor,
 };
 use frontdesk_desk_core::health::HealthSubject;
 use frontdesk_desk_rpc::incoming_email::{EmailReceipt, RawEmail};
 use frontdesk_desk_store::desk::DeskStoreError;
 use frontdesk_rpc::ApiError;
+use frontdesk_runtime::Backoff;
 use frontdesk_telemetry::{LogLimit, metric_catalog};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap};
@@ -31,6 +33,8 @@ use tokio::time::{Instant, sleep};
 const ALARM_AFTER: Duration = Duration::from_secs(15 * 60);
 /// After a connection of this age, the next attempt comes at once.
 const STABLE_CONNECTION_AGE: Duration = Duration::from_secs(30);
+const RECONNECT_BACKOFF: Backoff =
+    Backoff::doubling(Duration::from_secs(1), Duration::from_secs(60)).with_jitter(0.5..1.0);
 const DESCRIBED_AT_ONCE: usize = 200;
 /// For one site in one round, so that new emails get their turn.
 const RETRIED_AT_ONCE: u32 = 200;
@@ -136,7 +140,7 @@ impl<'a> MailboxReader<'a> {
                 self.away_since.is_none() && connected_at.elapsed() > STABLE_CONNECTION_AGE;
             failures = if was_stable { 1 } else { failures.saturating_add(1) };
             self.report_failure(&error, failures).await;
-            sleep(reconnect_delay(failures, rand::random()).to_duration()).await;
+            sleep(RECONNECT_BACKOFF.pause(failures - 1)).await;
         }
     }
 

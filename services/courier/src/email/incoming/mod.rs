@@ -25,36 +25,36 @@ mod forward_answers;
 mod imap_account;
 mod imap_connection;
 mod kept_out;
+mod kept_sources;
+mod link_replies;
 #[cfg(test)]
 pub(crate) mod link_tests;
 mod linked_conversations;
+mod mailbox_connection;
 mod mailbox_reader;
 mod mime_parts;
 mod parsed_email;
 #[cfg(test)]
 mod parsing_tests;
+mod personal_email;
 mod postponed_emails;
+mod receive_error;
 mod receiver;
+mod receiver_state;
 mod restore;
 mod returned_secrets;
 mod safe_html;
 mod sender_check;
 mod site_mailboxes;
-pub(crate) mod store;
-#[cfg(test)]
-mod store_tests;
 mod thread_choice;
 mod thread_search;
 mod threads;
 
 pub use parsed_email::fuzz_incoming_email;
-pub(super) use site_mailboxes::check_imap_login;
 
-use crate::channels::files::FileNeed;
-use crate::email::mailboxes::prepare_connection;
 use crate::email::mailboxes::round_trip::RoundTrip;
-use crate::follow::Subject;
-use crate::store::store_error_to_api_error;
+use crate::files::FileNeed;
+use crate::follow::CourierJob;
 use crate::{CourierContext, CourierSettings, CourierStartError};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId};
@@ -70,10 +70,12 @@ use frontdesk_rpc::ApiError;
 use frontdesk_runtime::outbound::OutboundClient;
 use imap_account::ImapAccount;
 use imap_connection::ImapConnection;
+use mailbox_connection::prepare_connection;
 use mailbox_reader::{MailboxReader, mailbox_subject, report_mailbox_away_time};
 use parking_lot::Mutex;
 use postponed_emails::stuck_emails_subject;
-use receiver::EmailReceiver;
+use receiver_state::EmailReceiver;
+use site_mailboxes::SiteMailboxReaders;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -104,9 +106,10 @@ impl IncomingEmailService {
 }
 
 #[async_impl]
-impl Subject for IncomingEmailService {
+impl CourierJob for IncomingEmailService {
     async fn follow_site_config(&self, config: watch::Receiver<Arc<SiteConfig>>) {
-        self.read_site_mailboxes(config).await;
+        let readers = SiteMailboxReaders { receiver: &self.receiver, client: &self.client };
+        readers.read_site_mailboxes(config).await;
     }
 
     async fn run_singleton(&self, stop: CancellationToken) {
@@ -181,12 +184,11 @@ impl IncomingEmail for IncomingEmailService {
     async fn describe_mailbox(&self, site: &SiteId) -> Result<MailboxStatus, ApiError> {
         let Some(account) = &self.imap_account else { return Ok(MailboxStatus::default()) };
         let store = &self.receiver.context.store;
-        let count = store.count_postponed_emails(&account.mailbox_name(), Some(site)).await;
-        let postponed_count = count.map_err(store_error_to_api_error)?;
-
+        let postponed_count =
+            store.count_postponed_emails(&account.mailbox_name(), Some(site)).await?;
         let read_at = self.mailbox_read_at.lock().map(timestamp_to_proto);
-        let health = store.find_health_entry(&mailbox_subject()).await;
-        let error = health.map_err(store_error_to_api_error)?.map(|entry| entry.words);
+        let health = store.find_health_entry(&mailbox_subject()).await?;
+        let error = health.map(|entry| entry.words);
         Ok(MailboxStatus {
             has_mailbox: true,
             read_at,

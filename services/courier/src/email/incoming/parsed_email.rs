@@ -7,8 +7,8 @@ use super::mime_parts::{LeafParts, MAX_READ_TEXT_BYTES, MimePart};
 use super::returned_secrets::ReturnedSecrets;
 use super::safe_html::SafeHtml;
 use super::sender_check::has_unclosed_from;
-use crate::channels::files::NewFile;
 use crate::email::{is_reply_marker_line, is_usable_message_id};
+use crate::files::NewFile;
 use crate::quoted_text::{clean_email_line, clean_email_text, split_quoted_history};
 use bytes::Bytes;
 use frontdesk_core::conversation::{

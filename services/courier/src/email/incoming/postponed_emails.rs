@@ -1,7 +1,7 @@
 //! Remembers the emails of the IMAP mailbox that cannot become messages yet. The cursor moves past
 //! such an email only after it is stored here, and a renumbering must not lose it.
 
-use super::store::PostponedEmail;
+use crate::email::received::store::PostponedEmail;
 use crate::store::CourierStore;
 use frontdesk_core::health_kind::HealthKind;
 use frontdesk_core::time::Timestamp;
@@ -118,13 +118,13 @@ pub(super) async fn rewind_to_postponed_emails(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::TestStore;
+    use crate::store::CourierTestStore;
     use frontdesk_desk_core::site::SiteConfig;
     use frontdesk_desk_fakes::TestSite;
 
     #[tokio::test]
     async fn postponed_email_counts_as_new_after_a_renumbering() {
-        let store = &TestStore::on_sqlite(crate::COURIER_SCHEMAS).await;
+        let store = &CourierTestStore::on_sqlite(crate::COURIER_SCHEMAS).await;
         let at_day = |day: u64| Timestamp::from_millis(day * 86_400_000);
         let cursor = MailboxCursor::resume_reading(None, 7, 0, at_day(2));
         let email = PostponedEmail::before_first_retry(1, cursor, at_day(3));
@@ -145,7 +145,7 @@ mod tests {
 
     #[tokio::test]
     async fn unplaced_email_alarms_only_the_likely_site_until_it_is_gone() {
-        let store = &TestStore::on_sqlite(crate::COURIER_SCHEMAS).await;
+        let store = &CourierTestStore::on_sqlite(crate::COURIER_SCHEMAS).await;
         let now = Timestamp::ZERO;
         let sites = ["likely", "other"]
             .map(|id| SiteConfig { id: id.parse().unwrap(), ..TestSite::default().config });

@@ -6,123 +6,38 @@
 use super::automatic_email::{EmailAuthor, is_flagged_as_spam};
 use super::correspondents::is_own_address;
 use super::kept_out::{BLOCKED, NO_SENDER};
-use super::parsed_email::{MailboxArrival, ParsedEmail, parse_email};
-use super::store::IncomingEmailRecord;
+use super::parsed_email::{MailboxArrival, ParsedEmail};
+use super::personal_email::PersonalEmail;
+use super::receive_error::ReceiveError;
+use super::receiver_state::EmailReceiver;
 use super::thread_search::FoundThread;
 use super::threads::EmailSender;
-use crate::CourierContext;
-use crate::budgets::CourierBudgets;
-use crate::channels::conversations::{hash_fields, hashed_message_id, report_delivery};
-use crate::channels::files::FileNeed;
+use crate::conversations::{hashed_message_id, report_delivery};
 use crate::email::mailboxes::round_trip::RoundTrip;
 use crate::email::outgoing::EmailKey;
+use crate::email::received::store::IncomingEmailRecord;
 use crate::email::status::{EmailProblem, EmailStatus};
-use crate::store::store_error_to_api_error;
+use crate::files::FileNeed;
 use frontdesk_core::conversation::{ConversationSummary, SenderCheck};
-use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::{BlockReach, WriteAttempt};
-use frontdesk_core::limits::{LimitExceeded, LimitScope, Requester, Resource};
+use frontdesk_core::limits::{LimitScope, Requester, Resource};
 use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::visitor_ids::{derive_visitor_id, email_visitor_id};
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_rpc::incoming_email::{EmailReceipt, RawEmail};
 use frontdesk_rpc::ApiError;
-use frontdesk_runtime::tasks::spawn_blocking;
 use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
-use tokio::sync::{OnceCell, Semaphore};
 use uuid::Uuid;
 
-pub(super) use crate::channels::conversations::CALL_DEADLINE;
-
 const UNREADABLE: &str = "this is not an email that can be read";
-const MAX_PARSING_THREADS: usize = 2;
-
-pub(super) struct EmailReceiver {
-    pub(super) context: CourierContext,
-    /// The user name of the IMAP mailbox, if that is an address.
-    pub(super) mailbox_address: Option<EmailAddress>,
-    ordinary_budgets: CourierBudgets,
-    forged_email_budgets: CourierBudgets,
-    email_key: OnceCell<EmailKey>,
-    parsing_places: Arc<Semaphore>,
-}
-
-/// An email of a person to a site.
-pub(super) struct PersonalEmail<'a> {
-    pub(super) site: &'a SiteConfig,
-    pub(super) email: &'a ParsedEmail,
-    pub(super) from: &'a EmailAddress,
-    pub(super) sender: EmailSender<'a>,
-    pub(super) file_need: FileNeed,
-}
-
-impl PersonalEmail<'_> {
-    /// Each kind of evidence has budgets of its own, so that weak evidence uses up no others. All
-    /// users of a form look alike, so there each thread or new text counts alone. That allows no
-    /// larger flood than typing another address does.
-    pub(super) fn budget_id(&self, thread: Option<ConversationId>) -> VisitorId {
-        let EmailSender { visitor, check, .. } = self.sender;
-        let may_be_form = check == SenderCheck::Relayed
-            || check == SenderCheck::Claimed && self.email.author == EmailAuthor::Person;
-        let share = match thread {
-            // A forged `From` must not use up the replies through links.
-            _ if self.email.is_through_link => "link".to_owned(),
-            _ if !may_be_form => String::new(),
-            Some(thread) => thread.to_string(),
-            None => hash_fields(&[self.email.whole_text.as_bytes()]),
-        };
-        derive_visitor_id(&format!("{visitor} {check:?} {share}"))
-    }
-}
-
-/// The email is not handled yet.
-#[derive(derive_more::From)]
-pub(super) enum ReceiveError {
-    /// Only emails to this site must wait.
-    SiteLimit(SiteId, ApiError),
-    SenderLimit(SiteId, LimitExceeded),
-    /// With the sites that it may be meant for.
-    NoSite(&'static str, Vec<SiteId>),
-    #[from]
-    Other(ApiError),
-}
-
-impl From<ReceiveError> for ApiError {
-    fn from(error: ReceiveError) -> Self {
-        match error {
-            ReceiveError::SiteLimit(_, error) | ReceiveError::Other(error) => error,
-            ReceiveError::SenderLimit(_, exceeded) => exceeded.into(),
-            ReceiveError::NoSite(reason, _) => Self::InvalidArgument(reason.into()),
-        }
-    }
-}
 
 fn rejection(reason: &str) -> EmailReceipt {
     EmailReceipt::Rejected(reason.to_owned())
 }
 
 impl EmailReceiver {
-    pub(super) fn new(context: &CourierContext, mailbox_address: Option<EmailAddress>) -> Self {
-        Self {
-            context: context.clone(),
-            mailbox_address,
-            ordinary_budgets: CourierBudgets::new(&context.settings.limits),
-            forged_email_budgets: CourierBudgets::new(&context.settings.limits),
-            email_key: OnceCell::new(),
-            parsing_places: Arc::new(Semaphore::new(MAX_PARSING_THREADS)),
-        }
-    }
-
-    /// Emails that failed their check share no budget with others, not even that of the site.
-    pub(super) fn choose_budgets(&self, email: &ParsedEmail) -> &CourierBudgets {
-        match email.check {
-            SenderCheck::Failed => &self.forged_email_budgets,
-            _ => &self.ordinary_budgets,
-        }
-    }
-
     /// Without `site`, the email's recipients decide.
     pub(super) async fn receive_raw_email(
         &self,
@@ -142,20 +57,6 @@ impl EmailReceiver {
         let outcome = result.as_ref().map_or("postponed", <&str>::from);
         metric_catalog::COURIER_INCOMING_EMAILS.with_labels([outcome]).increment(1);
         result
-    }
-
-    /// A panic of the parser ends only its thread's task.
-    pub(super) async fn parse_on_thread(&self, raw: RawEmail) -> Option<ParsedEmail> {
-        let place = self.parsing_places.clone().acquire_owned().await;
-        let parsing = spawn_blocking(move || {
-            let _place = place;
-            parse_email(&raw)
-        });
-        parsing.await.ok().flatten()
-    }
-
-    pub(super) async fn load_email_key(&self) -> Result<&EmailKey, ApiError> {
-        self.email_key.get_or_try_init(|| EmailKey::load_from_store(&self.context.store)).await
     }
 
     async fn receive_parsed_email(
@@ -284,8 +185,7 @@ impl EmailReceiver {
         let PersonalEmail { site, email, sender, .. } = personal;
         let store = &self.context.store;
         let email_id = email.email_id();
-        let known = store.find_incoming_email(&site.id, &email_id).await;
-        let known = known.map_err(store_error_to_api_error)?;
+        let known = store.find_incoming_email(&site.id, &email_id).await?;
         if known.is_some_and(|record| record.is_appended) {
             return Ok(EmailReceipt::Duplicate);
         }
@@ -331,8 +231,7 @@ impl EmailReceiver {
         }
 
         let now = self.context.clock.now();
-        let record = store.record_incoming_email(&site.id, &email_id, record, now).await;
-        let record = record.map_err(store_error_to_api_error)?;
+        let record = store.record_incoming_email(&site.id, &email_id, record, now).await?;
 
         let claimed = new_link.map(|link| link.claimed);
         let receipt = self.append_email(&personal, record.conversation, claimed).await?;
@@ -360,16 +259,14 @@ impl EmailReceiver {
         let store = &self.context.store;
         let email_id = email.email_id();
         if sender.is_claimant() && matches!(receipt, EmailReceipt::Started(_)) {
-            let marked = store.mark_as_claimed_start(&site.id, &email_id, sender.visitor).await;
-            marked.map_err(store_error_to_api_error)?;
+            store.mark_as_claimed_start(&site.id, &email_id, sender.visitor).await?;
         }
 
         let appended = IncomingEmailRecord { conversation, is_appended: true };
         let citation_key = email.citation_key().filter(|key| *key != email_id);
         let now = self.context.clock.now();
         for key in citation_key.into_iter().chain([email_id]) {
-            let stored = store.record_incoming_email(&site.id, &key, appended, now).await;
-            stored.map_err(store_error_to_api_error)?;
+            store.record_incoming_email(&site.id, &key, appended, now).await?;
         }
         Ok(())
     }

@@ -1,89 +1,20 @@
-//! Keeps the source of a filtered email, and makes a message of it when an agent asks. Restoring
-//! skips filters and limits, but must never make a sender more trusted.
+//! Makes a message of a filtered email when an agent asks. Restoring skips filters and limits, but
+//! must never make a sender more trusted.
 
 use super::automatic_email::EmailAuthor;
+use super::kept_sources::FILES_LEFT_OUT_FIELD;
 use super::parsed_email::{EmailOmission, ParsedEmail};
-use super::receiver::EmailReceiver;
-use super::returned_secrets::ReturnedSecrets;
-use crate::channels::conversations::hash_fields;
-use crate::channels::files::FileNeed;
-use bytes::Bytes;
+use super::receiver_state::EmailReceiver;
+use crate::conversations::hash_fields;
+use crate::files::FileNeed;
 use frontdesk_core::conversation::SenderCheck;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::text::cut_to_bytes;
-use frontdesk_desk_core::site::SiteConfig;
-use frontdesk_desk_rpc::incoming_email::{EmailReceipt, KeptOutSources, RawEmail};
+use frontdesk_desk_rpc::incoming_email::{EmailReceipt, RawEmail};
 use frontdesk_proto::convert::verification_to_proto;
 use frontdesk_proto::v1::KeptOutEmail;
 use frontdesk_rpc::ApiError;
 
-const MAX_KEPT_SOURCE_BYTES: usize = 10 << 20;
-const MAX_FIELD_BYTES: usize = 2_000;
-const KEPT_FIELDS: [&str; 8] =
-    ["from", "reply-to", "to", "cc", "date", "message-id", "in-reply-to", "references"];
-const FILES_LEFT_OUT_FIELD: &str = "x-frontdesk-files-left-out";
-
 impl ParsedEmail {
-    /// The original must not bring in a card number or a kind of file that the site keeps out.
-    pub(super) fn storable_original(&self, site: &SiteConfig) -> Option<Bytes> {
-        // The files that the parser has left out may be of any kind.
-        let is_allowed = self.files.iter().all(|file| site.privacy.accepts_file_name(&file.name))
-            && (site.privacy.file_extensions.is_empty() || self.omissions.is_empty())
-            && (site.privacy.keep_card_numbers || !self.has_card_number);
-        (is_allowed && !self.is_through_link).then(|| self.original.clone())
-    }
-
-    /// The caller has masked card numbers in `subject` and `text`.
-    pub(super) fn to_kept_sources(
-        &self,
-        site: &SiteConfig,
-        subject: &str,
-        text: &str,
-    ) -> KeptOutSources {
-        // A robot may attach our own email, which no erasure would find here.
-        let may_keep_files = match self.author {
-            EmailAuthor::Person | EmailAuthor::Machine => true,
-            EmailAuthor::AutomaticReply => !self.files.iter().any(|f| f.name.ends_with(".eml")),
-            EmailAuthor::MailServer => false,
-        };
-        let is_complete = !self.omissions.contains(&EmailOmission::TooLarge);
-        let whole = self.storable_original(site).filter(|source| {
-            may_keep_files && is_complete && source.len() <= MAX_KEPT_SOURCE_BYTES
-        });
-
-        KeptOutSources {
-            writer: self.sender_visitor_id(&site.id),
-            whole: whole.map(|source| RawEmail::from_bytes(source.to_vec())),
-            without_files: self.to_plain_source(subject, text),
-        }
-    }
-
-    fn to_plain_source(&self, subject: &str, text: &str) -> RawEmail {
-        let mut fields = vec![("subject", subject), ("content-type", "text/plain; charset=utf-8")];
-        for name in KEPT_FIELDS {
-            fields.extend(self.headers.values_of(name).next().map(|value| (name, value)));
-        }
-
-        if self.check == SenderCheck::Failed || self.has_ambiguous_sender {
-            fields.push(("authentication-results", "frontdesk; dmarc=fail"));
-        }
-        if self.author != EmailAuthor::Person {
-            fields.push(("auto-submitted", "auto-generated"));
-        }
-        if !self.files.is_empty() || self.omissions.contains(&EmailOmission::TooLarge) {
-            fields.push((FILES_LEFT_OUT_FIELD, "true"));
-        }
-
-        let mut header = String::new();
-        for (name, value) in fields {
-            let line = cut_to_bytes(value, MAX_FIELD_BYTES).replace(char::is_control, " ");
-            header.extend([name, ": ", line.as_str(), "\r\n"]);
-        }
-        let mut source = format!("{header}\r\n{text}").into_bytes();
-        ReturnedSecrets::default().blank_bytes(&mut source);
-        RawEmail::from_bytes(source)
-    }
-
     fn mark_as_restored(&mut self, id: &str) {
         self.restored_id = id.parse().ok();
         if self.headers.values_of(FILES_LEFT_OUT_FIELD).next().is_some() {

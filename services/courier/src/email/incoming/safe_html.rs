@@ -2,8 +2,8 @@
 //! without a position remain. An email without such HTML is shown as its text.
 
 use super::returned_secrets::ReturnedSecrets;
-use crate::channels::files::NewFile;
 use crate::email::sanitiser::{ATTRIBUTES, build_sanitiser};
+use crate::files::NewFile;
 use frontdesk_desk_core::html::{HtmlTag, HtmlToken, read_visible_tokens};
 use frontdesk_desk_core::site::AttachmentRecord;
 use maud::Render as _;

@@ -1,19 +1,19 @@
 //! Reads the mailboxes that a site has connected. Each has its own reader, so one that hangs delays
 //! no other.
 
-use super::IncomingEmailService;
 use super::imap_account::ImapAccount;
 use super::imap_connection::{ImapConnection, OPEN_FOLDER, SIGN_IN};
 use super::mailbox_reader::MailboxReader;
+use super::receiver_state::EmailReceiver;
 use crate::email::mailboxes::SiteMailbox;
 use crate::email::mailboxes::round_trip::test_entries_of;
-use crate::store::store_error_to_api_error;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::email::mailbox::MailboxConnection;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_rpc::channels::ChannelProblem;
 use frontdesk_rpc::ApiError;
+use frontdesk_runtime::outbound::OutboundClient;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use parking_lot::Mutex;
@@ -25,7 +25,12 @@ use tokio::sync::watch;
 /// Servers delay their answer to a wrong password by up to 17 seconds.
 const LOGIN_CHECK_DEADLINE: Duration = Duration::from_secs(20);
 
-impl IncomingEmailService {
+pub(super) struct SiteMailboxReaders<'a> {
+    pub(super) receiver: &'a EmailReceiver,
+    pub(super) client: &'a OutboundClient,
+}
+
+impl SiteMailboxReaders<'_> {
     pub(super) async fn read_site_mailboxes(&self, mut config: watch::Receiver<Arc<SiteConfig>>) {
         let mut running = HashSet::new();
         let mut readers = FuturesUnordered::new();
@@ -70,11 +75,11 @@ impl IncomingEmailService {
     async fn keep_reading(&self, site: &SiteId, connection: &MailboxConnection) {
         let context = &self.receiver.context;
         if let Some(server) = &connection.imap {
-            match SiteMailbox::unlock(context, &self.client, site, connection) {
+            match SiteMailbox::unlock(context, self.client, site, connection) {
                 Ok(mailbox) => {
                     let account = ImapAccount::of_site(mailbox, server);
                     let read_at = Mutex::default();
-                    MailboxReader::new(&self.receiver, &account, &read_at).keep_reading().await;
+                    MailboxReader::new(self.receiver, &account, &read_at).keep_reading().await;
                 }
                 Err(words) => {
                     let subject = connection.receiving_health(site);
@@ -101,14 +106,14 @@ impl IncomingEmailService {
 
         let name = old.cursor_name(&site.id);
         if new.is_none_or(|new| new.cursor_name(&site.id) != name) {
-            store.forget_mailbox(&name).await.map_err(store_error_to_api_error)?;
+            store.forget_mailbox(&name).await?;
         }
         Ok(())
     }
 }
 
 /// A problem names the field of the request that it most likely concerns.
-pub(in crate::email) async fn check_imap_login(
+pub(super) async fn check_imap_login(
     mailbox: &SiteMailbox,
     login_field: &str,
 ) -> Result<(), ChannelProblem> {

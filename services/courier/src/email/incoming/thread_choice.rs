@@ -1,7 +1,8 @@
 //! Narrows the conversations to which an email refers down to those that it may enter. A stranger
 //! must not be able to lead it into one in which it is filtered.
 
-use super::receiver::{EmailReceiver, PersonalEmail};
+use super::personal_email::PersonalEmail;
+use super::receiver_state::EmailReceiver;
 use super::thread_search::FoundThread;
 use frontdesk_core::ids::VisitorId;
 use frontdesk_core::limits::visitor_block::WriteAttempt;

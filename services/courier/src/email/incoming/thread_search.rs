@@ -4,17 +4,16 @@
 use super::automatic_email::EmailAuthor;
 use super::email_identity::email_id_of_sender;
 use super::parsed_email::ParsedEmail;
-use super::receiver::{CALL_DEADLINE, EmailReceiver};
+use super::receiver_state::EmailReceiver;
 use super::threads::ThreadCandidate;
 use crate::email::outgoing::{EmailKey, EmailRecipient};
 use crate::search::find_conversations_by_reference;
-use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::tickets::ConversationReference;
 use frontdesk_desk_core::site::SiteConfig;
-use frontdesk_rpc::{ApiError, with_deadline};
+use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 
 /// For each way to search. Each costs a call, and the sender chooses how many there are.
@@ -102,7 +101,7 @@ impl EmailReceiver {
         let mut conversations = Vec::new();
         for id in latest.iter().chain(earlier.last()) {
             let call = find_conversations_by_reference(&self.context, site, format!("<{id}>"));
-            conversations.extend(with_deadline(CALL_DEADLINE, "search", call).await?);
+            conversations.extend(call.await?);
         }
         self.load_threads(conversations).await
     }
@@ -120,9 +119,8 @@ impl EmailReceiver {
             for passed_dmarc in [true, false] {
                 let earlier_email =
                     email_id_of_sender(sender_key, passed_dmarc, message_id.as_bytes());
-                let record = self.context.store.find_incoming_email(site, &earlier_email).await;
-                conversations
-                    .extend(record.map_err(store_error_to_api_error)?.map(|r| r.conversation));
+                let record = self.context.store.find_incoming_email(site, &earlier_email).await?;
+                conversations.extend(record.map(|r| r.conversation));
             }
         }
 
@@ -132,7 +130,7 @@ impl EmailReceiver {
             ConversationReference::find_in_text(subject).take(MAX_CANDIDATES).collect();
         for reference in references {
             let call = find_conversations_by_reference(&self.context, site, reference.to_string());
-            conversations.extend(with_deadline(CALL_DEADLINE, "search", call).await?);
+            conversations.extend(call.await?);
         }
 
         let mut threads = self.load_threads(conversations).await?;

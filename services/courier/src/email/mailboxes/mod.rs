@@ -1,10 +1,7 @@
 //! The mailboxes that a site connects itself. Their secrets are stored encrypted, and their hosts
 //! pass the filter for private addresses before each connection.
 
-mod connect;
 pub(super) mod round_trip;
-
-pub(super) use connect::prepare_connection;
 
 use super::oauth::{EmailTokens, RenewedTokenStore};
 use crate::{CourierContext, EmailOauthSettings};
@@ -19,10 +16,10 @@ use std::sync::Arc;
 const UNREADABLE_SECRETS: &str = "the encryption key has changed; connect the mailbox again";
 
 #[derive(Default, Serialize, Deserialize)]
-struct MailboxSecrets {
-    password: String,
-    client_secret: String,
-    refresh_token: String,
+pub(super) struct MailboxSecrets {
+    pub(super) password: String,
+    pub(super) client_secret: String,
+    pub(super) refresh_token: String,
 }
 
 fn encryption_context(site: &SiteId, connection: &MailboxConnection) -> String {
@@ -30,7 +27,12 @@ fn encryption_context(site: &SiteId, connection: &MailboxConnection) -> String {
 }
 
 impl MailboxSecrets {
-    fn encrypt(&self, context: &CourierContext, site: &SiteId, of: &MailboxConnection) -> String {
+    pub(super) fn encrypt(
+        &self,
+        context: &CourierContext,
+        site: &SiteId,
+        of: &MailboxConnection,
+    ) -> String {
         let plain = serde_json::json!(self).to_string();
         BASE64.encode(context.store.encrypt_secret(&encryption_context(site, of), plain.as_bytes()))
     }

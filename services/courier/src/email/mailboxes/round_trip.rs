@@ -2,9 +2,8 @@
 //! it, so its arrival is stored like that of any email.
 
 use crate::CourierContext;
-use crate::channels::conversations::hashed_message_id;
-use crate::email::incoming::store::IncomingEmailRecord;
-use crate::store::store_error_to_api_error;
+use crate::conversations::hashed_message_id;
+use crate::email::received::store::IncomingEmailRecord;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
 use frontdesk_desk_rpc::api_keys::encode_hex;
@@ -98,16 +97,15 @@ impl<'a> RoundTrip<'a> {
 
     /// `None` if no test has this mark.
     async fn has_arrived(&self) -> Result<Option<bool>, ApiError> {
-        let found = self.context.store.find_incoming_email(self.site, &self.record_id()).await;
-        Ok(found.map_err(store_error_to_api_error)?.map(|record| record.is_appended))
+        let found = self.context.store.find_incoming_email(self.site, &self.record_id()).await?;
+        Ok(found.map(|record| record.is_appended))
     }
 
     async fn store_state(&self, has_arrived: bool) -> Result<(), ApiError> {
         let conversation = ConversationId::from_uuid(Uuid::nil());
         let record = IncomingEmailRecord { conversation, is_appended: has_arrived };
         let CourierContext { store, clock, .. } = self.context;
-        let stored =
-            store.record_incoming_email(self.site, &self.record_id(), record, clock.now()).await;
-        stored.map(drop).map_err(store_error_to_api_error)
+        store.record_incoming_email(self.site, &self.record_id(), record, clock.now()).await?;
+        Ok(())
     }
 }

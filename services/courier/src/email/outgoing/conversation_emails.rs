@@ -6,16 +6,16 @@ use super::email_key::{EmailRecipient, EmailReference};
 use super::forwarded_html::load_forwarded_html;
 use super::layout::{EmailLink, ShownMessage};
 use super::mailer::{EmailDraft, EmailFailure, Mailer, sender_address};
-use super::mime::{EmailAuthor, reply_subject};
+use super::mime::{OutgoingAuthor, reply_subject};
 use super::plan::{PlannedContent, PlannedEmail, is_reply_to_email};
 use super::quotation::EmailQuotation;
 use super::survey::{SurveyScale, asked_scale};
 use super::texts::{EmailTexts, fill_in_site, texts_for_language};
 use crate::actions::links::build_action_link;
-use crate::channels::files::read_file;
 use crate::email::EMAIL_CHANNEL;
 use crate::email::status::{EmailKind, EmailProblem};
 use crate::event_pages::read_events_before;
+use crate::files::read_file;
 use frontdesk_core::conversation::email_facts::{COLLEAGUE, SENT_BY, SUBJECT};
 use frontdesk_core::conversation::{
     ActionLinkTexts, Attachment, ConversationSummary, Disclosure, Event, EventBody,
@@ -206,10 +206,10 @@ impl ConversationEmails<'_> {
             draft.content.quotation = reader.and_then(|to| {
                 EmailQuotation::for_reader(to.as_str(), self.summary, &earlier, texts)
             });
-            draft.author = EmailAuthor::Person;
+            draft.author = OutgoingAuthor::Person;
             draft.content.signature = self.find_signature(events).await?;
         } else if !is_first && events.iter().any(is_reply_to_email) {
-            draft.author = EmailAuthor::AutoReply;
+            draft.author = OutgoingAuthor::AutoReply;
         }
         if events.iter().any(|event| event.by.agent_id().is_some()) {
             draft.answer.cc = email.recipients().map(|all| all.copies.clone()).unwrap_or_default();

@@ -1,7 +1,7 @@
 //! Keeps the newest emails of `frontdesk dev` in memory instead of sending them, and writes the
 //! emails of a customer who answers them.
 
-use super::mime::{AnswerParts, ComposedEmail, EmailAuthor, reply_subject};
+use super::mime::{AnswerParts, ComposedEmail, OutgoingAuthor, reply_subject};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
@@ -118,7 +118,7 @@ fn compose_customer_email(
         bounces_to: None,
         subject,
         references: Vec::new(),
-        author: EmailAuthor::Person,
+        author: OutgoingAuthor::Person,
         unsubscribe_url: None,
         text,
         html: None,

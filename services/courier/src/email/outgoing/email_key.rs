@@ -2,7 +2,7 @@
 //! All are in lower case, because mail servers may change the case of an address.
 
 use crate::email::status::EmailKind;
-use crate::store::{CourierStore, store_error_to_api_error};
+use crate::store::CourierStore;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_desk_core::email::EmailAddressHash;
@@ -65,8 +65,7 @@ impl EmailKey {
 
     pub(crate) async fn load_from_store(store: &CourierStore) -> Result<Self, ApiError> {
         let new_secret: [u8; 32] = rand::random();
-        let secret =
-            store.load_or_create_email_key(new_secret).await.map_err(store_error_to_api_error)?;
+        let secret = store.load_or_create_email_key(new_secret).await?;
         Ok(Self::new(store.keyring().clone(), &secret))
     }
 
@@ -231,7 +230,7 @@ mod tests {
 
     #[tokio::test]
     async fn stored_samples_of_tokens_stay_valid() {
-        let database = crate::store::TestStore::on_sqlite(crate::COURIER_SCHEMAS).await;
+        let database = crate::store::CourierTestStore::on_sqlite(crate::COURIER_SCHEMAS).await;
         let store = CourierStore::from((**database).clone().with_encryption_secret("key"));
         store.load_or_create_email_key([7; 32]).await.unwrap();
         let key = EmailKey::load_from_store(&store).await.unwrap();

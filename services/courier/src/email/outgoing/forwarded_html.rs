@@ -2,9 +2,9 @@
 //! picture that the agent has not chosen, and must load nothing.
 
 use crate::CourierContext;
-use crate::channels::files::read_file;
 use crate::email::sanitiser::build_sanitiser;
 use crate::event_pages::read_events;
+use crate::files::read_file;
 use frontdesk_core::conversation::email_facts::{FOLDED, HTML};
 use frontdesk_core::conversation::{
     Attachment, ConversationSummary, Event, EventBody, LinkKind, quote_for_forward,

@@ -1,7 +1,6 @@
 //! Counts emails against their limits. The work for one email must not grow with its site's traffic.
 
 use crate::CourierContext;
-use crate::store::store_error_to_api_error;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk_core::email::{EmailClass, EmailLimit, EmailLimitScope};
 use frontdesk_desk_store::desk::SentEmailRecord;
@@ -68,8 +67,7 @@ impl EmailLimiter {
 
         let known = self.site_counts.get(&key).filter(|counts| !counts.is_empty());
         let known_count = known.as_ref().map(|counts| counts.start);
-        let counts = store.count_sent_emails(email, known_count).await;
-        let counts = counts.map_err(store_error_to_api_error)?;
+        let counts = store.count_sent_emails(email, known_count).await?;
         let recount_at = counts.of_site + counts.of_site / RECOUNT_DIVISOR;
         if let Some(limit) = email.class.find_reached_limit(counts, staff) {
             if known.is_none() {
@@ -78,7 +76,7 @@ impl EmailLimiter {
             return Ok(Some(limit));
         }
 
-        store.add_sent_email(email).await.map_err(store_error_to_api_error)?;
+        store.add_sent_email(email).await?;
         self.site_counts.put(key, counts.of_site + 1..known.map_or(recount_at, |known| known.end));
         Ok(None)
     }

@@ -5,7 +5,7 @@ use super::dev_mailbox::DevMailbox;
 use super::email_key::EmailKey;
 use super::layout::{EmailContent, EmailLayout};
 use super::limiter::EmailLimiter;
-use super::mime::{AnswerParts, ComposedEmail, EmailAuthor};
+use super::mime::{AnswerParts, ComposedEmail, OutgoingAuthor};
 use super::server_turns::ServerTurns;
 use super::site_servers::MailboxSenders;
 use super::smtp::{NO_ANSWER, SmtpServer};
@@ -13,7 +13,6 @@ use super::texts::EmailTexts;
 use crate::CourierContext;
 use crate::email::EMAIL_CHANNEL;
 use crate::email::status::EmailProblem;
-use crate::store::store_error_to_api_error;
 use frontdesk_core::addresses::SenderCheck;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::email_address::EmailAddress;
@@ -69,7 +68,17 @@ pub(super) enum EmailFailure {
 
 impl From<DeskStoreError> for EmailFailure {
     fn from(error: DeskStoreError) -> Self {
-        Self::Api(store_error_to_api_error(error))
+        Self::Api(error.into())
+    }
+}
+
+impl From<EmailFailure> for ApiError {
+    fn from(failure: EmailFailure) -> Self {
+        match failure {
+            EmailFailure::Api(error) => error,
+            EmailFailure::NoSender => Self::Conflict(problem::site_without_sender().into()),
+            other => Self::InvalidState(other.to_string()),
+        }
     }
 }
 
@@ -85,7 +94,7 @@ pub(super) struct EmailDraft {
     /// `reply_to` if absent.
     pub(super) bounces_to: Option<EmailAddress>,
     pub(super) references: Vec<String>,
-    pub(super) author: EmailAuthor,
+    pub(super) author: OutgoingAuthor,
     pub(super) content: EmailContent,
     /// The site's address to which the customer has written.
     pub(super) addressed: Option<EmailAddress>,
@@ -101,7 +110,7 @@ impl EmailDraft {
             reply_to: None,
             bounces_to: None,
             references: Vec::new(),
-            author: EmailAuthor::Program,
+            author: OutgoingAuthor::Program,
             content,
             addressed: None,
             answer: AnswerParts::default(),

@@ -12,7 +12,7 @@ const MAX_SUBJECT_CHARS: usize = 200;
 
 /// Robots must not answer an email that no person has written (RFC 3834).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum EmailAuthor {
+pub(super) enum OutgoingAuthor {
     Person,
     /// A program, in reply to an email.
     AutoReply,
@@ -41,7 +41,7 @@ pub(super) struct ComposedEmail {
     pub(super) message_id: String,
     /// The last one is the email that this one answers.
     pub(super) references: Vec<String>,
-    pub(super) author: EmailAuthor,
+    pub(super) author: OutgoingAuthor,
     pub(super) unsubscribe_url: Option<String>,
     pub(super) text: String,
     /// `None` for an email that is plain text only.
@@ -116,9 +116,9 @@ impl ComposedEmail {
 
     fn add_automation_headers(&self, builder: MessageBuilder) -> MessageBuilder {
         let auto_submitted = match self.author {
-            EmailAuthor::Person => None,
-            EmailAuthor::AutoReply => Some("auto-replied"),
-            EmailAuthor::Program => Some("auto-generated"),
+            OutgoingAuthor::Person => None,
+            OutgoingAuthor::AutoReply => Some("auto-replied"),
+            OutgoingAuthor::Program => Some("auto-generated"),
         };
 
         let mut headers = Vec::new();
@@ -170,7 +170,7 @@ mod tests {
             subject: hostile.into(),
             message_id: "3@shop.example".into(),
             references: vec!["1@shop.example".into(), hostile.into()],
-            author: EmailAuthor::Program,
+            author: OutgoingAuthor::Program,
             unsubscribe_url: Some(format!("https://chat.example/{}", "x".repeat(90))),
             text: "text".into(),
             html: Some("<p>html</p>".into()),

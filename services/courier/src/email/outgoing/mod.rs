@@ -6,6 +6,7 @@ mod conversation_emails;
 mod dev_mailbox;
 mod email_key;
 mod forwarded_html;
+mod framing;
 mod layout;
 mod limiter;
 mod mailer;
@@ -32,6 +33,6 @@ mod texts;
 pub use smtp::check_smtp_server;
 
 pub(crate) use email_key::{EmailKey, EmailRecipient};
+pub(crate) use framing::framing_words;
 pub(crate) use service::OutgoingEmailService;
 pub(super) use site_servers::check_smtp_login;
-pub(crate) use texts::framing_words;

@@ -2,7 +2,6 @@
 //! give the same emails, so a repeated email has the same Message-ID.
 
 use super::survey::asked_scale;
-use crate::backoff::Backoff;
 use crate::email::EMAIL_CHANNEL;
 use crate::email::status::{EmailKind, EmailState, EmailStatus, finished_email};
 use frontdesk_core::conversation::{
@@ -17,12 +16,13 @@ use frontdesk_desk_core::email::copies::was_removed_from_copy;
 use frontdesk_desk_core::email::transcript::{may_email_transcript, transcript_recipient};
 use frontdesk_desk_core::email::verification::verification_recipient;
 use frontdesk_desk_core::email::{EmailClass, EmailLimitScope, EmailSettings};
+use frontdesk_runtime::Backoff;
 use std::sync::Arc;
 
 /// Collects the lines of one answer to a visitor who has written by email or in a form.
 const REPLY_DELAY: Millis = Millis::from_secs(3);
-const RETRY_BACKOFF: Backoff =
-    Backoff { first: Millis::from_secs(5), longest: Millis::from_mins(10) };
+const FIRST_RETRY_DELAY: Millis = Millis::from_secs(5);
+const LONGEST_RETRY_DELAY: Millis = Millis::from_mins(10);
 /// An email fails for good if it cannot be sent for this long.
 pub(super) const EMAIL_PATIENCE: Millis = Millis::from_mins(3 * 24 * 60);
 
@@ -218,13 +218,14 @@ fn is_finished(message: &Event, copy_to: Option<&EmailAddress>, finished: &[Emai
 
 /// The time until the next attempt for one email that the server has deferred for `age`.
 pub(super) fn deferred_email_delay(age: Millis) -> Millis {
-    age.clamp(RETRY_BACKOFF.first, RETRY_BACKOFF.longest)
+    age.clamp(FIRST_RETRY_DELAY, LONGEST_RETRY_DELAY)
 }
 
-/// The time after `attempts` earlier failures. `jitter` is a random number.
-pub(super) fn email_retry_delay(attempts: u32, jitter: u64) -> Millis {
-    let delay = RETRY_BACKOFF.pause(attempts).get();
-    Millis::new(delay - jitter % (delay / 4))
+/// The time after `attempts` earlier failures.
+pub(super) fn email_retry_delay(attempts: u32) -> Millis {
+    let backoff =
+        Backoff::doubling(FIRST_RETRY_DELAY.to_duration(), LONGEST_RETRY_DELAY.to_duration());
+    backoff.with_jitter(0.75..1.0).pause(attempts).into()
 }
 
 /// Whether the event is an answer to a message that came by email.

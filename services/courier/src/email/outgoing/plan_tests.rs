@@ -257,9 +257,10 @@ fn first_email_of_a_key_waits_for_its_limit() {
 
 #[test]
 fn retry_delay_doubles_up_to_ten_minutes() {
-    let delays = [0, 1, 7, u32::MAX].map(|attempts| email_retry_delay(attempts, 0).get() / 1_000);
-    assert_eq!(delays, [5, 10, 600, 600]);
-    assert_eq!(email_retry_delay(0, 1_249).get(), 3_751);
+    for (attempts, longest) in [(0, 5_000), (1, 10_000), (7, 600_000), (u32::MAX, 600_000)] {
+        let delay = email_retry_delay(attempts).get();
+        assert!((longest * 3 / 4..=longest).contains(&delay), "{delay}");
+    }
 }
 
 #[test]

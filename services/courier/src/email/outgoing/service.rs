@@ -6,12 +6,10 @@ use super::notifications::NotificationSubscriber;
 use super::smtp::SmtpServer;
 use super::staff_emails::PasswordResetRequest;
 use super::subscriber::EmailSubscriber;
-use crate::follow::{Subject, Subscriber};
-use crate::store::store_error_to_api_error;
+use crate::follow::{CourierJob, Subscriber};
 use crate::{CourierContext, CourierSettings, CourierStartError};
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::problem;
 use frontdesk_desk_core::email::EmailAddressHash;
 use frontdesk_desk_core::health::HealthEntry;
 use frontdesk_desk_core::site::SiteConfig;
@@ -139,16 +137,8 @@ fn is_page_url(text: &str) -> bool {
         })
 }
 
-fn failure_to_api_error(failure: EmailFailure) -> ApiError {
-    match failure {
-        EmailFailure::Api(error) => error,
-        EmailFailure::NoSender => ApiError::Conflict(problem::site_without_sender().into()),
-        other => ApiError::InvalidState(other.to_string()),
-    }
-}
-
 #[async_impl]
-impl Subject for OutgoingEmailService {
+impl CourierJob for OutgoingEmailService {
     /// Also without a sender address, because a reply that cannot leave must come back.
     fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         let mut all: Vec<Arc<dyn Subscriber>> =
@@ -190,7 +180,7 @@ impl OutgoingEmail for OutgoingEmailService {
         to: EmailAddress,
         language: &str,
     ) -> Result<(), ApiError> {
-        self.mailer.send_test_email(site, to, language).await.map_err(failure_to_api_error)
+        Ok(self.mailer.send_test_email(site, to, language).await?)
     }
 
     async fn test_mailbox(
@@ -199,7 +189,7 @@ impl OutgoingEmail for OutgoingEmailService {
         address: EmailAddress,
         language: &str,
     ) -> Result<v1::TestMailboxResponse, ApiError> {
-        self.mailer.test_round_trip(site, &address, language).await.map_err(failure_to_api_error)
+        Ok(self.mailer.test_round_trip(site, &address, language).await?)
     }
 
     async fn email_password_link(
@@ -207,7 +197,7 @@ impl OutgoingEmail for OutgoingEmailService {
         site: &SiteId,
         email: PasswordLinkEmail,
     ) -> Result<(), ApiError> {
-        self.mailer.send_password_link(site, email).await.map_err(failure_to_api_error)
+        Ok(self.mailer.send_password_link(site, email).await?)
     }
 
     async fn request_password_reset(
@@ -232,12 +222,7 @@ impl OutgoingEmail for OutgoingEmailService {
 
     async fn unsubscribe_email_address(&self, site: &SiteId, token: &str) -> Result<(), ApiError> {
         let address = self.address_of_token(site, token).await?;
-        self.mailer
-            .context
-            .store
-            .suppress_email_address(site, address)
-            .await
-            .map_err(store_error_to_api_error)
+        Ok(self.mailer.context.store.suppress_email_address(site, address).await?)
     }
 
     async fn list_dev_emails(&self) -> Result<Vec<DevEmail>, ApiError> {

@@ -6,9 +6,9 @@ use super::mailer::{
     AdmittedEmail, EmailDraft, EmailFailure, Mailer, count_email, sender_address,
     usable_reply_address,
 };
-use super::mime::EmailAuthor;
+use super::mime::OutgoingAuthor;
 use super::texts::{fill_in_site, texts_for_language};
-use crate::channels::conversations::hash_fields;
+use crate::conversations::hash_fields;
 use crate::email::mailboxes::round_trip::RoundTrip;
 use frontdesk_core::email_address::EmailAddress;
 use frontdesk_core::health_kind::HealthKind;
@@ -104,7 +104,7 @@ impl Mailer {
         let texts = texts_for_language(language);
         let mut draft = EmailDraft::automatic(texts, fill_in_site(texts.test_subject, &site.title));
         draft.content.introduction = texts.test_text.into();
-        draft.author = EmailAuthor::Person;
+        draft.author = OutgoingAuthor::Person;
         draft.addressed = Some(address.clone());
         draft.reply_to = Some(to);
         draft.references.push(mark.to_owned());

@@ -16,17 +16,6 @@ pub(crate) const TABLES: FeatureTables = FeatureTables {
 };
 
 impl CourierStore {
-    /// The secret of this database for hashes of addresses. Stores `new_key` if there is none.
-    pub(crate) async fn load_or_create_email_key(&self, new_key: [u8; 32]) -> StoreResult<Vec<u8>> {
-        // The update changes nothing. It makes the statement return a key that exists already.
-        let insert = sql!(
-            "INSERT INTO email_key (id, secret) VALUES (1, $1)
-            ON CONFLICT (id) DO UPDATE SET secret = email_key.secret RETURNING secret",
-            new_key,
-        );
-        self.fetch_one(insert, Row::read).await
-    }
-
     pub(crate) async fn suppress_email_address(
         &self,
         site: &SiteId,

@@ -1,6 +1,6 @@
 //! Tests the mail key and the suppressed addresses on both databases.
 
-use crate::store::TestStore;
+use crate::store::CourierTestStore;
 use frontdesk_desk_store::conformance::desk::add_sites;
 use frontdesk_desk_store::desk::DeskStoreError;
 use frontdesk_store::conformance::sample_data::site_id;
@@ -9,7 +9,7 @@ frontdesk_desk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
     email_key_and_suppressions_are_durable,
 );
 
-async fn email_key_and_suppressions_are_durable(desk: &mut TestStore) {
+async fn email_key_and_suppressions_are_durable(desk: &mut CourierTestStore) {
     let one = site_id("one");
     let two = site_id("two");
     add_sites(desk, &["one"]).await;

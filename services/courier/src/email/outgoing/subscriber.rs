@@ -8,7 +8,7 @@ use super::plan::{
     EMAIL_PATIENCE, PlannedContent, PlannedEmail, deferred_email_delay, email_retry_delay,
     plan_emails,
 };
-use crate::channels::conversations::report_delivery;
+use crate::conversations::report_delivery;
 use crate::email::EMAIL_CHANNEL;
 use crate::email::status::{EmailKind, EmailProblem, EmailState, EmailStatus, email_attempt};
 use crate::event_pages::read_events_before;
@@ -253,7 +253,7 @@ fn find_removed_reply(summary: &ConversationSummary, events: &[Event]) -> Option
 
 fn retry_later(batch: &EventBatch, error: String) -> NextCall {
     NextCall::Retry {
-        at: batch.now + email_retry_delay(batch.attempts, rand::random()),
+        at: batch.now + email_retry_delay(batch.attempts),
         error: Problem::without_code(error),
     }
 }

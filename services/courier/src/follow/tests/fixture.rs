@@ -3,7 +3,7 @@
 use crate::CourierContext;
 use crate::email::incoming::link_tests::build_context;
 use crate::follow::{
-    BatchOutcome, EventBatch, Follower, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
+    BatchOutcome, CourierJob, EventBatch, Follower, NextCall, Pace, Subscriber, SubscriberProfile,
     SubscriberStart,
 };
 use async_trait::async_trait;
@@ -33,11 +33,11 @@ pub(super) const RARE_CHECK_SECS: u64 = 3_600;
 const TIME_STEP: Duration = Duration::from_millis(50);
 const MAX_TIME_STEPS: u32 = 6_000;
 
-type Answer = Box<dyn Fn(&EventBatch) -> BatchOutcome + Send>;
+type BatchAnswer = Box<dyn Fn(&EventBatch) -> BatchOutcome + Send>;
 
 pub(super) struct Recorder {
     profile: SubscriberProfile,
-    answer: Mutex<Answer>,
+    answer: Mutex<BatchAnswer>,
     /// The seqs before each new cursor.
     handled: Mutex<BTreeMap<ConversationId, Vec<u32>>>,
     pub(super) batches: Mutex<Vec<EventBatch>>,
@@ -112,13 +112,13 @@ impl Subscriber for Recorder {
 }
 
 #[derive(Default)]
-pub(super) struct TestSubject {
+pub(super) struct TestJob {
     subscribers: Mutex<Vec<Arc<Recorder>>>,
     pub(super) running_singletons: AtomicUsize,
 }
 
 #[async_trait]
-impl Subject for TestSubject {
+impl CourierJob for TestJob {
     fn subscribers_of_site(&self, _: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         self.subscribers.lock().iter().map(|r| r.clone() as Arc<dyn Subscriber>).collect()
     }
@@ -133,7 +133,7 @@ impl Subject for TestSubject {
 pub(super) struct Fixture {
     pub(super) roles: FakeRoles,
     pub(super) context: CourierContext,
-    pub(super) subject: Arc<TestSubject>,
+    pub(super) job: Arc<TestJob>,
     /// Dropping it ends a blocking task. While that runs, the paused clock does not skip ahead
     /// during calls to the database's thread.
     _clock_brake: std::sync::mpsc::SyncSender<()>,
@@ -148,15 +148,15 @@ impl Fixture {
         let (mut context, roles, folder) = build_context(clock);
         *roles.sessions.lists_lag_behind_messages.lock() = true;
         Arc::make_mut(&mut context.settings).check_secs = check_secs;
-        let subject = Arc::default();
-        let fixture = Self { roles, context, subject, _clock_brake: clock_brake, _folder: folder };
+        let job = Arc::default();
+        let fixture = Self { roles, context, job, _clock_brake: clock_brake, _folder: folder };
         fixture.configure_subscribers(subscribers).await;
         fixture
     }
 
     /// Stores a new version of the site, which has these subscribers.
     pub(super) async fn configure_subscribers(&self, subscribers: &[&Arc<Recorder>]) {
-        *self.subject.subscribers.lock() = subscribers.iter().copied().cloned().collect();
+        *self.job.subscribers.lock() = subscribers.iter().copied().cloned().collect();
         let store = &self.context.store;
         let version = store.find_site(&demo_site()).await.unwrap().map_or(0, |s| s.version);
         store.put_site_if_unchanged(TestSite::default().config, version).await.unwrap();
@@ -199,16 +199,16 @@ impl Fixture {
 
     /// Returns when all subscribers have caught up.
     pub(super) async fn start_follower(&self) -> Arc<Follower> {
-        let subjects = vec![self.subject.clone() as Arc<dyn Subject>];
+        let jobs = vec![self.job.clone() as Arc<dyn CourierJob>];
         let owned_shards = ShardOwnership::owning_all_shards();
-        let follower = Follower::start_following(&self.context, subjects, owned_shards);
+        let follower = Follower::start_following(&self.context, jobs, owned_shards);
         self.wait_for_catch_up().await;
         follower
     }
 
     pub(super) async fn wait_for_catch_up(&self) {
         let site = demo_site();
-        let subscribers = self.subject.subscribers.lock().clone();
+        let subscribers = self.job.subscribers.lock().clone();
         for subscriber in subscribers {
             let has_caught_up =
                 || self.context.cursors.has_caught_up(&site, &subscriber.profile.name);

@@ -88,9 +88,9 @@ async fn next_owner_continues_from_stored_cursors() {
     let live = test.start_chat(test.now() - Millis::from_mins(600)).conversation;
     let follower = test.start_follower().await;
     let shards: Vec<_> = ShardId::all().collect();
-    assert_eq!(test.subject.running_singletons.load(Ordering::Relaxed), 1);
+    assert_eq!(test.job.running_singletons.load(Ordering::Relaxed), 1);
     test.run_with_time(follower.release_shards(&shards)).await;
-    assert_eq!(test.subject.running_singletons.load(Ordering::Relaxed), 0);
+    assert_eq!(test.job.running_singletons.load(Ordering::Relaxed), 0);
 
     let message = test.send_message(live, test.now());
     let start = test.start_chat(test.now());
@@ -103,7 +103,7 @@ async fn next_owner_continues_from_stored_cursors() {
     follower.acquire_shards(&shards).await.unwrap();
     test.wait_until(async || prompt.has_reached(message) && prompt.has_reached(start)).await;
     assert_eq!(prompt.handled_seqs(live), seqs_from(1, message));
-    assert_eq!(test.subject.running_singletons.load(Ordering::Relaxed), 1);
+    assert_eq!(test.job.running_singletons.load(Ordering::Relaxed), 1);
 }
 
 #[tokio::test(start_paused = true)]

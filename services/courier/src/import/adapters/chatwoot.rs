@@ -1,6 +1,6 @@
 //! Reads Chatwoot's application API, version 1.
 
-use super::header_credential;
+use super::credentials::header_credential;
 use super::lenient_json::LenientJson as _;
 use super::paging::{PagedList, default_if_missing, get_or_null, read_nested_page, without_fields};
 use super::records::{

@@ -1,5 +1,6 @@
 //! Reads Help Scout's Inbox API 2 and its Docs API 1, which has another host and another key.
 
+use super::credentials::{basic_credential, bearer_credential};
 use super::lenient_json::LenientJson as _;
 use super::paging::{PagedList, default_if_missing, next_numbered_page, read_nested_page};
 use super::records::{
@@ -9,7 +10,6 @@ use super::records::{
     name_other_writer, named_company_record, qualify_id,
 };
 use super::rich_text::{HELP_SCOUT_FILES, OldText};
-use super::{basic_credential, bearer_credential};
 use crate::import::adapter::{OldDeskAdapter, OldDeskResult};
 use crate::import::client::OldDeskClient;
 use base64::Engine as _;

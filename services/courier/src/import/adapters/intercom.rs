@@ -1,5 +1,6 @@
 //! Reads Intercom's REST API.
 
+use super::credentials::{bearer_credential, header_credential};
 use super::lenient_json::LenientJson as _;
 use super::paging::{
     PagedList, default_if_missing, encode_cursor, get_or_null, next_numbered_page, without_fields,
@@ -11,7 +12,6 @@ use super::records::{
     priority_minutes, qualify_id, single_record,
 };
 use super::rich_text::OldText;
-use super::{bearer_credential, header_credential};
 use crate::import::adapter::{OldDeskAdapter, OldDeskResult};
 use crate::import::client::OldDeskClient;
 use frontdesk_desk_core::html::html_to_text;

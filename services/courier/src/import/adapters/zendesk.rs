@@ -1,5 +1,6 @@
 //! Reads Zendesk's Support and Help Center APIs, version 2.
 
+use super::credentials::{basic_credential, bearer_credential};
 use super::lenient_json::LenientJson as _;
 use super::paging::{PagedList, default_if_missing, encode_cursor, get_or_null, without_fields};
 use super::records::{
@@ -9,7 +10,6 @@ use super::records::{
     priority_minutes, qualify_id, single_record,
 };
 use super::rich_text::{OldText, ZENDESK_ARTICLE_FILES};
-use super::{basic_credential, bearer_credential};
 use crate::import::adapter::{OldDeskAdapter, OldDeskResult};
 use crate::import::client::OldDeskClient;
 use frontdesk_desk_core::import_jobs::ImportKind;

@@ -1,7 +1,7 @@
 //! Settings of the bus over Redis, and their validation. Nothing here connects. No error and no
 //! `Debug` output shows a password.
 
-use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
+use frontdesk_runtime::{Backoff, RetryPauses};
 use redis::{
     ClientTlsConfig, ConnectionAddr, ProtocolVersion, RedisConnectionInfo, TlsCertificates,
 };
@@ -158,13 +158,13 @@ pub(super) struct RedisConnectionPlan {
     pub(super) probe_deadline: Duration,
     pub(super) connect_timeout: Duration,
     pub(super) publish_timeout: Duration,
-    reconnect_backoff: ExponentialBuilder,
+    reconnect_backoff: Backoff,
 }
 
 impl RedisConnectionPlan {
     /// The pauses between attempts to connect. The sequence never ends.
-    pub(super) fn reconnect_pauses(&self) -> ExponentialBackoff {
-        self.reconnect_backoff.build()
+    pub(super) fn reconnect_pauses(&self) -> RetryPauses {
+        self.reconnect_backoff.pauses()
     }
 }
 
@@ -192,11 +192,11 @@ impl RedisSettings {
             probe_deadline: nonzero_millis("probe_deadline_ms", self.probe_deadline_ms)?,
             connect_timeout: nonzero_millis("connect_timeout_ms", self.connect_timeout_ms)?,
             publish_timeout: nonzero_millis("publish_timeout_ms", self.publish_timeout_ms)?,
-            reconnect_backoff: ExponentialBuilder::new()
-                .with_jitter()
-                .with_min_delay(FIRST_RECONNECT_PAUSE)
-                .with_max_delay(nonzero_millis("reconnect_pause_ms", self.reconnect_pause_ms)? / 2)
-                .without_max_times(),
+            reconnect_backoff: Backoff::doubling(
+                FIRST_RECONNECT_PAUSE,
+                nonzero_millis("reconnect_pause_ms", self.reconnect_pause_ms)? / 2,
+            )
+            .with_jitter(1.0..2.0),
         })
     }
 

@@ -11,9 +11,9 @@ use super::publisher::{PublishQueue, channel_name};
 use super::settings::RedisConnectionPlan;
 use crate::GatewayRouteStatus;
 use crate::subscription_queue::SubscriptionQueue;
-use backon::ExponentialBackoff;
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
+use frontdesk_runtime::RetryPauses;
 use frontdesk_telemetry::{LogLimit, is_in_start_period};
 use parking_lot::Mutex;
 use redis::{PushInfo, PushKind, Value};
@@ -167,7 +167,7 @@ pub(super) struct RedisSubscriber {
     state: Arc<SubscriptionState>,
     gateway: NodeId,
     channel: Arc<str>,
-    reconnect_pauses: ExponentialBackoff,
+    reconnect_pauses: RetryPauses,
 }
 
 impl RedisSubscriber {

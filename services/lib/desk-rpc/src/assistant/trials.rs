@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// A little less than the gateway waits for `TryAssistant`.
-pub const TRIAL_DEADLINE: Duration = Duration::from_secs(115);
+const TRIAL_DEADLINE: Duration = Duration::from_secs(115);
 
 role_calls! {
     "frontdesk.internal.v1.AssistantTrials", ToCluster;

@@ -1,13 +1,12 @@
 //! Repeats a change that lost against another writer of the same record.
 
-use backon::{BackoffBuilder as _, ExponentialBuilder};
+use frontdesk_runtime::Backoff;
 use std::time::Duration;
 
-/// The longest pauses between the 16 attempts. They add up to 4 s.
-const PAUSE_LIMITS: ExponentialBuilder = ExponentialBuilder::new()
-    .with_min_delay(Duration::from_millis(2))
-    .with_max_delay(Duration::from_millis(500))
-    .with_max_times(15);
+/// The pauses between the 16 attempts add up to at most 4 s.
+const BACKOFF: Backoff = Backoff::doubling(Duration::from_millis(2), Duration::from_millis(500))
+    .with_jitter(0.0..1.0)
+    .with_max_retries(15);
 
 /// The pauses are random. Without them, writers stay in step, and only one wins each round.
 #[derive(Debug, Default)]
@@ -17,8 +16,8 @@ impl ChangeAttempts {
     /// Returns false if no attempt is left. The first one begins at once.
     pub async fn wait_for_next(&mut self) -> bool {
         if let Some(earlier_pauses) = self.0.checked_sub(1) {
-            let Some(limit) = PAUSE_LIMITS.build().nth(earlier_pauses) else { return false };
-            tokio::time::sleep(limit.mul_f64(rand::random())).await;
+            let Some(pause) = BACKOFF.pauses().nth(earlier_pauses) else { return false };
+            tokio::time::sleep(pause).await;
         }
         self.0 += 1;
         true

@@ -11,8 +11,8 @@ use frontdesk_core::presence::{AgentDelta, AgentView};
 use frontdesk_proto::ApiError;
 use frontdesk_proto::internal::WatchClusterRequest;
 use frontdesk_proto::internal::presence_service_client::PresenceServiceClient;
+use frontdesk_runtime::Backoff;
 use parking_lot::Mutex;
-use rand::RngExt as _;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,7 +23,7 @@ use tonic::transport::Channel;
 /// second.
 const SILENCE_TIMEOUT: Duration = Duration::from_secs(4);
 /// Pause before switching to another voter.
-const SWITCH_PAUSE: Duration = Duration::from_millis(100);
+const SWITCH_BACKOFF: Backoff = Backoff::constant(Duration::from_millis(100)).with_jitter(0.5..1.5);
 /// Pause before unusable settings are reported again. Only a restart helps.
 const BAD_SETTINGS_PAUSE: Duration = Duration::from_secs(60);
 
@@ -77,7 +77,7 @@ pub(super) async fn follow_presence_group(
         *agents.lock() = StreamedAgents::default();
         tracing::debug!(error = ?end.err(), "lost the updates of a voter, asking another one");
         voters.prefer_next_voter(voter_index);
-        let pause = SWITCH_PAUSE.mul_f64(rand::rng().random_range(0.5..1.5));
+        let pause = SWITCH_BACKOFF.pause(0);
         tokio::time::sleep(pause).await;
     }
 }

@@ -9,8 +9,8 @@ use crate::calls::{
 use bytes::Bytes;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_proto::ApiError;
+use frontdesk_runtime::Backoff;
 use futures::future::join_all;
-use rand::RngExt as _;
 use rand::seq::IteratorRandom as _;
 use serde::de::DeserializeOwned;
 use std::time::Duration;
@@ -21,7 +21,7 @@ const SECOND_ATTEMPT_TIME: Duration = Duration::from_secs(2);
 /// Time within which a failed call is repeated.
 const MAX_RETRY_TIME: Duration = Duration::from_secs(4);
 /// Pause before the next attempt.
-const RETRY_PAUSE: Duration = Duration::from_millis(60);
+const RETRY_BACKOFF: Backoff = Backoff::constant(Duration::from_millis(60)).with_jitter(0.5..1.5);
 
 impl ClusterClient {
     async fn send_call_to_every_node(
@@ -111,7 +111,7 @@ where
             .await
         {
             Err(error @ (ApiError::Unavailable { .. } | ApiError::OwnedByOtherNode)) => {
-                let pause = RETRY_PAUSE.mul_f64(rand::rng().random_range(0.5..1.5));
+                let pause = RETRY_BACKOFF.pause(0);
                 if started_at.elapsed() + pause >= deadline.min(MAX_RETRY_TIME) {
                     return Err(error);
                 }

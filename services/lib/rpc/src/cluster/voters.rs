@@ -4,6 +4,7 @@ use super::channels::ChannelPool;
 use crate::calls::{CallRoute, CallSender, EncodedAnswerFuture, RpcMethod, call_once};
 use bytes::Bytes;
 use frontdesk_proto::ApiError;
+use frontdesk_runtime::Backoff;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use rand::RngExt as _;
 use std::sync::Arc;
@@ -19,7 +20,7 @@ const HEDGE_DELAY: Duration = Duration::from_millis(500);
 /// Number of voters that are sent the same call at the same time.
 const MAX_CONCURRENT_ATTEMPTS: usize = 2;
 /// Pause before the next voter is called.
-const RETRY_PAUSE: Duration = Duration::from_millis(50);
+const RETRY_BACKOFF: Backoff = Backoff::constant(Duration::from_millis(50)).with_jitter(0.5..1.5);
 
 /// The voters' addresses, and the voter that answered last.
 pub(crate) struct VoterPool {
@@ -94,7 +95,7 @@ impl VoterPool {
                 if !attempts.is_empty() {
                     continue;
                 }
-                let pause = RETRY_PAUSE.mul_f64(rand::rng().random_range(0.5..1.5));
+                let pause = RETRY_BACKOFF.pause(0);
                 if Instant::now() + pause >= give_up_at {
                     return Err(error);
                 }

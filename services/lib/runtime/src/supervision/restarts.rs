@@ -3,7 +3,7 @@
 use super::policy::{Blame, Policy, Restartable};
 use super::process::{TaskRegistration, TaskState, report_fatal_failure};
 use super::quarantine::SET_ASIDE_FOR;
-use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
+use crate::Backoff;
 use frontdesk_telemetry::metric_catalog;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -15,6 +15,8 @@ use tokio_util::sync::CancellationToken;
 /// It doubles with each restart, so the last of the budget waits 0.8 s.
 const FIRST_RESTART_DELAY: Duration = Duration::from_millis(50);
 pub(super) const RESTART_BUDGET: usize = 5;
+const RESTART_BACKOFF: Backoff =
+    Backoff::doubling(FIRST_RESTART_DELAY, Duration::MAX).with_max_retries(RESTART_BUDGET as u32);
 /// A task that has run this long gets its whole budget back.
 pub(super) const STABLE_AFTER: Duration = Duration::from_secs(60);
 /// An owner that is dropped may close a task's mailbox a moment before it drops the supervisor.
@@ -42,7 +44,7 @@ pub(super) async fn run_under_policy(
     stop: CancellationToken,
 ) {
     let name = registration.name;
-    let mut budget = new_restart_budget();
+    let mut budget = RESTART_BACKOFF.pauses();
     loop {
         let started_at = Instant::now();
         let Some(cause) = run_until_failure(&registration, &mut *task, &stop).await else { return };
@@ -51,7 +53,7 @@ pub(super) async fn run_under_policy(
         }
 
         if started_at.elapsed() >= STABLE_AFTER {
-            budget = new_restart_budget();
+            budget = RESTART_BACKOFF.pauses();
         }
         let (state, delay) = match catch_unwind(AssertUnwindSafe(|| task.recover_boxed())) {
             Err(_) => return report_fatal_failure(name, "cannot recover from a panic"),
@@ -70,11 +72,6 @@ pub(super) async fn run_under_policy(
         }
         registration.count_restart();
     }
-}
-
-fn new_restart_budget() -> ExponentialBackoff {
-    let delays = ExponentialBuilder::new().with_min_delay(FIRST_RESTART_DELAY);
-    delays.with_max_times(RESTART_BUDGET).build()
 }
 
 /// Returns how the task has failed, or `None` if its end is expected.

@@ -7,9 +7,8 @@ use super::known_primary::PRIMARY_SEARCH_INTERVAL;
 use super::primary_search::{PrimarySession, connect_to_primary, find_first_value};
 use super::settings::PostgresSettings;
 use super::tls::PostgresTls;
-use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
 use bytes::Bytes;
-use frontdesk_runtime::tasks;
+use frontdesk_runtime::{Backoff, RetryPauses, tasks};
 use futures::{FutureExt as _, TryStreamExt as _};
 use std::collections::HashMap;
 use std::pin::pin;
@@ -26,11 +25,8 @@ use tokio_util::task::AbortOnDropHandle;
 
 /// Pauses between two attempts to connect. They double up to 250 ms. Each is extended at random,
 /// at most by its own length.
-const RECONNECT_BACKOFF: ExponentialBuilder = ExponentialBuilder::new()
-    .with_jitter()
-    .with_min_delay(Duration::from_millis(25))
-    .with_max_delay(Duration::from_millis(250))
-    .without_max_times();
+const RECONNECT_BACKOFF: Backoff =
+    Backoff::doubling(Duration::from_millis(25), Duration::from_millis(250)).with_jitter(1.0..2.0);
 
 /// Longer than the time that the server allows a statement of a migration.
 const SQL_BATCH_TIMEOUT: Duration = Duration::from_secs(90);
@@ -61,7 +57,7 @@ struct ConnectionSlot {
     connection: Option<Arc<PostgresConnection>>,
     /// No attempt to connect is made before this time.
     retry_after: Option<Instant>,
-    reconnect_delays: Option<ExponentialBackoff>,
+    reconnect_delays: Option<RetryPauses>,
 }
 
 /// An open connection, with its prepared statements.
@@ -154,7 +150,7 @@ impl PostgresPool {
             }
             Err(error) => {
                 let delay =
-                    slot.reconnect_delays.get_or_insert_with(|| RECONNECT_BACKOFF.build()).next();
+                    slot.reconnect_delays.get_or_insert_with(|| RECONNECT_BACKOFF.pauses()).next();
                 slot.retry_after = delay.map(|delay| Instant::now() + delay);
                 Err(StatementError::NotApplied(error.to_string()))
             }

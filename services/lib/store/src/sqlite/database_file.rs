@@ -3,6 +3,7 @@
 use super::error::SqliteOpenError;
 use super::migration::FileUpgrade;
 use crate::migrations::Schema;
+use frontdesk_runtime::Backoff;
 use rusqlite::config::DbConfig;
 use rusqlite::{Connection, OpenFlags};
 use std::path::Path;
@@ -85,14 +86,16 @@ pub async fn retry_wal_truncation<E, F: Future<Output = Result<(), E>>>(
     attempt: impl Fn(Duration) -> F,
 ) -> Result<(), E> {
     let deadline = tokio::time::Instant::now() + time_limit;
-    let mut reader_wait = FIRST_WAL_READER_WAIT;
+    let mut failures = 0;
     loop {
+        let reader_wait =
+            Backoff::doubling(FIRST_WAL_READER_WAIT, MAX_WAL_READER_WAIT).pause(failures);
         match attempt(reader_wait).await {
             Err(_) if tokio::time::Instant::now() < deadline => {}
             result => return result,
         }
         tokio::time::sleep(reader_wait * WAL_TRUNCATE_PAUSE_FACTOR).await;
-        reader_wait = (reader_wait * 2).min(MAX_WAL_READER_WAIT);
+        failures += 1;
     }
 }
 

@@ -8,13 +8,11 @@ mod french;
 mod german;
 mod italian;
 mod japanese;
+mod languages;
 mod portuguese;
 mod spanish;
 
-use super::survey::SurveyScale;
-use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::language::Language;
-use frontdesk_desk_core::site::SiteConfig;
+pub(super) use languages::texts_for_language;
 
 pub(super) struct EmailTexts {
     pub(super) language: &'static str,
@@ -58,52 +56,8 @@ impl EmailTexts {
     }
 }
 
-/// English if there are no texts in the language.
-pub(super) fn texts_for_language(tag: &str) -> &'static EmailTexts {
-    match Language::from_tag(tag).as_ref().map(Language::as_str) {
-        Some("de") => &german::TEXTS,
-        Some("es") => &spanish::TEXTS,
-        Some("fr") => &french::TEXTS,
-        Some("zh") => &chinese::TEXTS,
-        Some("it") => &italian::TEXTS,
-        Some("nl") => &dutch::TEXTS,
-        Some("pt") => &portuguese::TEXTS,
-        Some("ja") => &japanese::TEXTS,
-        Some("ar") => &arabic::TEXTS,
-        _ => &english::TEXTS,
-    }
-}
-
 pub(super) fn fill_in_site(text: &str, site_title: &str) -> String {
     text.replace("{site}", site_title)
-}
-
-/// The words around the messages in the emails of this conversation.
-pub(crate) fn framing_words(site: &SiteConfig, summary: &ConversationSummary) -> String {
-    let texts = texts_for_language(&summary.language);
-    let reference = summary.reference.to_string();
-    let stars_hint = SurveyScale::Stars.reply_hint(texts);
-    let score_hint = SurveyScale::Score.reply_hint(texts);
-    let ratings = Vec::from_iter(SurveyScale::Score.ratings().map(|one| one.to_string())).join(" ");
-    let signatures = site.email.addresses.iter().filter_map(|own| own.signature.as_deref());
-    let signatures = Vec::from_iter(signatures).join(" ");
-
-    let parts = [
-        texts.answers_heading,
-        texts.survey_heading,
-        texts.open_conversation,
-        texts.reply_hint,
-        &stars_hint,
-        &score_hint,
-        &ratings,
-        &signatures,
-        &site.title,
-        texts.reference,
-        &reference,
-        texts.why_sent,
-        texts.unsubscribe,
-    ];
-    fill_in_site(&parts.join(" "), &site.title)
 }
 
 #[cfg(test)]

@@ -5,7 +5,6 @@ use frontdesk_core::time::{Millis, Timestamp};
 
 /// Emails are not stored exactly in the order of their arrival times, and clocks differ.
 const ARRIVAL_TOLERANCE: Millis = Millis::from_mins(60);
-const MAX_RECONNECT_DELAY: Millis = Millis::from_secs(60);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct MailboxCursor {
@@ -68,13 +67,6 @@ impl MailboxCursor {
     }
 }
 
-/// The wait after so many failures in a row: up to 1 s, doubling up to a minute. `jitter` is any
-/// random number.
-pub fn reconnect_delay(failures: u32, jitter: u64) -> Millis {
-    let longest = (1_000_u64 << failures.saturating_sub(1).min(6)).min(MAX_RECONNECT_DELAY.get());
-    Millis::new(longest - jitter % (longest / 2))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -101,12 +93,5 @@ mod tests {
         let is_old = |hour| cursor.is_old_email(2, at_hour(hour));
         assert_eq!([99, 148, 149, 160].map(is_old), [true, true, false, false]);
         assert!(!cursor.is_old_email(31, at_hour(1)));
-    }
-
-    #[test]
-    fn reconnect_delay_doubles_up_to_a_minute() {
-        let delays = [1, 2, 3, 7, u32::MAX].map(|failures| reconnect_delay(failures, 0).get());
-        assert_eq!(delays, [1_000, 2_000, 4_000, 60_000, 60_000]);
-        assert_eq!(reconnect_delay(1, 499).get(), 501);
     }
 }

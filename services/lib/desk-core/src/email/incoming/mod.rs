@@ -3,7 +3,7 @@
 mod mailbox_cursor;
 mod obstacle;
 
-pub use mailbox_cursor::{MailboxCursor, reconnect_delay};
+pub use mailbox_cursor::MailboxCursor;
 pub use obstacle::EmailObstacle;
 
 use frontdesk_core::time::Millis;

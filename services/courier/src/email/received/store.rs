@@ -96,7 +96,7 @@ impl CourierStore {
         self.fetch_optional(select, read_record).await
     }
 
-    pub(super) async fn mark_as_claimed_start(
+    pub(in crate::email) async fn mark_as_claimed_start(
         &self,
         site: &SiteId,
         email: &ClientMsgId,
@@ -112,7 +112,7 @@ impl CourierStore {
     }
 
     /// Newest first, and enough to recognise a robot.
-    pub(super) async fn list_claimed_starts(
+    pub(in crate::email) async fn list_claimed_starts(
         &self,
         site: &SiteId,
         claimant: VisitorId,
@@ -158,7 +158,7 @@ impl CourierStore {
         self.fetch_optional(select, read_cursor).await
     }
 
-    pub(super) async fn forget_mailbox(&self, mailbox: &str) -> StoreResult<()> {
+    pub(in crate::email) async fn forget_mailbox(&self, mailbox: &str) -> StoreResult<()> {
         self.remove_postponed_emails(mailbox, 0..=u32::MAX).await?;
         self.execute(sql!("DELETE FROM mailbox_cursors WHERE mailbox = $1", mailbox)).await
     }

@@ -1,7 +1,7 @@
 //! Tests the records of incoming mails and the position in the mailbox on both databases.
 
 use super::store::{IncomingEmailRecord, PostponedEmail};
-use crate::store::TestStore;
+use crate::store::CourierTestStore;
 use frontdesk_core::ids::ClientMsgId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::derive_visitor_id;
@@ -21,7 +21,7 @@ fn email_record(conversation: u128, is_appended: bool) -> IncomingEmailRecord {
     IncomingEmailRecord { conversation: conversation_id(conversation), is_appended }
 }
 
-async fn incoming_email_keeps_its_first_conversation(desk: &mut TestStore) {
+async fn incoming_email_keeps_its_first_conversation(desk: &mut CourierTestStore) {
     add_sites(desk, &["one", "two"]).await;
     let [email, later_email] = ["a", "b"].map(|id| id.parse::<ClientMsgId>().expect("a valid id"));
     let site = site_id("one");
@@ -51,7 +51,7 @@ async fn incoming_email_keeps_its_first_conversation(desk: &mut TestStore) {
     assert_eq!(desk.find_incoming_email(&site, &email).await, Ok(None));
 }
 
-async fn mailbox_cursor_survives_crash(desk: &mut TestStore) {
+async fn mailbox_cursor_survives_crash(desk: &mut CourierTestStore) {
     let handled_until = Timestamp::from_millis(5);
     let cursor = MailboxCursor {
         uid_validity: u32::MAX,
@@ -68,7 +68,7 @@ async fn mailbox_cursor_survives_crash(desk: &mut TestStore) {
     assert_eq!(desk.find_mailbox_cursor("other").await, Ok(None));
 }
 
-async fn postponed_emails_are_durable_and_listed_by_site(desk: &mut TestStore) {
+async fn postponed_emails_are_durable_and_listed_by_site(desk: &mut CourierTestStore) {
     let now = Timestamp::from_millis(9);
     let email = |site: &str, uid: u32| PostponedEmail {
         uid,

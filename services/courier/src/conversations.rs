@@ -4,7 +4,6 @@
 use super::files::StoredFiles;
 use crate::CourierContext;
 use crate::event_pages::read_events;
-use crate::store::store_error_to_api_error;
 use frontdesk_core::addresses::CustomerAddress;
 use frontdesk_core::conversation::{
     Activity, Command, CommandEnvelope, CommandOutcome, CompanyFacts, ConversationSummary,
@@ -21,10 +20,6 @@ use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::EventPageQuery;
 use sha2::{Digest as _, Sha256};
 use std::sync::Arc;
-use std::time::Duration;
-
-/// Long enough for a shard to move.
-pub(crate) const CALL_DEADLINE: Duration = Duration::from_secs(15);
 
 /// 32 hexadecimal digits.
 pub(crate) fn hash_fields(fields: &[&[u8]]) -> String {
@@ -95,7 +90,7 @@ impl CourierContext {
         site: &SiteId,
         first_owner: VisitorId,
     ) -> Result<VisitorId, ApiError> {
-        self.store.find_current_owner(site, first_owner).await.map_err(store_error_to_api_error)
+        Ok(self.store.find_current_owner(site, first_owner).await?)
     }
 
     /// `address` is one that the visitor's record may not have yet.
@@ -107,7 +102,7 @@ impl CourierContext {
     ) -> Result<Option<Arc<CompanyFacts>>, ApiError> {
         let mut customer = CustomerFacts::nothing_about(visitor, self.clock.now());
         customer.addresses.extend(address);
-        self.store.find_company_facts(site, &customer).await.map_err(store_error_to_api_error)
+        Ok(self.store.find_company_facts(site, &customer).await?)
     }
 
     pub(crate) async fn is_blocked(&self, site: &SiteId, id: VisitorId) -> Result<bool, ApiError> {

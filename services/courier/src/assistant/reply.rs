@@ -1,0 +1,85 @@
+//! Composes one reply from a transcript: by a fixed rule, with the chat model, or from the articles.
+
+use super::turn::AssistantTurn;
+use frontdesk_core::conversation::AssistantReply;
+use frontdesk_desk_core::assistant::{
+    ArticlePassage, DialogueQuestions, MessageReading, Transcript, join_reply_parts,
+};
+use frontdesk_rpc::ApiError;
+
+impl AssistantTurn<'_> {
+    pub(super) async fn compose_reply(&self) -> Result<AssistantReply, ApiError> {
+        let reading = self.read_latest_text(self.transcript).await?;
+        if let Some(reply) = reading.reply_before_model(self.transcript) {
+            return Ok(reply);
+        }
+        if let Some(reply) = self.decide_with_model().await? {
+            return Ok(reply);
+        }
+
+        let Some(accepted) = reading.accept_offer(self.transcript) else {
+            return self.reply_from_articles(self.transcript, &reading).await;
+        };
+        let reading = self.read_latest_text(&accepted).await?;
+        let mut reply = self.reply_from_articles(&accepted, &reading).await?;
+        // The customer's "yes" was no new question.
+        if let AssistantReply::Answer { is_follow_up, .. } = &mut reply {
+            *is_follow_up = true;
+        }
+        Ok(reply)
+    }
+
+    async fn read_latest_text(&self, transcript: &Transcript) -> Result<MessageReading, ApiError> {
+        self.context.assistant.classify_message(transcript.latest_customer_text().into()).await
+    }
+
+    async fn reply_from_articles(
+        &self,
+        transcript: &Transcript,
+        reading: &MessageReading,
+    ) -> Result<AssistantReply, ApiError> {
+        let Self { context, matching, site, conversation, .. } = *self;
+        let questions = DialogueQuestions::new(transcript, &reading.question);
+        let matched = matching.match_texts(site, conversation, questions.texts_to_match()).await?;
+        if let Some(reply) =
+            reading.reply_to_class(transcript, matched.matches_of(&reading.question))
+        {
+            return Ok(reply);
+        }
+
+        let articles =
+            context.desk.find_articles(&site.id, questions.articles_to_read(&matched)).await?;
+        let plan = questions.plan_reply(&matched, &articles);
+        let mut parts = Vec::new();
+        for passage in &plan.answers {
+            parts.push(self.answer_from_passage(passage).await);
+        }
+        if let Some(best) = plan.offers.first() {
+            let offers = plan
+                .offers
+                .iter()
+                .map(|one| self.cite_section(one.article, one.text, &one.section));
+            let offer = AssistantReply::Offer(offers.collect());
+            parts.push(
+                self.add_action_to_emailed_offer(&offer, best.article, best.text).unwrap_or(offer),
+            );
+        } else if plan.needs_person {
+            parts.push(AssistantReply::HandOver);
+        }
+        Ok(join_reply_parts(transcript, parts))
+    }
+
+    async fn answer_from_passage(&self, passage: &ArticlePassage<'_>) -> AssistantReply {
+        let ArticlePassage { article, text, section, is_follow_up } = passage;
+        let of_action =
+            if *is_follow_up { None } else { self.run_article_action(article, text).await };
+        of_action.unwrap_or_else(|| AssistantReply::Answer {
+            text: section.markdown.clone(),
+            source: Some(self.cite_section(article, text, section)),
+            needs_person: false,
+            needs_no_action: article.needs_no_action,
+            is_follow_up: *is_follow_up,
+            next: None,
+        })
+    }
+}

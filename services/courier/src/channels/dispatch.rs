@@ -1,0 +1,75 @@
+//! Passes each item that a platform has sent to the code for its kind. Each item is safe to repeat,
+//! and one that can never be stored must not hold up the others.
+
+use super::ChannelItem;
+use super::channel::{Channel, ChannelEntry};
+use super::incoming::{PLATFORM_TIME, check_id, count_item};
+use frontdesk_core::conversation::MAX_EMAIL_BYTES;
+use frontdesk_core::limits::Resource;
+use frontdesk_rpc::ApiError;
+use tokio::time::{Instant, timeout_at};
+
+impl Channel {
+    /// After an error, the platform must send all items again. Nobody waits for pulled items, so each
+    /// gets its own time.
+    pub(super) async fn receive_items(
+        &self,
+        items: Vec<ChannelItem>,
+        is_pulled: bool,
+    ) -> Result<(), ApiError> {
+        let start = Instant::now();
+        self.note_time(ChannelEntry::LastReceived).await?;
+        if !items.is_empty() {
+            self.note_genuine_item().await?;
+        }
+
+        for item in items {
+            let deadline = (if is_pulled { Instant::now() } else { start }) + PLATFORM_TIME;
+            match self.receive_item(item, deadline).await {
+                Ok(()) => count_item("handled"),
+                Err(error) if error.is_retryable() => {
+                    count_item("postponed");
+                    return Err(error);
+                }
+                Err(error) => self.log_dropped_item(&error),
+            }
+        }
+        Ok(())
+    }
+
+    async fn receive_item(&self, item: ChannelItem, deadline: Instant) -> Result<(), ApiError> {
+        match item {
+            ChannelItem::Message(message) => {
+                self.receive_or_hold_message(message, deadline).await?
+            }
+            ChannelItem::Echo(echo) if self.is_own_echo(&echo, deadline).await? => {}
+            ChannelItem::Echo(echo) => self.receive_foreign_echo(echo).await?,
+            ChannelItem::Receipt { customer, of, state } => {
+                self.receive_receipt(&customer, &of, &state, deadline).await?
+            }
+            ChannelItem::Removal { customer, id } => self.remove_message(&customer, &id).await?,
+            ChannelItem::Alias { old, new } => {
+                check_id(&new, MAX_EMAIL_BYTES)?;
+                self.receive_alias(&old, &new).await?;
+            }
+            ChannelItem::Number { customer, number } => {
+                check_id(&customer, MAX_EMAIL_BYTES)?;
+                self.identify_recipient(&number, &customer).await?;
+            }
+            ChannelItem::Preference { customer, choice, at } => {
+                self.store_opt_choice(&customer, choice, at).await?;
+            }
+            ChannelItem::Pull { hint } => drop(self.memory.pull_hint.send_replace(hint)),
+            ChannelItem::Acknowledge { ref customer, ref id } => {
+                let answer =
+                    |platform| async move { self.adapter.acknowledge(&platform, id).await };
+                let requester = self.customer_requester(customer);
+                if self.context.budgets.spend_budget(Resource::ButtonAnswers, &requester, 1).is_ok()
+                {
+                    let _only_for_looks = timeout_at(deadline, self.call_platform(answer)).await;
+                }
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,40 @@
+//! An email that has passed the filters for robots and spam, together with its site and its sender.
+
+use super::automatic_email::EmailAuthor;
+use super::parsed_email::ParsedEmail;
+use super::threads::EmailSender;
+use crate::conversations::hash_fields;
+use crate::files::FileNeed;
+use frontdesk_core::conversation::SenderCheck;
+use frontdesk_core::email_address::EmailAddress;
+use frontdesk_core::ids::{ConversationId, VisitorId};
+use frontdesk_core::visitor_ids::derive_visitor_id;
+use frontdesk_desk_core::site::SiteConfig;
+
+/// An email of a person to a site.
+pub(super) struct PersonalEmail<'a> {
+    pub(super) site: &'a SiteConfig,
+    pub(super) email: &'a ParsedEmail,
+    pub(super) from: &'a EmailAddress,
+    pub(super) sender: EmailSender<'a>,
+    pub(super) file_need: FileNeed,
+}
+
+impl PersonalEmail<'_> {
+    /// Each kind of evidence has budgets of its own, so that weak evidence uses up no others. All
+    /// users of a form look alike, so there each thread or new text counts alone. That allows no
+    /// larger flood than typing another address does.
+    pub(super) fn budget_id(&self, thread: Option<ConversationId>) -> VisitorId {
+        let EmailSender { visitor, check, .. } = self.sender;
+        let may_be_form = check == SenderCheck::Relayed
+            || check == SenderCheck::Claimed && self.email.author == EmailAuthor::Person;
+        let share = match thread {
+            // A forged `From` must not use up the replies through links.
+            _ if self.email.is_through_link => "link".to_owned(),
+            _ if !may_be_form => String::new(),
+            Some(thread) => thread.to_string(),
+            None => hash_fields(&[self.email.whole_text.as_bytes()]),
+        };
+        derive_visitor_id(&format!("{visitor} {check:?} {share}"))
+    }
+}

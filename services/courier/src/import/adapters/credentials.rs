@@ -1,0 +1,18 @@
+//! Builds the headers with which the adapters sign in.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use frontdesk_desk_rpc::old_desks::OldDeskCredential;
+
+pub(super) fn header_credential(url: &str, header: &str, value: &str) -> OldDeskCredential {
+    OldDeskCredential { url: url.into(), header: header.into(), value: value.into() }
+}
+
+pub(super) fn bearer_credential(url: &str, token: &str) -> OldDeskCredential {
+    header_credential(url, "authorization", &format!("Bearer {token}"))
+}
+
+pub(super) fn basic_credential(url: &str, user: &str, password: &str) -> OldDeskCredential {
+    let encoded = STANDARD.encode(format!("{user}:{password}"));
+    header_credential(url, "authorization", &format!("Basic {encoded}"))
+}
