@@ -50,6 +50,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .extern_path(".google.protobuf.Timestamp", "crate::protobuf_time::ProtoTimestamp")
         .extern_path(".google.protobuf.Duration", "crate::protobuf_time::ProtoDuration")
         .boxed(".frontdesk.v1.ServerFrame.frame.welcome")
+        .boxed(".frontdesk.v1.EventPush.state")
         .boxed(".frontdesk.v1.Message.ask")
         .boxed(".frontdesk.v1.Message.answer")
         .boxed(".frontdesk.v1.Message.origin")

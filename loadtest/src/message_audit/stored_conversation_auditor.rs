@@ -179,7 +179,12 @@ mod tests {
             let audience = Audience::Public.into();
             let seq = n as u32 + 1;
             let event = Event { seq, audience, body: Some(body), ..Event::default() };
-            auditor.check_event(EventPush { event: Some(event), previous_seq: n as u32 });
+            let previous_seq = n as u32;
+            auditor.check_event(EventPush {
+                event: Some(event),
+                previous_seq,
+                ..Default::default()
+            });
         }
         auditor.finish_audit().0
     }

@@ -25,7 +25,7 @@ pub fn phase_to_client_phase(phase: &ConversationPhase) -> v1::ConversationPhase
     }
 }
 
-fn turn_to_proto(turn: Turn) -> v1::Turn {
+pub(super) fn turn_to_proto(turn: Turn) -> v1::Turn {
     match turn {
         Turn::NothingAsked => v1::Turn::NothingAsked,
         Turn::Assistant { .. } => v1::Turn::Assistant,
@@ -120,7 +120,10 @@ pub fn summary_to_conversation_state(
         offer: None,
         guests: summary.guests.iter().map(participant_to_proto).collect(),
         extra_priority_minutes: if is_staff { summary.extra_priority_minutes } else { 0 },
-        waiting_since: None,
+        waiting_since: summary
+            .customer_waiting_since()
+            .filter(|_| is_staff)
+            .map(timestamp_to_proto),
         warnings: Vec::new(),
         channel: summary.channel.as_deref().filter(|_| is_staff).unwrap_or_default().to_owned(),
         consent: summary.consent.as_ref().filter(|_| is_staff).map(Wire::to_wire),

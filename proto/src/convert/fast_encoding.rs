@@ -152,6 +152,10 @@ pub struct OutgoingEventDelivery<'a> {
     pub encoded_event: &'a [u8],
     /// Set when the event changes who may read.
     pub access_change: Option<&'a ReadAccessChange>,
+    /// The state that the staff gets with the event. May be empty.
+    pub staff_state: &'a [u8],
+    /// The same for the visitor.
+    pub visitor_state: &'a [u8],
     /// Its trace, when it is recorded.
     pub trace_context: Option<TraceContext>,
 }
@@ -181,6 +185,8 @@ pub fn encode_delivery_into(delivery: &OutgoingEventDelivery<'_>, batch: &mut By
         is_staff_only,
         encoded_event,
         access_change,
+        staff_state,
+        visitor_state,
         trace_context,
     } = delivery;
 
@@ -209,6 +215,8 @@ pub fn encode_delivery_into(delivery: &OutgoingEventDelivery<'_>, batch: &mut By
         + readers.len() * bytes_field_len(7, 16)
         + bytes_field_len(8, dismissed.len())
         + bytes_field_len(9, customer.len())
+        + bytes_field_len(10, staff_state.len())
+        + bytes_field_len(11, visitor_state.len())
         + bytes_field_len(12, encoded_trace.len());
 
     let kind_len = message_field_len(1, len);
@@ -225,6 +233,8 @@ pub fn encode_delivery_into(delivery: &OutgoingEventDelivery<'_>, batch: &mut By
     readers.iter().for_each(|reader| write_bytes_field(batch, 7, reader.as_bytes()));
     write_bytes_field(batch, 8, dismissed);
     write_bytes_field(batch, 9, customer);
+    write_bytes_field(batch, 10, staff_state);
+    write_bytes_field(batch, 11, visitor_state);
     write_bytes_field(batch, 12, encoded_trace);
 }
 
@@ -409,6 +419,8 @@ mod tests {
                 is_staff_only: staff_only,
                 encoded_event: &event,
                 access_change: rights.as_ref(),
+                staff_state: &event[..n / 2],
+                visitor_state: &event[..n / 3],
                 trace_context: trace,
             };
 
@@ -429,6 +441,8 @@ mod tests {
                 seq: seq.get(),
                 previous_public_seq: previous_public_seq.get(),
                 staff_only,
+                staff_state: event[..n / 2].to_vec().into(),
+                visitor_state: event[..n / 3].to_vec().into(),
                 encoded_event: event.into(),
                 assigned_agent_id,
                 remaining_reader_ids,

@@ -11,6 +11,7 @@ mod fast_encoding;
 mod field_encoding;
 #[cfg(feature = "next-format")]
 pub mod next_format;
+mod pushed_state;
 mod skills_and_invitations;
 mod summary;
 mod tickets;
@@ -40,6 +41,7 @@ pub use fast_encoding::{
     MessageAcknowledgement, OutgoingEventDelivery, ReadAccessChange, encode_acknowledgement_into,
     encode_delivery_into, encode_event, encode_event_into,
 };
+pub use pushed_state::{build_turn_state, encode_pushed_state, encode_pushed_turn};
 pub use skills_and_invitations::{build_invitation_push, build_mention_push, skills_from_proto};
 pub use summary::{decode_summary, encode_summary};
 pub use tickets::{

@@ -72,7 +72,8 @@ pub fn fuzz_bus_event(bytes: &[u8]) -> bool {
     let decoded = Event::decode(bytes);
     let mut shared = SharedEventEncoder::new(bytes, &mut scratch);
     for format in FORMATS {
-        let encoded_frame = shared.get_or_encode_event(format, previous_seq).map(<[u8]>::to_vec);
+        let encoded_frame =
+            shared.get_or_encode_event(format, previous_seq, &[]).map(<[u8]>::to_vec);
         let Ok(decoded) = &decoded else {
             assert!(
                 encoded_frame.is_none() || format == WireFormat::Protobuf,

@@ -1,14 +1,17 @@
 //! Reads pages of a conversation's events from the journal. Notices when the reader or the shard's
 //! memory is ahead of the journal, which then has lost events.
+//!
+//! A client that reads forwards may have missed a change of the state, so its page brings the state.
 
 use crate::erasure::remove_content_from_page;
 use crate::journal_calls::{journal_error_to_api_error, with_journal_timeout};
 use crate::service::{MAX_PAGE_BYTES, SessionsService};
 use crate::shard::reader_audience;
 use crate::shard_requests::ShardRequest;
+use bytes::Bytes;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
-use frontdesk_proto::convert::disguise_outcome;
+use frontdesk_proto::convert::{disguise_outcome, encode_pushed_state};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::sessions::{
     EventPage, EventPageEntry, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
@@ -21,7 +24,8 @@ impl SessionsService {
         query: EventPageQuery,
     ) -> Result<EventPage, ApiError> {
         let audience = reader_audience(query.principal.as_ref());
-        let summary = self.read_summary(query.conversation, query.principal, false).await?;
+        let read_summary = || self.read_summary(query.conversation, query.principal.clone(), false);
+        let mut summary = read_summary().await?;
         let durable_head = match audience {
             Audience::Public => summary.public_head_seq,
             Audience::Internal => summary.head_seq,
@@ -50,8 +54,21 @@ impl SessionsService {
         }
 
         remove_content_from_page(&mut page, &summary).map_err(journal_error_to_api_error)?;
+        let mut pushed_state = Bytes::new();
+        if let Some(last) = page.records.last()
+            && query.principal.is_some()
+            && !query.backwards
+        {
+            // A commit has finished during the read. The gateway will skip its live events, and
+            // with them their state, so this state must include them.
+            if last.seq > durable_head {
+                summary = read_summary().await?;
+            }
+            pushed_state = encode_pushed_state(&summary, audience);
+        }
+
         let events = page.records.into_iter().map(|r| record_to_page_event(r, audience)).collect();
-        Ok(EventPage { events, has_more: page.has_more })
+        Ok(EventPage { events, has_more: page.has_more, pushed_state })
     }
 
     /// Attaches a gateway, also if the reader's cursor is in the journal but not yet in memory.

@@ -166,6 +166,47 @@ test("the agent unfolds a quotation, gets the original, and replies to all", asy
   await expectAccessible(agent);
 });
 
+test("the customer waits again after a failed reply, in the list and in the open thread", async () => {
+  const { page } = agent;
+  const form = await frontdesk.callAs("supervisor", "CreateConversation", {
+    kind: "FIRST_MESSAGE_KIND_FORM",
+    customer: { name: "Noa Lindqvist", email: "noa@customer.example" },
+    text: "Is the red vase in stock?",
+  });
+  const { conversationId } = form;
+  const readListedWait = async () => {
+    const { conversations } = await frontdesk.callAs("supervisor", "ListConversations", {});
+    return conversations.find((one) => one.conversationId === conversationId).waitingSince;
+  };
+  await pickConversation(agent, "Is the red vase in stock?");
+  await page.getByRole("link", { name: /^Mine/ }).click();
+  // The row of an open thread shows the state that came with the thread's events.
+  const row = page.locator(".conversation-row", { hasText: "Noa Lindqvist" });
+  await row.click();
+  await page.getByRole("log").getByText("Is the red vase in stock?").first().waitFor();
+  const hourglass = row.getByRole("img", { name: "Waiting for an answer" });
+  await hourglass.waitFor();
+  const askedAt = await readListedWait();
+  assert.ok(askedAt);
+
+  await sendAgentMessage(agent, "I will look in the storeroom.");
+  await openEmail("I will look in the storeroom.");
+  await hourglass.waitFor({ state: "detached" });
+  await retryUntilPassing(async () => assert.equal(await readListedWait(), undefined));
+
+  const removeAddresses = [{ address: "noa@customer.example" }];
+  await frontdesk.callAs("supervisor", "UpdateCustomer", { customerId: form.visitor.id, conversationId, removeAddresses });
+  await sendAgentMessage(agent, "Two red vases are left.");
+  await page.getByRole("button", { name: "Send again" }).waitFor();
+
+  await hourglass.waitFor();
+  await retryUntilPassing(async () => assert.equal(await readListedWait(), askedAt));
+  // A later event must not make the open thread disagree with the list.
+  await frontdesk.callAs("supervisor", "CreateNote", { conversationId, text: "I will ask for another address." });
+  await page.getByRole("log").getByText("I will ask for another address.").waitFor();
+  assert.equal(await hourglass.count(), 1);
+});
+
 test("a reply that could not leave is sent again to the corrected address", async () => {
   const form = await frontdesk.callAs("supervisor", "CreateConversation", {
     kind: "FIRST_MESSAGE_KIND_FORM",

@@ -157,7 +157,8 @@ impl ConversationOwner for FakeSessions {
             previous_seq: event.previous_visible_seq(audience),
             encoded_event: encode_event(event),
         });
-        Ok(EventPage { events: page.collect(), has_more: events.len() > limit })
+        let has_more = events.len() > limit;
+        Ok(EventPage { events: page.collect(), has_more, ..Default::default() })
     }
 
     fn send_hint_to_gateways(&self, id: ConversationId, staff_only: bool, encoded_frame: Bytes) {

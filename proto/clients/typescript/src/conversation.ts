@@ -5,7 +5,6 @@ import {
   factsOfSummary,
   otherFactsOfEvent,
   questionFactsOfEvent,
-  summaryFactsOfEvent,
 } from "./chat-facts.js";
 import type {
   ChatState,
@@ -245,8 +244,8 @@ export class Conversation extends Observable {
     if (this.#loadedSeq === Infinity) this.#loadedSeq = headSeq;
     this.#applyReadSeq(isVisitor(this.host.me), visitorReadSeq);
     this.#applyReadSeq(!isVisitor(this.host.me), agentReadSeq);
-    // A reply is handled after the events of its batch, which may be newer.
-    const isCurrent = headSeq >= Math.max(this.#summarySeq, this.#lastSeq());
+    // A reply is handled after the events of its batch, which may have brought a newer summary.
+    const isCurrent = headSeq >= this.#summarySeq;
     if (isCurrent) this.#summarySeq = headSeq;
     this.update({ visitor, reference, ...(isCurrent && factsOfSummary(summary)) });
   }
@@ -258,7 +257,6 @@ export class Conversation extends Observable {
     this.#events.push(event);
     this.update({
       ...(phase === "starting" && { phase: "waiting" }),
-      ...(event.seq > this.#summarySeq && summaryFactsOfEvent(event)),
       ...(event.assigned && phase === "resolved" && { agent: event.assigned.agent }),
       ...otherFactsOfEvent(event),
       ...questionFactsOfEvent(event, question),

@@ -117,14 +117,29 @@ describe("a chat", () => {
       { message: { ask: { kind: "QUESTION_KIND_STARS" as const } } },
     ].map((body, index) => {
       tab.pushEvent(3 + index, body);
-      return `${chat.state.question?.seq ?? "-"}${chat.state.inQuickReplies ? " quick" : ""}`;
+      return chat.state.question?.seq;
     });
-    expect(openSeqs).toEqual(["- quick", "4 quick", "-", "6", "6", "-", "9"]);
+    expect(openSeqs).toEqual([undefined, 4, undefined, 6, 6, undefined, 9]);
   });
 
-  it("derives its state from events and pushes, in snapshots that do not change", async () => {
+  it("takes its state from the server, and never from the events", () => {
+    tab.pushEvent(2, { assistantAsked: {} }, { inQuickReplies: true });
+    tab.pushEvent(3, { assigned: { agent: ALEX } });
+    expect(chat.state).toMatchObject({ phase: "waiting", inQuickReplies: true, agent: undefined });
+
+    // The event is a repeat, but its state is new. An older state then changes nothing.
+    tab.pushEvent(3, {}, { phase: "CONVERSATION_PHASE_INBOX", headSeq: 5 });
+    tab.pushEvent(4, {}, { phase: "CONVERSATION_PHASE_ASSIGNED" });
+    expect(chat.state).toMatchObject({ phase: "inbox", inQuickReplies: undefined });
+  });
+
+  it("has its state and the pushes in snapshots that do not change", async () => {
     const before = chat.state;
-    tab.pushEvent(2, { assigned: { agent: ALEX } });
+    tab.pushEvent(
+      2,
+      { assigned: { agent: ALEX } },
+      { phase: "CONVERSATION_PHASE_ASSIGNED", agent: ALEX },
+    );
     tab.pushEvent(3, { by: ALEX, message: { text: "Hi" } });
     tab.socket.pushFrames({ typing: { conversationId: chat.id, by: ALEX, typing: true } });
     expect(chat.state).toMatchObject({ phase: "assigned", agent: ALEX, unread: 1, typing: ALEX });
@@ -134,7 +149,11 @@ describe("a chat", () => {
     await vi.advanceTimersByTimeAsync(6_000);
     expect(chat.state).toMatchObject({ unread: 0, typing: undefined });
     expect(hasOpenChat("pk")).toBe(true);
-    tab.pushEvent(4, { resolved: { outcome: "OUTCOME_ANSWERED" } });
+    tab.pushEvent(
+      4,
+      { resolved: { outcome: "OUTCOME_ANSWERED" } },
+      { phase: "CONVERSATION_PHASE_RESOLVED" },
+    );
     expect([chat.state.phase, hasOpenChat("pk")]).toEqual(["resolved", false]);
   });
 

@@ -93,10 +93,6 @@ export class Frontdesk extends Observable {
           if (error) this.#emit("error", error);
         },
         onWelcome: (welcome) => this.#handleWelcome(welcome),
-        onEvent: (event) => {
-          if (!event.message && event.conversationId === this.#current.chat?.id)
-            this.#current.save();
-        },
         onConversationState: (summary) => this.#handleSummary(summary),
         onConversationAccessLost: (id) => this.#current.drop(id),
         onRequestRejected: (entry, error) => {

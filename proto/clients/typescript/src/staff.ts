@@ -35,6 +35,7 @@ export type {
   Team,
   TeamRoomHead,
   Token,
+  TurnState,
   TypingPush,
 } from "./generated/schema.js";
 export { FileTransfer } from "./http/file-transfer.js";

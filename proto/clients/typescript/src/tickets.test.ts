@@ -1,6 +1,5 @@
 import { expect, it } from "vitest";
-import { factsOfSummary, summaryFactsOfEvent } from "./chat-facts.js";
-import type { ConversationEvent } from "./generated/schema.js";
+import { factsOfSummary } from "./chat-facts.js";
 import { findMissingFields, findPriority } from "./tickets.js";
 
 it("names the priority that the minutes have reached", () => {
@@ -20,21 +19,13 @@ it("finds the required fields without a value", () => {
   expect(findMissingFields(fields, { order: "4711" })).toEqual([fields[1]]);
 });
 
-it("reads the same turn from a summary and from events", () => {
-  const factsOf = (body: Partial<ConversationEvent>) =>
-    summaryFactsOfEvent({ conversationId: "c", seq: 1, ...body } as ConversationEvent);
-  for (const [wakesOn, customerState] of [
-    ["WAKES_ON_REPLY", "your-turn"],
-    ["WAKES_ON_TIME", "in-progress"],
-  ] as const) {
-    const [snoozed, expected] = [{ wakesOn }, { phase: "snoozed", customerState }];
-    expect(factsOf({ snoozed })).toMatchObject(expected);
-    expect(
-      factsOfSummary({ conversationId: "c", phase: "CONVERSATION_PHASE_SNOOZED", snoozed }),
-    ).toMatchObject(expected);
-  }
-  expect(factsOf({ queued: { queue: "general" } })).toMatchObject({
-    phase: "waiting",
-    customerState: "in-progress",
+it("reads the customer's state and the agent of a snoozed chat from a summary", () => {
+  const assignee = { id: "alex" };
+  const facts = factsOfSummary({
+    conversationId: "c",
+    phase: "CONVERSATION_PHASE_SNOOZED",
+    customerState: "CUSTOMER_STATE_YOUR_TURN",
+    snoozed: { assignee },
   });
+  expect(facts).toMatchObject({ phase: "snoozed", customerState: "your-turn", agent: assignee });
 });

@@ -11,7 +11,7 @@ use crate::follow::{
 };
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_desk_core::inbox::{InboxRow, customer_waiting_since};
+use frontdesk_desk_core::inbox::InboxRow;
 use frontdesk_desk_core::site::SiteConfig;
 use frontdesk_desk_core::work_alerts::next_alert_at;
 use frontdesk_desk_store::desk::{ReportShare, inbox_row_statements, report_share_statements};
@@ -101,7 +101,7 @@ impl InboxWriter {
         for current in call.await.unwrap_or_default() {
             if let Some(item) = items.iter_mut().find(|item| item.row.conversation == current.id) {
                 item.row.unanswered_since = current.request.unanswered_since();
-                item.row.waiting_since = customer_waiting_since(&current);
+                item.row.waiting_since = current.customer_waiting_since();
             }
         }
     }

@@ -176,7 +176,7 @@ pub(crate) async fn load_list_entries(
 pub(crate) fn summary_to_list_entry(summary: &ConversationSummary) -> v1::ConversationState {
     v1::ConversationState {
         preview: summary.preview.to_string(),
-        waiting_since: customer_waiting_since(summary).map(timestamp_to_proto),
+        
         ..summary_to_conversation_state(summary, Audience::Internal)
     }
 }

@@ -3,7 +3,7 @@
 use super::store::{QueuedTaskKind, TaskLease};
 use crate::error::DeskError;
 use crate::feature_deps::FeatureDeps;
-use backon::{BackoffBuilder as _, ExponentialBuilder};
+use frontdesk_runtime::Backoff;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk_core::health::HealthSubject;
 use frontdesk_desk_store::desk::{DeskStoreError, Statement, StoreResult};
@@ -14,7 +14,7 @@ use std::sync::Arc;
 /// A lease thus outlasts a few renewals that fail.
 const RENEWALS_PER_LEASE: u32 = 5;
 /// An administrator or an operator may be waiting for the task, so the pauses stay short.
-const MAX_PAUSE_DOUBLINGS: u32 = 2;
+const LONGEST_PAUSE_IN_LEASES: u32 = 4;
 
 /// The result of a run that has succeeded.
 #[derive(Default)]
@@ -152,12 +152,6 @@ async fn retry_later(deps: &FeatureDeps, lease: &TaskLease, error: &DeskError) {
 }
 
 fn pause_before_retry(lease: &TaskLease) -> Millis {
-    let first = lease.kind.lease;
-    let mut pauses = ExponentialBuilder::new()
-        .with_min_delay(first.to_duration())
-        .without_max_delay()
-        .without_max_times()
-        .build();
-    let doublings = lease.earlier_failures.min(MAX_PAUSE_DOUBLINGS);
-    pauses.nth(doublings as usize).map_or(first, Millis::from)
+    let first = lease.kind.lease.to_duration();
+Backoff::doubling(first, first * LONGEST_PAUSE_IN_LEASES).pause(lease.earlier_failures).into()
 }

@@ -6,10 +6,10 @@
 //! row passes each browser's description to the other. Microphone, camera and screen are negotiated
 //! once.
 //!
-//! The offer, the start and the end are activities in the conversation, from which the workspace
-//! derives the call that it shows. The row is the only state, so any desk can answer the next
-//! request after a crash. Once a minute the desk ends the calls whose pages are gone, and deletes
-//! those that have ended.
+//! The offer, the start and the end are events `VoiceCallChanged` in the conversation, so every
+//! workspace shows the call. The row is the only state, so any desk can answer the next request
+//! after a crash. Once a minute the desk ends the calls whose pages are gone, and deletes those that
+//! have ended.
 
 pub(crate) mod relay;
 mod store;
@@ -21,7 +21,7 @@ use crate::feature_deps::FeatureDeps;
 use crate::passwords::random_characters;
 use crate::settings::RelaySettings;
 use crate::site_records::SiteRecords;
-use frontdesk_core::conversation::{Command, CommandEnvelope};
+use frontdesk_core::conversation::CommandEnvelope;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::time::Timestamp;
@@ -154,7 +154,7 @@ impl VoiceCallKeeper<'_> {
     async fn sweep_calls(&self) -> Result<(), DeskError> {
         for (call, _) in self.desk.store.list_due_calls(self.now).await? {
             if call.end.is_some() {
-                self.record_activities(&call).await?;
+                self.record_call_steps(&call).await?;
                 self.desk.store.delete_call(hash_secret(&call.agent.secret)).await?;
             } else {
                 self.change_call(&call.agent.secret, |call| call.end_if_overdue(self.now)).await?;
@@ -180,9 +180,9 @@ impl VoiceCallKeeper<'_> {
             }
 
             // After a failure, the next report or the sweep tries again.
-            let activity_count = call.list_activities().len();
-            if call.recorded < activity_count && self.record_activities(&call).await.is_ok() {
-                call.recorded = activity_count;
+            let step_count = call.commands_after_offer().len();
+            if call.recorded < step_count && self.record_call_steps(&call).await.is_ok() {
+                call.recorded = step_count;
                 store.replace_call(&call, version + u64::from(is_changed)).await?;
             }
             return Ok(call);
@@ -190,10 +190,9 @@ impl VoiceCallKeeper<'_> {
         Err(DeskError::Unavailable("the call changes too often".into()))
     }
 
-    async fn record_activities(&self, call: &VoiceCallState) -> Result<(), ApiError> {
-        for activity in call.list_activities().into_iter().skip(call.recorded) {
+    async fn record_call_steps(&self, call: &VoiceCallState) -> Result<(), ApiError> {
+        for command in call.commands_after_offer().into_iter().skip(call.recorded) {
             let origin = Origin::System;
-            let command = Command::RecordActivity(Box::new(activity));
             let envelope = CommandEnvelope { conversation: call.conversation, origin, command };
             let submitted = self.sessions.submit_command(envelope);
             match with_deadline(JOURNAL_DEADLINE, "sessions", submitted).await {

@@ -381,6 +381,11 @@ fn describe_desk_event(body: &EventBody, author: &str) -> String {
     match body {
         EventBody::SubjectChanged(b) => format!("Subject: {}", b.subject),
         EventBody::VoiceTranscribed(b) => format!("Voice message: {}", b.text),
+        EventBody::VoiceCallChanged(b) if !b.end_reason.is_empty() => {
+            format!("The call ended: {}", name_in_words(&b.end_reason))
+        }
+        EventBody::VoiceCallChanged(b) if b.is_accepted => "The call began".to_owned(),
+        EventBody::VoiceCallChanged(_) => "A call was offered".to_owned(),
         EventBody::BlindCopiesSent(b) => format!("Bcc: {}", b.addresses.join(" ")),
         EventBody::PagesVisited(b) => format!("the visitor opened {}", b.urls.join(" ")),
         EventBody::TranscriptRequested(b) => format!("transcript requested for {}", b.email),

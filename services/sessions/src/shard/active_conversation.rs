@@ -6,6 +6,7 @@ use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{Conversation, ConversationSummary, Event, EventBody};
 use frontdesk_core::ids::{AgentId, Seq, VisitorId};
 use frontdesk_proto::convert::{ReadAccessChange, encode_event_into};
+use frontdesk_proto::v1::TurnState;
 use frontdesk_store::journal::{DedupKey, Record};
 use frontdesk_telemetry::traces::Span;
 use std::collections::VecDeque;
@@ -106,6 +107,8 @@ pub(super) struct PendingAppend {
     pub(super) events: Vec<EncodedEvent>,
     pub(super) deferred_replies: Vec<DeferredReply>,
     pub(super) summary: Option<Arc<ConversationSummary>>,
+    /// The turn after these events. Later appends may have changed the conversation's by now.
+    pub(super) turn_state: TurnState,
     /// Set when the append has finished: `true` when it is durable.
     pub(super) is_durable: Option<bool>,
 }

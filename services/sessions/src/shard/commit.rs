@@ -5,6 +5,7 @@ use super::active_conversation::{AppendRejection, PendingAppend, Uncommitted};
 use super::append_in_flight::{AppendInFlight, FinishedAppend};
 use super::journal_limits::{JOURNAL_TIMEOUT, MAX_LATE_APPENDS};
 use super::shard_state::Shard;
+use super::state_push::CommittedState;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_store::journal::AppendOutcome;
 use frontdesk_telemetry::slow_steps::MessageStep;
@@ -101,7 +102,9 @@ impl Shard {
         MessageStep::JournalCommit.report_if_slow(duration, ("conversation", id));
         self.statistics.record_commit(id, duration, self.turn_started_at);
         append.events.iter().for_each(|e| self.deps.first_records.keep_record(id, &e.record));
-        self.queue_events_for_gateways(id, &append.events);
+        let turn = CommittedState::OnlyTurn(append.turn_state);
+        let state = append.summary.as_deref().map_or(turn, CommittedState::Whole);
+        self.queue_events_for_gateways(id, &append.events, state);
         self.queue_courier_notice(id, &append.events, append.summary.as_deref());
         if let Some(summary) = append.summary {
             self.deps.notifier.queue_changed_summary(summary, &self.deps.metrics);

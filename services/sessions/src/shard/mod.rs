@@ -26,6 +26,7 @@ mod restart;
 mod run_requests;
 mod shard_state;
 mod snapshots;
+mod state_push;
 mod submit;
 mod sweep;
 mod trace_spans;

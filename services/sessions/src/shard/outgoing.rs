@@ -3,6 +3,7 @@
 
 use super::active_conversation::EncodedEvent;
 use super::shard_state::Shard;
+use super::state_push::{CommittedState, StatePush};
 use super::trace_spans;
 use crate::shard_requests::ReadersToDetach;
 use bytes::Bytes;
@@ -25,13 +26,16 @@ impl Shard {
         &mut self,
         id: ConversationId,
         events: &[EncodedEvent],
+        state: CommittedState<'_>,
     ) {
         let Some(gateways) = self.attached_gateways.get(&id) else { return };
         if self.deps.settings.announce_event_numbers && !events.is_empty() {
             self.remaining_beacons.insert(id, BEACONS_PER_CHANGE);
         }
 
-        for EncodedEvent { record, access_change, trace } in events {
+        let staff_push = StatePush::for_staff(events, state);
+        let visitor_push = StatePush::for_visitor(events, state);
+        for (index, EncodedEvent { record, access_change, trace }) in events.iter().enumerate() {
             let trace = trace
                 .as_deref()
                 .map(|trace| trace_spans::record_publish_span(*trace, gateways.len()));
@@ -42,6 +46,8 @@ impl Shard {
                 is_staff_only: record.audience == Audience::Internal,
                 encoded_event: &record.payload,
                 access_change: access_change.as_deref(),
+                staff_state: staff_push.bytes_for_event(index),
+                visitor_state: visitor_push.bytes_for_event(index),
                 trace_context: trace,
             };
             for gateway in gateways {

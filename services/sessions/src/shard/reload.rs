@@ -7,6 +7,7 @@ use super::active_conversation::{
 use super::journal_limits::{JOURNAL_TIMEOUT, MAX_LOADS_IN_FLIGHT};
 use super::load::{LoadResult, LoadedConversation, StoredMessagesByKey, UnsettledAppends};
 use super::shard_state::Shard;
+use super::state_push::CommittedState;
 use crate::actor_map::ActorState;
 use crate::shard_requests::{DeferredReply, PendingCommand, ShardRequest};
 use frontdesk_core::conversation::CommandOutcome;
@@ -253,9 +254,9 @@ impl Shard {
         if events.is_empty() {
             return;
         }
-        self.queue_events_for_gateways(id, events);
         if let Some(conversation) = self.actors.get(id).and_then(|r| r.conversation.as_ref()) {
             let summary = conversation.summary();
+            self.queue_events_for_gateways(id, events, CommittedState::Whole(&summary));
             self.queue_courier_notice(id, events, Some(&summary));
             self.deps.notifier.queue_changed_summary(Arc::new(summary), &self.deps.metrics);
         }

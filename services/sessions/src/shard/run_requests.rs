@@ -249,7 +249,10 @@ fn requires_absent_visitor(pending_command: &PendingCommand) -> bool {
 fn repeats_activity_in(events: &[EncodedEvent], request: &ShardRequest) -> bool {
     let ShardRequest::Command(pending_command) = request else { return false };
     let command = &pending_command.envelope.command;
-    matches!(command, Command::RecordActivity(_) | Command::RecordDelivery(_)) && {
+    matches!(
+        command,
+        Command::RecordActivity(_) | Command::RecordDelivery(_) | Command::RecordVoiceCall { .. }
+    ) && {
         let key = pending_command.dedup_key();
         events.iter().any(|event| event.record.dedup_key == key)
     }

@@ -6,6 +6,7 @@ use super::shard_state::Shard;
 use super::trace_spans::start_commit_spans;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_store::journal::Append;
+use frontdesk_proto::convert::build_turn_state;
 use std::sync::Arc;
 
 impl Shard {
@@ -53,6 +54,7 @@ impl Shard {
             events,
             deferred_replies,
             summary,
+            turn_state: build_turn_state(conversation),
             is_durable: None,
         });
     }

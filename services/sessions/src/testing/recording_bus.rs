@@ -8,7 +8,7 @@ use frontdesk_bus::{Bus, LocalBus, PublishOutcome, Subscription};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, NodeId};
 use frontdesk_proto::internal::delivery::Kind;
-use frontdesk_proto::internal::{DeliveryBatch, HeadBeacon, HintDelivery};
+use frontdesk_proto::internal::{DeliveryBatch, EventDelivery, HeadBeacon, HintDelivery};
 use frontdesk_rpc::ApiError;
 use frontdesk_rpc::api::routing::ConversationObserver;
 use prost::Message as _;
@@ -19,6 +19,7 @@ use uuid::Uuid;
 struct RecordedDeliveries {
     /// Events in the order in which they were published.
     events: Vec<(NodeId, ConversationId, u32)>,
+    event_deliveries: Vec<EventDelivery>,
     hints: Vec<HintDelivery>,
     beacons: Vec<(NodeId, HeadBeacon)>,
     /// The last event that was left after each loss.
@@ -42,6 +43,10 @@ impl RecordingBus {
         let deliveries = self.deliveries.lock().unwrap();
         let matching = deliveries.events.iter().filter(|(to, of, _)| to == gateway && *of == id);
         matching.map(|(_, _, seq)| *seq).collect()
+    }
+
+    pub(crate) fn published_events(&self) -> Vec<EventDelivery> {
+        self.deliveries.lock().unwrap().event_deliveries.clone()
     }
 
     pub(crate) fn published_hints(&self) -> Vec<HintDelivery> {
@@ -88,6 +93,7 @@ impl Bus for RecordingBus {
                         deliveries.premature_events.push(format!("{id} {}", event.seq));
                     }
                     deliveries.events.push((gateway.clone(), id, event.seq));
+                    deliveries.event_deliveries.push(event);
                 }
                 Kind::Hint(hint) => deliveries.hints.push(hint),
                 Kind::HeadBeacon(beacon) => deliveries.beacons.push((gateway.clone(), beacon)),

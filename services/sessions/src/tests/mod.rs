@@ -13,5 +13,6 @@ mod proptests;
 mod rejected_appends;
 mod site_rules;
 mod sqlite;
+mod state_push;
 mod trace_spans;
 mod visitor_presence;

@@ -5,7 +5,6 @@ import logging
 import uuid
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass, replace
-from functools import reduce
 from urllib.parse import quote
 
 from . import schema
@@ -21,6 +20,7 @@ log = logging.getLogger("frontdesk")
 REPLY_ID_PREFIX = "re-"
 # Missing events may still be on their way for this long.
 GAP_SECONDS = 0.1
+QUEUED_PHASES = (ConversationPhase.WAITING, ConversationPhase.OFFERED)
 
 
 @dataclass(frozen=True)
@@ -59,9 +59,8 @@ class Chat:
         self.id: str = conversation_id
         """The UUID of the conversation."""
         self.state: ConversationState = ConversationState(conversation_id=conversation_id)
-        """The state at the last subscription. Later events update its phase, queue, agent, tags,
-        queue position, snoozing, customer state, fields and due times. The phase is `UNSPECIFIED`
-        until the server has answered."""
+        """The newest state that the server has sent. It may be ahead of the events that you have
+        read. The phase is `UNSPECIFIED` until the server has answered."""
         self._session = session
         self._log = EventLog(conversation_id)
         self._own_message_ids: set[str] = set()
@@ -298,19 +297,28 @@ class Chat:
 
     def _handle_state(self, state: ConversationState) -> None:
         if state.head_seq >= self.state.head_seq:
-            # Events may have overtaken the state.
-            later_events = (event for event in self._log.transcript if event.seq > state.head_seq)
-            self.state = reduce(apply_event, later_events, state)
+            # The position has pushes of its own, so the state in an event's push lacks it.
+            if state.phase in QUEUED_PHASES and not state.queue_position:
+                state = replace(state, queue_position=self.state.queue_position)
+            self.state = state
         self._log.expect_seq(state.head_seq)
         self._handle_change()
 
     def _handle_event(self, push: schema.EventPush) -> None:
+        if push.state:
+            self._handle_state(push.state)
         for event in self._log.add_push(push):
             if event.message and event.by and not self._is_from_other_side(event.by):
                 self._record_answer(event.seq, event.by, event.message.client_msg_id)
-            if event.seq > self.state.head_seq:
-                self.state = apply_event(self.state, event)
+            self._advance_head(event)
+        if (turn := push.turn_state) and push.event and push.event.seq >= self.state.head_seq:
+            self.state = replace(self.state, turn=turn.turn, waiting_since=turn.waiting_since)
         self._handle_change()
+
+    def _advance_head(self, event: schema.Event) -> None:
+        """Each change brings a state, so the present one still holds after a later event."""
+        if self.state.phase != ConversationPhase.UNSPECIFIED and event.seq > self.state.head_seq:
+            self.state = replace(self.state, head_seq=event.seq, last_event_at=event.at)
 
     def _record_answer(self, seq: int, sender: schema.Participant, message_id: str) -> None:
         is_own = sender.id == self._session.participant.id
@@ -332,58 +340,3 @@ class Chat:
             self._is_finished, self._failure = True, failure
             self._following.cancel()
             self._changed.notify()
-
-
-def apply_event(state: ConversationState, event: schema.Event) -> ConversationState:
-    """Leaves a state alone that the server has not sent yet."""
-    if state.phase == ConversationPhase.UNSPECIFIED:
-        return state
-    state = apply_ticket_event(replace(state, head_seq=event.seq, last_event_at=event.at), event)
-    state = replace(state, assignee=find_assignee(state, event))
-    if event.moved_to_inbox:
-        phase, queue = ConversationPhase.INBOX, event.moved_to_inbox.queue
-        return replace(state, phase=phase, queue=queue, agent=None, queue_position=None)
-    if event.queue_changed:
-        return replace(state, queue=event.queue_changed.queue)
-    if event.snoozed:
-        return replace(state, phase=ConversationPhase.SNOOZED, agent=None, queue_position=None)
-    if event.assigned:
-        agent = event.assigned.agent
-        return replace(state, phase=ConversationPhase.ASSIGNED, agent=agent, queue_position=None)
-    if event.queued:
-        return replace(state, phase=ConversationPhase.WAITING, agent=None, queue=event.queued.queue)
-    if event.released or event.offer_ended:
-        return replace(state, phase=ConversationPhase.WAITING, agent=None)
-    if event.offered:
-        return replace(state, phase=ConversationPhase.OFFERED)
-    if event.resolved:
-        return replace(state, phase=ConversationPhase.RESOLVED, agent=None, queue_position=None)
-    if event.tags_changed:
-        return replace(state, tags=event.tags_changed.tags)
-    return state
-
-
-def find_assignee(state: ConversationState, event: schema.Event) -> schema.Participant | None:
-    if event.assignee_changed:
-        return event.assignee_changed.assignee
-    if event.released and event.released.reason != schema.ReleasedReason.AGENT_LOST:
-        return None
-    return event.assigned.agent if event.assigned else state.assignee
-
-
-def apply_ticket_event(state: ConversationState, event: schema.Event) -> ConversationState:
-    turn = schema.CustomerState
-    if event.snoozed:
-        awaits_reply = event.snoozed.wakes_on == schema.WakesOn.REPLY
-        customer_state = turn.YOUR_TURN if awaits_reply else turn.IN_PROGRESS
-        return replace(state, snoozed=event.snoozed, customer_state=customer_state)
-    if event.queued or event.moved_to_inbox or event.assigned or event.reopened:
-        return replace(state, snoozed=None, customer_state=turn.IN_PROGRESS)
-    if event.resolved:
-        return replace(state, snoozed=None, customer_state=turn.RESOLVED, due_times=())
-    if event.due_times_changed:
-        return replace(state, due_times=event.due_times_changed.due_times)
-    if event.fields_changed:
-        fields = {**state.fields, **event.fields_changed.values}
-        return replace(state, fields={name: value for name, value in fields.items() if value})
-    return state

@@ -88,7 +88,9 @@ mod tests {
     fn pass_events(readers: &mut ChatReaders, seqs: impl IntoIterator<Item = u32>) {
         for seq in seqs {
             let event = Event { conversation_id: "c".into(), seq, ..Event::default() };
-            assert!(readers.pass_event(&EventPush { event: Some(event), previous_seq: seq - 1 }));
+            let push =
+                EventPush { event: Some(event), previous_seq: seq - 1, ..Default::default() };
+            assert!(readers.pass_event(&push));
         }
     }
 

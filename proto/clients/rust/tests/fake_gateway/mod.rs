@@ -106,7 +106,7 @@ pub(crate) fn message_event_frame(
         body: Some(Body::Message(body)),
         ..Event::default()
     };
-    Frame::Event(EventPush { event: Some(event), previous_seq })
+    Frame::Event(EventPush { event: Some(event), previous_seq, ..Default::default() })
 }
 
 enum FakeGatewayOutput {

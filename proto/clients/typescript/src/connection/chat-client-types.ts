@@ -5,6 +5,7 @@ import type {
   ConversationEvent,
   ConversationState,
   ServerFrame,
+  TurnState,
   Welcome,
 } from "../generated/schema.js";
 import type { ConnectionOptions, ConnectionState } from "./connection-types.js";
@@ -26,9 +27,17 @@ export interface ChatClientHandlers {
   /** `error` is present when the client has stopped. */
   onConnectionState(state: ConnectionState, error?: Rejected): void;
   onWelcome(welcome: Welcome): void;
-  /** Called once for each event of each followed conversation, in order of seq. */
-  onEvent(event: ConversationEvent): void;
-  onConversationState(state: ConversationState): void;
+  /**
+   * Called once for each event of each followed conversation, in order of seq. The staff gets
+   * `turnState` with the events that change nothing else of the state.
+   */
+  onEvent(event: ConversationEvent, turnState?: TurnState): void;
+  /**
+   * Called after a subscription, and before the events that have changed the state. The second kind
+   * has `comesWithEvent`, and lacks the members that `EventPush.state` names. Keep the state with
+   * the highest `headSeq`.
+   */
+  onConversationState(state: ConversationState, comesWithEvent?: boolean): void;
   /** The server no longer shows this conversation to this person. */
   onConversationAccessLost(conversationId: string): void;
   /** All events will be sent again from the first. Remove those already shown. */

@@ -4,7 +4,13 @@
 // outgoing messages.
 
 import { ConnectionLostError, HttpError, Rejected } from "../errors.js";
-import type { ConversationEvent, Participant, ServerFrame, Welcome } from "../generated/schema.js";
+import type {
+  ConversationEvent,
+  Participant,
+  ServerFrame,
+  TurnState,
+  Welcome,
+} from "../generated/schema.js";
 import { isSamePerson } from "../messages.js";
 import { parseDurationMs, parseTimestampMs, restartTimer, type Timer } from "../times.js";
 import type { ClientRequest, EventCursor } from "../wire/client-requests.js";
@@ -63,7 +69,7 @@ export class ChatClient {
       ...handlers,
       sendRequest,
       random,
-      onEvent: (event) => this.#handleEvent(event),
+      onEvent: (event, turnState) => this.#handleEvent(event, turnState),
       followNewConversations: options.followNewConversations ?? false,
     });
     this.outbox = new Outbox({
@@ -339,8 +345,8 @@ export class ChatClient {
     else if (!this.#isDialing) this.#scheduleConnect(parseDurationMs(frame.reconnect.delay, 0));
   }
 
-  #handleEvent(event: ConversationEvent): void {
-    this.#options.handlers.onEvent(event);
+  #handleEvent(event: ConversationEvent, turnState: TurnState | undefined): void {
+    this.#options.handlers.onEvent(event, turnState);
     const { clientMsgId } = event.message ?? event.note ?? event.whisper ?? {};
     // Another participant may have chosen the same id.
     if (clientMsgId && isSamePerson(event.by, this.#me))

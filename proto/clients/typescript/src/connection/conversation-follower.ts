@@ -88,15 +88,17 @@ export class ConversationFollower {
   }
 
   receiveEvent(push: EventPush): void {
-    const { event } = push;
+    const { event, state } = push;
     const cursor = this.#cursors.get(event.conversationId);
     if (!cursor) {
       // The subscription sends this event again, after the earlier ones.
       if (this.#options.followNewConversations) this.followConversation(event.conversationId, 0);
       return;
     }
+    // Even a repeated event may bring the state of the new events behind it.
+    if (state) this.receiveConversationState(state, true);
     const result = cursor.advanceToEvent(push);
-    if (result === "apply") this.#options.onEvent(event);
+    if (result === "apply") this.#options.onEvent(event, push.turnState);
     if (result !== "gap") return;
     this.expectEvent(event.conversationId, event.seq);
     if (!cursor.isSubscribing) void this.#subscribeToConversation(event.conversationId);
@@ -114,13 +116,13 @@ export class ConversationFollower {
   }
 
   /** Handles a conversation's state from a reply or a push. */
-  receiveConversationState(state: ConversationState): void {
+  receiveConversationState(state: ConversationState, comesWithEvent?: boolean): void {
     const cursor = this.#cursors.get(state.conversationId);
     if (cursor) {
       cursor.isConfirmed = true;
       this.expectEvent(state.conversationId, Math.max(cursor.headSeq, state.headSeq ?? 0));
     }
-    this.#options.onConversationState(state);
+    this.#options.onConversationState(state, comesWithEvent);
   }
 
   /** Handles an error push. Errors that do not concern a followed conversation are ignored. */

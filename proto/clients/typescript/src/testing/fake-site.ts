@@ -3,7 +3,7 @@
 import { vi } from "vitest";
 import { Frontdesk } from "../frontdesk.js";
 import type { FrontdeskOptions, Warning } from "../frontdesk-types.js";
-import type { ConversationEvent, Welcome } from "../generated/schema.js";
+import type { ConversationEvent, ConversationState, Welcome } from "../generated/schema.js";
 import { acceptClient, FakeChatServer, runPendingPromises } from "./fake-chat-server.js";
 
 export const TOKEN_LIFETIME_MS = 3_600_000;
@@ -142,10 +142,16 @@ export class FakeTab {
     return started;
   }
 
-  pushEvent(seq: number, body: Partial<ConversationEvent>): void {
+  /** `newState` is the whole state, if the event has changed it. */
+  pushEvent(
+    seq: number,
+    body: Partial<ConversationEvent>,
+    newState?: Partial<ConversationState>,
+  ): void {
     const conversationId = this.desk.state.chat?.id ?? "";
     const event = { conversationId, seq, at: new Date().toISOString(), ...body };
-    this.socket.pushFrames({ event: { event, previousSeq: seq - 1 } });
+    const state = newState && { conversationId, headSeq: seq, ...newState };
+    this.socket.pushFrames({ event: { event, previousSeq: seq - 1, ...(state && { state }) } });
   }
 }
 

@@ -4,7 +4,6 @@
 use super::Handlers;
 use super::conversation_changes::{admit_change, create_message, submit_command};
 use crate::api::calls::{Call, PublicCall};
-use frontdesk_core::conversation::Command;
 use frontdesk_core::limits::Resource;
 use frontdesk_desk_core::identity::open_sign_ins::TokenOrigin;
 use frontdesk_proto::v1;
@@ -42,8 +41,7 @@ async fn offer_call(
             desk.withdraw_call(&state.agent.secret).await?;
         }
         sent?;
-        let offer = state.build_activity("call_offered", &[], "A call was offered");
-        submit_command(&call, id, Command::RecordActivity(offer.into())).await?;
+        submit_command(&call, id, state.command_for_offer()).await?;
     }
     Ok(v1::OfferCallResponse { secret: state.agent.secret })
 }

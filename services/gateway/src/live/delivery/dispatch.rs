@@ -130,6 +130,8 @@ fn deliver_event(shared: &Arc<LiveState>, event: &EventDelivery) -> Option<Deliv
         previous_public_seq: Seq::new(event.previous_public_seq),
         is_staff_only: event.staff_only,
         encoded_event: &event.encoded_event,
+        staff_state: &event.staff_state,
+        visitor_state: &event.visitor_state,
         access_change: decode_read_access_change(event),
         trace: event.trace.as_ref().and_then(trace_context_from_proto),
     });

@@ -11,6 +11,10 @@
 //! event follows 9, the gateway reads everything after 7 from the journal. A client may therefore
 //! resume from any `seq`, at any time and on any gateway.
 //!
+//! An event that changes the conversation's state carries the new state, and so does each page of
+//! missed events. `sessions` encodes it for each audience (`shard/state_push.rs`), and the gateway
+//! only appends it to the event's frame.
+//!
 //! A lost last event leaves no gap that a reader could see. So the owner follows each change with
 //! three reminders that carry the conversation's latest `seq`. When the bus itself reports a loss,
 //! `loss_recovery` compares the cursors with the heads, while live delivery continues.

@@ -29,6 +29,8 @@ const TAG_PREVIOUS_SEQ: u8 = 0x10;
 
 const JSON_BATCH_START: &[u8] = b"{\"frames\":[";
 const JSON_BATCH_END: &[u8] = b"]}";
+/// Closes the `EventPush` and its `ServerFrame`.
+const JSON_EVENT_FRAME_END: &[u8] = b"}}";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum WireFormat {
@@ -95,30 +97,43 @@ pub(crate) fn encode_frame(format: WireFormat, frame: &v1::ServerFrame) -> Bytes
     }
 }
 
-/// Appends a durable event as an encoded frame. `event` is an encoded `v1::Event`; for Protobuf it
-/// is copied unchanged. Returns `None` when it cannot be decoded (JSON only).
-fn append_event_frame(
-    format: WireFormat,
-    event: &[u8],
-    previous_seq: u32,
-    out: &mut Vec<u8>,
-) -> Option<()> {
-    match format {
-        WireFormat::Protobuf => append_protobuf_event_frame(event, previous_seq, out),
-        WireFormat::Json => {
-            let event = v1::Event::decode(event).ok()?;
-            let push = v1::EventPush { event: Some(event), previous_seq };
-            let frame = build_push_frame(v1::server_frame::Frame::Event(push));
-            out.extend_from_slice(&encode_frame(format, &frame));
-        }
-    }
+/// Appends a durable event as a frame in JSON. `event` is an encoded `v1::Event`. Returns `None`
+/// when it cannot be decoded.
+fn append_json_event_frame(event: &[u8], previous_seq: u32, out: &mut Vec<u8>) -> Option<()> {
+    let event = Some(v1::Event::decode(event).ok()?);
+    let push = v1::EventPush { event, previous_seq, ..Default::default() };
+    let frame = build_push_frame(v1::server_frame::Frame::Event(push));
+    out.extend_from_slice(&encode_frame(WireFormat::Json, &frame));
     Some(())
 }
 
-fn append_protobuf_event_frame(event: &[u8], previous_seq: u32, out: &mut Vec<u8>) {
+/// Appends a copy of the JSON frame at `event_frame`, with the members of `state` added to its push.
+/// The visitor and the staff get different states, and so still share the costly JSON of the event.
+fn append_json_frame_with_state(
+    event_frame: Range<usize>,
+    state: &[u8],
+    out: &mut Vec<u8>,
+) -> Option<()> {
+    let state = serde_json::to_vec(&v1::EventPush::decode(state).ok()?).ok()?;
+    let members = state.strip_prefix(b"{")?.strip_suffix(b"}")?;
+    let open_length = out[event_frame.clone()].strip_suffix(JSON_EVENT_FRAME_END)?.len();
+
+    out.extend_from_within(event_frame.start..event_frame.start + open_length);
+    // The state of a newer version may have only fields that this one does not know.
+    if !members.is_empty() {
+        out.push(b',');
+        out.extend_from_slice(members);
+    }
+    out.extend_from_slice(JSON_EVENT_FRAME_END);
+    Some(())
+}
+
+/// Copies the encoded event and the encoded state unchanged.
+fn append_protobuf_event_frame(event: &[u8], previous_seq: u32, state: &[u8], out: &mut Vec<u8>) {
+    let event_len = 1 + encoded_len_varint(event.len() as u64) + event.len();
     let previous_seq_len =
         if previous_seq == 0 { 0 } else { 1 + encoded_len_varint(u64::from(previous_seq)) };
-    let push_len = 1 + encoded_len_varint(event.len() as u64) + event.len() + previous_seq_len;
+    let push_len = event_len + previous_seq_len + state.len();
     let frame_len = TAG_EVENT.len() + encoded_len_varint(push_len as u64) + push_len;
     out.reserve(1 + encoded_len_varint(frame_len as u64) + frame_len);
     out.push(TAG_FRAMES);
@@ -132,6 +147,7 @@ fn append_protobuf_event_frame(event: &[u8], previous_seq: u32, out: &mut Vec<u8
         out.push(TAG_PREVIOUS_SEQ);
         encode_varint(u64::from(previous_seq), out);
     }
+    out.extend_from_slice(state);
 }
 
 /// Appends the acknowledgement of a message as an encoded frame.
@@ -178,21 +194,22 @@ impl<'a> SharedPushEncoder<'a> {
     }
 }
 
-/// A durable event for several connections. It is encoded at most once per format and
-/// `previous_seq`.
+/// A durable event for several connections. It is encoded at most once per format,
+/// `previous_seq` and state.
 pub(crate) struct SharedEventEncoder<'a> {
     event: &'a [u8],
     /// The encoded frames, one after the other.
     encoded_frames: &'a mut Vec<u8>,
-    /// Two formats, each with the `previous_seq` of visitors and that of staff.
-    cached_frames: [Option<CachedFrameRange>; 4],
+    /// Both formats for visitors and for staff, and the two frames in JSON without their state.
+    cached_frames: [Option<CachedFrameRange<'a>>; 6],
 }
 
 /// The position of an encoded frame.
 #[derive(Clone)]
-struct CachedFrameRange {
+struct CachedFrameRange<'a> {
     format: WireFormat,
     previous_seq: u32,
+    state: &'a [u8],
     range: Range<usize>,
 }
 
@@ -203,25 +220,52 @@ impl<'a> SharedEventEncoder<'a> {
         Self { event, encoded_frames: scratch, cached_frames: Default::default() }
     }
 
-    /// Returns `None` when the event cannot be decoded.
+    /// `state` is an encoded `v1::EventPush` with only the reader's state, and may be empty. Returns
+    /// `None` when it or the event cannot be decoded.
     pub(crate) fn get_or_encode_event(
         &mut self,
         format: WireFormat,
         previous_seq: u32,
+        state: &'a [u8],
     ) -> Option<&[u8]> {
-        let mut cached_frames = self.cached_frames.iter().flatten();
-        if let Some(CachedFrameRange { range, .. }) =
-            cached_frames.find(|m| m.format == format && m.previous_seq == previous_seq)
-        {
-            return Some(&self.encoded_frames[range.clone()]);
+        let range = self.find_or_append_frame(format, previous_seq, state)?;
+        Some(&self.encoded_frames[range])
+    }
+
+    fn find_or_append_frame(
+        &mut self,
+        format: WireFormat,
+        previous_seq: u32,
+        state: &'a [u8],
+    ) -> Option<Range<usize>> {
+        let is_wanted = |frame: &&CachedFrameRange<'_>| {
+            frame.format == format && frame.previous_seq == previous_seq && frame.state == state
+        };
+        if let Some(frame) = self.cached_frames.iter().flatten().find(is_wanted) {
+            return Some(frame.range.clone());
         }
-        let start = self.encoded_frames.len();
-        append_event_frame(format, self.event, previous_seq, self.encoded_frames)?;
+
+        let mut start = self.encoded_frames.len();
+        match format {
+            WireFormat::Protobuf => {
+                append_protobuf_event_frame(self.event, previous_seq, state, self.encoded_frames);
+            }
+            WireFormat::Json if state.is_empty() => {
+                append_json_event_frame(self.event, previous_seq, self.encoded_frames)?;
+            }
+            WireFormat::Json => {
+                let event_frame = self.find_or_append_frame(format, previous_seq, &[])?;
+                start = self.encoded_frames.len();
+                append_json_frame_with_state(event_frame, state, self.encoded_frames)?;
+            }
+        }
+
         let range = start..self.encoded_frames.len();
         if let Some(free_slot) = self.cached_frames.iter_mut().find(|m| m.is_none()) {
-            *free_slot = Some(CachedFrameRange { format, previous_seq, range: range.clone() });
+            *free_slot =
+                Some(CachedFrameRange { format, previous_seq, state, range: range.clone() });
         }
-        Some(&self.encoded_frames[range])
+        Some(range)
     }
 }
 

@@ -49,6 +49,7 @@ fn joined_frames_are_a_valid_batch() {
         build_push_frame(Frame::Event(v1::EventPush {
             event: Some(test_event(300)),
             previous_seq: 298,
+            ..Default::default()
         })),
     ];
     for format in FORMATS {
@@ -59,14 +60,28 @@ fn joined_frames_are_a_valid_batch() {
 
 #[test]
 fn hand_written_event_encoding_matches_prost() {
+    let event = test_event(5).encode_to_vec();
+    let state = v1::ConversationState { subject: "}}".repeat(100), ..Default::default() };
+    let turn_state = v1::TurnState { turn: v1::Turn::Team.into(), waiting_since: None };
+    let additions = [
+        v1::EventPush::default(),
+        v1::EventPush { state: Some(Box::new(state)), ..Default::default() },
+        v1::EventPush { turn_state: Some(turn_state), ..Default::default() },
+    ];
+    let encoded_additions = additions.each_ref().map(v1::EventPush::encode_to_vec);
+
     for previous_seq in [0, 1, 127, 128, u32::MAX] {
-        let push = v1::EventPush { event: Some(test_event(5)), previous_seq };
-        let expected = build_push_frame(Frame::Event(push));
-        for format in FORMATS {
-            let mut encoded = Vec::new();
-            append_event_frame(format, &test_event(5).encode_to_vec(), previous_seq, &mut encoded)
-                .unwrap();
-            assert_eq!(encoded, encode_frame(format, &expected), "{format:?} {previous_seq}");
+        // One encoder serves all readers, and must not give any of them the state of another.
+        let mut scratch = Vec::new();
+        let mut shared = SharedEventEncoder::new(&event, &mut scratch);
+        for (addition, state) in additions.iter().zip(&encoded_additions).rev() {
+            let push =
+                v1::EventPush { event: Some(test_event(5)), previous_seq, ..addition.clone() };
+            let expected = build_push_frame(Frame::Event(push));
+            for format in FORMATS {
+                let encoded = shared.get_or_encode_event(format, previous_seq, state).unwrap();
+                assert_eq!(encoded, encode_frame(format, &expected), "{format:?} {previous_seq}");
+            }
         }
     }
 }
@@ -76,11 +91,11 @@ fn shared_event_is_encoded_once_per_format_and_prev() {
     let bytes = test_event(9).encode_to_vec();
     let mut scratch = vec![1, 2, 3];
     let mut shared = SharedEventEncoder::new(&bytes, &mut scratch);
-    let first = shared.get_or_encode_event(WireFormat::Json, 8).unwrap().to_vec();
-    assert_eq!(shared.get_or_encode_event(WireFormat::Json, 8).unwrap(), first);
-    let other = shared.get_or_encode_event(WireFormat::Json, 5).unwrap().to_vec();
+    let first = shared.get_or_encode_event(WireFormat::Json, 8, &[]).unwrap().to_vec();
+    assert_eq!(shared.get_or_encode_event(WireFormat::Json, 8, &[]).unwrap(), first);
+    let other = shared.get_or_encode_event(WireFormat::Json, 5, &[]).unwrap().to_vec();
     assert_ne!(other, first);
-    assert_eq!(shared.get_or_encode_event(WireFormat::Json, 8).unwrap(), first);
+    assert_eq!(shared.get_or_encode_event(WireFormat::Json, 8, &[]).unwrap(), first);
     assert_eq!(scratch.len(), first.len() + other.len());
 }
 

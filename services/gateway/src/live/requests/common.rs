@@ -254,7 +254,8 @@ pub(super) fn read_history(client: &Arc<ConnectedClient>, r: &v1::GetHistory) ->
 pub(crate) fn history_event_to_push(event: &EventPageEntry) -> Result<v1::EventPush, ApiError> {
     let decoded = v1::Event::decode(&*event.encoded_event)
         .map_err(|e| ApiError::Internal(format!("cannot decode event {}: {e}", event.seq)))?;
-    Ok(v1::EventPush { event: Some(decoded), previous_seq: event.previous_seq.get() })
+    let previous_seq = event.previous_seq.get();
+    Ok(v1::EventPush { event: Some(decoded), previous_seq, ..Default::default() })
 }
 
 /// The caller's own conversations, including those in which an agent is a guest.

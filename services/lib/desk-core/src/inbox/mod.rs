@@ -194,21 +194,12 @@ impl InboxRow {
             started_at: summary.started_at,
             active_at: summary.last_activity_at(),
             unanswered_since: summary.request.unanswered_since(),
-            waiting_since: customer_waiting_since(summary),
+            waiting_since: summary.customer_waiting_since(),
             due_at,
             wakes_at: summary.phase.snooze().and_then(|snooze| snooze.until),
             alert: current_alert(summary, now),
             overdue_targets: summary.request.clocks().count_overdue_targets(),
         }
-    }
-}
-
-/// Since when the customer waits for an agent or for an answer.
-pub fn customer_waiting_since(summary: &ConversationSummary) -> Option<Timestamp> {
-    match summary.phase {
-        ConversationPhase::Waiting | ConversationPhase::Offered(_) => Some(summary.waiting_since),
-        ConversationPhase::Snoozed(_) | ConversationPhase::Resolved { .. } => None,
-        _ => summary.request.unanswered_since(),
     }
 }
 

@@ -1,11 +1,11 @@
 //! The state of a voice call between two browsers: which devices have it, and when and why it ends.
-//! Descriptions contain network addresses, so they must never reach an activity.
+//! Descriptions contain network addresses, so they must never reach an event.
 
 #[cfg(test)]
 mod tests;
 
 use crate::identity::open_sign_ins::TokenOrigin;
-use frontdesk_core::conversation::Activity;
+use frontdesk_core::conversation::Command;
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, SiteId};
 use frontdesk_core::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -80,7 +80,7 @@ pub struct VoiceCallState {
     pub customer: VoiceCallSide,
     pub accepted_at: Option<Timestamp>,
     pub end: Option<(VoiceCallEndReason, Timestamp)>,
-    /// How many of `list_activities` the journal has.
+    /// How many of `commands_after_offer` the journal has.
     pub recorded: usize,
     offered_at: Timestamp,
 }
@@ -200,21 +200,33 @@ impl VoiceCallState {
         format!("{step}:{}", self.offered_at.as_millis()).parse().expect("the step is short")
     }
 
-    pub fn list_activities(&self) -> Vec<Activity> {
-        let start =
-            self.accepted_at.map(|_| self.build_activity("call_started", &[], "The call began"));
-        let end = self.end.map(|(reason, at)| {
-            let seconds = (at.since(self.accepted_at.unwrap_or(at)).get() / 1_000).to_string();
-            let reason = <&str>::from(reason);
-            let text = format!("The call ended: {}", reason.replace('_', " "));
-            self.build_activity("call_ended", &[("reason", reason), ("seconds", &seconds)], &text)
-        });
+    /// The command that records the offer in the conversation.
+    pub fn command_for_offer(&self) -> Command {
+        self.command_for_step("call_offered", false, None)
+    }
+
+    /// The commands that record the start and the end, as far as they have happened.
+    pub fn commands_after_offer(&self) -> Vec<Command> {
+        let is_accepted = self.accepted_at.is_some();
+        let start = is_accepted.then(|| self.command_for_step("call_started", true, None));
+        let end = self.end.map(|end| self.command_for_step("call_ended", is_accepted, Some(end)));
         start.into_iter().chain(end).collect()
     }
 
-    pub fn build_activity(&self, kind: &str, data: &[(&str, &str)], text: &str) -> Activity {
-        let mut activity = Activity::for_staff(self.event_id(kind), kind, data, text);
-        activity.data.insert("call_id".into(), self.offered_at.as_millis().to_string().into());
-        activity
+    fn command_for_step(
+        &self,
+        step: &str,
+        is_accepted: bool,
+        end: Option<(VoiceCallEndReason, Timestamp)>,
+    ) -> Command {
+        let length = end.zip(self.accepted_at).map(|((_, end), start)| end.since(start));
+        let seconds = length.map_or(0, |length| length.get() / 1_000);
+        Command::RecordVoiceCall {
+            client_msg_id: self.event_id(step),
+            offered_at: self.offered_at,
+            is_accepted,
+            end_reason: end.map_or("", |(reason, _)| reason.into()).into(),
+            seconds: u32::try_from(seconds).unwrap_or(u32::MAX),
+        }
     }
 }

@@ -139,6 +139,9 @@ pub struct EventPage {
     pub events: Vec<EventPageEntry>,
     /// Whether more events follow in the requested direction.
     pub has_more: bool,
+    /// The state after these events or later ones, from `encode_pushed_state`. Empty unless a client
+    /// reads forwards.
+    pub pushed_state: Bytes,
 }
 
 /// Events in ascending order, for an export or a search.

@@ -165,7 +165,7 @@ wire_struct!(
         backwards
     }
 );
-wire_struct!(EventPage { events, has_more });
+wire_struct!(EventPage { events, has_more, pushed_state });
 wire_struct!(EventPageEntry { seq, previous_seq, encoded_event });
 wire_struct!(GatewayAttachRequest { conversation, principal, gateway, cursor });
 wire_struct!(GatewayAttachReply { summary, audience, visible_head });

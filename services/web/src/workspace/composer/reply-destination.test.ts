@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { ada, alex } from "../store/fake-browser";
-import { applyEvents, createChat } from "../store/fake-chat";
+import { applyChange, applyEvents, createChat } from "../store/fake-chat";
 import type { StaffChat } from "../store/staff-chat";
 import { ContactLink, findDestination } from "./reply-destination";
 
@@ -10,9 +10,18 @@ const linkOf = (details: Partial<StaffChat>) =>
 it("says where a reply goes, on a site with email and on one without", () => {
   const chat = createChat(alex);
   const find = () => [true, false].map((sendsEmail) => findDestination(chat, sendsEmail, 0));
-  applyEvents(chat, { assigned: { agent: alex } }, { contactProvided: { email: "a@b.example" } });
+  const emailAddress = "a@b.example";
+  applyChange(
+    chat,
+    { phase: "CONVERSATION_PHASE_ASSIGNED", agent: alex, emailAddress },
+    { contactProvided: { email: emailAddress } },
+  );
   expect(find()).toEqual(["chat", "chat"]);
-  applyEvents(chat, { snoozed: {} });
+  applyChange(
+    chat,
+    { phase: "CONVERSATION_PHASE_SNOOZED", snoozed: {}, emailAddress },
+    { snoozed: {} },
+  );
   expect(find()).toEqual(["chatOrEmail", "absent"]);
   applyEvents(chat, { by: ada, message: { origin: { channel: "email" } } });
   expect(find()).toEqual(["email", "noEmail"]);

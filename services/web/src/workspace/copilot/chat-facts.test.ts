@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { applyEvents, createChat } from "../store/fake-chat";
+import { applyChange, applyEvents, createChat } from "../store/fake-chat";
 import { originalNoteId } from "../store/reply-originals";
 import { findHandOver, listOpenQuestions, translatedLanguage } from "./chat-facts";
 
@@ -11,8 +11,9 @@ const reply = { by: me, message: { text: "Hallo" } };
 
 it("keeps a hand-over and its questions open until the agent replies", () => {
   const [chat, offer] = [createChat(me), { ...reply, by: bot }];
-  applyEvents(
+  applyChange(
     chat,
+    { phase: "CONVERSATION_PHASE_ASSIGNED", agent: me, assignee: me },
     ask("a"),
     offer,
     ask("b"),

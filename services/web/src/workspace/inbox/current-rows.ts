@@ -1,7 +1,7 @@
 // The server's lists follow a change a second late, and a message in an own live chat much later.
 // These functions correct their rows with the newer facts that this tab has.
 
-import type { ConversationEvent, ConversationState } from "@frontdesk/client/staff";
+import type { ConversationState } from "@frontdesk/client/staff";
 import { firstLineText } from "../../widget/visitor-notices";
 import { findTranscription } from "../copilot/chat-facts";
 import { isVisitorMessage, type StaffChat } from "../store/staff-chat";
@@ -19,13 +19,14 @@ export function applyFollowedChat(
   if (!chat?.phase || chat.isInaccessible) return row;
   const seq = row.headSeq ?? 0;
   const hasEvents = (chat.events.at(-1)?.seq ?? -1) >= seq;
-  if (!hasEvents && !chat.stateIncludes({ seq } as ConversationEvent)) return row;
+  if (!hasEvents && !chat.stateIncludes(seq)) return row;
   const { phase, queue, channel, tags, flaggedByRule, guests, extraPriorityMinutes, ticket } = chat;
   return {
     visitor: chat.visitor,
     ...row,
     ...{ phase, queue, channel, tags, flaggedByRule, guests, extraPriorityMinutes },
     ...{ assignee: ticket.assignee, snoozed: ticket.snooze, dueTimes: ticket.dueTimes },
+    ...{ outcome: chat.outcome, waitingSince: chat.waitingSince },
     ...(hasEvents && describeEvents(row, chat)),
   };
 }
@@ -47,11 +48,7 @@ function describeEvents(row: ConversationState, chat: StaffChat): Partial<Conver
     unread:
       (mark?.seq ?? 0) > readSeq || (waitingSince !== undefined && (last?.seq ?? 0) > readSeq),
     ...(chat.isLive && { lastReply: findLiveReply(chat) }),
-    ...(!isUnchanged && {
-      outcome: chat.events.findLast((event) => event.resolved)?.resolved?.outcome,
-      lastEventAt: new Date(chat.lastEventAt).toJSON(),
-      waitingSince: waitingSince ? new Date(waitingSince).toJSON() : undefined,
-    }),
+    ...(!isUnchanged && { lastEventAt: new Date(chat.lastEventAt).toJSON() }),
   };
 }
 

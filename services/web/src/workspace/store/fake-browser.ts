@@ -1,6 +1,12 @@
 // For tests: a page without a browser. The test controls its connection.
 
-import type { ConversationEvent, Participant, ServerFrame, Welcome } from "@frontdesk/client/staff";
+import type {
+  ConversationEvent,
+  ConversationState,
+  Participant,
+  ServerFrame,
+  Welcome,
+} from "@frontdesk/client/staff";
 import { vi } from "vitest";
 import {
   acceptClient,
@@ -69,18 +75,20 @@ export async function connectAsParticipant(
   await acceptClient(server.lastSocket, { participant, site: "demo", ...welcomeFields });
 }
 
-/** Pushes events in order from `firstSeq`. */
+/** Pushes events in order from the first. `newState` comes with the first one. */
 export function pushEvents(
   server: FakeChatServer,
   conversationId: string,
   eventBodies: Partial<ConversationEvent>[],
-  firstSeq = 1,
+  newState?: ConversationState,
 ): void {
+  const state = newState && { ...newState, headSeq: eventBodies.length };
   const frames = eventBodies.map(
     (body, index): ServerFrame => ({
       event: {
-        event: { conversationId, seq: firstSeq + index, at: "2026-01-01T00:00:00Z", ...body },
-        previousSeq: firstSeq + index - 1,
+        event: { conversationId, seq: index + 1, at: "2026-01-01T00:00:00Z", ...body },
+        previousSeq: index,
+        ...(index === 0 && state && { state }),
       },
     }),
   );

@@ -1,7 +1,12 @@
 // The conversations whose events this tab receives: the agent's own, those on the screen, and the
 // last ones opened. It unsubscribes from all others, so that a tab can stay open for weeks.
 
-import type { ConversationEvent, ConversationState, ServerFrame } from "@frontdesk/client/staff";
+import type {
+  ConversationEvent,
+  ConversationState,
+  ServerFrame,
+  TurnState,
+} from "@frontdesk/client/staff";
 import { t } from "../texts";
 import { shareReadMark } from "./other-tabs";
 import { pacedTask, serialTask } from "./serial-task";
@@ -144,22 +149,21 @@ export class FollowedChats {
     this.#store.notifyChange();
   }
 
-  handleState(state: ConversationState): void {
+  handleState(state: ConversationState, comesWithEvent = false): void {
     const chat = this.#getOrCreate(state.conversationId);
     chat.applyConversationState(state);
     this.#removeStoredDataIfErased(chat);
-    // Only this state is sure to have it; those in lists are not.
-    chat.setVisitorLeftAt(state.visitorLeftAt);
+    // Only the state of a subscription is sure to have it; those in lists and with events are not.
+    if (!comesWithEvent) chat.setVisitorLeftAt(state.visitorLeftAt);
     this.markSelectedRead();
     this.#store.notifyChange();
   }
 
-  handleEvent(event: ConversationEvent): void {
+  handleEvent(event: ConversationEvent, turnState?: TurnState): void {
     const store = this.#store;
     const chat = this.#getOrCreate(event.conversationId);
     const isNew = event.seq > chat.ownReadSeq && isVisitorMessage(event);
-    chat.applyEvent(event);
-    this.#removeStoredDataIfErased(chat);
+    chat.applyEvent(event, turnState);
     // The server does not tell the agent's other devices what the agent has read.
     if (event.message && event.by?.id === store.me.id && this.selected !== chat)
       chat.ownReadSeq = Math.max(chat.ownReadSeq, event.seq);

@@ -1,6 +1,7 @@
+import type { Participant } from "@frontdesk/client/staff";
 import { beforeEach, describe, expect, it } from "vitest";
 import { ada, alex, sam } from "./fake-browser";
-import { applyEvents, createChat } from "./fake-chat";
+import { applyChange, applyEvents, createChat } from "./fake-chat";
 import type { StaffChat } from "./staff-chat";
 
 let chat: StaffChat;
@@ -9,47 +10,47 @@ beforeEach(() => {
   chat = createChat(alex);
 });
 
+const RESOLVED = { phase: "CONVERSATION_PHASE_RESOLVED" } as const;
+const assignedTo = (agent: Participant, ...guests: Participant[]) =>
+  ({ phase: "CONVERSATION_PHASE_ASSIGNED", agent, assignee: agent, guests }) as const;
+
 describe("role in a chat", () => {
-  it("follows the events: assignee, none, observer, guest, none", () => {
-    applyEvents(chat, { started: {}, by: ada }, { queued: {} }, { assigned: { agent: alex } });
+  it("follows the changes: assignee, none, observer, guest, none", () => {
+    applyChange(chat, assignedTo(alex), { started: {}, by: ada }, { assigned: { agent: alex } });
     expect(chat.role).toBe("assignee");
-    applyEvents(chat, { released: { agent: alex } }, { queued: {} }, { assigned: { agent: sam } });
+    applyChange(chat, assignedTo(sam), { released: { agent: alex } }, { assigned: { agent: sam } });
     expect(chat).toMatchObject({ role: "none", isOpen: false, canReply: false, canManage: false });
     applyEvents(chat, { agentInvited: { agent: alex }, by: sam });
     expect(chat).toMatchObject({ role: "observer", canReply: false });
-    applyEvents(chat, { guestJoined: { agent: alex } });
+    applyChange(chat, assignedTo(sam, alex), { guestJoined: { agent: alex } });
     expect(chat).toMatchObject({ role: "guest", canReply: true });
-    applyEvents(chat, { guestLeft: { agent: alex, dismissed: true }, by: sam });
+    applyChange(chat, assignedTo(sam), { guestLeft: { agent: alex, dismissed: true }, by: sam });
     expect(chat.role).toBe("none");
   });
 
   it("takes a chat back before a reply, if a lost connection has returned it to its queue", () => {
-    applyEvents(
+    applyChange(
       chat,
-      { assigned: { agent: alex } },
+      { phase: "CONVERSATION_PHASE_OFFERED", assignee: alex },
       { released: { agent: alex, reason: "RELEASED_REASON_AGENT_LOST" } },
       { queued: { reason: "QUEUED_REASON_AGENT_LOST" } },
       { offered: { agent: alex } },
     );
     expect(chat).toMatchObject({ canReply: true, needsPickToReply: true });
-    applyEvents(chat, { assigned: { agent: alex } });
+    applyChange(chat, assignedTo(alex), { assigned: { agent: alex } });
     expect(chat.needsPickToReply).toBe(false);
   });
 
   it("is none after the chat has ended, also for guests", () => {
-    applyEvents(
-      chat,
-      { assigned: { agent: sam } },
-      { guestJoined: { agent: alex } },
-      { resolved: {} },
-    );
+    applyChange(chat, assignedTo(sam, alex), { guestJoined: { agent: alex } });
+    applyChange(chat, RESOLVED, { resolved: {} });
     expect(chat).toMatchObject({ role: "none", isOpen: false, guests: [] });
   });
 
   it("lets anybody work on what is not live, and leaves it unread for its assignee", () => {
-    applyEvents(chat, { movedToInbox: {} });
+    applyChange(chat, { phase: "CONVERSATION_PHASE_INBOX" }, { movedToInbox: {} });
     expect(chat.countsAsRead).toBe(true);
-    applyEvents(chat, { assigneeChanged: { assignee: sam } }, { resolved: {} });
+    applyChange(chat, { ...RESOLVED, assignee: sam }, { resolved: {} });
     expect(chat).toMatchObject({
       allowedModes: ["reply", "note"],
       canManage: true,
@@ -60,32 +61,33 @@ describe("role in a chat", () => {
   it("allows whispers to a supervisor who is not the assignee", () => {
     chat = createChat(sam);
     chat.isObserving = true;
-    applyEvents(chat, { assigned: { agent: alex } });
+    applyChange(chat, assignedTo(alex));
     expect(chat.allowedModes).toEqual(["whisper", "note"]);
-    applyEvents(chat, { guestJoined: { agent: sam } });
+    applyChange(chat, assignedTo(alex, sam));
     expect(chat.allowedModes).toEqual(["reply", "note", "whisper"]);
-    applyEvents(chat, { released: { agent: alex } }, { assigned: { agent: sam } });
+    applyChange(chat, assignedTo(sam));
     expect(chat).toMatchObject({ role: "assignee", allowedModes: ["reply", "note"], guests: [] });
   });
 
   it("stays private if the chat ends between two whispers", () => {
     chat = createChat(sam);
     chat.chosenMode = "whisper";
-    applyEvents(chat, { assigned: { agent: alex } }, { resolved: {} });
+    applyChange(chat, assignedTo(alex));
+    applyChange(chat, RESOLVED);
     expect(chat.activeMode).toBe("note");
   });
 });
 
-it("events that the server's state already includes are shown but do not change the state", () => {
-  chat.applyConversationState({
-    conversationId: "c",
-    phase: "CONVERSATION_PHASE_ASSIGNED",
-    agent: alex,
-    headSeq: 3,
-  });
-  applyEvents(chat, { queued: {} }, { ruleFired: { rule: "Slow", actions: ["notify"] } });
-  expect(chat).toMatchObject({ role: "assignee", flaggedByRule: "" });
-  expect(chat.events).toHaveLength(2);
+it("shows events, but takes no state from them", () => {
+  applyChange(chat, assignedTo(alex));
+  applyEvents(
+    chat,
+    { queued: {} },
+    { ruleFired: { rule: "Slow", actions: ["notify"] } },
+    { message: { text: "Hello" }, by: ada },
+  );
+  expect(chat).toMatchObject({ role: "assignee", flaggedByRule: "", waitingSince: undefined });
+  expect(chat.events).toHaveLength(3);
 });
 
 describe("a state that arrives late", () => {
@@ -104,23 +106,14 @@ describe("a state that arrives late", () => {
     expect(chat.isOwn).toBe(false);
   });
 
-  it("does not undo a newer event", () => {
-    applyEvents(chat, { movedToInbox: {} }, { resolved: {} });
+  it("does not undo a newer turn", () => {
+    const at = "2026-01-01T00:00:00Z";
+    chat.applyEvent({ conversationId: "c", seq: 2, at, message: {} }, { waitingSince: at });
     chat.applyConversationState({ ...unassigned, language: "de" });
-    expect(chat).toMatchObject({ isResolved: true, language: "de" });
+    expect(chat).toMatchObject({ waitingSince: at, language: "de" });
+    chat.applyConversationState({ ...unassigned, headSeq: 3 });
+    expect(chat.waitingSince).toBeUndefined();
   });
-});
-
-it("a rule marks the conversation until the staff replies", () => {
-  applyEvents(chat, { ruleFired: { rule: "Slow", actions: ["priority", "notify"] } });
-  applyEvents(chat, { ruleFired: { rule: "Quiet", actions: ["priority"] } });
-  applyEvents(chat, {
-    message: { text: "Please wait" },
-    by: { kind: "PARTICIPANT_KIND_SYSTEM" },
-  });
-  expect(chat.flaggedByRule).toBe("Slow");
-  applyEvents(chat, { message: { text: "Here I am" }, by: alex });
-  expect(chat.flaggedByRule).toBe("");
 });
 
 describe("typing and reading", () => {

@@ -1,5 +1,5 @@
 // The state of one conversation on the staff's pages, including the reader's role in it. Only the
-// store changes it.
+// store changes it. The server sends the state whenever it changes, so no event may change it here.
 
 import type { UploadOptions } from "@frontdesk/client";
 import type {
@@ -12,6 +12,7 @@ import type {
   Participant,
   ReadReceiptPush,
   SignedCustomer,
+  TurnState,
   TypingPush,
 } from "@frontdesk/client/staff";
 import { dropRemovedContent, parseTimestampMs } from "@frontdesk/client/staff";
@@ -54,6 +55,11 @@ export class StaffChat {
   readonly #rights: StaffChatCallbacks["rights"];
   events: ConversationEvent[] = [];
   phase: ConversationPhase | undefined;
+  /** Present while the conversation is resolved. */
+  outcome: ConversationState["outcome"];
+  /** Since when the customer waits for an agent or for an answer. */
+  waitingSince: string | undefined;
+  isWithAssistant = false;
   queue = "";
   visitor: Participant = { kind: "PARTICIPANT_KIND_VISITOR" };
   /** The agent of a live chat. */
@@ -109,8 +115,12 @@ export class StaffChat {
   typingParticipant: Participant | undefined;
   /** The end of the visitor's unsent text, if the site shows it. */
   typingText = "";
-  /** Up to this seq the state sent by the server is newer than the events. */
+  /** The last event that the server's state includes. */
   #serverStateSeq = 0;
+  /** The same for `waitingSince`, which a plain message changes without a new state. */
+  #turnSeq = 0;
+  /** The first state was already erased, so the server has sent only emptied events. */
+  #wasErasedWhenOpened = false;
   #hasLoadedHistory = false;
 
   constructor(id: string, callbacks: StaffChatCallbacks) {
@@ -270,23 +280,6 @@ export class StaffChat {
     return /^(email|form)$/.test(origin?.channel ?? (this.isLive ? "" : this.channel));
   }
 
-  /** Since when the visitor has been waiting for a reply; undefined when no reply is due. */
-  get waitingSince(): number | undefined {
-    if (!this.isOpen) return undefined;
-    let waitingSince: number | undefined;
-    for (const event of this.events) {
-      if (event.assistantHandedOver) waitingSince = Date.parse(event.at);
-      if (event.forwardAnswered) waitingSince ??= Date.parse(event.at);
-      if (event.answeredElsewhere) waitingSince = undefined;
-      const askedAt = (event.linked ?? event.answerLost)?.waitsSince;
-      if (askedAt) waitingSince = Date.parse(askedAt);
-      if (!event.message) continue;
-      if (isVisitorMessage(event)) waitingSince ??= Date.parse(event.at);
-      else if (isStaffMember(event.by)) waitingSince = undefined;
-    }
-    return waitingSince;
-  }
-
   /** Time of the latest event other than an import, in milliseconds since 1970. */
   get lastEventAt(): number {
     const latest = this.events.findLast((event) => !event.imported);
@@ -315,7 +308,7 @@ export class StaffChat {
     this.visitorLeftAt = leftAt === undefined ? undefined : parseTimestampMs(leftAt, 0);
   }
 
-  /** States come over HTTP and over the live connection, so a state or an event may overtake one. */
+  /** States come over HTTP and over the live connection, so one may overtake another. */
   applyConversationState(state: ConversationState): void {
     const { headSeq = this.#serverStateSeq } = state;
     this.isInaccessible = false;
@@ -324,7 +317,11 @@ export class StaffChat {
     if (headSeq < this.#serverStateSeq) return;
     this.#serverStateSeq = headSeq;
     this.isErased = state.erased ?? false;
+    if (!this.phase) this.#wasErasedWhenOpened = this.isErased;
     this.phase = state.phase;
+    this.outcome = state.outcome;
+    this.isWithAssistant = state.withAssistant ?? false;
+    this.#applyTurn(state, headSeq);
     this.queue = state.queue ?? "";
     this.visitor = state.visitor ?? this.visitor;
     this.agent = state.agent;
@@ -339,13 +336,19 @@ export class StaffChat {
     this.consent = state.consent;
     this.ticket.applyConversationState(state);
     this.startedAt = parseTimestampMs(state.startedAt, this.startedAt);
-    for (const event of this.events) if (!this.stateIncludes(event)) this.#applyStateChange(event);
+  }
+
+  #applyTurn({ waitingSince }: TurnState, seq: number): void {
+    if (seq < this.#turnSeq) return;
+    this.#turnSeq = seq;
+    this.waitingSince = waitingSince;
   }
 
   /** The server has lost the last events, and sends the conversation again. */
   forgetEvents(): void {
     this.events = [];
     this.#serverStateSeq = 0;
+    this.#turnSeq = 0;
   }
 
   applyReadReceipt(push: ReadReceiptPush): void {
@@ -365,7 +368,7 @@ export class StaffChat {
     this.typingIndicator.setTyping(typing);
   }
 
-  applyEvent(event: ConversationEvent): void {
+  applyEvent(event: ConversationEvent, turnState?: TurnState): void {
     if (event.seq <= (this.events.at(-1)?.seq ?? 0)) return;
     dropRemovedContent(this.events, event);
     if (event.messageRemoved)
@@ -377,7 +380,7 @@ export class StaffChat {
     if (isVisitorMessage(event) && Date.parse(event.at) > (this.visitorLeftAt ?? 0))
       this.visitorLeftAt = undefined;
     this.#applyEventDetails(event);
-    if (!this.stateIncludes(event)) this.#applyStateChange(event);
+    if (turnState) this.#applyTurn(turnState, event.seq);
   }
 
   /** Only the first event has the visitor's page and time zone. */
@@ -388,18 +391,16 @@ export class StaffChat {
   }
 
   /** Whether the state from the server already includes this event. */
-  stateIncludes(event: ConversationEvent): boolean {
-    return event.seq <= this.#serverStateSeq;
+  stateIncludes(seq: number): boolean {
+    return seq <= this.#serverStateSeq;
   }
 
   /** Applies information that the server's state does not contain. */
   #applyEventDetails(event: ConversationEvent): void {
     const { id } = this.#me();
-    if (event.started) {
-      this.applyStartEvent(event);
-      // The state has the customer's present id and name.
-      if (!this.visitor.id) this.visitor = event.by ?? this.visitor;
-    } else if (event.contactProvided) this.contactDetails = event.contactProvided;
+    if (event.started) this.applyStartEvent(event);
+    else if (event.erased && !this.#wasErasedWhenOpened) this.#forgetCustomer();
+    else if (event.contactProvided) this.contactDetails = event.contactProvided;
     else if (event.agentInvited?.agent?.id === id) this.isObserving = true;
     else if (event.note?.mentions?.some((agent) => agent.id === id)) this.isObserving = true;
     else if (event.transferred && event.by?.id === id) {
@@ -411,56 +412,13 @@ export class StaffChat {
     } else if (event.guestLeft?.agent?.id === id) this.isObserving = false;
   }
 
-  /** Applies information that the server's state also contains. */
-  #applyStateChange(event: ConversationEvent): void {
-    this.ticket.applyEvent(event);
-    this.queue = (event.queued ?? event.movedToInbox ?? event.queueChanged)?.queue ?? this.queue;
-    if (event.snoozed || event.movedToInbox) {
-      this.phase = event.snoozed ? "CONVERSATION_PHASE_SNOOZED" : "CONVERSATION_PHASE_INBOX";
-      this.agent = undefined;
-      this.guests = [];
-    } else if (event.queued) this.phase = "CONVERSATION_PHASE_WAITING";
-    else if (event.offered) this.phase = "CONVERSATION_PHASE_OFFERED";
-    else if (event.offerEnded) this.phase = "CONVERSATION_PHASE_WAITING";
-    else if (event.assigned) {
-      this.phase = "CONVERSATION_PHASE_ASSIGNED";
-      this.agent = event.assigned.agent;
-      this.removeGuest(this.agent?.id);
-    } else if (event.released) this.agent = undefined;
-    else if (event.guestJoined) {
-      this.removeGuest(event.guestJoined.agent?.id);
-      this.guests = [...this.guests, event.guestJoined.agent ?? {}];
-    } else if (event.guestLeft) this.removeGuest(event.guestLeft.agent?.id);
-    else if (event.resolved) {
-      this.phase = "CONVERSATION_PHASE_RESOLVED";
-      this.agent = undefined;
-      this.guests = [];
-    } else if (event.tagsChanged) this.tags = event.tagsChanged.tags ?? [];
-    else if (event.priorityChanged)
-      this.extraPriorityMinutes = event.priorityChanged.extraPriorityMinutes ?? 0;
-    else if (event.customerIdentified) {
-      this.customer = event.customerIdentified.customer;
-      this.visitor = event.by ?? this.visitor;
-    } else if (event.erased) this.#forgetCustomer();
-    else if (event.ruleFired?.actions?.includes("notify"))
-      this.flaggedByRule = event.ruleFired.rule ?? "";
-    else if (event.reopened || isTypedReply(event)) this.flaggedByRule = "";
-  }
-
   #forgetCustomer(): void {
-    this.isErased = true;
-    this.customer = this.contactDetails = undefined;
+    this.contactDetails = undefined;
     this.visitor = { kind: "PARTICIPANT_KIND_VISITOR" };
-    this.attributes = {};
-    this.tags = [];
     this.startPageUrl = "";
     // Other events name people and addresses.
     this.events = this.events.slice(-1);
     this.#hasLoadedHistory = true;
-  }
-
-  removeGuest(id: string | undefined): void {
-    this.guests = this.guests.filter((guest) => guest.id !== id);
   }
 
   /** Inserts a page of older events at the beginning. */
@@ -484,9 +442,4 @@ export function isStaffMember(by: Participant | undefined): boolean {
     by?.kind === "PARTICIPANT_KIND_BOT" ||
     by?.kind === "PARTICIPANT_KIND_SUPERVISOR"
   );
-}
-
-/** The message of a macro does not count, because it would undo the macro's own mark. */
-function isTypedReply({ message, by, seq }: ConversationEvent): boolean {
-  return !!message && isStaffMember(by) && message.clientMsgId !== `rule-${seq}`;
 }

@@ -143,7 +143,10 @@ describe("joining a colleague's chat", () => {
     const state = { ...OWN_CHAT, agent: sam, guests: [alex] };
     const store = await createStore(alex, [state]);
     await reply("subscribe", { conversation: state });
-    pushEvents(server, "c1", [{ message: {} }, { guestLeft: { agent: alex } }]);
+    pushEvents(server, "c1", [{ message: {} }, { guestLeft: { agent: alex } }], {
+      ...state,
+      guests: [],
+    });
     expect(store.chats.own).toEqual([]);
     void store.joinChat("c1");
     await reply("join", { conversation: { ...state, headSeq: 3 } });
@@ -183,9 +186,21 @@ describe("followed conversations", () => {
     expect(chats.get("c1")?.unreadCount).toBe(1);
   });
 
+  it("keep the time at which the visitor left when an event brings a state", async () => {
+    const { chats } = await createStore(alex, [OWN_CHAT]);
+    await reply("subscribe", {
+      conversation: { ...OWN_CHAT, visitorLeftAt: "1970-01-01T00:00:01Z" },
+    });
+    pushEvents(server, "c1", [{ tagsChanged: {} }], { ...OWN_CHAT, tags: ["vip"] });
+    expect(chats.get("c1")).toMatchObject({ tags: ["vip"], visitorLeftAt: 1_000 });
+  });
+
   it("ignore an answer that an event has overtaken", async () => {
     const { chats } = await createStore(alex, [OWN_CHAT]);
-    pushEvents(server, "c1", [{ message: {} }, { assigned: { agent: sam } }]);
+    pushEvents(server, "c1", [{ message: {} }, { assigned: { agent: sam } }], {
+      ...OWN_CHAT,
+      agent: sam,
+    });
     chats.follow({ ...OWN_CHAT, headSeq: 1 });
     expect(chats.own).toEqual([]);
   });

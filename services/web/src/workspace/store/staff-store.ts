@@ -23,6 +23,7 @@ import {
   type Rejected,
   type ServerFrame,
   type Team,
+  type TurnState,
   type Welcome,
 } from "@frontdesk/client/staff";
 import { ConnectionWarning } from "../../ui/connection-warning";
@@ -132,8 +133,9 @@ export class StaffStore extends ObservableStore {
       handlers: {
         onConnectionState: (state) => this.#handleConnectionState(state),
         onWelcome: (welcome) => this.#handleWelcome(welcome),
-        onEvent: (event) => this.#handleEvent(event),
-        onConversationState: (state) => this.chats.handleState(state),
+        onEvent: (event, turnState) => this.#handleEvent(event, turnState),
+        onConversationState: (state, comesWithEvent) =>
+          this.chats.handleState(state, comesWithEvent),
         onConversationAccessLost: (id) => this.chats.handleAccessLost(id),
         onConversationReplay: (id) => this.chats.handleReplay(id),
         onPush: (frame) => this.#handlePush(frame),
@@ -341,8 +343,8 @@ export class StaffStore extends ObservableStore {
     this.#announceFrame({ welcome });
   }
 
-  #handleEvent(event: ConversationEvent): void {
-    this.chats.handleEvent(event);
+  #handleEvent(event: ConversationEvent, turnState: TurnState | undefined): void {
+    this.chats.handleEvent(event, turnState);
     if (event.resolved && this.chats.get(event.conversationId)?.isResolved)
       this.staffRequestList.removeConversationRequests(event.conversationId);
     this.#announceFrame({ event: { event } });

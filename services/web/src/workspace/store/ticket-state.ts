@@ -2,17 +2,11 @@
 
 import type { LinkEntry } from "@frontdesk/client/api";
 import type {
-  ConversationEvent,
   ConversationState,
   DueTime,
   Participant,
   SnoozedEvent,
 } from "@frontdesk/client/staff";
-
-/** The subject may come from this message. */
-const OPENING_MESSAGE_SEQ = 2;
-/** The server emails only to domains in ASCII. */
-const MAILABLE_ADDRESS = /^[!-?A-~ß-ž\p{Lo}]+@[\w-]+(\.[\w-]+)+$/u;
 
 export class TicketState {
   reference = "";
@@ -27,7 +21,7 @@ export class TicketState {
   emailAddress = "";
   /** The filled fields by name. */
   fields: Record<string, string> = {};
-  /** Whether the customer had a verified address when the server last sent the state. */
+  /** Whether the customer has a verified address. */
   isVerified = false;
   /** The conversations that are merged with this one. */
   mergedIds: string[] = [];
@@ -55,33 +49,6 @@ export class TicketState {
     this.mergedIds = [];
     this.sideIds = [];
     for (const link of state.links ?? []) this.#applyLink(link);
-  }
-
-  /** For events that are newer than the server's state. */
-  applyEvent(event: ConversationEvent): void {
-    if (event.snoozed) [this.snooze, this.assignee] = [event.snoozed, event.snoozed.assignee];
-    if (event.queued || event.movedToInbox || event.assigned || event.resolved)
-      this.snooze = undefined;
-    if (event.assigned) this.assignee = event.assigned.agent;
-    if (event.assigneeChanged) this.assignee = event.assigneeChanged.assignee;
-    if (event.released && event.released.reason !== "RELEASED_REASON_AGENT_LOST")
-      this.assignee = undefined;
-    if (event.followingChanged?.following) this.followerIds.add(event.by?.id);
-    else if (event.followingChanged) this.followerIds.delete(event.by?.id);
-    if (event.dueTimesChanged) this.dueTimes = event.dueTimesChanged.dueTimes ?? [];
-    if (event.resolved) this.dueTimes = [];
-    if (event.linked) this.#applyLink(event.linked);
-    if (event.messageRemoved?.seq === OPENING_MESSAGE_SEQ) this.subject = "";
-    if (event.subjectChanged) this.subject = event.subjectChanged.subject ?? "";
-    if (event.fieldsChanged) this.#changeFields(event.fieldsChanged.values ?? {});
-    this.#useEmailAddress(event.contactProvided?.email);
-    if (!this.emailAddress) this.#useEmailAddress(event.customerIdentified?.customer?.email);
-    if (event.recipientsChanged) this.emailAddress = event.recipientsChanged.to ?? "";
-    if (event.erased) {
-      this.emailAddress = "";
-      this.subject = "";
-      this.fields = {};
-    }
   }
 
   #applyLink({ kind, conversationId: id = "" }: LinkEntry): void {
@@ -114,14 +81,5 @@ export class TicketState {
       default:
         kind satisfies undefined;
     }
-  }
-
-  #changeFields(values: Record<string, string>): void {
-    const entries = Object.entries({ ...this.fields, ...values });
-    this.fields = Object.fromEntries(entries.filter(([, value]) => value !== ""));
-  }
-
-  #useEmailAddress(address = ""): void {
-    if (MAILABLE_ADDRESS.test(address)) this.emailAddress = address;
   }
 }

@@ -92,11 +92,7 @@ function describeState({
   if (chat.isTransferring) return [HourglassIcon, t("joinAfterTransfer")];
   if (chat.phase === "CONVERSATION_PHASE_ASSIGNED")
     return [EyeIcon, t("readingAlong", { name }), "join", "pick"];
-  // An action may go on after the hand-over.
-  const step = chat.events.findLast(
-    (event) => event.reopened ?? event.assistantAsked ?? event.assistantHandedOver,
-  );
-  if (step?.assistantAsked) return [BotIcon, t("withAssistant"), "pick"];
+  if (chat.isWithAssistant) return [BotIcon, t("withAssistant"), "pick"];
   if (chat.isLive) return [HourglassIcon, t("waitsInChat", { name: chat.visitorName }), "pick"];
   if (!assignee && !chat.canReply) return undefined;
   return assignee

@@ -85,7 +85,7 @@ export function standsOut(event: ConversationEvent): boolean {
     findCopyPartner(event) !== undefined ||
     Boolean(event.imported?.number) ||
     event.activity?.kind === "channel_flood" ||
-    event.activity?.kind === "call_ended" ||
+    Boolean(event.voiceCallChanged?.endReason) ||
     Boolean(event.actionEnded?.result) ||
     getEmailOutcome(event) === "failed"
   );

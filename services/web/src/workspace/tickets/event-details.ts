@@ -1,6 +1,6 @@
-// Describes the events about emails, links and addresses, and the activities. Pure.
+// Describes the events about emails, calls, links and addresses, and the activities. Pure.
 
-import type { CustomerAddress, DeliveryAttempted } from "@frontdesk/client/api";
+import type { CustomerAddress, DeliveryAttempted, VoiceCallChanged } from "@frontdesk/client/api";
 import type { Activity, ConversationEvent } from "@frontdesk/client/staff";
 import { getEmailStatus } from "./email-status";
 import { t } from "./texts";
@@ -10,6 +10,7 @@ export function eventDetailText(event: ConversationEvent): string | undefined {
   const emailStatus = getEmailStatus(event);
   if (emailStatus) return emailStatusText(emailStatus);
   if (event.activity) return activityText(event.activity);
+  if (event.voiceCallChanged) return voiceCallText(event.voiceCallChanged);
   if (event.imported) return t("imported");
   if (event.ratedPrivately) {
     const { kind, score = 0 } = event.ratedPrivately;
@@ -26,6 +27,11 @@ export function blindCopiesText(addresses: readonly string[]): string {
 function activityText({ kind, data, text }: Activity): string | undefined {
   const find = (end = "") => t.optional(`activity.${kind}${end}`, data);
   return find(`.${data?.state ?? data?.reason}`) ?? find() ?? text;
+}
+
+function voiceCallText({ isAccepted, endReason }: VoiceCallChanged): string {
+  if (endReason) return t.optional(`callEnded.${endReason}`) ?? t("callEnded.hung_up");
+  return t(isAccepted ? "callStarted" : "callOffered");
 }
 
 function emailStatusText({ content, copyTo, state, problem }: DeliveryAttempted): string {

@@ -3,10 +3,15 @@
 import type { ConversationEvent } from "@frontdesk/client/staff";
 
 export function findOpenCall(events: readonly ConversationEvent[]) {
-  const offer = events.findLast(({ activity }) => activity?.kind === "call_offered");
-  const id = offer?.activity?.data?.call_id;
-  const has = (kind: string) =>
-    events.some(({ activity }) => activity?.kind === kind && activity.data?.call_id === id);
-  if (!offer || !id || has("call_ended")) return undefined;
-  return { agent: offer.by, hasStarted: has("call_started") };
+  const offer = events.findLast(
+    ({ voiceCallChanged: call }) => call && !call.isAccepted && !call.endReason,
+  );
+  if (!offer) return undefined;
+
+  // The end of an earlier call may be stored after this offer.
+  const steps = events
+    .flatMap((event) => event.voiceCallChanged ?? [])
+    .filter(({ offeredAt }) => offeredAt === offer.voiceCallChanged?.offeredAt);
+  if (steps.some((step) => step.endReason)) return undefined;
+  return { agent: offer.by, hasStarted: steps.some((step) => step.isAccepted) };
 }

@@ -28,6 +28,9 @@ pub(crate) struct LiveEvent<'a> {
     pub(crate) previous_public_seq: Seq,
     pub(crate) is_staff_only: bool,
     pub(crate) encoded_event: &'a [u8],
+    /// The encoded states that go with the event. Each may be empty.
+    pub(crate) staff_state: &'a [u8],
+    pub(crate) visitor_state: &'a [u8],
     pub(crate) access_change: Option<ReadAccessChange>,
     /// Set when the event's trace is recorded.
     pub(crate) trace: Option<TraceContext>,
@@ -120,23 +123,23 @@ impl ReaderRegistry {
     }
 }
 
-fn deliver_to_follower(
+fn deliver_to_follower<'a>(
     follower: &mut FollowingReader,
-    event: &LiveEvent<'_>,
-    shared: &mut SharedEventEncoder<'_>,
+    event: &LiveEvent<'a>,
+    shared: &mut SharedEventEncoder<'a>,
     result: &mut DeliveryResult,
 ) {
-    let previous_seq = match follower.reader.audience() {
+    let (previous_seq, state) = match follower.reader.audience() {
         Audience::Public if event.is_staff_only => return,
-        Audience::Public => event.previous_public_seq,
-        Audience::Internal => Seq::new(event.seq.get().saturating_sub(1)),
+        Audience::Public => (event.previous_public_seq, event.visitor_state),
+        Audience::Internal => (Seq::new(event.seq.get().saturating_sub(1)), event.staff_state),
     };
 
     let outbox = &follower.reader.outbox;
     let may_send = outbox.has_room() && !needs_access_check(&follower.reader.principal, event);
     match follower.progress.decide_live_event_action(event.seq, previous_seq, may_send) {
         LiveEventAction::Send => {
-            match shared.get_or_encode_event(outbox.format(), previous_seq.get()) {
+            match shared.get_or_encode_event(outbox.format(), previous_seq.get(), state) {
                 Some(encoded_frame) => {
                     if let Some(trace) = event.trace {
                         outbox.trace_next_frame(begin_delivery_span(trace, &follower.reader));

@@ -215,7 +215,7 @@ impl ReaderRegistry {
         Some(next)
     }
 
-    /// Sends a page of history. `None` when the reader no longer follows.
+    /// Sends a page of history, and its state with the first event. `None` when the reader no longer follows.
     pub(crate) fn deliver_history_page(
         &self,
         id: ConversationId,
@@ -233,12 +233,13 @@ impl ReaderRegistry {
             let mut had_new_events = false;
             for event in &page.events {
                 if s.progress.accept_page_event(event.seq) {
+                    let state: &[u8] = if had_new_events { &[] } else { &page.pushed_state };
                     had_new_events = true;
                     let mut shared = SharedEventEncoder::new(&event.encoded_event, &mut scratch);
                     // An event that cannot be decoded leaves a gap in `previous_seq`, which clients
                     // notice.
                     if let Some(encoded_frame) =
-                        shared.get_or_encode_event(format, event.previous_seq.get())
+                        shared.get_or_encode_event(format, event.previous_seq.get(), state)
                     {
                         s.reader.outbox.push_frame(encoded_frame, FrameDurability::Durable);
                     }

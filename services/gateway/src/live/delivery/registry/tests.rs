@@ -26,6 +26,20 @@ fn encoded_event(seq: u32) -> Bytes {
     v1::Event { seq, ..Default::default() }.encode_to_vec().into()
 }
 
+fn encoded_state(subject: &str) -> Bytes {
+    let state = v1::ConversationState { subject: subject.into(), ..Default::default() };
+    v1::EventPush { state: Some(Box::new(state)), ..Default::default() }.encode_to_vec().into()
+}
+
+/// The subject in the state of each received event. It is empty for an event without a state.
+fn take_received_subjects(reader: &ReaderConnection) -> Vec<String> {
+    let subject = |frame| match frame {
+        Frame::Event(push) => Some(push.state.unwrap_or_default().subject),
+        _ => None,
+    };
+    take_pushed_frames(reader).into_iter().filter_map(subject).collect()
+}
+
 /// Makes the reader follow live after `head`.
 fn follow_live_after(registry: &ReaderRegistry, reader: &Arc<ReaderConnection>, head: u32) {
     registry.add_follower(conversation_id(), reader, Seq::new(head)).unwrap();
@@ -54,6 +68,8 @@ fn publish_event(
         previous_public_seq: Seq::new(previous_public_seq),
         is_staff_only: internal,
         encoded_event: &encoded_event(seq),
+        staff_state: &encoded_state("of the staff"),
+        visitor_state: &encoded_state("of the visitor"),
         access_change: rights,
         trace: None,
     });
@@ -73,7 +89,8 @@ fn read_history(
         previous_seq: Seq::new(n - 1),
         encoded_event: encoded_event(n),
     };
-    let page = EventPage { events: seqs.map(event).collect(), has_more: false };
+    let pushed_state = encoded_state("of the page");
+    let page = EventPage { events: seqs.map(event).collect(), has_more: false, pushed_state };
     registry.deliver_history_page(conversation_id(), reader, read_number, &page)
 }
 
@@ -94,6 +111,26 @@ fn start_following<const N: usize>(
     let readers: [_; N] = std::array::from_fn(|n| new_reader(roles[n], n as u128 + 1));
     readers.iter().for_each(|reader| follow_live_after(&registry, reader, head));
     (registry, readers)
+}
+
+#[test]
+fn reader_gets_only_the_state_of_its_audience() {
+    let (registry, [agent, visitor]) = start_following([Agent, Visitor], 1);
+
+    publish_event(&registry, 2, 1, false, None);
+
+    assert_eq!(take_received_subjects(&agent), ["of the staff"]);
+    assert_eq!(take_received_subjects(&visitor), ["of the visitor"]);
+}
+
+#[test]
+fn state_of_a_lost_event_comes_with_the_first_event_of_the_page() {
+    let (registry, [agent]) = start_following([Agent], 1);
+
+    publish_event(&registry, 3, 2, false, None);
+    read_history(&registry, &agent, 2..=3);
+
+    assert_eq!(take_received_subjects(&agent), ["of the page", ""]);
 }
 
 #[test]

@@ -81,6 +81,19 @@ impl Thread {
             ThreadCommand::RecordPages(pages) => (lifecycle.phase().is_live()
                 && self.page_reports < MAX_PAGE_REPORTS)
                 .then(|| EventBody::PagesVisited(pages.clone())),
+            ThreadCommand::RecordVoiceCall {
+                client_msg_id,
+                offered_at,
+                is_accepted,
+                end_reason,
+                seconds,
+            } => Some(EventBody::VoiceCallChanged {
+                client_msg_id: client_msg_id.clone(),
+                offered_at: *offered_at,
+                is_accepted: *is_accepted,
+                end_reason: end_reason.clone(),
+                seconds: *seconds,
+            }),
             ThreadCommand::RecordActivity(activity) => Some(EventBody::Activity(activity.clone())),
         };
 

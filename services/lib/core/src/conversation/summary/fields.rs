@@ -254,6 +254,11 @@ impl Conversation {
         }
     }
 
+    /// As in the summary, for a caller that cannot afford to build one.
+    pub fn customer_waiting_since(&self) -> Option<Timestamp> {
+        find_start_of_wait(self.phase(), self.lifecycle.waiting_since(), self.request())
+    }
+
     fn summarize_ticket(&self) -> TicketState {
         TicketState {
             subject: self.labels.subject().cloned(),
@@ -274,7 +279,24 @@ impl Conversation {
     }
 }
 
+fn find_start_of_wait(
+    phase: &ConversationPhase,
+    queued_since: Timestamp,
+    request: &Request,
+) -> Option<Timestamp> {
+    match phase {
+        ConversationPhase::Waiting | ConversationPhase::Offered(_) => Some(queued_since),
+        ConversationPhase::Snoozed(_) | ConversationPhase::Resolved { .. } => None,
+        ConversationPhase::Assigned { .. } | ConversationPhase::Inbox => request.unanswered_since(),
+    }
+}
+
 impl ConversationSummary {
+    /// Since when the customer waits for an agent or for an answer.
+    pub fn customer_waiting_since(&self) -> Option<Timestamp> {
+        find_start_of_wait(&self.phase, self.waiting_since, &self.request)
+    }
+
     /// Adds an event of a live chat that has stored no summary.
     pub fn apply_plain_event(&mut self, event: &Event) {
         self.request.apply_event(event);

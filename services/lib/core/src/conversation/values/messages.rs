@@ -92,13 +92,13 @@ pub struct VisitedPages {
     pub urls: Vec<String>,
 }
 
-/// A line for the staff to read, such as "The call began". No decision and no state may depend on
-/// it, so whatever matters to a rule needs an event of its own.
+/// A line for the staff to read, such as "Some messages were not stored". No decision and no state
+/// may depend on it, so whatever matters to a rule needs an event of its own.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Activity {
     /// The journal stores an activity once for each author and id.
     pub client_msg_id: ClientMsgId,
-    /// Such as `call_started`. The workspace chooses its translation by this.
+    /// Such as `channel_flood`. The workspace chooses its translation by this.
     pub kind: Arc<str>,
     pub data: BTreeMap<Arc<str>, Arc<str>>,
     /// One line in English, for readers that do not know the kind.

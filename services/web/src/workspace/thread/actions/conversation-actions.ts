@@ -185,8 +185,7 @@ export async function sendAndResolve(context: ActionContext): Promise<void> {
 export function listConversationActions(context: ActionContext): UngroupedCommand[] {
   const { store, chat } = context;
   const allowed = findAllowedActions(context);
-  const lastEnd = chat.events.findLast((event) => event.resolved)?.resolved;
-  const isSpam = chat.isResolved && lastEnd?.outcome === "OUTCOME_SPAM";
+  const isSpam = chat.outcome === "OUTCOME_SPAM";
   const actions = (Object.keys(LOOKS) as ActionName[])
     .filter((id) => allowed[id])
     .map((id) => ({
